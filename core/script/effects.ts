@@ -137,7 +137,7 @@ export type Answer =
     }
   /**
    * It cannot be done, and the transaction is over: `aborted` for conflicts, locks that others hold and writes of a snapshot,
-   * `admissionRefused`, `mustRetry`, `errored`. To a Begin or a Commit: nothing was kept.
+   * `admissionRefused`, `mustRetry`, `errored`. Nothing was kept, except perhaps after `errored` for a Commit.
    */
   | { readonly type: 'Stopped'; readonly code: ScriptCode; readonly reason: string };
 

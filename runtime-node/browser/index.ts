@@ -99,6 +99,7 @@ export function createBrowserClient({
   async function request<Answer>(call: Call): Promise<Answer> {
     const deadline = performance.now() + timeoutMs;
     let reason = '';
+    let mayHaveHappened = false;
     for (
       let leftMs = timeoutMs;
       leftMs > 0 && call.signal?.aborted !== true;
@@ -111,14 +112,16 @@ export function createBrowserClient({
       }));
       if (got.status === 200) return readValue(got.text) as Answer;
       reason = messageIn(got.text);
-      if (got.status >= 400 && got.status < 500 && got.status !== 408 && got.status !== 429)
-        throw failure(CODES[got.status] ?? 'invalidInput', reason, false);
+      const isRefused = got.status >= 400 && got.status < 500 && got.status !== 408;
+      // 410: the message may have been handled, with a reply that is no longer kept.
+      mayHaveHappened ||= call.post !== undefined && (!isRefused || got.status === 410);
+      if (isRefused && got.status !== 429)
+        throw failure(CODES[got.status] ?? 'invalidInput', reason, mayHaveHappened);
       if (place === asked) place = (place + 1) % endpoints.length;
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS * Math.random()));
     }
-    if (call.signal?.aborted === true)
-      throw failure('cancelled', 'cancelled by the caller', call.post !== undefined);
-    throw failure('unavailable', `gave up after ${timeoutMs} ms (${reason})`, call.post !== undefined);
+    if (call.signal?.aborted === true) throw failure('cancelled', 'cancelled by the caller', mayHaveHappened);
+    throw failure('unavailable', `gave up after ${timeoutMs} ms (${reason})`, mayHaveHappened);
   }
 
   return {

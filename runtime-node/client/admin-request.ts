@@ -8,7 +8,7 @@ import { ADMIN_KEY_HEADER, problemWithAdminKey } from '../support/admin-key.js';
 import { urlAt } from './base-url.js';
 import { exchange, openConnections, type ConnectionOptions, type Connections } from './http.js';
 import { signalOf, sleepUnlessAborted } from './retry-policy.js';
-import { messageIn, parseObject, type Fields } from './rest-fields.js';
+import { messageIn, parseObject, textIn, type Fields } from './rest-fields.js';
 import { tellTroubles } from './troubles.js';
 
 export interface AdminTarget {
@@ -156,8 +156,7 @@ async function tryNodes<Answer>(
           return { type: 'Answered', answer: judgement.answer, endpoint, ...progress };
         const { reason = messageIn(got.body, status), isUncertain = false, next } = judgement;
         problems.set(endpoint, reason);
-        // A server error without JSON comes from a proxy, which may have lost the node's answer.
-        progress.isUncertain ||= isChange && (isUncertain || (fields === undefined && status >= 500));
+        progress.isUncertain ||= isChange && (isUncertain || hidesOutcome(status, fields));
         if (next !== undefined && !round.includes(next)) round.splice(place + 1, 0, next);
       } else {
         // An attempt that the deadline cut short says less about a node than its earlier answer.
@@ -170,6 +169,15 @@ async function tryNodes<Answer>(
     if (retry === 'eachOnce' || hopeless === round.length) return end('Failed');
     await sleepUnlessAborted(Math.min(PAUSE_MS, deadline - performance.now()), signal);
   }
+}
+
+/** A proxy may have lost the node's answer, or the node has failed half way. A node's own 503 says what was done. */
+function hidesOutcome(status: number, fields: Fields | undefined): boolean {
+  if (status === 503)
+    return !['outcome', 'status', 'error'].some((name) =>
+      /^[A-Z][A-Za-z]+$/.test(textIn(fields ?? {}, name)),
+    );
+  return status >= 500 || status === 408 || (status < 300 && fields === undefined);
 }
 
 /** A refusal of the request as such. Every node would give the same one. */

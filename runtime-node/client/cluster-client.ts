@@ -2,7 +2,13 @@
 
 import type { ChangeAnswer, MembersAnswer } from '../protocol/member-answers.js';
 import type { TlsOptions } from './http.js';
-import { requestAdmin, type AdminRequest, type AdminResponse, type Judgement } from './admin-request.js';
+import {
+  requestAdmin,
+  type AdminRequest,
+  type AdminResponse,
+  type AdminResult,
+  type Judgement,
+} from './admin-request.js';
 import { refusedAnswer } from '../protocol/retention-answers.js';
 
 /** The nodes, the timeout and the credentials for a request about members or leaders. */
@@ -73,6 +79,12 @@ export async function askCluster<Answer extends ChangeAnswer>(
 ): Promise<ClusterResult<Answer>> {
   const connections = { ...tls, ...(token !== undefined && { token }) };
   const result = await requestAdmin({ ...target, connections }, { ...request, judge });
+  const refused = result.isUncertain ? whyRefused(result) : undefined;
+  if (refused !== undefined)
+    return {
+      type: 'Unknown',
+      reason: `an attempt got no result, and its repetition was refused: ${refused}`,
+    };
   if (result.type === 'Answered')
     return { type: 'Answered', answer: result.answer, endpoint: result.endpoint };
   if (result.type !== 'Refused')
@@ -81,6 +93,13 @@ export async function askCluster<Answer extends ChangeAnswer>(
   // A refusal has only the fields of a `ChangeAnswer`.
   const answer = refusedAnswer(refusal === 'BadRequest' ? 'InvalidInput' : refusal, reason) as Answer;
   return { type: 'Answered', answer, endpoint };
+}
+
+/** `Draining` is left out: it says that the change has begun. */
+function whyRefused(result: AdminResult<ChangeAnswer>): string | undefined {
+  if (result.type !== 'Answered') return result.type === 'Refused' ? result.reason : undefined;
+  const { outcome, refusal, reason } = result.answer;
+  return outcome === 'Refused' && refusal !== 'Draining' ? reason : undefined;
 }
 
 export function judgeOutcome<Answer extends ChangeAnswer>({ fields }: AdminResponse): Judgement<Answer> {

@@ -122,6 +122,8 @@ export function createEntities(port: ClientPort, defaultMs: number): Application
               reason,
               attempts,
               endpoint,
+              // A failure is not recorded, so a delayed earlier attempt may still be handled.
+              isOutcomeUnknown: settled.wasUncertain,
             });
           if (code !== KeyValueCode.set) throw unexpectedAnswer(ask, settled);
           return (value === null ? undefined : decodeOrThrow(type.codec, value, 'the reply')) as Reply;

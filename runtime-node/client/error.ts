@@ -1,10 +1,11 @@
 /** The one error that a client throws: what was asked, why there is no answer, and whether it may have happened all the same. */
 
 import type { CommitRefusal } from '../../core/operations/commit-refusal.js';
+import { UNKNOWN_OUTCOME } from '../../core/operations/unknown-outcome.js';
 
 /** Why an operation failed. */
 export type WavetankErrorCode =
-  /** The request makes no sense; nothing was done. */
+  /** The request makes no sense. */
   | 'invalidInput'
   /** The token or certificate is missing, unknown, expired or revoked. */
   | 'unauthenticated'
@@ -79,7 +80,7 @@ export class WavetankError extends Error {
   readonly operation: string;
   /** The reason that the node or the network gave. */
   readonly reason: string;
-  /** True for a write that may have taken effect, or may still do so. */
+  /** True for a write that may have taken effect, or may still do so. False only if no attempt has done anything. */
   readonly isOutcomeUnknown: boolean;
   /** How often it was tried. */
   readonly attempts: number;
@@ -90,7 +91,7 @@ export class WavetankError extends Error {
 
   constructor(details: WavetankErrorDetails) {
     const { operation, code, reason, isOutcomeUnknown = false } = details;
-    const doubt = isOutcomeUnknown ? '; whether it took effect is not known' : '';
+    const doubt = isOutcomeUnknown && !reason.endsWith(UNKNOWN_OUTCOME) ? UNKNOWN_OUTCOME : '';
     super(`${operation}: ${reason}${doubt}`, details.cause === undefined ? {} : { cause: details.cause });
     this.code = code;
     this.operation = operation;
@@ -105,4 +106,12 @@ export class WavetankError extends Error {
 /** Tells whether an error is a `WavetankError`. */
 export function isWavetankError(error: unknown): error is WavetankError {
   return error instanceof WavetankError;
+}
+
+/** The error of one step, for an operation of which an earlier step may have taken effect. */
+export function afterPossibleEffect(error: unknown): unknown {
+  if (!isWavetankError(error) || error.isOutcomeUnknown) return error;
+  const { operation, code, reason, attempts, endpoint, cause, refusal } = error;
+  const details = { operation, code, reason, attempts, cause, refusal, isOutcomeUnknown: true };
+  return new WavetankError(endpoint === undefined ? details : { ...details, endpoint });
 }

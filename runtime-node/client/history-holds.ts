@@ -69,7 +69,10 @@ export function createHistoryHolds({ watches }: ClientPort, defaultTimeoutMs: nu
         }));
       reason = answer.reason ?? `code ${answer.code}`;
       const code = answer.code === KeyValueCode.invalidInput ? codeOfRefusal(reason) : ERRORS[answer.code];
-      if (code !== undefined) throw new WavetankError({ operation, code, reason, attempts });
+      // Holds are written one by one, so `errored` may follow some writes.
+      const isOutcomeUnknown = request.type !== 'List' && (attempts > 1 || code === 'errored');
+      if (code !== undefined)
+        throw new WavetankError({ operation, code, reason, attempts, isOutcomeUnknown });
       if (answer.code !== KeyValueCode.mustRetry) return answer;
       await delay(PAUSE_MS);
     }

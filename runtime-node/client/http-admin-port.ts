@@ -48,12 +48,18 @@ async function callAdmin(
         if (kind === 'move') return Math.max(leftMs, moveTimeoutMs);
         return nodes === 1 ? leftMs : Math.min(leftMs, ATTEMPT_TIMEOUT_MS);
       },
-      judge({ endpoint, fields: answer }) {
+      judge({ endpoint, status, fields: answer }) {
         if (answer?.['error'] === 'NotFound') return { answer };
         if (answer === undefined || 'error' in answer) return {};
+        // The JSON of a proxy.
+        if (status >= 500 && typeof outcomeIn(answer) !== 'string') return {};
         if (nodeUrl !== undefined || isFinal(answer, kind)) return { answer };
         last = answer;
-        return { reason: textIn(answer, 'reason'), next: leaderIn(answer, endpoint) };
+        return {
+          reason: textIn(answer, 'reason'),
+          isUncertain: isUndecided(answer),
+          next: leaderIn(answer, endpoint),
+        };
       },
     },
   );
@@ -63,6 +69,9 @@ async function callAdmin(
   switch (result.type) {
     case 'Answered':
       if ('error' in result.answer) throw failure('unexpected', textIn(result.answer, 'message'));
+      // The refusal is of the last attempt only.
+      if (isOutcomeUnknown && isRefusal(result.answer))
+        throw failure('errored', textIn(result.answer, 'reason'));
       return result.answer;
     case 'Refused':
       throw failure(REFUSALS[result.refusal], result.reason);
@@ -71,7 +80,7 @@ async function callAdmin(
         ? failure('closed', 'the client is closed')
         : failure('cancelled', 'cancelled by the caller');
     case 'TimedOut':
-      if (last !== undefined && !isOutcomeUnknown) return last;
+      if (last !== undefined && (!isOutcomeUnknown || isUndecided(last))) return last;
       throw failure('unavailable', `gave up after ${timeoutMs} ms (${result.reason})`);
     case 'Failed':
       throw failure('unavailable', result.reason);
@@ -80,9 +89,22 @@ async function callAdmin(
 
 function isFinal(answer: Fields, kind: AdminCall['kind']): boolean {
   if ('leaderUrl' in answer) return false;
-  const outcome = answer['status'] ?? answer['outcome'];
+  return kind === 'move' || (!isUndecided(answer) && outcomeIn(answer) !== 'Unavailable');
+}
+
+function outcomeIn(answer: Fields): unknown {
+  return answer['status'] ?? answer['outcome'];
+}
+
+function isUndecided(answer: Fields): boolean {
+  return outcomeIn(answer) === 'Indeterminate' || outcomeIn(answer) === 'Unknown';
+}
+
+function isRefusal(answer: Fields): boolean {
+  const outcome = outcomeIn(answer);
   return (
-    kind === 'move' || (outcome !== 'Indeterminate' && outcome !== 'Unavailable' && outcome !== 'Unknown')
+    !isUndecided(answer) &&
+    (answer['success'] === false || outcome === 'Refused' || outcome === 'Unavailable')
   );
 }
 

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 
 import { LockCode } from '../../core/operations/lock-command.js';
-import { WavetankError, type WavetankErrorCode } from './error.js';
+import { afterPossibleEffect, WavetankError, type WavetankErrorCode } from './error.js';
 import { spaceOf } from './key-options.js';
 import {
   acquiredLock,
@@ -62,10 +62,12 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
       const waitUntil = performance.now() + waitMs;
       // Timers may be early by a part of a millisecond, so the clock does not tell which attempt is the last.
       let isLast = waitMs <= 0;
+      let wasUncertain = false;
       for (;;) {
         const suspendedBefore = suspendedMs();
         const settled = await persist(port, ask, { ...policy, ...signalOf(signal) }).catch(
-          (error: unknown) => {
+          (last: unknown) => {
+            const error = wasUncertain ? afterPossibleEffect(last) : last;
             giveBack(error, resource, options, owner);
             throw error;
           },
@@ -83,7 +85,8 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
             onBackgroundError,
           });
         }
-        if (code !== LockCode.busy) throw unexpectedAnswer(ask, settled);
+        wasUncertain ||= settled.wasUncertain;
+        if (code !== LockCode.busy) throw unexpectedAnswer(ask, { ...settled, wasUncertain });
         const leftMs = waitUntil - performance.now();
         if (isLast || leftMs <= 0) return refusedLock(resource);
         const pauseMs = retryPause(retryMs);
@@ -155,5 +158,12 @@ function refusal(ask: PointRequest, settled: Settled<PointRequest>): WavetankErr
   if (known === undefined) return unexpectedAnswer(ask, settled);
   const [code, reason] = known;
   const operation = 'resource' in ask ? `${ask.type} ${ask.resource}` : ask.type;
-  return new WavetankError({ operation, code, reason, attempts, endpoint });
+  return new WavetankError({
+    operation,
+    code,
+    reason,
+    attempts,
+    endpoint,
+    isOutcomeUnknown: settled.wasUncertain,
+  });
 }

@@ -78,7 +78,7 @@ export function createMachineClient<Settings, State, Message, Request, Answer, S
       }
       const reason = got.type === 'Answered' ? messageIn(got.body, got.status) : got.reason;
       const isBusy = got.type === 'Answered' && got.status === 429;
-      if (got.type === 'Answered' && got.status >= 400 && got.status < 500 && !isBusy)
+      if (got.type === 'Answered' && got.status >= 400 && got.status < 500 && got.status !== 408 && !isBusy)
         throw failed(codeOfRefusal(reason), reason);
       troubles.set(
         endpoint,

@@ -46,6 +46,7 @@ export type ItemOutcome =
   | 'invalidInput'
   /** Of a write: whether it took effect is not known. */
   | 'mustRetry'
+  /** A write may have taken effect here too. */
   | 'errored';
 
 /** The result for one key of a batch. */

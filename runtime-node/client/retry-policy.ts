@@ -12,6 +12,7 @@ import { WavetankError, type WavetankErrorCode } from './error.js';
 import type { Attempt, ClientPort, ClientRequest, OperationId, Settled } from './port.js';
 import { changesSomething, describeAsk, isMustRetry } from './request.js';
 import { tellTroubles } from './troubles.js';
+import { isUnknownOutcome } from '../../core/operations/unknown-outcome.js';
 
 export interface RetryPolicy extends CallOptions {
   readonly timeoutMs: number;
@@ -90,8 +91,8 @@ export async function persist<A extends ClientRequest>(
       const { endpoint } = got;
       if (got.type === 'Refused') {
         const refusal = codeOfRefusal(got.reason);
-        // Access may have been revoked after an attempt that was executed.
-        const isOutcomeUnknown = refusal !== 'invalidInput' && isWrite && mayHaveHappened;
+        // Another node may have executed an earlier attempt: access, limits and releases can differ.
+        const isOutcomeUnknown = isWrite && mayHaveHappened;
         throw new WavetankError({
           operation,
           code: refusal,
@@ -121,8 +122,8 @@ export async function persist<A extends ClientRequest>(
       }
       code = 'mustRetry';
       troubles.set(endpoint, got.answer.reason ?? 'it asks to try again');
-      // Of a batch, this answer says that nothing of it was done.
-      mayHaveHappened ||= mayRepeat;
+      mayHaveHappened ||= mayRepeat || isUnknownOutcome(got.answer);
+      if (mayHaveHappened && !mayRepeat && isWrite) throw gaveUp('it is not safe to repeat');
       if (isPatient) deadline = performance.now() + timeoutMs;
     }
     if (hopeless === port.breadth) throw gaveUp('no node can be reached');

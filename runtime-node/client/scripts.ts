@@ -12,6 +12,7 @@ import type { ClientPort, RunScriptRequest, Settled } from './port.js';
 import { describeAsk, unexpectedAnswer } from './request.js';
 import { persist } from './retry-policy.js';
 import { textOf } from './values.js';
+import { isUnknownOutcome } from '../../core/operations/unknown-outcome.js';
 
 /** Values by name, with or without the `@`. In the script they are text. */
 export type ScriptParameters = Readonly<Record<string, string | number | bigint | boolean | null>>;
@@ -55,7 +56,7 @@ export interface Script {
    * Runs it once. A script whose answer is lost is not run again, since that could do it twice: the error says that the outcome is unknown.
    *
    * @throws WavetankError with `errored` and the reason for a mistake in the script and for what it throws, with `aborted` where it was rolled
-   *   back or another transaction was in its way; then nothing of it was done.
+   *   back or another transaction was in its way. Nothing of it was done, unless the error has `isOutcomeUnknown`.
    */
   run(parameters?: ScriptParameters, options?: RunOptions): Promise<ScriptResult>;
 }
@@ -141,6 +142,7 @@ function resultOf(ask: RunScriptRequest, settled: Settled<RunScriptRequest>): Sc
       reason: reason ?? failed[1],
       attempts,
       endpoint,
+      isOutcomeUnknown: isUnknownOutcome(settled.answer),
     });
   }
   const entries = told.map(({ value, ...rest }) => ({ ...rest, value }));

@@ -6,7 +6,7 @@ import {
   type SequenceRecord,
 } from '../../core/operations/sequence-command.js';
 import type { CallOptions } from './call-options.js';
-import { WavetankError, type WavetankErrorCode } from './error.js';
+import { afterPossibleEffect, WavetankError, type WavetankErrorCode } from './error.js';
 import type { ClientPort, PointRequest, Settled } from './port.js';
 import { describeAsk, unexpectedAnswer } from './request.js';
 import { persist } from './retry-policy.js';
@@ -98,10 +98,19 @@ export function createSequences(port: ClientPort, timeoutMs: number): Sequences 
     known: SequenceRecord | null,
     options: CallOptions,
   ): Promise<SequenceRecord> {
-    const record = known ?? (await get(name, options));
+    const record =
+      known ??
+      (await get(name, options).catch((error: unknown) => {
+        throw afterPossibleEffect(error);
+      }));
     if (record !== undefined) return record;
     const reason = 'it was deleted right afterwards';
-    throw new WavetankError({ operation: `GetSequence ${name}`, code: 'notFound', reason });
+    throw new WavetankError({
+      operation: `GetSequence ${name}`,
+      code: 'notFound',
+      reason,
+      isOutcomeUnknown: true,
+    });
   }
 
   async function reserve(
@@ -178,14 +187,13 @@ function refusal(ask: PointRequest, settled: Settled<PointRequest>): WavetankErr
   if (known === undefined) return unexpectedAnswer(ask, settled);
   const { attempts, endpoint, wasUncertain } = settled;
   const [code, reason] = known;
-  // An earlier attempt to create it, whose answer was lost, may be what exists.
-  const isOutcomeUnknown = wasUncertain && code === 'alreadyExists';
+  // An earlier attempt, whose answer was lost, may have created it or taken the last values.
   return new WavetankError({
     operation: describeAsk(ask),
     code,
     reason,
     attempts,
     endpoint,
-    isOutcomeUnknown,
+    isOutcomeUnknown: wasUncertain,
   });
 }

@@ -6,7 +6,7 @@
  */
 
 import { SessionCode, type TransactionHandle } from '../../core/transactions/calls.js';
-import { describeAsk } from './request.js';
+import { changesSomething, describeAsk } from './request.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
 import { sleepUnlessAborted } from './retry-policy.js';
 import type {
@@ -17,8 +17,10 @@ import type {
   AttemptLimits,
   ClientPort,
   InSessionOutcome,
+  InSessionRequest,
   Prepared,
 } from './port.js';
+import { KeyValueCode } from '../../core/operations/key-value-command.js';
 
 export interface SessionPortOptions {
   readonly handle: TransactionHandle;
@@ -61,8 +63,23 @@ const TELLING = [
   SessionCode.mustRetry,
 ];
 
-export function createSessionPort(port: ClientPort, options: SessionPortOptions): ClientPort {
+export interface SessionPort extends ClientPort {
+  /** Names a write that has not succeeded, but that the node may have staged, wholly or in part. */
+  writeInDoubt(): string | undefined;
+}
+
+/** Whether the node may have staged something of a write, although the attempt failed. */
+function leavesDoubt(got: Attempt<InSessionRequest>): boolean {
+  if (got.type !== 'Answered') return got.type === 'Failed' && got.sent;
+  const { answer } = got.answer;
+  if (got.answer.code === SessionCode.mustRetry) return true;
+  if (!('rows' in answer)) return false;
+  return answer.rows.some(({ code }) => code === KeyValueCode.deleted || code === KeyValueCode.mustRetry);
+}
+
+export function createSessionPort(port: ClientPort, options: SessionPortOptions): SessionPort {
   const { handle, near, lockWaitMs, lockFor, over, onAborted } = options;
+  const inDoubt = new Set<ClientRequest>();
 
   function prepare<A extends ClientRequest>(ask: A): Prepared<A> {
     const inner = ask as AskInSession;
@@ -85,6 +102,7 @@ export function createSessionPort(port: ClientPort, options: SessionPortOptions)
           return { type: 'Failed', reason: 'cancelled by the caller', endpoint: near, sent: false };
         const timeoutMs = Math.max(0, deadline - performance.now());
         const got = await prepared.attempt({ ...limits, timeoutMs });
+        if (changesSomething(ask) && leavesDoubt(got)) inDoubt.add(ask);
         if (got.type !== 'Answered') return got;
         const { answer, reason: why } = got.answer;
         const code = codeIn(got.answer);
@@ -95,6 +113,7 @@ export function createSessionPort(port: ClientPort, options: SessionPortOptions)
         if (code === SessionCode.aborted) onAborted();
         const failed = FAILURES[code];
         if (failed !== undefined) throw failure(failed[0], why ?? failed[1], got.endpoint);
+        if (code !== SessionCode.mustRetry) inDoubt.delete(ask);
         const told = { ...answer, code, ...(why === undefined ? {} : { reason: why }) };
         // Each kind of request has its own kind of answer.
         return { type: 'Answered', answer: told as unknown as AnswerTo<A>, endpoint: got.endpoint };
@@ -107,6 +126,7 @@ export function createSessionPort(port: ClientPort, options: SessionPortOptions)
     breadth: port.breadth,
     isTentative: true,
     prepare,
+    writeInDoubt: () => [...inDoubt].map(describeAsk)[0],
     isClosed: () => port.isClosed(),
     close: () => Promise.resolve(),
   };

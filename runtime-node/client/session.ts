@@ -1,7 +1,8 @@
 /**
  * A transaction in the hands of a program: reads and writes that take effect together when it is committed, or not at all.
  *
- * A session that is not committed ends by itself, so no write in it is ever in doubt; its commit alone may be.
+ * A session that is not committed ends by itself, and one with a failed write that may have arrived cannot commit. So only the outcome
+ * of a commit can be unknown.
  */
 
 import type { Added } from '../../core/machine/added.js';
@@ -10,7 +11,7 @@ import type { CommitRefusal } from '../../core/operations/commit-refusal.js';
 import type { LockNeed } from '../../core/operations/transaction-command.js';
 import { SessionCode, type TransactionHandle } from '../../core/transactions/calls.js';
 import type { CallOptions } from './call-options.js';
-import { isWavetankError, WavetankError } from './error.js';
+import { afterPossibleEffect, isWavetankError, WavetankError } from './error.js';
 import { spaceOf, type SpaceOptions } from './key-options.js';
 import { createKeys } from './keys.js';
 import type { SetItem } from './many-keys.js';
@@ -185,7 +186,15 @@ export function createSession(context: SessionContext): Session {
 
   async function commit(options?: CallOptions): Promise<void> {
     let ask: EndRequest = { type: 'Commit', handle };
+    if (state === 'committed' || state === 'unknown')
+      throw afterPossibleEffect(failure(ask, 'aborted', OVER[state]));
     if (state !== 'open') throw failure(ask, 'aborted', OVER[state]);
+    const doubtful = sessionPort.writeInDoubt();
+    if (doubtful !== undefined) {
+      await rollback(options).catch(onBackgroundError);
+      const reason = `${doubtful} failed, but may be a part of the transaction, which is therefore rolled back: begin another one`;
+      throw failure(ask, 'aborted', reason);
+    }
     const { timeoutMs, signal } = callOptions(options);
     const deadline = performance.now() + timeoutMs;
     /** Why a node could not tell; undefined as long as none was asked. */
@@ -200,8 +209,7 @@ export function createSession(context: SessionContext): Session {
         // The last attempt was cut short by the deadline: what was said before says more.
         if (performance.now() >= deadline) throw failure(ask, 'mustRetry', undecided, 'unresolved');
         // This attempt may have sent nothing, but an earlier one has reached a node.
-        const { operation, code, reason, attempts, cause } = error;
-        throw new WavetankError({ operation, code, reason, attempts, cause, isOutcomeUnknown: true });
+        throw afterPossibleEffect(error);
       });
       const { code, anchorKey, reason, refusal } = settled.answer;
       switch (code) {
@@ -218,7 +226,7 @@ export function createSession(context: SessionContext): Session {
           undecided = reason ?? 'it was not decided in time';
           break;
         default:
-          throw unexpectedAnswer(ask, settled);
+          throw unexpectedAnswer(ask, undecided === undefined ? settled : { ...settled, wasUncertain: true });
       }
       if (signal?.aborted === true || performance.now() >= deadline)
         throw failure(ask, 'mustRetry', undecided, 'unresolved');
@@ -271,7 +279,10 @@ export function createSession(context: SessionContext): Session {
     unlockRange: (prefix, options = {}) =>
       unlock({ type: 'UnlockInTransaction', need: rangeNeed(prefix, options), ...spaceOf(options) }, options),
     commit,
-    rollback,
+    rollback: (options) =>
+      rollback(options).catch((error: unknown) => {
+        throw state === 'unknown' ? afterPossibleEffect(error) : error;
+      }),
     async [Symbol.asyncDispose]() {
       if (state === 'open') await rollback().catch(onBackgroundError);
     },

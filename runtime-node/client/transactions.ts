@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 
 import { SessionCode, type ConflictPolicy, type TransactionPriority } from '../../core/transactions/calls.js';
 import type { CallOptions } from './call-options.js';
-import { isWavetankError, WavetankError } from './error.js';
+import { afterPossibleEffect, isWavetankError, WavetankError } from './error.js';
 import type { BeginRequest, ClientPort } from './port.js';
 import { unexpectedAnswer } from './request.js';
 import { persist, sleepUnlessAborted } from './retry-policy.js';
@@ -135,7 +135,7 @@ export function createTransactions({
     for (let attempt = 1; ; attempt += 1) {
       await using session = await begin(options);
       try {
-        const result = await work(session);
+        const result = await doWork(work, session);
         if (session.state === 'open') await session.commit();
         return result;
       } catch (error) {
@@ -148,6 +148,15 @@ export function createTransactions({
   }
 
   return { begin, transaction };
+}
+
+/** Work that fails after its own commit must not run again. */
+async function doWork<T>(work: (session: Session) => Promise<T>, session: Session): Promise<T> {
+  try {
+    return await work(session);
+  } catch (error) {
+    throw session.state === 'committed' || session.state === 'unknown' ? afterPossibleEffect(error) : error;
+  }
 }
 
 function beginAsk(options: BeginOptions): BeginRequest {

@@ -39,6 +39,7 @@ import { refusedHold } from './hold-limits.js';
 import type { OpenGroup, Waiter } from './state.js';
 import { changeLead, tickForTimers, tickOf, tickProposed } from './ticks.js';
 import { isJoined } from '../../operations/joined-writes.js';
+import { LEFT_IN_LOG } from '../../operations/unknown-outcome.js';
 
 /**
  * Whether a request is already applied, or on its way: then it is answered from the retry table, or waits for the entry that is proposed.
@@ -228,7 +229,7 @@ function tooMuchUncommitted(turn: Turn, opened: OpenGroup): TryAgain {
 export function releaseWaiters(turn: Turn, opened: OpenGroup): void {
   const { raft, before } = opened;
   if (raft.role === before.raft.role && raft.term === before.raft.term) return;
-  const result = tryAgain(opened, 'leadership was lost before the write was committed');
+  const result = tryAgain(opened, LEFT_IN_LOG);
   radixForEach(opened.waiting, ({ term, requestId, replyTo: addresses }, index) => {
     if (raft.role === 'leader' && raft.term === term) return;
     opened.waiting = radixDelete(opened.waiting, index);

@@ -48,6 +48,7 @@ import { isKeyWrite, isRead } from '../../operations/operation-table.js';
 import { alone, requestFor, resultFor } from './joined-requests.js';
 import { batchesOf, join, noteAnswered, takeWaiting } from './joining.js';
 import { answerWith, newRequest } from './requests.js';
+import { LEFT_IN_LOG, wasNotExecuted, withUnknownOutcome } from '../../operations/unknown-outcome.js';
 
 export function receive(turn: Turn, own: Gateway, message: ToGateway): void {
   switch (message.type) {
@@ -430,13 +431,16 @@ function settle(
       turn,
       own,
       request,
-      isKnown ? answerWith(result, { group, index: result.index }) : lateRefusal(request),
+      isKnown
+        ? forAllAttempts(request, answerWith(result, { group, index: result.index }))
+        : lateRefusal(request),
     );
     return;
   }
   if (request.sentTo !== from) return;
   if (result.overloaded && !isLastRelease(request.operation)) {
-    finish(turn, own, request, { ...refusalOf(request.operation, 'mustRetry'), reason: result.reason });
+    const refused = { ...refusalOf(request.operation, 'mustRetry'), reason: result.reason };
+    finish(turn, own, request, forAllAttempts(request, refused));
     return;
   }
   const { leader, fence } = result;
@@ -447,13 +451,27 @@ function settle(
     if (isOfAttempt) keysMoved(turn, own, request, fence);
     return;
   }
+  const isRepeated = result.reason === LEFT_IN_LOG ? true : request.isRepeated;
   if (leader !== NO_NODE && leader !== from && request.redirects < MAX_REDIRECTS) {
-    attempt(turn, own, { ...request, sentTo: NO_NODE }, leader, request.redirects + 1, result.atLeader);
+    attempt(
+      turn,
+      own,
+      { ...request, sentTo: NO_NODE, isRepeated },
+      leader,
+      request.redirects + 1,
+      result.atLeader,
+    );
   } else {
     // Not at once, even where the place is known: a stale read has no other than this node, which has just put it off.
-    const { wasSent, isRepeated } = request;
+    const { wasSent } = request;
     keep(turn, own, request, { sentTo: NO_NODE, redirects: 0, wasSent, isRepeated });
   }
+}
+
+/** A leader that has not executed one attempt cannot speak for an earlier one, which may still be on its way. */
+function forAllAttempts({ isRepeated, operation }: ClientRequest, answer: ClientAnswer): ClientAnswer {
+  if (isRepeated !== true || isRead(operation) || !wasNotExecuted(answer)) return answer;
+  return { ...answer, reason: withUnknownOutcome(answer.reason ?? '') };
 }
 
 /** One attempt was refused for want of disk space, but an earlier one may still take effect. */

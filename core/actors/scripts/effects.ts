@@ -264,6 +264,7 @@ export function sessionAnswered(turn: Turn, own: Scripts, site: CallSite, answer
       // The result is not known yet, but the session will have one.
       const { effect } = wait;
       if (effect.type === 'Commit' || effect.type === 'Rollback') return end(turn, own, site, effect.type);
+      if (wait.single !== undefined) return end(turn, own, site, 'Commit');
       return stop(ScriptCode.mustRetry);
     }
     case SessionCode.invalidInput:

@@ -38,6 +38,7 @@ import { settleAnswered } from './settling.js';
 import { EMPTY_LIST } from '../../collections/list.js';
 import type { AskerAnswer } from '../../messages/asking.js';
 import { valuesEqual } from '../../partition/value-reference.js';
+import { reportedOutcome } from './outcome.js';
 
 /** How often scripts continue in one turn, at most: the node does nothing else while they compute. */
 const SLICES_PER_TURN = 1_024;
@@ -163,7 +164,7 @@ function stepped(turn: Turn, own: Scripts, number: number, run: ScriptRun, step:
       );
       // A script can end without a commit or a rollback: for example when it gets some of its locks and is refused another.
       if (handle !== undefined) send(turn, { to: 'coordinator', type: 'DiscardSession', handle });
-      return reply(turn, token, answerOf(step.outcome));
+      return reply(turn, token, answerOf(reportedOutcome(run, step.outcome)));
     }
     case 'Paused': {
       const { evaluation } = step;

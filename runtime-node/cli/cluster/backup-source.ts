@@ -78,7 +78,8 @@ export async function askNode<Answer>(flags: NodeFlags, path: string, body?: obj
     },
   );
   if (result.type === 'Answered') return result.answer;
-  if (result.type === 'Refused') throw new BackupRefused(result.refusal, result.reason);
+  if (result.type === 'Refused' && !result.isUncertain)
+    throw new BackupRefused(result.refusal, result.reason);
   if (!result.isUncertain) throw new BackupRefused('Unavailable', result.reason, ExitCode.unreachable);
   const message = `the node may still be at work; see \`wavetank backup list\`. ${result.reason}`;
   throw new BackupRefused('Unknown', message, ExitCode.unknownOutcome);

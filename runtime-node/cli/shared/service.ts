@@ -17,6 +17,7 @@ import type { HeldLocks } from './held-locks.js';
 import { nameText } from './terminal.js';
 import { tlsOf, withTlsOptions, type TlsFlags } from './tls-options.js';
 import { withJsonOption } from './json-option.js';
+import { UNKNOWN_OUTCOME } from '../../../core/operations/unknown-outcome.js';
 
 export interface ServiceFlags extends TlsFlags {
   readonly endpoints: readonly string[];
@@ -161,13 +162,13 @@ const NOBODY_LISTENS = 'ECONNREFUSED';
 const HOW_TO_START = ' Is it running? `npx wavetank up` starts one here.';
 
 function wordsFor({ code, reason, operation, isOutcomeUnknown }: WavetankError): string {
+  if (isOutcomeUnknown)
+    return `unknown whether it took effect: ${reason.replace(UNKNOWN_OUTCOME, '')}. Read it to find out.`;
   switch (code) {
     case 'unavailable':
     case 'mustRetry':
     case 'cancelled':
-      return isOutcomeUnknown
-        ? `unknown whether it took effect: ${reason}. Read it to find out.`
-        : `the cluster does not answer: ${reason}.${reason.includes(NOBODY_LISTENS) ? HOW_TO_START : ''}`;
+      return `the cluster does not answer: ${reason}.${reason.includes(NOBODY_LISTENS) ? HOW_TO_START : ''}`;
     case 'invalidInput':
       return `refused: ${reason}`;
     default:

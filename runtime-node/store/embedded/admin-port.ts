@@ -30,12 +30,18 @@ export function createInProcessAdminPort(
         return (await route.run(backend, readBody(JSON.stringify(fields)))) as Fields;
       } catch (error) {
         if (error instanceof HostStopped || closing.aborted)
-          throw new WavetankError({ operation, code: 'closed', reason: 'the node has stopped' });
+          throw new WavetankError({
+            operation,
+            code: 'closed',
+            reason: 'the node has stopped',
+            isOutcomeUnknown: kind !== 'read',
+          });
         if (!(error instanceof BadRequest)) throw error;
         throw new WavetankError({
           operation,
           code: error.status === 503 ? 'unavailable' : 'invalidInput',
           reason: error.message,
+          isOutcomeUnknown: kind !== 'read' && error.status >= 500,
         });
       }
     },

@@ -4,6 +4,7 @@ import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import type { Message } from './messages/reader.js';
 import { DATA_ENDPOINTS } from '../endpoints/data.js';
 import type { Point, UnaryCall } from '../endpoints/endpoint.js';
+import { withUnknownOutcome } from '../../../core/operations/unknown-outcome.js';
 
 /** What a request of one type carries, and which call answers it. */
 export interface Payload {
@@ -21,7 +22,10 @@ export type Payloads = Readonly<Record<number, Payload>>;
 
 /** Locks have the same code. */
 const retry = (): Message => ({ Type: KeyValueCode.mustRetry });
-const errored = (): Message => ({ Type: KeyValueCode.errored });
+const errored = (): Message => ({
+  Type: KeyValueCode.errored,
+  Reason: withUnknownOutcome('the call failed'),
+});
 
 /** Every row of a batch has its own answer. */
 function retryRows(request: Message): Message {

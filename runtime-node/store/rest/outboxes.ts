@@ -60,8 +60,5 @@ async function change(
   if (code === KeyValueCode.notSet)
     return refusedAnswer('InvalidInput', `the handler of its result fails: ${reason}`);
   if (code === KeyValueCode.invalidInput) return refusedAnswer('InvalidInput', reason ?? '');
-  return answerOf(
-    kind === 'drop' ? 'Unknown' : 'Unavailable',
-    reason ?? 'a new leader has not loaded the entity yet',
-  );
+  return answerOf('Unknown', reason ?? 'a new leader has not loaded the entity yet');
 }

@@ -1,4 +1,4 @@
-/** A client of the runtime's sweep. It uses registers, transactions, a lock and a watch at the same time, and records what it is told. */
+/** A client of the runtime's sweep. It uses registers, batches, scripts, transactions, a lock and a watch at the same time, and records what it is told. */
 
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -54,7 +54,8 @@ function isExpected(error: unknown): error is { readonly isOutcomeUnknown: boole
     'historyUnavailable',
   ];
   if (!isWavetankError(error)) return false;
-  // A session ends with its node.
+  // A script or a session ends with its node. The history shows whether the flag is right.
+  if (error.code === 'errored' && error.operation.startsWith('Script')) return !/line \d/.test(error.reason);
   return (
     codes.includes(error.code) || (error.code === 'errored' && error.reason.includes('no such transaction'))
   );
@@ -108,6 +109,32 @@ async function transact(): Promise<void> {
   );
 }
 
+const SET = client.script('set @key @value');
+const SET_TWO = client.script('set @key @value set @other @value');
+
+/** Writes that have no operation id, and so must not be repeated. */
+const UNREPEATABLE: readonly ((key: string, value: string) => Promise<unknown>)[] = [
+  (key, value) => SET.run({ key, value }),
+  (key, value) => SET_TWO.run({ key, value, other: `${below(3)}/other` }),
+  (key, value) => client.keys.setMany([{ key, value }]),
+];
+
+/** Each write has a key of its own, so that no later one hides its effect. */
+async function writeOnce(): Promise<void> {
+  const [key, value] = [`once/${unique()}`, unique()];
+  const perform = UNREPEATABLE[below(UNREPEATABLE.length)];
+  await call('register', key, { type: 'write', value }, async () => {
+    await perform?.(key, value);
+    return { type: 'written' };
+  });
+  const read = async (): Promise<Calls['register'][1]> => {
+    const found = await client.keys.get(key);
+    if (found === undefined) return { type: 'read', value: null };
+    return { type: 'read', value: found.revision === 0 ? value : `${value}, written again` };
+  };
+  while ((await call('register', key, { type: 'read' }, read)) === undefined) await sleep(100);
+}
+
 async function holdLock(): Promise<void> {
   const [owner, expiresMs] = [unique(), Number(leaseMs)];
   const autoExtend = below(2) === 0;
@@ -149,6 +176,7 @@ async function repeat(work: () => Promise<void>, maxPauseMs: number): Promise<ne
 await Promise.all([
   repeat(useRegister, 600),
   repeat(transact, 1_500),
+  repeat(writeOnce, 600),
   repeat(holdLock, 600),
   repeat(watch, 200),
 ]);

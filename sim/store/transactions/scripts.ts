@@ -6,6 +6,7 @@ import { toBytes, toText } from '../text.js';
 import type { ClientEnvironment } from './asking.js';
 import { tellEnding, type Attempt } from './attempt.js';
 import { elementsOf, listKey, registerKey, type Dice } from './programs.js';
+import { isUnknownOutcome } from '../../../core/operations/unknown-outcome.js';
 
 /** Adds one element to each of two lists. */
 const appendTwice = (options: string): Uint8Array =>
@@ -114,9 +115,7 @@ export function runScript(front: ClientEnvironment, plan: ScriptPlan, done: () =
       throw new PropertyBroken('answers make sense', `node ${node} answers a script as if it were none`);
     }
     const { code, reason = 'no reason' } = answer;
-    if (code === ScriptCode.aborted || code === ScriptCode.admissionRefused) {
-      tellEnding(attempt, 'aborted', front.nowUs());
-    } else if (code < ScriptCode.errored) {
+    if (code < ScriptCode.errored) {
       returned.forEach((key, place) => {
         const values = elementsOf(toText(answer.entries[place]?.value ?? null));
         attempt.did.push({ type: 'list', key, values });
@@ -124,6 +123,8 @@ export function runScript(front: ClientEnvironment, plan: ScriptPlan, done: () =
       tellEnding(attempt, 'committed', front.nowUs());
     } else if (code === ScriptCode.invalidInput) {
       throw new PropertyBroken('answers make sense', `node ${node} answers a script with ${reason}`);
+    } else if (!isUnknownOutcome(answer)) {
+      tellEnding(attempt, 'aborted', front.nowUs());
     }
     goOn();
   });

@@ -1,6 +1,6 @@
 /**
  * How the clients of a nemesis ask: over HTTP, one node after the other, and with the time of each question and answer.
- * No answer, and an answer that says "retry", mean the same: whether the operation took effect is not known.
+ * An answer that leaves the outcome unknown counts as no answer.
  */
 
 export interface Answer {
@@ -37,7 +37,7 @@ const TIMEOUT_MS = 60_000;
 export function createAsker(
   endpoints: readonly string[],
   first: number,
-  isUnknown: (type: number) => boolean,
+  isUnknown: (answer: Answer) => boolean,
 ): Asker {
   let turn = first;
 
@@ -46,7 +46,7 @@ export function createAsker(
     const endpoint = endpoints[turn % endpoints.length] as string;
     const invokedAt = nowUs();
     const answer = await post(endpoint + path, body);
-    const isKnown = answer !== undefined && !isUnknown(answer.type);
+    const isKnown = answer !== undefined && !isUnknown(answer);
     return { invokedAt, answeredAt: isKnown ? nowUs() : undefined, answer: isKnown ? answer : undefined };
   }
 

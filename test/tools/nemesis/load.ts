@@ -1,13 +1,14 @@
 /** The mixed load of a nemesis: clients on keys, locks, sequences and transfers, all at once, until they are told to stop. */
 
-import { KeyValueCode, LockCode, ScriptCode, SequenceCode } from '../../../core/index.js';
+import { KeyValueCode, LockCode, SequenceCode } from '../../../core/index.js';
 import { drawBelow, streamOf, type LockOperation, type SequenceOperation } from '../../../sim/index.js';
-import { createAsker, type Asker } from './asking.js';
+import { createAsker, type Answer, type Asker } from './asking.js';
 import type { KeyNames } from './key-names.js';
 import { workOnKey, type KeyEvent } from './key-work.js';
 import { workOnLock } from './lock-work.js';
 import { createSequences, workOnSequence } from './sequence-work.js';
 import { openAccounts, settleTransfers, workOnTransfers, type TransferEvent } from './transfer-work.js';
+import { isUnknownOutcome } from '../../../core/operations/unknown-outcome.js';
 
 /** What the clients saw. */
 export interface Histories {
@@ -39,11 +40,11 @@ const AFTER_SILENCE_MS = 50;
 const LOOK_EVERY_MS = 20;
 
 const IS_UNKNOWN = {
-  keys: (type: number) => type === KeyValueCode.mustRetry,
-  locks: (type: number) => type === LockCode.mustRetry,
-  sequences: (type: number) => type === SequenceCode.mustRetry,
-  // A script on a node that stops is errored: what became of it nobody knows.
-  transfers: (type: number) => type === ScriptCode.mustRetry || type === ScriptCode.errored,
+  keys: ({ type }: Answer) => type === KeyValueCode.mustRetry,
+  locks: ({ type }: Answer) => type === LockCode.mustRetry,
+  sequences: ({ type }: Answer) => type === SequenceCode.mustRetry,
+  // The rule behind the client's `isOutcomeUnknown`.
+  transfers: ({ type, reason }: Answer) => isUnknownOutcome({ code: type, reason: reason ?? '' }),
 };
 
 /** Returns when the sequences are there and every client is at work. */

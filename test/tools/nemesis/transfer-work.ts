@@ -4,6 +4,8 @@
  * transfer was told to be done; where nobody could say, either may be.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises';
+
 import { KeyValueCode, ScriptCode } from '../../../core/index.js';
 import { drawBelow, drawBetween, type Stream } from '../../../sim/index.js';
 import { unexpected, type Answer, type Asker, type Attempt } from './asking.js';
@@ -47,10 +49,13 @@ const EACH = 100;
 export const ALL_MONEY = ACCOUNTS * EACH;
 const MOST_MOVED = 30;
 const RECEIPTS_AT_ONCE = 16;
+/** The asker has left out those of unknown outcome, so these must have no effect. */
+const FAILURES: readonly number[] = [ScriptCode.aborted, ScriptCode.mustRetry, ScriptCode.errored];
 
 export async function openAccounts({ asker, names }: Bank): Promise<void> {
   const text = Array.from({ length: ACCOUNTS }, (_, i) => `set "${names.account(i)}" ${EACH}`).join('\n');
   const { answer } = await asker.untilAnswered(RUN, scriptOf(text));
+  if (answer.type === ScriptCode.mustRetry) return sleep(50).then(() => openAccounts({ asker, names }));
   if (answer.type !== ScriptCode.set) throw unexpected('opening the accounts', answer);
 }
 
@@ -106,7 +111,7 @@ function transferText(
 }
 
 function toldOf(answer: Answer): Transfer['told'] {
-  if (answer.type === ScriptCode.aborted) return 'aborted';
+  if (FAILURES.includes(answer.type)) return 'aborted';
   const text = textIn(answer);
   if (text !== 'moved' && text !== 'poor') throw unexpected('a transfer', answer);
   return text;
@@ -128,7 +133,7 @@ async function sumOf({
   const text = `begin (locking = optimistic, autoCommit = true)\n${reads}\nreturn ${terms}\nend`;
   const { invokedAt, answeredAt, answer } = await asker.once(RUN, scriptOf(text));
   // One that somebody wrote in between: nothing was shown.
-  if (answer === undefined || answer.type === ScriptCode.aborted)
+  if (answer === undefined || FAILURES.includes(answer.type))
     return { invokedAt, answeredAt, sum: undefined };
   const sum = Number(textIn(answer));
   if (!Number.isSafeInteger(sum)) throw unexpected('adding up', answer);

@@ -6,6 +6,7 @@ import { knowsNothing, type BatchDone, type RowDone } from '../../service/calls/
 import type { RowsDone } from '../../service/calls/range.js';
 import { NO_TIME, reasonJson, retryJson, routeJson, timeJson } from './json.js';
 import { joinJson, listJson, valueJson } from './parts.js';
+import { wasNotExecuted, withUnknownOutcome } from '../../../../core/operations/unknown-outcome.js';
 
 export type BatchKind = 'Set' | 'Delete' | 'Get' | 'Exists';
 
@@ -19,7 +20,7 @@ const ENVELOPE_CODES: Readonly<Record<BatchKind, KeyValueCode>> = {
 
 /** @param elapsedMs since the batch was taken. */
 export function batchJson(kind: BatchKind, done: BatchDone, elapsedMs: number): Json {
-  if (knowsNothing(done)) return retryJson(KeyValueCode.mustRetry, done.rows[0]?.answer.reason);
+  if (knowsNothing(done)) return retryJson(KeyValueCode.mustRetry, reasonForAll(kind, done));
   const code = done.isRefused ? KeyValueCode.invalidInput : ENVELOPE_CODES[kind];
   const servedFrom = kind === 'Get' || kind === 'Exists' ? ',"servedFrom":null' : '';
   return joinJson(
@@ -27,6 +28,15 @@ export function batchJson(kind: BatchKind, done: BatchDone, elapsedMs: number): 
     listJson(done.rows.map((row) => rowJson(kind, row))),
     `],"timeElapsedMs":${elapsedMs},"routes":[${done.routes.map(routeJson).join(',')}]}`,
   );
+}
+
+/** One write that may have taken effect makes the outcome of the batch unknown. */
+function reasonForAll(kind: BatchKind, { rows }: BatchDone): string | undefined {
+  const isWrite = kind === 'Set' || kind === 'Delete';
+  const unknown = isWrite ? rows.find(({ answer }) => !wasNotExecuted(answer)) : undefined;
+  return unknown === undefined
+    ? rows[0]?.answer.reason
+    : withUnknownOutcome(unknown.answer.reason ?? 'a write got no answer');
 }
 
 function rowJson(kind: BatchKind, { key, durability, answer, routeIndex }: RowDone): Json {

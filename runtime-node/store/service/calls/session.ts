@@ -23,6 +23,7 @@ import { limitsOf, overload, type ApiBackend } from '../backend.js';
 import { excessOfCall } from '../request-limits.js';
 import type { InSession } from '../requests/request.js';
 import { stepOf, type ParsedCall } from '../requests/session.js';
+import { wasNotExecuted, withUnknownOutcome } from '../../../../core/operations/unknown-outcome.js';
 
 /** The codes of operations on keys, and those that they have only in a session. */
 export type KeyCode = KeyValueCode | SessionCode;
@@ -114,8 +115,12 @@ async function transactWith(backend: Transact, call: TransactionCall): Promise<T
   } catch (error) {
     if (!(error instanceof HostStopped)) throw error;
     // A script that is run again may take effect twice: nobody is told to do so unless nothing was done.
-    if (call.type === 'RunScript')
-      return scriptRefusal(ScriptCode.errored, `${error.message}; whether it took effect is not known`);
+    if (call.type === 'RunScript') {
+      const refused = scriptRefusal(ScriptCode.mustRetry, error.message);
+      return wasNotExecuted(refused)
+        ? refused
+        : scriptRefusal(ScriptCode.errored, withUnknownOutcome(error.message));
+    }
     return { family: 'session', code: SessionCode.mustRetry, reason: error.message };
   }
 }

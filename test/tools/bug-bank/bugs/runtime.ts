@@ -25,6 +25,25 @@ export const RUNTIME: readonly Bug[] = [
     ),
   ),
   bug(
+    'client-denies-unknown-script',
+    'the client says that every errored script had no effect',
+    edit(
+      'runtime-node/client/scripts.ts',
+      'isOutcomeUnknown: isUnknownOutcome(settled.answer),',
+      'isOutcomeUnknown: false,',
+    ),
+  ),
+  bug(
+    'client-repeats-unknown-batch',
+    'the client repeats a batch whose writes may have taken effect',
+    edit('runtime-node/client/retry-policy.ts', 'mayRepeat || isUnknownOutcome(got.answer);', 'mayRepeat;'),
+  ),
+  bug(
+    'unknown-command-retried',
+    'a script of one write is told to retry, although the write may have taken effect',
+    edit('core/actors/scripts/outcome.ts', '!wasNotExecuted(outcome)', 'false'),
+  ),
+  bug(
     'client-lease-from-answer',
     'the client counts a lease from the answer, not from the request',
     edit(

@@ -1,0 +1,49 @@
+/**
+ * Whether a request that failed may have taken effect. Nodes, the client, the simulator and the nemesis all use these rules.
+ *
+ * Kahuna's protocol has no code for an unknown outcome, so the reason carries it. That matters for scripts and batches: they have no
+ * operation id, so a repetition may take effect twice.
+ */
+
+import { KeyValueCode } from './key-value-command.js';
+
+interface Failure {
+  readonly code: number;
+  readonly reason?: string | undefined;
+}
+
+/** A part of the API: clients of REST and gRPC look for this end of a reason. */
+export const UNKNOWN_OUTCOME = '; whether it took effect is not known';
+
+/** How releases up to 0.2.0 said it. What a script throws ends with its line, so it never matches. */
+const EARLIER_WORDS =
+  /^whether the transaction was committed (?!.* line \d+$)|is not known: retry it (?:later|with the same operation id)$|^this node is stopping$/s;
+
+const NOT_EXECUTED = /nothing was (?:executed|done here|written)|has not taken effect|was not proposed now/;
+
+/** What a former leader says of a write in its log. The next leader may still commit it. */
+export const LEFT_IN_LOG = 'leadership was lost before the write was committed';
+
+/** Marks the reason of a request that may have taken effect. It drops the advice to retry. */
+export function withUnknownOutcome(reason: string): string {
+  const cause = reason.replace(
+    /; (?:whether (?:it|the operation) took effect|nothing was executed|the operation was not)[^;]*$/,
+    '',
+  );
+  return cause + UNKNOWN_OUTCOME;
+}
+
+/** Whether the answer to a script or a whole batch leaves its outcome unknown. After any other failure nothing was done. */
+export function isUnknownOutcome({ code, reason = '' }: Failure): boolean {
+  if (code !== KeyValueCode.errored && code !== KeyValueCode.mustRetry) return false;
+  return reason.endsWith(UNKNOWN_OUTCOME) || EARLIER_WORDS.test(reason);
+}
+
+/** Whether a single write was refused for certain. A failure that does not say so may have taken effect. */
+export function wasNotExecuted(failure: Failure): boolean {
+  return (
+    failure.code >= KeyValueCode.errored &&
+    NOT_EXECUTED.test(failure.reason ?? '') &&
+    !isUnknownOutcome(failure)
+  );
+}
