@@ -84,7 +84,7 @@ export function whyNotServing(
 
 const MAX_NAMED = 8;
 
-function describeGroups(groups: readonly GroupId[]): string {
+export function describeGroups(groups: readonly GroupId[]): string {
   const more = groups.length - MAX_NAMED;
   return `partitions ${groups.slice(0, MAX_NAMED).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
 }

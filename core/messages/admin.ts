@@ -191,6 +191,8 @@ export interface MembersReport {
   readonly leaderless: readonly GroupId[];
   /** Groups whose configuration is not yet what the roster wants. */
   readonly unsettled: readonly GroupId[];
+  /** Why the node that was asked must not stop now; absent if it may. */
+  readonly whyNeeded?: string;
   /** Of the node that was asked; absent in a cluster that began at the current version. */
   readonly upgrade?: UpgradePhase;
   readonly clusterVersion?: number;

@@ -38,6 +38,7 @@ const GROUPS: Readonly<Record<string, Loaders>> = {
   'Run a cluster:': {
     serve: async () => (await import('./cluster/serve.js')).serveCommand(),
     status: async () => (await import('./cluster/status.js')).statusCommand(),
+    'may-stop': async () => (await import('./cluster/may-stop.js')).mayStopCommand(),
     settings: async () => (await import('./cluster/settings.js')).settingsCommand(),
     members: async () => (await import('./cluster/members.js')).membersCommand(),
     'transfer-leader': async () => (await import('./cluster/members.js')).transferLeaderCommand(),

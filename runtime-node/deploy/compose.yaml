@@ -1,5 +1,7 @@
 # The three nodes of `npm start`, in containers. Clients find them on the same ports of 127.0.0.1.
 #   docker compose -f runtime-node/deploy/compose.yaml up --build --wait
+# Restart one node only when the others can do without it:
+#   docker compose exec node-1 wavetank may-stop http://127.0.0.1:2070 --wait 60000 && docker compose restart node-1
 # There is no TLS and no authentication, so the nodes warn. Other containers on their network can read and write everything.
 name: wavetank
 

@@ -39,3 +39,10 @@ export interface MemberAnswer {
   readonly lag: number | null;
   readonly lagPartition: number | null;
 }
+
+/** What `/v1/cluster/may-stop` answers. */
+export interface MayStopAnswer {
+  /** Whether every partition keeps its quorum without this node. */
+  readonly mayStop: boolean;
+  readonly reason: string;
+}

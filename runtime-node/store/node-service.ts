@@ -4,7 +4,7 @@
  */
 
 import { describeIdentity } from '../../core/actors/identity/status.js';
-import { whyNotServing } from '../../core/actors/reach.js';
+import { describeGroups, whyNotServing } from '../../core/actors/reach.js';
 import { clockStatusOf } from '../../core/clock/cluster-time.js';
 import { NO_NODE, type GroupId, type NodeId } from '../../core/machine/units.js';
 import type { AdminAnswer, AdminCommand, NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
@@ -29,6 +29,7 @@ import { RouteProvenance, type ApiBackend, type RouteHint } from './service/back
 import { STOPPING } from './session-drain.js';
 import type { NodeThreads } from './threads/threads.js';
 import { clusterVersionOf } from './upgrades/node-upgrade.js';
+import { groupsToJoin } from '../../core/node/readiness.js';
 
 const LOOK_EVERY_MS = 50;
 
@@ -68,6 +69,8 @@ export function createNodeService(
   let isLeaving = false;
   /** Whether every partition of this node had a leader once; a later election is no reason to take a node out of service. */
   let initialized = false;
+  /** Whether this node voted in all its partitions at the last look. */
+  let wasReady = false;
   let lookout: NodeJS.Timeout | undefined;
   /** The last hint for each partition: the same object as long as it says the same. */
   const hints = new Map<GroupId, RouteHint>();
@@ -82,11 +85,14 @@ export function createNodeService(
   /** Nobody may ask before the next election. */
   function lookForLeaders(): void {
     groups();
-    if (initialized) clearInterval(lookout);
+    if (initialized && whyNotReady() === undefined) clearInterval(lookout);
   }
 
   function ask(asked: NodeRequest): Promise<NodeAnswer> {
-    return host?.request(asked) ?? Promise.reject(new HostStopped('this node is still starting'));
+    return (
+      host?.request(asked) ??
+      Promise.reject(new HostStopped('this node is still starting; nothing was executed'))
+    );
   }
 
   function leaderOf(group: GroupId): NodeId {
@@ -134,7 +140,10 @@ export function createNodeService(
     const why = whyStalled(options, host) ?? whyNotServing(options, host.state(), host.now());
     if (why !== undefined) return why;
     groups();
-    return initialized ? undefined : 'it is starting: not every partition has had a leader since';
+    if (!initialized) return 'it is starting: not every partition has had a leader since';
+    const toJoin = groupsToJoin(options, host.state(), wasReady);
+    wasReady = toJoin.length === 0;
+    return wasReady ? undefined : `it is catching up, and has no vote yet in ${describeGroups(toJoin)}`;
   }
 
   function health(): HealthStatus {

@@ -11,7 +11,7 @@ import { createLinks, type Links } from './links.js';
 
 // From the package's own folder: this file runs as it is in tests, and built in programs.
 const PACKAGE = dirname(createRequire(import.meta.url).resolve('wavetank/package.json'));
-const MAIN = join(PACKAGE, 'dist/runtime-node/cli/main.js');
+export const MAIN = join(PACKAGE, 'dist/runtime-node/cli/main.js');
 
 export interface RealCluster {
   /** Base URLs by node, in the order of their ids: 1, 2, 3 … */

@@ -25,6 +25,7 @@ import {
   dropTask,
   finish,
   keep,
+  mayBeDone,
   nameOf,
   refusedAnswer,
   saveTask,
@@ -37,6 +38,7 @@ import { finalizeSurveyed, withUpgrades } from './upgrade.js';
 import { problemWithPlacementCommand, type PlacementCommand } from '../../messages/placement-admin.js';
 import { isPlaced, membersOfGroup } from '../group-rosters.js';
 import { whyMapMustWait } from '../previous-release.js';
+import { whyNeeded } from './may-stop.js';
 
 /** A client of this node asks. */
 export function adminRequested(turn: Turn, own: MembershipActor, token: number, command: AdminCommand): void {
@@ -217,7 +219,7 @@ export function forwardedAnswered(
 ): void {
   const task = taskNamed(turn, own, id);
   if (task?.stage.type !== 'Forwarded' || task.stage.to !== from) return;
-  if (answer === undefined) keep(turn, own, task, { type: 'Seek' });
+  if (answer === undefined) keep(turn, own, { ...task, isInDoubt: true }, { type: 'Seek' });
   else finish(turn, own, task, answer);
 }
 
@@ -234,7 +236,9 @@ function taskDue(turn: Turn, own: MembershipActor, task: AdminTask): void {
     case 'Seek':
       return pursue(turn, own, task);
     case 'Forwarded':
-      return now.monotonic >= stage.retryAt ? pursue(turn, own, task) : maintainAt(own, stage.retryAt);
+      return now.monotonic >= stage.retryAt
+        ? pursue(turn, own, { ...task, isInDoubt: true })
+        : maintainAt(own, stage.retryAt);
     case 'Survey':
       return surveyDue(turn, own, task, stage);
     case 'Transferring':
@@ -258,7 +262,13 @@ function surveyDue(turn: Turn, own: MembershipActor, task: AdminTask, stage: Sur
       membersReport(roster, reports, groupsOf(turn), wantedMembers(turn)),
       reports,
     );
-    const answer = { outcome: 'Done', reason: '', version: roster.version, report } as const;
+    const needed = whyNeeded(turn, own, reports);
+    const answer = {
+      outcome: 'Done',
+      reason: '',
+      version: roster.version,
+      report: needed === undefined ? report : { ...report, whyNeeded: needed },
+    } as const;
     if (!turn.isMuted || origin.type === 'Node') return finish(turn, own, task, answer);
     // A node that takes no part says why: perhaps no other node can say it.
     dropTask(own, task);
@@ -289,7 +299,7 @@ function giveUp(turn: Turn, own: MembershipActor, task: AdminTask, stage: AdminS
     const reason = `${left} of this node's groups could not be handed over within ${ms} ms: nobody else can lead them`;
     return finish(turn, own, task, { outcome: 'Unavailable', reason, version });
   }
-  const isUncertain = task.wrote || stage.type === 'Forwarded' || stage.type === 'Writing';
+  const isUncertain = mayBeDone(task) || (stage.type !== 'Seek' && stage.type !== 'Survey');
   const why =
     stage.type === 'Survey'
       ? describeMissing(turn, stage.reports)

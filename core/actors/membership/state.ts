@@ -68,6 +68,8 @@ export interface AdminTask {
   readonly stage: AdminStage;
   /** The change was written once, as far as is known: to find it done is a success of this request. */
   readonly wrote: boolean;
+  /** A leader had the request and gave no result, so it may have made the change. */
+  readonly isInDoubt?: true;
 }
 
 export type AdminOrigin =

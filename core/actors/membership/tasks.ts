@@ -55,7 +55,21 @@ export function refusedAnswer(turn: Turn, refusal: AdminRefusal, reason: string)
   return { outcome: 'Refused', refusal, reason, version: rosterOf(turn).version };
 }
 
-export function finish(turn: Turn, own: MembershipActor, task: AdminTask, given: AdminAnswer): void {
+/** Whether an earlier attempt may have made the change. */
+export function mayBeDone({ wrote, isInDoubt }: AdminTask): boolean {
+  return wrote || isInDoubt === true;
+}
+
+export function finish(turn: Turn, own: MembershipActor, task: AdminTask, last: AdminAnswer): void {
+  // `Unavailable` promises that nothing was done.
+  const given: AdminAnswer =
+    last.outcome === 'Unavailable' && mayBeDone(task)
+      ? {
+          ...last,
+          outcome: 'Unknown',
+          reason: `an earlier attempt may have done it; the last one failed: ${last.reason}`,
+        }
+      : last;
   dropTask(own, task);
   const { origin } = task;
   if (origin.type === 'Client') reply(turn, origin.token, given);

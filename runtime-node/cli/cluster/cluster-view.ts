@@ -24,8 +24,8 @@ export interface PartitionView {
   readonly term: number;
   /** By node. */
   readonly replicas: readonly ReplicaView[];
-  /** `differ` when two replicas applied the same entries and are not the same: that must never be. */
-  readonly agreement: 'agree' | 'catching up' | 'differ';
+  /** `differ` when two replicas applied the same entries and are not the same: that must never be. `no quorum` while no majority follows a leader. */
+  readonly agreement: 'agree' | 'catching up' | 'no quorum' | 'differ';
 }
 
 /** By number; partitions that no reached node knows are not there. */
@@ -50,15 +50,16 @@ function viewPartition(partition: number, unsorted: readonly ReplicaView[]): Par
   const reached = newest.find(({ role }) => role === 'leader')?.node;
   const told = newest.find((replica) => replicas.every(({ node }) => node !== replica.leader))?.leader;
   const leader = reached ?? told ?? 0;
-  return { partition, leader, term, replicas, agreement: agreementOf(replicas) };
+  return { partition, leader, term, replicas, agreement: agreementOf(replicas, leader) };
 }
 
-function agreementOf(replicas: readonly ReplicaView[]): PartitionView['agreement'] {
+function agreementOf(replicas: readonly ReplicaView[], leader: number): PartitionView['agreement'] {
   const digestAt = new Map<number, number>();
   for (const { applied, digest } of replicas) {
     const known = digestAt.get(applied);
     if (known !== undefined && known !== digest) return 'differ';
     digestAt.set(applied, digest);
   }
+  if (leader === 0) return 'no quorum';
   return digestAt.size <= 1 ? 'agree' : 'catching up';
 }

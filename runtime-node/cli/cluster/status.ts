@@ -34,7 +34,8 @@ export function statusCommand(): Command {
     .addHelpText(
       'after',
       `
-Partition 0 is the meta partition: it holds the list of members, and no keys of clients. "agree" means that replicas which applied the same entries have the same state. A partition's commit and applied index are shown
+Partition 0 is the meta partition: it holds the list of members, and no keys of clients. "agree" means that replicas which applied the same entries have the same state.
+"no quorum" means that no majority follows a leader; in an election that lasts a moment. A partition's commit and applied index are shown
 for each node that has a replica, in the order of the nodes. A cluster with key ranges or placed replicas also shows those, with sizes, load and moves.
 
 Exit codes: 0 every partition has a leader and no replicas differ, 1 otherwise, 2 bad arguments, 69 no node answers.
@@ -93,7 +94,7 @@ function describe(reports: readonly NodeReport[], partitions: readonly Partition
     const { node, pid, uptimeMs, cluster, version, dataFolder, clientAddress, peerAddress, voters } =
       report.status;
     const about = { node, pid, uptimeMs, cluster, version, dataFolder, clientAddress, peerAddress, voters };
-    const { clock, identity, warnings, clusterVersion, threads } = report.status;
+    const { clock, identity, warnings, clusterVersion, threads, notReady } = report.status;
     return {
       endpoint: report.endpoint,
       reachable: true,
@@ -103,6 +104,7 @@ function describe(reports: readonly NodeReport[], partitions: readonly Partition
       warnings,
       clusterVersion,
       threads,
+      notReady,
     };
   });
   return { nodes, partitions };
@@ -130,9 +132,9 @@ function render(reports: readonly NodeReport[], partitions: readonly PartitionVi
     join(replicas.map(({ keys }) => keys)),
     agreement === 'agree'
       ? pc.green(agreement)
-      : agreement === 'differ'
-        ? pc.red('DIFFER')
-        : pc.yellow(agreement),
+      : agreement === 'catching up'
+        ? pc.yellow(agreement)
+        : pc.red(agreement === 'differ' ? 'DIFFER' : agreement),
   ]);
   const nodeTable = `${table(['node', 'endpoint', 'pid', 'up', 'data'], nodes)}${whoWaits(reports)}${warningsOf(reports)}${pendingUpgrade(reports)}`;
   if (rows.length === 0 && reports.some(isRefusal)) return nodeTable;
@@ -164,13 +166,16 @@ function warningsOf(reports: readonly NodeReport[]): string {
   return lines.map((line) => `${pc.yellow(`warning: ${line}`)}\n`).join('');
 }
 
-/** Nodes that do not take part yet, and why. */
+/** Nodes that are not ready, and why. */
 function whoWaits(reports: readonly NodeReport[]): string {
   const reasons = reports.flatMap((report) => {
-    const identity = report.type === 'Reached' ? report.status.identity : undefined;
-    return identity === undefined || identity.phase === 'running' ? [] : [identity];
+    if (report.type !== 'Reached') return [];
+    const { node, identity, notReady } = report.status;
+    if (identity !== undefined && identity.phase !== 'running')
+      return [`${identity.phase}: ${identity.reason}`];
+    return notReady === undefined ? [] : [`node ${node} is not ready: ${notReady}`];
   });
-  return reasons.map(({ phase, reason }) => `${pc.yellow(`${phase}: ${reason}`)}\n`).join('');
+  return reasons.map((reason) => `${pc.yellow(reason)}\n`).join('');
 }
 
 function pendingUpgrade(reports: readonly NodeReport[]): string {

@@ -1,4 +1,5 @@
 # Drains and other evictions take one node at a time, so a majority stays.
+# A node counts as available only when it votes in all its partitions.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -30,8 +30,8 @@ spec:
       automountServiceAccountToken: false
       # Otherwise Kubernetes sets WAVETANK_… variables for the Services.
       enableServiceLinks: false
-      # At SIGTERM a node hands over its partitions and answers what is under way.
-      terminationGracePeriodSeconds: 30
+      # Covers preStop. At SIGTERM a node then hands over its partitions and answers what is under way.
+      terminationGracePeriodSeconds: 300
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -116,11 +116,15 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 3
-          # Services need a moment to stop sending new connections to a pod that is being deleted.
+          # Waits up to 4 minutes until the other nodes have a quorum without this one.
+          # Services then need a moment to stop sending new connections to a pod that is being deleted.
           lifecycle:
             preStop:
               exec:
-                command: [sleep, '5']
+                command:
+                  - sh
+                  - -c
+                  - wavetank may-stop "$WAVETANK_ADVERTISE_CLIENT" --ca "$WAVETANK_CERTS/ca.crt" --wait 240000; sleep 5
           # The caches are sized by the memory limit. There is no CPU limit: throttling delays heartbeats.
           resources:
             requests:

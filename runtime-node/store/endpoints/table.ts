@@ -22,6 +22,7 @@ import { DATA_ENDPOINTS } from './data.js';
 import { admin, type Endpoint, type GrpcMethod } from './endpoint.js';
 import { PARTITIONING_ENDPOINTS } from './partitioning.js';
 import * as outboxes from '../rest/outboxes.js';
+import { mayStopRoute } from '../rest/may-stop.js';
 
 export const ENDPOINTS: RouteTable<Endpoint> = {
   ...DATA_ENDPOINTS,
@@ -42,6 +43,7 @@ export const ENDPOINTS: RouteTable<Endpoint> = {
 
   'GET /livez': { ...needs('open'), rest: monitoring.liveRoute },
   'GET /readyz': { ...needs('open'), rest: monitoring.readyRoute },
+  'GET /v1/cluster/may-stop': { ...needs('open'), rest: mayStopRoute },
   'GET /': { ...needs('monitoring:read'), rest: monitoring.pageRoute },
   'GET /metrics': { ...needs('monitoring:read'), rest: monitoring.metricsRoute },
   'GET /v1/status': { ...needs('monitoring:read'), ...admin('query', (backend) => backend.status()) },

@@ -67,8 +67,17 @@ describe('the view of a partition', () => {
     expect(viewPartitions([follower])).toMatchObject([{ leader: 3, term: 3 }]);
   });
 
+  it('does not say that replicas without a leader catch up', () => {
+    const reports = [report(1, [{ group: 1 }]), report(2, [{ group: 1, applied: 6 }])];
+
+    expect(viewPartitions(reports)[0]?.agreement).toBe('no quorum');
+  });
+
   it('finds replicas that applied the same and differ, and only those', () => {
-    const one = report(1, [{ group: 1 }, { group: 2 }, { group: 3 }]);
+    const one = report(
+      1,
+      [1, 2, 3].map((group) => ({ group, role: 'leader' })),
+    );
     const two = report(2, [{ group: 1 }, { group: 2, applied: 6, digest: 98 }, { group: 3, digest: 98 }]);
 
     expect(viewPartitions([one, two]).map(({ agreement }) => agreement)).toEqual([

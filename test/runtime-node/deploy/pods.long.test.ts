@@ -153,6 +153,19 @@ it('the probes need no credentials, and all else does', async () => {
   expect((await ask(1, '/metrics')).status).toBe(401);
 });
 
+it('the hook before a stop asks its node whether it may stop', async () => {
+  const pod = set.spec.template.spec;
+  const [shell, flag, line] = pod.containers[0].lifecycle.preStop.exec.command;
+  const programs = `wavetank() { "${process.execPath}" "${MAIN}" "$@"; }; sleep() { :; }; `;
+
+  const { stdout } = await run(shell, [flag, programs + line], { env: processOf(pod, 'hook', 1).env });
+
+  expect(stdout).toMatch(/^yes/);
+  expect(Number(/--wait (\d+)/.exec(line)?.[1])).toBeLessThan(
+    1_000 * (pod.terminationGracePeriodSeconds - 30),
+  );
+});
+
 it('the certificates have the names under which clients, jobs and Prometheus come', async () => {
   const [{ targets }] = documentsOf('monitoring/prometheus.yaml')[0].scrape_configs[0].static_configs;
   const names = [

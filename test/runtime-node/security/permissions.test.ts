@@ -332,7 +332,7 @@ it.each([
   ]);
 });
 
-const PROBES = ['GET /livez', 'GET /readyz', '/grpc.health.v1.Health/Check'];
+const PROBES = ['GET /livez', 'GET /readyz', 'GET /v1/cluster/may-stop', '/grpc.health.v1.Health/Check'];
 const FOR_EVERY_USER = [
   ...['/v1/cluster/routing', '/v1/ranges', '/v1/access/self'].map((path) => `GET ${path}`),
   ...['/Cluster/GetRanges', '/Cluster/GetRoutingMetadata', '/grpc.health.v1.Health/Watch'],

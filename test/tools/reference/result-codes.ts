@@ -17,9 +17,11 @@ import { ERROR_NAMES } from '../../../runtime-node/support/problem.js';
 import { code, page, table } from './markdown.js';
 
 const FAILURES = {
-  errored: 'The node could not execute the request.',
+  errored:
+    'The node could not finish the request. A commit may have taken effect, and so may a request whose reason ends with `; whether it took effect is not known`.',
   invalidInput: 'The request is not valid. Nothing was done.',
-  mustRetry: 'Send the request again. A write may have taken effect, so keep its operation id.',
+  mustRetry:
+    'Send the request again. A write may have taken effect, so keep its operation id. The writes of a batch have none: read their keys first.',
 };
 
 const KEYS: Record<keyof typeof KeyValueCode, string> = {

@@ -328,6 +328,25 @@ export const MEMBERSHIP: readonly Bug[] = [
     ),
   ),
   membership(
+    'ready-without-vote',
+    'a node is ready before it votes in its partitions',
+    edit('core/node/readiness.ts', '!hasJoined(radixGet(state.groups, group), member)', 'false'),
+  ),
+  membership(
+    'stop-counts-on-empty-node',
+    'a node may stop although another one has just lost its disk',
+    edit(
+      'core/actors/membership/may-stop.ts',
+      '!isMuted && !leaving.includes(node)',
+      '!leaving.includes(node)',
+    ),
+  ),
+  membership(
+    'forwarded-change-denied',
+    'a change that a leader has not answered is said not to be done',
+    edit('core/actors/membership/tasks.ts', 'wrote || isInDoubt === true', 'wrote'),
+  ),
+  membership(
     'change-settled-too-late',
     'what a change of members makes due comes about after the turn has looked at what is committed',
     edit('core/actors/consensus/settle.ts', '  settleMembers(opened.raftTurn);\n', ''),

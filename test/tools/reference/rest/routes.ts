@@ -9,7 +9,11 @@
  */
 
 import type { UpgradeAnswer } from '../../../../runtime-node/client/upgrade-client.js';
-import type { ChangeAnswer, MembersAnswer } from '../../../../runtime-node/protocol/member-answers.js';
+import type {
+  ChangeAnswer,
+  MayStopAnswer,
+  MembersAnswer,
+} from '../../../../runtime-node/protocol/member-answers.js';
 import type { PlacementReport } from '../../../../runtime-node/protocol/placement-report.js';
 import type {
   CompactAnswer,
@@ -138,8 +142,10 @@ export interface Routes {
 
   /** Check that the process responds. @group Monitoring @media text/plain */
   'GET /livez': object;
-  /** Check that the node takes requests. @media text/plain @status 503 */
+  /** Check that the node takes requests and votes in all its partitions. @media text/plain @status 503 */
   'GET /readyz': object;
+  /** Check that every partition keeps its quorum if this node stops now. @status 503 */
+  'GET /v1/cluster/may-stop': { answer: MayStopAnswer };
   /** Read the metrics, in the text format of Prometheus. @media text/plain */
   'GET /metrics': object;
   /** Read the state of the node and its partitions. */

@@ -1,0 +1,67 @@
+/** Whether this node may stop: each group in which it votes must keep a quorum of voters that take part and are up to date. */
+
+import type { GroupId, NodeId } from '../../machine/units.js';
+import { nodeOfMember } from '../../placement/member-id.js';
+import { memberOf, nameNodes } from '../../placement/roster.js';
+import { majorityOf } from '../../raft/configuration.js';
+import { membersOfGroup } from '../group-rosters.js';
+import type { Turn } from '../turn.js';
+import { isHosted } from '../views.js';
+import { newestReports, type Led } from './admin-rules.js';
+import type { MembershipActor, MemberSurvey } from './state.js';
+import { groupsOf } from './survey.js';
+
+/** Why this node must keep running, by the answers to a survey; undefined if it may stop. */
+export function whyNeeded(
+  turn: Turn,
+  own: MembershipActor,
+  surveys: readonly MemberSurvey[],
+): string | undefined {
+  const led = newestReports(surveys);
+  const leaving = own.state.leaving.filter(({ until }) => until > turn.now.monotonic).map(({ node }) => node);
+  // A node with a new disk answers too, and the leader still remembers what the old disk had.
+  const staying = surveys
+    .filter(({ node, isMuted }) => !isMuted && !leaving.includes(node))
+    .map(({ node }) => node);
+  const [first, ...others] = groupsOf(turn).flatMap((group) => {
+    const problem = problemIn(turn, group, led.get(group), staying);
+    return problem === undefined ? [] : [`partition ${group} ${problem}`];
+  });
+  return others.length === 0 ? first : `${first} (${others.length + 1} partitions need this node)`;
+}
+
+function problemIn(
+  turn: Turn,
+  group: GroupId,
+  led: Led | undefined,
+  staying: readonly NodeId[],
+): string | undefined {
+  const self = turn.options.node;
+  const isOwn = isHosted(turn, group) || memberOf(membersOfGroup(turn, group), self) !== undefined;
+  if (led === undefined) return isOwn ? 'has no leader' : undefined;
+  const { voters, outgoing, committed } = led.report;
+  if (!committed && isOwn) return 'is changing its leader or its members';
+  for (const half of [voters, outgoing]) {
+    if (!half.includes(self)) continue;
+    const others = half.filter((node) => node !== self);
+    const quorum = majorityOf(half.length);
+    if (others.length < quorum) return 'has fewer than 3 voters, so it needs each of them';
+    const missing = others.filter((node) => !canBeCountedOn(turn, node, led, staying));
+    if (others.length - missing.length < quorum)
+      return `would lose its quorum: wait for ${nameNodes(missing.map(nodeOfMember))} to run and catch up`;
+  }
+  return undefined;
+}
+
+function canBeCountedOn(
+  { options }: Turn,
+  node: NodeId,
+  { leader, report }: Led,
+  staying: readonly NodeId[],
+): boolean {
+  if (!staying.includes(node)) return false;
+  if (node === leader) return true;
+  const peer = report.peers.find((one) => one.node === node);
+  if (peer === undefined || peer.heardMsAgo > 2 * options.electionTimeoutMs) return false;
+  return peer.match > 0 && report.lastIndex - peer.match <= options.maxPromotionLag;
+}

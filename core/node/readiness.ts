@@ -1,0 +1,37 @@
+/**
+ * The partitions in which a node does not count yet. Operators stop the next node when this one is ready, so it must not be ready before
+ * its votes count: it is then a voter of a committed configuration, and of both halves of a joint one.
+ */
+
+import { radixGet } from '../collections/radix-array.js';
+import type { GroupId } from '../machine/units.js';
+import { rosterOfPartition } from '../placement/group-roster.js';
+import { partitionRecord, partitionsOf } from '../placement/partition-map.js';
+import { foundingRoster, memberOfNode, META_GROUP, type Member } from '../placement/roster.js';
+import { isJoint, isMember } from '../raft/configuration.js';
+import type { NodeOptions } from '../settings/options.js';
+import type { GroupState, NodeState } from './state.js';
+import { mapOfNode } from './status.js';
+
+/**
+ * @param wasReady leaves out the replicas that moves and splits bring. Their data has its quorum elsewhere meanwhile, and one split would
+ * otherwise take all nodes out of service at once.
+ */
+export function groupsToJoin(options: NodeOptions, state: NodeState, wasReady: boolean): readonly GroupId[] {
+  const roster = state.membership.roster ?? foundingRoster(options);
+  const map = mapOfNode(options, state);
+  return [...(options.meta ? [META_GROUP] : []), ...partitionsOf(map)].filter((group) => {
+    const record = partitionRecord(map, group);
+    if (wasReady && (group > options.partitions || (record?.replicas.length ?? 0) > 0)) return false;
+    const member = memberOfNode(rosterOfPartition(roster, record, []), options.node);
+    return member !== undefined && !hasJoined(radixGet(state.groups, group), member);
+  });
+}
+
+/** A member that was added as a learner never votes, so it only needs the data. */
+function hasJoined(group: GroupState | undefined, { node, role }: Member): boolean {
+  const config = group?.raft.configs.findLast(({ index }) => index <= group.partition.applied)?.config;
+  if (config === undefined) return false;
+  if (role !== 'voter') return isMember(config, node);
+  return config.voters.includes(node) && (!isJoint(config) || config.outgoing.includes(node));
+}
