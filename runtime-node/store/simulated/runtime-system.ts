@@ -12,6 +12,8 @@ const TUNINGS = [
   {},
   { snapshotEveryEntries: 20, keepEntries: 5, snapshotChunkBytes: 1_024, separateValuesFrom: 64 },
 ];
+/** Nodes give up before their clients do, and so answer that an outcome is unknown. */
+const IMPATIENT = { requestTimeoutMs: 600, forwardTimeoutMs: 300 };
 const TIMEOUTS_MS = [1_500, 4_000, 10_000];
 
 export async function runtimeSystem(): Promise<ProcessSystem> {
@@ -28,7 +30,10 @@ export async function runtimeSystem(): Promise<ProcessSystem> {
     paceMs: PACE_MS,
     env: (below) => ({
       WAVETANK_PARTITIONS: String(1 + below('partitions', 3)),
-      WAVETANK_TUNING: JSON.stringify(TUNINGS[below('tuning', TUNINGS.length)]),
+      WAVETANK_TUNING: JSON.stringify({
+        ...TUNINGS[below('tuning', TUNINGS.length)],
+        ...(below('patience', 3) > 0 && IMPATIENT),
+      }),
       TIMEOUT_MS: String(TIMEOUTS_MS[below('timeout', TIMEOUTS_MS.length)]),
     }),
     watch: () => watchClients(Object.keys(clients)),
