@@ -57,7 +57,8 @@ function isExpected(error: unknown): error is { readonly isOutcomeUnknown: boole
   // A script or a session ends with its node. The history shows whether the flag is right.
   if (error.code === 'errored' && error.operation.startsWith('Script')) return !/line \d/.test(error.reason);
   return (
-    codes.includes(error.code) || (error.code === 'errored' && error.reason.includes('no such transaction'))
+    codes.includes(error.code) ||
+    (error.code === 'errored' && /no such transaction|no record of the transaction/.test(error.reason))
   );
 }
 
