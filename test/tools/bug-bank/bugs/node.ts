@@ -97,7 +97,7 @@ export const NODE: readonly Bug[] = [
     'whoever waits at a deposed leader is told that the write was refused',
     edit(
       PROPOSALS,
-      "const result = tryAgain(opened, 'leadership was lost before the write was committed');",
+      'const result = tryAgain(opened, LEFT_IN_LOG);',
       "const result: ForwardResult = { type: 'Executed', outcome: { code: 1, revision: 0, value: null, lastModified: { node: 0, wall: 0, counter: 0 } }, index: opened.partition.applied };",
     ),
   ),
