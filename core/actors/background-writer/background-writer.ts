@@ -95,6 +95,7 @@ export function receive(turn: Turn, own: BackgroundWriter, message: ToBackground
 
 function readCompleted(turn: Turn, own: BackgroundWriter, read: number, value: Stored | undefined): void {
   const probe = takeProbe(own, read);
+  if (probe?.isCancelled === true) return;
   if (probe?.supply !== undefined) return supplyRead(turn, own, probe.supply, value);
   if (probe !== undefined) return recordChecked(turn, own, probe.group, probe.index, value);
   const result = valueRead(turn, own, read, value);

@@ -380,7 +380,10 @@ export function valuesReplaced(
   });
   if (held.root !== undefined) values.byUse = radixFilter(values.byUse, (place) => place.group !== group);
   radixForEach(loading, (read) => void (values.loads = radixDelete(values.loads, read)));
-  if (values.probes !== undefined) values.probes = values.probes.filter((probe) => probe.group !== group);
+  if (values.probes !== undefined)
+    values.probes = values.probes.map((probe) =>
+      probe.group === group ? { ...probe, isCancelled: true } : probe,
+    );
   values.groups = radixSet(values.groups, group, emptyGroupValues(generation, write));
 }
 

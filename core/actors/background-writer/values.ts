@@ -91,6 +91,8 @@ export interface Damage {
 export interface Probe extends ValuePlace {
   readonly read: number;
   readonly supply?: Supply;
+  /** Its state is replaced or gone. The read still counts towards the limit. */
+  readonly isCancelled?: true;
 }
 
 /** The request of a peer for a record. */
