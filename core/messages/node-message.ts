@@ -253,6 +253,8 @@ export interface SurveyAnswer {
   /** Where they were asked for: the cluster version on its disk, and the newest that its program knows. Absent from both releases 0.1.0. */
   readonly clusterVersion?: number;
   readonly newestVersion?: number;
+  /** The groups in which it waits for a copy of the state. Absent for none. */
+  readonly damagedGroups?: readonly GroupId[];
 }
 
 /** An administrative command, handed on to the node that is believed to lead the group that it concerns. */

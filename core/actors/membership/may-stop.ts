@@ -20,11 +20,13 @@ export function whyNeeded(
   const led = newestReports(surveys);
   const leaving = own.state.leaving.filter(({ until }) => until > turn.now.monotonic).map(({ node }) => node);
   // A node with a new disk answers too, and the leader still remembers what the old disk had.
-  const staying = surveys
-    .filter(({ node, isMuted }) => !isMuted && !leaving.includes(node))
-    .map(({ node }) => node);
+  const staying = surveys.filter(({ node, isMuted }) => !isMuted && !leaving.includes(node));
   const [first, ...others] = groupsOf(turn).flatMap((group) => {
-    const problem = problemIn(turn, group, led.get(group), staying);
+    // A replica without a state votes, but this node may have the only copy that can repair it.
+    const sound = staying
+      .filter(({ damagedGroups = [] }) => !damagedGroups.includes(group))
+      .map(({ node }) => node);
+    const problem = problemIn(turn, group, led.get(group), sound);
     return problem === undefined ? [] : [`partition ${group} ${problem}`];
   });
   return others.length === 0 ? first : `${first} (${others.length + 1} partitions need this node)`;

@@ -103,6 +103,7 @@ export interface MemberSurvey {
   readonly upgrade?: UpgradePhase;
   readonly clusterVersion?: number;
   readonly newestVersion?: number;
+  readonly damagedGroups?: readonly GroupId[];
 }
 
 /** Whether this node hands over what it leads. */

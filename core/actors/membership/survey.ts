@@ -5,6 +5,8 @@ import type { GroupReport } from '../../messages/admin.js';
 import type { SurveyAnswer, SurveyAsk } from '../../messages/node-message.js';
 import { listed, META_GROUP } from '../../placement/roster.js';
 import { newestOf } from '../../raft/state.js';
+import { isEnabled } from '../../versions/cluster-version.js';
+import { needsCopy } from '../damage.js';
 import { sendAtOnce } from '../outbox.js';
 import type { Turn } from '../turn.js';
 import { forEachGroup, leaderOf, mapOf, memberHeardAt, rosterOf } from '../views.js';
@@ -54,12 +56,17 @@ function informed(turn: Turn): ReadonlySet<NodeId> {
 
 export function surveyAsked(turn: Turn, from: NodeId, { survey, asksVersions }: SurveyAsk): void {
   const { isMuted } = turn;
+  const damagedGroups: GroupId[] = [];
+  forEachGroup(turn, (view) => {
+    if (needsCopy(turn, view)) damagedGroups.push(view.raft.group);
+  });
   sendAtOnce(turn, from, {
     type: 'SurveyAnswer',
     survey,
     groups: reportLed(turn),
     isMuted,
     ...reportedUpgrade(turn, asksVersions === true),
+    ...(damagedGroups.length > 0 && isEnabled(turn, 'repair') && { damagedGroups }),
   });
 }
 
@@ -70,10 +77,17 @@ export function surveyAnswered(turn: Turn, own: MembershipActor, from: NodeId, m
   const { stage } = task;
   if (String(stage.number) !== survey) return;
   const others = stage.reports.filter((report) => report.node !== from);
-  const { groups, isMuted, upgrade, clusterVersion, newestVersion } = message;
+  const { groups, isMuted, upgrade, clusterVersion, newestVersion, damagedGroups } = message;
   const versions = clusterVersion !== undefined &&
     newestVersion !== undefined && { clusterVersion, newestVersion };
-  const report = { node: from, groups, isMuted, ...(upgrade && { upgrade }), ...versions };
+  const report = {
+    node: from,
+    groups,
+    isMuted,
+    ...(upgrade && { upgrade }),
+    ...versions,
+    ...(damagedGroups && { damagedGroups }),
+  };
   keep(turn, own, task, { ...stage, reports: [...others, report] });
   // Maintenance decides what follows from the answers, so that one place does it.
   maintainAt(own, turn.now.monotonic);

@@ -76,6 +76,7 @@ const SURVEY_ANSWER = message<SurveyAnswer>('SurveyAnswer', {
   upgrade: optional(choice(4, ['pending', 'finalized'], 1)),
   clusterVersion: optional(unsigned(5)), // If requested: the cluster version on its disk, and the newest that its program knows.
   newestVersion: optional(unsigned(6)),
+  damagedGroups: optional(list(7)), // The groups in which the sender waits for a copy of the state.
 });
 
 /** A node that joins. */

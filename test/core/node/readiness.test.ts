@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
+import { withDamagedChunks } from '../../../core/actors/background-writer/journal.js';
 import { groupsToJoin } from '../../../core/node/readiness.js';
 import { nodeId } from '../../../core/machine/units.js';
 import { nodeOfMember } from '../../../core/placement/member-id.js';
@@ -80,6 +81,24 @@ describe('a node may stop', () => {
     placed.cluster.restart(wiped, []);
 
     expect(whyNeeded(placed, (wiped % 3) + 1)).toContain(`wait for node ${wiped}`);
+  });
+
+  it('not while another one waits for a copy of a damaged state', () => {
+    const placed = started(3, { snapshotEveryEntries: 1, snapshotPercentOfRecords: 0 });
+    placed.call(1, set('k', 'v'));
+    placed.pass(200);
+    placed.loses = ({ message }) => /CopyAsk|SnapshotChunk/.test(message.type);
+    const kept = placed.cluster
+      .node(3)
+      .stored.filter(({ key }) => !key.startsWith('group/00000001/snapshot/'));
+    placed.cluster.restart(3, withDamagedChunks(kept));
+    placed.pass(2_000);
+
+    expect(whyNeeded(placed, 1)).toMatch(/^partition 1 .* wait for node 3/);
+
+    placed.loses = () => false;
+    placed.pass(2_000);
+    expect(whyNeeded(placed, 1)).toBeUndefined();
   });
 
   it('not while another one hands over', () => {

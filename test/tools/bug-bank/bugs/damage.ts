@@ -21,6 +21,11 @@ export const DAMAGE_REPAIR: readonly Bug[] = [
     edit(REPAIR, "if (!isEnabled(turn, 'repair')) return;", 'if (failures < 0) return;'),
   ),
   bug(
+    'stop-counts-on-lost-state',
+    'a node may stop although another one waits for a copy of its state',
+    edit('core/actors/membership/may-stop.ts', '!damagedGroups.includes(group)', 'damagedGroups.length >= 0'),
+  ),
+  bug(
     'repair-not-compared',
     'a replica stores whatever a peer gives for a record',
     edit(
