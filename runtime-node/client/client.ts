@@ -1,6 +1,5 @@
 /** The client: locks, key/values, sequences, holds, transactions and scripts, over whatever port its requests go. */
 
-import type { Added } from '../../core/machine/added.js';
 import { createEntities, type ApplicationEntities, type Entities } from './entities.js';
 import { createHistoryHolds, type HistoryHolds } from './history-holds.js';
 import { createHolds, type Holds } from './holds.js';
@@ -46,20 +45,12 @@ export interface CommonOptions {
  * Locks, key/values, sequences, holds, transactions and scripts: of a cluster (`createClient`), or of a node in this process
  * (`startEmbedded`).
  */
-export interface WavetankClient
-  extends
-    Transactions,
-    Scripts,
-    Entities,
-    Partitioning,
-    AsyncDisposable,
-    Added<{
-      readonly historyHolds: HistoryHolds;
-    }> {
+export interface WavetankClient extends Transactions, Scripts, Entities, Partitioning, AsyncDisposable {
   readonly locks: Locks;
   readonly keys: Keys;
   readonly sequences: Sequences;
   readonly holds: Holds;
+  readonly historyHolds: HistoryHolds;
   /** Closes all connections. Calls that are under way end with the code `closed`. It may be called again. */
   close(): Promise<void>;
 }

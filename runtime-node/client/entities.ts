@@ -17,24 +17,28 @@ import { atOf, type Moment } from './values.js';
 import { followEvents, followIds, type EventPage, type PublishedEvent } from '../protocol/entity-pages.js';
 
 /** The client's method for entities. It gains no members, so a test can write one by hand. */
-export type Entities = Added<{
+export interface Entities {
   /** One entity. It exists from its first message on; every node must host its type. */
   entity<State, Message, Reply>(
     type: Entity<State, Message, Reply>,
     id: string,
   ): EntityClient<State, Message, Reply>;
-}>;
+}
 
 /** The same with subscriptions and lists. */
-export type ApplicationEntities = Added<{
+export interface ApplicationEntities
+  extends
+    Entities,
+    Added<{
+      /** The ids of the entities of a type that have a state, in no order. One that is created or destroyed meanwhile may be missing. */
+      list(type: AnyEntity, options?: CallOptions & { readonly prefix?: string }): AsyncIterable<string>;
+    }> {
   /** One entity. It exists from its first message on; every node must host its type. */
   entity<State, Message, Reply, Event = unknown>(
     type: Entity<State, Message, Reply, Event>,
     id: string,
   ): EntityHandle<State, Message, Reply, Event>;
-  /** The ids of the entities of a type that have a state, in no order. One that is created or destroyed meanwhile may be missing. */
-  list(type: AnyEntity, options?: CallOptions & { readonly prefix?: string }): AsyncIterable<string>;
-}>;
+}
 
 /** Sends messages to one entity, and reads its state. It gains no members, so a test can write one by hand. */
 export interface EntityClient<State, Message, Reply> {

@@ -1,6 +1,5 @@
 /** Key/values, one at a time: reads, writes with conditions, times to live; with helpers for text and JSON. */
 
-import type { Added } from '../../core/machine/added.js';
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import { KeyValueCode, type KeyValueOutcome, type Value } from '../../core/operations/command.js';
 import type { WatchScope } from '../../core/watches/frames.js';
@@ -75,17 +74,7 @@ export interface KeyValue extends KeyInfo {
  * console.log(await keys.exists('users/99'), await keys.get('users/99')); //=> false undefined
  * ```
  */
-export interface Keys
-  extends
-    ManyKeys,
-    Ranges,
-    Added<{
-      /**
-       * The changes of persistent keys; a text is a prefix. The watch begins to open at once, and resumes by itself. If no node has the
-       * missed changes any more, the iteration throws `historyUnavailable`.
-       */
-      watch(scope: string | WatchScope, options?: WatchOptions): Watch;
-    }> {
+export interface Keys extends ManyKeys, Ranges {
   /** @throws WavetankError */
   set(key: string, value: ValueInput, options?: SetOptions): Promise<SetResult>;
   /** As JSON text; `undefined` has none, and is refused. @throws TypeError, WavetankError */
@@ -104,6 +93,11 @@ export interface Keys
   delete(key: string, options?: SpaceOptions): Promise<DeleteResult>;
   /** Gives a key that lives a new time to live, from now, which may be shorter than what is left of the old one. */
   extend(key: string, expiresMs: number, options?: SpaceOptions): Promise<ExtendResult>;
+  /**
+   * The changes of persistent keys; a text is a prefix. The watch begins to open at once, and resumes by itself. If no node has the
+   * missed changes any more, the iteration throws `historyUnavailable`.
+   */
+  watch(scope: string | WatchScope, options?: WatchOptions): Watch;
 }
 
 export function createKeys(port: ClientPort, timeoutMs: number): Keys {

@@ -1,6 +1,5 @@
 /** Key ranges and the placement of replicas. */
 
-import type { Added } from '../../core/machine/added.js';
 import type { ChangeAnswer } from '../protocol/member-answers.js';
 import type { PlacementReport } from '../protocol/placement-report.js';
 import type {
@@ -39,7 +38,7 @@ export interface ReplicaMove {
  * console.log(keySpaces[0]?.descriptors.map(({ startKey }) => startKey)); //=> [ null, 'users/30' ]
  * ```
  */
-export type Partitioning = Added<{
+export interface Partitioning {
   /** From now on the keys of this space are placed by ranges. No key moves. */
   registerKeyRange(keySpace: string, options?: AdminOptions): Promise<RegisterAnswer>;
   /** The space is placed by its hash again. Its keys move back to one partition first. */
@@ -64,7 +63,7 @@ export type Partitioning = Added<{
   ): Promise<ReplicationFactorAnswer>;
   /** The outcome is `Done` when the move is agreed. The report shows the partition as `Moving` until the data has followed. */
   moveReplica(move: ReplicaMove, options?: AdminOptions): Promise<ChangeAnswer>;
-}>;
+}
 
 /** Longer than a node waits by default (`rangeCommandTimeoutMs`), so that it is the one to say what is wrong. */
 const MOVE_TIMEOUT_MS = 60_000;

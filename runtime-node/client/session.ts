@@ -5,7 +5,6 @@
  * of a commit can be unknown.
  */
 
-import type { Added } from '../../core/machine/added.js';
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import type { CommitRefusal } from '../../core/operations/commit-refusal.js';
 import type { LockNeed } from '../../core/operations/transaction-command.js';
@@ -38,22 +37,17 @@ export type SessionState = 'open' | 'committed' | 'rolledBack' | 'aborted' | 'un
  * transaction, and then fails with `alreadyLocked`. An optimistic session locks nothing. Both kinds check all their reads at
  * the commit, also those that found no key. If a read is out of date, `commit` fails with `aborted` and writes nothing.
  */
-export interface Session
-  extends
-    SessionKeys,
-    AsyncDisposable,
-    Added<{
-      /**
-       * Sets all keys, or none if a condition does not hold. It reads all keys first. If a write fails after that, the session is rolled back.
-       *
-       * @throws WavetankError
-       */
-      setAll(items: readonly SetItem[], options?: CallOptions): Promise<SetAllResult>;
-    }> {
+export interface Session extends SessionKeys, AsyncDisposable {
   readonly id: Timestamp;
   readonly state: SessionState;
   /** The `lastModified` of all its writes, once it is committed; undefined if it wrote no persistent key. */
   readonly commitTimestamp?: Timestamp | undefined;
+  /**
+   * Sets all keys, or none if a condition does not hold. It reads all keys first. If a write fails after that, the session is rolled back.
+   *
+   * @throws WavetankError
+   */
+  setAll(items: readonly SetItem[], options?: CallOptions): Promise<SetAllResult>;
   /** Exclusive, until the session ends. @throws WavetankError */
   lock(key: string, options?: SessionLockOptions): Promise<void>;
   /** All keys of a bucket, also those that are not there. A key space that is placed by ranges needs `lockRange`. @throws WavetankError */

@@ -1,7 +1,7 @@
 /** Entities as a class, a wrapper and a double, and code that reads options and definitions. */
 
 import { dataCodec, defineEntity, startEmbedded, type Entity, type EntityContext } from 'wavetank';
-import type { EntityClient } from 'wavetank/client';
+import type { EntityClient, WavetankClient } from 'wavetank/client';
 import type { ServerOptions } from 'wavetank/runtime-node';
 import { always, eventually, sometimes, type Definition } from 'wavetank/sim';
 
@@ -47,3 +47,10 @@ const names = definition.properties({ always, sometimes, eventually }).map(({ na
 console.log(
   [...replies, await handle.ask(0), options.entities?.map(({ version }) => version), ...names].join(' '),
 );
+
+// A type of the program's own names the members that it needs.
+interface Store {
+  entity: WavetankClient['entity'];
+  keys: { watch(prefix: string): unknown };
+}
+export const storeOf = (client: WavetankClient): Store => client;

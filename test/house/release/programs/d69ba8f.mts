@@ -1,6 +1,6 @@
 /** Wrappers of a client, of its keys and of an embedded node. */
 
-import { createClient, type Keys, type Session, type WavetankClient } from 'wavetank/client';
+import { createClient, type Keys, type WavetankClient } from 'wavetank/client';
 import { startEmbedded, type EmbeddedNode } from 'wavetank/embedded';
 
 const prefixed = (keys: Keys): Keys => ({ ...keys, set: (key, ...rest) => keys.set(`app/${key}`, ...rest) });
@@ -15,10 +15,3 @@ client = wrapClient(client);
 await client.keys.set('a', 'real');
 console.log(await node.keys.getText('app/app/a'), await double.getText('a'));
 await node.close();
-
-// A complete double of this release has none of the later members.
-export const keysDouble = (keys: Omit<Keys, 'watch'>): Keys => keys;
-export const sessionDouble = (session: Omit<Session, 'setAll'>): Session => session;
-export const clientDouble = (
-  members: Omit<WavetankClient, 'entity' | 'historyHolds' | 'registerKeyRange'>,
-): WavetankClient => members;
