@@ -40,6 +40,7 @@ const REFUSED = [
   'POST /v1/cluster/placement/move',
   'POST /v1/cluster/transfer',
   'POST /v1/cluster/leave',
+  'GET /v1/cluster/may-stop',
 ];
 
 /** The server reads some fields only when others have these values. */
