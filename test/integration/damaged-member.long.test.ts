@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
 import { createClient } from '../../runtime-node/client/index.js';
+import { defined } from '../defined.js';
 import { createRealCluster, type RealCluster } from './real-cluster.js';
 
 const NODES = [1, 2, 3];
@@ -80,7 +81,7 @@ async function expectHealed() {
       expect([await metric(node, 'damaged_'), await metric(node, 'ready')]).toEqual([0, 1]);
       expect(new Set(await Promise.all(NODES.map(digestsOf))).size).toBe(1);
     }, PATIENCE);
-    await using own = createClient({ endpoints: [cluster.endpoints[node - 1]!], timeoutMs: 60_000 });
+    await using own = createClient({ endpoints: [defined(cluster.endpoints[node - 1])], timeoutMs: 60_000 });
     for (const key of KEYS) {
       const all = Array.from({ length: REVISIONS }, (_, revision) => valueOf(key, revision));
       expect(

@@ -154,15 +154,17 @@ describe('a revision for which a key has no room any more', () => {
     expect(pagesOf(node)).toEqual([]);
   });
 
-  it('halts the node where the disk gives another page', () => {
+  it('is read again, and not answered, when the disk does not give its page', () => {
     const node = ready();
     write(node, 60);
-    ask(node, revision(5));
+    const asked = ask(node, revision(5));
     const [under] = node.reading;
 
     const effects = node.turn({ type: 'ReadCompleted', read: under?.read ?? -1, value: undefined });
 
-    expect(effectsOf(effects, 'Halt')[0]?.reason).toContain('is gone');
+    expect(effectsOf(effects, 'Halt')).toEqual([]);
+    expect(effectsOf(effects, 'Read').map(({ key }) => key)).toEqual([under?.key]);
+    expect(node.answers.has(asked)).toBe(false);
   });
 });
 

@@ -13,6 +13,7 @@ import { KeyValueCode, SetFlag, type ClientCall } from '../../../core/operations
 import { FIRST_BLOCK, FIRST_LEAF_PAGE } from '../../../core/partition/mvcc/archived-revisions.js';
 import type { FullNodeOptions } from '../../../core/settings/options.js';
 import { decodeNodeMessage, encodeNodeMessage } from '../../../core/wire/messages/node-message.js';
+import { defined } from '../../defined.js';
 import { coldKeys, newToken } from './kept-apart.js';
 import {
   get,
@@ -58,9 +59,9 @@ function filled(options: Partial<FullNodeOptions>, size = 3) {
 
 /** Damages the newest record with this text, and gives its key. */
 function damage(node: TestNode, text: string) {
-  const { key } = node.stored.findLast(
-    ({ value }) => value.type === 'Value' && Buffer.from(value.bytes).includes(text),
-  )!;
+  const { key } = defined(
+    node.stored.findLast(({ value }) => value.type === 'Value' && Buffer.from(value.bytes).includes(text)),
+  );
   node.disk.set(key, DAMAGED_VALUE);
   return key;
 }
@@ -71,7 +72,7 @@ const damaged = ({ stored }: TestNode) =>
   stored.filter(({ value }) => value === DAMAGED_VALUE || value === DAMAGED_CHUNK).map(({ key }) => key);
 const readAll = (cluster: TestCluster, filter?: Filter) =>
   KEYS.map((key) => textOf(answerOf(cluster, get(key), filter)));
-const valuesOf = ({ state }: TestNode) => radixGet(state.values!.groups, 1)!;
+const valuesOf = ({ state }: TestNode) => defined(radixGet(defined(state.values).groups, 1));
 
 function loseState(cluster: TestCluster, { id, stored }: TestNode, group = 1) {
   cluster.restart(
@@ -100,7 +101,7 @@ describe.each([
     const nodes = cluster.ids.map(cluster.node);
     const before = nodes.map(({ stored }) => stored);
 
-    nodes.forEach((node, i) => report(cluster, node, damage(node, VALUES[i]!)));
+    nodes.forEach((node, i) => report(cluster, node, damage(node, defined(VALUES[i]))));
     cluster.pass(300, ({ message }) => {
       expect(decodeNodeMessage(encodeNodeMessage(message))).toEqual({ ok: true, value: message });
       return true;
@@ -185,7 +186,7 @@ describe('a damaged value', () => {
     askAll((name) => set(name, 'long'));
     cluster.settle();
     for (const key of coldKeys(leader)) leader.disk.set(key, DAMAGED_VALUE);
-    const index = logIndex(indexInKey(coldKeys(leader)[0]!));
+    const index = logIndex(indexInKey(defined(coldKeys(leader)[0])));
     const message = repairMessage({ type: 'RecordAsk', group: groupId(1), index, applied: index });
 
     cluster.turn(1, ...names.map(() => ({ type: 'MessageReceived', from: nodeId(2), message }) as const));

@@ -356,18 +356,21 @@ describe('a follower that receives a snapshot', () => {
     const scene = clusterWithStraggler();
     const first = untilOffered(scene);
     const { leader, follower } = scene;
-    const older = { ...first, term: (first.term - 1) as typeof first.term };
+    const newer = { ...first, term: (first.term + 1) as typeof first.term };
+    follower().turn({ type: 'MessageReceived', from: nodeId(leader.id), message: newer });
+    follower().complete();
+    const { receiving } = follower().state;
 
-    const effects = follower().turn({ type: 'MessageReceived', from: nodeId(leader.id), message: older });
+    const effects = follower().turn({ type: 'MessageReceived', from: nodeId(leader.id), message: first });
 
     expect(effectsOf(effects, 'Send')).toMatchObject([
       {
         messages: [
-          { type: 'HeartbeatAnswers', items: [{ message: { type: 'HeartbeatAnswer', term: first.term } }] },
+          { type: 'HeartbeatAnswers', items: [{ message: { type: 'HeartbeatAnswer', term: newer.term } }] },
         ],
       },
     ]);
-    expect(follower().state.receiving).toEqual([]);
+    expect(follower().state.receiving).toEqual(receiving);
   });
 
   it('ends its transfers when it leads no more', () => {

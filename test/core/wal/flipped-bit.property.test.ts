@@ -3,12 +3,13 @@ import { expect, it } from 'vitest';
 import { correctSegment, flipBit } from '../../../core/wal/flipped-bit.js';
 import { createLogImage } from '../../../core/wal/log-image.js';
 import { sumOfWords } from '../../../core/wal/record.js';
+import { defined } from '../../defined.js';
 import { runs } from '../../tiers.js';
 
 function logOf(values: readonly Uint8Array[]) {
   const image = createLogImage('5eed'.repeat(8), 2_048);
   const places = values.map((value) => image.append([{ type: 'Put', key: 'key', value }]));
-  return { file: image.segments.get(1)!, places };
+  return { file: defined(image.segments.get(1)), places };
 }
 
 it('one flipped bit in each record is corrected', () => {
@@ -21,7 +22,7 @@ it('one flipped bit in each record is corrected', () => {
       const damaged = file.slice();
       flipBit(damaged, inHeader);
       places.forEach(({ offset, end }, i) =>
-        flipBit(damaged, 8 * offset + (drawn[i]![1] % (8 * (end - offset)))),
+        flipBit(damaged, 8 * offset + (defined(drawn[i])[1] % (8 * (end - offset)))),
       );
 
       correctSegment(damaged);
@@ -51,7 +52,7 @@ it('other damage is left as it is', () => {
 it('damage whose CRC looks like one flipped bit is not corrected', () => {
   const { file, places } = logOf([new Uint8Array(100)]);
   // The polynomial itself, which no CRC-32 notices, and one bit more.
-  file.set([0x41, 0x06, 0x71, 0xdb, 0x01, 0, 0, 0, 0, 0x10], places[0]!.end - 50);
+  file.set([0x41, 0x06, 0x71, 0xdb, 0x01, 0, 0, 0, 0, 0x10], defined(places[0]).end - 50);
   const found = file.slice();
 
   correctSegment(file);

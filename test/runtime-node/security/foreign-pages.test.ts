@@ -3,6 +3,7 @@ import { request, type IncomingMessage, type OutgoingHttpHeaders } from 'node:ht
 import { expect, it } from 'vitest';
 
 import { ENDPOINTS } from '../../../runtime-node/store/endpoints/table.js';
+import { defined } from '../../defined.js';
 import { backedUp } from '../backups/backed-up.js';
 
 const APP = 'https://app.example';
@@ -13,7 +14,9 @@ async function started() {
   const ask = (route: string, headers: OutgoingHttpHeaders) => {
     const [method, path] = route.split(' ');
     return new Promise<IncomingMessage>((resolve, reject) => {
-      request(node.url + path!, { method, headers, agent: false }, (answer) => resolve(answer.destroy()))
+      request(node.url + defined(path), { method, headers, agent: false }, (answer) =>
+        resolve(answer.destroy()),
+      )
         .on('error', reject)
         .end();
     });

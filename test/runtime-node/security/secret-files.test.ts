@@ -16,6 +16,7 @@ import { chainOf } from '../../../core/backup/catalog.js';
 import { secretsIn } from '../../../runtime-node/support/secret-file.js';
 import { handshakeOf, type Handshake } from '../../../runtime-node/transport/node-auth.js';
 import { createListener, dial } from '../../../runtime-node/transport/sockets.js';
+import { defined } from '../../defined.js';
 import { backedUp } from '../backups/backed-up.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
@@ -88,7 +89,7 @@ describe('a file of secrets', () => {
 
     expect(() => backupKeysOf({ backupKeyFile: comment }, true)).toThrow('needs 32 characters');
     expect(() => backupKeysOf({ backupEncryptionKeyFile: comment }, true)).toThrow('needs 32 characters');
-    expect(() => handshakeOf(nodeAuthOf({ nodeSecretFile: comment }, undefined)!)).toThrow(
+    expect(() => handshakeOf(defined(nodeAuthOf({ nodeSecretFile: comment }, undefined)))).toThrow(
       'needs 32 characters',
     );
     expect(() => backupKeysOf({ backupEncryptionKeyFile: words }, true)).toThrow('put # before titles');
@@ -125,16 +126,16 @@ it("nodes with a comment in their secret's file reach those without it, and thos
   const text = `# ${TITLE}\n${KEY}`;
   const [commented, clean] = await Promise.all(
     [text, KEY].map(async (one) =>
-      handshakeOf(nodeAuthOf({ nodeSecretFile: await fileOf(one) }, undefined)!),
+      handshakeOf(defined(nodeAuthOf({ nodeSecretFile: await fileOf(one) }, undefined))),
     ),
   );
   const earlier = (secret: string): Handshake => {
     const psk = createHash('sha256').update(secret).digest();
-    const client = { ...clean!.client, pskCallback: () => ({ psk, identity: 'wavetank' }) };
+    const client = { ...defined(clean).client, pskCallback: () => ({ psk, identity: 'wavetank' }) };
     return {
-      ...clean!,
+      ...defined(clean),
       client,
-      server: { ...clean!.server, pskIdentityHint: undefined, pskCallback: () => psk },
+      server: { ...defined(clean).server, pskIdentityHint: undefined, pskCallback: () => psk },
     };
   };
   const connects = async (from: Handshake, to: Handshake) => {
@@ -152,11 +153,11 @@ it("nodes with a comment in their secret's file reach those without it, and thos
   };
 
   for (const [other, expected] of [
-    [clean!, true],
+    [defined(clean), true],
     [earlier(text), true],
     [earlier(`# ${TITLE}`), false],
   ] as const)
-    expect([await connects(commented!, other), await connects(other, commented!)]).toEqual([
+    expect([await connects(defined(commented), other), await connects(other, defined(commented))]).toEqual([
       expected,
       expected,
     ]);

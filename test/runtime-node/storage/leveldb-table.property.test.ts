@@ -11,6 +11,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { correctJournal } from '../../../runtime-node/storage/leveldb-check.js';
 import { correctTable, damageOfTable } from '../../../runtime-node/storage/leveldb-table.js';
 import { decompressSnappy } from '../../../runtime-node/storage/snappy.js';
+import { defined } from '../../defined.js';
 
 /** Values that a compressor makes much of, and some that it cannot; so many that the index has more than one entry. */
 async function writeTable(compression: boolean): Promise<Buffer> {
@@ -62,7 +63,7 @@ describe.each([true, false])('a table of LevelDB (compressed: %s)', (compression
     fc.assert(
       fc.property(fromEnd, fc.nat(7), (back, bit) => {
         const other = Buffer.from(table);
-        other[table.length - 1 - back]! ^= 1 << bit;
+        other[table.length - 1 - back] = defined(other.at(-1 - back)) ^ (1 << bit);
 
         correctTable(other);
 

@@ -12,6 +12,7 @@ import { openScrubbedData } from '../../../runtime-node/storage/open-data.js';
 import type { Repairs } from '../../../runtime-node/storage/open.js';
 import { paced } from '../../../runtime-node/storage/scrubber.js';
 import { SILENT_LOG } from '../../../runtime-node/support/log.js';
+import { defined } from '../../defined.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { drop, FILED, filesWith, put, startWriting } from './filed-storage.js';
 
@@ -26,7 +27,7 @@ async function started(folder: string, repairs: Repairs = 'from memory') {
   let closing: Promise<void> | undefined;
   const close = () => (closing ??= storage.close());
   onTestFinished(close);
-  const scrubber = storage.scrubber()!;
+  const scrubber = defined(storage.scrubber());
   const scrub = async () => {
     await scrubber.pass(Infinity);
     await scrubber.heal();
@@ -38,7 +39,7 @@ async function started(folder: string, repairs: Repairs = 'from memory') {
 async function flip(folder: string, name: string, at: number, mask = 1) {
   const path = join(folder, name);
   const file = await open(path, 'r+');
-  await file.write(Uint8Array.of((await readFile(path))[at]! ^ mask), 0, 1, at);
+  await file.write(Uint8Array.of(defined((await readFile(path))[at]) ^ mask), 0, 1, at);
   await file.close();
 }
 
@@ -137,7 +138,7 @@ it('a flipped bit in a table of LevelDB is corrected while it is open', async ()
   const { write, storage, scrub, scrubber } = await started(folder);
   await write(put('cold/1', ONE));
   await storage.compact?.();
-  const name = (await readdir(folder)).find((one) => one.endsWith('.ldb'))!;
+  const name = defined((await readdir(folder)).find((one) => one.endsWith('.ldb')));
   const good = await readFile(join(folder, name));
 
   await flip(folder, name, 20);
@@ -154,8 +155,10 @@ it.each([/\.wal$/, /identity$/, /\.ldb$/, /\d\.log$/, /^MANIFEST/, /^CURRENT$/])
     const records = ['log/1', 'log/2', 'state/1', 'state/2'].map((key) => ({ key, value: key.repeat(9) }));
 
     for (const at of [-1, -1, 2, 4, 9, 30, 70, 100]) {
-      const name = (await readdir(folder, { recursive: true })).find((one) => pattern.test(one))!;
-      if (at >= 0) await flip(folder, name, at % (await readFile(join(folder, name))).length, 1 << (at % 8));
+      if (at >= 0) {
+        const name = defined((await readdir(folder, { recursive: true })).find((one) => pattern.test(one)));
+        await flip(folder, name, at % (await readFile(join(folder, name))).length, 1 << (at % 8));
+      }
       const { stored, write, close } = await started(folder);
       if (at >= 0) expect(stored).toEqual(records);
       for (const { key, value } of records) await write(put(key, value));
