@@ -108,8 +108,9 @@ function expectValid(value: unknown, name = ''): void {
     for (const each of value) expectValid(each, name);
   } else if (typeof value === 'object' && value !== null) {
     if ('code' in value) expect(codesOf(value)).toContain(value.code);
-    // The bound of a scan and the cursor of a move may be the empty text; the lease that a session asks for is judged by the node that has the session.
-    const isBound = 'inclusive' in value || name === 'cursor' || name === 'next';
+    // The bound of a scan, the cursor of a move and the prefix of a removal time may be the empty text.
+    // The lease that a session asks for is judged by the node that has the session.
+    const isBound = 'inclusive' in value || ['cursor', 'next', 'byPrefix'].includes(name);
     const isAsked = 'type' in value && value.type === 'LockInTransaction';
     for (const [field, each] of Object.entries(value)) {
       expectValid(each, isBound ? 'bound' : isAsked && field === 'leaseMs' ? 'askedMs' : field);
