@@ -6,7 +6,7 @@ import { CommanderError } from 'commander';
 import { endOnSignalsAsFirstProcess } from './shared/first-process.js';
 import { createProgram } from './program.js';
 import { exitCodeOf } from './shared/refuse.js';
-import { guardOutput } from './shared/terminal.js';
+import { guardOutput } from '../support/terminal.js';
 
 endOnSignalsAsFirstProcess();
 guardOutput();

@@ -13,7 +13,7 @@ import { readTextFile } from '../../support/text-file.js';
 import { isSignedBy } from '../../tls/certificates.js';
 import type { Issued } from '../../tls/issue.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { quoted } from '../shared/quoted.js';
+import { quoted } from '../../support/quoted.js';
 import { refuse, refuseArguments } from '../shared/refuse.js';
 import { replaceFile } from '../shared/replace-file.js';
 import { printResult, withJsonOption, type JsonFlag } from '../shared/json-option.js';

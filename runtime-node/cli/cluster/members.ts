@@ -16,10 +16,10 @@ import { table } from '../../support/table.js';
 import { endpointsOption, hostAndPort } from '../shared/addresses.js';
 import { adminKeyOption, type AdminKeyFlags } from '../shared/admin-key-flag.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { pc } from '../shared/colours.js';
+import { pc } from '../../support/colours.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { refuseArguments } from '../shared/refuse.js';
-import { rewriteLine } from '../shared/terminal.js';
+import { rewriteLine } from '../../support/terminal.js';
 import { tlsOf, withTlsOptions, type TlsFlags } from '../shared/tls-options.js';
 
 export interface AskFlags extends AdminKeyFlags, TlsFlags {

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 
 import type { Address } from '../../support/address.js';
 import { refuseArguments } from '../shared/refuse.js';
-import { machineIn, type Service } from '../shared/service-file.js';
+import { machineIn, type Service } from '../../store/service-file.js';
 
 /** On loopback wherever the API listens, and one port above it. */
 export function defaultPageAddress({ port }: Address): Address {

@@ -12,7 +12,7 @@ import { readTextFile } from '../../support/text-file.js';
 import type { TlsFiles, TlsIdentity } from '../../tls/server-certificate.js';
 import type { NodeAuth } from '../../transport/node-auth.js';
 import { argumentsOf } from '../shared/flag-table.js';
-import { quoted } from '../shared/quoted.js';
+import { quoted } from '../../support/quoted.js';
 import { refuse, refuseArguments } from '../shared/refuse.js';
 import { SECURITY_FLAGS, type SecurityFlags } from './node-flags.js';
 

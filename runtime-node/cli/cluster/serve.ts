@@ -9,7 +9,7 @@ import { StartRefused } from '../../support/start-refused.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { addFlags } from '../shared/flag-table.js';
 import { refuse, refuseArguments } from '../shared/refuse.js';
-import { dataFolderFor, loadService, machineIn, type Service } from '../shared/service-file.js';
+import { dataFolderFor, loadService, machineIn, type Service } from '../../store/service-file.js';
 import { stopOnSignals } from '../shared/signals.js';
 import { backupOptionsOf } from './backup-flags.js';
 import { limitYoungGeneration, tuneEngine } from './engine.js';

@@ -12,7 +12,7 @@ import { codeOfRefusal } from '../../support/refusal.js';
 import { endpointsOption } from '../shared/addresses.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { viewPartitions, type PartitionView } from './cluster-view.js';
-import { pc } from '../shared/colours.js';
+import { pc } from '../../support/colours.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { reportIfAny } from './ranges.js';
 import { table, tables } from '../../support/table.js';

@@ -4,7 +4,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { stripVTControlCharacters } from 'node:util';
 
-import { pc } from '../shared/colours.js';
+import { pc } from '../../support/colours.js';
 import type { PlannedNode } from './up-plan.js';
 import { startFlags } from './engine.js';
 

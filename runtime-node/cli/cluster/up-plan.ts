@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { formatAddress, type Address } from '../../support/address.js';
 import { argumentsOf } from '../shared/flag-table.js';
-import { quoted } from '../shared/quoted.js';
+import { quoted } from '../../support/quoted.js';
 import { FORWARDED_FLAGS, type ForwardedFlags } from './node-flags.js';
 import { defaultPageAddress } from './page-flag.js';
 

@@ -50,7 +50,7 @@ function digestOf(file: string): string | undefined {
 }
 
 function problemWithCode(file: string): Promise<string | undefined> {
-  const loader = new URL('../shared/service-file.js', import.meta.url).href;
+  const loader = new URL('../../store/service-file.js', import.meta.url).href;
   return new Promise((resolve) =>
     execFile(
       process.execPath,

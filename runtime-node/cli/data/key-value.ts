@@ -6,7 +6,7 @@ import { READ_MODES, type ReadMode, type Value } from '../../../core/operations/
 import type { KeyInfo, ReadOptions } from '../../client/key-options.js';
 import { wholeNumber, written } from '../shared/arguments.js';
 import { timeJson, withEphemeralOption, withServiceOptions, type ServiceFlags } from '../shared/service.js';
-import { nameText } from '../shared/terminal.js';
+import { nameText } from '../../support/terminal.js';
 
 /** How a read is to be answered, for the commands that read. */
 export interface ReadFlags extends ServiceFlags {

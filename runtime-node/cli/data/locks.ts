@@ -18,7 +18,7 @@ import {
   type CommandIo,
   type ServiceFlags,
 } from '../shared/service.js';
-import { nameText } from '../shared/terminal.js';
+import { nameText } from '../../support/terminal.js';
 
 interface OwnerFlags extends ServiceFlags {
   readonly owner?: string;

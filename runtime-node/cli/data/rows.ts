@@ -15,7 +15,7 @@ import {
 } from './key-value.js';
 import { done, PROCESS_IO, runService, type CommandIo, type CommandResult } from '../shared/service.js';
 import { table } from '../../support/table.js';
-import { nameText } from '../shared/terminal.js';
+import { nameText } from '../../support/terminal.js';
 
 interface RangeFlags extends ReadFlags {
   readonly start?: string;

@@ -24,7 +24,7 @@ import {
   type CommandResult,
   type ServiceFlags,
 } from '../shared/service.js';
-import { nameText } from '../shared/terminal.js';
+import { nameText } from '../../support/terminal.js';
 import { valueJson, valueText } from './key-value.js';
 
 interface RunFlags extends ServiceFlags {

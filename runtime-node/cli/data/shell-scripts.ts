@@ -3,7 +3,7 @@
 import { complete } from '../../../core/script/complete.js';
 import { highlight, type HighlightKind as ScriptHighlightKind } from '../../../core/script/highlight.js';
 import type { ScriptParameters } from '../../client/scripts.js';
-import { pc } from '../shared/colours.js';
+import { pc } from '../../support/colours.js';
 
 export interface ShellScripts {
   /** What to do with a line: undefined where it is none of a script. */

@@ -15,7 +15,7 @@ import { PROCESS_IO, runService, type CommandIo, type ServiceFlags } from '../sh
 import { SERVICE_COMMANDS } from './services.js';
 import { createShellScripts, parametersOf } from './shell-scripts.js';
 import { createShellTransactions } from './shell-transactions.js';
-import { nameText } from '../shared/terminal.js';
+import { nameText } from '../../support/terminal.js';
 import { wordsIn } from './words.js';
 
 export interface ShellOptions {

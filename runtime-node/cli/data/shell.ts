@@ -7,11 +7,11 @@ import { clearLine, createInterface, cursorTo, moveCursor, type Interface } from
 
 import { Command, Option } from 'commander';
 
-import { pc } from '../shared/colours.js';
+import { pc } from '../../support/colours.js';
 import { paint } from './shell-scripts.js';
 import { createShell, type Shell } from './shell-session.js';
 import { clientFor, withConnectionOptions, type ServiceFlags } from '../shared/service.js';
-import { printable, printableInColour, unguardOutput } from '../shared/terminal.js';
+import { printable, printableInColour, unguardOutput } from '../../support/terminal.js';
 import { textStream } from '../../support/text-file.js';
 import { ExitCode } from '../shared/exit-codes.js';
 

@@ -13,7 +13,7 @@ import type { IsolationLevel } from '../../../sim/check/isolation/anomaly.js';
 import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { pc } from '../shared/colours.js';
+import { pc } from '../../support/colours.js';
 import { refuseArguments } from '../shared/refuse.js';
 
 interface CheckFlags {

@@ -21,11 +21,13 @@ import { sourceFor } from '../../modules/trace-source.js';
 import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { pc } from '../shared/colours.js';
-import { createMeter } from '../shared/progress.js';
+import { pc } from '../../support/colours.js';
+import { createMeter } from '../../support/progress.js';
 import { refuseArguments } from '../shared/refuse.js';
-import { traceText } from './failure-files.js';
-import { loadSystem, trySystem, variantOption, type AnySystem } from './system-file.js';
+import { traceText } from '../../sweep/failure-files.js';
+import { loadSystem } from '../../sweep/load-system.js';
+import { trySystem, variantOption } from './system-file.js';
+import type { AnySystem } from '../../../sim/system/system.js';
 
 /** 0: all holds within the bound. 1: a property failed. 2: bad arguments. 3: a limit came first, or nothing was checked. */
 const EXIT_CODES: Readonly<Record<ExploreVerdict, number>> = { holds: 0, broken: 1, unknown: 3 };

@@ -7,7 +7,7 @@ import { suggest } from '../../../sim/scenario/shape.js';
 import type { BugNotes } from '../../../sim/page/protocol.js';
 import { readCatalog, type ListedBug } from '../../gallery/catalog.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { quoted } from '../shared/quoted.js';
+import { quoted } from '../../support/quoted.js';
 import { refuseArguments } from '../shared/refuse.js';
 import type { SimFlags } from './sim-flags.js';
 import { simCommand } from './sim.js';
@@ -15,7 +15,7 @@ import { sweep } from './sweep.js';
 import { readViewFiles } from './view-files.js';
 import { servePage } from './view.js';
 import { printResult, type JsonFlag } from '../shared/json-option.js';
-import { SIM_EXIT_CODES } from './report-text.js';
+import { SIM_EXIT_CODES } from '../../sweep/report-text.js';
 
 const NOT_FOUND = 3;
 /** A saved failure is read often, so it is worth more time. */

@@ -5,9 +5,9 @@ import { Command } from 'commander';
 import { mergeSweeps, remainingSeeds, verdictOf, type SweepFailure } from '../../../sim/sweep/report.js';
 import { reasonOf } from '../../support/reason.js';
 import { refuseArguments } from '../shared/refuse.js';
-import { SIM_EXIT_CODES } from './report-text.js';
-import { againBySeed } from './reproduce.js';
-import { describeCoverage, describeSweep, sweepJson } from './sweep-text.js';
+import { SIM_EXIT_CODES } from '../../sweep/report-text.js';
+import { againBySeed } from '../../sweep/reproduce.js';
+import { describeCoverage, describeSweep, sweepJson } from '../../sweep/sweep-text.js';
 import { readSweep } from './sweep.js';
 
 interface MergeFlags {

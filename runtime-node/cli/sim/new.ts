@@ -6,7 +6,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import { reasonOf } from '../../support/reason.js';
 import { packageVersion } from '../../support/version.js';
-import { quoted } from '../shared/quoted.js';
+import { quoted } from '../../support/quoted.js';
 import { refuse } from '../shared/refuse.js';
 import { EXAMPLES, packageFolder, PROGRAMS_EXAMPLE, projectFiles, type Example } from './new-files.js';
 import { printResult, withJsonOption, type JsonFlag } from '../shared/json-option.js';

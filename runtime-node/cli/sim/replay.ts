@@ -23,8 +23,8 @@ import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
 import { packageVersion } from '../../support/version.js';
 import { seconds, wholeNumber } from '../shared/arguments.js';
-import { pc } from '../shared/colours.js';
-import { quoted } from '../shared/quoted.js';
+import { pc } from '../../support/colours.js';
+import { quoted } from '../../support/quoted.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { debug } from './debug.js';
 import { inspectLine } from './inspect.js';
@@ -40,7 +40,8 @@ import {
   type ExportFormat,
   type View,
 } from './replay-views.js';
-import { loadRecordedSystem, loadSystem, trySystem } from './system-file.js';
+import { loadRecordedSystem, loadSystem } from '../../sweep/load-system.js';
+import { trySystem } from './system-file.js';
 
 interface ReplayFlags {
   readonly system?: string;

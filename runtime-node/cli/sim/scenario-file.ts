@@ -10,7 +10,7 @@ import { systemFileOf, type Origin } from '../../modules/trace-source.js';
 import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
 import { refuseArguments } from '../shared/refuse.js';
-import type { AnySystem } from './system-file.js';
+import type { AnySystem } from '../../../sim/system/system.js';
 
 const PROBLEMS_SHOWN = 10;
 

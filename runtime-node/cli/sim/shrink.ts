@@ -9,12 +9,13 @@ import { describeSize } from '../../../sim/shrink/size.js';
 import { describeShrunk } from '../../../sim/shrink/story.js';
 import { inOwnTask } from '../../support/own-task.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { pc } from '../shared/colours.js';
+import { pc } from '../../support/colours.js';
 import { inputOf, NOTHING_FAILS, withInputOptions, type InputFlags } from './failing-input.js';
-import { tellRun, writeScenario, writeTrace, type WrittenTrace } from './failure-files.js';
+import { tellRun, writeScenario, writeTrace, type WrittenTrace } from '../../sweep/failure-files.js';
 import { systemFileFor } from './scenario-file.js';
-import { trySystem, type AnySystem } from './system-file.js';
-import { rewriteLine } from '../shared/terminal.js';
+import { trySystem } from './system-file.js';
+import type { AnySystem } from '../../../sim/system/system.js';
+import { rewriteLine } from '../../support/terminal.js';
 
 const REDRAW_MS = 100;
 

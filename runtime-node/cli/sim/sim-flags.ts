@@ -6,7 +6,8 @@ import { ALL_PROFILES } from '../../../sim/store/profiles/profiles.js';
 import type { Shard } from '../../../sim/sweep/report.js';
 import { reasonOf } from '../../support/reason.js';
 import { refuseArguments } from '../shared/refuse.js';
-import { loadSystem, type AnySystem } from './system-file.js';
+import { loadSystem } from '../../sweep/load-system.js';
+import type { AnySystem } from '../../../sim/system/system.js';
 
 export interface SimFlags {
   readonly seed?: number;

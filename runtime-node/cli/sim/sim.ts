@@ -19,15 +19,17 @@ import { RUNTIME_SYSTEM } from '../../modules/trace-source.js';
 import { inOwnTask } from '../../support/own-task.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { refuseArguments } from '../shared/refuse.js';
-import { writeFailure, writeScenario, writeTrace, type WrittenTrace } from './failure-files.js';
-import { describeReport, SIM_EXIT_CODES } from './report-text.js';
-import { againByFile, againBySeed } from './reproduce.js';
+import { writeFailure, writeScenario, writeTrace, type WrittenTrace } from '../../sweep/failure-files.js';
+import { describeReport, SIM_EXIT_CODES } from '../../sweep/report-text.js';
+import { againByFile, againBySeed } from '../../sweep/reproduce.js';
 import { STORE_SEEDS_PER_RUNTIME_SEED } from './runtime-sweep.js';
 import { readScenario, systemFileFor } from './scenario-file.js';
-import { tuneEngine } from './sim-engine.js';
+import { tuneEngine } from '../../sweep/engine.js';
 import { profileUsed, systemOf, type SimFlags } from './sim-flags.js';
 import { sweep } from './sweep.js';
-import { DEFAULT_PROFILE, trySystem, variantOption, type AnySystem } from './system-file.js';
+import { DEFAULT_PROFILE } from '../../sweep/load-system.js';
+import { trySystem, variantOption } from './system-file.js';
+import type { AnySystem } from '../../../sim/system/system.js';
 import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 
 export function simCommand(): Command {

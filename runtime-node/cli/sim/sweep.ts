@@ -20,17 +20,17 @@ import { inOwnTask } from '../../support/own-task.js';
 import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
 import { packageVersion } from '../../support/version.js';
-import { createProgress } from '../shared/progress.js';
+import { createProgress } from '../../support/progress.js';
 import { refuseArguments } from '../shared/refuse.js';
-import { createFindings, type Findings } from './findings.js';
-import { describeReport, SIM_EXIT_CODES } from './report-text.js';
+import { createFindings, type Findings } from '../../sweep/findings.js';
+import { describeReport, SIM_EXIT_CODES } from '../../sweep/report-text.js';
 import { runtimeFlagsOf, whyNoBundler } from './runtime-sweep.js';
-import { tuneEngine } from './sim-engine.js';
+import { tuneEngine } from '../../sweep/engine.js';
 import { profileUsed, systemOf, type SimFlags } from './sim-flags.js';
-import { createPool, type Pool } from './sim-pool.js';
-import type { Task } from './sim-task.js';
-import { describeCoverage, describeSweep, sweepJson } from './sweep-text.js';
-import type { AnySystem } from './system-file.js';
+import { createPool, type Pool } from '../../sweep/pool.js';
+import type { Task } from '../../sweep/task.js';
+import { describeCoverage, describeSweep, sweepJson } from '../../sweep/sweep-text.js';
+import type { AnySystem } from '../../../sim/system/system.js';
 import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 
 /**

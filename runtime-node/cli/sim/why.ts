@@ -9,7 +9,7 @@ import { wholeNumber } from '../shared/arguments.js';
 import { inputOf, NOTHING_FAILS, withInputOptions, type InputFlags } from './failing-input.js';
 import { systemFileFor } from './scenario-file.js';
 import { trySystem } from './system-file.js';
-import { rewriteLine } from '../shared/terminal.js';
+import { rewriteLine } from '../../support/terminal.js';
 
 interface WhyFlags extends InputFlags {
   readonly runs: number;

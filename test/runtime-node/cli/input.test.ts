@@ -13,7 +13,7 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { checkTextSize } from '../../../runtime-node/support/decode-text.js';
 import { cleanValues } from '../../../runtime-node/cli/shared/flag-values.js';
 import { serveCommand } from '../../../runtime-node/cli/cluster/serve.js';
-import { nameText, printable } from '../../../runtime-node/cli/shared/terminal.js';
+import { nameText, printable } from '../../../runtime-node/support/terminal.js';
 import { textStream } from '../../../runtime-node/support/text-file.js';
 
 afterEach(() => void vi.unstubAllEnvs());

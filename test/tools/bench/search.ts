@@ -1,7 +1,7 @@
 /** How well the search finds the bugs of the gallery: each kind of storm with the same CPU time, and guided sweeps next to plain ones. */
 
 import { fileURLToPath } from 'node:url';
-import { loadSystem } from '../../../runtime-node/cli/sim/system-file.js';
+import { loadSystem } from '../../../runtime-node/sweep/load-system.js';
 import { chooseProfile, chooseVariant, createGuide, runSystem, type AnySystem } from '../../../sim/index.js';
 import type { Section } from './table.js';
 

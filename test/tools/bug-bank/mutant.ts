@@ -19,7 +19,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { transformSync } from 'rolldown/utils';
-import { SHORT_SWEEP_FLAGS } from '../../../runtime-node/cli/sim/sim-engine.js';
+import { SHORT_SWEEP_FLAGS } from '../../../runtime-node/sweep/engine.js';
 import { ALL_PROFILES, type RaftBound } from '../../../sim/index.js';
 
 export const ROOT = fileURLToPath(

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'rolldown';
-import { SHORT_SWEEP_FLAGS } from '../../../runtime-node/cli/sim/sim-engine.js';
+import { SHORT_SWEEP_FLAGS } from '../../../runtime-node/sweep/engine.js';
 import { ALL_PROFILES } from '../../../sim/index.js';
 import { hasOwnSystem, hunt, TIMEOUT_MS, type Mutant } from './mutant.js';
 import type { SweepNews, SweepOrder } from './sweeper.js';

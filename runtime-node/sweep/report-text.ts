@@ -1,9 +1,9 @@
 /** The report of one run as text, and its exit code. */
 
-import type { SweepFailure } from '../../../sim/sweep/report.js';
-import type { Report } from '../../../sim/system/run.js';
-import type { Verdict } from '../../../sim/system/system.js';
-import { pc } from '../shared/colours.js';
+import type { SweepFailure } from '../../sim/sweep/report.js';
+import type { Report } from '../../sim/system/run.js';
+import type { Verdict } from '../../sim/system/system.js';
+import { pc } from '../support/colours.js';
 
 /** 0: all holds. 1: a property failed. 2: bad arguments. 3: a verdict is unknown. */
 export const SIM_EXIT_CODES: Readonly<Record<Verdict, number>> = { valid: 0, invalid: 1, unknown: 3 };

@@ -1,12 +1,12 @@
 /** What a sweep does with its failure: it shrinks it for a limited time, and says what is left and what to run next. */
 
-import { shrinkRun } from '../../../sim/shrink/run.js';
-import { describeShrunk } from '../../../sim/shrink/story.js';
-import { SAME_TWICE } from '../../../sim/sweep/report.js';
+import { shrinkRun } from '../../sim/shrink/run.js';
+import { describeShrunk } from '../../sim/shrink/story.js';
+import { SAME_TWICE } from '../../sim/sweep/report.js';
 import { writeScenario, writeTrace, type Finding } from './failure-files.js';
-import { quoted } from '../shared/quoted.js';
+import { quoted } from '../support/quoted.js';
 import { againByFile, shrinkOf, type Tried } from './reproduce.js';
-import type { AnySystem } from './system-file.js';
+import type { AnySystem } from '../../sim/system/system.js';
 
 /**
  * Writes the scenario and the trace of the failure, and those of the shrunk one. Undefined when it cannot be shrunk.

@@ -1,10 +1,10 @@
 /** What a user's file defines: entities, or a system. */
 
-import { printWarnings } from '../../store/definition-warnings.js';
-import { isEntity, problemWithEntities, type AnyEntity } from '../../../core/machine/entity.js';
-import type { AnySystem } from '../../../sim/system/system.js';
-import { importFile } from '../../modules/load-module.js';
-import { isEffect, type AnyEffect } from '../../../core/machine/effect.js';
+import { printWarnings } from './definition-warnings.js';
+import { isEntity, problemWithEntities, type AnyEntity } from '../../core/machine/entity.js';
+import type { AnySystem } from '../../sim/system/system.js';
+import { importFile } from '../modules/load-module.js';
+import { isEffect, type AnyEffect } from '../../core/machine/effect.js';
 
 export interface Service {
   /** Undefined where the file exports only entities. */

@@ -1,11 +1,11 @@
 /** What a sweep found: which failure is told at length, which files are left behind, and how each is run again. */
 
-import type { SweepFailure } from '../../../sim/sweep/report.js';
-import { pinFaults } from '../../../sim/system/pin.js';
+import type { SweepFailure } from '../../sim/sweep/report.js';
+import { pinFaults } from '../../sim/system/pin.js';
 import { explainFailure, smallNameOf } from './explain.js';
 import { nameOf, writeFailure, type Finding } from './failure-files.js';
 import { againByFile, againByGuide, againBySeed, type Tried } from './reproduce.js';
-import type { AnySystem } from './system-file.js';
+import type { AnySystem } from '../../sim/system/system.js';
 
 export interface Findings {
   /** @param place of the scenario in its sweep. */

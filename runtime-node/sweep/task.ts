@@ -1,10 +1,10 @@
 /** A piece of a sweep, which a worker thread or the main thread runs. */
 
-import type { Scenario } from '../../../sim/scenario/scenario.js';
-import { runOnceOrTwice } from '../../../sim/sweep/determinism.js';
-import type { SeedResult } from '../../../sim/sweep/report.js';
-import type { AnySystem } from '../../../sim/system/system.js';
-import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
+import type { Scenario } from '../../sim/scenario/scenario.js';
+import { runOnceOrTwice } from '../../sim/sweep/determinism.js';
+import type { SeedResult } from '../../sim/sweep/report.js';
+import type { AnySystem } from '../../sim/system/system.js';
+import { scenarioOfSeed } from '../../sim/system/choose-profile.js';
 
 /** What a worker is given: seeds to draw scenarios from, or one scenario that has a place among others. */
 export type Task =

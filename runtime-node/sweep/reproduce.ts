@@ -1,8 +1,8 @@
 /** How a run is done again: the command line, with everything that the outcome depends on. */
 
-import { SAME_TWICE, type SweepFailure } from '../../../sim/sweep/report.js';
-import { quoted } from '../shared/quoted.js';
-import { DEFAULT_PROFILE } from './system-file.js';
+import { SAME_TWICE, type SweepFailure } from '../../sim/sweep/report.js';
+import { quoted } from '../support/quoted.js';
+import { DEFAULT_PROFILE } from './load-system.js';
 
 /** What a command was told of the system and its storms. */
 export interface Tried {

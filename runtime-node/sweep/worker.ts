@@ -1,9 +1,9 @@
 /** A worker thread of `wavetank sim`: runs the scenarios that it is given, and reports each. */
 
 import { parentPort, workerData } from 'node:worker_threads';
-import type { SeedResult } from '../../../sim/sweep/report.js';
-import { runTask, type Task } from './sim-task.js';
-import { loadSystem } from './system-file.js';
+import type { SeedResult } from '../../sim/sweep/report.js';
+import { runTask, type Task } from './task.js';
+import { loadSystem } from './load-system.js';
 
 export interface WorkerSettings {
   readonly systemFile: string | undefined;

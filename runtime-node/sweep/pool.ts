@@ -1,10 +1,10 @@
 /** Worker threads that run scenarios, a few at a time, until there are no more or nobody wants more. */
 
 import { Worker } from 'node:worker_threads';
-import type { AnySystem } from '../../../sim/system/system.js';
-import { inOwnTask } from '../../support/own-task.js';
-import { runTask, type OnResult, type Task } from './sim-task.js';
-import type { WorkerSettings, WorkerWord } from './sim-worker.js';
+import type { AnySystem } from '../../sim/system/system.js';
+import { inOwnTask } from '../support/own-task.js';
+import { runTask, type OnResult, type Task } from './task.js';
+import type { WorkerSettings, WorkerWord } from './worker.js';
 
 export interface Pool {
   /** Runs every task that `next` gives, until it gives none, and hands over each result as it comes. */
@@ -16,7 +16,7 @@ export interface Pool {
 export function createPool(size: number, settings: WorkerSettings, system: AnySystem): Pool {
   if (size <= 1) return inThisThread(system, settings.recheckPercent);
   // A user's system imports the simulator's modules, and must share them with the worker.
-  const file = settings.systemFile === undefined ? './sim-worker.bundle.js' : './sim-worker.js';
+  const file = settings.systemFile === undefined ? './worker.bundle.js' : './worker.js';
   const workers = Array.from(
     { length: size },
     () => new Worker(new URL(file, import.meta.url), { workerData: settings }),

@@ -6,7 +6,7 @@ import {
   wouldHaveShown,
   type SweepFailure,
   type SweepReport,
-} from '../../../sim/sweep/report.js';
+} from '../../sim/sweep/report.js';
 
 /** The command that runs a failure again. */
 export type Again = (failure: SweepFailure) => string;

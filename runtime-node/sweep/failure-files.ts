@@ -1,20 +1,20 @@
 /** Files that outlive a failing run: its scenario, and a trace of it. */
 
 import { writeFileSync } from 'node:fs';
-import type { Scenario } from '../../../sim/scenario/scenario.js';
-import { buildTimeline, parseTrace } from '../../../sim/store/defaults.js';
-import { tellFailure } from '../../../sim/story/failure.js';
-import { SAME_TWICE, type SweepFailure } from '../../../sim/sweep/report.js';
-import { subjectOf } from '../../../sim/system/plain-subject.js';
-import { recordSystem } from '../../../sim/system/record.js';
-import type { Report } from '../../../sim/system/run.js';
-import { formatTrace, type TraceAbout, type TraceLine } from '../../../sim/trace/record.js';
-import { RUNTIME_SYSTEM, sourceFor } from '../../modules/trace-source.js';
-import { reasonOf } from '../../support/reason.js';
-import { packageVersion } from '../../support/version.js';
-import { quoted } from '../shared/quoted.js';
+import type { Scenario } from '../../sim/scenario/scenario.js';
+import { buildTimeline, parseTrace } from '../../sim/store/defaults.js';
+import { tellFailure } from '../../sim/story/failure.js';
+import { SAME_TWICE, type SweepFailure } from '../../sim/sweep/report.js';
+import { subjectOf } from '../../sim/system/plain-subject.js';
+import { recordSystem } from '../../sim/system/record.js';
+import type { Report } from '../../sim/system/run.js';
+import { formatTrace, type TraceAbout, type TraceLine } from '../../sim/trace/record.js';
+import { RUNTIME_SYSTEM, sourceFor } from '../modules/trace-source.js';
+import { reasonOf } from '../support/reason.js';
+import { packageVersion } from '../support/version.js';
+import { quoted } from '../support/quoted.js';
 import { againByFile, shrinkOf, type Tried } from './reproduce.js';
-import type { AnySystem } from './system-file.js';
+import type { AnySystem } from '../../sim/system/system.js';
 
 export interface WrittenTrace {
   /** Says where it is, or why there is none. */
