@@ -1,7 +1,7 @@
 /** What a system assumes of its surroundings, and scenarios that keep to it. */
 
 import { drawBelow, drawBetween, drawLogarithmic, drawOne, streamOf } from '../world/chance.js';
-import type { World } from '../world/world.js';
+import { nodeOf, type World } from '../world/world.js';
 import { destroyed, type Fault } from '../scenario/fault.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { checkShape, describeProblem, type Shape } from '../scenario/shape.js';
@@ -15,7 +15,7 @@ export interface Assumptions {
   readonly clockJumps?: 'none' | 'wall' | 'any';
   /** The most that a wall clock is off. Default: any amount. With a bound, no clock jumps. */
   readonly maxClockErrorMs?: number;
-  /** The most nodes that are down at once. A node counts until one pace after its restart. Default: all. */
+  /** The most nodes that are down at once. A node counts until one pace after its restart, and while it has not `recovered`. Default: all. */
   readonly maxDown?: number | 'minority';
   /** A majority answers, whatever the other nodes do. By default answers are due only when all nodes are healed. */
   readonly majorityAnswers?: boolean;
@@ -165,11 +165,16 @@ export function losesMinority({ nodes, faults }: Scenario): boolean {
   return new Set([...struck, ...destroyed(faults)]).size <= Math.max(1, minorityOf(nodes));
 }
 
-/** Holds back every fault that would leave more nodes down than the system allows. What it returns must hear every start of a node. */
+/**
+ * Holds back every fault that would leave more nodes down than the system allows. What it returns must hear every start of a node.
+ *
+ * @param recovered is asked only about nodes that a fault has stopped before.
+ */
 export function limitDown<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
   assumes: Assumptions,
   paceMs: number,
+  recovered?: (state: S) => boolean,
 ): ((node: number) => void) | undefined {
   const maxDown = maxDownOf(assumes, world.nodes.length);
   if (maxDown === world.nodes.length) return undefined;
@@ -177,8 +182,16 @@ export function limitDown<S, M, Q, A, D>(
   const downUntilUs = new Map<number, number>();
   const { calm } = world.settings;
   const lastUs = calm?.heal === 'quorum' ? (calm.atMs - RECOVERY_PACES * paceMs) * 1_000 : Infinity;
+  const isRecovering = (node: number): boolean => {
+    const { state } = nodeOf(world, node);
+    return recovered !== undefined && (state === undefined || !recovered(state));
+  };
+  world.hasRecoveringNode = () =>
+    [...downUntilUs.keys()].some((node) => nodeOf(world, node).refuses === undefined && isRecovering(node));
   world.mayStop = (node) => {
-    const others = [...downUntilUs].filter(([other, untilUs]) => other !== node && untilUs > world.nowUs);
+    const others = [...downUntilUs].filter(
+      ([other, untilUs]) => other !== node && (untilUs > world.nowUs || isRecovering(other)),
+    );
     if (others.length >= maxDown || world.nowUs > lastUs) return false;
     downUntilUs.set(node, Infinity);
     return true;

@@ -35,7 +35,8 @@ export function endFaults<S, M, Q, A, D>(
   electorates: readonly (readonly number[])[] = [world.nodes.map(({ id }) => id)],
 ): readonly NodeId[] {
   world.calm = true;
-  const healed = heal === 'all' ? sound(world) : drawQuorum(world, electorates);
+  const healed =
+    heal === 'all' || world.hasRecoveringNode?.() === true ? sound(world) : drawQuorum(world, electorates);
   for (const from of world.nodes) {
     for (const to of world.nodes) {
       const link = linkOf(world.network, from.id, to.id);

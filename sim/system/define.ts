@@ -11,11 +11,11 @@ import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import { plainSubject, type Description } from './plain-subject.js';
 import { asWorkload, type ClientsOf } from '../workload/custom.js';
 import type { Workload } from '../workload/workload.js';
-import { callAuthored } from '../world/authored.js';
+import { AUTHORED, callAuthored, inWords } from '../world/authored.js';
 import { streamOf } from '../world/chance.js';
 import { carrierOf, type Carrier, type Codec } from '../world/encoding.js';
 import type { MessageInfo } from '../world/network.js';
-import type { MachineOf } from '../world/world.js';
+import { PropertyBroken, type MachineOf } from '../world/world.js';
 import { createGuard, type Guard } from './guard.js';
 import { guardOutside } from './impurity.js';
 import { always, atEnd, eventually, sometimes, withProperties, type PropertyMakers } from './properties.js';
@@ -59,6 +59,8 @@ export interface Definition<Settings, State, Message, Request, Answer, Stored, I
   readonly workload?: Workload<NoInfer<Settings>, Request, Answer, Input>;
   /** Whether a node leads group 1, for faults that aim at leaders; absent where nobody leads. */
   leads?(state: State): boolean;
+  /** Whether a node that has restarted takes full part again. While it does not, it counts for `assumes.maxDown`. */
+  recovered?(state: State): boolean;
   readonly parcels?: MessageInfo;
   /**
    * The codecs that the host of this machine is given. Messages and stored records go through them, as on sockets and disks. Without
@@ -91,7 +93,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
   const problem =
     definition.clients !== undefined && definition.workload !== undefined
       ? 'it has both `clients` and `workload`. Keep one; a workload takes the options of clients too.'
-      : problemWithAssumptions(assumes);
+      : (problemWithAssumptions(assumes) ?? problemWithRecovered(definition));
   if (problem !== undefined) throw new TypeError(`defineSystem of "${name}": ${problem}`);
   const workload = (
     definition.clients === undefined ? definition.workload : asWorkload(definition.clients)
@@ -164,6 +166,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
         {
           workload,
           assumes,
+          recovered: definition.recovered && ((state: State) => hasRecovered(definition, state)),
           paceMs: paceOf(definition, scenario.settings),
           whoAnswers,
           guard: () => guards.get(scenario),
@@ -174,6 +177,27 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
   };
   const subject = plainSubject(plain, definition);
   return withProperties({ ...plain, subject }, properties);
+}
+
+function problemWithRecovered({
+  recovered,
+  assumes,
+}: {
+  readonly recovered?: unknown;
+  readonly assumes?: Assumptions;
+}): string | undefined {
+  if (recovered === undefined) return undefined;
+  if (typeof recovered !== 'function')
+    return `\`recovered\` is ${inWords(recovered)}, but must be a function of the state of a node.`;
+  if (assumes?.maxDown !== undefined) return undefined;
+  return "`recovered` has no effect without a limit on the nodes that are down. Add `assumes: { maxDown: 'minority' }`.";
+}
+
+/** A misspelt field gives undefined. Taken as false, it would hold back nearly all crashes unnoticed. */
+function hasRecovered<State>(definition: { recovered?(state: State): unknown }, state: State): boolean {
+  const result = callAuthored('recovered', () => definition.recovered?.(state));
+  if (typeof result === 'boolean') return result;
+  throw new PropertyBroken(AUTHORED, `recovered gives ${inWords(result)}, but must give true or false`);
 }
 
 /** @throws Error when it is no time. */

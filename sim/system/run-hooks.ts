@@ -15,9 +15,10 @@ import type { Guard } from './guard.js';
 import type { RunContext, RunHooks } from './system.js';
 import type { AnswerProbe, WhoAnswers } from './who-answers.js';
 
-export interface RunPlan<Settings, Request, Answer> {
+export interface RunPlan<Settings, State, Request, Answer> {
   readonly workload: Workload<Settings, Request, Answer> | undefined;
   readonly assumes: Assumptions;
+  readonly recovered: ((state: State) => boolean) | undefined;
   readonly paceMs: number;
   readonly whoAnswers: AnswerProbe<Settings>;
   readonly guard: () => Guard | undefined;
@@ -28,7 +29,7 @@ const VALID: Judgement = { verdict: 'valid', failure: undefined };
 const ignore = (): void => undefined;
 
 export function createRunHooks<Settings, S, M, Q, A, D>(
-  { workload, assumes, paceMs, whoAnswers, guard }: RunPlan<Settings, Q, A>,
+  { workload, assumes, recovered, paceMs, whoAnswers, guard }: RunPlan<Settings, S, Q, A>,
   scenario: Scenario<Settings>,
   context: RunContext,
 ): RunHooks<S, M, Q, A, D> {
@@ -55,7 +56,7 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
     observer: { started: (node) => onStart?.(node), stepped: ignore, synced: ignore, crashed: ignore },
     startClients(opened) {
       world = opened;
-      onStart = limitDown(opened, assumes, paceMs);
+      onStart = limitDown(opened, assumes, paceMs, recovered);
       if (workload === undefined) return;
       const load = loadOf(workload, scenario, history);
       clients = startClients(

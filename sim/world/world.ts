@@ -103,6 +103,8 @@ export interface World<State, Message, Request, Answer, Stored> {
   onInjected?: ((fault: Fault, node: number | undefined) => void) | undefined;
   /** Asked before a fault stops a node. False holds the fault back. */
   mayStop?: ((node: NodeId) => boolean) | undefined;
+  /** Whether a node has yet to recover from a crash. The calm then leaves no other node faulty. */
+  hasRecoveringNode?: (() => boolean) | undefined;
   /** The kinds of the faults that last just now, one for each. */
   readonly underWay: string[];
   nowUs: number;
@@ -325,6 +327,7 @@ export function createWorld<State, Message, Request, Answer, Stored>(
     onStep: undefined,
     onInjected: undefined,
     mayStop: undefined,
+    hasRecoveringNode: undefined,
     underWay: [],
     nowUs: 0,
     nextQuestion: 1,
