@@ -35,7 +35,11 @@ const [PAST_MS, FUTURE_MS] = [1_000, 60_000];
 const IDLE_CHANGES = 4;
 const MIN_TICKS = 20;
 
-export function bookkeepingFields(steps: readonly ChangedMoment[]): ReadonlySet<string> {
+/** @param onlyOfWrites only the numbers of writes, and output that waits for a write. */
+export function bookkeepingFields(
+  steps: readonly ChangedMoment[],
+  onlyOfWrites: boolean,
+): ReadonlySet<string> {
   const fields = new Map<string, Counts>();
   const sinceNews = new Map<string, number>();
   // Without requests and writes, what timers and messages change is all that there is to tell.
@@ -65,21 +69,27 @@ export function bookkeepingFields(steps: readonly ChangedMoment[]): ReadonlySet<
     ).length;
   const writeSteps = [withWrite('Persist'), withWrite('WriteCompleted')];
   return new Set(
-    [...fields].filter(([, counts]) => isBookkeeping(counts, writeSteps)).map(([field]) => field),
+    [...fields]
+      .filter(([, counts]) => isOfWrites(counts, writeSteps) || (!onlyOfWrites && isRoutine(counts)))
+      .map(([field]) => field),
   );
 }
 
 /** @param writeSteps how many steps issue a write, and how many hear that one is durable. */
-function isBookkeeping(counts: Counts, writeSteps: readonly number[]): boolean {
-  const { changes, numbers, times, writes, gains, notes, losses, releases, idle, ticks, isStored } = counts;
+function isOfWrites(
+  { changes, writes, losses, releases, isStored }: Counts,
+  writeSteps: readonly number[],
+): boolean {
+  return (
+    !isStored && ((writes === changes && writeSteps.includes(changes)) || (losses > 0 && releases === losses))
+  );
+}
+
+function isRoutine({ changes, numbers, times, gains, notes, idle, ticks, isStored }: Counts): boolean {
   if (times > 0 && 10 * times >= 9 * numbers) return true;
   if (isStored) return false;
   return (
-    (writes === changes && writeSteps.includes(changes)) ||
-    (gains > 0 && notes === gains) ||
-    (losses > 0 && releases === losses) ||
-    10 * idle > changes ||
-    (ticks >= MIN_TICKS && 10 * ticks >= 9 * changes)
+    (gains > 0 && notes === gains) || 10 * idle > changes || (ticks >= MIN_TICKS && 10 * ticks >= 9 * changes)
   );
 }
 

@@ -6,6 +6,7 @@ import type { TraceSubject } from '../trace/subject.js';
 export interface StateChange {
   /** Where in the state, such as `match["2"]`. */
   readonly path: string;
+  readonly keys: readonly PathStep[];
   /** The path without keys and positions, such as `match[]`: changes of one field are counted together. */
   readonly field: string;
   /** A short list `repeats` when it gains a value that it has already. */
@@ -18,19 +19,21 @@ export interface StateChange {
 interface Place {
   readonly path: string;
   readonly field: string;
-  readonly depth: number;
+  readonly keys: readonly PathStep[];
 }
 
 interface Walk {
   readonly unfold: Unfold;
   readonly changes: StateChange[];
+  /** The beginning of paths that their texts leave out. */
+  readonly prefix: string;
 }
 
 type Entries = readonly (readonly [PathStep, unknown])[];
 
 const MAX_CHANGES = 60;
 const MAX_DEPTH = 8;
-const VALUE_ROOM = 90;
+const VALUE_ROOM = 130;
 /** A list of so few bare values is shown whole. */
 const SHORT_LIST = 4;
 const NAME = /^[A-Za-z_]+$/;
@@ -38,18 +41,16 @@ const NAME = /^[A-Za-z_]+$/;
 /** A subject that declares its fields is asked for those. Any other state is compared part by part. */
 export function changesOf(subject: TraceSubject, before: unknown, after: unknown): readonly StateChange[] {
   if (before === after || before === undefined || after === undefined) return [];
-  const walk: Walk = { unfold: (value) => subject.unfold(value), changes: [] };
-  if (!declaresFields(subject)) {
-    compare(walk, { path: '', field: '', depth: 0 }, before, after);
-    return walk.changes;
-  }
+  const unfold: Unfold = (value) => subject.unfold(value);
+  if (!declaresFields(subject)) return changesIn(before, after, unfold);
+  const walk: Walk = { unfold, changes: [], prefix: '' };
   const groups = subject.groupsOf(after);
   for (const group of groups) {
     for (const field of subject.fields) {
       const path = groups.length === 1 ? field.name : `group ${group} ${field.name}`;
       compare(
         walk,
-        { path, field: field.name, depth: 0 },
+        { path, field: field.name, keys: [] },
         field.read(before, group),
         field.read(after, group),
       );
@@ -58,13 +59,27 @@ export function changesOf(subject: TraceSubject, before: unknown, after: unknown
   return walk.changes;
 }
 
+export function changesIn(before: unknown, after: unknown, unfold: Unfold): readonly StateChange[] {
+  const actors = actorsOf(after);
+  const prefix = actors === undefined ? '' : actors.length === 1 ? `actors.${actors.join()}.` : 'actors.';
+  const walk: Walk = { unfold, changes: [], prefix };
+  compare(walk, { path: '', field: '', keys: [] }, before, after);
+  return walk.changes;
+}
+
+/** The names of the actors, for a state of `createMachine`. */
+export function actorsOf(state: unknown): readonly string[] | undefined {
+  const isOfActors = isObject(state) && 'actors' in state && 'durableWrite' in state && 'held' in state;
+  return isOfActors && isObject(state.actors) ? Object.keys(state.actors) : undefined;
+}
+
 export function declaresFields(subject: TraceSubject): boolean {
   return subject.learn === undefined && subject.fields.length > 0;
 }
 
 function compare(walk: Walk, place: Place, before: unknown, after: unknown): void {
   if (Object.is(before, after) || walk.changes.length >= MAX_CHANGES) return;
-  if (place.depth < MAX_DEPTH) {
+  if (place.keys.length < MAX_DEPTH) {
     const [was, is] = [itemsOf(walk, before), itemsOf(walk, after)];
     if (was !== undefined && is !== undefined) return compareLists(walk, place, was, is);
     const [had, has] = [entriesOf(walk, before), entriesOf(walk, after)];
@@ -91,7 +106,7 @@ function compareEntries(walk: Walk, place: Place, before: Entries, after: Entrie
     if (was.get(key) === is.get(key) || !(isName(key) || (was.has(key) && is.has(key)))) continue;
     const path = pathTo(place.path, /^\d{1,9}$/.test(String(key)) ? Number(key) : key);
     const field = isName(key) ? pathTo(place.field, key) : table.field;
-    compare(walk, { path, field, depth: place.depth + 1 }, was.get(key), is.get(key));
+    compare(walk, { path, field, keys: [...place.keys, key] }, was.get(key), is.get(key));
   }
 }
 
@@ -108,9 +123,14 @@ function compareLists(walk: Walk, place: Place, before: readonly unknown[], afte
     return note(walk, place, how, after, () => `${shown(walk, before)} → ${shown(walk, after)}`);
   }
   if (was.length === is.length && was.every((item, i) => isEdited(item, is[i]))) {
-    const inner = { field: `${place.field}[]`, depth: place.depth + 1 };
+    const inner = { field: `${place.field}[]` };
     return was.forEach((item, i) =>
-      compare(walk, { ...inner, path: pathTo(place.path, head + i) }, item, is[i]),
+      compare(
+        walk,
+        { ...inner, keys: [...place.keys, head + i], path: pathTo(place.path, head + i) },
+        item,
+        is[i],
+      ),
     );
   }
   const [had, has] = [new Set(was.filter(isObject)), new Set(is.filter(isObject))];
@@ -136,17 +156,19 @@ function isEdited(before: unknown, after: unknown): boolean {
 
 function note(
   walk: Walk,
-  { path, field }: Place,
+  { path, keys, field }: Place,
   how: StateChange['how'],
   value: unknown,
   text: () => string,
 ): void {
   walk.changes.push({
     path,
+    keys,
     field,
     how,
     value,
-    text: () => `${path.replace(/^actors\./, '') || 'state'}: ${text()}`,
+    text: () =>
+      `${(path.startsWith(walk.prefix) ? path.slice(walk.prefix.length) : path) || 'state'}: ${text()}`,
   });
 }
 
@@ -181,9 +203,13 @@ export function isObject(value: unknown): value is object {
 }
 
 /** A timer as `createMachine` keeps it: with a message, or with a name. */
-export function isTimer(
-  entry: unknown,
-): entry is { readonly at: number; readonly message?: unknown; readonly name?: string } {
+export interface Timer {
+  readonly at: number;
+  readonly message?: unknown;
+  readonly name?: string;
+}
+
+export function isTimer(entry: unknown): entry is Timer {
   return (
     isObject(entry) &&
     'at' in entry &&

@@ -13,8 +13,8 @@ const NAME_ROOM = 11;
 const SETTING_ROOM = 280;
 const MAX_SETTINGS = 20;
 
-/** One row for each subject. Chances of 0 are not named. */
-export function tellConditions(scenario: Scenario): readonly string[] {
+/** One row for each subject, or `only` for some. Chances of 0 are not named. */
+export function tellConditions(scenario: Scenario, only?: readonly string[]): readonly string[] {
   const { variant, settings, host, bends, calm } = scenario;
   const rows: Readonly<Record<string, readonly string[]>> = {
     variant: when(variant !== undefined, variant ?? ''),
@@ -34,7 +34,9 @@ export function tellConditions(scenario: Scenario): readonly string[] {
     healing: when(calm.heal === 'quorum', `at ${calm.atMs} ms only a bare majority is healed`),
   };
   return Object.entries(rows).flatMap(([name, parts]) =>
-    parts.length === 0 ? [] : wrap(name.padEnd(NAME_ROOM), parts, ' '.repeat(NAME_ROOM)),
+    parts.length === 0 || only?.includes(name) === false
+      ? []
+      : wrap(name.padEnd(NAME_ROOM), parts, ' '.repeat(NAME_ROOM)),
   );
 }
 

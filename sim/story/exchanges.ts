@@ -1,72 +1,73 @@
 /**
- * The story of programs, whose states cannot be seen: what each host received, logged, noted and sent. It has the steps around each fault and
- * those before the failure. Acknowledgements and second copies are left out.
+ * The story of programs, whose states cannot be seen: what each host received, logged, noted and sent. Of a long run it has the steps around
+ * each fault, the last ones of each host, and those before the failure. Acknowledgements and second copies are left out.
  */
 
 import type { Moment } from '../trace/subject.js';
 import { stateBefore, type Timeline } from '../trace/timeline.js';
 import type { RunFacts } from './facts.js';
-import { faultEntries } from './fault-entries.js';
-import { withNames } from './fault-words.js';
+import { faultStory } from './fault-entries.js';
 import { trafficOf, type Traffic } from './messages.js';
-import { rowsOf, type Entry } from './rows.js';
+import { repeatsIn, shapeOf } from './repeats.js';
+import { counted, entryAt, MAX_STEPS, type Entry, type Story } from './rows.js';
 
-const STEPS = { beforeFault: 4, afterFault: 6, atEnd: 20 };
-const MAX_FAULT_ROWS = 8;
+const STEPS = { beforeFault: 4, afterFault: 6, atEnd: 24, ofHost: 3 };
+/** The steps around so many of the last rows of faults are told. */
+const FAULT_ROWS = 6;
 
-/** From `fromUs` up to and including `untilUs`. */
-export function tellExchanges(
-  timeline: Timeline,
-  facts: RunFacts,
-  fromUs: number,
-  untilUs: number,
-): readonly string[] {
-  const { moments, subject } = timeline;
+/** From `fromUs` up to and including `endUs`. */
+export function exchangeStory(timeline: Timeline, facts: RunFacts, fromUs: number, endUs: number): Story {
+  const all = exchangesOf(timeline).filter(({ atUs }) => atUs >= fromUs && atUs <= endUs);
+  const faults = faultStory(timeline, facts, { focusUs: endUs, fromUs, endUs });
+  // What goes on for ever in a stall is told once, as what the host keeps repeating.
+  const endless = new Set(facts.stall === undefined ? [] : repeatsIn(timeline, all).map(shapeOf));
+  const steps =
+    all.length <= MAX_STEPS && endless.size === 0 ? all : all.filter((step) => !endless.has(shapeOf(step)));
+  const places = faults.entries
+    .map(
+      (fault) => steps.findLastIndex(({ atUs, place }) => (atUs - fault.atUs || place - fault.place) < 0) + 1,
+    )
+    .sort((a, b) => a - b)
+    .slice(-FAULT_ROWS);
+  const lastOfHosts = (timeline.subject.names ?? []).flatMap((name) =>
+    steps.filter(({ who }) => who === name).slice(-STEPS.ofHost),
+  );
+  const told = steps.filter(
+    (step, place) =>
+      steps.length <= MAX_STEPS ||
+      place >= steps.length - STEPS.atEnd ||
+      lastOfHosts.includes(step) ||
+      places.some((at) => place >= at - STEPS.beforeFault && place < at + STEPS.afterFault),
+  );
+  return {
+    entries: [...faults.entries, ...told],
+    leftOut: [
+      ...faults.leftOut,
+      ...counted(steps.length - told.length, 'step', 'far from the faults and the failure'),
+      ...counted(all.length - steps.length, 'step', 'of the kinds that repeat until the end'),
+    ],
+  };
+}
+
+/** All steps that have something to tell. */
+export function exchangesOf(timeline: Timeline): readonly Entry[] {
   const traffic = trafficOf(timeline);
-  const isInside = ({ atUs }: { readonly atUs: number }): boolean => atUs >= fromUs && atUs <= untilUs;
-  const seen = new Set<string>();
-  const steps = moments
-    .map((moment): Entry => {
-      const { n, at, node } = moment.line;
-      const name = subject.names?.[node - 1];
-      return { atUs: at, place: n, n, nodes: [node], name, parts: tellStep(timeline, traffic, moment, seen) };
-    })
-    .filter((step) => step.parts.length > 0 && isInside(step));
-  const faults = faultEntries(timeline, traffic, facts, moments.length)
-    .flat()
-    .filter(isInside)
-    .map(({ atUs, afterLine = 0, text }): Entry => ({
-      atUs,
-      place: afterLine + 0.5,
-      nodes: [],
-      parts: [withNames(text, subject.names)],
-    }))
-    .sort((a, b) => a.atUs - b.atUs)
-    .slice(-MAX_FAULT_ROWS);
-  const all = [...steps, ...faults].sort((a, b) => a.atUs - b.atUs || a.place - b.place);
-  const places = faults.map((fault) => all.indexOf(fault));
-  const isShown = (place: number): boolean =>
-    place >= all.length - STEPS.atEnd ||
-    places.some((at) => place >= at - STEPS.beforeFault && place <= at + STEPS.afterFault);
-  const nameRoom = Math.max(6, ...(subject.names ?? []).map(({ length }) => length));
-  let skipped = 0;
-  return all.flatMap((entry, place) => {
-    if (!isShown(place)) {
-      skipped += 1;
-      return [];
-    }
-    const gap = skipped === 0 ? [] : [`${' '.repeat(22)}… ${skipped} more`];
-    skipped = 0;
-    return [...gap, ...rowsOf(entry, nameRoom)];
+  const seen = new Map<string, number>();
+  return timeline.moments.flatMap((moment) => {
+    const { n, at, node } = moment.line;
+    const parts = tellStep(timeline, traffic, moment, seen);
+    return parts.length === 0
+      ? []
+      : { step: n, ...entryAt(at, n, timeline.subject.names?.[node - 1] ?? '', parts) };
   });
 }
 
-/** @param seen the contents that were sent or received before. */
+/** @param seen the contents that were sent or received before, with their lines. */
 function tellStep(
   timeline: Timeline,
   traffic: Traffic,
   moment: Moment,
-  seen: Set<string>,
+  seen: Map<string, number>,
 ): readonly string[] {
   const { subject } = timeline;
   const { line, events, effects, after } = moment;
@@ -74,15 +75,22 @@ function tellStep(
   const nameOf = (node: number): string => subject.names?.[node - 1] ?? `node ${node}`;
   const isNew = (how: string, message: unknown): boolean => {
     const content = subject.contentOf?.(message);
-    return content !== undefined && !seen.has(`${how} ${content}`) && seen.add(`${how} ${content}`).size > 0;
+    return (
+      content !== undefined &&
+      !seen.has(`${how} ${content}`) &&
+      seen.set(`${how} ${content}`, line.n).size > 0
+    );
   };
   const isBackground = (node: number): boolean => subject.background?.includes(node) === true;
   const isTold = (other: number): boolean => !isBackground(line.node) || !isBackground(other);
   const inputs = events.flatMap((event, i) => {
     if (event.type === 'WriteFailed') return 'the sync fails';
     if (event.type !== 'MessageReceived' || !isTold(event.from) || !isNew('gets', event.message)) return [];
-    const how = traffic.arrivalOf(line.n, i);
-    return `gets ${subject.describeMessage(event.message)} from ${nameOf(event.from)}${how === undefined ? '' : ` (${how})`}`;
+    const sent = seen.get(`sends ${subject.contentOf?.(event.message)}`);
+    const how = [sent === undefined ? [] : `step ${sent}`, traffic.arrivalOf(line.n, i) ?? []]
+      .flat()
+      .join(', ');
+    return `gets ${subject.describeMessage(event.message)} from ${nameOf(event.from)}${how === '' ? '' : ` (${how})`}`;
   });
   const sends = traffic.sentBy(line.n).flatMap((sent) => {
     if (!isTold(sent.to) || !isNew('sends', sent.message)) return [];

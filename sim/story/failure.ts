@@ -1,12 +1,14 @@
-/** What a trace that ends in a failure shows of it: the line that went wrong, the run that led there, and the members by then. */
+/** The released `tellFailure`: the story of a report, for a timeline that the caller has made. */
 
 import type { Scenario } from '../scenario/scenario.js';
 import type { System } from '../system/system.js';
-import { lastLine, stateAt, type Timeline } from '../trace/timeline.js';
-import { tellExchanges } from './exchanges.js';
-import { factsOfRun, factsOfScenario } from './facts.js';
+import type { Timeline } from '../trace/timeline.js';
+import { factsOfScenario } from './facts.js';
 import { focusOf } from './focus.js';
-import { tellStory } from './story.js';
+import { storyText } from './report-text.js';
+import { reportOf } from './report.js';
+import { labelled } from './rows.js';
+import { watchRun } from './watch.js';
 
 /**
  * The story of a failing run, as rows of text.
@@ -19,42 +21,20 @@ export function tellFailure<Settings, S, M, Q, A, D>(
   file?: string,
   system?: System<Settings, S, M, Q, A, D>,
 ): readonly string[] {
-  if (lastLine(timeline) === 0) return [];
-  const { nodes, subject } = timeline;
-  const scenario: Scenario = timeline.trace.header.scenario;
+  const last = timeline.moments.at(-1);
+  if (last === undefined) return [];
+  const { scenario, failure } = timeline.trace.header;
   const facts =
-    system === undefined ? factsOfScenario(scenario) : factsOfRun(system, scenario as Scenario<Settings>);
-  if (subject.notesOf !== undefined) {
-    const untilUs = timeline.trace.header.failure?.atUs ?? Infinity;
-    const more = [
-      `more       npx wavetank replay ${file} --debug`,
-      `           npx wavetank replay ${file} --inspect LINE`,
-    ];
-    return [
-      'the run in order of time',
-      ...tellExchanges(timeline, facts, 0, untilUs),
-      ...(file === undefined ? [] : ['', ...more]),
-    ];
-  }
-  const focus = focusOf(timeline, facts);
-  const story = tellStory(timeline, facts, focus);
-  const members = subject.describeCluster?.(nodes, (id) => stateAt(timeline, id, focus.until)) ?? [];
+    system === undefined ? factsOfScenario(scenario) : watchRun(system, scenario as Scenario<Settings>).facts;
+  const report = reportOf({ timeline, facts }, failure ?? { property: '', detail: '', atUs: last.line.at });
+  const flags = file === undefined ? [] : [`--why ${focusOf(timeline, facts).n}`, '--debug'];
   return [
-    'what led to it',
-    ...story.focus,
-    '',
-    'the run in order of time',
-    ...story.rows,
-    ...story.rest,
-    '',
+    ...storyText(report),
     'members by then',
-    ...members.map((row) => `  ${row}`),
-    ...(file === undefined
-      ? []
-      : [
-          '',
-          `more       npx wavetank replay ${file} --why ${focus.n}`,
-          `           npx wavetank replay ${file} --debug`,
-        ]),
+    ...report.verbose.states.map((row) => `  ${row}`),
+    ...labelled(
+      'more',
+      flags.map((flag) => `npx wavetank replay ${file} ${flag}`),
+    ),
   ];
 }

@@ -2,35 +2,62 @@
 
 import { ailmentOf } from '../faults/calm.js';
 import type { Fault } from '../scenario/fault.js';
-import { lastLine, momentAt, type Timeline } from '../trace/timeline.js';
+import type { Timeline } from '../trace/timeline.js';
 import type { RunFacts, InjectedFault } from './facts.js';
-import { tellFault, tellFaultEnd } from './fault-words.js';
+import { tellFault, tellFaultEnd, withNames } from './fault-words.js';
 import type { Traffic } from './messages.js';
+import { counted, entryAt, type Entry, type Story } from './rows.js';
 import { tally } from './weights.js';
 
-export interface FaultEntry {
-  readonly atUs: number;
-  /** It stands after this line; without it, before the lines of its time. */
-  readonly afterLine?: number | undefined;
-  readonly text: string;
+interface Scope {
+  /** Of many faults, those nearest to this time are told. */
+  readonly focusUs: number;
+  readonly fromUs?: number;
+  readonly endUs: number;
+  /** With it, a fault counts the messages that it cut. */
+  readonly traffic?: Traffic;
 }
 
-/** One list for each fault that began by the time of line `until`, and one for the calm. */
-export function faultEntries(
+const MAX_FAULTS = 12;
+
+export function faultStory(
   timeline: Timeline,
-  traffic: Traffic,
-  { strikes, unhealed }: RunFacts,
-  until: number,
-): readonly (readonly FaultEntry[])[] {
-  const { calm, seed } = timeline.trace.header.scenario;
-  const endUs = momentAt(timeline, Math.min(until, lastLine(timeline))).line.at;
-  const calmUs = calm.atMs * 1_000;
-  const faulty = unhealed.map((node) => `node ${node} stays ${ailmentOf(seed, node)}`);
-  const healing =
-    faulty.length === 0 ? [] : [[{ atUs: calmUs, text: `the faults end, but ${faulty.join(' and ')}` }]];
-  return [...strikes.map((strike) => entriesOf(timeline, traffic, strike, calmUs)), ...healing]
-    .map((entries) => entries.filter(({ atUs }) => atUs <= endUs))
-    .filter((entries) => entries.length > 0);
+  facts: RunFacts,
+  { focusUs, fromUs = 0, endUs, traffic }: Scope,
+): Story {
+  const { scenario } = timeline.trace.header;
+  const calmUs = scenario.calm.atMs * 1_000;
+  const scale = facts.narration?.timeScale ?? 1;
+  const begun = facts.strikes.filter(({ atUs }) => atUs <= endUs);
+  const distance = ({ atUs, fault }: InjectedFault): number =>
+    Math.max(0, atUs - focusUs, focusUs - ('untilMs' in fault ? fault.untilMs * 1_000 : atUs));
+  const nearest = new Set(begun.toSorted((a, b) => distance(a) - distance(b)).slice(0, MAX_FAULTS));
+  const faulty = facts.unhealed.map((node) => `node ${node} stays ${ailmentOf(scenario.seed, node)}`);
+  const calm = `the calm begins: ${faulty.length === 0 ? 'no more faults, and new messages arrive' : `the faults end, but ${faulty.join(' and ')}`}`;
+  const hasCalm = faulty.length > 0 || facts.stall !== undefined || 'schedule' in scenario;
+  const entries = [
+    ...begun
+      .filter((strike) => nearest.has(strike))
+      .flatMap((strike) => entriesOf(timeline, traffic, strike, calmUs, scale)),
+    ...(hasCalm ? [entryAt(calmUs, 0.5, '', [calm])] : []),
+  ];
+  return {
+    entries: entries
+      .filter(({ atUs }) => atUs >= fromUs && atUs <= endUs)
+      .map((entry) => ({
+        ...entry,
+        atMs: (entry.atUs * scale) / 1_000,
+        parts: entry.parts.map((part) => withNames(part, timeline.subject.names)),
+      })),
+    leftOut: counted(begun.length - nearest.size, 'fault', 'further from the failure'),
+  };
+}
+
+/** A text of the simulator, with its times as the user's code sees them. */
+export function scaled(text: string, scale: number): string {
+  return scale === 1
+    ? text
+    : text.replaceAll(/\d+(\.\d+)?(?= ms\b)/g, (ms) => String(Math.round(Number(ms) * scale)));
 }
 
 /** The end of a shorter fault gets no row of its own. */
@@ -49,24 +76,27 @@ const CUTS: readonly Fault['type'][] = [
 
 function entriesOf(
   timeline: Timeline,
-  traffic: Traffic,
+  traffic: Traffic | undefined,
   strike: InjectedFault,
   calmUs: number,
-): readonly FaultEntry[] {
-  const { fault, node, atUs, afterLine } = strike;
+  scale: number,
+): readonly Entry[] {
+  const { fault, node, atUs, afterLine = 0 } = strike;
   const untilUs = 'untilMs' in fault ? Math.min(calmUs, fault.untilMs * 1_000) : atUs;
-  const lost = (losesMessages(fault) ? traffic.lostBetween(atUs, untilUs) : []).filter(
-    ({ from, to }) => node === undefined || from === node || to === node,
-  );
+  const lost = (
+    traffic !== undefined && losesMessages(fault) ? traffic.lostBetween(atUs, untilUs) : []
+  ).filter(({ from, to }) => node === undefined || from === node || to === node);
   const types = [...tally(lost.map(({ message }) => timeline.subject.messageType(message)))];
-  const counted = types.slice(0, MAX_TYPES).map(([type, count]) => `${count} ${type}`);
+  const counts = types.slice(0, MAX_TYPES).map(([type, count]) => `${count} ${type}`);
   const losses =
-    lost.length === 0
-      ? ''
-      : `; lost meanwhile: ${counted.join(', ')}${types.length > MAX_TYPES ? ', …' : ''}`;
-  const begin = { atUs, afterLine, text: `${tellFault(fault, node)}${losses}` };
+    lost.length === 0 ? '' : `; lost meanwhile: ${counts.join(', ')}${types.length > MAX_TYPES ? ', …' : ''}`;
+  const begin = entryAt(atUs, afterLine + 0.5, 'FAULT', [
+    `${scaled(tellFault(fault, node), scale)}${losses}`,
+  ]);
   const end = tellFaultEnd(fault, node);
-  return end === undefined || untilUs - atUs <= SHORT_US ? [begin] : [begin, { atUs: untilUs, text: end }];
+  return end === undefined || untilUs - atUs <= SHORT_US
+    ? [begin]
+    : [begin, entryAt(untilUs, 0.5, 'FAULT', [scaled(end, scale)])];
 }
 
 function losesMessages(fault: Fault): boolean {

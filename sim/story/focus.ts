@@ -8,8 +8,8 @@ import type { RunFacts } from './facts.js';
 
 export interface Focus {
   readonly n: number;
-  /** What the line is to the failure. */
-  readonly what: string;
+  /** What the line is to the failure; absent for the last line. */
+  readonly what?: string;
   /** Further lines that the story must have. */
   readonly also: readonly number[];
   /** The story ends with this line. */
@@ -17,13 +17,13 @@ export interface Focus {
 }
 
 /** The timeline must have a line. */
-export function focusOf(timeline: Timeline, { stall, unlevelSince, unhealed }: RunFacts): Focus {
+export function focusOf(timeline: Timeline, { stall, unlevelSince, unhealed, thrown }: RunFacts): Focus {
   const last = lastLine(timeline);
   const { failure } = timeline.trace.header;
   const found =
     stall === 'clients'
       ? silentNode(timeline, unhealed)
-      : stall === undefined && failure !== null
+      : stall === undefined && failure !== null && thrown === undefined
         ? wrongAnswer(timeline, failure)
         : undefined;
   if (found !== undefined) return found;
@@ -34,8 +34,7 @@ export function focusOf(timeline: Timeline, { stall, unlevelSince, unhealed }: R
       also: [],
       until: last,
     };
-  const what = stall === 'nodes' ? 'the last step; what must hold in the end never held' : 'the last step';
-  return { n: last, what, also: [], until: last };
+  return { n: last, also: [], until: last };
 }
 
 function wrongAnswer(timeline: Timeline, { answer, operations = [], atUs }: Failure): Focus | undefined {
@@ -82,11 +81,11 @@ function silentNode(timeline: Timeline, unhealed: readonly number[]): Focus | un
     .sort((a, b) => b.late.length - a.late.length || b.open.length - a.open.length);
   const request = silent?.late[0] ?? silent?.open[0];
   if (silent === undefined || request === undefined) return undefined;
-  const what = `a request that is never answered; the node last started in line ${silent.start}`;
+  const what = 'this request is never answered';
   return { n: request.line.n, what, also: [silent.start], until: lastLine(timeline) };
 }
 
-function unanswered(run: readonly Moment[]): readonly Moment[] {
+export function unanswered(run: readonly Moment[]): readonly Moment[] {
   const open = new Map<number, Moment>();
   for (const moment of run) {
     for (const event of moment.events) if (event.type === 'RequestReceived') open.set(event.token, moment);

@@ -26,7 +26,11 @@ export function trafficOf(timeline: Timeline): Traffic {
   const medianUs = delays.sort((a, b) => a - b)[(delays.length - 1) >> 1] ?? 0;
   const lateUs = Math.max(LATE_TIMES * medianUs, medianUs + LATE_US);
   const endUs = timeline.moments.at(-1)?.line.at ?? 0;
-  const isLost = ({ n, receipts }: Sent): boolean => receipts.length === 0 && endUs - timeOf(n) > lateUs;
+  const { scenario } = timeline.trace.header;
+  // What no step of a schedule delivers is lost.
+  const scheduledUs = 'schedule' in scenario ? scenario.calm.atMs * 1_000 : 0;
+  const isLost = ({ n, receipts }: Sent): boolean =>
+    receipts.length === 0 && (endUs - timeOf(n) > lateUs || (timeOf(n) < scheduledUs && timeOf(n) < endUs));
   const lost = sent.filter(isLost);
   const byLine = new Map<number, Sent[]>();
   for (const one of sent) byLine.set(one.n, [...(byLine.get(one.n) ?? []), one]);
@@ -40,7 +44,7 @@ export function trafficOf(timeline: Timeline): Traffic {
       const isOvertaken = overtaken.has(`${n} ${event}`);
       if (!cause.copy && !isOvertaken && delayUs <= lateUs) return undefined;
       const how = cause.copy ? 'a second copy' : isOvertaken ? 'overtaken by a later one' : 'late';
-      return `${how}, sent ${tellLength(delayUs)} ago in line ${cause.n}`;
+      return `${how}, sent ${tellLength(delayUs)} ago`;
     },
     isLost,
     fateOf(one) {

@@ -1,68 +1,109 @@
-/** Steps and faults as rows of text. */
+/** The rows of a story, as data and as text. */
 
-import { tellTime } from '../trace/tell.js';
-import { tellNodes } from './fault-words.js';
+/** A step, a fault, or a remark between steps. */
+export interface StoryRow {
+  /** The line of the trace; absent for what is no step of a node. */
+  readonly step?: number;
+  /** The line in which the step's write became durable, if this row tells that too. */
+  readonly syncStep?: number;
+  readonly atMs: number;
+  /** A node, a host, an entity or an effect; `FAULT` for a fault, and empty for a remark. */
+  readonly who: string;
+  /** What happened, and then what came of it. */
+  readonly parts: readonly string[];
+  /** What the step is to the failure, such as `the wrong answer`. */
+  readonly mark?: string;
+}
 
-export interface Entry {
+/** A row with its place in the run. */
+export interface Entry extends StoryRow {
   readonly atUs: number;
   /** Orders entries of one time. */
   readonly place: number;
-  /** Undefined for a fault. */
-  readonly n?: number;
-  readonly nodes: readonly number[];
-  /** Stands for the nodes. */
-  readonly name?: string | undefined;
-  readonly parts: readonly string[];
 }
 
-const WIDTH = 160;
-const MAX_ROWS_OF_STEP = 4;
-const INDENT = 26;
-
-/** Neighbours that read the same on several nodes become one row. */
-export function render(entries: readonly Entry[]): readonly string[] {
-  const joined: Entry[] = [];
-  for (const entry of entries.toSorted((a, b) => a.atUs - b.atUs || a.place - b.place)) {
-    const before = joined.at(-1);
-    const isSame =
-      before?.n !== undefined &&
-      entry.n !== undefined &&
-      entry.parts[0]?.startsWith('gets ') === true &&
-      !entry.nodes.some((node) => before.nodes.includes(node)) &&
-      before.parts.join() === entry.parts.join();
-    if (isSame) joined[joined.length - 1] = { ...before, nodes: [...before.nodes, ...entry.nodes] };
-    else joined.push(entry);
-  }
-  return joined.flatMap((entry) => rowsOf(entry));
+export interface Story {
+  readonly entries: readonly Entry[];
+  readonly leftOut: readonly string[];
 }
 
-export function rowsOf({ atUs, n, nodes, name, parts }: Entry, nameRoom = 6): readonly string[] {
-  const who = n === undefined ? 'FAULT'.padEnd(nameRoom) : (name?.padEnd(nameRoom) ?? tellNodes(nodes));
-  const indent = ' '.repeat(INDENT + nameRoom);
-  const rows = wrap(`${String(n ?? '').padStart(6)} ${tellTime(atUs).padStart(13)}  ${who}  `, parts, indent);
-  return rows.length <= MAX_ROWS_OF_STEP
-    ? rows
-    : [...rows.slice(0, MAX_ROWS_OF_STEP - 1), `${rows[MAX_ROWS_OF_STEP - 1]} …`];
+/** A run of so many steps is told in full. */
+export const MAX_STEPS = 130;
+/** Of a longer run so many are told. */
+export const CHOSEN_STEPS = 40;
+
+const WIDTH = 120;
+const [PART_ROOM, MAX_PARTS, WHO_ROOM] = [320, 30, 40];
+
+export function entryAt(atUs: number, place: number, who: string, parts: readonly string[]): Entry {
+  return { atUs, atMs: atUs / 1_000, place, who, parts };
 }
 
-/** Breaks rows between parts. A part that is longer than a row goes on in the next one, once. */
-export function wrap(head: string, parts: readonly string[], indent: string): readonly string[] {
-  const rows: string[] = [];
-  let row = head;
-  const room = WIDTH - indent.length;
-  parts.forEach((whole, i) => {
-    const flat = whole.replaceAll(/\p{Cc}+/gu, ' ');
-    const part = `${flat.length > 2 * room ? `${flat.slice(0, 2 * room - 1)}…` : flat}${i < parts.length - 1 ? ';' : ''}`;
-    if (i > 0 && row.length + 1 + part.length > WIDTH) {
-      rows.push(row);
-      row = indent + part;
-    } else row += i === 0 ? part : ` ${part}`;
-    while (row.length > WIDTH) {
-      const space = row.lastIndexOf(' ', WIDTH);
-      const at = space > WIDTH / 2 ? space : WIDTH;
-      rows.push(row.slice(0, at));
-      row = indent + row.slice(at).trimStart();
-    }
+/** In order of time, and of a bounded size. */
+export function rowsOf(entries: readonly Entry[]): readonly StoryRow[] {
+  return entries
+    .toSorted((a, b) => a.atUs - b.atUs || a.place - b.place)
+    .map(({ atUs: _atUs, place: _place, ...row }) => ({
+      ...row,
+      who: oneLine(row.who, WHO_ROOM),
+      parts: atMost(row.parts, MAX_PARTS, 'parts').map((part) => oneLine(part)),
+    }));
+}
+
+export function oneLine(text: string, room: number = PART_ROOM): string {
+  const flat = text.replaceAll(/\p{Cc}+/gu, ' ');
+  return flat.length > room ? `${flat.slice(0, room - 1)}…` : flat;
+}
+
+export function atMost(texts: readonly string[], most: number, what: string): readonly string[] {
+  return texts.length <= most + 1 ? texts : [...texts.slice(0, most), `${texts.length - most} more ${what}`];
+}
+
+export function many(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+/** Nothing for a count of 0. */
+export function counted(count: number, noun: string, rest: string): readonly string[] {
+  return count <= 0 ? [] : [`${many(count, noun)} ${rest}`];
+}
+
+export function tellMs(ms: number): string {
+  return `${Math.ceil(ms)} ms`;
+}
+
+export function rowsText(
+  rows: readonly StoryRow[],
+  time: (ms: number) => string = tellMs,
+): readonly string[] {
+  const cells = rows.map(({ step, atMs, who }) => [String(step ?? ''), time(atMs), who]);
+  const width = (column: number): number => Math.max(...cells.map((row) => row[column]?.length ?? 0));
+  const [steps, times, names] = [width(0), width(1), width(2)];
+  return rows.flatMap(({ parts, mark }, i) => {
+    const [step = '', at = '', who = ''] = cells[i] ?? [];
+    const head = `  ${step.padStart(steps)}  ${at.padStart(times)}  ${who.padEnd(names)}  `;
+    const indent = ' '.repeat(head.length + 2);
+    return [...wrap(head, parts, indent), ...(mark === undefined ? [] : [`${indent}^ ${mark}`])];
   });
-  return [...rows, row];
+}
+
+/** Breaks lines only between parts, so that a value can be searched for. */
+export function wrap(head: string, parts: readonly string[], indent: string): readonly string[] {
+  const lines: string[] = [];
+  let line = head;
+  parts.forEach((text, i) => {
+    const part = i < parts.length - 1 ? `${text};` : text;
+    if (i > 0 && line.length + 1 + part.length > WIDTH) {
+      lines.push(line);
+      line = indent + part;
+    } else line += i === 0 ? part : ` ${part}`;
+  });
+  return [...lines, line];
+}
+
+const LABEL_ROOM = 11;
+
+/** The lines in a column, with the label before the first. */
+export function labelled(label: string, lines: readonly string[]): readonly string[] {
+  return lines.map((line, i) => `${(i === 0 ? label : '').padEnd(LABEL_ROOM)}${line}`.trimEnd());
 }

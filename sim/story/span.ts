@@ -1,12 +1,13 @@
 /** A short span of a run in the words of a story: its faults, its steps, and the steps that got what those sent. */
 
 import { lastLine, type Timeline } from '../trace/timeline.js';
-import { tellExchanges } from './exchanges.js';
+import { exchangeStory } from './exchanges.js';
 import type { InjectedFault } from './facts.js';
 import { tellFault } from './fault-words.js';
 import { trafficOf } from './messages.js';
-import { render } from './rows.js';
-import { stepsOf, tellStep, type StoryStep } from './steps.js';
+import { entryAt, rowsOf, rowsText, type Entry } from './rows.js';
+import { stepEntries } from './step-words.js';
+import { linesOfStep, stepsOf, type StoryStep } from './steps.js';
 
 const PLAIN =
   'No fault begins then, and no message between nodes is lost or late. Look at small delays, and at the random numbers of the nodes.';
@@ -21,8 +22,9 @@ export function tellSpan(
   fromUs: number,
   untilUs: number,
 ): readonly string[] {
+  const facts = { strikes, unhealed: [] };
   if (timeline.subject.notesOf !== undefined)
-    return tellExchanges(timeline, { strikes, unhealed: [] }, fromUs, untilUs - 1);
+    return render(exchangeStory(timeline, facts, fromUs, untilUs - 1).entries);
   const isInside = (atUs: number): boolean => atUs >= fromUs && atUs < untilUs;
   const traffic = trafficOf(timeline);
   const inside = timeline.moments.filter(({ line }) => isInside(line.at)).map(({ line }) => line.n);
@@ -32,25 +34,23 @@ export function tellSpan(
   const receipts = own.flatMap((n) => traffic.sentBy(n).flatMap((sent) => sent.receipts));
   const first = inside[0] ?? 1;
   const last = Math.min(lastLine(timeline), first + LINES_AROUND);
-  const { steps } = stepsOf(timeline, Math.max(1, first - LINES_AROUND), last, own);
+  const steps = stepsOf(timeline, Math.max(1, first - LINES_AROUND), last, 'no bookkeeping');
   const among = (lines: readonly number[]): readonly StoryStep[] =>
-    steps.filter(({ moment }) => lines.includes(moment.line.n));
+    steps.filter((step) => linesOfStep(step).some((n) => lines.includes(n)));
   const effects = among(receipts.filter((n) => !own.includes(n))).filter(({ changes }) => changes.length > 0);
   const rows = render([
     ...strikes
       .filter(({ atUs }) => isInside(atUs))
       .slice(0, MAX_STEPS)
-      .map(({ fault, node, atUs, afterLine = 0 }) => ({
-        atUs,
-        place: afterLine + 0.5,
-        nodes: [],
-        parts: [tellFault(fault, node)],
-      })),
-    ...[...among(own), ...effects.slice(0, MAX_STEPS)].map((step) => {
-      const { n, at, node } = step.moment.line;
-      return { atUs: at, place: n, n, nodes: [node], parts: tellStep(timeline, traffic, step) };
-    }),
+      .map(({ fault, node, atUs, afterLine = 0 }) =>
+        entryAt(atUs, afterLine + 0.5, 'FAULT', [tellFault(fault, node)]),
+      ),
+    ...stepEntries(timeline, traffic, facts, [...new Set([...among(own), ...effects.slice(0, MAX_STEPS)])]),
   ]);
   const isPlain = !inside.some(isUnusual) && !strikes.some(({ atUs }) => isInside(atUs));
   return isPlain ? [...rows, PLAIN] : rows;
+}
+
+function render(entries: readonly Entry[]): readonly string[] {
+  return rowsText(rowsOf(entries), (ms) => `${ms.toFixed(3)} ms`);
 }

@@ -1,88 +1,107 @@
-/** A failing run in order of time, in a bounded number of rows: the faults, and the steps that matter most. */
+/**
+ * The story of machines. A short run has every step. Of a long one the story has the steps before the calm if those are few, the start of
+ * the calm if the run stalls, and the steps that matter most.
+ */
 
-import { momentAt, type Timeline } from '../trace/timeline.js';
+import { lastLine, momentAt, type Timeline } from '../trace/timeline.js';
 import type { RunFacts } from './facts.js';
-import { faultEntries, isCutAt, type FaultEntry } from './fault-entries.js';
-import type { Focus } from './focus.js';
-import { trafficOf } from './messages.js';
-import { render, rowsOf, wrap, type Entry } from './rows.js';
-import { stepsOf, tellStep } from './steps.js';
+import { faultStory, isCutAt } from './fault-entries.js';
+import { focusOf, type Focus } from './focus.js';
+import { trafficOf, type Traffic } from './messages.js';
+import { CHOSEN_STEPS, counted, MAX_STEPS, type Story } from './rows.js';
+import { stepEntries, thrownEntries } from './step-words.js';
+import { linesOfStep, stepsOf, type StoryStep } from './steps.js';
 import { weighSteps } from './weights.js';
 
-export interface Story {
-  /** The line of the focus alone. */
-  readonly focus: readonly string[];
-  readonly rows: readonly string[];
-  /** Says what is left out. */
-  readonly rest: readonly string[];
-}
+/** Of a long run, only so many lines before and after the focus are looked at. */
+const [LINES_BEFORE, LINES_AFTER] = [2_000, 500];
+const [CALM_LINES, CALM_STEPS] = [300, 20];
+const DIVERGES = 'the bug first matters here: the correct code does something else';
 
-const MAX_ROWS = 80;
-const MAX_FAULTS = 12;
-/** Only so many lines before and after the focus are looked at. */
-const [LINES_BEFORE, LINES_AFTER] = [8_000, 4_000];
-const MAX_FIELDS = 12;
-
-export function tellStory(timeline: Timeline, facts: RunFacts, focus: Focus): Story {
+export function machineStory(timeline: Timeline, facts: RunFacts): Story {
+  if (lastLine(timeline) === 0) return { entries: thrownEntries(timeline, facts), leftOut: [] };
   const traffic = trafficOf(timeline);
-  const [first, last] = [Math.max(1, focus.n - LINES_BEFORE), Math.min(focus.until, focus.n + LINES_AFTER)];
-  const { steps, bookkeeping } = stepsOf(timeline, first, last, [focus.n]);
-  const early = focus.also.filter((n) => n < first).flatMap((n) => stepsOf(timeline, n, n, []).steps);
-  const faults = faultEntries(timeline, traffic, facts, last);
-  const faultTimes = faults.flatMap((entries) => entries.map(({ atUs }) => atUs)).sort((a, b) => a - b);
-  const weighed = weighSteps(timeline, traffic, [...early, ...steps], focus, {
-    times: faultTimes,
-    isCutAt: (atUs) => isCutAt(facts, atUs),
+  const focus = focusOf(timeline, facts);
+  const steps = everyStep(timeline, focus.until) ?? chooseSteps(timeline, traffic, facts, focus);
+  const timeOf = (n: number): number => momentAt(timeline, n).line.at;
+  const endUs = facts.stall === undefined ? timeOf(focus.until) : Infinity;
+  const faults = faultStory(timeline, facts, { focusUs: timeOf(focus.n), endUs, traffic });
+  const entries = stepEntries(timeline, traffic, facts, steps).flatMap((entry) => {
+    const has = (n: number | undefined): boolean =>
+      n !== undefined && (n === entry.step || n === entry.syncStep);
+    const mark = [has(facts.divergence) ? DIVERGES : [], has(focus.n) ? (focus.what ?? []) : []]
+      .flat()
+      .join('; ');
+    if (mark !== '') return { ...entry, mark };
+    return entry.atUs === 0 && entry.parts.join() === 'starts' && !has(focus.n) ? [] : entry;
   });
-  const told = nearest(faults, momentAt(timeline, focus.n).line.at);
-  let entries: readonly Entry[] = told.flat().map(ofFault);
-  let focusRows: readonly string[] = [];
-  const faultCount = entries.length;
-  for (const step of weighed) {
-    const { n, at, node } = step.moment.line;
-    const entry = { atUs: at, place: n, n, nodes: [node], parts: tellStep(timeline, traffic, step) };
-    if (n === focus.n)
-      focusRows = rowsOf({ ...entry, parts: [`${focus.what}: ${entry.parts[0]}`, ...entry.parts.slice(1)] });
-    if (step.weight < Infinity && render([...entries, entry]).length > MAX_ROWS) break;
-    entries = [...entries, entry];
-  }
-  const skipped = weighed.length - (entries.length - faultCount);
-  const fields = [
-    ...new Set([...bookkeeping].map((field) => field.replace(/\[\]$/, '').replace(/^actors\./, ''))),
-  ];
-  const rest = [
-    ...counted(faults.length - told.length, 'faults further from the failure'),
-    ...counted(first - 1 + focus.until - last - early.length, 'steps far from the failure'),
-    ...counted(skipped, 'steps that matter less'),
-    ...counted(
-      early.length + steps.length - weighed.length,
-      'steps that change nothing, or only bookkeeping',
-    ),
-    ...(fields.length === 0
-      ? []
-      : [`bookkeeping: ${fields.slice(0, MAX_FIELDS).join(', ')}${fields.length > MAX_FIELDS ? ', …' : ''}`]),
-  ];
   return {
-    focus: focusRows,
-    rows: render(entries),
-    rest: rest.length === 0 ? [] : wrap('left out   ', rest, ' '.repeat(11)),
+    entries: [...faults.entries, ...entries, ...thrownEntries(timeline, facts)],
+    leftOut: [
+      ...faults.leftOut,
+      ...counted(
+        focus.until - steps.flatMap(linesOfStep).length,
+        'step',
+        'that repeat others, change little or are far from the failure',
+      ),
+      ...counted(lastLine(timeline) - focus.until, 'step', 'after the marked one'),
+    ],
   };
 }
 
-function counted(count: number, what: string): readonly string[] {
-  return count === 0 ? [] : [`${what}: ${count}`];
+/** Undefined if they are too many. */
+function everyStep(timeline: Timeline, last: number): readonly StoryStep[] | undefined {
+  if (last > 2 * MAX_STEPS) return undefined;
+  const steps = stepsOf(timeline, 1, last, 'every field');
+  return steps.length <= MAX_STEPS ? steps : undefined;
 }
 
-function nearest(
-  faults: readonly (readonly FaultEntry[])[],
-  atUs: number,
-): readonly (readonly FaultEntry[])[] {
-  const distance = (entries: readonly FaultEntry[]): number =>
-    Math.min(...entries.map((entry) => Math.abs(entry.atUs - atUs)));
-  const kept = new Set(faults.toSorted((a, b) => distance(a) - distance(b)).slice(0, MAX_FAULTS));
-  return faults.filter((entries) => kept.has(entries));
+function chooseSteps(
+  timeline: Timeline,
+  traffic: Traffic,
+  facts: RunFacts,
+  focus: Focus,
+): readonly StoryStep[] {
+  const calmUs = timeline.trace.header.scenario.calm.atMs * 1_000;
+  const stormy = Math.min(focus.until, timeline.moments.findLastIndex(({ line }) => line.at < calmUs) + 1);
+  const storm = everyStep(timeline, stormy);
+  const calm = facts.stall === undefined ? [] : startOfCalm(timeline, stormy + 1, focus.until);
+  const [first, last] = [Math.max(1, focus.n - LINES_BEFORE), Math.min(focus.until, focus.n + LINES_AFTER)];
+  const also = [...new Set([...focus.also, facts.divergence ?? 0])].filter((n) => n > 0 && n <= focus.until);
+  const far = also
+    .filter((n) => n < first || n > last)
+    .flatMap((n) => stepsOf(timeline, n, n, 'every field'));
+  const times = facts.strikes.flatMap(({ atUs, fault }) =>
+    'untilMs' in fault ? [atUs, fault.untilMs * 1_000] : atUs,
+  );
+  const weighed = weighSteps(
+    timeline,
+    traffic,
+    [...far, ...stepsOf(timeline, first, last, 'no bookkeeping')],
+    { ...focus, also },
+    {
+      times: times.sort((a, b) => a - b),
+      isCutAt: (atUs) => isCutAt(facts, atUs),
+    },
+  );
+  const sure = [...(storm ?? []), ...calm];
+  const taken = new Set(sure.flatMap(linesOfStep));
+  const room = storm !== undefined && calm.length > 0 ? CHOSEN_STEPS / 4 : CHOSEN_STEPS;
+  return [...sure, ...weighed.filter(({ moment }) => !taken.has(moment.line.n)).slice(0, room)];
 }
 
-function ofFault({ atUs, afterLine = 0, text }: FaultEntry): Entry {
-  return { atUs, place: afterLine + 0.5, nodes: [], parts: [text] };
+/** A step that changes nothing is told once, because a message that is ignored may be the cause of the stall. */
+function startOfCalm(timeline: Timeline, first: number, until: number): readonly StoryStep[] {
+  const seen = new Set<string>();
+  return stepsOf(timeline, first, Math.min(until, first + CALM_LINES), 'no bookkeeping')
+    .filter(({ moment: { line, events }, changes }) => {
+      const inputs = events.map((event) =>
+        event.type === 'MessageReceived'
+          ? `${event.from} ${timeline.subject.messageType(event.message)}`
+          : event.type,
+      );
+      const kind = [line.node, ...inputs, ...changes.map((change) => change.text())].join();
+      return !seen.has(kind) && seen.add(kind).size > 0;
+    })
+    .slice(0, CALM_STEPS);
 }

@@ -7,7 +7,7 @@ import { momentAt, stateBefore, type Timeline } from '../trace/timeline.js';
 import type { StateChange } from './changes.js';
 import type { Focus } from './focus.js';
 import type { Traffic } from './messages.js';
-import { causalPast, type StoryStep } from './steps.js';
+import { causalPast, linesOfStep, type StoryStep } from './steps.js';
 
 export interface WeighedStep extends StoryStep {
   readonly weight: number;
@@ -49,7 +49,8 @@ export function weighSteps(
   focus: Focus,
   faults: Faults,
 ): readonly WeighedStep[] {
-  const isNeeded = ({ moment }: StoryStep): boolean => [focus.n, ...focus.also].includes(moment.line.n);
+  const isNeeded = (step: StoryStep): boolean =>
+    linesOfStep(step).some((n) => n === focus.n || focus.also.includes(n));
   const isUntoldCrash = ({ moment: { line } }: StoryStep): boolean =>
     'crash' in line && !faults.times.includes(line.at);
   const isRestart = ({ moment: { line } }: StoryStep): boolean =>
@@ -70,7 +71,7 @@ export function weighSteps(
   const surprise = surpriseOf(steps);
   const named = namedValues(timeline, steps, focus);
   const isPast = causalPast(timeline, focus.n);
-  const focusPlace = steps.findIndex(({ moment }) => moment.line.n === focus.n);
+  const focusPlace = steps.findIndex((step) => linesOfStep(step).includes(focus.n));
   const { node } = momentAt(timeline, focus.n).line;
   const own = steps.filter(({ moment: { line } }) => line.node === node && line.n < focus.n);
   const ownPlaces = new Map(own.toReversed().map((step, place) => [step, place]));
@@ -142,7 +143,7 @@ const FEW_STEPS = 12;
 function namedValues(timeline: Timeline, steps: readonly StoryStep[], focus: Focus): readonly number[] {
   const valuesOf = (step: StoryStep): readonly string[] =>
     valuesIn([...clientWords(timeline, step), ...step.changes.map((change) => change.text())].join(' '));
-  const own = steps.filter(({ moment }) => [focus.n, ...focus.also].includes(moment.line.n));
+  const own = steps.filter((step) => linesOfStep(step).some((n) => n === focus.n || focus.also.includes(n)));
   const wanted = new Set([
     ...valuesIn(timeline.trace.header.failure?.detail ?? ''),
     ...own.flatMap(valuesOf),

@@ -144,7 +144,7 @@ function asData(state: unknown): unknown {
 }
 
 /** What `Map`, `Set` and the collections of the core hold; undefined for any other value. */
-function unfold(value: unknown): Contents | undefined {
+export function unfold(value: unknown): Contents | undefined {
   if (value instanceof Map) {
     const entries = [...(value as ReadonlyMap<unknown, unknown>)].map(
       ([key, item]) => [typeof key === 'number' ? key : wordFor(key), item] as const,

@@ -204,10 +204,13 @@ function memberOf<S, M, Q, A, D>(
 
 function wordsOf<S, M, Q, A, D>(verdict: boolean | string, world: World<S, M, Q, A, D>): string {
   const words = typeof verdict === 'string' ? `${verdict}. ` : '';
-  const states = world.nodes
-    .map(({ id, state }) => `node ${id}: ${state === undefined ? 'down' : inWords(state, LONGEST_STATE)}`)
-    .join('; ');
+  const states = world.nodes.map(({ id, state }) => stateInFailure(id, state)).join('; ');
   return `${words}${states}`;
+}
+
+/** How the text of a broken property quotes a state. */
+export function stateInFailure(node: number, state: unknown): string {
+  return `node ${node}: ${state === undefined ? 'down' : inWords(state, LONGEST_STATE)}`;
 }
 
 const LONGEST_STATE = 300;

@@ -1,7 +1,7 @@
 /** The probability of a failure over time, and what happened where it jumps, as text. */
 
 import type { Scenario } from '../scenario/scenario.js';
-import { faultsOfRun } from '../story/facts.js';
+import { faultsOfRun } from '../story/watch.js';
 import { describeFault, withNames } from '../story/fault-words.js';
 import { tellSpan } from '../story/span.js';
 import { subjectOf } from '../system/plain-subject.js';

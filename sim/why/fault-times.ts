@@ -2,7 +2,7 @@
 
 import type { Scenario } from '../scenario/scenario.js';
 import type { System } from '../system/system.js';
-import { faultsOfRun } from '../story/facts.js';
+import { faultsOfRun } from '../story/watch.js';
 
 /** In microseconds, in the order of `scenario.faults`. Infinity for a fault whose step never comes. */
 export function faultTimes<Settings, S, M, Q, A, D>(

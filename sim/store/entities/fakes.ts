@@ -29,6 +29,15 @@ export interface FakeSurroundings {
   reach(feature: string): void;
   /** A fake has handled a request. */
   changed(step: string): void;
+  /** Of a run that is going to be told. */
+  readonly narrator?: FakeNarrator | undefined;
+}
+
+export interface FakeNarrator {
+  /** @param fault what goes wrong with the attempt. */
+  attempted(attempt: FakeAttempt, number: number, fault: string): void;
+  /** @param outcome the encoded result, or what the fake threw. */
+  received(attempt: FakeAttempt, before: unknown, after: unknown, outcome: Uint8Array | string): void;
 }
 
 export interface Fakes {
@@ -55,8 +64,10 @@ export function createFakes(effects: readonly Effect[], around: FakeSurroundings
   const calls = new Map<string, { readonly number: number; attempts: number }>();
   let underWay = 0;
 
-  function receive({ name, fake }: Effect, { input, key }: FakeAttempt): Uint8Array | string {
-    const draft = drafts.createDraft(states.get(name) as object);
+  function receive({ name, fake }: Effect, attempt: FakeAttempt): Uint8Array | string {
+    const { input, key } = attempt;
+    const before = states.get(name);
+    const draft = drafts.createDraft(before as object);
     let outcome: Uint8Array | string;
     try {
       const given = decodeOrThrow(dataCodec(), input, 'the input');
@@ -64,9 +75,11 @@ export function createFakes(effects: readonly Effect[], around: FakeSurroundings
     } catch (error) {
       if (error instanceof ImpureCall)
         throw new PropertyBroken(PURE, `the fake of "${name}": ${error.message}`);
+      around.narrator?.received(attempt, before, before, textOf(error));
       return textOf(error);
     }
     states.set(name, drafts.finishDraft(draft));
+    around.narrator?.received(attempt, before, states.get(name), outcome);
     around.changed(
       `${name} gets ${utf8Text(input)} with the key …${key.slice(-KEY_SHOWN)} -> ${utf8Text(outcome)}`,
     );
@@ -99,6 +112,7 @@ export function createFakes(effects: readonly Effect[], around: FakeSurroundings
       const isFaulty = !around.isCalm() && attempts <= drawOne(stream, OUTAGES, number);
       const fault = isFaulty ? drawOne(stream, FAULTS, number, attempts) : undefined;
       around.reach(`${name}: an attempt ${fault ?? 'is answered'}`);
+      if (fault !== undefined) around.narrator?.attempted(attempt, attempts, fault);
       const { timeoutMs } = effect;
       const soonMs = drawBelow(stream, Math.ceil(timeoutMs / 4), number, -attempts);
       const lateMs = timeoutMs + 64 * soonMs;

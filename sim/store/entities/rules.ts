@@ -13,6 +13,7 @@ import { createHandlerRules, type HandlerRules, type HandlerSettings } from './h
 import { showStep, SUCCEEDS } from './handlers.js';
 import { createHistories, STEPS_SHOWN, type Histories } from './histories.js';
 import { createMailRules, type MailRules } from './mail-rules.js';
+import { createNarrator } from './narrator.js';
 import { createTimerRules, type TimerRules, type TimerSettings } from './timer-rules.js';
 
 export interface EntityRuleSettings
@@ -53,8 +54,10 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
   const coverage = createCoverage((feature) => context.reach(feature));
   /** The newest steps of all entities and fakes. */
   const recent: (Commit | string)[] = [];
+  const narrator = createNarrator(context, settings, histories);
   const fakes = createFakes(effects, {
     ...settings,
+    narrator,
     reach: (feature) => context.reach(feature),
     changed: noteStep,
   });
@@ -91,13 +94,17 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
     fakes,
     unfinished,
     stuck: (key, id, reason) => mail.stuck(key, id, reason),
-    failed: handlers.failed,
+    failed(key, before, record) {
+      narrator?.handled(key, before, record);
+      handlers.failed(key, before, record);
+    },
     awaitedTimer: timers.awaited,
     committed(commit) {
       const { key, record } = commit;
       if (histories.codesOf(key).length === 0) throw new PropertyBroken(SUCCEEDS, record.error);
       const before = histories.add(commit);
       const hasMessage = record.envelope?.kind !== 'upkeep';
+      if (hasMessage) narrator?.handled(key, before, record);
       if (hasMessage) coverage.committed(codeOf(key, record), key, before, record);
       histories.about(key, () => {
         answers.committed(commit);

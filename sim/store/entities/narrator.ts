@@ -1,0 +1,179 @@
+/** The steps of an application for its story: the user's messages, timers, effects and fields. They read the same with and without the cluster. */
+
+import { dataCodec } from '../../../core/data/codec.js';
+import { utf8Text } from '../../../core/data/utf8.js';
+import type { EntityRecord, EntityTimer, Outgoing } from '../../../core/entities/record.js';
+import type { Entity } from '../../../core/machine/entity.js';
+import { describeEntityKey } from '../../../core/operations/entity-command.js';
+import { changesIn } from '../../story/changes.js';
+import { atMost, tellMs } from '../../story/rows.js';
+import { withTypesInFront } from '../../story/step-words.js';
+import type { ListenedContext, NarratedStep } from '../../system/narration.js';
+import { showData, unfold } from '../../system/plain-subject.js';
+import { EPOCH_MS } from '../../world/clock.js';
+import type { FakeAttempt, FakeNarrator } from './fakes.js';
+import { fasterTime, showEncoded } from './handlers.js';
+import type { Histories } from './histories.js';
+import { sentBy } from './mail-rules.js';
+
+export interface Narrator extends FakeNarrator {
+  handled(key: string, before: EntityRecord, record: EntityRecord): void;
+}
+
+const [MAX_CHANGES, MAX_OUTPUTS, VALUE_ROOM] = [10, 6, 160];
+
+/** Undefined for a run that is not going to be told. */
+export function createNarrator(
+  context: ListenedContext,
+  { speedUp, usPerMs }: { readonly speedUp: number; readonly usPerMs: number },
+  histories: Histories,
+): Narrator | undefined {
+  const { listener } = context;
+  if (listener === undefined) return undefined;
+  const steps: NarratedStep[] = [];
+  /** The step that sent each message, by sender, id and kind. */
+  const origins = new Map<string, number>();
+  const arrived = new Set<string>();
+  /** Idempotency keys are long, so they are numbered. */
+  const keys = new Map<string, number>();
+  const timeOf = (now: number): number => fasterTime(now, speedUp) - EPOCH_MS;
+
+  const add = (who: string, now: number | undefined, parts: () => readonly string[]): void => {
+    const atUs = context.nowUs();
+    steps.push({
+      atUs,
+      atMs: now === undefined ? Math.floor(atUs / usPerMs) * speedUp : timeOf(now),
+      line: listener.line(),
+      isOfNode: now !== undefined,
+      who,
+      parts: () => parts().map(withTypesInFront),
+    });
+  };
+
+  function show(key: string, bytes: Uint8Array): string {
+    const code = histories.codesOf(key).at(-1);
+    return code === undefined || bytes.length === 0 ? showPlain(bytes) : showEncoded(code, bytes);
+  }
+
+  function tellInput(key: string, { message, timer, envelope }: EntityRecord): string {
+    if (envelope === undefined) return `${timer === 0 ? '' : 'timer '}${show(key, message)}`;
+    const { from, id, kind } = envelope;
+    const origin = origins.get(from === '' ? `${key} ${id} effect` : `${from} ${id} ${kind}`);
+    if (from === '')
+      return `${show(key, message)} from the effect${origin === undefined ? '' : ` of step ${origin}`}`;
+    return `${show(key, message)} from ${describeEntityKey(from)}${origin === undefined ? '' : ` (step ${origin})`}`;
+  }
+
+  function tellItem(key: string, { kind, to, message }: Outgoing): string {
+    if (kind === 'effect') return `calls ${to} with ${showPlain(message)}`;
+    const target = describeEntityKey(to);
+    if (kind === 'failure') return `fails the call of ${target}: ${utf8Text(message)}`;
+    if (kind === 'result') return `answers ${target} with ${show(key, message)}`;
+    return kind === 'call'
+      ? `calls ${target} with ${show(to, message)}`
+      : `sends ${show(to, message)} to ${target}`;
+  }
+
+  const tellTimer = (key: string, { message, dueAt }: EntityTimer): string =>
+    `timer ${show(key, message)} for ${tellMs(timeOf(dueAt))}`;
+
+  function tellResults(key: string, before: EntityRecord, record: EntityRecord): readonly string[] {
+    const { error, reply, timers, version, events = [] } = record;
+    if (error !== '') return [`fails: ${error}`];
+    const code = histories.codeOf(key, record);
+    const was = stateOf(before.state === null ? code : histories.codeOf(key, before), before);
+    const cancelled = before.timers.filter(
+      ({ number }) => number !== record.timer && timers.every((kept) => kept.number !== number),
+    );
+    const outputs = [
+      ...(reply === null || record.envelope !== undefined ? [] : [`answers ${show(key, reply)}`]),
+      ...sentBy(before, record).map((item) => tellItem(key, item)),
+      ...cancelled.map((timer) => `cancels ${tellTimer(key, timer)}`),
+      ...timers
+        .filter(({ number }) => number > before.timersSet)
+        .map((timer) => `sets ${tellTimer(key, timer)}`),
+      ...events.map(({ bytes }) => `publishes ${show(key, bytes)}`),
+    ];
+    return [
+      ...(before.state !== null && version > before.version ? [`is upgraded to version ${version}`] : []),
+      ...(record.state === null
+        ? ['is destroyed']
+        : tellChanges(was, stateOf(code, record), code.isWorkflow)),
+      ...atMost(outputs, MAX_OUTPUTS, 'outputs'),
+    ];
+  }
+
+  function tellAttempt({ input, key }: FakeAttempt): string {
+    if (!keys.has(key)) keys.set(key, keys.size + 1);
+    return `${showPlain(input)} with key ${keys.get(key)}`;
+  }
+
+  function waits(): readonly string[] {
+    const last = [...histories.all].flatMap(([key, commits]) =>
+      commits.slice(-1).map(({ record }) => ({ key, record })),
+    );
+    const open = last.flatMap(({ key, record: { outbox = [] } }) =>
+      outbox.flatMap((item) => {
+        const name = nameOf(key, item);
+        const isCall = item.kind === 'call' || item.kind === 'effect';
+        if (!isCall && arrived.has(name)) return [];
+        const why = item.error === undefined ? '' : `: ${item.error}`;
+        return `${describeEntityKey(key)} ${tellItem(key, item)} (step ${origins.get(name)}), which ${isCall ? 'has no result' : 'is not handled'}${why}`;
+      }),
+    );
+    const timers = last.flatMap(({ key, record }) =>
+      record.timers.map((timer) => `${describeEntityKey(key)} has ${tellTimer(key, timer)}`),
+    );
+    return [...open, ...atMost(timers, MAX_OUTPUTS, 'timers')].map(withTypesInFront);
+  }
+
+  listener.hear({ timeScale: (speedUp * 1_000) / usPerMs, steps, waits });
+  return {
+    handled(key, before, record) {
+      const { envelope, error } = record;
+      if (envelope !== undefined && error === '')
+        arrived.add(`${envelope.from} ${envelope.id} ${envelope.kind}`);
+      for (const item of sentBy(before, record)) origins.set(nameOf(key, item), listener.line());
+      add(describeEntityKey(key), record.now, () => [
+        tellInput(key, record),
+        ...tellResults(key, before, record),
+      ]);
+    },
+    attempted: (attempt, number, fault) =>
+      add('FAULT', undefined, () => [
+        `attempt ${number} of ${attempt.effect} ${tellAttempt(attempt)} ${fault}`,
+      ]),
+    received: (attempt, before, after, outcome) =>
+      add(attempt.effect, undefined, () => [
+        tellAttempt(attempt),
+        ...tellChanges(before, after),
+        typeof outcome === 'string' ? `fails: ${outcome}` : `answers ${showPlain(outcome)}`,
+      ]),
+  };
+}
+
+function nameOf(sender: string, { id, call, kind }: Outgoing): string {
+  return `${sender} ${call ?? id} ${kind}`;
+}
+
+function stateOf({ codec, initial }: Entity, { state }: EntityRecord): unknown {
+  if (state === null) return initial;
+  const decoded = codec.decode(state);
+  return decoded.ok ? decoded.value : state;
+}
+
+/** Apart from its output, the state of a workflow only repeats its messages. */
+function tellChanges(before: unknown, after: unknown, isWorkflow: boolean = false): readonly string[] {
+  const changes = changesIn(before, after, unfold).filter(({ path }) => !isWorkflow || path === 'output');
+  return atMost(
+    changes.map((change) => change.text()),
+    MAX_CHANGES,
+    'changes',
+  );
+}
+
+function showPlain(bytes: Uint8Array): string {
+  if (bytes.length === 0) return 'nothing';
+  const decoded = dataCodec().decode(bytes);
+  return showData(decoded.ok ? decoded.value : bytes, VALUE_ROOM);
+}

@@ -1,0 +1,43 @@
+/** The changes of a step in the words of `describe.state`, and field by field where those words do not show them. */
+
+import type { PathStep } from '../trace/show.js';
+import type { TraceSubject } from '../trace/subject.js';
+import { isObject, type StateChange } from './changes.js';
+
+interface Described {
+  /** Undefined if there are no words, or they stay the same. */
+  readonly words?: string;
+  readonly rest: readonly StateChange[];
+}
+
+export function describeChanges(
+  subject: TraceSubject,
+  before: unknown,
+  after: unknown,
+  changes: readonly StateChange[],
+): Described {
+  if (before === undefined || after === undefined) return { rest: changes };
+  const words = subject.stateInWords?.(after);
+  if (words === undefined || words === subject.stateInWords?.(before)) return { rest: changes };
+  const isInWords = ({ keys, how }: StateChange): boolean => {
+    // The words have only the new state, so what is undone is always named.
+    if (how === 'loses' || how === 'falls' || how === 'repeats') return false;
+    try {
+      return subject.stateInWords?.(undone(before, after, keys)) !== words;
+    } catch {
+      // The author's code need not take a state that no step makes.
+      return false;
+    }
+  };
+  return { words, rest: changes.filter((change) => !isInWords(change)) };
+}
+
+/** The new state with the old value at one path. */
+function undone(before: unknown, after: unknown, [key, ...rest]: readonly PathStep[]): unknown {
+  if (key === undefined || !isRecord(before) || !isRecord(after) || !(key in after)) return before;
+  return { ...after, [key]: undone(before[key], after[key], rest) };
+}
+
+function isRecord(value: unknown): value is Readonly<Record<PathStep, unknown>> {
+  return isObject(value) && Object.prototype.toString.call(value) === '[object Object]';
+}

@@ -1,0 +1,30 @@
+/** What a check says of a failure. Its own text also serves those who have no story, so it quotes states and steps. A report leaves those out. */
+
+import { stateInFailure } from '../system/properties.js';
+import { lastLine, stateAt } from '../trace/timeline.js';
+import type { Failure } from '../world/world.js';
+import { scaled } from './fault-entries.js';
+import { atMost, oneLine, tellMs } from './rows.js';
+import type { WatchedRun } from './watch.js';
+
+const [MAX_LINES, LINE_ROOM] = [20, 600];
+
+export function shortDetail({ timeline, facts }: WatchedRun, { detail }: Failure): readonly string[] {
+  const states = detail.includes('node 1: ')
+    ? detail.lastIndexOf(stateInFailure(1, stateAt(timeline, 1, lastLine(timeline))))
+    : -1;
+  const lines = (states < 0 ? detail : detail.slice(0, states))
+    .split('\n')
+    // The last steps of entities are indented, and so is the place of an exception.
+    .filter((line) => facts.narration === undefined || !/^ {2}(?! *at )/.test(line))
+    .map((line) =>
+      facts.stall === undefined
+        ? line
+        : line.replace(/^[^:]*/, (when) => scaled(when, facts.narration?.timeScale ?? 1)),
+    )
+    // A history counts in microseconds.
+    .map((line) => line.replace(/(?<= was answered at )\d+(?=, before)/, (us) => tellMs(Number(us) / 1_000)))
+    .map((line) => oneLine(line, LINE_ROOM).trimEnd())
+    .filter((line) => line !== '');
+  return atMost(lines, MAX_LINES, 'lines with --verbose');
+}

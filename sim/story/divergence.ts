@@ -1,0 +1,38 @@
+/** The first step in which a variant matters: the plain system, in the same state and with the same input, does something else. */
+
+import type { Step } from '../../core/machine/machine.js';
+import type { Scenario } from '../scenario/scenario.js';
+import { fingerprint } from '../system/fingerprint.js';
+import type { AnySystem } from '../system/system.js';
+import type { AnyMachine } from '../trace/any-machine.js';
+import type { Observer } from '../world/world.js';
+
+interface Follower extends Pick<
+  Observer<unknown, unknown, unknown, unknown, unknown>,
+  'started' | 'stepped'
+> {
+  divergence(): number | undefined;
+}
+
+/** @param line gives the number of the step that is observed. */
+export function followPlainSystem(system: AnySystem, scenario: Scenario, line: () => number): Follower {
+  const { variant: _, ...plain } = scenario;
+  const machineOf = system.uncheckedMachineOf?.(plain);
+  const machines = new Map<number, AnyMachine | undefined>();
+  let found: number | undefined;
+  const outcomeOf = ({ state, effects }: Step<unknown, unknown>): number => fingerprint([state, effects]);
+  const compare = (step: Step<unknown, unknown>, take: () => Step<unknown, unknown> | undefined): void => {
+    if (found === undefined && outcomeOf(take() ?? step) !== outcomeOf(step)) found = line();
+  };
+  return {
+    divergence: () => found,
+    started(node, boot, step, version) {
+      machines.set(node, machineOf?.(node, version));
+      compare(step, () => machines.get(node)?.start(boot));
+    },
+    stepped: (node, before, turn, step, bent) =>
+      compare(step, () =>
+        machines.get(node)?.step(before, { ...turn, bend: (point) => bent.includes(point) }),
+      ),
+  };
+}

@@ -1,0 +1,27 @@
+/** What goes on for ever in a run that stalls. */
+
+import type { Timeline } from '../trace/timeline.js';
+import type { Entry } from './rows.js';
+
+const MIN_REPEATS = 3;
+
+/** The last of each kind of step that recurs in the second half of the calm. */
+export function repeatsIn(timeline: Timeline, entries: readonly Entry[]): readonly Entry[] {
+  const { scenario, failure } = timeline.trace.header;
+  const fromUs = (scenario.calm.atMs * 1_000 + (failure?.atUs ?? 0)) / 2;
+  const kinds = new Map<string, { readonly entry: Entry; readonly count: number }>();
+  for (const entry of entries.filter(({ atUs }) => atUs >= fromUs)) {
+    const shape = shapeOf(entry);
+    kinds.set(shape, { entry, count: (kinds.get(shape)?.count ?? 0) + 1 });
+  }
+  return [...kinds.values()].filter(({ count }) => count >= MIN_REPEATS).map(({ entry }) => entry);
+}
+
+/** Equal for steps that differ only in numbers, apart from those of nodes, and in the fates of their messages. */
+export function shapeOf({ who, parts }: Entry): string {
+  return `${who} ${withoutFates(parts.join()).replaceAll(/(?<!from )\b\w*\d\w*/g, '0')}`;
+}
+
+export function withoutFates(text: string): string {
+  return text.replaceAll(/ \((step \d|takes \d|lost)[^)]*\)/g, '');
+}

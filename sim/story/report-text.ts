@@ -1,0 +1,37 @@
+/** The report of a failure as text. Scripts read its lines `seed` and `broken`. */
+
+import type { FailureReport } from './report.js';
+import { labelled, rowsText, tellMs } from './rows.js';
+
+export function failureText(report: FailureReport, isVerbose: boolean = false): string {
+  const { seed, property, atMs, size, shrinking, commands, verbose } = report;
+  const { detail, conditions } = isVerbose ? verbose : report;
+  return [
+    ...labelled('seed', [String(seed)]),
+    ...labelled('broken', [`${property}, at ${tellMs(atMs)}`, ...detail]),
+    ...(shrinking === undefined
+      ? labelled('run', [size])
+      : labelled('shrunk', [
+          `to ${size}, from ${shrinking.from}`,
+          ...(shrinking.unfinished
+            ? ['The budget for shrinking ran out, so some steps may play no part.']
+            : []),
+        ])),
+    ...conditions,
+    '',
+    ...storyText(report),
+    ...labelled('states', isVerbose ? verbose.states : []),
+    ...commands.flatMap(({ label, command }) => labelled(label, [command])),
+  ]
+    .join('\n')
+    .trimEnd();
+}
+
+export function storyText({ rows, leftOut, waits }: FailureReport): readonly string[] {
+  return [
+    ...rowsText(rows),
+    '',
+    ...labelled('left out', leftOut.length === 0 ? [] : [leftOut.join('; ')]),
+    ...labelled('waits', waits),
+  ];
+}

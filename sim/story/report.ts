@@ -1,0 +1,111 @@
+/** The report of a failure, as plain data. The terminal, a test and the page show the same one. */
+
+import type { Scenario } from '../scenario/scenario.js';
+import type { System } from '../system/system.js';
+import { lastLine, stateAt } from '../trace/timeline.js';
+import type { Failure } from '../world/world.js';
+import { tellConditions } from './conditions.js';
+import { shortDetail } from './detail.js';
+import { exchangeStory } from './exchanges.js';
+import { withNames } from './fault-words.js';
+import { narratedStory } from './narrated.js';
+import { many, rowsOf, type Story, type StoryRow } from './rows.js';
+import { machineStory } from './story.js';
+import { waitsOf } from './waits.js';
+import { watchRun, type WatchedRun, type WatchOptions } from './watch.js';
+
+/** A failing run: what is broken, and the steps that led there. All times are on the scale that the user's code sees. */
+export interface FailureReport {
+  readonly seed: number;
+  readonly property: string;
+  readonly atMs: number;
+  /** What the check says, without the states and steps that it quotes. */
+  readonly detail: readonly string[];
+  /** Who takes part, and how long the run is. */
+  readonly size: string;
+  /** Absent for a run that was not shrunk just now. */
+  readonly shrinking?: Shrinking;
+  /** The settings that the steps depend on and do not show. Each line begins with its label. */
+  readonly conditions: readonly string[];
+  readonly rows: readonly StoryRow[];
+  /** Of a long run: what the rows do not have. */
+  readonly leftOut: readonly string[];
+  /** Of a stall: what waits for what. */
+  readonly waits: readonly string[];
+  /** How to repeat the run, and how to look at it. */
+  readonly commands: readonly ReportCommand[];
+  /** For `--verbose`: the whole text of the check, all settings, and the last states. */
+  readonly verbose: Readonly<Record<'detail' | 'conditions' | 'states', readonly string[]>>;
+}
+
+export interface Shrinking {
+  /** The size before, in words. */
+  readonly from: string;
+  /** The budget ran out. */
+  readonly unfinished: boolean;
+}
+
+export interface ReportCommand {
+  /** Such as `again` or `look`. */
+  readonly label: string;
+  readonly command: string;
+}
+
+/** Runs the scenario. Undefined if it does not fail. The caller adds `shrinking` and `commands`. */
+export function reportFailure<Settings, S, M, Q, A, D>(
+  system: System<Settings, S, M, Q, A, D>,
+  scenario: Scenario<Settings>,
+  options?: WatchOptions,
+): FailureReport | undefined {
+  const run = watchRun(system, scenario, options);
+  const { failure } = run.timeline.trace.header;
+  return failure === null ? undefined : reportOf(run, failure);
+}
+
+export function reportOf(run: WatchedRun, failure: Failure): FailureReport {
+  const { timeline, facts } = run;
+  const { subject, nodes } = timeline;
+  const { scenario } = timeline.trace.header;
+  const { entries, leftOut } = storyOf(run, failure.atUs);
+  const last = entries.findLast(({ atUs }) => atUs === failure.atUs);
+  // The settings of the store and of the hosts of entities are ours.
+  const isOwn = facts.narration === undefined && subject.learn !== undefined;
+  const conditions = (only?: readonly string[]): readonly string[] =>
+    tellConditions(scenario, only).map((line) => withNames(line, subject.names));
+  return {
+    seed: scenario.seed,
+    property: failure.property,
+    atMs: last?.atMs ?? (failure.atUs * (facts.narration?.timeScale ?? 1)) / 1_000,
+    detail: shortDetail(run, failure),
+    size: sizeOf(run),
+    conditions: conditions(isOwn ? ['settings', 'clocks'] : nodes.length > 1 ? ['clocks'] : []),
+    rows: rowsOf(entries),
+    leftOut,
+    waits: waitsOf(run, failure),
+    commands: [],
+    verbose: {
+      detail: failure.detail.split('\n'),
+      conditions: conditions(),
+      states: subject.describeCluster?.(nodes, (node) => stateAt(timeline, node, lastLine(timeline))) ?? [],
+    },
+  };
+}
+
+function storyOf({ timeline, facts }: WatchedRun, untilUs: number): Story {
+  if (timeline.subject.notesOf !== undefined) return exchangeStory(timeline, facts, 0, untilUs);
+  return facts.narration !== undefined && facts.narration.steps.length > 0
+    ? narratedStory(timeline, facts, facts.narration)
+    : machineStory(timeline, facts);
+}
+
+function sizeOf({ timeline, facts: { narration, strikes } }: WatchedRun): string {
+  const { nodes, subject, moments, trace } = timeline;
+  const faults = strikes.length === 0 ? '' : `, ${many(strikes.length, 'fault')}`;
+  const members = many(nodes.length, subject.names === undefined ? 'node' : 'host');
+  if (narration !== undefined)
+    return `${many(narration.steps.length, 'step')}${nodes.length > 1 ? ` on ${members}` : ''}${faults}`;
+  const calmUs = trace.header.scenario.calm.atMs * 1_000;
+  const calm = moments.filter(({ line }) => line.at >= calmUs).length;
+  const after = calm === 0 || calm === moments.length ? '' : ` (${calm} in the calm)`;
+  return `${many(moments.length, 'step')}${after} on ${members}${faults}`;
+}

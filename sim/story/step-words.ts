@@ -1,0 +1,230 @@
+/** A step of a machine in words: what the node got, what that changed, and what it wrote, answered and sent. */
+
+import { showData } from '../system/plain-subject.js';
+import { findCauses, linesBehind, requestOf, type Sent } from '../trace/causes.js';
+import type { TraceLine } from '../trace/record.js';
+import type { Moment, SystemSubject } from '../trace/subject.js';
+import { momentAt, stateBefore, type Timeline } from '../trace/timeline.js';
+import { actorsOf, declaresFields, type StateChange } from './changes.js';
+import { describeChanges } from './described.js';
+import type { RunFacts } from './facts.js';
+import type { Traffic } from './messages.js';
+import { atMost, entryAt, tellMs, type Entry } from './rows.js';
+import { AT_ONCE_US, linesOfStep, type StoryStep } from './steps.js';
+
+interface Telling {
+  readonly timeline: Timeline;
+  readonly traffic: Traffic;
+  readonly facts: RunFacts;
+  /** For each line that is told, the step of its row. */
+  readonly rows: ReadonlyMap<number, number>;
+}
+
+const TIMER_ROOM = 80;
+const [MAX_CHANGES, MAX_INPUTS, MAX_OUTPUTS, MAX_KEYS] = [12, 3, 4, 5];
+
+export function stepEntries(
+  timeline: Timeline,
+  traffic: Traffic,
+  facts: RunFacts,
+  steps: readonly StoryStep[],
+): readonly Entry[] {
+  const rows = new Map(
+    steps.flatMap((step) => linesOfStep(step).map((n) => [n, step.moment.line.n] as const)),
+  );
+  return steps.map((step) => {
+    const { n, at, node } = step.moment.line;
+    const parts = tellStep({ timeline, traffic, facts, rows }, step).map((part) =>
+      shortened(part, step.moment.after),
+    );
+    return {
+      step: n,
+      ...(step.synced && { syncStep: step.synced.line.n }),
+      ...entryAt(at, n, `node ${node}`, parts),
+    };
+  });
+}
+
+/** The step that threw, if one did. */
+export function thrownEntries({ subject, trace }: Timeline, { thrown }: RunFacts): readonly Entry[] {
+  if (thrown === undefined) return [];
+  const inputs = thrown.events.map((event) => {
+    if (event.type === 'MessageReceived')
+      return `gets ${subject.describeMessage(event.message)} from ${event.from}`;
+    const text = (subject as Partial<SystemSubject>).describeEvent?.(event) ?? event.type;
+    return event.type === 'RequestReceived' ? `is asked ${withoutToken(text)}` : text;
+  });
+  const parts = inputs.length === 0 ? ['starts'] : inputs.map(withTypesInFront);
+  return [
+    {
+      ...entryAt(trace.header.failure?.atUs ?? 0, Infinity, `node ${thrown.node}`, parts),
+      mark: 'this step fails',
+    },
+  ];
+}
+
+function tellStep(telling: Telling, step: StoryStep): readonly string[] {
+  const { moment, synced } = step;
+  const inputs = tellInputs(telling, step);
+  const results = [
+    ...tellChanges(telling.timeline, step),
+    ...tellOutputs(telling, moment),
+    ...tellWrites(telling.timeline, moment, synced),
+    ...(synced === undefined
+      ? []
+      : [...tellOutputs(telling, synced), ...tellWrites(telling.timeline, synced)]),
+  ];
+  return [...inputs, ...results];
+}
+
+function tellInputs(telling: Telling, { moment, timers }: StoryStep): readonly string[] {
+  const { timeline, traffic, facts } = telling;
+  const { line, events } = moment;
+  if ('crash' in line) {
+    const lost = facts.lostWrites?.get(line.n) ?? [];
+    return [
+      lost.length === 0 ? 'CRASHES' : `CRASHES, and loses what it wrote in ${tellSteps(telling, lost)}`,
+    ];
+  }
+  if ('start' in line) {
+    const version = line.start.version === undefined ? '' : ` as version ${line.start.version}`;
+    if (stateBefore(timeline, line.node, line.n) === undefined) return [`starts${version}`];
+    return [
+      `restarts${version} with ${tellKeys(
+        line.start.stored.map(([key]) => key),
+        moment.after,
+      )} on its disk`,
+    ];
+  }
+  const inputs = events.map((event, i) => {
+    const cause = findCauses(timeline).ofEvents[line.n - 1]?.[i];
+    const origin = tellSteps(telling, cause === undefined ? [] : linesBehind(cause));
+    if (event.type === 'TimerFired' && timers.length > 0) return tellTimers(timers);
+    if (event.type === 'RequestReceived') return `is asked ${withoutToken(line.saw[i] ?? '')}`;
+    if (event.type === 'WriteCompleted' && origin !== '') return `syncs what it wrote in ${origin}`;
+    if (event.type !== 'MessageReceived') return line.saw[i] ?? '';
+    const how = [origin || 'no step sent it in this form', traffic.arrivalOf(line.n, i) ?? []]
+      .flat()
+      .join(', ');
+    return `gets ${timeline.subject.describeMessage(event.message)} from ${event.from} (${how})`;
+  });
+  return [
+    ...atMost(inputs, MAX_INPUTS, 'inputs'),
+    ...(line.turn.bent ?? []).map((point) => `bends ${point}`),
+  ];
+}
+
+function tellChanges(timeline: Timeline, { moment: { line, after }, changes }: StoryStep): readonly string[] {
+  const { words, rest } = describeChanges(
+    timeline.subject,
+    stateBefore(timeline, line.node, line.n),
+    after,
+    changes,
+  );
+  const texts = rest.map((change) => `${change.text()}${asTime(change, line)}`);
+  return [...(words === undefined ? [] : [`is now ${words}`]), ...atMost(texts, MAX_CHANGES, 'changes')];
+}
+
+/** A number counts as a time within so much of a clock, if the clock is far above the usual counters. */
+const [NEAR_MS, LEAST_CLOCK_MS] = [60_000, 100_000];
+
+/** The clocks of nodes have their own zeros, so a reading alone says nothing. */
+function asTime({ value }: StateChange, line: TraceLine): string {
+  if (typeof value !== 'number' || 'crash' in line) return '';
+  const { monotonic, wall } = 'turn' in line ? line.turn : line.start;
+  const [name, now] = Math.abs(value - wall) <= NEAR_MS ? ['wall clock', wall] : ['clock', monotonic];
+  if (now < LEAST_CLOCK_MS || !(Math.abs(value - now) <= NEAR_MS)) return '';
+  return value === now
+    ? ` (its ${name})`
+    : ` (its ${name} ${value > now ? '+' : '-'} ${Math.abs(value - now)})`;
+}
+
+function tellWrites(
+  { subject }: Timeline,
+  { line, effects, after }: Moment,
+  synced?: Moment,
+): readonly string[] {
+  const keys = effects
+    .flatMap((effect) => (effect.type === 'Persist' ? effect.changes : []))
+    .map((change) => (change.type === 'Put' ? change.key : 'a removal'));
+  if (keys.length === 0) return [];
+  const what = declaresFields(subject) ? '' : ` ${tellKeys([...new Set(keys)], after)}`;
+  if (synced === undefined) return [`writes${what} (not synced yet)`];
+  const tookUs = synced.line.at - line.at;
+  return [`syncs${what}${tookUs > AT_ONCE_US ? ` (takes ${tellMs(tookUs / 1_000)})` : ''}`];
+}
+
+function tellKeys(keys: readonly string[], state: unknown): string {
+  const prefix = `${actorsOf(state)?.join()}/`;
+  const names = keys.map((key) => (key.startsWith(prefix) ? key.slice(prefix.length) : key));
+  return atMost(names, MAX_KEYS, 'records').join(', ') || 'nothing';
+}
+
+function tellOutputs(telling: Telling, { line, effects }: Moment): readonly string[] {
+  const { timeline, traffic, rows } = telling;
+  const { subject } = timeline;
+  const alike = new Map<string, readonly Sent[]>();
+  for (const sent of traffic.sentBy(line.n)) {
+    const text = subject.describeMessage(sent.message);
+    alike.set(text, [...(alike.get(text) ?? []), sent]);
+  }
+  const sends = [...alike].map(([text, all]) => {
+    const isTold = ({ receipts }: Sent): boolean => receipts.some((n) => rows.has(n));
+    const to = all.map((sent) => {
+      const fate = isTold(sent) ? undefined : traffic.fateOf(sent);
+      return fate === undefined ? sent.to : `${sent.to} (${fate})`;
+    });
+    const isHeld = effects.some(
+      (effect) =>
+        effect.type === 'Send' && effect.after !== undefined && effect.messages.includes(all[0]?.message),
+    );
+    // The row that gets a message has its contents.
+    return `sends ${all.some(isTold) ? subject.messageType(all[0]?.message) : text} to ${to.join(', ')}${isHeld ? ' once synced' : ''}`;
+  });
+  const others = effects.flatMap((effect) => {
+    if (effect.type !== 'Reply') return effect.type === 'Halt' ? subject.describeEffect(effect) : [];
+    const answer = withoutToken(subject.describeEffect(effect));
+    const asked = requestOf(findCauses(timeline), line.n, effect.token);
+    if (asked === undefined) return `answers ${answer}`;
+    const request = momentAt(timeline, asked);
+    if (asked === rows.get(line.n) && request.events.length === 1) return `answers ${answer}`;
+    return `answers ${requestsIn(request, effect.token).join()} (step ${asked}) with ${answer}`;
+  });
+  return [...atMost(others, MAX_OUTPUTS, 'answers'), ...atMost(sends, MAX_OUTPUTS, 'messages')];
+}
+
+/** The requests of a step, or that with this token. */
+export function requestsIn({ line, events }: Moment, token?: number): readonly string[] {
+  return events.flatMap((event, i) =>
+    event.type === 'RequestReceived' && event.token === (token ?? event.token) && 'saw' in line
+      ? withoutToken(line.saw[i] ?? '')
+      : [],
+  );
+}
+
+export function tellTimers(timers: readonly unknown[]): string {
+  return `timer ${timers.map((timer) => showData(timer, TIMER_ROOM)).join(', ')}`;
+}
+
+function tellSteps({ rows }: Telling, lines: readonly number[]): string {
+  const steps = [...new Set(lines.map((n) => rows.get(n) ?? n))];
+  return steps.length === 0 ? '' : `${steps.length === 1 ? 'step' : 'steps'} ${steps.join(', ')}`;
+}
+
+function withoutToken(text: string): string {
+  return text.replace(/^(client request|reply) \d+: /, '');
+}
+
+/** The only actor of a machine needs no address. */
+function shortened(text: string, state: unknown): string {
+  const address = `to: "${actorsOf(state)?.join()}"`;
+  return withTypesInFront(text.replaceAll(`{${address}, `, '{').replaceAll(`, ${address}`, ''));
+}
+
+/** `{type: "Vote", term: 2}` reads as `Vote {term: 2}`. */
+export function withTypesInFront(text: string): string {
+  return text
+    .replaceAll(/\{type: "(\w+)"\}/g, '$1')
+    .replaceAll(/\{(\w+: "\w+"), type: "(\w+)"\}/g, '$2 {$1}')
+    .replaceAll(/\{((?:\w+: "\w+", )?)type: "(\w+)", /g, '$2 {$1');
+}

@@ -1,0 +1,99 @@
+/** What waits for what at the end of a run that stalls. */
+
+import { showData } from '../system/plain-subject.js';
+import { lastLine, momentAt, type Timeline } from '../trace/timeline.js';
+import type { Failure } from '../world/world.js';
+import { exchangesOf } from './exchanges.js';
+import { unanswered } from './focus.js';
+import { trafficOf } from './messages.js';
+import { repeatsIn, withoutFates } from './repeats.js';
+import { atMost, oneLine, tellMs, type Entry } from './rows.js';
+import { requestsIn, stepEntries, tellTimers, withTypesInFront } from './step-words.js';
+import { stepsOf, timersIn } from './steps.js';
+import type { WatchedRun } from './watch.js';
+
+const [MAX_WAITS, MAX_OPEN, MAX_REPEATS] = [40, 2, 4];
+/** So many of the last lines show what repeats. */
+const LAST_LINES = 300;
+const CALL_ROOM = 120;
+
+export function waitsOf(run: WatchedRun, failure: Failure): readonly string[] {
+  const { stall, narration } = run.facts;
+  if (stall === undefined) return [];
+  const waits =
+    narration?.waits() ?? (run.timeline.subject.names === undefined ? ofNodes(run, failure) : ofHosts(run));
+  return atMost(waits, MAX_WAITS, 'of these').map((text) => oneLine(text));
+}
+
+function ofNodes({ timeline, facts }: WatchedRun, { atUs }: Failure): readonly string[] {
+  const last = lastLine(timeline);
+  const steps = stepsOf(timeline, Math.max(1, last - LAST_LINES), last, 'no bookkeeping');
+  const repeats = repeatsIn(timeline, stepEntries(timeline, trafficOf(timeline), facts, steps));
+  return timeline.nodes.flatMap((node) => ofNode(timeline, node, repeats, atUs));
+}
+
+function ofNode(
+  timeline: Timeline,
+  node: number,
+  repeats: readonly Entry[],
+  endUs: number,
+): readonly string[] {
+  const who = `node ${node}`;
+  const own = (timeline.linesOf.get(node) ?? []).map((n) => momentAt(timeline, n));
+  const last = own.at(-1);
+  if (last === undefined) return [];
+  if (last.after === undefined) return [`${who} is down since step ${last.line.n}`];
+  const run = own.slice(own.findLastIndex(({ line }) => 'start' in line));
+  const open = [...new Set(unanswered(run))].map(
+    (moment) => `${requestsIn(moment).join(', ')} (step ${moment.line.n})`,
+  );
+  const repeated = tellRepeats(who, repeats);
+  const timers = timersIn(last.after).map(({ message, name }) => message ?? name);
+  const hasTimer =
+    run.findLastIndex(({ effects }) => effects.some(({ type }) => type === 'SetTimer')) >=
+    Math.max(
+      0,
+      run.findLastIndex(({ events }) => events.some(({ type }) => type === 'TimerFired')),
+    );
+  const awaited =
+    timers.length > 0 ? `waits for ${tellTimers(timers)}` : hasTimer ? 'has a timer' : 'has no timer';
+  const state = timeline.subject.stateInWords?.(last.after);
+  return [
+    ...(state === undefined ? [] : [`${who} is: ${state}`]),
+    ...(open.length === 0
+      ? []
+      : [`${who} has not answered ${atMost(open, MAX_OPEN, 'requests').join(', ')}`]),
+    ...(repeated.length > 0
+      ? repeated
+      : [
+          `${who} has been idle for ${tellMs((endUs - last.line.at) / 1_000)}, since step ${last.line.n}, and ${awaited}`,
+        ]),
+  ].map(withTypesInFront);
+}
+
+function ofHosts({ timeline, facts: { history = [] } }: WatchedRun): readonly string[] {
+  const steps = exchangesOf(timeline);
+  const repeats = repeatsIn(timeline, steps);
+  return (timeline.subject.names ?? []).flatMap((name) => {
+    // The newest come first: older ones may be those of a process that has ended.
+    const open = history
+      .filter(({ client, answeredAt }) => client === name && answeredAt === undefined)
+      .map(({ input, invokedAt }) => `${showData(input, CALL_ROOM)} (since ${tellMs(invokedAt / 1_000)})`)
+      .reverse();
+    const repeated = tellRepeats(name, repeats);
+    const last = steps.findLast(({ who }) => who === name);
+    return [
+      ...(open.length === 0
+        ? []
+        : [`${name} has no result of ${atMost(open, MAX_OPEN, 'calls').join(', ')}`]),
+      ...(repeated.length > 0 || last === undefined
+        ? repeated
+        : [`${name} does nothing after step ${last.step}: ${last.parts.join('; ')}`]),
+    ];
+  });
+}
+
+function tellRepeats(who: string, repeats: readonly Entry[]): readonly string[] {
+  const own = repeats.filter((entry) => entry.who === who).map(({ parts }) => withoutFates(parts.join('; ')));
+  return atMost(own, MAX_REPEATS, 'kinds of step').map((text) => `${who} repeats: ${text}`);
+}

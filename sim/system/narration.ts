@@ -1,0 +1,35 @@
+/** A system whose nodes only host the user's code tells the steps of that code itself. So the story of entities has no Raft in it. */
+
+import type { RunContext } from './system.js';
+
+export interface Narration {
+  /** So many milliseconds pass for the user's code in one of the run. */
+  readonly timeScale: number;
+  readonly steps: readonly NarratedStep[];
+  /** What is not finished, in words. */
+  waits(): readonly string[];
+}
+
+export interface NarratedStep {
+  readonly atUs: number;
+  /** The time that the user's code saw. */
+  readonly atMs: number;
+  /** How many lines the trace had by then. */
+  readonly line: number;
+  /** False for what happens between the steps of nodes. */
+  readonly isOfNode: boolean;
+  readonly who: string;
+  /** Called only for the steps that are shown. */
+  parts(): readonly string[];
+}
+
+export interface Listener {
+  /** How many lines the trace has. */
+  line(): number;
+  hear(narration: Narration): void;
+}
+
+/** Only a run that is going to be told has a listener, so a sweep keeps no steps. */
+export interface ListenedContext extends RunContext {
+  readonly listener?: Listener;
+}
