@@ -1,4 +1,4 @@
-/** What a sweep does with its failure: it shrinks it for a limited time, and says what is left and what to run next. */
+/** What a sweep does with its failure: it shrinks it, and says what is left and what to run next. */
 
 import { shrinkRun } from '../../sim/shrink/run.js';
 import { describeShrunk } from '../../sim/shrink/story.js';
@@ -18,14 +18,17 @@ export function explainFailure(
   system: AnySystem,
   tried: Tried,
   name: string,
-  seconds: number,
+  seconds = Infinity,
 ): string | undefined {
   if (seconds === 0 || failure.verdict !== 'invalid' || failure.property === SAME_TWICE) return undefined;
   writeScenario(`${name}.json`, scenario);
-  if (process.stderr.isTTY)
-    process.stderr.write(`shrinking ${name}.json for up to ${seconds} s (--shrink-seconds)\n`);
+  if (process.stderr.isTTY) process.stderr.write(`shrinking ${name}.json\n`);
   const deadline = performance.now() + seconds * 1_000;
-  const shrunk = shrinkRun(system, scenario, { shouldStop: () => performance.now() > deadline });
+  const shrunk = shrinkRun(
+    system,
+    scenario,
+    seconds === Infinity ? {} : { shouldStop: () => performance.now() > deadline },
+  );
   if (shrunk === undefined) return undefined;
   const small = smallNameOf(name);
   writeScenario(`${small}.json`, shrunk.scenario);

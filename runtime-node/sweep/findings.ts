@@ -40,7 +40,7 @@ export function createFindings(
   const again = (failure: SweepFailure): string => commands.get(failure) ?? againBySeed(failure, sweep);
   const write = (found: Finding, name: string): string => {
     const finding = { ...found, scenario: pinFaults(system, found.scenario) };
-    const seconds = found === worst?.finding ? (sweep.shrinkSeconds ?? 0) : 0;
+    const seconds = found === worst?.finding ? sweep.shrinkSeconds : 0;
     const explained = explainFailure(finding, system, sweep, name, seconds);
     if (explained !== undefined) shrunkTo = smallNameOf(name);
     return explained ?? writeFailure(finding, system, sweep, name);

@@ -6,6 +6,9 @@ import type { SeedResult } from '../../sim/sweep/report.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { scenarioOfSeed } from '../../sim/system/choose-profile.js';
 
+/** By default, so many of a hundred seeds are run twice. */
+export const RECHECK_PERCENT = 2;
+
 /** What a worker is given: seeds to draw scenarios from, or one scenario that has a place among others. */
 export type Task =
   { readonly seeds: readonly number[] } | { readonly scenario: Scenario; readonly place: number } | 'stop';

@@ -6,7 +6,7 @@ import { networkConditions, workload } from '../arbitraries/scenario.js';
 import { ScenarioArbitrary, type Shrinkable } from '../arbitraries/shrinking.js';
 import type { Fault } from '../scenario/fault.js';
 import type { NetworkSettings, Scenario, WorkloadSettings } from '../scenario/scenario.js';
-import { chooseProfile } from '../system/choose-profile.js';
+import { chooseProfile, scenarioOfSeed } from '../system/choose-profile.js';
 import type { System } from '../system/system.js';
 import { scenarioOf, type ProfileName } from './profiles/profiles.js';
 import { keyValueRules } from './schema.js';
@@ -22,7 +22,7 @@ const LAST_SEED = 0x7fff_ffff;
  */
 export function storm(profile?: ProfileName): Arbitrary<KeyValueScenario>;
 /**
- * The same for another system.
+ * The scenarios that `check` and `wavetank sim` run for this system.
  *
  * @example fc.assert(fc.property(storm(system), (scenario) => runSystem(system, scenario).verdict === 'valid'))
  */
@@ -36,7 +36,7 @@ export function storm<Settings, S, M, Q, A, D>(
 ): Arbitrary<KeyValueScenario> | Arbitrary<Scenario<Settings>> {
   if (typeof of === 'string') return shrinking((random) => scenarioOf(of, random.nextInt(0, LAST_SEED)));
   const system = profile === undefined ? of : chooseProfile(of, profile);
-  return shrinking((random) => system.storm(random.nextInt(0, LAST_SEED)), system);
+  return shrinking((random) => scenarioOfSeed(system, random.nextInt(0, LAST_SEED)), system);
 }
 
 /** Any way to draw scenarios, with our way to shrink them. */

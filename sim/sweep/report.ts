@@ -236,22 +236,28 @@ export function mergeSweeps(reports: readonly SweepReport[]): SweepReport {
   };
 }
 
+const PLAN_FIELDS = [
+  'version',
+  'system',
+  'variant',
+  'profile',
+  'threads',
+  'from',
+  'count',
+  'guidedBlock',
+] as const;
+
+/** A field that shows two reports to be of different sweeps. */
+export function differenceInPlan(a: SweepReport, b: SweepReport): (typeof PLAN_FIELDS)[number] | undefined {
+  return PLAN_FIELDS.find((field) => a[field] !== b[field]);
+}
+
 function refuseStranger(first: SweepReport, other: SweepReport, place: number): void {
-  for (const field of [
-    'version',
-    'system',
-    'variant',
-    'profile',
-    'threads',
-    'from',
-    'count',
-    'guidedBlock',
-  ] as const) {
-    if (first[field] !== other[field]) {
-      throw new Error(
-        `report ${place} is of another sweep: its ${field} is ${other[field] ?? 'not set'}, that of the first is ${first[field] ?? 'not set'}`,
-      );
-    }
+  const field = differenceInPlan(first, other);
+  if (field !== undefined) {
+    throw new Error(
+      `report ${place} is of another sweep: its ${field} is ${other[field] ?? 'not set'}, that of the first is ${first[field] ?? 'not set'}`,
+    );
   }
   if (first.shard.of !== other.shard.of) {
     throw new Error(
@@ -293,14 +299,18 @@ function findOverlap(stretches: readonly Stretch[]): number | undefined {
 }
 
 /** The seeds that are still to be run, in ascending order. */
-export function remainingSeeds({
+export function remainingSeeds(report: SweepReport): readonly number[] {
+  return [...seedsToRun(report)];
+}
+
+/** The same one by one, because a sweep that has only a time has no last seed. */
+export function* seedsToRun({
   from,
   count,
   shard,
   done,
   guidedBlock = 1,
-}: SweepReport): readonly number[] {
-  const seeds: number[] = [];
+}: SweepReport): Generator<number, undefined> {
   let stretch = 0;
   const next = (seed: number): number =>
     seed + 1 + ((seed + 1 - from) % guidedBlock === 0 ? (shard.of - 1) * guidedBlock : 0);
@@ -310,9 +320,12 @@ export function remainingSeeds({
       stretch += 1;
       known = done[stretch];
     }
-    if (known === undefined || seed < known.from) seeds.push(seed);
+    if (known === undefined || seed < known.from) yield seed;
   }
-  return seeds;
+}
+
+export function seedsDone({ verdicts }: SweepReport): number {
+  return verdicts.valid + verdicts.invalid + verdicts.unknown;
 }
 
 /** From so many seeds on, what no seed reached means that the sweep does not test it. */
@@ -331,7 +344,7 @@ function neverChecked({ checked = {} }: SweepReport): readonly string[] {
 /** `unknown` for a sweep with undecided seeds or with a check that never had anything to look at, and for a long one that missed what it must reach. */
 export function verdictOf(report: SweepReport): Verdict {
   const { verdicts } = report;
-  const seeds = verdicts.valid + verdicts.invalid + verdicts.unknown;
+  const seeds = seedsDone(report);
   if (verdicts.invalid > 0) return 'invalid';
   if (seeds === 0 || verdicts.unknown > 0 || neverChecked(report).length > 0) return 'unknown';
   return seeds >= ENOUGH_SEEDS && neverReached(report).length > 0 ? 'unknown' : 'valid';

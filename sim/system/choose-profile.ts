@@ -19,7 +19,7 @@ export function chooseProfile<Settings, S, M, Q, A, D>(
   throw new Error(`the system "${system.name}" has no profile "${name}". ${known}`);
 }
 
-/** The scenario that the command line runs for a seed. */
+/** The scenario of a seed, in every sweep and command. */
 export function scenarioOfSeed<Settings, S, M, Q, A, D>(
   system: System<Settings, S, M, Q, A, D>,
   seed: number,

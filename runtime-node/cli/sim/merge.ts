@@ -8,7 +8,7 @@ import { refuseArguments } from '../shared/refuse.js';
 import { SIM_EXIT_CODES } from '../../sweep/report-text.js';
 import { againBySeed } from '../../sweep/reproduce.js';
 import { describeCoverage, describeSweep, sweepJson } from '../../sweep/sweep-text.js';
-import { readSweep } from './sweep.js';
+import { readSweep } from '../../sweep/report-file.js';
 
 interface MergeFlags {
   readonly out?: string;
@@ -32,10 +32,9 @@ Example:
   wavetank merge part-*.json --coverage`,
     )
     .action((files: readonly string[], flags: MergeFlags, command: Command) => {
-      const reports = files.map((file) => readSweep(file, command));
       let merged;
       try {
-        merged = mergeSweeps(reports);
+        merged = mergeSweeps(files.map(readSweep));
       } catch (error) {
         return refuseArguments(command, reasonOf(error));
       }

@@ -8,9 +8,12 @@ import { DEFAULT_PROFILE } from '../../sweep/load-system.js';
 /** Seed N of the runtime belongs to the sweeps that have seed 50 N of the store. */
 export const STORE_SEEDS_PER_RUNTIME_SEED = 50;
 
+/** After a sweep with `--seconds`, the runtime gets this part of that time. */
+const RUNTIME_TIME_SHARE = 0.2;
+
 /** The flags of the runtime's part of a sweep; undefined if it has none. */
 export function runtimeFlagsOf(flags: SimFlags): SimFlags | undefined {
-  const { system, profile, threads, guided, from, seeds = 1, shard, report } = flags;
+  const { system, profile, threads, guided, from, seeds = 1, seconds, shard, report } = flags;
   if (system !== undefined || profile !== DEFAULT_PROFILE || threads !== undefined || guided === true)
     return undefined;
   const first = Math.max(1, Math.ceil(from / STORE_SEEDS_PER_RUNTIME_SEED));
@@ -21,6 +24,7 @@ export function runtimeFlagsOf(flags: SimFlags): SimFlags | undefined {
     system: RUNTIME_SYSTEM,
     from: first,
     seeds: count,
+    ...(seconds !== undefined && { seconds: seconds * RUNTIME_TIME_SHARE }),
     ...(report !== undefined && { report: `${report}.runtime` }),
   };
 }

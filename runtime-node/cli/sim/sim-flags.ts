@@ -1,8 +1,6 @@
 /** The flags of `wavetank sim`, and the system that they choose. */
 
 import type { Command } from 'commander';
-import { profileOfSeed } from '../../../sim/store/profiles/default-sweep.js';
-import { ALL_PROFILES } from '../../../sim/store/profiles/profiles.js';
 import type { Shard } from '../../../sim/sweep/report.js';
 import { reasonOf } from '../../support/reason.js';
 import { refuseArguments } from '../shared/refuse.js';
@@ -12,6 +10,7 @@ import type { AnySystem } from '../../../sim/system/system.js';
 export interface SimFlags {
   readonly seed?: number;
   readonly seeds?: number;
+  readonly seconds?: number;
   readonly scenario?: string;
   readonly schema?: boolean;
   readonly system?: string;
@@ -40,14 +39,4 @@ export async function systemOf(flags: SimFlags, command: Command): Promise<AnySy
   } catch (error) {
     return refuseArguments(command, reasonOf(error));
   }
-}
-
-/** The profile of a seed, where it has one; undefined for a scenario from a file, which holds what its profile made of it. */
-export function profileUsed(
-  seed: number,
-  { profile, system, scenario }: Pick<SimFlags, 'profile' | 'system' | 'scenario'>,
-): string | undefined {
-  if (scenario !== undefined) return undefined;
-  if (profile !== ALL_PROFILES) return profile;
-  return system === undefined ? profileOfSeed(seed) : undefined;
 }

@@ -25,7 +25,9 @@ import { againByFile, againBySeed } from '../../sweep/reproduce.js';
 import { STORE_SEEDS_PER_RUNTIME_SEED } from './runtime-sweep.js';
 import { readScenario, systemFileFor } from './scenario-file.js';
 import { tuneEngine } from '../../sweep/engine.js';
-import { profileUsed, systemOf, type SimFlags } from './sim-flags.js';
+import { profileUsed } from '../../sweep/conclusion.js';
+import { systemOf, type SimFlags } from './sim-flags.js';
+import { RECHECK_PERCENT } from '../../sweep/task.js';
 import { sweep } from './sweep.js';
 import { DEFAULT_PROFILE } from '../../sweep/load-system.js';
 import { trySystem, variantOption } from './system-file.js';
@@ -40,6 +42,11 @@ export function simCommand(): Command {
       '--seeds <count>',
       'run this many seeds; stops at the first failure, unless --keep-going is given',
       wholeNumber('--seeds', 1),
+    )
+    .option(
+      '--seconds <seconds>',
+      'run seeds for this long; with --seeds, until the first of the two limits',
+      wholeNumber('--seconds', 1),
     )
     .option('--scenario <file>', 'run this scenario (JSON), or that of a trace')
     .option('--schema', 'print the JSON Schema of a scenario, for completion and checks in editors')
@@ -59,7 +66,12 @@ export function simCommand(): Command {
     .option('--shard <i/n>', 'of a sweep, run only the i-th of n parts', parseShard)
     .option('--report <file>', 'write the report of a sweep to this file while it runs')
     .option('--resume', 'resume the sweep whose report is in --report')
-    .option('--recheck <percent>', 'run this percentage of the seeds twice, and compare the runs', percent, 2)
+    .option(
+      '--recheck <percent>',
+      'run this percentage of the seeds twice, and compare the runs',
+      percent,
+      RECHECK_PERCENT,
+    )
     .option(
       '--guided',
       'also mutate the faults of scenarios that reached new coverage, instead of running only fresh seeds',
@@ -67,7 +79,7 @@ export function simCommand(): Command {
     .option('--keep-going', 'do not stop a sweep at its first failure')
     .option(
       '--shrink-seconds <seconds>',
-      'how long a sweep may shrink its failure (default: 10; with --json 0)',
+      'how long a sweep may shrink its failure (default: a fixed amount of work; with --json 0)',
       wholeNumber('--shrink-seconds', 0),
     )
     .option('--coverage', 'show the coverage of a sweep and the effects of its faults')
@@ -94,6 +106,7 @@ sweep of 200 seeds or more never reached what it must).
 
 Examples:
   wavetank sim --seed 7
+  wavetank sim --seconds 60
   wavetank sim --seeds 1000 --coverage
   wavetank sim --seeds 1000 --profile partitions
   wavetank sim --seeds 1000 --threads 4
@@ -109,7 +122,7 @@ Examples:
       refuseContradictions(flags, command);
       if (flags.schema === true) return printSchema(await systemOf(flags, command));
       process.exitCode = await trySystem(flags.system, command, () =>
-        flags.seeds === undefined ? runOne(flags, command) : sweep(flags, command),
+        (flags.seeds ?? flags.seconds) === undefined ? runOne(flags, command) : sweep(flags, command),
       );
     });
 }
@@ -130,14 +143,15 @@ function printSchema(system: AnySystem): void {
 }
 
 function refuseContradictions(flags: SimFlags, command: Command): void {
-  const { seed, seeds, scenario, schema } = flags;
-  if ([seed, seeds, scenario, schema].filter((way) => way !== undefined).length !== 1) {
+  const { seed, scenario, schema } = flags;
+  const limit = flags.seeds ?? flags.seconds;
+  if ([seed, limit, scenario, schema].filter((way) => way !== undefined).length !== 1) {
     refuseArguments(
       command,
-      'say either --seed NUMBER or --scenario FILE for one run, or --seeds COUNT for a sweep, or --schema',
+      'say either --seed NUMBER or --scenario FILE for one run, or --seeds COUNT or --seconds TIME for a sweep, or --schema',
     );
   }
-  if (flags.trace !== undefined && seeds !== undefined) {
+  if (flags.trace !== undefined && limit !== undefined) {
     refuseArguments(
       command,
       '--trace needs --seed or --scenario: a sweep writes a trace of its first failure by itself',
@@ -150,6 +164,11 @@ function refuseContradictions(flags: SimFlags, command: Command): void {
     );
   }
   if (flags.save !== undefined && seed === undefined) refuseArguments(command, '--save needs --seed');
+  if (limit !== flags.seeds && (flags.resume === true || flags.shard !== undefined))
+    refuseArguments(
+      command,
+      '--resume and --shard need --seeds COUNT, so that all parts have the same seeds',
+    );
   if (flags.resume === true && flags.report === undefined) {
     refuseArguments(command, '--resume needs --report FILE, to know what has been done');
   }

@@ -1,0 +1,2 @@
+/** A file that the user named cannot be used. The message says why. */
+export class BadFile extends Error {}
