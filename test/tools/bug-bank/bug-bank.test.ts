@@ -1,36 +1,34 @@
 import { readFileSync } from 'node:fs';
-import { crc32 } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { BUGS, FALSE_ALARMS, LEGAL } from './bugs.js';
 import { applyEdits, hunt, transpile } from './mutant.js';
 import { sweep } from './sweep.js';
-import { DEFAULT_SWEEP, foundBy } from './sweep-record.js';
+import { readSample } from './sample.js';
 import { long } from '../../tiers.js';
-
-/**
- * A twelfth of the mistakes that the first ten seeds of the default sweep find. The id decides, so a new mistake does not change the others.
- * `npm run bank -- --recorded` tries all of them.
- */
-const SAMPLE = BUGS.filter(
-  ({ id }) => crc32(id) % 12 === 0 && (foundBy(DEFAULT_SWEEP, id) ?? Infinity) <= 10,
-);
 
 const MOST_SEEDS = 60;
 const upTo = (count: number): readonly number[] => Array.from({ length: count }, (_, i) => i + 1);
 
 long.describe('the simulator', () => {
   // It takes some minutes, which is too near the usual limit for a test that hangs.
-  it('finds planted mistakes with their recorded seeds', { timeout: 900_000 }, async () => {
-    const seedOf = ({ id }: { readonly id: string }): number => foundBy(DEFAULT_SWEEP, id) ?? 0;
-    const seeds = [...new Set(SAMPLE.map(seedOf))].sort((a, b) => a - b);
+  it(
+    'still finds the mistakes of the last sample that its first seeds found',
+    { timeout: 900_000 },
+    async () => {
+      const recorded = new Map(readSample().mistakes.map(({ id, seed }) => [id, seed]));
+      const seedOf = ({ id }: { readonly id: string }): number => recorded.get(id) ?? Infinity;
+      const early = BUGS.filter((bug) => seedOf(bug) <= 6);
+      const seeds = [...new Set(early.map(seedOf))].sort((a, b) => a - b);
 
-    const found = await sweep({ mutants: SAMPLE, seeds, seedOf });
-    // Where the code or the storms have changed since, other seeds find them.
-    const others = SAMPLE.filter((bug) => !found.has(bug));
-    const later = others.length === 0 ? found : await sweep({ mutants: others, seeds: upTo(MOST_SEEDS) });
+      const found = await sweep({ mutants: early, seeds, seedOf });
+      // Where the code or the storms have changed since, other seeds find them.
+      const others = early.filter((bug) => !found.has(bug));
+      const later = others.length === 0 ? found : await sweep({ mutants: others, seeds: upTo(MOST_SEEDS) });
 
-    expect(others.filter((bug) => !later.has(bug)).map(({ id }) => id)).toEqual([]);
-  });
+      expect(early.length).toBeGreaterThan(10);
+      expect(others.filter((bug) => !later.has(bug)).map(({ id }) => id)).toEqual([]);
+    },
+  );
 
   it('finds nothing wrong with legal changes', async () => {
     const found = await sweep({ mutants: LEGAL, seeds: upTo(2) });

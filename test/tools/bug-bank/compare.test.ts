@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { BUGS, type Bug } from './bugs.js';
 import { comparisonTable } from './compare.js';
-import { medianOf } from './sweep-cost.js';
+import { medianOf } from './statistics.js';
 
 describe('hunts side by side', () => {
   it('have the middle one for their median, in whatever order they ended', () => {

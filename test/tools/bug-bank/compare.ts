@@ -5,7 +5,7 @@
 
 import type { Bug } from './bugs.js';
 import { hunt } from './mutant.js';
-import { medianOf } from './sweep-cost.js';
+import { medianOf } from './statistics.js';
 
 /** Hunts begin so many seeds apart, so that none meets the storms of another. */
 const APART = 10_000;

@@ -6,34 +6,34 @@ import { compare, comparisonTable, type Comparison } from './compare.js';
 import { hasOwnSystem, hunt } from './mutant.js';
 import { jsonOf, lineOf, tableOf, type Result } from './results.js';
 import { sweep } from './sweep.js';
-import { secondsUntil, timeSweep } from './sweep-cost.js';
 import {
-  DEFAULT_SWEEP,
-  describeRecords,
-  formatRecords,
-  foundBy,
+  cleanCommit,
+  describeSample,
+  drawSample,
+  readSample,
+  SAMPLE_SIZE,
   SWEEP_SEEDS,
-  writeRecords,
-  type SweepRecord,
-  type SweepRecords,
-} from './sweep-record.js';
+  writeSample,
+  type Sample,
+} from './sample.js';
 
 const { values } = parseArgs({
   options: {
     bug: { type: 'string', multiple: true },
     category: { type: 'string' },
-    every: { type: 'string', default: '1' },
+    every: { type: 'string' },
     profile: { type: 'string' },
-    'first-seed': { type: 'string', default: '1' },
+    'first-seed': { type: 'string' },
     'max-seeds': { type: 'string' },
-    jobs: { type: 'string', default: '1' },
+    jobs: { type: 'string' },
     json: { type: 'boolean', default: false },
     legal: { type: 'boolean', default: false },
     guided: { type: 'boolean', default: false },
-    recorded: { type: 'boolean', default: false },
+    sample: { type: 'boolean', default: false },
     sweep: { type: 'boolean', default: false },
     table: { type: 'boolean', default: false },
-    write: { type: 'boolean', default: false },
+    size: { type: 'string' },
+    draw: { type: 'string' },
     compare: { type: 'string' },
     help: { type: 'boolean', default: false },
   },
@@ -44,16 +44,17 @@ if (values.help) {
 
 Which seed of the simulator is the first to find each planted mistake, and after how much CPU time.
 
-  --table           print the recorded results of the default sweep, and run nothing
+  --table           print the result of the last sample, and run nothing
+  --sample          run the default sweep with a random sample of the mistakes, and write sample.json
+  --size N          with --sample: so many mistakes (${SAMPLE_SIZE})
+  --draw TEXT       with --sample: the seed of the choice (the commit)
   --bug ID          only this mistake; may be given more than once
   --category NAME   only the mistakes of a category
   --every N         only every Nth mistake
   --sweep           all in one process, in the default sweep: the first seed of \`wavetank sim --seeds N\` that fails
-  --write           with --sweep: write the results to default-sweep.json
   --profile NAME    without --sweep: hunt the mistakes of the store in this profile; \`all\` is the default sweep
-  --recorded        only the recorded seed of each; those that it no longer finds are hunted from the first seed on
   --first-seed N    where each hunt begins (1)
-  --max-seeds N     where it gives up (5000; with --sweep ${SWEEP_SEEDS})
+  --max-seeds N     where it gives up (5000; with --sweep or --sample ${SWEEP_SEEDS})
   --jobs N          processes at once, for mistakes that have one of their own (1)
   --guided          let a guide choose the scenarios by what the earlier ones reached
   --compare N       hunt N times both ways, from seeds that are far apart, and set the medians side by side
@@ -66,100 +67,92 @@ Exit codes: 0 as it should be, 1 a mistake was not found or a legal change was, 
   process.exit(0);
 }
 
-const firstSeed = Number(values['first-seed']);
-const maxSeeds = Number(values['max-seeds'] ?? (values.sweep ? SWEEP_SEEDS : 5_000));
+const firstSeed = countOf('first-seed', 1);
+const maxSeeds = countOf('max-seeds', values.sweep || values.sample ? SWEEP_SEEDS : 5_000);
 const seeds = Array.from({ length: maxSeeds }, (_, i) => firstSeed + i);
 const chosen = (values.legal ? LEGAL : BUGS).filter(
   ({ id, category }, place) =>
-    (place + 1) % Number(values.every) === 0 &&
+    (place + 1) % countOf('every', 1) === 0 &&
     (values.bug === undefined || values.bug.includes(id)) &&
     (values.category === undefined || values.category === category),
 );
-if (chosen.length === 0) {
-  console.error('no such mistake in the bank; `npm run bank -- --table` lists all');
-  process.exit(2);
-}
+if (chosen.length === 0) refuse('no such mistake in the bank; they are in test/tools/bug-bank/bugs');
+if (
+  (values.table || values.sample) &&
+  (values.legal ||
+    chosen.length < BUGS.length ||
+    firstSeed !== 1 ||
+    values.guided ||
+    values.profile !== undefined)
+)
+  refuse(
+    'the sample is of the whole bank and the default sweep: it takes only --size, --draw and --max-seeds',
+  );
 
-if (values.table) {
-  if (values.legal) {
-    console.error('legal changes have no recorded results; use --legal --sweep to run them');
-    process.exit(2);
-  }
-  const table = values.json
-    ? formatRecords(chosen, DEFAULT_SWEEP).trimEnd()
-    : describeRecords(chosen, DEFAULT_SWEEP);
-  // The table is larger than the buffer of a pipe, so the process must not exit before it is written.
-  await new Promise((resolve) => process.stdout.write(`${table}\n`, resolve));
-  process.exit(0);
-}
-
-if (values.write && (!values.sweep || firstSeed !== 1 || values.legal)) {
-  console.error('--write needs --sweep from seed 1 on: the record is of the default sweep');
-  process.exit(2);
-}
-
-if (values.compare !== undefined) {
-  const starts = { firstSeed, hunts: Number(values.compare), maxSeeds };
+const found = new Map<Bug, Result | undefined>();
+if (values.table || values.sample) {
+  const sample = values.sample ? await renewSample() : readSample();
+  console.log(values.json ? JSON.stringify(sample) : describeSample(sample));
+} else if (values.compare !== undefined) {
+  const starts = { firstSeed, hunts: countOf('compare', 1), maxSeeds };
   const compared: Comparison[] = [];
   for (const bug of chosen) compared.push(await compare(bug, starts));
   console.log(values.json ? JSON.stringify(compared) : comparisonTable(compared, starts));
-  process.exit(0);
+} else {
+  await (values.sweep ? sweepAll(chosen) : huntEach());
+  const results = new Map(chosen.map((bug) => [bug, found.get(bug)]));
+  console.log(values.json ? jsonOf(results) : tableOf(results, firstSeed));
+  process.exitCode = [...results.values()].some((result) => (result === undefined) !== values.legal) ? 1 : 0;
 }
 
-const found = new Map<Bug, Result | undefined>();
-if (values.sweep) await sweepChosen();
-else {
-  if (values.recorded) await tryRecorded();
-  await huntOthers();
+function refuse(message: string): never {
+  console.error(message);
+  process.exit(2);
 }
-const results = new Map(chosen.map((bug) => [bug, found.get(bug)]));
-console.log(values.json ? jsonOf(results) : tableOf(results, firstSeed));
-process.exitCode = [...results.values()].some((result) => (result === undefined) !== values.legal) ? 1 : 0;
+
+function countOf(flag: keyof typeof values, usual: number): number {
+  const count = Number(values[flag] ?? usual);
+  return Number.isSafeInteger(count) && count >= 1
+    ? count
+    : refuse(`--${flag} wants a whole number of 1 or more`);
+}
 
 function tell(bug: Bug, result: Result | undefined): void {
   found.set(bug, result);
   if (!values.json) console.error(lineOf(bug, result, maxSeeds));
 }
 
-async function sweepChosen(): Promise<void> {
-  let records: SweepRecords = DEFAULT_SWEEP;
-  const keep = (...news: readonly (readonly [Bug, SweepRecord])[]): void => {
-    records = { ...records, ...Object.fromEntries(news.map(([{ id }, record]) => [id, record])) };
-    if (values.write) writeRecords(BUGS, records);
-  };
-  const costs = chosen.every(hasOwnSystem) ? [] : await timeSweep(seeds);
+async function renewSample(): Promise<Sample> {
+  const commit = cleanCommit() ?? refuse('the result names its commit: commit your changes first');
+  const { draw = commit } = values;
+  const drawn = drawSample(BUGS, countOf('size', SAMPLE_SIZE), draw);
+  await sweepAll(drawn);
+  const mistakes = drawn.map((bug) => {
+    const result = found.get(bug);
+    return { id: bug.id, ...(result && { seed: result.seed, property: result.property }) };
+  });
+  const sample = { commit, draw, bank: BUGS.length, seeds: maxSeeds, mistakes };
+  writeSample(sample);
+  return sample;
+}
+
+async function sweepAll(mutants: readonly Bug[]): Promise<void> {
   await sweep({
-    mutants: chosen,
+    mutants,
     seeds,
-    onFound: (bug, result) => {
-      const { seed, property } = result;
-      const seconds = hasOwnSystem(bug) ? (result.seconds ?? 0) : secondsUntil(costs, result);
-      tell(bug, { ...result, seconds });
-      keep([bug, { seed, property, seconds: Math.round(100 * seconds) / 100 }]);
-    },
+    onFound: tell,
     onSeed: (seed, left, unsound) => {
       const why =
         unsound === undefined ? '' : `; without a mistake it breaks "${unsound}", so it counts for none`;
       if (!values.json) console.error(`seed ${seed} is done, ${left.length} are left${why}`);
-      keep(...left.map((bug) => [bug, { seed }] as const));
     },
   });
-  const missed = chosen.filter((bug) => !found.has(bug));
-  keep(...missed.map((bug) => [bug, { seed: maxSeeds }] as const));
 }
 
-/** Those that the default sweep finds, each under its seed. */
-async function tryRecorded(): Promise<void> {
-  const seedOf = ({ id }: Bug): number => foundBy(DEFAULT_SWEEP, id) ?? 0;
-  const known = chosen.filter((bug) => seedOf(bug) > 0);
-  const recorded = [...new Set(known.map(seedOf))].sort((a, b) => a - b);
-  await sweep({ mutants: known, seeds: recorded, seedOf, onFound: tell });
-}
-
-async function huntOthers(): Promise<void> {
-  const queue = chosen.filter((bug) => !found.has(bug));
+async function huntEach(): Promise<void> {
+  const queue = [...chosen];
   await Promise.all(
-    Array.from({ length: Number(values.jobs) }, async () => {
+    Array.from({ length: countOf('jobs', 1) }, async () => {
       for (let bug = queue.shift(); bug !== undefined; bug = queue.shift()) {
         const { profile } = values;
         const mutant = profile === undefined || hasOwnSystem(bug) ? bug : { ...bug, profile };

@@ -19,6 +19,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { transformSync } from 'rolldown/utils';
+import { CLUSTER_VERSION } from '../../../core/versions/cluster-version.js';
 import { SHORT_SWEEP_FLAGS } from '../../../runtime-node/sweep/engine.js';
 import { ALL_PROFILES, type RaftBound } from '../../../sim/index.js';
 
@@ -26,6 +27,7 @@ export const ROOT = fileURLToPath(
   new URL(import.meta.url.includes('/dist/') ? '../../../../' : '../../../', import.meta.url),
 );
 const ENTITY_SYSTEM = 'test/tools/bug-bank/entity-system';
+const BREACH = 'test/tools/bug-bank/breach';
 const UPGRADES = 'test/tools/upgrades';
 const RELEASES = JSON.stringify(pathToFileURL(join(ROOT, 'dist/test/upgrades/release.js')).href);
 export const TIMEOUT_MS = 120_000;
@@ -45,6 +47,8 @@ export interface Mutant {
   readonly edits: readonly Edit[];
   /** The profile in which it is hunted, or `entities`, `upgrades` or `runtime` for their systems; the default sweep of the store when absent. */
   readonly profile?: string;
+  /** Under `upgrades`: the cluster version of the release that is upgraded. By default that of the newest release. */
+  readonly release?: number;
 }
 
 /** Whether it is hunted in the default sweep of another system than the store. */
@@ -61,7 +65,7 @@ export interface Found {
 }
 
 export interface Hunt {
-  /** The seeds that are run, in this order, until one fails. */
+  /** Consecutive seeds, which are run until one fails. */
   readonly seeds: readonly number[];
   /** Scenarios chosen by a guide instead: the seeds then only count them, from the first on. */
   readonly guided?: boolean;
@@ -76,36 +80,9 @@ export async function hunt(
 ): Promise<Found | undefined> {
   const folder = mutant.profile === 'runtime' ? writeWithRuntime(mutant.edits) : writeMutant(mutant.edits);
   try {
-    const words = [guided ? 'guided' : 'plain', mutant.profile ?? ALL_PROFILES, ...seeds.map(String)];
-    return (await runSeeds(folder, words, seeds, patienceMs)).found;
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
-}
-
-export interface SeedCost {
-  readonly seed: number;
-  /** The CPU time that the process had used before the run, and after it. */
-  readonly fromSeconds: number;
-  readonly seconds: number;
-  readonly events: number;
-}
-
-/** What each seed costs in a fresh process with the built simulator, which `wavetank sim` runs. @throws Error when one of them fails. */
-export async function timeSeeds(profile: string, seeds: readonly number[]): Promise<readonly SeedCost[]> {
-  const folder = mkdtempSync(join(tmpdir(), 'wavetank-timing-'));
-  try {
-    symlinkSync(join(ROOT, 'dist/sim'), join(folder, 'sim'), 'dir');
-    writeFileSync(join(folder, 'package.json'), '{"type":"module"}\n');
-    writeFileSync(join(folder, 'main.js'), RUNNER);
-    const { costs, found } = await runSeeds(
-      folder,
-      ['plain', profile, ...seeds.map(String)],
-      seeds,
-      TIMEOUT_MS,
-    );
-    if (found !== undefined) throw new Error(`seed ${found.seed} fails without a mistake: ${found.detail}`);
-    return costs;
+    const { profile = ALL_PROFILES, release = CLUSTER_VERSION - 1 } = mutant;
+    const order = { profile, release, guided, from: seeds[0], seeds: seeds.length };
+    return await runSeeds(folder, JSON.stringify(order), seeds, patienceMs);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -184,11 +161,7 @@ export function writeMutant(edits: readonly Edit[], runner = RUNNER): string {
   );
   // These systems must import the changed code, so they are copied too.
   const upgrades = readdirSync(join(ROOT, UPGRADES)).map((name) => `${UPGRADES}/${name}`);
-  for (const file of [`${ENTITY_SYSTEM}.ts`, ...upgrades]) {
-    const target = join(folder, file.replace(/\.ts$/, '.js'));
-    mkdirSync(dirname(target), { recursive: true });
-    writeFileSync(target, transpile(readFileSync(join(ROOT, file), 'utf8')));
-  }
+  copyInto(folder, [`${ENTITY_SYSTEM}.ts`, ...upgrades]);
   writeFileSync(join(folder, 'main.js'), runner);
   writeFileSync(join(folder, 'explore.js'), EXPLORER);
   return folder;
@@ -197,12 +170,16 @@ export function writeMutant(edits: readonly Edit[], runner = RUNNER): string {
 /** The same with the runtime, which only its own mistakes need. */
 function writeWithRuntime(edits: readonly Edit[]): string {
   const folder = writeMutant(edits.filter(({ file }) => !file.startsWith(`${RUNTIME}/`)));
-  for (const file of sourcesIn(RUNTIME)) {
+  copyInto(folder, sourcesIn(RUNTIME), edits);
+  return folder;
+}
+
+function copyInto(folder: string, files: readonly string[], edits: readonly Edit[] = []): void {
+  for (const file of files) {
     const target = join(folder, file.replace(/\.ts$/, '.js'));
     mkdirSync(dirname(target), { recursive: true });
     writeFileSync(target, transpile(applyEdits(file, readFileSync(join(ROOT, file), 'utf8'), edits)));
   }
-  return folder;
 }
 
 function sourcesIn(room: string): readonly string[] {
@@ -211,7 +188,7 @@ function sourcesIn(room: string): readonly string[] {
     .map((name) => `${room}/${name.replaceAll('\\', '/')}`);
 }
 
-/** Writes the core and the simulator into a new folder, each file as `scriptOf` has it. */
+/** Writes the core and the simulator into a new folder, each file as `scriptOf` has it, and the sweep that runs them. */
 export function writeFolder(scriptOf: (file: string, sound: Sound) => string): string {
   const folder = mkdtempSync(join(tmpdir(), 'wavetank-mutant-'));
   for (const [file, sound] of scripts()) {
@@ -219,6 +196,7 @@ export function writeFolder(scriptOf: (file: string, sound: Sound) => string): s
     mkdirSync(dirname(target), { recursive: true });
     writeFileSync(target, scriptOf(file, sound));
   }
+  copyInto(folder, [...sourcesIn(`${RUNTIME}/sweep`), ...sourcesIn(`${RUNTIME}/support`), `${BREACH}.ts`]);
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'dir');
   writeFileSync(join(folder, 'package.json'), '{"type":"module"}\n');
   return folder;
@@ -252,46 +230,31 @@ export function transpile(source: string): string {
   return code;
 }
 
-/**
- * Runs in the mutant's own process: one line of JSON for each seed, and an end at the first failure. A run that needs
- * more events than any scenario of its kind may have hangs in virtual time, however fast it does so.
- */
+/** Runs in the mutant's own process: one line of JSON for each seed, and an end at the first failure. */
 const RUNNER = `
-import { createGuide, keyValueSystem, runSystem, scenarioOf } from './sim/index.js';
+import { runSweep } from './${RUNTIME}/sweep/sweep.js';
+import { keyValueSystem, scenarioOf } from './sim/index.js';
+import { breachByThrow, breachOf } from './${BREACH}.js';
 const say = (line) => process.stdout.write(JSON.stringify(line) + '\\n');
-const [way, profile, ...seeds] = process.argv.slice(2);
+const { profile, release, guided, from, seeds } = JSON.parse(process.argv[2]);
 const tried = profile === 'entities'
   ? (await import('./${ENTITY_SYSTEM}.js')).system
   : profile === 'runtime'
   ? await (await import('./${RUNTIME}/store/simulated/runtime-system.js')).runtimeSystem()
   : profile === 'upgrades'
-  ? (await import('./${UPGRADES}/system.js')).upgradeSystem(await (await import(${RELEASES})).loadRelease(2))
+  ? (await import('./${UPGRADES}/system.js')).upgradeSystem(await (await import(${RELEASES})).loadRelease(release))
   : { ...keyValueSystem(), storm: (seed) => scenarioOf(profile, seed) };
-const guide = way === 'guided' ? createGuide(tried, Number(seeds[0])) : undefined;
 const used = () => (process.cpuUsage().user + process.cpuUsage().system) / 1e6;
-let number = 0;
-for (const seed of seeds.map(Number)) {
-  const fromSeconds = used();
-  let failure, events;
-  number += 1;
-  try {
-    const scenario = guide === undefined ? tried.storm(seed) : guide.next(number);
-    // Programs run faster outside a promise job.
-    const report = await new Promise((resolve, reject) => setImmediate(() => {
-      try { resolve(runSystem(tried, scenario)); } catch (error) { reject(error); }
-    }));
-    guide?.learn(scenario, report);
-    events = report.events;
-    if (report.verdict === 'invalid') failure = report.failure;
-    else if (report.verdict === 'unknown' && report.excuse?.includes('events')) {
-      failure = { property: 'no end', detail: report.excuse };
-    }
-  } catch (error) {
-    failure = { property: 'exception', detail: String(error?.stack ?? error) };
-  }
-  say({ seed, fromSeconds, seconds: used(), events, property: failure?.property, detail: failure?.detail });
-  if (failure !== undefined) break;
-}
+const FOUND = Symbol();
+let seed = from;
+const onResult = (result) => {
+  const breach = breachOf(result);
+  say({ seed: seed++, seconds: used(), ...breach });
+  if (breach !== undefined) throw FOUND;
+};
+await runSweep(tried, { from, seeds, guided, quiet: true, onResult }).catch((error) => {
+  if (error !== FOUND) say({ seed, seconds: used(), ...breachByThrow(error) });
+});
 `;
 
 /** Runs in the mutant's own process, too. */
@@ -310,12 +273,12 @@ process.stdout.write(JSON.stringify({ verdict, states, generated, depth, seconds
 
 function runSeeds(
   folder: string,
-  words: readonly string[],
+  order: string,
   seeds: readonly number[],
   patienceMs: number,
-): Promise<{ readonly costs: readonly SeedCost[]; readonly found: Found | undefined }> {
+): Promise<Found | undefined> {
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [...SHORT_SWEEP_FLAGS, join(folder, 'main.js'), ...words], {
+    const child = spawn(process.execPath, [...SHORT_SWEEP_FLAGS, join(folder, 'main.js'), order], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     let output = '';
@@ -338,14 +301,13 @@ function runSeeds(
       const lines = output
         .split('\n')
         .slice(0, -1)
-        .map((line) => JSON.parse(line) as SeedCost & Partial<Found>);
-      const end = (found: Found | undefined): void => resolve({ costs: lines, found });
-      const failed = lines.find((line): line is SeedCost & Found => line.property !== undefined);
-      if (failed !== undefined || (!hung && code === 0)) return end(failed);
+        .map((line) => JSON.parse(line) as Partial<Found>);
+      const failed = lines.find((line): line is Found => line.property !== undefined);
+      if (failed !== undefined || (!hung && code === 0)) return resolve(failed);
       const seed = seeds[lines.length];
       if (seed === undefined || (lines.length === 0 && !hung))
         return reject(new Error(`the mutant in ${folder} did not run: ${complaints}`));
-      end({
+      resolve({
         seed,
         seconds: lines.at(-1)?.seconds ?? 0,
         property: hung ? 'hang' : 'crash',

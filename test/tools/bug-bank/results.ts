@@ -1,13 +1,13 @@
 /** How the results of a hunt are printed. */
 
 import type { Bug } from './bugs.js';
-import { medianOf } from './sweep-cost.js';
+import { medianOf } from './statistics.js';
 
 export interface Result {
   readonly seed: number;
   readonly property: string;
   readonly detail: string;
-  /** The CPU time from the start of the process to the failure; absent where only the recorded seed ran. */
+  /** The CPU time from the start of the process to the failure; absent where the mistake had no process of its own. */
   readonly seconds?: number;
 }
 

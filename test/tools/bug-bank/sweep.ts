@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'rolldown';
+import { STORE_SEEDS_PER_RUNTIME_SEED } from '../../../runtime-node/cli/sim/runtime-sweep.js';
 import { SHORT_SWEEP_FLAGS } from '../../../runtime-node/sweep/engine.js';
 import { ALL_PROFILES } from '../../../sim/index.js';
 import { hasOwnSystem, hunt, TIMEOUT_MS, type Mutant } from './mutant.js';
@@ -14,8 +15,6 @@ export interface SweepFound {
   readonly seed: number;
   readonly property: string;
   readonly detail: string;
-  /** The events of the failing run, where it came to an end. */
-  readonly events?: number;
   /** The CPU time of its process, where it had one of its own. */
   readonly seconds?: number;
 }
@@ -47,7 +46,9 @@ export async function sweep<Kind extends Mutant>(order: Sweep<Kind>): Promise<Re
     await bundleSweeper(folder);
     const alone = await sweepTogether({ ...order, mutants: ofStore, onFound: note }, folder, new Set(apart));
     for (const mutant of [...alone, ...mutants.filter(hasOwnSystem)]) {
-      const own = seedOf === undefined ? seeds : [seedOf(mutant)];
+      const all = mutant.profile === 'runtime' ? runtimeSeedsOf(seeds) : seeds;
+      const own = seedOf === undefined ? all : [seedOf(mutant)];
+      if (own.length === 0) continue;
       const first = await hunt(hasOwnSystem(mutant) ? mutant : { ...mutant, profile: ALL_PROFILES }, {
         seeds: own,
         patienceMs,
@@ -58,6 +59,11 @@ export async function sweep<Kind extends Mutant>(order: Sweep<Kind>): Promise<Re
     rmSync(folder, { recursive: true, force: true });
   }
   return found;
+}
+
+/** Those that `wavetank sim` runs together with these seeds of the store. */
+function runtimeSeedsOf(seeds: readonly number[]): readonly number[] {
+  return seeds.map((seed) => seed / STORE_SEEDS_PER_RUNTIME_SEED).filter(Number.isInteger);
 }
 
 /** V8 runs one file faster than many modules. */
@@ -88,13 +94,12 @@ async function sweepTogether<Kind extends Mutant>(
     place += 1;
     tried = [];
   };
-  const found = (mistake: number, { property, detail, events }: Omit<SweepFound, 'seed'>): void => {
+  const found = (mistake: number, { property, detail }: Omit<SweepFound, 'seed'>): void => {
     open.delete(mistake);
     onFound?.(mutantOf(mistake), {
       seed: seeds[place] as number,
       property,
       detail,
-      ...(events !== undefined && { events }),
     });
   };
   const hear = (news: SweepNews): void => {

@@ -3,7 +3,10 @@
  * seed, first with the sound source and then with every mistake that makes a difference there and was not found yet.
  */
 
-import { run, scenarioOf, ALL_PROFILES } from '../../../sim/index.js';
+import { RECHECK_PERCENT, runTask } from '../../../runtime-node/sweep/task.js';
+import { keyValueSystem, scenarioOf, ALL_PROFILES } from '../../../sim/index.js';
+import type { AnySystem } from '../../../sim/system/system.js';
+import { breachByThrow, breachOf, type Breach } from './breach.js';
 import { partedAtStart, partedIn, planted } from './planted.js';
 
 /** What the process is told: the next seeds, and the mistakes that are hunted. */
@@ -35,24 +38,24 @@ export type SweepNews =
       readonly mistake: number;
       readonly property: string;
       readonly detail: string;
-      readonly events?: number;
     }
   | { readonly type: 'end' };
 
 const say = (news: SweepNews): void => void process.stdout.write(`${JSON.stringify(news)}\n`);
 
-/** What a run breaks; undefined for a sound one. More events than any scenario of its kind may have are a run without end. */
-function breachOf(
-  seed: number,
-): { readonly property: string; readonly detail: string; readonly events?: number } | undefined {
+const system = {
+  ...keyValueSystem(),
+  storm: (seed: number) => scenarioOf(ALL_PROFILES, seed),
+} as unknown as AnySystem;
+
+function trySeed(seed: number): Breach | undefined {
+  let breach: Breach | undefined;
   try {
-    const { verdict, failure, excuse, events } = run(scenarioOf(ALL_PROFILES, seed));
-    if (verdict === 'invalid')
-      return failure && { property: failure.property, detail: failure.detail, events };
-    return excuse?.includes('events') === true ? { property: 'no end', detail: excuse, events } : undefined;
+    runTask({ seeds: [seed] }, system, RECHECK_PERCENT, (result) => void (breach = breachOf(result)));
   } catch (error) {
-    return { property: 'exception', detail: error instanceof Error ? String(error.stack) : String(error) };
+    return breachByThrow(error);
   }
+  return breach;
 }
 
 const order = JSON.parse(process.argv[2] ?? '') as SweepOrder;
@@ -67,14 +70,14 @@ for (const [place, seed] of order.seeds.entries()) {
   let unsound: string | undefined;
   const here =
     order.only === undefined ? open : new Set([...open].filter((mistake) => seedOf.get(mistake) === seed));
-  const parted = partedIn(here, () => (unsound = breachOf(seed)?.property));
+  const parted = partedIn(here, () => (unsound = trySeed(seed)?.property));
   say({ type: 'seed', seed, parted: parted.size, ...(unsound === undefined ? {} : { unsound }) });
   if (unsound !== undefined) continue;
   for (const mistake of parted) {
     if (place === 0 && order.tried.includes(mistake)) continue;
     say({ type: 'trying', seed, mistake });
     planted.number = mistake;
-    const breach = breachOf(seed);
+    const breach = trySeed(seed);
     planted.number = 0;
     if (breach === undefined) continue;
     open.delete(mistake);

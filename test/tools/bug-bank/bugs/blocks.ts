@@ -1,6 +1,6 @@
 /** Mistakes in the blocks of superseded versions, and in their cleaning. */
 
-import { bugsOf, edit, under, type Bug } from './bug.js';
+import { bugsOf, edit, inUpgradeTo, under, type Bug } from './bug.js';
 
 const ARCHIVING = 'core/partition/mvcc/archiving.ts';
 const BLOCKS = 'core/partition/mvcc/version-blocks.ts';
@@ -138,8 +138,8 @@ export const VERSION_BLOCKS: readonly Bug[] = [
       'reference === undefined || at >= 0 ?',
     ),
   ),
-  under(
-    'upgrades',
+  inUpgradeTo(
+    3,
     bugsOf('upgrades')(
       'blocks-before-finalization',
       'a leader begins to use blocks while the upgrade is pending',

@@ -1,6 +1,6 @@
-/** Mistakes in upgrades. They are hunted in clusters that mix the newest release with the current code. */
+/** Mistakes in upgrades. They are hunted in clusters that mix a release with the current code. */
 
-import { bugsOf, edit, under, type Bug } from './bug.js';
+import { bugsOf, edit, inUpgradeTo, under, type Bug } from './bug.js';
 
 const bug = bugsOf('upgrades');
 
@@ -12,10 +12,13 @@ export const UPGRADES: readonly Bug[] = [
     'a node uses the features of the new cluster version while the upgrade is pending',
     edit('core/versions/cluster-version.ts', 'ENABLED_FROM[feature] <= versionInUse(membership)', 'true'),
   ),
-  bug(
-    'expiries-kept-before-finalizing',
-    'extensions remember expiries while the upgrade is pending',
-    edit('core/actors/consensus/proposals.ts', "hasFeature(state, 'expiryHistory')", 'true'),
+  inUpgradeTo(
+    3,
+    bug(
+      'expiries-kept-before-finalizing',
+      'extensions remember expiries while the upgrade is pending',
+      edit('core/actors/consensus/proposals.ts', "hasFeature(state, 'expiryHistory')", 'true'),
+    ),
   ),
   bug(
     'finalizing-not-stored',
