@@ -116,7 +116,10 @@ function runSession(
       const { shown } = branches;
       const at = placeIn(shown.run.record, view.position);
       shown.seenUs = Math.max(shown.seenUs, at.atUs);
-      return { ...runFrame(branches, view, lesson?.frame(shown.run.record, at.n)), ...(bug && { bug }) };
+      return {
+        ...runFrame(branches, view, lesson?.frame(shown.run.record, at.n), bug !== undefined),
+        ...(bug && { bug }),
+      };
     },
     scenario: () => branches.shown.run.record.timeline.trace.header.scenario,
   };

@@ -4,6 +4,7 @@
  */
 
 import type { ManualRequest } from '../scenario/intervention.js';
+import type { FailureReport } from '../story/report.js';
 import type { Drawing } from '../trace/drawing.js';
 import type { PathStep } from '../trace/show.js';
 import type { ProbabilityPoint } from '../why/probability.js';
@@ -73,6 +74,8 @@ export interface Frame {
 export interface RunFrame {
   readonly verdict: string | undefined;
   readonly failure: Failure | undefined;
+  /** Undefined also where the states of the run are not known. */
+  readonly report: FailureReport | undefined;
   readonly probability: Probability | undefined;
   readonly diagram: Diagram;
   readonly step: StepDetails | undefined;

@@ -10,6 +10,7 @@ import { diagramAround } from './diagram.js';
 import type { Origin } from './open-file.js';
 import type { Comparison, Controls, Frame, LessonFrame, Mark, Position, View } from './protocol.js';
 import { afterColon, countWhile, locate, type RunRecord } from './run.js';
+import { reportOfRecord } from './story.js';
 
 const MAX_CALLS = 6;
 const MARK_PLACES = 100;
@@ -20,7 +21,12 @@ export function placeIn({ timeline, endUs }: RunRecord, position: Position): Req
   return locate(timeline.trace.lines, endUs, position);
 }
 
-export function runFrame(branches: Branches, view: View, lesson: LessonFrame | undefined): Picture {
+export function runFrame(
+  branches: Branches,
+  view: View,
+  lesson: LessonFrame | undefined,
+  isOfGallery: boolean,
+): Picture {
   const {
     shown,
     compared,
@@ -48,6 +54,7 @@ export function runFrame(branches: Branches, view: View, lesson: LessonFrame | u
     run: {
       verdict,
       failure,
+      report: reportOfRecord(record, origin?.system, isOfGallery),
       lesson,
       probability: shown.probability,
       diagram: diagramAround(record, n, group),

@@ -56,9 +56,14 @@ export function exchangesOf(timeline: Timeline): readonly Entry[] {
   return timeline.moments.flatMap((moment) => {
     const { n, at, node } = moment.line;
     const parts = tellStep(timeline, traffic, moment, seen);
+    const sentIn = moment.events.flatMap((event) =>
+      event.type === 'MessageReceived'
+        ? (seen.get(`sends ${timeline.subject.contentOf?.(event.message)}`) ?? [])
+        : [],
+    );
     return parts.length === 0
       ? []
-      : { step: n, ...entryAt(at, n, timeline.subject.names?.[node - 1] ?? '', parts) };
+      : { step: n, sentIn, ...entryAt(at, n, timeline.subject.names?.[node - 1] ?? '', parts) };
   });
 }
 

@@ -6,7 +6,7 @@ import type { Timeline } from '../trace/timeline.js';
 import type { RunFacts, InjectedFault } from './facts.js';
 import { tellFault, tellFaultEnd, withNames } from './fault-words.js';
 import type { Traffic } from './messages.js';
-import { counted, entryAt, type Entry, type Story } from './rows.js';
+import { counted, entryAt, FAULT, type Entry, type Story } from './rows.js';
 import { tally } from './weights.js';
 
 interface Scope {
@@ -90,13 +90,11 @@ function entriesOf(
   const counts = types.slice(0, MAX_TYPES).map(([type, count]) => `${count} ${type}`);
   const losses =
     lost.length === 0 ? '' : `; lost meanwhile: ${counts.join(', ')}${types.length > MAX_TYPES ? ', …' : ''}`;
-  const begin = entryAt(atUs, afterLine + 0.5, 'FAULT', [
-    `${scaled(tellFault(fault, node), scale)}${losses}`,
-  ]);
+  const begin = entryAt(atUs, afterLine + 0.5, FAULT, [`${scaled(tellFault(fault, node), scale)}${losses}`]);
   const end = tellFaultEnd(fault, node);
   return end === undefined || untilUs - atUs <= SHORT_US
     ? [begin]
-    : [begin, entryAt(untilUs, 0.5, 'FAULT', [scaled(end, scale)])];
+    : [begin, entryAt(untilUs, 0.5, FAULT, [scaled(end, scale)])];
 }
 
 function losesMessages(fault: Fault): boolean {

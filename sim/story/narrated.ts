@@ -17,8 +17,9 @@ export function narratedStory(timeline: Timeline, facts: RunFacts, { steps }: Na
   );
   const endUs = facts.stall === undefined ? (last?.atUs ?? 0) : Infinity;
   const faults = faultStory(timeline, facts, { focusUs: last?.atUs ?? 0, endUs });
-  const entries = told.map(({ atUs, atMs, line, isOfNode, who, parts }): Entry => ({
+  const entries = told.map(({ atUs, atMs, line, isOfNode, sentIn, who, parts }): Entry => ({
     ...(isOfNode && { step: line }),
+    ...(sentIn !== undefined && { sentIn: [sentIn] }),
     atUs,
     atMs,
     place: line,

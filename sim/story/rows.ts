@@ -6,6 +6,8 @@ export interface StoryRow {
   readonly step?: number;
   /** The line in which the step's write became durable, if this row tells that too. */
   readonly syncStep?: number;
+  /** The lines that sent the messages which this step got. */
+  readonly sentIn?: readonly number[];
   readonly atMs: number;
   /** A node, a host, an entity or an effect; `FAULT` for a fault, and empty for a remark. */
   readonly who: string;
@@ -26,6 +28,8 @@ export interface Story {
   readonly entries: readonly Entry[];
   readonly leftOut: readonly string[];
 }
+
+export const FAULT = 'FAULT';
 
 /** A run of so many steps is told in full. */
 export const MAX_STEPS = 130;

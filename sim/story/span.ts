@@ -5,7 +5,7 @@ import { exchangeStory } from './exchanges.js';
 import type { InjectedFault } from './facts.js';
 import { tellFault } from './fault-words.js';
 import { trafficOf } from './messages.js';
-import { entryAt, rowsOf, rowsText, type Entry } from './rows.js';
+import { entryAt, FAULT, rowsOf, rowsText, type Entry } from './rows.js';
 import { stepEntries } from './step-words.js';
 import { linesOfStep, stepsOf, type StoryStep } from './steps.js';
 
@@ -43,7 +43,7 @@ export function tellSpan(
       .filter(({ atUs }) => isInside(atUs))
       .slice(0, MAX_STEPS)
       .map(({ fault, node, atUs, afterLine = 0 }) =>
-        entryAt(atUs, afterLine + 0.5, 'FAULT', [tellFault(fault, node)]),
+        entryAt(atUs, afterLine + 0.5, FAULT, [tellFault(fault, node)]),
       ),
     ...stepEntries(timeline, traffic, facts, [...new Set([...among(own), ...effects.slice(0, MAX_STEPS)])]),
   ]);

@@ -39,6 +39,9 @@ export function stepEntries(
     );
     return {
       step: n,
+      sentIn:
+        findCauses(timeline).ofEvents[n - 1]?.flatMap((cause) => (cause.type === 'Sent' ? cause.n : [])) ??
+        [],
       ...(step.synced && { syncStep: step.synced.line.n }),
       ...entryAt(at, n, `node ${node}`, parts),
     };
@@ -155,7 +158,7 @@ function tellWrites(
 }
 
 function tellKeys(keys: readonly string[], state: unknown): string {
-  const prefix = `${actorsOf(state)?.join()}/`;
+  const prefix = `${actorsOf(state)?.join()}.`;
   const names = keys.map((key) => (key.startsWith(prefix) ? key.slice(prefix.length) : key));
   return atMost(names, MAX_KEYS, 'records').join(', ') || 'nothing';
 }

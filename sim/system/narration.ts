@@ -18,6 +18,8 @@ export interface NarratedStep {
   readonly line: number;
   /** False for what happens between the steps of nodes. */
   readonly isOfNode: boolean;
+  /** The line that sent its message. */
+  readonly sentIn: number | undefined;
   readonly who: string;
   /** Called only for the steps that are shown. */
   parts(): readonly string[];

@@ -8,7 +8,7 @@ import { Cluster } from './cluster.js';
 import { FaultControls, RequestControls } from './controls.js';
 import { SpaceTime } from './diagram.js';
 import { EntityPanel } from './entities.js';
-import { FailurePanel } from './failure.js';
+import { FailurePanels } from './failure.js';
 import { Header } from './header.js';
 import { CallsPanel, FlightsPanel, StatePanel, StepPanel } from './inspector.js';
 import { LessonPanel } from './lesson.js';
@@ -45,12 +45,15 @@ function Panels({ frame, view }: { readonly frame: Frame; readonly view: View })
   const selected = cluster.nodes.find(({ node }) => node === view.node);
   return (
     <>
+      {run?.lesson && <LessonPanel lesson={run.lesson} />}
+      {run?.failure ? (
+        <FailurePanels frame={frame} run={run} failure={run.failure} />
+      ) : (
+        frame.bug && <BugPanel bug={frame.bug} />
+      )}
       {notes.map((note) => (
         <p class="faint note">{note}</p>
       ))}
-      {run?.lesson && <LessonPanel lesson={run.lesson} />}
-      {frame.bug && <BugPanel bug={frame.bug} />}
-      {run?.failure && <FailurePanel run={run} failure={run.failure} atUs={frame.atUs} />}
       {run?.verdict !== undefined && run.failure === undefined && (
         <p class="verdict" role="status">
           The run has ended. Verdict: {run.verdict}.

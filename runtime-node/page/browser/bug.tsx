@@ -15,21 +15,16 @@ export function BugPanel({
   };
   return (
     <section class="panel bug" aria-label="Bug">
-      <div>
-        <h2>{about}</h2>
-        <p>{explanation}</p>
-        <p class="faint">Published in: {source}.</p>
-        <p class="faint">
-          The simulator found this run and shrank it. To search yourself:{' '}
-          <code>npx wavetank gallery {id}</code>
-        </p>
-        <button onClick={watch}>Watch from the start</button>
-      </div>
-      <div>
-        {excerpts.map((excerpt) => (
-          <Code excerpt={excerpt} />
-        ))}
-      </div>
+      <h2>{about}</h2>
+      <p>{explanation}</p>
+      {excerpts.map((excerpt) => (
+        <Code excerpt={excerpt} />
+      ))}
+      <p class="faint">Published in: {source}.</p>
+      <p class="faint">
+        The simulator found this run and shrank it. To search yourself: <code>npx wavetank gallery {id}</code>
+      </p>
+      <button onClick={watch}>Watch from the start</button>
     </section>
   );
 }

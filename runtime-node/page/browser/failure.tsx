@@ -1,44 +1,78 @@
-/** The violated property, the history without a valid order, and the probability of the failure over time. */
+/** The violated property with its story, the history without a valid order, and the probability of the failure over time. */
 
 import type { VNode } from 'preact';
-import type { Probability, RunFrame } from '../../../sim/page/protocol.js';
+import type { Frame, Probability, RunFrame } from '../../../sim/page/protocol.js';
 import type { Failure } from '../../../sim/world/world.js';
-import { Lines, Panel, percent, timeText } from './parts.js';
+import { tellMs } from '../../../sim/story/rows.js';
+import { BugPanel } from './bug.js';
+import { Panel, percent, Scrolls, timeText } from './parts.js';
 import { goTo, send } from './player.js';
+import { Story } from './story.js';
 
 const MAX_CHARACTERS = 5_000;
 
-export function FailurePanel({
-  run: { probability, controls },
-  failure,
-  atUs,
-}: {
+interface Failed {
+  readonly frame: Frame;
   readonly run: RunFrame;
   readonly failure: Failure;
-  readonly atUs: number;
-}): VNode {
+}
+
+export function FailurePanels({ frame, run, failure }: Failed): VNode {
+  const { probability, report } = run;
+  const { operations = [] } = failure;
+  const waits = report?.waits ?? [];
+  const beside = [
+    probability && <Curve probability={probability} endUs={failure.atUs} atUs={frame.atUs} />,
+    frame.bug && <BugPanel bug={frame.bug} />,
+    waits.length > 0 && (
+      <Panel title="What waits for what">
+        {waits.map((wait) => (
+          <p>{wait}</p>
+        ))}
+      </Panel>
+    ),
+    operations.length > 0 && <History operations={operations} />,
+  ];
+  return (
+    <div class="opening">
+      <StoryPanel frame={frame} run={run} failure={failure} />
+      {beside.some(Boolean) && (
+        <div class="stack beside" role="group" aria-label="About the failure" tabIndex={0}>
+          {beside}
+        </div>
+      )}
+    </div>
+  );
+}
+
+function StoryPanel({ frame, run: { report, probability, controls }, failure }: Failed): VNode {
   const { property, detail, operations = [] } = failure;
   // The bars of the history replace those that the text draws with characters.
-  const lines = detail
-    .slice(0, MAX_CHARACTERS)
-    .split('\n')
-    .filter((line) => operations.length === 0 || !/^ {2}[x ] \S+ #\d+ +\|/.test(line));
+  const lines = (report?.detail ?? detail.slice(0, MAX_CHARACTERS).split('\n')).filter(
+    (line) => operations.length === 0 || !/^ {2}[x ] .+ #\d+ +\|/.test(line),
+  );
+  const facts = [
+    `Found at ${tellMs(report?.atMs ?? failure.atUs / 1_000)}`,
+    ...(report === undefined
+      ? []
+      : [report.size, ...report.conditions, ...report.leftOut.map((text) => `left out: ${text}`)]),
+  ];
+  const marked = report?.rows.find(({ mark }) => mark !== undefined)?.step;
   return (
     <Panel title={`Violated: ${property.slice(0, MAX_CHARACTERS)}`} kind="failure">
-      <div class="halves">
-        <div>
-          <Lines title={`Found at ${timeText(failure.atUs)}`} lines={lines} />
-          <div class="row">
-            <button onClick={() => goTo({})}>Go to the failure</button>
-            {controls && probability === undefined && (
-              <button onClick={() => void send({ type: 'Estimate' })}>
-                Estimate its probability over time
-              </button>
-            )}
-          </div>
-        </div>
-        {operations.length > 0 && <History operations={operations} />}
-        {probability && <Curve probability={probability} endUs={failure.atUs} atUs={atUs} />}
+      {lines.length > 0 && (
+        <Scrolls title="What the check says">
+          <pre>{lines.join('\n')}</pre>
+        </Scrolls>
+      )}
+      <div class="faint">{facts.join(' · ')}</div>
+      {report && <Story key={frame.title} rows={report.rows} n={frame.n} />}
+      <div class="row">
+        {marked !== undefined && <button onClick={() => goTo({ n: marked })}>Go to the marked step</button>}
+        <button onClick={() => goTo({})}>Go to the failure</button>
+        {controls && probability === undefined && (
+          <button onClick={() => void send({ type: 'Estimate' })}>Estimate its probability over time</button>
+        )}
       </div>
     </Panel>
   );
@@ -50,7 +84,7 @@ function History({ operations }: { readonly operations: NonNullable<Failure['ope
     ...new Set(operations.flatMap(({ invokedAt, answeredAt }) => [invokedAt, answeredAt ?? Infinity])),
   ].sort((a, b) => a - b);
   return (
-    <div role="group" aria-label="History">
+    <div class="panel" role="group" aria-label="History">
       <h3>The history has no valid order</h3>
       {operations.map(({ text, invokedAt, answeredAt, isBlocked }) => {
         const [from, to] = [times.indexOf(invokedAt), times.indexOf(answeredAt ?? Infinity)];
@@ -87,7 +121,7 @@ function Curve({
   const x = (us: number): string => percent(Math.min(us, endUs), endUs);
   const y = (failed: number): string => percent(runs - failed, runs);
   return (
-    <div role="group" aria-label="Probability">
+    <div class="panel" role="group" aria-label="Probability">
       <h3>Probability of the failure over time</h3>
       <svg class="curve" aria-hidden="true">
         <text x={-22} y={4}>

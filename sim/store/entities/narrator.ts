@@ -4,9 +4,9 @@ import { dataCodec } from '../../../core/data/codec.js';
 import { utf8Text } from '../../../core/data/utf8.js';
 import type { EntityRecord, EntityTimer, Outgoing } from '../../../core/entities/record.js';
 import type { Entity } from '../../../core/machine/entity.js';
-import { describeEntityKey } from '../../../core/operations/entity-command.js';
+import { describeEntityKey, type Envelope } from '../../../core/operations/entity-command.js';
 import { changesIn } from '../../story/changes.js';
-import { atMost, tellMs } from '../../story/rows.js';
+import { atMost, FAULT, tellMs } from '../../story/rows.js';
 import { withTypesInFront } from '../../story/step-words.js';
 import type { ListenedContext, NarratedStep } from '../../system/narration.js';
 import { showData, unfold } from '../../system/plain-subject.js';
@@ -38,13 +38,19 @@ export function createNarrator(
   const keys = new Map<string, number>();
   const timeOf = (now: number): number => fasterTime(now, speedUp) - EPOCH_MS;
 
-  const add = (who: string, now: number | undefined, parts: () => readonly string[]): void => {
+  const add = (
+    who: string,
+    now: number | undefined,
+    parts: () => readonly string[],
+    sentIn?: number,
+  ): void => {
     const atUs = context.nowUs();
     steps.push({
       atUs,
       atMs: now === undefined ? Math.floor(atUs / usPerMs) * speedUp : timeOf(now),
       line: listener.line(),
       isOfNode: now !== undefined,
+      sentIn,
       who,
       parts: () => parts().map(withTypesInFront),
     });
@@ -55,10 +61,13 @@ export function createNarrator(
     return code === undefined || bytes.length === 0 ? showPlain(bytes) : showEncoded(code, bytes);
   }
 
+  const originOf = (key: string, { from, id, kind }: Envelope): number | undefined =>
+    origins.get(from === '' ? `${key} ${id} effect` : `${from} ${id} ${kind}`);
+
   function tellInput(key: string, { message, timer, envelope }: EntityRecord): string {
     if (envelope === undefined) return `${timer === 0 ? '' : 'timer '}${show(key, message)}`;
-    const { from, id, kind } = envelope;
-    const origin = origins.get(from === '' ? `${key} ${id} effect` : `${from} ${id} ${kind}`);
+    const { from } = envelope;
+    const origin = originOf(key, envelope);
     if (from === '')
       return `${show(key, message)} from the effect${origin === undefined ? '' : ` of step ${origin}`}`;
     return `${show(key, message)} from ${describeEntityKey(from)}${origin === undefined ? '' : ` (step ${origin})`}`;
@@ -134,13 +143,15 @@ export function createNarrator(
       if (envelope !== undefined && error === '')
         arrived.add(`${envelope.from} ${envelope.id} ${envelope.kind}`);
       for (const item of sentBy(before, record)) origins.set(nameOf(key, item), listener.line());
-      add(describeEntityKey(key), record.now, () => [
-        tellInput(key, record),
-        ...tellResults(key, before, record),
-      ]);
+      add(
+        describeEntityKey(key),
+        record.now,
+        () => [tellInput(key, record), ...tellResults(key, before, record)],
+        envelope && originOf(key, envelope),
+      );
     },
     attempted: (attempt, number, fault) =>
-      add('FAULT', undefined, () => [
+      add(FAULT, undefined, () => [
         `attempt ${number} of ${attempt.effect} ${tellAttempt(attempt)} ${fault}`,
       ]),
     received: (attempt, before, after, outcome) =>

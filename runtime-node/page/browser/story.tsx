@@ -1,0 +1,123 @@
+/** The story of a failure, with its diagram beside the rows: a lane for each who takes part, and a line for each message. */
+
+import type { VNode } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { FAULT, tellMs, type StoryRow } from '../../../sim/story/rows.js';
+import { percent } from './parts.js';
+import { goTo } from './player.js';
+
+/** From the top of a row to the middle of its first line. */
+const DOT_Y = 12;
+const [LANE, COLOURS] = [26, 6];
+
+/** @param n the selected step. */
+export function Story({ rows, n }: { readonly rows: readonly StoryRow[]; readonly n: number }): VNode {
+  const box = useRef<HTMLDivElement>(null);
+  const list = useRef<HTMLOListElement>(null);
+  const lastN = useRef(n);
+  const [tops, setTops] = useState<readonly number[]>([]);
+  const lanes = [...new Set(rows.map(({ who }) => who))].filter((who) => who !== '' && who !== FAULT).sort();
+  const placeOf = (line: number): number =>
+    rows.findIndex(({ step, syncStep }) => step === line || syncStep === line);
+  const items = (): readonly HTMLElement[] => Array.from(list.current?.children ?? []) as HTMLElement[];
+
+  useLayoutEffect(() => {
+    const measure = (): void => setTops(items().map(({ offsetTop }) => offsetTop));
+    const observer = new ResizeObserver(measure);
+    if (list.current !== null) observer.observe(list.current);
+    measure();
+    return () => observer.disconnect();
+  }, [rows]);
+
+  // A story opens at its start. Later it follows the selection, without moving the page.
+  useLayoutEffect(() => {
+    const row = lastN.current === n ? undefined : items()[placeOf(n)];
+    lastN.current = n;
+    if (row === undefined || box.current === null) return;
+    const { scrollTop, clientHeight } = box.current;
+    box.current.scrollTop = Math.min(
+      row.offsetTop,
+      Math.max(scrollTop, row.offsetTop + row.offsetHeight - clientHeight),
+    );
+  }, [n]);
+
+  const x = (who: string = ''): string => percent(lanes.indexOf(who) + 0.5, lanes.length);
+  const y = (place: number): number => (tops[place] ?? 0) + DOT_Y;
+  const colour = (who: string): string => `term-${(lanes.indexOf(who) + 1) % COLOURS}`;
+  const selected = placeOf(n);
+  return (
+    <div class="story" ref={box} role="group" aria-label="Story" tabIndex={0}>
+      <div style={{ '--lanes': `min(18%, ${lanes.length * LANE}px)` }}>
+        <svg role="img" aria-label="Diagram of the story. Each row names the step that sent its message.">
+          {lanes.map((who) => (
+            <line class="lane" x1={x(who)} x2={x(who)} y2="100%" />
+          ))}
+          {rows.flatMap(({ who, sentIn = [] }, place) =>
+            sentIn
+              .map(placeOf)
+              .filter((from) => from >= 0)
+              .map((from) => (
+                <line
+                  class={place === selected || from === selected ? 'cause' : 'arrow'}
+                  x1={x(rows[from]?.who)}
+                  y1={y(from)}
+                  x2={x(who)}
+                  y2={y(place)}
+                />
+              )),
+          )}
+          {rows.map(
+            ({ who }, place) =>
+              lanes.includes(who) && (
+                <circle class={colour(who)} cx={x(who)} cy={y(place)} r={place === selected ? 6 : 4} />
+              ),
+          )}
+        </svg>
+        <ol ref={list}>
+          {rows.map((row, place) => (
+            <Row row={row} colour={colour(row.who)} isSelected={place === selected} />
+          ))}
+        </ol>
+      </div>
+    </div>
+  );
+}
+
+function Row({
+  row: {
+    step,
+    atMs,
+    who,
+    parts: [what, ...results],
+    mark,
+  },
+  colour,
+  isSelected,
+}: {
+  readonly row: StoryRow;
+  readonly colour: string;
+  readonly isSelected: boolean;
+}): VNode {
+  const cells = (
+    <>
+      <span class="faint">{step}</span>
+      <span class="faint">{tellMs(atMs)}</span>
+      <span>
+        <b class={colour}>{who}</b> {what}
+        <span class="faint">{results.map((result) => `; ${result}`).join('')}</span>
+        {mark !== undefined && <mark>{mark}</mark>}
+      </span>
+    </>
+  );
+  return (
+    <li>
+      {step === undefined ? (
+        <div>{cells}</div>
+      ) : (
+        <button aria-current={isSelected ? 'step' : undefined} onClick={() => goTo({ n: step })}>
+          {cells}
+        </button>
+      )}
+    </li>
+  );
+}

@@ -1,0 +1,51 @@
+/** The report of a run that has failed, as the terminal has it. */
+
+import { factsOfScenario } from '../story/facts.js';
+import { reportOf, type FailureReport } from '../story/report.js';
+import { watchRun } from '../story/watch.js';
+import type { AnySystem } from '../system/system.js';
+import type { Failure } from '../world/world.js';
+import type { RunRecord } from './run.js';
+
+/** The session answers nothing while it repeats a run. */
+const MAX_REPEATED = 30_000;
+
+const reports = new WeakMap<RunRecord, FailureReport>();
+
+/**
+ * Undefined without a failure, and while the states of some events are missing.
+ *
+ * @param system undefined for a run that the simulator cannot repeat.
+ */
+export function reportOfRecord(
+  record: RunRecord,
+  system: AnySystem | undefined,
+  marksVariant: boolean,
+): FailureReport | undefined {
+  const { failure, timeline } = record;
+  if (failure === undefined || timeline.moments.length < timeline.trace.lines.length) return undefined;
+  const report = reports.get(record) ?? tell(record, failure, system, marksVariant);
+  reports.set(record, report);
+  return report;
+}
+
+/** A second run knows more than the record, such as the steps of entities. It counts only if it is the same run. */
+function tell(
+  { timeline }: RunRecord,
+  failure: Failure,
+  system: AnySystem | undefined,
+  marksVariant: boolean,
+): FailureReport {
+  const { header, lines } = timeline.trace;
+  if (system !== undefined && lines.length <= MAX_REPEATED) {
+    const again = watchRun(system, header.scenario, { marksVariant });
+    const { trace } = again.timeline;
+    const isSame =
+      trace.header.failure?.property === failure.property &&
+      trace.lines.length === lines.length &&
+      trace.lines.every(({ at, node }, i) => at === lines[i]?.at && node === lines[i].node);
+    if (isSame) return reportOf(again, failure);
+  }
+  const trace = { lines, header: { ...header, failure } };
+  return reportOf({ timeline: { ...timeline, trace }, facts: factsOfScenario(header.scenario) }, failure);
+}
