@@ -1,53 +1,117 @@
-/** What a sweep does with its failure: it shrinks it, and says what is left and what to run next. */
+/** What is done with a failure: it is shrunk, its files are written, and its report is made. */
 
+import type { Scenario } from '../../sim/scenario/scenario.js';
 import { shrinkRun } from '../../sim/shrink/run.js';
-import { describeShrunk } from '../../sim/shrink/story.js';
-import { SAME_TWICE } from '../../sim/sweep/report.js';
-import { writeScenario, writeTrace, type Finding } from './failure-files.js';
-import { quoted } from '../support/quoted.js';
-import { againByFile, shrinkOf, type Tried } from './reproduce.js';
+import type { Shrunk } from '../../sim/shrink/shrink.js';
+import {
+  bareReport,
+  reportOf,
+  type FailureReport,
+  type ReportCommand,
+  type Shrinking,
+} from '../../sim/story/report.js';
+import { many } from '../../sim/story/rows.js';
+import { watchRun } from '../../sim/story/watch.js';
+import { SAME_TWICE, type SweepFailure } from '../../sim/sweep/report.js';
 import type { AnySystem } from '../../sim/system/system.js';
+import { quoted } from '../support/quoted.js';
+import { writeScenario, writeTrace, type Finding, type WrittenTrace } from './failure-files.js';
+import { againByFile, shrinkOf, type Tried } from './reproduce.js';
+
+export interface ExplainOptions extends Tried {
+  /** 0 for no shrinking. By default the shrinker has its own budget. */
+  readonly shrinkSeconds?: number | undefined;
+  /** For the gallery: marks the step in which the variant first matters. */
+  readonly marksVariant?: boolean;
+}
+
+export interface Explained {
+  readonly report: FailureReport;
+  /** Of the files of the run that the report tells, without an ending. */
+  readonly name: string;
+}
 
 /**
- * Writes the scenario and the trace of the failure, and those of the shrunk one. Undefined when it cannot be shrunk.
+ * Writes the scenario and the trace of a broken property, and those of the shrunk run.
  *
  * @param name of the files, without an ending.
  */
 export function explainFailure(
   { failure, scenario }: Finding,
   system: AnySystem,
-  tried: Tried,
+  options: ExplainOptions,
   name: string,
-  seconds = Infinity,
-): string | undefined {
-  if (seconds === 0 || failure.verdict !== 'invalid' || failure.property === SAME_TWICE) return undefined;
-  writeScenario(`${name}.json`, scenario);
+): Explained {
+  const write = (run: Scenario, to: string): WrittenTrace => {
+    writeScenario(`${to}.json`, run);
+    return writeTrace(`${to}.jsonl`, run, system, options);
+  };
+  const { shrinkSeconds = Infinity } = options;
+  const whole = write(scenario, name);
+  const canShrink = failure.property !== SAME_TWICE;
+  const shrunk =
+    canShrink && shrinkSeconds > 0 ? shrinkFor(shrinkSeconds, system, scenario, name) : undefined;
+  const told = shrunk === undefined ? name : `${name}-small`;
+  const trace = shrunk === undefined ? whole : write(shrunk.scenario, told);
+  const report = reportRun(failure, shrunk?.scenario ?? scenario, system, trace);
+  const commands = [
+    { label: 'again', command: againByFile(`${told}.json`, failure, options) },
+    ...report.commands,
+    ...(canShrink && shrunk?.unfinished !== false
+      ? [{ label: 'shrink', command: shrinkOf(`${told}.json`, options) }]
+      : []),
+  ];
+  return { name: told, report: { ...report, ...(shrunk && { shrinking: shrinkingOf(shrunk) }), commands } };
+}
+
+/** The report of a run that has failed. With a trace, it has the command that opens it. */
+export function reportRun(
+  found: Pick<SweepFailure, 'seed' | 'property' | 'detail' | 'atMs'>,
+  scenario: Scenario,
+  system: AnySystem,
+  trace?: WrittenTrace,
+): FailureReport {
+  const commands = trace === undefined ? [] : [lookAt(trace)];
+  if (found.property === SAME_TWICE) return { ...bareReport(found, 'its runs differ'), commands };
+  try {
+    const run = trace?.run ?? watchRun(system, scenario);
+    const { failure } = run.timeline.trace.header;
+    if (failure === null) return { ...bareReport(found, NOT_REPEATED), commands };
+    return { ...reportOf(run, failure), seed: found.seed, commands };
+  } catch (error) {
+    // A mistake in `describe` must not hide the failure.
+    return { ...bareReport(found, `telling it throws ${String(error)}`), commands };
+  }
+}
+
+const NOT_REPEATED = 'a second run does not fail. Look for state that outlives a run';
+
+export function shrinkingOf({
+  before: { operations, faults, events },
+  unfinished,
+}: Shrunk<unknown>): Shrinking {
+  const counts = Object.entries({ event: events ?? 0, operation: operations, fault: faults });
+  const from = counts.flatMap(([noun, count]) => (count === 0 ? [] : many(count, noun)));
+  return { from: from.join(', ') || 'no events', unfinished };
+}
+
+function shrinkFor(
+  seconds: number,
+  system: AnySystem,
+  scenario: Scenario,
+  name: string,
+): Shrunk<unknown> | undefined {
   if (process.stderr.isTTY) process.stderr.write(`shrinking ${name}.json\n`);
   const deadline = performance.now() + seconds * 1_000;
-  const shrunk = shrinkRun(
+  return shrinkRun(
     system,
     scenario,
     seconds === Infinity ? {} : { shouldStop: () => performance.now() > deadline },
   );
-  if (shrunk === undefined) return undefined;
-  const small = smallNameOf(name);
-  writeScenario(`${small}.json`, shrunk.scenario);
-  const { line, tell } = writeTrace(`${small}.jsonl`, shrunk.scenario, system, tried.system);
-  return [
-    `scenario   ${name}.json (run it again: ${againByFile(`${name}.json`, failure, tried)})`,
-    writeTrace(`${name}.jsonl`, scenario, system, tried.system).line,
-    '',
-    `shrunk     ${small}.json`,
-    line,
-    describeShrunk(shrunk, system.subject?.names),
-    '',
-    ...tell(),
-    `why        npx wavetank why ${quoted(`${small}.jsonl`)}`,
-    `shrink     ${shrinkOf(`${small}.json`, tried)}`,
-    `test a fix ${againByFile(`${small}.json`, failure, tried)}`,
-  ].join('\n');
 }
 
-export function smallNameOf(name: string): string {
-  return `${name}-small`;
+function lookAt({ file, problem }: WrittenTrace): ReportCommand {
+  return problem === undefined
+    ? { label: 'look', command: `npx wavetank view ${quoted(file)}` }
+    : { label: 'trace', command: problem };
 }

@@ -2,72 +2,42 @@
 
 import { writeFileSync } from 'node:fs';
 import type { Scenario } from '../../sim/scenario/scenario.js';
-import { buildTimeline, parseTrace } from '../../sim/store/defaults.js';
-import { tellFailure } from '../../sim/story/failure.js';
-import { SAME_TWICE, type SweepFailure } from '../../sim/sweep/report.js';
-import { subjectOf } from '../../sim/system/plain-subject.js';
-import { recordSystem } from '../../sim/system/record.js';
+import { watchRun, type WatchedRun } from '../../sim/story/watch.js';
+import type { SweepFailure } from '../../sim/sweep/report.js';
 import type { Report } from '../../sim/system/run.js';
 import { formatTrace, type TraceAbout, type TraceLine } from '../../sim/trace/record.js';
 import { RUNTIME_SYSTEM, sourceFor } from '../modules/trace-source.js';
 import { reasonOf } from '../support/reason.js';
 import { packageVersion } from '../support/version.js';
-import { quoted } from '../support/quoted.js';
-import { againByFile, shrinkOf, type Tried } from './reproduce.js';
 import type { AnySystem } from '../../sim/system/system.js';
 
 export interface WrittenTrace {
-  /** Says where it is, or why there is none. */
-  readonly line: string;
-  /** What led to the failure, in words; nothing when all holds. */
-  readonly tell: () => readonly string[];
+  readonly file: string;
+  /** Either the run, or why the file was not written. */
+  readonly run?: WatchedRun;
+  readonly problem?: string;
 }
 
-/**
- * Writes what every node does in a run.
- *
- * @param systemFile what exports the system; undefined for ours.
- */
+/** Writes what every node does in a run. `options.system` is the file that exports the system; undefined for ours. */
 export function writeTrace(
   file: string,
   scenario: Scenario,
   system: AnySystem,
-  systemFile: string | undefined,
+  options: { readonly system?: string | undefined; readonly marksVariant?: boolean },
 ): WrittenTrace {
-  const text = recordTrace(scenario, system, sourceFor(file, systemFile));
-  if (typeof text !== 'string')
-    return { line: `trace      none, for it cannot be written: ${text.reason}`, tell: () => [] };
-  writeFileSync(file, text);
-  return { line: `trace      ${file}`, tell: () => tellTrace(text, system, quoted(file)) };
-}
-
-/** The story of a failing run whose trace is not written; nothing where the run cannot be recorded. */
-export function tellRun(scenario: Scenario, system: AnySystem): readonly string[] {
-  const text = recordTrace(scenario, system, {});
-  return typeof text === 'string' ? tellTrace(text, system) : [];
-}
-
-function recordTrace(
-  scenario: Scenario,
-  system: AnySystem,
-  source: ReturnType<typeof sourceFor>,
-): string | { readonly reason: string } {
-  let recorded: ReturnType<typeof recordSystem>;
+  let run: WatchedRun;
   try {
-    recorded = recordSystem(system, scenario);
+    run = watchRun(system, scenario, { isRecorded: true, marksVariant: options.marksVariant });
   } catch (error) {
-    return { reason: reasonOf(error) };
+    return { file, problem: `none, for it cannot be written: ${reasonOf(error)}` };
   }
-  const failure = recorded.report.failure ?? null;
+  const {
+    header: { failure },
+    lines,
+  } = run.timeline.trace;
   const about = `seed ${scenario.seed}: ${failure?.property ?? 'all holds'}`;
-  return traceText({ about, scenario, failure, ...source }, recorded.lines);
-}
-
-function tellTrace(text: string, system: AnySystem, file?: string): readonly string[] {
-  const trace = parseTrace(text);
-  return trace.header.failure === null
-    ? []
-    : tellFailure(buildTimeline(trace, subjectOf(system, trace.header.scenario)), file, system);
+  writeFileSync(file, traceText({ about, scenario, failure, ...sourceFor(file, options.system) }, lines));
+  return { file, run };
 }
 
 /** A trace as this version of the program writes it. */
@@ -84,29 +54,6 @@ export interface Finding {
   readonly failure: SweepFailure;
   readonly report: Report;
   readonly scenario: Scenario;
-}
-
-/**
- * Writes the scenario of a failure and, where something is broken, a trace of it. Gives the lines that say so.
- *
- * @param name of the files, but for its ending.
- * @param written the trace of it, where there is one already.
- */
-export function writeFailure(
-  { failure, scenario }: Finding,
-  system: AnySystem,
-  tried: Tried,
-  name = nameOf(scenario),
-  written?: WrittenTrace,
-): string {
-  writeScenario(`${name}.json`, scenario);
-  const lines = [`scenario   ${name}.json (run it again: ${againByFile(`${name}.json`, failure, tried)})`];
-  if (failure.verdict === 'invalid') {
-    const { line, tell } = written ?? writeTrace(`${name}.jsonl`, scenario, system, tried.system);
-    lines.push(line, '', ...tell());
-    if (failure.property !== SAME_TWICE) lines.push(`shrink     ${shrinkOf(`${name}.json`, tried)}`);
-  }
-  return lines.join('\n');
 }
 
 export function nameOf({ seed, system }: Scenario): string {

@@ -1,10 +1,11 @@
 /** What a sweep found: which failure is told at length, which files are left behind, and how each is run again. */
 
+import type { FailureReport } from '../../sim/story/report.js';
 import type { SweepFailure } from '../../sim/sweep/report.js';
 import { pinFaults } from '../../sim/system/pin.js';
-import { explainFailure, smallNameOf } from './explain.js';
-import { nameOf, writeFailure, type Finding } from './failure-files.js';
-import { againByFile, againByGuide, againBySeed, type Tried } from './reproduce.js';
+import { explainFailure, type Explained, type ExplainOptions } from './explain.js';
+import { nameOf, writeScenario, type Finding } from './failure-files.js';
+import { againByFile, againByGuide, againBySeed } from './reproduce.js';
 import type { AnySystem } from '../../sim/system/system.js';
 
 export interface Findings {
@@ -12,8 +13,10 @@ export interface Findings {
   add(finding: Finding, place: number): void;
   /** The one that is told at length: what is broken goes before what is undecided, and early before late. */
   worst(): Finding | undefined;
-  /** Writes what must outlive the sweep. Gives the lines that say so of the worst. */
-  keep(): readonly string[];
+  /** Writes what must outlive the sweep. */
+  keep(): void;
+  /** The report that `keep` has made of the worst; undefined unless a property is broken. */
+  report(): FailureReport | undefined;
   /** The name of the files, without an ending, to which `keep` has shrunk the worst; undefined if it has not. */
   shrunkTo(): string | undefined;
   /** The command that runs a failure again. */
@@ -30,26 +33,25 @@ interface Placed {
 
 export function createFindings(
   system: AnySystem,
-  sweep: Tried & { readonly from: number; readonly guided?: boolean; readonly shrinkSeconds?: number },
+  sweep: ExplainOptions & { readonly from: number; readonly guided?: boolean },
 ): Findings {
   const guided = sweep.guided === true;
   let worst: Placed | undefined;
-  let shrunkTo: string | undefined;
+  let explained: Explained | undefined;
   const early: Placed[] = [];
   const commands = new Map<SweepFailure, string>();
   const again = (failure: SweepFailure): string => commands.get(failure) ?? againBySeed(failure, sweep);
-  const write = (found: Finding, name: string): string => {
+  const write = (found: Finding, name: string): void => {
     const finding = { ...found, scenario: pinFaults(system, found.scenario) };
-    const seconds = found === worst?.finding ? sweep.shrinkSeconds : 0;
-    const explained = explainFailure(finding, system, sweep, name, seconds);
-    if (explained !== undefined) shrunkTo = smallNameOf(name);
-    return explained ?? writeFailure(finding, system, sweep, name);
+    if (found.failure.verdict !== 'invalid') writeScenario(`${name}.json`, finding.scenario);
+    else if (found === worst?.finding) explained = explainFailure(finding, system, sweep, name);
+    else explainFailure(finding, system, { ...sweep, shrinkSeconds: 0 }, name);
   };
 
-  const keepGuided = ({ finding, place }: Placed): string => {
+  const keepGuided = ({ finding, place }: Placed): void => {
     const name = `wavetank-failure-guided-${sweep.from}-${place}`;
     commands.set(finding.failure, againByFile(`${name}.json`, finding.failure, sweep));
-    return write(finding, name);
+    write(finding, name);
   };
   return {
     add(finding, place) {
@@ -61,17 +63,13 @@ export function createFindings(
     },
     worst: () => worst?.finding,
     keep() {
-      if (worst === undefined) return [];
-      if (guided) {
-        for (const one of early) if (one !== worst) keepGuided(one);
-        return [keepGuided(worst)];
-      }
-      const { failure } = worst.finding;
-      const files =
-        failure.verdict === 'invalid' ? [write(worst.finding, nameOf(worst.finding.scenario))] : [];
-      return [...files, `reproduce  ${again(failure)}`];
+      if (worst === undefined) return;
+      if (guided) new Set([...early, worst]).forEach(keepGuided);
+      else if (worst.finding.failure.verdict === 'invalid')
+        write(worst.finding, nameOf(worst.finding.scenario));
     },
-    shrunkTo: () => shrunkTo,
+    report: () => explained?.report,
+    shrunkTo: () => (explained?.report.shrinking === undefined ? undefined : explained.name),
     again,
   };
 }

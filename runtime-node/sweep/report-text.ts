@@ -1,4 +1,4 @@
-/** The report of one run as text, and its exit code. */
+/** The verdict and the figures of one run as text, and its exit code. */
 
 import type { SweepFailure } from '../../sim/sweep/report.js';
 import type { Report } from '../../sim/system/run.js';
@@ -25,7 +25,8 @@ export function describeReport(
     return names.length === 0 ? [] : [`${label} ${names.join('; ')}`];
   };
   const lines = [
-    `seed       ${seed}`,
+    // The report of the failure has the seed.
+    ...(verdict === 'invalid' ? [] : [`seed       ${seed}`]),
     ...(profile === undefined ? [] : [`profile    ${profile}`]),
     `verdict    ${colour(verdict)}`,
     `events     ${events}`,
@@ -38,8 +39,5 @@ export function describeReport(
   ];
   if (failure?.verdict === 'unknown' && excuse === undefined)
     lines.push(`excuse     ${failure.property}: ${failure.detail}`);
-  if (failure?.verdict === 'invalid') {
-    lines.push('', `broken     ${failure.property}, at ${failure.atMs} ms`, failure.detail, '');
-  }
   return lines.join('\n');
 }

@@ -32,7 +32,7 @@ export function describeSweep(report: SweepReport, again: Again, told?: SweepFai
   const verdict = verdictOf(report);
   const missed = neverReached(report);
   return [
-    `${verdict}: ${seeds} seeds, ${verdicts.invalid} failed, ${verdicts.unknown} unknown`,
+    verdictLine(report),
     `${events} events and ${operations} operations in ${Math.round(virtualMs / 1_000)} virtual seconds`,
     `${(realMs / 1_000).toFixed(1)} s of real time, ${perSecond} events a second`,
     ...checksOf(report),
@@ -44,6 +44,16 @@ export function describeSweep(report: SweepReport, again: Again, told?: SweepFai
     ...(missed.length === 0 ? [] : [`never reached: ${missed.join('; ')}`]),
     ...failuresOf(report, again, told),
   ].join('\n');
+}
+
+/** The same without the figures, for a sweep that has a failure to show. */
+export function describeVerdict(report: SweepReport, again: Again, told?: SweepFailure): string {
+  return [verdictLine(report), ...failuresOf(report, again, told)].join('\n');
+}
+
+function verdictLine(report: SweepReport): string {
+  const { valid, invalid, unknown } = report.verdicts;
+  return `${verdictOf(report)}: ${valid + invalid + unknown} seeds, ${invalid} failed, ${unknown} unknown`;
 }
 
 function checksOf({ checked = {} }: SweepReport): readonly string[] {

@@ -91,6 +91,22 @@ export function reportOf(run: WatchedRun, failure: Failure): FailureReport {
   };
 }
 
+/** The report of a failure whose run cannot be told, and why not. */
+export function bareReport(
+  {
+    seed,
+    property,
+    atMs,
+    detail,
+  }: Pick<FailureReport, 'seed' | 'property' | 'atMs'> & { readonly detail: string },
+  reason: string,
+): FailureReport {
+  const lines = detail.split('\n');
+  const verbose = { detail: lines, conditions: [], states: [] };
+  const nothing = { conditions: [], rows: [], leftOut: [], waits: [], commands: [] };
+  return { seed, property, atMs, detail: lines, size: `not shown, because ${reason}`, ...nothing, verbose };
+}
+
 function storyOf({ timeline, facts }: WatchedRun, untilUs: number): Story {
   if (timeline.subject.notesOf !== undefined) return exchangeStory(timeline, facts, 0, untilUs);
   return facts.narration !== undefined && facts.narration.steps.length > 0

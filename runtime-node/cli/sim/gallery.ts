@@ -18,8 +18,6 @@ import { printResult, type JsonFlag } from '../shared/json-option.js';
 import { SIM_EXIT_CODES } from '../../sweep/report-text.js';
 
 const NOT_FOUND = 3;
-/** A saved failure is read often, so it is worth more time. */
-const SAVE_SHRINK_SECONDS = 60;
 
 interface GalleryFlags extends JsonFlag {
   readonly seeds: number;
@@ -104,7 +102,7 @@ async function gallery(id: string | undefined, flags: GalleryFlags, command: Com
 /** Does what `wavetank sim` does. Gives the name of the shrunk failure's files, without an ending. */
 async function find(
   { systemFile, variant }: ListedBug,
-  { seeds, from, jobs, save, json }: GalleryFlags,
+  { seeds, from, jobs, json }: GalleryFlags,
   command: Command,
 ): Promise<{ readonly name: string | undefined; readonly hasFailed: boolean }> {
   const near = relative('.', systemFile);
@@ -119,14 +117,17 @@ async function find(
     ],
     ...(from === 1 ? [] : ['--from', String(from)]),
     ...(jobs === undefined ? [] : ['--jobs', String(jobs)]),
-    ...(save === true ? ['--shrink-seconds', String(SAVE_SHRINK_SECONDS)] : []),
     ...(json === true ? ['--json'] : []),
   ];
   if (json !== true) print([`searching  npx wavetank sim ${args.map(quoted).join(' ')}`, '']);
   const sim = simCommand();
   sim.parseOptions(args);
   let shrunk: string | undefined;
-  const exitCode = await sweep(sim.opts<SimFlags>(), command, (name) => (shrunk = name));
+  const exitCode = await sweep(
+    { ...sim.opts<SimFlags>(), marksVariant: true },
+    command,
+    (name) => (shrunk = name),
+  );
   return { name: shrunk, hasFailed: exitCode === SIM_EXIT_CODES.invalid };
 }
 

@@ -6,12 +6,15 @@ import { Command } from 'commander';
 import { shrinkRun } from '../../../sim/shrink/run.js';
 import type { ShrinkProgress, Shrunk } from '../../../sim/shrink/shrink.js';
 import { describeSize } from '../../../sim/shrink/size.js';
-import { describeShrunk } from '../../../sim/shrink/story.js';
+import { failureText } from '../../../sim/story/report-text.js';
+import { reportRun, shrinkingOf } from '../../sweep/explain.js';
+import { DEFAULT_PROFILE } from '../../sweep/load-system.js';
+import { againByFile } from '../../sweep/reproduce.js';
 import { inOwnTask } from '../../support/own-task.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { pc } from '../../support/colours.js';
 import { inputOf, NOTHING_FAILS, withInputOptions, type InputFlags } from './failing-input.js';
-import { tellRun, writeScenario, writeTrace, type WrittenTrace } from '../../sweep/failure-files.js';
+import { writeScenario, writeTrace, type WrittenTrace } from '../../sweep/failure-files.js';
 import { systemFileFor } from './scenario-file.js';
 import { trySystem } from './system-file.js';
 import type { AnySystem } from '../../../sim/system/system.js';
@@ -23,6 +26,7 @@ interface ShrinkFlags extends InputFlags {
   readonly out?: string;
   readonly trace?: string;
   readonly maxRuns: number;
+  readonly verbose?: boolean;
   readonly json?: boolean;
 }
 
@@ -32,6 +36,10 @@ export function shrinkCommand(): Command {
     .option('--out <file>', 'write the small scenario to this file')
     .option('--trace <file>', 'write what every node did in the small run to this file')
     .option('--max-runs <count>', 'run at most this many candidates', wholeNumber('--max-runs', 1), 5_000)
+    .option(
+      '--verbose',
+      'with a failure: also show all settings, the last states and the whole text of the check',
+    )
     .option('--json', 'print one JSON object')
     .addHelpText(
       'after',
@@ -63,9 +71,7 @@ The trace of another system than ours names its file itself.`,
       if (flags.out !== undefined) writeScenario(flags.out, shrunk.scenario);
       await inOwnTask(() => {
         const trace =
-          flags.trace === undefined
-            ? undefined
-            : writeTrace(flags.trace, shrunk.scenario, system, flags.system);
+          flags.trace === undefined ? undefined : writeTrace(flags.trace, shrunk.scenario, system, flags);
         print(shrunk, system, trace, flags);
       });
     });
@@ -77,20 +83,24 @@ function print(
   trace: WrittenTrace | undefined,
   flags: ShrinkFlags,
 ): void {
-  if (flags.json === true) {
-    const { failure, before, size, runs, unfinished, scenario } = shrunk;
-    process.stdout.write(
-      `${JSON.stringify({ fails: true, failure, before, size, runs, unfinished, scenario })}\n`,
-    );
-    return;
-  }
-  const files = [
-    ...(flags.out === undefined ? [] : [`scenario   ${flags.out}`]),
-    ...(trace === undefined ? tellRun(shrunk.scenario, system) : [trace.line, '', ...trace.tell()]),
-  ];
-  process.stdout.write(
-    `${[describeShrunk(shrunk, system.subject?.names), '', ...files].join('\n').trimEnd()}\n`,
+  const { failure, before, size, runs, unfinished, scenario } = shrunk;
+  const told = reportRun(
+    { ...failure, seed: scenario.seed, atMs: failure.atUs / 1_000 },
+    scenario,
+    system,
+    trace,
   );
+  const file = flags.out ?? flags.trace;
+  const again =
+    file === undefined
+      ? []
+      : [{ label: 'again', command: againByFile(file, failure, { profile: DEFAULT_PROFILE, ...flags }) }];
+  const report = { ...told, shrinking: shrinkingOf(shrunk), commands: [...again, ...told.commands] };
+  const text =
+    flags.json === true
+      ? JSON.stringify({ fails: true, failure, before, size, runs, unfinished, scenario, report })
+      : failureText(report, flags.verbose);
+  process.stdout.write(`${text}\n`);
 }
 
 function printNothing({ json }: ShrinkFlags): void {

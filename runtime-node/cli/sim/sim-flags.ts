@@ -29,6 +29,9 @@ export interface SimFlags {
   readonly coverage?: boolean;
   readonly trace?: string;
   readonly save?: string;
+  readonly verbose?: boolean;
+  /** No flag: the gallery sets it. */
+  readonly marksVariant?: boolean;
   readonly json?: boolean;
 }
 

@@ -19,7 +19,10 @@ import { RUNTIME_SYSTEM } from '../../modules/trace-source.js';
 import { inOwnTask } from '../../support/own-task.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { refuseArguments } from '../shared/refuse.js';
-import { writeFailure, writeScenario, writeTrace, type WrittenTrace } from '../../sweep/failure-files.js';
+import { failureText } from '../../../sim/story/report-text.js';
+import type { FailureReport } from '../../../sim/story/report.js';
+import { explainFailure, reportRun } from '../../sweep/explain.js';
+import { nameOf, writeScenario, writeTrace, type WrittenTrace } from '../../sweep/failure-files.js';
 import { describeReport, SIM_EXIT_CODES } from '../../sweep/report-text.js';
 import { againByFile, againBySeed } from '../../sweep/reproduce.js';
 import { STORE_SEEDS_PER_RUNTIME_SEED } from './runtime-sweep.js';
@@ -85,6 +88,10 @@ export function simCommand(): Command {
     .option('--coverage', 'show the coverage of a sweep and the effects of its faults')
     .option('--trace <file>', 'with --seed or --scenario: write what every node did to this file')
     .option('--save <file>', 'with --seed: write the scenario to this file, as JSON to be changed by hand')
+    .option(
+      '--verbose',
+      'with a failure: also show all settings, the last states and the whole text of the check',
+    )
     .option('--json', 'print one JSON object')
     .addHelpText(
       'after',
@@ -210,17 +217,19 @@ async function runOne(given: SimFlags, command: Command): Promise<number> {
   const trace =
     traceFile === undefined
       ? undefined
-      : await inOwnTask(() => writeTrace(traceFile, scenario, system, flags.system));
-  if (flags.json === true) process.stdout.write(`${JSON.stringify(summaryOf(result, realMs, flags))}\n`);
-  else {
-    const lines = await inOwnTask(() => describeOne({ result, realMs, scenario, system, trace }, flags));
-    process.stdout.write(`${lines.join('\n')}\n`);
-  }
+      : await inOwnTask(() => writeTrace(traceFile, scenario, system, flags));
+  const run = { result, realMs, scenario, system, trace };
+  const report = await inOwnTask(() => reportOne(run, flags));
+  const text =
+    flags.json === true
+      ? JSON.stringify({ ...summaryOf(result, realMs, flags), report })
+      : describeOne(run, report, flags);
+  process.stdout.write(`${text}\n`);
   return SIM_EXIT_CODES[failureOfSeed(result)?.verdict ?? 'valid'];
 }
 
 /** What `--json` prints of one run. */
-function summaryOf(result: SeedResult, realMs: number, flags: SimFlags): unknown {
+function summaryOf(result: SeedResult, realMs: number, flags: SimFlags): object {
   const failure = failureOfSeed(result);
   const verdict = failure?.verdict ?? 'valid';
   const reproduce = (again: SweepFailure): string =>
@@ -245,30 +254,33 @@ interface RunOnce {
   readonly trace: WrittenTrace | undefined;
 }
 
-function describeOne(
-  { result, realMs, scenario, system, trace }: RunOnce,
-  flags: SimFlags,
-): readonly string[] {
-  const { report } = result;
+/** Writes the files of a failure, unless the user has the scenario already or a program reads the output. */
+function reportOne({ result, scenario, system, trace }: RunOnce, flags: SimFlags): FailureReport | undefined {
   const failure = failureOfSeed(result);
-  const lines = [describeReport(report, failure, realMs, profileUsed(report.seed, flags))];
-  if (flags.coverage === true) lines.push(describeCounts(report));
-  if (flags.save !== undefined) lines.push(`scenario   ${flags.save}`);
-  const isKept = flags.save !== undefined || flags.scenario !== undefined;
-  if (failure?.verdict === 'invalid' && !isKept) {
-    lines.push(
-      writeFailure(
-        { failure, report, scenario: pinFaults(system, scenario) },
-        system,
-        flags,
-        undefined,
-        trace,
-      ),
-    );
-  } else if (trace !== undefined) {
-    lines.push(trace.line, ...trace.tell().flatMap((row, i) => (i === 0 ? ['', row] : row)));
+  if (failure?.verdict !== 'invalid') return undefined;
+  const file = flags.save ?? flags.scenario;
+  if (file === undefined && flags.json !== true) {
+    const finding = { failure, report: result.report, scenario: pinFaults(system, scenario) };
+    return explainFailure(finding, system, { shrinkSeconds: 0, ...flags }, nameOf(scenario)).report;
   }
-  return lines;
+  const report = reportRun(failure, scenario, system, trace);
+  const command = file === undefined ? againBySeed(failure, flags) : againByFile(file, failure, flags);
+  return { ...report, commands: [{ label: 'again', command }, ...report.commands] };
+}
+
+function describeOne(
+  { result, realMs, trace }: RunOnce,
+  failure: FailureReport | undefined,
+  flags: SimFlags,
+): string {
+  const { report } = result;
+  return [
+    ...(failure === undefined ? [] : [failureText(failure, flags.verbose)]),
+    describeReport(report, failureOfSeed(result), realMs, profileUsed(report.seed, flags)),
+    ...(flags.coverage === true ? [describeCounts(report)] : []),
+    ...(flags.save === undefined ? [] : [`scenario   ${flags.save}`]),
+    ...(trace === undefined ? [] : [`trace      ${trace.problem ?? trace.file}`]),
+  ].join('\n');
 }
 
 function describeCounts({ felt, reached }: Report): string {

@@ -84,7 +84,7 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
     verdict: verdictOf(report),
     report,
     text,
-    json: sweepJson(report, findings.again),
+    json: { ...sweepJson(report, findings.again), report: findings.report() },
     shrunkTo: findings.shrunkTo(),
   };
 }
