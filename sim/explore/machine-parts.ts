@@ -48,12 +48,14 @@ export function createParts<State, Message, Request, Answer, Stored, History>(
     return pooled(asks, prints, (number) => ({ prints, number })).number;
   };
 
+  const putMessage = (names: Names, message: Message): void =>
+    projection === undefined ? putValue(scratch, message) : projection.message(scratch, message, names);
+
   const flightOf = (from: NodeId, to: NodeId, message: Message): Flight<Message> => {
     const prints = printsOf((names) => {
       put(scratch, names[from] as number);
       put(scratch, names[to] as number);
-      if (projection === undefined) putValue(scratch, message);
-      else projection.message(scratch, message, names);
+      putMessage(names, message);
     });
     return pooled(flights, prints, (number) => ({ from, to, message, prints, number }));
   };
@@ -74,7 +76,7 @@ export function createParts<State, Message, Request, Answer, Stored, History>(
   };
 
   const placeOf = (known: Omit<P, 'prints' | 'outcomes'>): P => {
-    const { node, state, now, timerAt, run, stored, pending } = known;
+    const { node, state, now, timerAt, run, stored, pending, durableWrite, held } = known;
     const prints = printsOf((names) => {
       put(scratch, names[node] as number);
       put(scratch, stored.length);
@@ -85,6 +87,14 @@ export function createParts<State, Message, Request, Answer, Stored, History>(
       }
       put(scratch, state === undefined ? -1 : pending.length);
       for (const write of pending) putWrite(names, write);
+      for (const { to, messages, after = 0 } of held ?? []) {
+        put(
+          scratch,
+          pending.findIndex(({ write }) => write >= after),
+        );
+        put(scratch, names[to] as number);
+        for (const message of messages) putMessage(names, message as Message);
+      }
       if (projection === undefined) {
         putValue(scratch, state);
         putNumber(scratch, now);
@@ -100,6 +110,8 @@ export function createParts<State, Message, Request, Answer, Stored, History>(
       run,
       stored,
       pending,
+      durableWrite,
+      held,
       prints,
       outcomes: new Map(),
     }));

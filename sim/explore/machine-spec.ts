@@ -2,8 +2,9 @@
  * What a model of machines is made of: its settings, its states and its actions.
  */
 
-import type { HostEffect, HostEvent, Machine, Persist, StoredRecord } from '../../core/machine/machine.js';
+import type { HostEffect, HostEvent, Machine, StoredRecord } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
+import type { HostedNode } from '../schedule/executor.js';
 import type { Observer } from '../world/world.js';
 import type { Fingerprint } from './fingerprint.js';
 import type { Breach, Property, StateModel } from './model.js';
@@ -115,16 +116,10 @@ export interface World<State, Message, Stored, History> {
  * A node as it is. Places, messages and histories are kept once for each fingerprint: worlds share them, and what a
  * place does with an event is worked out once, however many worlds it happens in.
  */
-export interface Place<State, Stored> {
+export interface Place<State, Stored> extends HostedNode<State, unknown, Stored> {
   readonly node: NodeId;
-  /** Undefined while the node is down. */
-  readonly state: State | undefined;
   readonly now: number;
-  readonly timerAt: number | undefined;
   readonly run: number;
-  /** What is durable, in ascending order of keys. */
-  readonly stored: readonly StoredRecord<Stored>[];
-  readonly pending: readonly Persist<Stored>[];
   /** Fingerprints by permutation: low and high lane of each. */
   readonly prints: Int32Array;
   /** By event: what comes of it. */

@@ -1,10 +1,16 @@
 /** What one node of an explored state does with one event. */
 
 import { ImpossibleState } from '../../core/machine/assert.js';
-import type { HostEffect, HostEvent, Machine, Persist, Step, Turn } from '../../core/machine/machine.js';
+import type { HostEffect, HostEvent, Machine, Send, Step, Turn } from '../../core/machine/machine.js';
 import { monotonicMs, nodeId, wallMs, type NodeId } from '../../core/machine/units.js';
+import {
+  performStep,
+  stoppedNode,
+  survivingRecords,
+  syncWrites,
+  type HostedNode,
+} from '../schedule/executor.js';
 import { PropertyBroken, type Observer } from '../world/world.js';
-import { afterWrite } from './durable-records.js';
 import type { Parts } from './machine-parts.js';
 import type { Flight, Happened, MachineSpec, Place } from './machine-spec.js';
 import type { Breach } from './model.js';
@@ -48,6 +54,7 @@ export function createLocalStep<State, Message, Request, Answer, Stored, History
   { numberOfAsk, flightOf, placeOf }: Parts<State, Message, Request, Stored, History>,
 ): LocalStep<State, Message, Request, Answer, Stored> {
   type P = Place<State, Stored>;
+  type Hosted = HostedNode<State, Message, Stored>;
   type Look = Observer<State, Message, Request, Answer, Stored>;
   type Event = LocalEvent<Message, Request>;
   type Result = Outcome<State, Message, Request, Answer, Stored>;
@@ -102,19 +109,15 @@ export function createLocalStep<State, Message, Request, Answer, Stored, History
         return { place: placeOf({ ...known, now }), ...quiet };
       }
       case 'Sync': {
-        const done = pending.slice(0, event.writes);
-        observer?.synced(node, done);
-        const { write } = done.at(-1) as Persist<Stored>;
-        const synced = { stored: done.reduce(afterWrite, stored), pending: pending.slice(event.writes) };
-        return turn({ ...known, ...synced }, { type: 'WriteCompleted', write }, observer);
+        observer?.synced(node, pending.slice(0, event.writes));
+        const { hosted, write, sends } = syncWrites(known as Hosted, event.writes);
+        const told = turn({ ...known, ...hosted }, { type: 'WriteCompleted', write }, observer);
+        return { ...told, sends: [...sends.flatMap((send) => flightsOf(node, send)), ...told.sends] };
       }
-      case 'Crash': {
-        const surviving = pending.slice(0, event.writes);
-        observer?.synced(node, surviving);
+      case 'Crash':
+        observer?.synced(node, pending.slice(0, event.writes));
         observer?.crashed(node);
-        const left = { stored: surviving.reduce(afterWrite, stored), pending: [] };
-        return { place: placeOf({ ...known, ...left, state: undefined, timerAt: undefined }), ...quiet };
-      }
+        return { place: stopped(known, event.writes), ...quiet };
       case 'Start': {
         const run = known.run + 1;
         const now = spec.commonClock === true ? known.now : 0;
@@ -150,6 +153,12 @@ export function createLocalStep<State, Message, Request, Answer, Stored, History
   const machineAt = (node: NodeId): Machine<State, Message, Request, Answer, Stored> =>
     machines[node - 1] as Machine<State, Message, Request, Answer, Stored>;
 
+  const flightsOf = (from: NodeId, { to, messages }: Send<Message>): readonly Flight<Message>[] =>
+    messages.map((message) => flightOf(from, to, message));
+
+  const stopped = (known: Omit<P, 'prints' | 'outcomes'>, kept: number): P =>
+    placeOf({ ...known, ...stoppedNode<State, Message, Stored>(survivingRecords(known, kept)) });
+
   /** Takes the step, and does what it wants done. */
   const perform = (
     known: Omit<P, 'prints' | 'outcomes'>,
@@ -165,34 +174,13 @@ export function createLocalStep<State, Message, Request, Answer, Stored, History
       return { place: placeOf(known), sends: [], happened: undefined, breach };
     }
     const { state, effects } = step;
-    const sends: Flight<Message>[] = [];
-    const pending = known.pending.slice();
-    let { timerAt } = known;
-    let halted = false;
-    for (const effect of effects) {
-      switch (effect.type) {
-        case 'Persist':
-          pending.push(effect);
-          break;
-        case 'SetTimer':
-          timerAt = effect.at;
-          break;
-        case 'Send':
-          for (const message of effect.messages) sends.push(flightOf(known.node, effect.to, message));
-          break;
-        case 'Halt':
-          halted = true;
-          break;
-        case 'Reply':
-          break;
-        case 'Read':
-          throw new Error(`node ${known.node} reads ${effect.key}: machines that read are not explored`);
-      }
-    }
-    const running = { ...known, state, timerAt, pending };
-    const place = placeOf(
-      halted ? { ...running, state: undefined, timerAt: undefined, pending: [] } : running,
-    );
+    const { hosted, outputs, halt } = performStep(known as Hosted, step);
+    const sends = outputs.flatMap((effect) => {
+      if (effect.type === 'Read')
+        throw new Error(`node ${known.node} reads ${effect.key}: machines that read are not explored`);
+      return effect.type === 'Send' ? flightsOf(known.node, effect) : [];
+    });
+    const place = halt === undefined ? placeOf({ ...known, ...hosted }) : stopped(known, 0);
     return {
       place,
       sends,
