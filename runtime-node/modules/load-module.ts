@@ -17,7 +17,7 @@ interface NewerModule {
 }
 
 /** With source maps, a frame has the path of the source in place of a URL. */
-const OURS = /runtime-node[\\/]cli[\\/]/;
+const OURS = /runtime-node[\\/](?:cli|modules|store|sweep)[\\/]/;
 
 let takesTypes = false;
 

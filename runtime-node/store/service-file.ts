@@ -42,7 +42,7 @@ export async function loadService(file: string): Promise<Service> {
   );
 }
 
-function isSystem(value: unknown): value is AnySystem {
+export function isSystem(value: unknown): value is AnySystem {
   const system = value as Partial<AnySystem> | null | undefined;
   return typeof system?.begin === 'function' && typeof system.storm === 'function';
 }

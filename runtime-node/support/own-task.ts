@@ -1,3 +1,8 @@
+import timers from 'node:timers';
+
+/** Taken before a test can install fake timers. */
+const { setImmediate } = timers;
+
 /** Calls `run` from a new task of the event loop. Simulated programs run faster there than inside a promise job, that is after an `await`. */
 export function inOwnTask<Result>(run: () => Result | Promise<Result>): Promise<Result> {
   return new Promise((resolve, reject) => {

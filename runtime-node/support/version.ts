@@ -2,11 +2,13 @@
 
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 
 let known: string | undefined;
 
 export function packageVersion(): string {
-  known ??= findVersion(import.meta.dirname);
+  // Jest 29 has no `import.meta.dirname`.
+  known ??= findVersion(dirname(fileURLToPath(import.meta.url)));
   return known;
 }
 

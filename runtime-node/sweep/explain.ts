@@ -1,5 +1,6 @@
 /** What is done with a failure: it is shrunk, its files are written, and its report is made. */
 
+import { performance } from 'node:perf_hooks';
 import type { Scenario } from '../../sim/scenario/scenario.js';
 import { shrinkRun } from '../../sim/shrink/run.js';
 import type { Shrunk } from '../../sim/shrink/shrink.js';
@@ -21,6 +22,8 @@ import { againByFile, shrinkOf, type Tried } from './reproduce.js';
 export interface ExplainOptions extends Tried {
   /** 0 for no shrinking. By default the shrinker has its own budget. */
   readonly shrinkSeconds?: number | undefined;
+  /** The most candidates that are run. */
+  readonly shrinkRuns?: number;
   /** For the gallery: marks the step in which the variant first matters. */
   readonly marksVariant?: boolean;
 }
@@ -49,8 +52,7 @@ export function explainFailure(
   const { shrinkSeconds = Infinity } = options;
   const whole = write(scenario, name);
   const canShrink = failure.property !== SAME_TWICE;
-  const shrunk =
-    canShrink && shrinkSeconds > 0 ? shrinkFor(shrinkSeconds, system, scenario, name) : undefined;
+  const shrunk = canShrink && shrinkSeconds > 0 ? shrinkFor(options, system, scenario, name) : undefined;
   const told = shrunk === undefined ? name : `${name}-small`;
   const trace = shrunk === undefined ? whole : write(shrunk.scenario, told);
   const report = reportRun(failure, shrunk?.scenario ?? scenario, system, trace);
@@ -96,18 +98,17 @@ export function shrinkingOf({
 }
 
 function shrinkFor(
-  seconds: number,
+  { shrinkSeconds: seconds = Infinity, shrinkRuns }: ExplainOptions,
   system: AnySystem,
   scenario: Scenario,
   name: string,
 ): Shrunk<unknown> | undefined {
   if (process.stderr.isTTY) process.stderr.write(`shrinking ${name}.json\n`);
   const deadline = performance.now() + seconds * 1_000;
-  return shrinkRun(
-    system,
-    scenario,
-    seconds === Infinity ? {} : { shouldStop: () => performance.now() > deadline },
-  );
+  return shrinkRun(system, scenario, {
+    ...(shrinkRuns !== undefined && { maxRuns: shrinkRuns }),
+    ...(seconds < Infinity && { shouldStop: () => performance.now() > deadline }),
+  });
 }
 
 function lookAt({ file, problem }: WrittenTrace): ReportCommand {

@@ -46,7 +46,11 @@ export function traceText(about: Omit<TraceAbout<Scenario>, 'version'>, lines: r
 }
 
 export function writeScenario(file: string, scenario: Scenario): void {
-  writeFileSync(file, `${JSON.stringify(scenario, null, 2)}\n`);
+  writeFileSync(file, scenarioText(scenario));
+}
+
+export function scenarioText(scenario: Scenario): string {
+  return `${JSON.stringify(scenario, null, 2)}\n`;
 }
 
 /** A failing run, and what it was a run of. */

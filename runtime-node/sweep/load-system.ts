@@ -35,9 +35,7 @@ export async function loadSystem(
   if (file !== undefined) {
     if (threads !== undefined)
       throw new Error('entities and machines of your own run on one thread: leave out --threads or --system');
-    const plain = await importSystem(file);
-    const system = variant === undefined ? plain : chooseVariant(plain, variant);
-    return profile === DEFAULT_PROFILE ? system : chooseProfile(system, profile);
+    return narrowSystem(await importSystem(file), { profile, variant });
   }
   if (variant !== undefined)
     throw new Error('--variant needs --system FILE: the built-in system has no variants');
@@ -52,6 +50,18 @@ export async function loadSystem(
   const system = { ...ours, subject: keyValueSubject, rules: keyValueRules, storm, flavours };
   // A guide chooses among the profiles itself where none was asked for.
   return (profile === DEFAULT_PROFILE ? system : { ...system, flavours: [] }) as unknown as AnySystem;
+}
+
+/** The system with the scenarios of this profile and variant. @throws Error that names those which it has. */
+export function narrowSystem(
+  plain: AnySystem,
+  {
+    profile = DEFAULT_PROFILE,
+    variant,
+  }: { readonly profile?: string; readonly variant?: string | undefined },
+): AnySystem {
+  const system = variant === undefined ? plain : chooseVariant(plain, variant);
+  return profile === DEFAULT_PROFILE ? system : chooseProfile(system, profile);
 }
 
 /** The code that a recording needs. Its messages are in the recording, so its entities need none for the simulator. */

@@ -337,7 +337,7 @@ export function neverReached({ sometimes, reached }: SweepReport): readonly stri
 }
 
 /** The checks that had nothing to look at in any seed. */
-function neverChecked({ checked = {} }: SweepReport): readonly string[] {
+export function neverChecked({ checked = {} }: SweepReport): readonly string[] {
   return Object.keys(checked).filter((name) => checked[name] === 0);
 }
 

@@ -15,7 +15,9 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
+import type { FailureReport } from '../../sim/story/report.js';
 import { brokenLinksOf } from '../guides/links.js';
+import { KINDS, runnerProject } from './runner-project.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const MAIN = 'dist/runtime-node/cli/main.js';
@@ -27,7 +29,7 @@ function node(cwd: string, ...args: string[]) {
   const { status, stdout, stderr } = spawnSync(process.execPath, args, {
     cwd,
     encoding: 'utf8',
-    env: { ...process.env, NO_COLOR: '1' },
+    env: { ...process.env, NO_COLOR: '1', ...(cwd === project && { WAVETANK_SEEDS: '20' }) },
   });
   return { status, output: stdout + stderr };
 }
@@ -98,6 +100,59 @@ it('the worker with a lock loses an update without the fencing check, by one fau
     rmSync(lock, { recursive: true });
   }
 });
+
+const JEST = join(ROOT, 'node_modules/jest/bin/jest.js');
+const JEST_FLAGS = ['--no-watchman', '--cacheDirectory', join(folder, 'jest')];
+let commandReports: readonly FailureReport[] | undefined;
+
+it.for([
+  ['node:test', runnerProject('esm', 'node:test'), ['--test']],
+  ['Vitest', runnerProject('esm', 'vitest'), ['../node_modules/vitest/vitest.mjs', 'run']],
+  ['Jest with ES modules', runnerProject('esm'), ['--experimental-vm-modules', JEST, ...JEST_FLAGS]],
+  ['Jest with CommonJS', runnerProject('cjs'), [JEST, ...JEST_FLAGS]],
+] as const)(
+  'in %s, check tells the story of the command for every kind of system',
+  ([, files, args], { onTestFinished }) => {
+    const write = (all: Readonly<Record<string, string>>): string => {
+      const place = mkdtempSync(join(project, 'runner-'));
+      onTestFinished(() => rmSync(place, { recursive: true }));
+      for (const [name, text] of Object.entries(all)) writeFileSync(join(place, name), text);
+      return place;
+    };
+    const sim = [
+      join(installed, MAIN),
+      ...'sim --seeds 100 --jobs 1 --json --shrink-seconds 600 --system'.split(' '),
+    ];
+    commandReports ??= KINDS.map(
+      (kind) => JSON.parse(node(write(runnerProject('esm')), ...sim, `${kind}.js`).output).report,
+    );
+    const place = write(files);
+
+    const { status, output } = node(place, ...args);
+
+    expect(status, output).toBe(0);
+    const reports: readonly FailureReport[] = KINDS.map((kind) =>
+      JSON.parse(readFileSync(join(place, `${kind}.report`), 'utf8')),
+    );
+    const storyOf = ({ seed, property, size, rows }: FailureReport): object => ({
+      seed,
+      property,
+      size,
+      rows,
+    });
+    expect(reports.map(({ property }) => property)).toEqual([
+      'one seat stays free',
+      'handlers are pure',
+      'linearizability',
+      'it is quick',
+    ]);
+    expect(reports.map(storyOf)).toEqual(commandReports.map(storyOf));
+    // The first trace names its system, and the later failures of its seed have not replaced it.
+    expect(
+      node(place, join(installed, MAIN), 'sim', '--scenario', 'wavetank-failure-1-small.jsonl').output,
+    ).toContain('one seat stays free');
+  },
+);
 
 it('a folder that is not empty is refused', () => {
   expect(node(folder, join(installed, MAIN), 'new', 'My service')).toEqual({

@@ -46,12 +46,12 @@ export function projectFiles(
   const own = isService
     ? {
         'service.ts': source(`${isApplication ? 'applications/' : ''}${example}.ts`),
-        'service.test.ts': testOf(EXAMPLES[example]),
+        'service.test.ts': testOf(EXAMPLES[example], 'service', 100),
         'README.md': `# ${name}\n${README}${isApplication ? '' : PLANT}${GUIDE}`,
       }
     : {
         ...Object.fromEntries(PROGRAM_FILES.map((file) => [file, source(`${example}/${file}`)])),
-        'system.test.ts': PROGRAMS_TEST,
+        'system.test.ts': testOf('system', 'system', 10),
         'README.md': `# ${name}\n${PROGRAMS_README}`,
       };
   return {
@@ -64,7 +64,7 @@ export function projectFiles(
       scripts: {
         start: isService ? 'wavetank up --system service.ts' : 'wavetank up',
         test: 'tsc && vitest run .test.ts',
-        sim: `wavetank sim --system ${isService ? 'service.ts --seeds 1000' : 'system.ts --seeds 100 --shrink-seconds 60'}`,
+        sim: `wavetank sim --system ${isService ? 'service.ts --seeds 1000' : 'system.ts --seeds 100'}`,
       },
       dependencies: {
         ...(isService && { 'fast-check': dependencies['fast-check'] }),
@@ -93,22 +93,13 @@ const COMPILER_OPTIONS = {
   verbatimModuleSyntax: true,
 };
 
-function testOf(exported: string): string {
-  const isEntity = exported !== 'system';
-  return `import fc from 'fast-check';
-import { expect, test } from 'vitest';
-import { ${isEntity ? 'entitySystem, ' : ''}runSystem, storm } from 'wavetank';
-import { ${exported} } from './service.js';
-${isEntity ? `\nconst system = entitySystem([${exported}]);\n` : ''}
-test('the service is correct under crashes and faults of the network, disks and clocks', { timeout: 600_000 }, () => {
-  fc.assert(
-    fc.property(storm(system), (scenario) => {
-      const { verdict, failure } = runSystem(system, scenario);
-      expect(verdict, failure && \`\${failure.property}\\n\${failure.detail}\`).toBe('valid');
-    }),
-    { numRuns: 20 },
-  );
-});
+function testOf(exported: string, module: string, seeds: number): string {
+  return `import { test } from 'vitest';
+import { check } from 'wavetank/test';
+import { ${exported} } from './${module}.js';
+
+test('the ${module} is correct under crashes and faults of the network, disks and clocks', () =>
+  check(${exported}, { seeds: ${seeds} }));
 `;
 }
 
@@ -137,8 +128,8 @@ A replicated service on Wavetank. All of it is in \`service.ts\`.
 
 \`\`\`sh
 npm install
-npm test      # types, and the property test on a simulated cluster
-npm run sim   # 1,000 simulated runs; a failure is shrunk and explained
+npm test      # types, and 100 simulated runs; a failure is shrunk and explained
+npm run sim   # 1,000 runs, on all cores
 npm start     # three real processes, data in .wavetank/
 \`\`\`
 
@@ -149,23 +140,14 @@ const GUIDE =
 
 const PROGRAM_FILES = ['worker.ts', 'counter.ts', 'system.ts'];
 
-const PROGRAMS_TEST = `import { test } from 'vitest';
-import { check } from 'wavetank/processes';
-import { system } from './system.js';
-
-test('no update is lost under faults', { timeout: 600_000 }, () =>
-  check(system, { seeds: 10, shrinkRuns: 30 }),
-);
-`;
-
 const PROGRAMS_README = `
 Ordinary programs in Wavetank's simulator. \`worker.ts\` holds a lock while it changes the value in \`counter.ts\`.
 \`system.ts\` runs both with three Wavetank nodes on simulated hosts, and checks that no update is lost.
 
 \`\`\`sh
 npm install
-npm test      # types, and 10 simulated runs
-npm run sim   # 100 simulated runs; a failure is shrunk and explained
+npm test      # types, and 10 simulated runs; a failure is shrunk and explained
+npm run sim   # 100 runs, on all cores
 npm start     # three real nodes, data in .wavetank/
 \`\`\`
 

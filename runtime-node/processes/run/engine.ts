@@ -8,6 +8,7 @@
 import inspector from 'node:inspector';
 import type { Boot } from '../../../core/machine/machine.js';
 import type { HostStep } from '../../../sim/processes/protocol.js';
+import { IS_MAIN_REALM } from '../../support/realm.js';
 import type { Bundle } from '../bundle.js';
 import { installGuards, realWork } from './guards.js';
 import { Host, type HostSettings, type HostTurn } from './host.js';
@@ -56,7 +57,8 @@ const openHere: Engine = (bundle, settings, boot) => {
 
 /** Chooses the engine for a run, and keeps the guards in place meanwhile. */
 export function withEngine<Result>(run: (engine: Engine) => Result): Result {
-  if (!canRunJobs()) return run(openInThread);
+  // Programs are compiled in the main context, which the guards of another one do not reach.
+  if (!IS_MAIN_REALM || !canRunJobs()) return run(openInThread);
   const removeGuards = installGuards();
   try {
     const before = realWork();

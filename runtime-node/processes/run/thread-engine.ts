@@ -3,6 +3,7 @@
 import { MessageChannel, receiveMessageOnPort, Worker, type MessagePort } from 'node:worker_threads';
 import type { Boot } from '../../../core/machine/machine.js';
 import type { HostStep } from '../../../sim/processes/protocol.js';
+import { intoThisRealm } from '../../support/realm.js';
 import type { Bundle } from '../bundle.js';
 import type { HostSettings, HostTurn } from './host.js';
 import { TURN_LIMIT_MS } from './watchdog.js';
@@ -83,7 +84,7 @@ export function openInThread(
       }
       const result = receiveMessageOnPort(port)?.message as TurnResult;
       if ('error' in result) throw result.error;
-      return result.step;
+      return intoThisRealm(result.step);
     },
     dispose: () => order({ type: 'Dispose', host }),
   };
