@@ -222,7 +222,7 @@ export type {
   /** @deprecated */ Parsed,
 } from './scenario/schema.js';
 export { /** @deprecated */ describeProblem, /** @deprecated */ type Problem } from './scenario/shape.js';
-export { /** @deprecated */ failureOf, /** @deprecated */ fatesOf } from './shrink/run.js';
+export { /** @deprecated */ failureOf, /** @deprecated */ fatesOf } from './shrink/timed.js';
 export {
   /** @deprecated */ passesOf,
   /** @deprecated */ shrink,

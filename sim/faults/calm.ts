@@ -7,16 +7,15 @@
 
 import type { NodeId } from '../../core/machine/units.js';
 import { draw, drawOne, streamOf } from '../world/chance.js';
-import { changeClock } from '../world/clock.js';
 import { countEffect } from '../world/fault-effects.js';
 import { cutLink, healLink, linkOf, reconnect } from '../world/network.js';
 import {
-  armTimer,
   crashNode,
   nodesInUse,
   pauseNode,
   reportSpace,
   resumeDisk,
+  setClock,
   startNode,
   wakeNode,
   type SimNode,
@@ -85,8 +84,7 @@ function healNode<S, M, Q, A, D>(world: World<S, M, Q, A, D>, node: SimNode<S, M
   const wasLow = disk.low > 0;
   Object.assign(disk, { slowUs: 0, stuck: 0, full: 0, low: 0, failNext: false });
   node.drifts.length = 0;
-  node.clock = changeClock(node.clock, world.nowUs, { frozen: false, driftPpm: node.driftPpm });
-  armTimer(world, node);
+  setClock(world, node, { frozen: false, driftPpm: node.driftPpm });
   resumeDisk(world, node);
   if (wasLow) reportSpace(world, node);
   wakeNode(world, node);

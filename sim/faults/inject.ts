@@ -6,12 +6,11 @@
 
 import { nodeId, type NodeId } from '../../core/machine/units.js';
 import { isOrder, type Fault, type MemberFault, type Target } from '../scenario/fault.js';
+import type { ClockChange } from '../scenario/schedule.js';
 import { withoutRules } from '../scenario/timed-rules.js';
-import { changeClock } from '../world/clock.js';
 import { countEffect } from '../world/fault-effects.js';
 import { beginSquall, cutLink, endSquall, linkOf, mendLink } from '../world/network.js';
 import {
-  armTimer,
   callAt,
   crashNode,
   destroyDisk,
@@ -21,6 +20,7 @@ import {
   reportSpace,
   resumeDisk,
   rotDisk,
+  setClock,
   startNode,
   startSpare,
   swapDisk,
@@ -195,6 +195,10 @@ function exchangeDisk<S, M, Q, A, D>(
           return countEffect(world.felt, 'SwapDisk held back');
         if (!mayStop(world, fault, node.id)) return;
         exchange(records);
+        world.listener?.diskSwapped(
+          node.id,
+          fault.disk === 'empty' ? undefined : world.nowUs - fault.ageMs * MS,
+        );
         startAfter(world, node, fault.downMs);
       });
       return;
@@ -380,16 +384,7 @@ function injectAtNode<S, M, Q, A, D>(
       return;
     case 'ClockJump':
       countEffect(world.felt, fault.type);
-      // A change of the clocks rounds the monotonic one, which would move every later timer of a machine that never reads the wall clock.
-      if (fault.monotonicMs === 0 && world.settings.draws !== undefined) {
-        node.clock = { ...node.clock, wallMs: node.clock.wallMs + fault.wallMs };
-        return;
-      }
-      node.clock = changeClock(node.clock, world.nowUs, {
-        addWallMs: fault.wallMs,
-        addMonotonicMs: fault.monotonicMs,
-      });
-      return armTimer(world, node);
+      return setClock(world, node, { addWallMs: fault.wallMs, addMonotonicMs: fault.monotonicMs });
     case 'ClockFreeze':
       return disturbClock(
         world,
@@ -441,16 +436,12 @@ function disturbClock<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
   node: SimNode<S, M, Q, A, D>,
   fault: { readonly type: string; readonly untilMs: number },
-  change: () => Parameters<typeof changeClock>[2],
-  back: () => Parameters<typeof changeClock>[2],
+  change: () => ClockChange,
+  back: () => ClockChange,
 ): void {
   countEffect(world.felt, fault.type);
-  node.clock = changeClock(node.clock, world.nowUs, change());
-  armTimer(world, node);
-  callAt(world, fault.untilMs * MS, () => {
-    node.clock = changeClock(node.clock, world.nowUs, back());
-    armTimer(world, node);
-  });
+  setClock(world, node, change());
+  callAt(world, fault.untilMs * MS, () => setClock(world, node, back()));
 }
 
 function startAfter<S, M, Q, A, D>(

@@ -7,6 +7,7 @@
 
 import type { Fault } from './fault.js';
 import type { Intervention } from './intervention.js';
+import type { StepSchedule } from './schedule.js';
 
 export type { Fault, Target } from './fault.js';
 
@@ -43,6 +44,8 @@ export interface Scenario<Settings = unknown> {
   readonly faults: readonly Fault[];
   /** Single requests and lost messages, as the page adds them; none when absent. */
   readonly interventions?: readonly Intervention[];
+  /** For a machine: exactly these steps happen before the calm, instead of faults and drawn operations. The shrinker writes it. */
+  readonly schedule?: StepSchedule;
   readonly calm: CalmSettings;
   /** The run lasts at least so long, and until every client has finished. */
   readonly minimumMs: number;

@@ -9,6 +9,7 @@ import { count, faultShape, microseconds, milliseconds, perMillion } from './fau
 import { changesMembers, destroyed, isOrder, type Fault } from './fault.js';
 import { highestNodeOf, INTERVENTION_SHAPES } from './intervention.js';
 import { machinesOf, type Scenario } from './scenario.js';
+import { checkSchedule, scheduleShape } from './schedule-shape.js';
 import { checkShape, suggest, toJsonSchema, type Problem, type RecordShape, type Shape } from './shape.js';
 import { rulesIn } from './timed-rules.js';
 
@@ -25,6 +26,8 @@ export interface SystemRules {
   orders?(settings: unknown): 'members' | 'leaders' | undefined;
   /** The names of its variants; none when absent. */
   readonly variants?: readonly string[];
+  /** Whether a scenario may have a `schedule`. */
+  readonly hasSchedules?: boolean;
   /** Rules between the settings; paths begin with `settings`. */
   check(scenario: Scenario): readonly Problem[];
 }
@@ -214,6 +217,7 @@ function scenarioShape(rules: SystemRules | undefined, name?: string): RecordSha
         about: 'Single requests and lost messages.',
         of: { type: 'tagged', about: 'An intervention.', by: 'type', of: INTERVENTION_SHAPES },
       },
+      schedule: scheduleShape,
       calm: record('The end of the storm.', {
         atMs: milliseconds('When the faults end.'),
         heal: { type: 'choice', about: 'Who is healed: all, or a bare majority.', of: ['all', 'quorum'] },
@@ -234,7 +238,7 @@ function scenarioShape(rules: SystemRules | undefined, name?: string): RecordSha
         maxCheckSteps: count('Steps of the checker of histories, for each key.', 1),
       }),
     },
-    ['variant', 'draws', 'spares', 'interventions', 'linger'],
+    ['variant', 'draws', 'spares', 'interventions', 'schedule', 'linger'],
   );
 }
 
@@ -297,8 +301,7 @@ function checkRules(scenario: Scenario, rules: SystemRules): readonly Problem[] 
       `The schedule asks the impossible: destroy at most ${minority}, or expect refusal.`,
     );
   }
-  problems.push(...rules.check(scenario));
-  return problems;
+  return [...problems, ...checkSchedule(scenario, rules), ...rules.check(scenario)];
 }
 
 const NAME_A_NODE = 'Name a node that the scenario has, or give it more nodes.';

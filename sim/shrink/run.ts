@@ -1,15 +1,24 @@
-/** Shrinking with real runs of a system. */
+/** Shrinking with real runs of a system: a machine's failure as a schedule, and any other by its faults and operations. */
 
-import type { Decision, Scenario } from '../scenario/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import { operationsOf, pinFaults } from '../system/pin.js';
-import { runSystem } from '../system/run.js';
-import type { System } from '../system/system.js';
-import { isSameFailure, shrink, type Shrunk, type ShrinkOptions } from './shrink.js';
-import { sizeOf } from './size.js';
+import type { AnySystem, System } from '../system/system.js';
+import { createBudget, type Budget } from './budget.js';
+import type { Failing } from './schedule/search.js';
+import { savedScenario, shrinkSchedule } from './schedule/shrink.js';
+import { scenarioOf } from './schedule/trial.js';
+import { isSameFailure, type Shrunk, type ShrinkOptions, type ShrinkStep } from './shrink.js';
+import { sizeOf, type Size } from './size.js';
 import type { Found } from './steps.js';
+import { failureOf, shrinkTimed } from './timed.js';
+
+/** The steps of a schedule cost less than the events of a whole simulation. */
+const DEFAULT_WORK = { schedule: 500_000, timed: 150_000 };
+/** A schedule with more events may be a bad local minimum, so the search begins again from a smaller storm. */
+const SMALL_EVENTS = 60;
 
 /**
- * Shrinks a failing scenario: it removes faults and operations for as long as the run still fails.
+ * Shrinks a failing scenario: it removes steps, faults and operations for as long as the run still fails.
  *
  * @returns undefined when the scenario does not fail.
  */
@@ -21,99 +30,81 @@ export function shrinkRun<Settings, S, M, Q, A, D>(
   const pinned = pinFaults(system, scenario);
   const failure = failureOf(system, pinned);
   if (failure === undefined) return undefined;
-  const quick =
-    system.uncheckedMachineOf &&
-    shrinkQuickly({ ...system, machineOf: system.uncheckedMachineOf }, pinned, failure, options);
-  const confirmed = quick && failureOf(system, quick.scenario);
-  if (quick === undefined || confirmed === undefined || !isSameFailure(failure, confirmed))
-    return shrinkWith(system, pinned, options);
-  return {
-    ...quick,
-    failure: confirmed,
-    before: { ...sizeOf(pinned, failure), operations: quick.before.operations },
-    size: sizeOf(quick.scenario, confirmed),
-  };
+  const hasSchedules = system.rules?.hasSchedules === true;
+  const hasLimit = (options.maxRuns ?? options.maxWork ?? options.shouldStop) !== undefined;
+  const budget = createBudget(
+    hasLimit ? options : { maxWork: DEFAULT_WORK[hasSchedules ? 'schedule' : 'timed'] },
+  );
+  // A caller's own rules are about faults and operations.
+  const isTimed =
+    !hasSchedules || (pinned.schedule === undefined && (options.allows ?? options.smaller) !== undefined);
+  if (isTimed) return shrinkTimed(system, pinned, failure, options, budget);
+  const sized = { ...system, ...(options.sizes && { sizes: options.sizes }) } as unknown as AnySystem;
+  return shrinkMachine(sized, pinned, failure, options as ShrinkOptions<unknown>, budget) as Shrunk<Settings>;
 }
 
-/** A stalled run costs its whole calm, so candidates get this part of it. */
-const PART_OF_CALM = 6;
+type Result = Omit<Shrunk<unknown>, 'before' | 'runs'>;
 
-/** Shrinks with cheaper runs. They may mislead, so the result must be confirmed. Undefined when they do not show the failure. */
-function shrinkQuickly<Settings, S, M, Q, A, D>(
-  system: System<Settings, S, M, Q, A, D>,
-  scenario: Scenario<Settings>,
+function shrinkMachine(
+  system: AnySystem,
+  scenario: Scenario,
   failure: Found,
-  options: ShrinkOptions<Settings>,
-): Shrunk<Settings> | undefined {
-  const { limitMs } = scenario.calm;
-  const withLimit = (of: Scenario<Settings>, ms: number): Scenario<Settings> => ({
-    ...of,
-    calm: { ...of.calm, limitMs: ms },
-  });
-  const short = withLimit(scenario, Math.ceil(limitMs / PART_OF_CALM));
-  if (failureOf(system, short)?.property !== failure.property) return undefined;
-  const shrunk = shrinkWith(system, short, options);
-  return shrunk && { ...shrunk, scenario: withLimit(shrunk.scenario, limitMs) };
-}
-
-function shrinkWith<Settings, S, M, Q, A, D>(
-  system: System<Settings, S, M, Q, A, D>,
-  scenario: Scenario<Settings>,
-  options: ShrinkOptions<Settings>,
-): Shrunk<Settings> | undefined {
-  const { smaller, sizes, allows, paceMs } = system;
-  return shrink(scenario, (candidate) => failureOf(system, candidate), {
-    fates: (candidate) => fatesOf(system, candidate),
-    operationsOf: (candidate) => operationsOf(system, candidate),
-    ...(paceMs && drawnAs(system, scenario)),
-    ...(smaller && { smaller }),
-    ...(sizes && { sizes }),
-    ...(allows && { allows }),
-    ...(paceMs && { paceMs: paceMs(scenario.settings) }),
-    ...options,
-  });
-}
-
-/** The storm of the scenario's seed, unless the scenario was made in another way. Only its faults are taken. */
-function drawnAs<Settings, S, M, Q, A, D>(
-  system: System<Settings, S, M, Q, A, D>,
-  scenario: Scenario<Settings>,
-): Pick<ShrinkOptions<Settings>, 'drawn'> {
-  const textOf = ({ nodes, settings, network, workload, calm }: Scenario<Settings>): string =>
-    JSON.stringify([nodes, settings, network, workload, calm.atMs]);
-  const storm = system.storm(scenario.seed);
-  if (textOf(storm) !== textOf(scenario)) return {};
-  return {
-    drawn: {
-      scenario: { ...scenario, faults: storm.faults },
-      pin: (candidate) => pinFaults(system, candidate),
-    },
-  };
-}
-
-/** How a scenario fails; undefined when it does not. What a run throws is a failure like any other. */
-export function failureOf<Settings, S, M, Q, A, D>(
-  system: System<Settings, S, M, Q, A, D>,
-  scenario: Scenario<Settings>,
-): Found | undefined {
-  try {
-    const { failure, events } = runSystem(system, scenario);
-    return failure === undefined ? undefined : { ...failure, events };
-  } catch (error) {
-    return { property: 'the run threw', detail: String(error), atUs: scenario.calm.atMs * 1_000 };
+  options: ShrinkOptions<unknown>,
+  budget: Budget,
+): Shrunk<unknown> {
+  const given: Result = { scenario, failure, size: sizeOf(scenario, failure), steps: [], unfinished: false };
+  const eventsOf = (result: Result | undefined): number => result?.size.events ?? Infinity;
+  const isStorm = scenario.schedule === undefined;
+  let best = asShortSchedule(system, given, options, isStorm ? budget.part(0.5) : budget);
+  if (isStorm && eventsOf(best) > SMALL_EVENTS) {
+    const timed = shrinkTimed(system, scenario, failure, options, budget.part(0.4));
+    const second = timed && (asShortSchedule(system, timed, options, budget.part(0.8)) ?? timed);
+    if (best === undefined || eventsOf(second) < eventsOf(best)) best = second;
   }
+  if (best?.unfinished === true) best = asShortSchedule(system, best, options, budget) ?? best;
+  const before = isStorm
+    ? { ...given.size, operations: operationsOf(system, scenario).during.length }
+    : given.size;
+  return { ...(best ?? { ...given, unfinished: budget.isSpent() }), before, runs: budget.runs };
 }
 
-/** What became of every message of a run, as decisions that would make it so again. */
-export function fatesOf<Settings, S, M, Q, A, D>(
-  system: System<Settings, S, M, Q, A, D>,
-  scenario: Scenario<Settings>,
-): readonly Decision[] {
-  const fates: Decision[] = [];
-  try {
-    runSystem(system, scenario, { onFate: (fate) => fates.push(fate) });
-  } catch {
-    // What was heard until then is what there is; the failure itself is told by `failureOf`.
+/** Tries the machines without their checks first, which is faster. The result must fail with the checks too. */
+function asShortSchedule(
+  system: AnySystem,
+  from: Result,
+  { onProgress }: ShrinkOptions<unknown>,
+  budget: Budget,
+): Result | undefined {
+  const { uncheckedMachineOf, surround = (run) => run() } = system;
+  const sizeOfSteps = ({ taken, failure }: Failing): Size =>
+    sizeOf(scenarioOf(taken), { ...failure, events: taken.events });
+  for (const tried of [
+    ...(uncheckedMachineOf ? [{ ...system, machineOf: uncheckedMachineOf }] : []),
+    system,
+  ]) {
+    if (budget.isSpent() || failureOf(tried, from.scenario)?.events === undefined) continue;
+    const steps: ShrinkStep[] = [...from.steps];
+    const failing = surround(() =>
+      shrinkSchedule(tried, from.scenario, from.failure, budget, (best, pass, isTaken) => {
+        if (isTaken && best.taken.events !== steps.at(-1)?.size.events)
+          steps.push({ run: budget.runs, what: pass, size: sizeOfSteps(best) });
+        onProgress?.({ runs: budget.runs, pass, size: sizeOfSteps(best) });
+      }),
+    );
+    if (failing === undefined) continue;
+    const scenario = savedScenario(failing);
+    const failure = failureOf(system, scenario);
+    if (failure === undefined || !isSameFailure(from.failure, failure)) continue;
+    // A checker may take a history that ends early for a wrong one. So the run with its calm must fail too.
+    if (failing.shownBy === 'history' && failureOf(system, scenarioOf(failing.taken)) === undefined)
+      return undefined;
+    return {
+      scenario,
+      failure,
+      size: sizeOfSteps({ ...failing, failure }),
+      steps,
+      unfinished: budget.isSpent(),
+    };
   }
-  return fates;
+  return undefined;
 }

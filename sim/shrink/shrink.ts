@@ -23,8 +23,10 @@ import { cutEnd, pullTogether } from './times.js';
 export type Fails<S> = (candidate: Scenario<S>) => Found | undefined;
 
 export interface ShrinkOptions<S> {
-  /** Candidates that are run at most; 5000 by default. */
+  /** Candidates that are run at most. */
   readonly maxRuns?: number;
+  /** For `shrinkRun`: the events of all candidates together, at most. The default holds when none of the three limits is given. */
+  readonly maxWork?: number;
   /** Asked before every run; for a limit on time. */
   readonly shouldStop?: () => boolean;
   /** Called after every run. */
@@ -67,7 +69,7 @@ export interface Shrunk<S> {
   readonly size: Size;
   readonly runs: number;
   readonly steps: readonly ShrinkStep[];
-  /** The runs were used up before nothing more could be taken away. */
+  /** The budget was used up before nothing more could be taken away. */
   readonly unfinished: boolean;
 }
 

@@ -1,6 +1,7 @@
 /** How big a scenario is, in the things that somebody who reads it must keep in mind. */
 
 import type { Scenario } from '../scenario/scenario.js';
+import { isFault } from '../scenario/schedule.js';
 import { namesOf } from './cluster.js';
 import type { Found } from './steps.js';
 
@@ -14,12 +15,30 @@ export interface Size {
   readonly decisions: number | undefined;
   /** Until the failure. */
   readonly virtualMs: number;
-  /** Inputs handed to machines until then; undefined where nobody counted. */
+  /** Inputs handed to machines until then, and of a schedule without those of the calm; undefined where nobody counted. */
   readonly events: number | undefined;
 }
 
 /** The size of a scenario that fails so. */
-export function sizeOf({ workload, faults, nodes, spares = 0, network }: Scenario, failure: Found): Size {
+export function sizeOf(
+  { workload, faults, nodes, spares = 0, network, schedule }: Scenario,
+  failure: Found,
+): Size {
+  const run = {
+    nodes: nodes + spares,
+    decisions: network.decisions?.list.length,
+    virtualMs: Math.ceil(failure.atUs / 1_000),
+    events: failure.events,
+  };
+  if (schedule !== undefined) {
+    const asks = schedule.steps.filter((step) => 'client' in step);
+    return {
+      operations: new Set(asks.map(({ client, number }) => `${client}:${number}`)).size,
+      clients: new Set(asks.map(({ client }) => client)).size,
+      faults: schedule.steps.filter(isFault).length,
+      ...run,
+    };
+  }
   const skipped = new Set(workload.skip);
   return {
     operations: namesOf(workload).filter((name) => !skipped.has(name)).length,
@@ -28,10 +47,7 @@ export function sizeOf({ workload, faults, nodes, spares = 0, network }: Scenari
         ? workload.clients
         : new Set(workload.operations.map(({ client }) => client)).size,
     faults: faults.length,
-    nodes: nodes + spares,
-    decisions: network.decisions?.list.length,
-    virtualMs: Math.ceil(failure.atUs / 1_000),
-    events: failure.events,
+    ...run,
   };
 }
 

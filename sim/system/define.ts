@@ -126,6 +126,8 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     ({ nodes, settings, variant }: Scenario<Settings>): MachineOf<State, Message, Request, Answer, Stored> =>
     (node, version) =>
       (versions[version] ?? machine)({ node, nodes, settings, ...(variant !== undefined && { variant }) });
+  const typeOf = (message: unknown): string =>
+    callAuthored('describe.messageType', () => subject.messageType(message));
   const whoAnswers = createAnswerProbe(() => plain);
   const plain: System<Settings, State, Message, Request, Answer, Stored> = {
     name,
@@ -136,7 +138,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     sizes: definition.nodes,
     paceMs: plan.paceMs,
     rules: rulesFor(plan, Object.keys(variants ?? {})),
-    messageType: (message) => callAuthored('describe.messageType', () => subject.messageType(message)),
+    messageType: typeOf,
     leads: (state, group) => group === 1 && callAuthored('leads', () => definition.leads?.(state)) === true,
     storm: (seed) => defaultStorm(plan, seed),
     profiles: profilesOf(plan),
@@ -168,6 +170,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
           assumes,
           recovered: definition.recovered && ((state: State) => hasRecovered(definition, state)),
           paceMs: paceOf(definition, scenario.settings),
+          typeOf,
           whoAnswers,
           guard: () => guards.get(scenario),
         },

@@ -22,6 +22,7 @@ export function rulesFor<Settings>(
     groups: () => (hasLeader ? 1 : 0),
     versions,
     variants,
+    hasSchedules: true,
     // Scenarios without `draws` were drawn with this fault. They still run, and count it as refused.
     check: ({ draws, faults }) =>
       faults.flatMap(({ type }, i) =>

@@ -4,8 +4,10 @@ import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { Operation } from '../check/linearizability/history.js';
 import { limitDown, type Assumptions } from '../faults/assumptions.js';
 import type { Scenario } from '../scenario/scenario.js';
+import { scheduleClients } from '../schedule/clients.js';
+import { followSchedule } from '../schedule/follow.js';
 import { fingerprint } from './fingerprint.js';
-import { startClients } from '../workload/clients.js';
+import { createClients, startClients } from '../workload/clients.js';
 import type { Client, Clients, Load } from '../workload/load.js';
 import type { Judgement, Workload } from '../workload/workload.js';
 import { AUTHORED, callAuthored, inWords } from '../world/authored.js';
@@ -20,6 +22,7 @@ export interface RunPlan<Settings, State, Request, Answer> {
   readonly assumes: Assumptions;
   readonly recovered: ((state: State) => boolean) | undefined;
   readonly paceMs: number;
+  readonly typeOf: (message: unknown) => string;
   readonly whoAnswers: AnswerProbe<Settings>;
   readonly guard: () => Guard | undefined;
 }
@@ -29,7 +32,7 @@ const VALID: Judgement = { verdict: 'valid', failure: undefined };
 const ignore = (): void => undefined;
 
 export function createRunHooks<Settings, S, M, Q, A, D>(
-  { workload, assumes, recovered, paceMs, whoAnswers, guard }: RunPlan<Settings, S, Q, A>,
+  { workload, assumes, recovered, paceMs, typeOf, whoAnswers, guard }: RunPlan<Settings, S, Q, A>,
   scenario: Scenario<Settings>,
   context: RunContext,
 ): RunHooks<S, M, Q, A, D> {
@@ -57,13 +60,25 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
     startClients(opened) {
       world = opened;
       onStart = limitDown(opened, assumes, paceMs, recovered);
-      if (workload === undefined) return;
-      const load = loadOf(workload, scenario, history);
-      clients = startClients(
-        opened,
-        scenario.workload,
-        scenario.draws === undefined ? load : { ...load, mustAnswer },
-      );
+      const load = workload && {
+        ...loadOf(workload, scenario, history),
+        ...(scenario.draws && { mustAnswer }),
+      };
+      const { schedule } = scenario;
+      if (schedule === undefined) {
+        clients = load && startClients(opened, scenario.workload, load);
+        return;
+      }
+      const idle = load && createClients(opened, scenario.workload, load);
+      clients = idle?.run.clients;
+      followSchedule(opened, schedule, {
+        assumes,
+        typeOf,
+        clients: idle && scheduleClients(idle),
+        onEnd() {
+          if (schedule.judgeEarly === true) opened.failure = judgeHistory().failure;
+        },
+      });
     },
     unfinished: () => clients?.unfinished ?? 0,
     settled: () => true,

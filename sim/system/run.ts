@@ -13,6 +13,7 @@ import type { Decision, Fault, PlannedOperation, Scenario } from '../scenario/sc
 import { createStepFaults } from '../faults/step-faults.js';
 import { createStepKinds } from '../faults/step-kinds.js';
 import { scheduleFaults, scheduleLosses, inject } from '../faults/inject.js';
+import { LEFT_OUT } from '../schedule/follow.js';
 import { hashText } from '../trace/state-hash.js';
 import { scheduleBranch, type Branch } from '../world/branch.js';
 import { nextTime } from '../world/event-queue.js';
@@ -87,8 +88,9 @@ export function runSystem<Settings, State, Message, Request, Answer, Stored>(
 }
 
 /** Clients asked and none got an answer. A run that destroys too much has an excuse already. */
-function isVacuous({ verdict, excuse, operations, answered }: Report): boolean {
-  return verdict === 'valid' && excuse === undefined && operations > 0 && answered === 0;
+function isVacuous({ verdict, excuse, felt, operations, answered }: Report): boolean {
+  const isExcused = excuse !== undefined && !(LEFT_OUT in felt);
+  return verdict === 'valid' && !isExcused && operations > 0 && answered === 0;
 }
 
 /**
@@ -105,8 +107,9 @@ function withVacuity(report: Report, undisturbed: Report): Report {
 export function withoutFaults<Settings>(scenario: Scenario<Settings>): Scenario<Settings> {
   const { network, disk, bends, calm } = scenario;
   const { timerTickMs, ...host } = scenario.host;
+  const { schedule, ...unscheduled } = scenario;
   return {
-    ...scenario,
+    ...(schedule === undefined ? scenario : unscheduled),
     ...(timerTickMs !== undefined && { host }),
     faults: [],
     network: {
@@ -200,7 +203,8 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   world.passFault = hooks.passFault;
   const operator =
     hooks.orders === undefined ? undefined : createOperator(world, hooks.orders, scenario.expect);
-  for (const { id } of world.nodes) callAt(world, 0, () => startNode(world, id));
+  if (scenario.schedule === undefined)
+    for (const { id } of world.nodes) callAt(world, 0, () => startNode(world, id));
   const leads = (state: State, group: number): boolean => system.leads(state, group);
   scheduleFaults(world, scenario.faults, leads, operator);
   const { messageType } = system;
@@ -274,13 +278,24 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
       hash: hashText([tally.hash, hooks.finalHash()]),
       failure,
       excuse:
-        excuse ?? (verdict === 'unknown' ? 'the checker of the history ran out of its budget' : undefined),
+        excuse ??
+        (verdict === 'unknown'
+          ? 'the checker of the history ran out of its budget'
+          : verdict === 'valid'
+            ? leftOut(scenario, world.felt.get(LEFT_OUT))
+            : undefined),
       felt: inOrder(world.felt),
       reached: inOrder(new Map([...coverage.counts(), ...reached])),
       ...(hooks.checked && { checked: hooks.checked() }),
     };
   };
   return { advance, report };
+}
+
+/** A schedule that no longer fits the code has tested less than it seems to. */
+function leftOut({ schedule }: Scenario, count: number | undefined): string | undefined {
+  if (schedule === undefined || count === undefined) return undefined;
+  return `${count} of the schedule's ${schedule.steps.length} steps are not possible with this code, and were left out`;
 }
 
 function inOrder(counts: ReadonlyMap<string, number>): Readonly<Record<string, number>> {

@@ -24,6 +24,8 @@ export function createAnswerProbe<Settings, S, M, Q, A, D>(
   systemOf: () => System<Settings, S, M, Q, A, D>,
 ): AnswerProbe<Settings> {
   const running: AnswerProbe<Settings>['running'] = new WeakMap();
+  /** The candidates of a shrinker ask the same many times. */
+  let last: { readonly text: string; readonly who: WhoAnswers } | undefined;
   return {
     running,
     ask(scenario) {
@@ -40,12 +42,16 @@ export function createAnswerProbe<Settings, S, M, Q, A, D>(
         minimumMs: atMs,
         linger: { events: 0, untilMs: 0 },
       };
+      const text = scenario.schedule && JSON.stringify(quiet);
+      if (last !== undefined && last.text === text) return last.who;
       let silent: readonly number[] = [];
       running.set(quiet, (nodes) => (silent = nodes));
       const run = beginRun(system, quiet, {});
       run.advance(Infinity);
       run.report();
-      return silent.length === 0 ? 'all' : silent.length < scenario.nodes ? 'one' : 'none';
+      const who = silent.length === 0 ? 'all' : silent.length < scenario.nodes ? 'one' : 'none';
+      if (text !== undefined) last = { text, who };
+      return who;
     },
   };
 }

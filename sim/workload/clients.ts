@@ -21,7 +21,31 @@ export function startClients<S, M, Q, A, D, I, O>(
   settings: WorkloadSettings,
   load: Load<Q, A, I, O>,
 ): Clients<I, O> {
-  const { operations, finalRequests } = settings;
+  const { run, all, finish } = createClients(world, settings, load);
+  const skipped = new Set(settings.skip);
+  for (const client of all) {
+    const plan = settings.operations?.filter((planned) => planned.client === client.number);
+    if (plan === undefined) drawOperations(run, client, skipped, finish);
+    else followPlan(run, client, plan, finish);
+  }
+  startManualClients(world, settings.clients, load, run.clients.history);
+  return run.clients;
+}
+
+/** Clients that have not begun yet. */
+export interface IdleClients<S, M, Q, A, D, I, O> {
+  readonly run: ClientRun<S, M, Q, A, D, I, O>;
+  readonly all: readonly Client[];
+  /** Each client calls it after its last operation. Then the final requests begin. */
+  readonly finish: () => void;
+}
+
+export function createClients<S, M, Q, A, D, I, O>(
+  world: World<S, M, Q, A, D>,
+  settings: WorkloadSettings,
+  load: Load<Q, A, I, O>,
+): IdleClients<S, M, Q, A, D, I, O> {
+  const { finalRequests } = settings;
   const hasFinal = finalRequests !== undefined && settings.clients > 0;
   const clients: Clients<I, O> = {
     history: [],
@@ -37,19 +61,7 @@ export function startClients<S, M, Q, A, D, I, O>(
     clients.unfinished -= 1;
     if (hasFinal && clients.unfinished === 1) makeFinalRequests(run, all, () => (clients.unfinished -= 1));
   };
-  const skipped = new Set(settings.skip);
-  for (const client of all) {
-    if (operations === undefined) drawOperations(run, client, skipped, finish);
-    else
-      followPlan(
-        run,
-        client,
-        operations.filter((planned) => planned.client === client.number),
-        finish,
-      );
-  }
-  startManualClients(world, settings.clients, load, clients.history);
-  return clients;
+  return { run, all, finish };
 }
 
 function drawOperations<S, M, Q, A, D, I, O>(

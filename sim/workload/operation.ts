@@ -23,6 +23,8 @@ export interface Task<Input> {
   readonly finalTimeoutMs?: number;
   /** Its client in the history, where that is not the number. */
   readonly asker?: string;
+  /** Its place in the history, where a schedule has begun it. */
+  readonly resumes?: number;
 }
 
 const MS = 1_000;
@@ -49,12 +51,12 @@ export function performOperation<S, M, Q, A, D, I, O>(
 ): void {
   const { client, number, drawn, finalTimeoutMs, asker = `${client.number}.${client.alias}` } = task;
   const request = load.toRequest(drawn, `${client.number}:${number}`);
-  const invokedAt = world.nowUs;
   const { key, input } = drawn;
-  const id = clients.history.length;
-  client.asked?.push(id);
+  const id = task.resumes ?? clients.history.length;
+  const invokedAt = clients.history[id]?.invokedAt ?? world.nowUs;
+  if (task.resumes === undefined) client.asked?.push(id);
   // Literals of one shape, not spread records: histories are what the checkers walk through most.
-  clients.history.push({
+  clients.history[id] = {
     id,
     client: asker,
     key,
@@ -62,7 +64,7 @@ export function performOperation<S, M, Q, A, D, I, O>(
     invokedAt,
     answeredAt: undefined,
     output: undefined,
-  });
+  };
   const mayRepeat = load.mayAskAgain && finalTimeoutMs === undefined;
   let attempts = 0;
   let finished = false;
@@ -72,9 +74,11 @@ export function performOperation<S, M, Q, A, D, I, O>(
     finished = true;
     done(false);
   };
-  const send = (node: NodeId, mine: number, redirects: number): void =>
-    void ask(world, node, request, (answer, atUs) => {
+  const send = (node: NodeId, mine: number, redirects: number): void => {
+    const sent = { client: client.number, number, isHeard: false };
+    const hear = (answer: A, atUs: number): void => {
       if (finished) return;
+      sent.isHeard = true;
       const other = load.redirect?.(answer);
       if (other !== undefined && redirects < MAX_REDIRECTS) return send(other, mine, redirects + 1);
       const output = other === undefined ? load.hear(drawn, answer, node, client, attempts) : undefined;
@@ -88,7 +92,9 @@ export function performOperation<S, M, Q, A, D, I, O>(
       clients.replies?.set(id, { node, atUs });
       finished = true;
       done(true);
-    });
+    };
+    ask(world, node, request, hear, sent);
+  };
   const attempt = (): void => {
     if (finished) return;
     attempts += 1;

@@ -13,6 +13,7 @@ export interface Branch {
 
 /** Must be called before anything else is scheduled, so that it comes first at its moment. */
 export function scheduleBranch<S, M, Q, A, D>(world: World<S, M, Q, A, D>, { atUs, number }: Branch): void {
+  world.branchUs = atUs;
   callAt(world, atUs, () => {
     const { nodes, network, clientStream, workloadStreams, otherStreams } = world;
     const ofNodes = nodes.flatMap(({ id, entropy, diskStream, readStream }) => [

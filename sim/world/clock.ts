@@ -6,6 +6,7 @@
 
 import type { Clocks } from '../../core/machine/machine.js';
 import { monotonicMs, wallMs, type MonotonicMs } from '../../core/machine/units.js';
+import type { ClockChange } from '../scenario/schedule.js';
 
 /** Both clocks of a node, from `sinceUs` until somebody sets them. */
 export interface NodeClock {
@@ -45,16 +46,7 @@ export function whenMonotonic(clock: NodeClock, at: MonotonicMs): number | undef
 }
 
 /** The same clocks, showing what they show now, but changed from now on. */
-export function changeClock(
-  clock: NodeClock,
-  virtualUs: number,
-  change: {
-    readonly driftPpm?: number;
-    readonly frozen?: boolean;
-    readonly addWallMs?: number;
-    readonly addMonotonicMs?: number;
-  },
-): NodeClock {
+export function changeClock(clock: NodeClock, virtualUs: number, change: ClockChange): NodeClock {
   const elapsed = elapsedMs(clock, virtualUs);
   return {
     driftPpm: change.driftPpm ?? clock.driftPpm,

@@ -32,6 +32,7 @@ import type { ConflictRow } from '../check/linearizability/report.js';
 import type { Fault, FileDamage } from '../scenario/fault.js';
 import type { ManualRequest } from '../scenario/intervention.js';
 import { machinesOf, type PlannedOperation, type Scenario } from '../scenario/scenario.js';
+import type { ClockChange, OperationName } from '../scenario/schedule.js';
 import { createBuggifiers, type Buggifiers } from './buggify.js';
 import { draw, drawBelow, drawBetween, drawChance, streamOf, type Stream } from './chance.js';
 import { changeClock, EPOCH_MS, readClocks, whenMonotonic, type NodeClock } from './clock.js';
@@ -101,6 +102,10 @@ export interface World<State, Message, Request, Answer, Stored> {
   onStep?: StepListener<State, Message, Request, Answer, Stored> | undefined;
   /** Called with every fault that begins, and the node that its target is. */
   onInjected?: ((fault: Fault, node: number | undefined) => void) | undefined;
+  /** Hears what an observer cannot see, so that the run can be written as a schedule. */
+  listener?: WorldListener<Answer> | undefined;
+  /** When the run branches; a schedule ends then. */
+  branchUs?: number | undefined;
   /** Asked before a fault stops a node. False holds the fault back. */
   mayStop?: ((node: NodeId) => boolean) | undefined;
   /** Whether a node has yet to recover from a crash. The calm then leaves no other node faulty. */
@@ -116,6 +121,20 @@ export interface World<State, Message, Request, Answer, Stored> {
   calm: boolean;
   /** Set at the first broken property; the run stops there. */
   failure: Failure | undefined;
+}
+
+export interface WorldListener<Answer> {
+  /** `answered` is what the node will have in `waiting`. */
+  asked(answered: (answer: Answer) => void, attempt: Attempt): void;
+  clockChanged(node: NodeId, change: ClockChange): void;
+  /** `copiedUs` is the time of an older copy; undefined for an empty disk. */
+  diskSwapped(node: NodeId, copiedUs: number | undefined): void;
+}
+
+/** One request of a client's operation. */
+export interface Attempt extends OperationName {
+  /** The answer has reached the client in time. */
+  isHeard: boolean;
 }
 
 /** `before` is undefined for a start. */
@@ -326,6 +345,8 @@ export function createWorld<State, Message, Request, Answer, Stored>(
     onOperation: undefined,
     onStep: undefined,
     onInjected: undefined,
+    listener: undefined,
+    branchUs: undefined,
     mayStop: undefined,
     hasRecoveringNode: undefined,
     underWay: [],
@@ -874,20 +895,7 @@ export function startNode<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, id: Nod
     countEffect(world.felt, 'start refused');
     return;
   }
-  node.run += 1;
-  node.busyUntilUs = world.nowUs;
-  node.pausedUntilUs = 0;
-  node.mayHalt = false;
-  node.clock = restartClock(world, node);
-  const boot: Boot<D> = {
-    now: readClocks(node.clock, world.nowUs),
-    entropy: draw(node.entropy, countTurn(world, node)),
-    incarnation: `${id}.${node.run}`,
-    stored: bootRecords(node.disk).map(({ key, value }) => ({
-      key,
-      value: readRecord(node.disk, key) ?? value,
-    })),
-  };
+  const boot = beginBoot(world, node);
   const step = node.machine.start(boot);
   node.state = step.state;
   world.observer.started(id, boot, step, node.version);
@@ -895,6 +903,27 @@ export function startNode<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, id: Nod
   perform(world, node, step.effects);
   afterwards?.();
   if (node.disk.low > 0) reportSpace(world, node);
+}
+
+/** Begins a new run of a node, and gives what its machine starts with. */
+export function beginBoot<S, M, Q, A, D>(
+  world: AnyWorld<S, M, Q, A, D>,
+  node: SimNode<S, M, Q, A, D>,
+): Boot<D> {
+  node.run += 1;
+  node.busyUntilUs = world.nowUs;
+  node.pausedUntilUs = 0;
+  node.mayHalt = false;
+  node.clock = restartClock(world, node);
+  return {
+    now: readClocks(node.clock, world.nowUs),
+    entropy: draw(node.entropy, countTurn(world, node)),
+    incarnation: `${node.id}.${node.run}`,
+    stored: bootRecords(node.disk).map(({ key, value }) => ({
+      key,
+      value: readRecord(node.disk, key) ?? value,
+    })),
+  };
 }
 
 /** The host of a node that is up tells it how much free space the disk has, as a real one does at each start and change. */
@@ -933,6 +962,25 @@ function restartClock<S, M, Q, A, D>(
   return { ...clock, monotonicMs: clock.monotonicMs + zero - readClocks(clock, world.nowUs).monotonic };
 }
 
+/** Changes the clocks of a node, and moves its alarm. */
+export function setClock<S, M, Q, A, D>(
+  world: AnyWorld<S, M, Q, A, D>,
+  node: SimNode<S, M, Q, A, D>,
+  change: ClockChange,
+): void {
+  world.listener?.clockChanged(node.id, change);
+  const { addWallMs, addMonotonicMs = 0, driftPpm, frozen } = change;
+  const isWallOnly =
+    addWallMs !== undefined && addMonotonicMs === 0 && driftPpm === undefined && frozen === undefined;
+  // A change of the clocks rounds the monotonic one, which would move every later timer of a machine that never reads the wall clock.
+  if (isWallOnly && world.settings.draws !== undefined) {
+    node.clock = { ...node.clock, wallMs: node.clock.wallMs + addWallMs };
+    return;
+  }
+  node.clock = changeClock(node.clock, world.nowUs, change);
+  armTimer(world, node);
+}
+
 /** A process that stands still: what arrives waits, and is handled in one turn when it goes on. */
 export function pauseNode<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, id: NodeId, untilUs: number): void {
   const node = nodeOf(world, id);
@@ -958,6 +1006,7 @@ export function ask<S, M, Q, A, D>(
   id: NodeId,
   request: Q,
   onAnswer: (answer: A, repliedAtUs: number) => void,
+  attempt?: Attempt,
 ): number {
   const question = world.nextQuestion;
   world.nextQuestion += 1;
@@ -970,6 +1019,7 @@ export function ask<S, M, Q, A, D>(
     if (takeLoss(linkOf(world.network, id, 0))) return;
     if (backUs !== undefined) callAt(world, world.nowUs + backUs, () => onAnswer(answer, repliedAtUs));
   };
+  if (attempt !== undefined) world.listener?.asked(answered, attempt);
   pushEvent(world.queue, world.nowUs + thereUs, { type: 'Request', node: id, request, answered });
   return question;
 }

@@ -25,7 +25,7 @@ const REDRAW_MS = 100;
 interface ShrinkFlags extends InputFlags {
   readonly out?: string;
   readonly trace?: string;
-  readonly maxRuns: number;
+  readonly maxRuns?: number;
   readonly verbose?: boolean;
   readonly json?: boolean;
 }
@@ -35,7 +35,11 @@ export function shrinkCommand(): Command {
     .description('make a failing scenario small: fewer faults, operations and nodes, and lower fault rates')
     .option('--out <file>', 'write the small scenario to this file')
     .option('--trace <file>', 'write what every node did in the small run to this file')
-    .option('--max-runs <count>', 'run at most this many candidates', wholeNumber('--max-runs', 1), 5_000)
+    .option(
+      '--max-runs <count>',
+      'run at most this many candidates (default: a fixed amount of work)',
+      wholeNumber('--max-runs', 1),
+    )
     .option(
       '--verbose',
       'with a failure: also show all settings, the last states and the whole text of the check',
@@ -63,7 +67,10 @@ The trace of another system than ours names its file itself.`,
       const { system, scenario } = await inputOf(file, flags, command);
       const progress = createDisplay(flags.json === true);
       const shrunk = await trySystem(flags.system, command, () =>
-        shrinkRun(system, scenario, { maxRuns: flags.maxRuns, onProgress: progress.show }),
+        shrinkRun(system, scenario, {
+          ...(flags.maxRuns && { maxRuns: flags.maxRuns }),
+          onProgress: progress.show,
+        }),
       );
       progress.finish();
       process.exitCode = shrunk === undefined ? NOTHING_FAILS : 0;

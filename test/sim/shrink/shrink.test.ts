@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Fault } from '../../../sim/scenario/fault.js';
 import { namesOf } from '../../../sim/shrink/cluster.js';
-import { fatesOf } from '../../../sim/shrink/run.js';
+import { fatesOf } from '../../../sim/shrink/timed.js';
 import { shrink, type Fails } from '../../../sim/shrink/shrink.js';
 import type { Found } from '../../../sim/shrink/steps.js';
 import { describeShrunk } from '../../../sim/shrink/story.js';

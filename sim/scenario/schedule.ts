@@ -1,0 +1,82 @@
+/** A schedule: all that happens before the calm, step by step. A message that no step delivers is lost. */
+
+export interface StepSchedule {
+  /** All nodes start before the first step. A step that is not possible is left out. */
+  readonly steps: readonly ScheduledStep[];
+  /** The history of the clients is judged after the last step too, and not only after the calm. */
+  readonly judgeEarly?: boolean;
+}
+
+/** A longer run does not become a schedule. */
+export const MAX_STEPS = 100_000;
+
+export type ScheduledStep = {
+  /** No other step has it. */
+  readonly id: number;
+  readonly atUs: number;
+  readonly node: number;
+} & StepAction;
+
+export type StepAction = (MachineInput & TurnOptions) | OutsideAction;
+
+export interface TurnOptions {
+  readonly entropy: number;
+  /** The buggify points that are taken. */
+  readonly bent?: readonly string[];
+  /** The event is handled in the node's next turn, together with that of a later step. */
+  readonly waits?: boolean;
+  /** What the turn writes needs a `Sync` step. By default it is durable at once. */
+  readonly syncsLater?: boolean;
+}
+
+export type MachineInput =
+  | { readonly type: 'Start'; readonly version?: number }
+  | { readonly type: 'Timer' }
+  | Delivery
+  | ({ readonly type: 'Ask'; readonly answerLost?: boolean } & OperationName)
+  /** All but the newest `left` writes are durable, and the node is told. */
+  | { readonly type: 'Sync'; readonly left: number }
+  | { readonly type: 'FailSync'; readonly lost: number }
+  /** `place` counts the open reads of the node, from 0. */
+  | { readonly type: 'Read'; readonly place: number; readonly fails: boolean };
+
+export interface Delivery {
+  readonly type: 'Deliver';
+  readonly from: number;
+  /** The type of the message. */
+  readonly message: string;
+  /** The step that sent it; 0 for the first start. `place` counts that step's messages of this link and type, from 0. */
+  readonly sentBy: number;
+  readonly place: number;
+}
+
+/** What is asked follows from these, and from the answers that the client has got. */
+export interface OperationName {
+  readonly client: number;
+  readonly number: number;
+}
+
+export interface ClockChange {
+  readonly driftPpm?: number;
+  readonly frozen?: boolean;
+  readonly addWallMs?: number;
+  readonly addMonotonicMs?: number;
+}
+
+export type OutsideAction =
+  /** Without this step, an operation begins with its first `Ask`. */
+  | ({ readonly type: 'Begin'; readonly givesUp: boolean } & OperationName)
+  /** As `Sync`, but the node is not told yet. */
+  | { readonly type: 'Store'; readonly left: number }
+  /** The newest `lost` writes are gone, as far as they are not durable. */
+  | { readonly type: 'Crash'; readonly lost: number }
+  /** A node that is down gets a copy of its disk from `undone` changes ago. Without `undone`, the disk is empty. */
+  | { readonly type: 'SwapDisk'; readonly undone?: number }
+  | ({ readonly type: 'Clock' } & ClockChange);
+
+export type StepOf<Type extends ScheduledStep['type']> = Extract<ScheduledStep, { readonly type: Type }>;
+
+/** Lost and late messages are not counted as faults: they have no step. */
+export function isFault(step: ScheduledStep): boolean {
+  return step.type === 'Read' ? step.fails : ['Crash', 'FailSync', 'SwapDisk', 'Clock'].includes(step.type);
+}

@@ -1,0 +1,26 @@
+/** The steps that a system's assumptions about clocks and disks rule out. `mail.ts` keeps the order of links, and the world `maxDown`. */
+
+import type { Assumptions } from '../faults/assumptions.js';
+import type { ClockChange, ScheduledStep } from '../scenario/schedule.js';
+
+/** @param swapped the nodes that have got another disk so far. */
+export function allowsStep(
+  assumes: Assumptions,
+  step: ScheduledStep,
+  nodes: number,
+  swapped: ReadonlySet<number>,
+): boolean {
+  if (step.type === 'Clock') return allowsClockChange(assumes, step);
+  if (step.type !== 'SwapDisk') return true;
+  const isMinority = swapped.has(step.node) || swapped.size < Math.max(1, (nodes - 1) >>> 1);
+  return isMinority && assumes.disks?.includes(step.undone === undefined ? 'empty' : 'older') === true;
+}
+
+function allowsClockChange(
+  { clockJumps = 'wall', clockDriftPercent = 1, maxClockErrorMs }: Assumptions,
+  { driftPpm = 0, frozen = false, addWallMs = 0, addMonotonicMs = 0 }: ClockChange,
+): boolean {
+  if (maxClockErrorMs !== undefined || Math.abs(driftPpm) > clockDriftPercent * 10_000) return false;
+  if (frozen || addMonotonicMs !== 0) return clockJumps === 'any';
+  return addWallMs === 0 || clockJumps !== 'none';
+}

@@ -1,0 +1,125 @@
+/**
+ * The clients of a scheduled run. They keep the rules of simulated clients: one operation at a time, drawn from the answers so far, and
+ * a second request only after a redirect or with `mayAskAgain`. An answer arrives at once, or never.
+ */
+
+import { nodeId } from '../../core/machine/units.js';
+import type { StepOf } from '../scenario/schedule.js';
+import type { IdleClients } from '../workload/clients.js';
+import type { Client, Drawn } from '../workload/load.js';
+import { drawNode, performOperation } from '../workload/operation.js';
+
+export interface ScheduledClients<Request, Answer> {
+  /** False if the client cannot begin this operation now. */
+  begin(step: StepOf<'Begin'>): boolean;
+  /** Undefined if the client would not send this request to this node. */
+  ask(
+    step: StepOf<'Ask'>,
+  ): { readonly request: Request; readonly answered: (answer: Answer) => void } | undefined;
+  /** Lets the clients go on by themselves. */
+  release(): void;
+}
+
+interface Begun<Request> {
+  /** Its place in the history. */
+  readonly id: number;
+  readonly number: number;
+  readonly drawn: Drawn<unknown>;
+  readonly request: Request;
+  /** The nodes to which answers have sent the client, and which it has not asked since. */
+  readonly redirects: number[];
+  attempts: number;
+  isOpen: boolean;
+}
+
+export function scheduleClients<S, M, Q, A, D>({
+  run,
+  all,
+  finish,
+}: IdleClients<S, M, Q, A, D, unknown, A>): ScheduledClients<Q, A> {
+  const { world, load, settings } = run;
+  const { history, replies } = run.clients;
+  const operations = all.map((): Begun<Q>[] => []);
+  const insists = load.mayAskAgain && settings.giveUpChance === 0;
+  let lastUs = -1;
+  // Checkers take equal times as concurrent, but steps have an order.
+  const stamp = (): number => (lastUs = Math.max(lastUs + 1, world.nowUs));
+
+  const giveUp = (client: Client, operation: Begun<Q>): void => {
+    client.alias += 1;
+    operation.isOpen = false;
+  };
+  const begin = (step: StepOf<'Begin' | 'Ask'>): Begun<Q> | undefined => {
+    const [client, own, { number }] = [all[step.client - 1], operations[step.client - 1], step];
+    const last = own?.at(-1);
+    if (client === undefined || own === undefined || number <= (last?.number ?? 0)) return undefined;
+    if (last?.isOpen === true && insists && !(step.type === 'Begin' && step.givesUp)) return undefined;
+    const drawn = load.draw(client, number);
+    const request = load.toRequest(drawn, `${client.number}:${number}`);
+    if (step.type === 'Ask' && !mayGoTo(step.node, request, client)) return undefined;
+    if (last?.isOpen === true) giveUp(client, last);
+    const id = history.length;
+    client.asked?.push(id);
+    const asker = `${client.number}.${client.alias}`;
+    history.push({
+      id,
+      client: asker,
+      key: drawn.key,
+      input: drawn.input,
+      invokedAt: stamp(),
+      answeredAt: undefined,
+      output: undefined,
+    });
+    own.push({ id, number, drawn, request, redirects: [], attempts: 0, isOpen: true });
+    return own.at(-1);
+  };
+  const mayGoTo = (node: number, request: Q, client: Client): boolean =>
+    world.nodes.some(({ id }) => (load.node?.(request, client, id) ?? id) === node);
+  const hear = (client: Client, operation: Begun<Q>, node: number, answer: A): void => {
+    const { id, drawn, attempts } = operation;
+    const open = history[id];
+    if (!operation.isOpen || open === undefined) return;
+    const other = load.redirect?.(answer);
+    if (other !== undefined) return void operation.redirects.push(other);
+    const output = load.hear(drawn, answer, nodeId(node), client, attempts);
+    if (output === undefined) return load.mayAskAgain ? undefined : giveUp(client, operation);
+    history[id] = { ...open, answeredAt: stamp(), output };
+    replies?.set(id, { node, atUs: world.nowUs });
+    operation.isOpen = false;
+  };
+
+  return {
+    begin: (step) => begin(step) !== undefined,
+    ask(step) {
+      const client = all[step.client - 1];
+      const operation =
+        operations[step.client - 1]?.findLast(({ number }) => number === step.number) ?? begin(step);
+      if (client === undefined || operation === undefined) return undefined;
+      const { request, redirects } = operation;
+      if (redirects.includes(step.node)) redirects.splice(redirects.indexOf(step.node), 1);
+      else if ((operation.attempts === 0 || load.mayAskAgain) && mayGoTo(step.node, request, client))
+        operation.attempts += 1;
+      else return undefined;
+      return {
+        request,
+        answered: (answer) =>
+          step.answerLost === true ? undefined : hear(client, operation, step.node, answer),
+      };
+    },
+    release() {
+      all.forEach((client, i) => {
+        const last = operations[i]?.at(-1);
+        if (last?.isOpen !== true) return finish();
+        const { id, number, drawn } = last;
+        if (load.mayAskAgain)
+          return performOperation(
+            run,
+            { client, number, drawn, node: drawNode(world, client, number, 1), resumes: id },
+            finish,
+          );
+        giveUp(client, last);
+        finish();
+      });
+    },
+  };
+}

@@ -1,0 +1,169 @@
+/**
+ * Takes the steps of a schedule in a world, and then leaves the nodes and clients to the world for the calm.
+ *
+ * Whatever the list says, the run is one that could happen. A step that is not possible, or that the assumptions of the system rule out,
+ * is left out. A node without steps counts as paused: before it handles anything else, its overdue timer fires.
+ */
+
+import type { Assumptions } from '../faults/assumptions.js';
+import type { ScheduledStep, StepOf, StepSchedule } from '../scenario/schedule.js';
+import { countEffect } from '../world/fault-effects.js';
+import { callAt, nodeOf, setClock, type World } from '../world/world.js';
+import { allowsStep } from './assumptions.js';
+import type { ScheduledClients } from './clients.js';
+import { createMail, nearestMessage, type ChooseMessage } from './mail.js';
+import { nextEntropy, ScheduledNode } from './node.js';
+
+/** In `Report.felt`, this counts the steps that were not possible. */
+export const LEFT_OUT = 'step left out';
+
+/** How the shrinker steers and watches the run of a candidate. */
+export interface Trial {
+  readonly choose: ChooseMessage;
+  /** A timer step that comes too early is left out. By default it waits, and all later steps with it. */
+  readonly keepsTimes: boolean;
+  /** Gets the steps as they were taken. As a schedule, they give the same run. */
+  readonly taken: ScheduledStep[];
+  /** Gets the delivered messages, by the id of their step. */
+  readonly messages: Map<number, unknown>;
+}
+
+export const trials: WeakMap<StepSchedule, Trial> = new WeakMap();
+
+export interface ScheduleRules<Request, Answer> {
+  readonly assumes: Assumptions;
+  readonly typeOf: (message: unknown) => string;
+  readonly clients: ScheduledClients<Request, Answer> | undefined;
+  /** Called after the last step. */
+  readonly onEnd: () => void;
+}
+
+export function followSchedule<S, M, Q, A, D>(
+  world: World<S, M, Q, A, D>,
+  schedule: StepSchedule,
+  { assumes, typeOf, clients, onEnd }: ScheduleRules<Q, A>,
+): void {
+  type Node = ScheduledNode<S, M, Q, A, D>;
+  const { steps } = schedule;
+  const trial = trials.get(schedule);
+  const choose = trial?.choose ?? nearestMessage;
+  const endUs = Math.min((world.settings.calm?.atMs ?? 0) * 1_000, world.branchUs ?? Infinity);
+  const tickUs = (world.settings.host.timerTickMs ?? 0) * 1_000 || 1;
+  const mail = createMail(world.nodes.length, typeOf, assumes.linksKeepOrder === true);
+  const swapped = new Set<number>();
+  let lastId = steps.reduce((most, { id }) => Math.max(most, id), 0);
+  let currentId = 0;
+  let delayUs = 0;
+  const nodes = world.nodes.map(
+    (own) =>
+      new ScheduledNode(world, own, ({ to, messages }) => {
+        for (const message of messages) mail.send(own.id, to, message, currentId);
+      }),
+  );
+
+  const deliver = (node: Node, step: StepOf<'Deliver'>): boolean => {
+    const sent = choose(mail.deliverable(step), step);
+    if (sent === undefined) return false;
+    const { message, sentBy, place } = sent;
+    mail.deliver(step, sent);
+    trial?.messages.set(step.id, message);
+    if (sentBy !== step.sentBy || place !== step.place)
+      trial?.taken.splice(-1, 1, { ...step, sentBy, place });
+    node.receive({ type: 'MessageReceived', from: nodeOf(world, step.from).id, message: message as M }, step);
+    return true;
+  };
+  const perform = (node: Node, step: ScheduledStep): boolean => {
+    switch (step.type) {
+      case 'Deliver':
+        return deliver(node, step);
+      case 'Begin':
+        return clients?.begin(step) === true;
+      case 'Ask': {
+        const asked = clients?.ask(step);
+        if (asked !== undefined) node.ask(asked.request, asked.answered, step);
+        return asked !== undefined;
+      }
+      case 'Store':
+        return node.store(step.left);
+      case 'FailSync':
+        return node.failSync(step.lost, step);
+      case 'Read':
+        return node.finishRead(step.place, step.fails, step);
+      case 'Crash':
+        return node.crash(step.lost);
+      case 'Timer':
+        node.fireTimer(step);
+        return true;
+      case 'Sync':
+        node.sync(step.left, step);
+        return true;
+      case 'Start':
+        node.start(step.version ?? 0, step);
+        return true;
+      case 'SwapDisk':
+        swapped.add(step.node);
+        node.swapDisk(step.undone);
+        return true;
+      case 'Clock':
+        setClock(world, nodeOf(world, step.node), step);
+        return true;
+    }
+  };
+  const isPossible = (node: Node, step: ScheduledStep): boolean => {
+    if (!allowsStep(assumes, step, nodes.length, swapped)) return false;
+    if (step.type === 'Clock' || step.type === 'Begin') return true;
+    if (step.type === 'Start' || step.type === 'SwapDisk') return !node.isUp;
+    if (step.type === 'Timer') return node.dueUs <= world.nowUs;
+    return step.type === 'Sync' ? node.canSync : node.isUp;
+  };
+  const take = (node: Node, step: ScheduledStep): void => {
+    currentId = step.id;
+    // It is noted first, because the step that breaks a property throws.
+    trial?.taken.push(step);
+    if (isPossible(node, step) && perform(node, step)) return;
+    trial?.taken.pop();
+    countEffect(world.felt, LEFT_OUT);
+  };
+  const fireOverdueTimer = (node: Node, step: ScheduledStep): void => {
+    if (!('entropy' in step) || step.type === 'Timer' || step.waits === true) return;
+    if (Math.ceil(node.dueUs / tickUs) * tickUs >= world.nowUs || !isPossible(node, step)) return;
+    if (step.type === 'Deliver' && choose(mail.deliverable(step), step) === undefined) return;
+    lastId += 1;
+    take(node, {
+      id: lastId,
+      atUs: world.nowUs,
+      node: step.node,
+      type: 'Timer',
+      entropy: nextEntropy(step.entropy, 1 + lastId),
+    });
+  };
+
+  const goOn = (place: number): void => {
+    const step = steps[place];
+    if (step === undefined || step.atUs + delayUs >= endUs) return end(steps.length - place);
+    const node = nodes[step.node - 1] as Node;
+    let atUs = Math.max(world.nowUs, step.atUs + delayUs);
+    if (step.type === 'Timer' && trial?.keepsTimes !== true && node.dueUs > atUs && node.dueUs < endUs) {
+      delayUs += node.dueUs - atUs;
+      atUs = node.dueUs;
+    }
+    callAt(world, atUs, () => {
+      fireOverdueTimer(node, step);
+      take(node, atUs === step.atUs ? step : { ...step, atUs });
+      goOn(place + 1);
+    });
+  };
+  const end = (untaken: number): void => {
+    for (let i = 0; i < untaken; i += 1) countEffect(world.felt, LEFT_OUT);
+    onEnd();
+    // Before the calm, which starts the nodes that are down.
+    callAt(world, endUs - 1, () => {
+      for (const node of nodes) node.release();
+      clients?.release();
+    });
+  };
+  callAt(world, 0, () => {
+    for (const node of nodes) node.start(0);
+    goOn(0);
+  });
+}

@@ -1,0 +1,38 @@
+/** What shrinking may cost. It counts work and not time, so a busy machine gives the same result. */
+
+export interface Limits {
+  /** Candidates that are run at most. */
+  readonly maxRuns?: number;
+  /** Events that all candidates together may hand to machines. */
+  readonly maxWork?: number;
+  /** Asked before every run; for a limit on time. */
+  readonly shouldStop?: () => boolean;
+}
+
+export interface Budget {
+  readonly runs: number;
+  /** Counts one run with this work. */
+  spend(work: number): void;
+  isSpent(): boolean;
+  /** A budget that draws on this one, with a share of the work that is left. */
+  part(share: number): Budget;
+}
+
+/** The work of setting up a run. */
+const RUN_WORK = 10;
+
+export function createBudget({ maxRuns = Infinity, maxWork = Infinity, shouldStop }: Limits): Budget {
+  let [runs, spent] = [0, 0];
+  const upTo = (most: number): Budget => ({
+    get runs() {
+      return runs;
+    },
+    spend(work) {
+      runs += 1;
+      spent += RUN_WORK + work;
+    },
+    isSpent: () => runs >= maxRuns || spent >= most || shouldStop?.() === true,
+    part: (share) => upTo(spent + (most - spent) * share),
+  });
+  return upTo(maxWork);
+}

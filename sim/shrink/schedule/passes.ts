@@ -1,0 +1,213 @@
+/** The changes that make a schedule smaller, from coarse to fine. A pass divides its steps into at most `parts` parts. */
+
+import type { Scenario } from '../../scenario/scenario.js';
+import { isFault, type ScheduledStep } from '../../scenario/schedule.js';
+import type { Matching, Taken } from './trial.js';
+
+type Steps = readonly ScheduledStep[];
+type Edit = (steps: Steps, ids: ReadonlySet<number>) => Steps;
+
+export interface Attempt {
+  readonly matchings?: readonly Matching[];
+  readonly base?: Scenario;
+  /** The change is kept even if it needs a few more events. */
+  readonly isPlainer?: boolean;
+}
+
+export interface Search {
+  readonly best: Taken;
+  readonly sizes: readonly number[];
+  isOver(): boolean;
+  /** The steps become the best if they fail in the same way, and are no more. */
+  attempt(steps: Steps, how?: Attempt): boolean;
+  /** The next of a fixed series of numbers from [0, n). */
+  below(n: number): number;
+}
+
+const STRICT: Attempt = { matchings: ['strict'] };
+const LOOSE: Attempt = { matchings: ['loose'] };
+const PLAINER: Attempt = { matchings: ['content'], isPlainer: true };
+/** The time between two steps that have been pulled together. */
+const GAP_US = 1_000;
+
+export const PASSES: Readonly<Record<string, (search: Search, parts: number) => void>> = {
+  'an earlier end'(search) {
+    for (let less = search.best.steps.length >> 1; less > search.best.steps.length / 64; less >>= 1)
+      search.attempt(search.best.steps.slice(0, -less), STRICT);
+  },
+  'plainer steps'(search, parts) {
+    for (const field of ['waits', 'syncsLater', 'answerLost', 'bent'])
+      inChunks(search, (step) => field in step, parts / 2, withoutField(field), PLAINER);
+    for (const types of [['Begin', 'Store'], ['Clock']])
+      inChunks(search, ({ type }) => types.includes(type), parts / 2);
+  },
+  'plainer conditions'(search) {
+    for (const plainer of PLAINER_CONDITIONS) {
+      const base = plainer(search.best.base);
+      if (JSON.stringify(base) !== JSON.stringify(search.best.base))
+        search.attempt(search.best.steps, { ...PLAINER, base });
+    }
+  },
+  'a later beginning'(search, parts) {
+    const { steps } = search.best;
+    const count = Math.min(parts, 64, steps.length);
+    for (let part = count - 1; part > 0; part -= 1) {
+      const to = Math.floor((steps.length * part) / count);
+      if (search.attempt(withoutSpan(steps, 0, to), LOOSE) || search.attempt(steps.slice(to), LOOSE)) return;
+    }
+  },
+  'fewer operations': (search, parts) =>
+    inChunks(search, (step) => 'client' in step, parts, withoutOperations),
+  'fewer faults': (search, parts) => inChunks(search, isFault, parts / 2),
+  // Heartbeats, repetitions and late acknowledgements.
+  'fewer steps whose messages nobody gets'(search, parts) {
+    const kindOf = (step: ScheduledStep): string =>
+      step.type === 'Deliver' ? `a ${step.message}` : step.type;
+    for (const kind of new Set(search.best.steps.filter(({ type }) => type !== 'Start').map(kindOf))) {
+      const senders = new Set(search.best.steps.map((step) => step.type === 'Deliver' && step.sentBy));
+      inChunks(search, (step) => kindOf(step) === kind && !senders.has(step.id), parts / 4, without, STRICT);
+    }
+  },
+  'fewer nodes'(search, parts) {
+    for (const nodes of search.sizes.toSorted((a, b) => a - b))
+      for (let i = 0; i < Math.min(parts, 64) && nodes < search.best.base.nodes; i += 1) {
+        const kept = shuffledNodes(search).slice(0, nodes);
+        if (i % 2 === 0) kept.sort((a, b) => a - b);
+        search.attempt(renamed(search.best.steps, kept), { ...LOOSE, base: { ...search.best.base, nodes } });
+      }
+    for (let id = 1; id <= search.best.base.nodes; id += 1)
+      inChunks(search, ({ node, type }) => node === id && type !== 'Start', parts / 4);
+  },
+  'fewer steps': (search, parts) =>
+    inChunks(search, ({ type }) => type !== 'Start' || parts >= search.best.steps.length, parts),
+  // Timers that were due meanwhile can then go.
+  'less waiting': (search, parts) =>
+    inChunks(
+      search,
+      ({ atUs }, i, steps) => atUs - (steps[i - 1]?.atUs ?? 0) > GAP_US,
+      parts / 2,
+      withoutWaits,
+    ),
+};
+
+const PLAINER_CONDITIONS: readonly ((base: Scenario) => Scenario)[] = [
+  (base) => ({ ...base, clocks: { ...base.clocks, maxDriftPpm: 0 } }),
+  (base) => ({ ...base, clocks: { ...base.clocks, maxWallOffsetMs: 0 } }),
+  (base) => ({ ...base, host: { turnUs: base.host.turnUs, restartMs: base.host.restartMs } }),
+  (base) => ({ ...base, calm: { ...base.calm, heal: 'all' } }),
+];
+
+/** Edits all chosen steps, then halves of them, and so on. Later steps go first, because less must be computed again. */
+function inChunks(
+  search: Search,
+  isChosen: (step: ScheduledStep, place: number, steps: Steps) => boolean,
+  parts: number,
+  edit: Edit = without,
+  how: Attempt = {},
+): void {
+  const chosen = (): readonly number[] => search.best.steps.filter(isChosen).map(({ id }) => id);
+  for (let size = chosen().length; size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
+    const ids = chosen();
+    if (ids.length / size > parts) return;
+    for (let to = ids.length; to > 0 && !search.isOver(); to -= size) {
+      const chunk = new Set(ids.slice(Math.max(0, to - size), to));
+      if (search.best.steps.some(({ id }) => chunk.has(id)))
+        search.attempt(edit(search.best.steps, chunk), how);
+    }
+  }
+}
+
+function without(steps: Steps, ids: ReadonlySet<number>): Steps {
+  return steps.filter(({ id }) => !ids.has(id));
+}
+
+/** Removes all requests of the chosen steps' operations. */
+function withoutOperations(steps: Steps, ids: ReadonlySet<number>): Steps {
+  const nameOf = (step: ScheduledStep): string | number =>
+    'client' in step ? `${step.client}:${step.number}` : step.id;
+  const names = new Set(steps.filter(({ id }) => ids.has(id)).map(nameOf));
+  return steps.filter((step) => !names.has(nameOf(step)));
+}
+
+function withoutField(field: string): Edit {
+  return (steps, ids) =>
+    steps.map((step) =>
+      ids.has(step.id)
+        ? (Object.fromEntries(
+            Object.entries(step).filter(([name]) => name !== field),
+          ) as unknown as ScheduledStep)
+        : step,
+    );
+}
+
+function withoutWaits(steps: Steps, ids: ReadonlySet<number>): Steps {
+  let savedUs = 0;
+  return steps.map((step, i) => {
+    if (ids.has(step.id)) savedUs += Math.max(0, step.atUs - (steps[i - 1]?.atUs ?? 0) - GAP_US);
+    return savedUs === 0 ? step : { ...step, atUs: step.atUs - savedUs };
+  });
+}
+
+/** Removes these steps and their time. Restarts stay, so that later steps find their nodes up. */
+function withoutSpan(steps: Steps, from: number, to: number): Steps {
+  const ids = new Set(steps.slice(from, to + 1).map(({ id }) => id));
+  return withoutWaits(
+    steps.filter(({ type }, i) => i < from || i >= to || type === 'Start'),
+    ids,
+  );
+}
+
+function shuffledNodes(search: Search): number[] {
+  const nodes: number[] = [];
+  for (let id = 1; id <= search.best.base.nodes; id += 1) nodes.splice(search.below(id), 0, id);
+  return nodes;
+}
+
+/** Only the steps of these nodes, which get the numbers 1, 2, … */
+function renamed(steps: Steps, nodes: readonly number[]): Steps {
+  const nameOf = (node: number): number => nodes.indexOf(node) + 1;
+  return steps
+    .map((step): ScheduledStep => ({
+      ...step,
+      node: nameOf(step.node),
+      ...('from' in step && { from: nameOf(step.from) }),
+    }))
+    .filter((step) => step.node > 0 && (!('from' in step) || step.from > 0));
+}
+
+/** Tries one random change, to get out of a local minimum. */
+export function shake(search: Search): void {
+  const { steps } = search.best;
+  const from = search.below(steps.length);
+  const first = steps[from];
+  if (first === undefined) return;
+  const length = 1 + search.below(1 + (steps.length >> search.below(6)));
+  const to = from + length;
+  const isInside = (i: number): boolean => i >= from && i < to;
+  const changes: readonly (() => Steps)[] = [
+    () => steps.filter(({ type }, i) => !isInside(i) || type === 'Start'),
+    () => withoutSpan(steps, from, to),
+    () => steps.toSpliced(from, 1).toSpliced(search.below(steps.length), 1),
+    () =>
+      steps.filter(
+        (step, i) =>
+          !isInside(i) || (step.node !== first.node && !('from' in step && step.from === first.node)),
+      ),
+    // Newer messages.
+    () => steps.map((step, i) => (isInside(i) && step.type === 'Deliver' ? { ...step, sentBy: -1 } : step)),
+    // One step moves.
+    () => {
+      const rest = steps.toSpliced(from, 1);
+      const place = Math.max(0, Math.min(rest.length, search.below(2) === 0 ? to : from - length));
+      return rest.toSpliced(place, 0, { ...first, atUs: rest[place - 1]?.atUs ?? 0 });
+    },
+    // After a cut, other nodes have the roles.
+    () =>
+      withoutSpan(
+        [...steps.slice(0, to), ...renamed(steps.slice(to), shuffledNodes(search))],
+        search.below(2) * from,
+        to,
+      ),
+  ];
+  search.attempt(changes[search.below(changes.length)]?.() ?? steps, search.below(5) === 0 ? STRICT : LOOSE);
+}

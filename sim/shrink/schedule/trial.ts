@@ -1,0 +1,126 @@
+/** Runs a candidate schedule: its steps, and where the failure needs it, the calm. */
+
+import type { Scenario } from '../../scenario/scenario.js';
+import type { ScheduledStep } from '../../scenario/schedule.js';
+import { trials, type Trial } from '../../schedule/follow.js';
+import { namedMessage, nearestMessage, type ChooseMessage, type Sent } from '../../schedule/mail.js';
+import { isSameData } from '../../system/log-views.js';
+import type { AnySystem } from '../../system/system.js';
+import type { Failure } from '../../world/world.js';
+import type { Budget } from '../budget.js';
+import { createMemoRun, type Memo } from './memo.js';
+import { openRun } from './open-run.js';
+
+/**
+ * How a delivery finds its message. `strict` takes only the one that it names. `loose` otherwise takes the newest of the same link and
+ * type, and waits for timers. `content` looks for an equal message first.
+ */
+export type Matching = 'strict' | 'loose' | 'content';
+
+export interface Candidate {
+  /** All of the scenario but its steps, and the time of its calm. */
+  readonly base: Scenario;
+  readonly steps: readonly ScheduledStep[];
+  readonly messages: ReadonlyMap<number, unknown>;
+  readonly memo: Memo;
+}
+
+/** A candidate with its steps as they were taken. */
+export interface Taken extends Candidate {
+  readonly events: number;
+  readonly operations: number;
+  readonly unanswered: number;
+  /** What a step has broken. */
+  readonly broken: Failure | undefined;
+  /** Judges the history. */
+  readonly judge: () => Failure | undefined;
+}
+
+export interface Trials {
+  takeSteps(candidate: Candidate, matching: Matching): Taken | undefined;
+  /** Runs the steps, and at most so much of the calm. */
+  takeCalm(
+    taken: Candidate,
+    limitMs: number,
+  ): { readonly isOver: boolean; readonly tookMs: number; readonly failure: Failure | undefined };
+}
+
+/** The scenario of steps that were taken. By default the calm begins right after them. */
+export function scenarioOf(
+  { base, steps }: Pick<Candidate, 'base' | 'steps'>,
+  atMs = Math.floor(((steps.at(-1)?.atUs ?? 0) + 1) / 1_000) + 1,
+): Scenario & Required<Pick<Scenario, 'schedule'>> {
+  return { ...base, calm: { ...base.calm, atMs }, minimumMs: atMs, schedule: { steps } };
+}
+
+/** @param endMs no step comes later. */
+export function createTrials(system: AnySystem, budget: Budget, endMs: number): Trials {
+  return {
+    takeSteps(candidate, matching) {
+      const { base } = candidate;
+      const scenario = scenarioOf(candidate, endMs);
+      const choose = {
+        strict: namedMessage,
+        loose: nearestMessage,
+        content: equalMessage(candidate, base.network.inOrder),
+      }[matching];
+      const trial: Trial = { choose, keepsTimes: matching === 'strict', taken: [], messages: new Map() };
+      trials.set(scenario.schedule, trial);
+      const run = createMemoRun(candidate.memo, base.nodes);
+      try {
+        const { world, hooks, advance } = openRun(system, scenario, run.wrap);
+        advance(endMs * 1_000 - 2);
+        const { asked, answered } = hooks.operations();
+        return {
+          base,
+          steps: trial.taken,
+          messages: trial.messages,
+          memo: run.memo,
+          events: world.events,
+          operations: asked,
+          unanswered: asked - answered,
+          broken: world.failure,
+          judge: () => hooks.judge().failure,
+        };
+      } catch {
+        // An unchecked machine has thrown. That is another failure than the one that is shrunk.
+        return undefined;
+      } finally {
+        budget.spend(run.work);
+      }
+    },
+    takeCalm(taken, limitMs) {
+      const scenario = scenarioOf(taken);
+      const { atMs } = scenario.calm;
+      const run = createMemoRun(taken.memo, scenario.nodes);
+      try {
+        const { world, advance, report } = openRun(system, scenario, run.wrap);
+        const isOver = advance((atMs + limitMs) * 1_000);
+        return { isOver, tookMs: world.nowUs / 1_000 - atMs, failure: isOver ? report().failure : undefined };
+      } catch {
+        return { isOver: true, tookMs: 0, failure: undefined };
+      } finally {
+        budget.spend(run.work);
+      }
+    },
+  };
+}
+
+/** A message is compared with at most so many newer ones of its link and type. */
+const MAX_COMPARED = 200;
+
+/** On a link that keeps the order, a delivery rules out all older messages. So there the oldest equal one is taken. */
+function equalMessage({ messages }: Candidate, inOrder: boolean): ChooseMessage {
+  return (sent, step) => {
+    const isEqual = ({ message }: Sent): boolean => isSameData(message, messages.get(step.id));
+    const named = namedMessage(sent, step);
+    if (named !== undefined && isEqual(named)) return named;
+    const recent = sent.slice(-MAX_COMPARED);
+    const isNew = (each: Sent): boolean => !each.isDelivered && isEqual(each);
+    return (
+      (inOrder ? recent.find(isNew) : recent.findLast(isNew)) ??
+      recent.findLast(isEqual) ??
+      nearestMessage(sent, step)
+    );
+  };
+}

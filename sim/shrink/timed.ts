@@ -1,0 +1,124 @@
+/** Shrinks the timed faults and the operations of a scenario. Every candidate is a whole simulation. */
+
+import type { Decision, Scenario } from '../scenario/scenario.js';
+import { operationsOf, pinFaults } from '../system/pin.js';
+import { runSystem } from '../system/run.js';
+import type { System } from '../system/system.js';
+import type { Budget } from './budget.js';
+import { isSameFailure, shrink, type Shrunk, type ShrinkOptions } from './shrink.js';
+import { sizeOf } from './size.js';
+import type { Found } from './steps.js';
+
+export function shrinkTimed<Settings, S, M, Q, A, D>(
+  system: System<Settings, S, M, Q, A, D>,
+  pinned: Scenario<Settings>,
+  failure: Found,
+  options: ShrinkOptions<Settings>,
+  budget: Budget,
+): Shrunk<Settings> | undefined {
+  const quick =
+    system.uncheckedMachineOf &&
+    shrinkQuickly({ ...system, machineOf: system.uncheckedMachineOf }, pinned, failure, options, budget);
+  const confirmed = quick && failureOf(system, quick.scenario);
+  if (quick === undefined || confirmed === undefined || !isSameFailure(failure, confirmed))
+    return shrinkWith(system, pinned, options, budget);
+  return {
+    ...quick,
+    failure: confirmed,
+    before: { ...sizeOf(pinned, failure), operations: quick.before.operations },
+    size: sizeOf(quick.scenario, confirmed),
+  };
+}
+
+/** A stalled run costs its whole calm, so candidates get this part of it. */
+const PART_OF_CALM = 6;
+
+/** Shrinks with cheaper runs. They may mislead, so the result must be confirmed. Undefined when they do not show the failure. */
+function shrinkQuickly<Settings, S, M, Q, A, D>(
+  system: System<Settings, S, M, Q, A, D>,
+  scenario: Scenario<Settings>,
+  failure: Found,
+  options: ShrinkOptions<Settings>,
+  budget: Budget,
+): Shrunk<Settings> | undefined {
+  const { limitMs } = scenario.calm;
+  const withLimit = (of: Scenario<Settings>, ms: number): Scenario<Settings> => ({
+    ...of,
+    calm: { ...of.calm, limitMs: ms },
+  });
+  const short = withLimit(scenario, Math.ceil(limitMs / PART_OF_CALM));
+  if (failureOf(system, short)?.property !== failure.property) return undefined;
+  const shrunk = shrinkWith(system, short, options, budget);
+  return shrunk && { ...shrunk, scenario: withLimit(shrunk.scenario, limitMs) };
+}
+
+function shrinkWith<Settings, S, M, Q, A, D>(
+  system: System<Settings, S, M, Q, A, D>,
+  scenario: Scenario<Settings>,
+  options: ShrinkOptions<Settings>,
+  budget: Budget,
+): Shrunk<Settings> | undefined {
+  const { smaller, sizes, allows, paceMs } = system;
+  return shrink(scenario, (candidate) => failureOf(system, candidate, budget), {
+    fates: (candidate) => fatesOf(system, candidate),
+    operationsOf: (candidate) => operationsOf(system, candidate),
+    ...(paceMs && drawnAs(system, scenario)),
+    ...(smaller && { smaller }),
+    ...(sizes && { sizes }),
+    ...(allows && { allows }),
+    ...(paceMs && { paceMs: paceMs(scenario.settings) }),
+    ...options,
+    maxRuns: Infinity,
+    shouldStop: () => budget.isSpent(),
+  });
+}
+
+/** The storm of the scenario's seed, unless the scenario was made in another way. Only its faults are taken. */
+function drawnAs<Settings, S, M, Q, A, D>(
+  system: System<Settings, S, M, Q, A, D>,
+  scenario: Scenario<Settings>,
+): Pick<ShrinkOptions<Settings>, 'drawn'> {
+  const textOf = ({ nodes, settings, network, workload, calm }: Scenario<Settings>): string =>
+    JSON.stringify([nodes, settings, network, workload, calm.atMs]);
+  const storm = system.storm(scenario.seed);
+  if (textOf(storm) !== textOf(scenario)) return {};
+  return {
+    drawn: {
+      scenario: { ...scenario, faults: storm.faults },
+      pin: (candidate) => pinFaults(system, candidate),
+    },
+  };
+}
+
+/** A run that throws does not say how many events it had. */
+const THROWN_WORK = 100;
+
+/** How a scenario fails; undefined when it does not. What a run throws is a failure like any other. */
+export function failureOf<Settings, S, M, Q, A, D>(
+  system: System<Settings, S, M, Q, A, D>,
+  scenario: Scenario<Settings>,
+  budget?: Budget,
+): Found | undefined {
+  try {
+    const { failure, events } = runSystem(system, scenario);
+    budget?.spend(events);
+    return failure === undefined ? undefined : { ...failure, events };
+  } catch (error) {
+    budget?.spend(THROWN_WORK);
+    return { property: 'the run threw', detail: String(error), atUs: scenario.calm.atMs * 1_000 };
+  }
+}
+
+/** What became of every message of a run, as decisions that would make it so again. */
+export function fatesOf<Settings, S, M, Q, A, D>(
+  system: System<Settings, S, M, Q, A, D>,
+  scenario: Scenario<Settings>,
+): readonly Decision[] {
+  const fates: Decision[] = [];
+  try {
+    runSystem(system, scenario, { onFate: (fate) => fates.push(fate) });
+  } catch {
+    // What was heard until then is what there is; the failure itself is told by `failureOf`.
+  }
+  return fates;
+}
