@@ -97,13 +97,13 @@ export function shrinkingOf({
   return { from: from.join(', ') || 'no events', unfinished };
 }
 
-function shrinkFor(
+export function shrinkFor(
   { shrinkSeconds: seconds = Infinity, shrinkRuns }: ExplainOptions,
   system: AnySystem,
   scenario: Scenario,
   name: string,
 ): Shrunk<unknown> | undefined {
-  if (process.stderr.isTTY) process.stderr.write(`shrinking ${name}.json\n`);
+  if (process.stderr.isTTY) process.stderr.write(`shrinking ${name}\n`);
   const deadline = performance.now() + seconds * 1_000;
   return shrinkRun(system, scenario, {
     ...(shrinkRuns !== undefined && { maxRuns: shrinkRuns }),

@@ -72,7 +72,8 @@ export async function runSweep(system: AnySystem, options: SweepOptions): Promis
     options.onResult?.(result);
     if (failure !== undefined)
       options.onFinding?.({ failure, report: result.report, scenario: scenario() }, place);
-    isOver ||= (failure?.verdict === 'invalid' && !keepGoing) || realMs() >= seconds * 1_000;
+    isOver ||=
+      (failure?.verdict === 'invalid' && !keepGoing) || performance.now() - startedAt >= seconds * 1_000;
     if (file !== undefined && realMs() - savedAt > SAVE_EVERY_MS) {
       savedAt = realMs();
       saveSweep(file, reportNow());

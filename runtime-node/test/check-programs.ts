@@ -7,7 +7,6 @@ import type { AnySystem } from '../../sim/system/system.js';
 import { narrowSystem } from '../sweep/load-system.js';
 import { validateOptions } from './options.js';
 import { gapsOf, sweepInTest } from './sweep.js';
-import { callingFiles } from './system-source.js';
 
 /** The options of `check`. */
 export interface CheckOptions {
@@ -24,14 +23,14 @@ export interface CheckOptions {
 }
 
 /**
- * Like `check` of `wavetank/test`, for programs only. It also rejects when the first seed gives two different runs, and when a goal of
+ * Like `check` of `wavetank/test`, for programs only, and without writing files. It also rejects when the first seed gives two different runs, and when a goal of
  * `sometimes` was never reached, however few the seeds are. Programs without any check pass if they do not throw.
  */
 export async function check(plain: ProcessSystem, options: CheckOptions = {}): Promise<void> {
   const { seeds = 100, from = 1, shrinkRuns = 300 } = options;
   validateOptions({ seeds });
   const system = narrowSystem(plain as unknown as AnySystem, options);
-  const test = { system, options: { ...options, shrinkRuns }, callers: callingFiles() };
+  const test = { system, options: { ...options, shrinkRuns } };
   const swept = await sweepInTest(test, {
     passes: ({ report }) => report.verdict === 'valid',
     onResult({ report }) {

@@ -8,7 +8,7 @@ import { pinFaults } from '../../sim/system/pin.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { inOwnTask } from '../support/own-task.js';
 import { printable } from '../support/terminal.js';
-import { explainFailure, reportRun } from '../sweep/explain.js';
+import { explainFailure, reportRun, shrinkFor, shrinkingOf } from '../sweep/explain.js';
 import { nameOf, scenarioText, type Finding } from '../sweep/failure-files.js';
 import { DEFAULT_PROFILE } from '../sweep/load-system.js';
 import { againByFile, type Tried } from '../sweep/reproduce.js';
@@ -22,33 +22,19 @@ const MAX_NAMES = 20;
 export interface Test {
   readonly system: AnySystem;
   readonly options: CheckOptions & { readonly shrinkRuns?: number };
-  /** The user's files from which it was called. */
-  readonly callers: readonly string[];
+  /** The user's files from which it was called. Without them, a failure leaves no files. */
+  readonly callers?: readonly string[];
 }
 
 /** @param saved the file that has the scenario already. Then nothing is shrunk or written. */
 export async function errorOf(test: Test, finding: Finding, saved?: string): Promise<Error> {
   const { system, options } = test;
-  const { failure, scenario } = finding;
+  const { failure } = finding;
   const run = `${saved ?? `seed ${failure.seed}`} of "${system.name}"`;
   if (failure.verdict !== 'invalid')
     return new Error(printable(`${run} has no verdict: ${failure.property}: ${failure.detail}`));
 
-  const file = await findSystemFile(test.callers, finding);
-  const tried = {
-    profile: DEFAULT_PROFILE,
-    variant: options.variant,
-    ...(file !== undefined && { system: file }),
-  };
-  const told = await inOwnTask(() =>
-    saved === undefined
-      ? explain(test, finding, tried)
-      : {
-          ...reportRun(failure, scenario, system),
-          commands: [{ label: 'again', command: againByFile(saved, failure, tried) }],
-        },
-  );
-  const report = file === undefined ? { ...told, commands: askingForFile(told.commands) } : told;
+  const report = await reportFor(test, finding, saved);
   const error = new Error(
     printable(`${run} breaks "${report.property}"\n\n${failureText(report, options.verbose)}\n`),
   );
@@ -56,8 +42,25 @@ export async function errorOf(test: Test, finding: Finding, saved?: string): Pro
   return Object.defineProperty(error, 'report', { value: report });
 }
 
-function explain({ system, options }: Test, finding: Finding, tried: Tried): FailureReport {
-  const again = { label: 'again', command: `WAVETANK_SEED=${finding.failure.seed} npm test` };
+async function reportFor(test: Test, finding: Finding, saved: string | undefined): Promise<FailureReport> {
+  const { system, options, callers } = test;
+  if (callers === undefined) return inOwnTask(() => withoutFiles(test, finding));
+  const file = await findSystemFile(callers, finding);
+  const tried = {
+    profile: DEFAULT_PROFILE,
+    variant: options.variant,
+    ...(file !== undefined && { system: file }),
+  };
+  const report = await inOwnTask(() => {
+    if (saved === undefined) return withFiles(test, finding, tried);
+    const commands = [{ label: 'again', command: againByFile(saved, finding.failure, tried) }];
+    return { ...reportRun(finding.failure, finding.scenario, system), commands };
+  });
+  return file === undefined ? { ...report, commands: askingForFile(report.commands) } : report;
+}
+
+function withFiles(test: Test, finding: Finding, tried: Tried): FailureReport {
+  const { system, options } = test;
   const scenario = pinFaults(system, finding.scenario);
   try {
     const { report, name } = explainFailure(
@@ -69,17 +72,34 @@ function explain({ system, options }: Test, finding: Finding, tried: Tried): Fai
     const keep = { label: 'keep', command: `copy ${name}.json, and give its path to check as \`scenario\`` };
     return {
       ...report,
-      commands: [again, ...report.commands.filter(({ label }) => label !== 'again'), keep],
+      commands: [againOf(finding), ...report.commands.filter(({ label }) => label !== 'again'), keep],
     };
   } catch (error) {
     const { syscall, message } = error as NodeJS.ErrnoException;
     if (syscall === undefined) throw error;
     // A folder that cannot be written must not hide the failure.
-    return {
-      ...reportRun(finding.failure, scenario, system),
-      commands: [again, { label: 'files', command: `none: ${message}` }],
-    };
+    const report = withoutFiles(test, finding);
+    return { ...report, commands: [...report.commands, { label: 'files', command: `none: ${message}` }] };
   }
+}
+
+function withoutFiles({ system, options }: Test, finding: Finding): FailureReport {
+  const scenario = pinFaults(system, finding.scenario);
+  const shrunk = shrinkFor(
+    { ...options, profile: DEFAULT_PROFILE },
+    system,
+    scenario,
+    `seed ${scenario.seed}`,
+  );
+  return {
+    ...reportRun(finding.failure, shrunk?.scenario ?? scenario, system),
+    ...(shrunk && { shrinking: shrinkingOf(shrunk) }),
+    commands: [againOf(finding)],
+  };
+}
+
+function againOf({ failure }: Finding): ReportCommand {
+  return { label: 'again', command: `WAVETANK_SEED=${failure.seed} npm test` };
 }
 
 function askingForFile(commands: readonly ReportCommand[]): readonly ReportCommand[] {

@@ -33,6 +33,7 @@ const GUIDES: readonly (readonly [guide: string, before: string | undefined])[] 
   ['runtime-node/docs/security.md', undefined],
   ['core/docs/architecture.md', undefined],
   ['sim/docs/simulator.md', undefined],
+  ['sim/docs/testing.md', undefined],
   ['sim/docs/own-machine.md', undefined],
   ['sim/docs/programs.md', undefined],
   ['sim/docs/workloads.md', undefined],

@@ -147,6 +147,8 @@ function writeTools(folder: string, base: number): void {
     npx:
       '#!/bin/sh\ntool="$1"; shift\ncase "$tool" in\n' +
       `wavetank) exec ${node} ${main} "$@" ;;\n` +
+      // The links in the folder lead to the whole checkout.
+      `vitest) exec ${node} node_modules/vitest/vitest.mjs "$@" --exclude '*/*/**' ;;\n` +
       `tsc) exec ${node} ${JSON.stringify(TSC)} "$@" ;;\n` +
       `*) echo "npx $tool is not in the guides' workplace" >&2; exit 1 ;;\nesac\n`,
     npm: `#!/bin/sh\n[ "$1" = pack ] && { PATH="\${PATH#*:}"; exec npm "$@"; }\n[ "$*" = start ] || { echo "npm $* is not in the guides' workplace" >&2; exit 1; }\nexec ${node} ${main} up --client-port ${base}\n`,

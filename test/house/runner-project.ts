@@ -37,7 +37,7 @@ export const system = defineSystem({
     start: () => ({ state: { counts: new Map([['all', 0]]) }, effects: [] }),
     step(before, { events }) {
       const state = structuredClone(before);
-      const effects = events.filter(({ type }) => type === 'Requested').map(({ token }) => {
+      const effects = events.filter(({ type }) => type === 'RequestReceived').map(({ token }) => {
         state.counts.set('all', state.counts.get('all') + 1);
         return { type: 'Reply', token, answer: state.counts.get('all') };
       });

@@ -1,29 +1,61 @@
 import { readFileSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
-import { APPLICATION, EXAMPLES } from '../../runtime-node/cli/sim/new-files.js';
+import { expect, it } from 'vitest';
+import {
+  APPLICATION,
+  EXAMPLES,
+  PROGRAMS_EXAMPLE,
+  projectFiles,
+  type Example,
+} from '../../runtime-node/cli/sim/new-files.js';
 import { openWorkplace } from '../guides/workplace.js';
 import { long } from '../tiers.js';
 
-// The applications have their own tests, in `test/sim/entities/applications.long.test.ts`.
-describe.each(Object.keys(EXAMPLES).filter((name) => name !== APPLICATION))('the example %s', (name) => {
-  const source = readFileSync(new URL(`../../runtime-node/examples/${name}.ts`, import.meta.url), 'utf8');
+it.each(Object.keys(EXAMPLES).filter((name) => name !== APPLICATION))(
+  'the example %s has fewer than 100 lines',
+  (name) => {
+    const source = readFileSync(new URL(`../../runtime-node/examples/${name}.ts`, import.meta.url), 'utf8');
 
-  it('has fewer than 100 lines', () => {
     expect(source.split('\n').length).toBeLessThan(100);
-  });
+  },
+);
 
+/** The application gets the bug that the guide plants. */
+function planted(source: string): string {
+  return source.replace('boolean = false', 'boolean = true').replace(' && message.result.value', '');
+}
+
+/** From the seed to the last step. */
+function storyIn(output: string): string | undefined {
+  return /^seed +\d+\nbroken .*?(?=^again )/ms.exec(output)?.[0];
+}
+
+for (const example of [...Object.keys(EXAMPLES), PROGRAMS_EXAMPLE] as Example[]) {
   long.it(
-    'fails within 100 seeds, and passes the same scenario without its planted bug',
+    `the test of a new ${example} finds its planted bug, with the seed and story of the command`,
     async ({ onTestFinished }) => {
       const { save, run, close } = await openWorkplace();
       onTestFinished(close);
-      save('service.ts', source);
+      const sources = Object.entries(projectFiles('new', example, '*')).filter(([name]) =>
+        name.endsWith('.ts'),
+      );
+      // Shrinking a cluster of programs twice would take minutes.
+      const [module, option, flag] =
+        example === PROGRAMS_EXAMPLE
+          ? ['system', 'shrinkSeconds: 0,', '--shrink-seconds 0']
+          : ['service', '', ''];
+      for (const [name, text] of sources) save(name, planted(text).replace('{ seeds:', `{ ${option} seeds:`));
 
-      const planted = await run('wavetank sim --system service.ts --seeds 100 --jobs 1 --json');
-      save('service.ts', source.replace('boolean = true', 'boolean = false'));
-      const fixed = await run('wavetank sim --system service.ts --scenario wavetank-failure-*.json --json');
+      const test = await run(`npx vitest run ${module}.test.ts`);
+      for (const [name, text] of sources) save(name, text);
+      const fixed = await run(
+        `wavetank sim --scenario ${/^look +npx wavetank view (.*)$/m.exec(test.output)?.[1]}`,
+      );
+      for (const [name, text] of sources) save(name, planted(text));
+      const sim = await run(`wavetank sim --system ${module}.ts --seeds 100 --jobs 1 ${flag}`);
 
-      expect([planted, fixed].map(({ output }) => JSON.parse(output).verdict)).toEqual(['invalid', 'valid']);
+      expect([test.code, sim.code, fixed.code], test.output + fixed.output).toEqual([1, 1, 0]);
+      expect(storyIn(sim.output)).toBeDefined();
+      expect(storyIn(test.output)).toBe(storyIn(sim.output));
     },
   );
-});
+}

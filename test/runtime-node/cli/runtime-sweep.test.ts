@@ -13,6 +13,7 @@ it.each([
     { from: 50, seeds: 1 },
     { from: 1, seeds: 1 },
   ],
+  [{ seconds: 100 }, { seconds: 20 }],
   [{ report: 'r.json' }, { report: 'r.json.runtime' }],
 ])('the runtime has one seed for every fiftieth of the store: %j', (flags, expected) => {
   expect(runtimeFlagsOf({ ...SWEEP, ...flags })).toMatchObject({ system: 'wavetank:runtime', ...expected });
@@ -45,4 +46,19 @@ long.it('the default sweep runs the runtime, or says why it cannot', async ({ on
     code: 0,
     output: expect.stringContaining('log files are not checked, because esbuild'),
   });
+});
+
+long.it('a sweep with a time reports the seeds that it ran, without a gap', async ({ onTestFinished }) => {
+  const { run, close } = await openWorkplace();
+  onTestFinished(close);
+
+  const report = JSON.parse((await run('wavetank sim --seconds 1 --profile calm --jobs 2 --json')).output);
+  const inShards = await run('wavetank sim --seconds 1 --shard 1/2');
+
+  expect(report).toMatchObject({
+    verdict: 'valid',
+    count: report.seeds,
+    done: [{ from: 1, count: report.seeds }],
+  });
+  expect(inShards).toEqual({ code: 2, output: expect.stringContaining('need --seeds') });
 });

@@ -48,6 +48,9 @@ await build({
     chunkFileNames: 'part-[name].cjs',
     dynamicImportInCjs: false,
     comments: { legal: true, annotation: false, jsdoc: false },
+    // In Jest's context each access to a global is a call into Node.
+    intro:
+      'var { Array, DataView, Int32Array, JSON, Map, Math, Number, Object, Reflect, Set, String, Symbol, Uint8Array } = globalThis;',
     topLevelVar: true,
   },
 });
