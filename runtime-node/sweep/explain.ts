@@ -89,12 +89,17 @@ export function reportRun(
 const NOT_REPEATED = 'a second run does not fail. Look for state that outlives a run';
 
 export function shrinkingOf({
-  before: { operations, faults, events },
+  before: { operations, faults, events = 0 },
+  size,
   unfinished,
 }: Shrunk<unknown>): Shrinking {
-  const counts = Object.entries({ event: events ?? 0, operation: operations, fault: faults });
+  const counts = Object.entries({
+    event: events > (size.events ?? 0) ? events : 0,
+    operation: operations,
+    fault: faults,
+  });
   const from = counts.flatMap(([noun, count]) => (count === 0 ? [] : many(count, noun)));
-  return { from: from.join(', ') || 'no events', unfinished };
+  return { from: from.join(', ') || many(events, 'event'), unfinished };
 }
 
 export function shrinkFor(

@@ -29,13 +29,15 @@ export function exchangeStory(timeline: Timeline, facts: RunFacts, fromUs: numbe
     )
     .sort((a, b) => a - b)
     .slice(-FAULT_ROWS);
-  const lastOfHosts = (timeline.subject.names ?? []).flatMap((name) =>
-    steps.filter(({ who }) => who === name).slice(-STEPS.ofHost),
-  );
+  const lastOfHosts = (timeline.subject.names ?? [])
+    .filter((_, i) => timeline.subject.background?.includes(i + 1) !== true)
+    .flatMap((name) => steps.filter(({ who }) => who === name).slice(-STEPS.ofHost));
+  const senders = new Set(steps.slice(-STEPS.atEnd).flatMap(({ sentIn = [] }) => sentIn));
   const told = steps.filter(
     (step, place) =>
       steps.length <= MAX_STEPS ||
       place >= steps.length - STEPS.atEnd ||
+      senders.has(step.place) ||
       lastOfHosts.includes(step) ||
       places.some((at) => place >= at - STEPS.beforeFault && place < at + STEPS.afterFault),
   );

@@ -5,20 +5,30 @@ import type { Timeline } from '../trace/timeline.js';
 import type { RunFacts } from './facts.js';
 import { faultStory } from './fault-entries.js';
 import { CHOSEN_STEPS, counted, MAX_STEPS, type Entry, type Story } from './rows.js';
+import { valuesIn } from './weights.js';
 
 export function narratedStory(timeline: Timeline, facts: RunFacts, { steps }: Narration): Story {
   const [headline = ''] = timeline.trace.header.failure?.detail.split('\n', 1) ?? [];
   const last = steps.at(-1);
+  const words = new Set(valuesIn(headline));
+  const isNamed = (who: string): boolean =>
+    headline.includes(who) || valuesIn(who).some((word) => words.has(word));
+  const suspects = new Set([...new Set(steps.map(({ who }) => who))].filter(isNamed));
+  const own = new Set(
+    steps.flatMap(({ who, step = 0 }) =>
+      (suspects.size === 0 ? who === last?.who : suspects.has(who)) ? step : [],
+    ),
+  );
   const named = steps
-    .filter(({ who }) => who === last?.who || headline.includes(who))
+    .filter(({ step = -1, sentIn = -1 }) => own.has(step) || own.has(sentIn))
     .slice(-CHOSEN_STEPS / 2);
   const told = steps.filter(
     (step, i) => steps.length <= MAX_STEPS || i >= steps.length - CHOSEN_STEPS / 2 || named.includes(step),
   );
   const endUs = facts.stall === undefined ? (last?.atUs ?? 0) : Infinity;
   const faults = faultStory(timeline, facts, { focusUs: last?.atUs ?? 0, endUs });
-  const entries = told.map(({ atUs, atMs, line, isOfNode, sentIn, who, parts }): Entry => ({
-    ...(isOfNode && { step: line }),
+  const entries = told.map(({ atUs, atMs, line, step, sentIn, who, parts }): Entry => ({
+    ...(step !== undefined && { step, line }),
     ...(sentIn !== undefined && { sentIn: [sentIn] }),
     atUs,
     atMs,

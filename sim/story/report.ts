@@ -116,10 +116,11 @@ function storyOf({ timeline, facts }: WatchedRun, untilUs: number): Story {
 
 function sizeOf({ timeline, facts: { narration, strikes } }: WatchedRun): string {
   const { nodes, subject, moments, trace } = timeline;
-  const faults = strikes.length === 0 ? '' : `, ${many(strikes.length, 'fault')}`;
+  const count = strikes.length + (narration?.steps.filter(({ step }) => step === undefined).length ?? 0);
+  const faults = count === 0 ? '' : `, ${many(count, 'fault')}`;
   const members = many(nodes.length, subject.names === undefined ? 'node' : 'host');
   if (narration !== undefined)
-    return `${many(narration.steps.length, 'step')}${nodes.length > 1 ? ` on ${members}` : ''}${faults}`;
+    return `${many(narration.steps.filter(({ step }) => step !== undefined).length, 'step')}${nodes.length > 1 ? ` on ${members}` : ''}${faults}`;
   const calmUs = trace.header.scenario.calm.atMs * 1_000;
   const calm = moments.filter(({ line }) => line.at >= calmUs).length;
   const after = calm === 0 || calm === moments.length ? '' : ` (${calm} in the calm)`;

@@ -2,11 +2,13 @@
 
 /** A step, a fault, or a remark between steps. */
 export interface StoryRow {
-  /** The line of the trace; absent for what is no step of a node. */
+  /** Absent for a fault or a remark. */
   readonly step?: number;
+  /** Its line in the trace, where that is not `step`: entities count their own steps. */
+  readonly line?: number;
   /** The line in which the step's write became durable, if this row tells that too. */
   readonly syncStep?: number;
-  /** The lines that sent the messages which this step got. */
+  /** The steps that sent the messages which this step got. */
   readonly sentIn?: readonly number[];
   readonly atMs: number;
   /** A node, a host, an entity or an effect; `FAULT` for a fault, and empty for a remark. */

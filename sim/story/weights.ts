@@ -156,7 +156,7 @@ function namedValues(timeline: Timeline, steps: readonly StoryStep[], focus: Foc
 }
 
 /** Words with a digit and three characters or more, such as `2004` or `c1:7`. Smaller numbers mean too many things. */
-function valuesIn(text: string): readonly string[] {
+export function valuesIn(text: string): readonly string[] {
   const words = text.match(/\w+(?:[:./-]\w+)*/g) ?? [];
   return [...new Set(words.filter((word) => word.length >= 3 && /\d/.test(word)))];
 }

@@ -16,9 +16,9 @@ export interface NarratedStep {
   readonly atMs: number;
   /** How many lines the trace had by then. */
   readonly line: number;
-  /** False for what happens between the steps of nodes. */
-  readonly isOfNode: boolean;
-  /** The line that sent its message. */
+  /** Counts from 1; undefined for a fault. */
+  readonly step: number | undefined;
+  /** The step that sent its message. */
   readonly sentIn: number | undefined;
   readonly who: string;
   /** Called only for the steps that are shown. */

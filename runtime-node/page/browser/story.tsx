@@ -19,6 +19,8 @@ export function Story({ rows, n }: { readonly rows: readonly StoryRow[]; readonl
   const lanes = [...new Set(rows.map(({ who }) => who))].filter((who) => who !== '' && who !== FAULT).sort();
   const placeOf = (line: number): number =>
     rows.findIndex(({ step, syncStep }) => step === line || syncStep === line);
+  const isSelected = ({ step, line = step, syncStep }: StoryRow): boolean => line === n || syncStep === n;
+  const selected = rows.findIndex(isSelected);
   const items = (): readonly HTMLElement[] => Array.from(list.current?.children ?? []) as HTMLElement[];
 
   useLayoutEffect(() => {
@@ -31,7 +33,7 @@ export function Story({ rows, n }: { readonly rows: readonly StoryRow[]; readonl
 
   // A story opens at its start. Later it follows the selection, without moving the page.
   useLayoutEffect(() => {
-    const row = lastN.current === n ? undefined : items()[placeOf(n)];
+    const row = lastN.current === n ? undefined : items()[selected];
     lastN.current = n;
     if (row === undefined || box.current === null) return;
     const { scrollTop, clientHeight } = box.current;
@@ -44,7 +46,6 @@ export function Story({ rows, n }: { readonly rows: readonly StoryRow[]; readonl
   const x = (who: string = ''): string => percent(lanes.indexOf(who) + 0.5, lanes.length);
   const y = (place: number): number => (tops[place] ?? 0) + DOT_Y;
   const colour = (who: string): string => `term-${(lanes.indexOf(who) + 1) % COLOURS}`;
-  const selected = placeOf(n);
   return (
     <div class="story" ref={box} role="group" aria-label="Story" tabIndex={0}>
       <div style={{ '--lanes': `min(18%, ${lanes.length * LANE}px)` }}>
@@ -55,7 +56,7 @@ export function Story({ rows, n }: { readonly rows: readonly StoryRow[]; readonl
           {rows.flatMap(({ who, sentIn = [] }, place) =>
             sentIn
               .map(placeOf)
-              .filter((from) => from >= 0)
+              .filter((from) => from >= 0 && who !== FAULT)
               .map((from) => (
                 <line
                   class={place === selected || from === selected ? 'cause' : 'arrow'}
@@ -75,7 +76,7 @@ export function Story({ rows, n }: { readonly rows: readonly StoryRow[]; readonl
         </svg>
         <ol ref={list}>
           {rows.map((row, place) => (
-            <Row row={row} colour={colour(row.who)} isSelected={place === selected} />
+            <Row row={row} colour={colour(row.who)} isSelected={isSelected(row)} />
           ))}
         </ol>
       </div>
@@ -86,6 +87,7 @@ export function Story({ rows, n }: { readonly rows: readonly StoryRow[]; readonl
 function Row({
   row: {
     step,
+    line = step,
     atMs,
     who,
     parts: [what, ...results],
@@ -111,10 +113,10 @@ function Row({
   );
   return (
     <li>
-      {step === undefined ? (
+      {line === undefined ? (
         <div>{cells}</div>
       ) : (
-        <button aria-current={isSelected ? 'step' : undefined} onClick={() => goTo({ n: step })}>
+        <button aria-current={isSelected ? 'step' : undefined} onClick={() => goTo({ n: line })}>
           {cells}
         </button>
       )}

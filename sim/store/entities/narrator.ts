@@ -35,7 +35,10 @@ export function createNarrator(
   const origins = new Map<string, number>();
   const arrived = new Set<string>();
   /** Idempotency keys are long, so they are numbered. */
-  const keys = new Map<string, number>();
+  const calls = new Map<string, { readonly name: string; readonly origin: number | undefined }>();
+  /** By effect and input: the last step that called it. */
+  const callers = new Map<string, number>();
+  let count = 0;
   const timeOf = (now: number): number => fasterTime(now, speedUp) - EPOCH_MS;
 
   const add = (
@@ -49,7 +52,7 @@ export function createNarrator(
       atUs,
       atMs: now === undefined ? Math.floor(atUs / usPerMs) * speedUp : timeOf(now),
       line: listener.line(),
-      isOfNode: now !== undefined,
+      step: who === FAULT ? undefined : (count += 1),
       sentIn,
       who,
       parts: () => parts().map(withTypesInFront),
@@ -112,9 +115,21 @@ export function createNarrator(
     ];
   }
 
-  function tellAttempt({ input, key }: FakeAttempt): string {
-    if (!keys.has(key)) keys.set(key, keys.size + 1);
-    return `${showPlain(input)} with key ${keys.get(key)}`;
+  function addAttempt(
+    who: string,
+    { effect, input, key }: FakeAttempt,
+    parts: (what: string) => readonly string[],
+  ): void {
+    const call = calls.get(key) ?? {
+      name: `key ${calls.size + 1}`,
+      origin: callers.get(`${effect} ${utf8Text(input)}`),
+    };
+    calls.set(key, call);
+    const tell = (): readonly string[] =>
+      parts(`${showPlain(input)} with ${call.name} (step ${call.origin})`).map((part) =>
+        part.replaceAll(key, call.name),
+      );
+    add(who, undefined, tell, call.origin);
   }
 
   function waits(): readonly string[] {
@@ -142,7 +157,9 @@ export function createNarrator(
       const { envelope, error } = record;
       if (envelope !== undefined && error === '')
         arrived.add(`${envelope.from} ${envelope.id} ${envelope.kind}`);
-      for (const item of sentBy(before, record)) origins.set(nameOf(key, item), listener.line());
+      for (const item of sentBy(before, record)) origins.set(nameOf(key, item), count + 1);
+      for (const { kind, to, message } of sentBy(before, record))
+        if (kind === 'effect') callers.set(`${to} ${utf8Text(message)}`, count + 1);
       add(
         describeEntityKey(key),
         record.now,
@@ -151,12 +168,10 @@ export function createNarrator(
       );
     },
     attempted: (attempt, number, fault) =>
-      add(FAULT, undefined, () => [
-        `attempt ${number} of ${attempt.effect} ${tellAttempt(attempt)} ${fault}`,
-      ]),
+      addAttempt(FAULT, attempt, (what) => [`attempt ${number} of ${attempt.effect} ${what} ${fault}`]),
     received: (attempt, before, after, outcome) =>
-      add(attempt.effect, undefined, () => [
-        tellAttempt(attempt),
+      addAttempt(attempt.effect, attempt, (what) => [
+        what,
         ...tellChanges(before, after),
         typeof outcome === 'string' ? `fails: ${outcome}` : `answers ${showPlain(outcome)}`,
       ]),
