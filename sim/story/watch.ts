@@ -1,5 +1,6 @@
 /** Runs a scenario and keeps all that its story needs. The same run can give the lines of its trace. */
 
+import type { Persist } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import type { ListenedContext, Narration } from '../system/narration.js';
@@ -41,7 +42,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
   const lines: TraceLine[] = [];
   const moments: Moment[] = [];
   const strikes: InjectedFault[] = [];
-  const unsynced = new Map<number, readonly { readonly write: number; readonly n: number }[]>();
+  const unsynced = new Map<number, readonly { readonly effect: Persist<unknown>; readonly n: number }[]>();
   const lostWrites = new Map<number, readonly number[]>();
   const plain = marksVariant ? followPlainSystem(system, scenario, () => lines.length) : undefined;
   const seen: { hooks?: Hooks; world?: AnyWorld; narration?: Narration; thrown?: RunFacts['thrown'] } = {};
@@ -53,8 +54,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
     moments.push({ line, before: moments[(own.at(-1) ?? 0) - 1]?.after, after, events, effects });
     own.push(n);
     for (const effect of effects)
-      if (effect.type === 'Persist')
-        unsynced.set(node, [...(unsynced.get(node) ?? []), { write: effect.write, n }]);
+      if (effect.type === 'Persist') unsynced.set(node, [...(unsynced.get(node) ?? []), { effect, n }]);
   }
 
   function observer(nowUs: () => number): Hooks['observer'] {
@@ -71,8 +71,10 @@ export function watchRun<Settings, S, M, Q, A, D>(
         add(step.state, turn.events, step.effects);
       },
       synced(node, writes) {
-        const durable = writes.at(-1)?.write ?? -1;
-        unsynced.set(node, unsynced.get(node)?.filter(({ write }) => write > durable) ?? []);
+        // A crash may leave only a part of a write.
+        const isWhole = ({ write, changes }: Persist<unknown>): boolean =>
+          writes.some((one) => one.write === write && one.changes.length === changes.length);
+        unsynced.set(node, unsynced.get(node)?.filter(({ effect }) => !isWhole(effect)) ?? []);
       },
       crashed(node) {
         writer.crashed(node);

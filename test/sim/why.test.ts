@@ -37,7 +37,7 @@ it('the probability jumps when the fault strikes, long before the failure shows'
   const { jump, cause } = explain(crashed);
 
   expect(jump?.[0].atUs).toBe(102_000);
-  expect(cause).toContain('one.kept: -1 → 1001');
+  expect(cause).toContain('kept: -1 → 1001');
   expect(cause).toContain('node 2 crashes and is down for 10 ms, when node 2 gets Keep');
 });
 

@@ -75,7 +75,7 @@ export function Story({ rows, n }: { readonly rows: readonly StoryRow[]; readonl
           )}
         </svg>
         <ol ref={list}>
-          {rows.map((row, place) => (
+          {rows.map((row) => (
             <Row row={row} colour={colour(row.who)} isSelected={isSelected(row)} />
           ))}
         </ol>

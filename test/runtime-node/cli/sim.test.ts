@@ -186,12 +186,20 @@ describe('wavetank sim', () => {
     const sweep = ['sim', '--system', file, '--from', '3', '--seeds', '1', '--recheck', '100'];
 
     const { exitCode, output } = await wavetank(...sweep);
-    const again = commandIn(/^reproduce {2}npx wavetank (.*)$/m.exec(output)?.[1]);
+    const again = commandIn(/^again +npx wavetank (.*)$/m.exec(output)?.[1]);
 
     expect(exitCode).toBe(1);
     expect(output).toContain('broken     the same run twice');
     expect(output).toMatch(/input \d+ is another in the second run: node [12] at \d+ ms is given/);
-    expect(again).toEqual(['sim', '--seed', '3', '--recheck', '100', '--system', file]);
+    expect(again).toEqual([
+      'sim',
+      '--scenario',
+      'wavetank-failure-3.json',
+      '--recheck',
+      '100',
+      '--system',
+      file,
+    ]);
     expect(await wavetank(...again)).toMatchObject({ exitCode: 1 });
   });
 

@@ -46,7 +46,7 @@ it('the workers of a sweep run the variant, and its report and trace record it',
   const plain = await wavetank(`${sweep} --report plain.json`);
 
   expect([hot.code, plain.code]).toEqual([1, 0]);
-  expect(hot.text).toMatch(/^reproduce .* --system lamp.mjs --variant hot$/m);
+  expect(hot.text).toMatch(/^again .* --system lamp.mjs --variant hot$/m);
   expect((await wavetank('replay wavetank-failure-1.jsonl')).text).toMatch(/^variant +hot$[^]*^matches/m);
   expect((await wavetank(`${sweep} --report hot.json --resume`)).text).toContain('its variant is hot');
   expect((await wavetank('merge hot.json plain.json')).text).toContain('its variant is not set');

@@ -99,7 +99,7 @@ it('a failure without the cluster is shrunk and replays, with the line of the ha
     '--shrink-seconds',
     '5',
   );
-  const trace = /wavetank-failure-\d+\.jsonl/.exec(stdout)?.[0] ?? '';
+  const trace = /wavetank-failure-\d+-small\.jsonl/.exec(stdout)?.[0] ?? '';
 
   expect(stdout).toMatch(/service\.ts:\d+/);
   expect(run('replay', trace).stdout).toContain('bit for bit');
@@ -109,7 +109,7 @@ it('a story without the cluster tells how the states change, and nothing of thei
   const edit = ['!(message.result.ok && message.result.value)', '!message.result.ok'] as const;
   const { stdout } = await sweep('bank', [edit], '--profile', 'no-cluster', '--shrink-seconds', '1');
 
-  expect(stdout).toMatch(/\["account\/id-\d"\]\.balance: \d+ → \d+/);
+  expect(stdout).toMatch(/account "id-\d" .* balance: \d+ → \d+/);
   expect(stdout).not.toContain('__kahuna');
 });
 

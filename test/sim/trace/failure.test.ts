@@ -34,7 +34,7 @@ it('has the steps, the members and the commands that show more', () => {
   const told = tellFailure(timelineTo(n), 'a.jsonl').join('\n');
 
   expect(told).toContain(`${n} `);
-  expect(told).toMatch(/client request \d+: set /);
+  expect(told).toMatch(/is asked set /);
   expect(told).toMatch(/up: 1, 2, 3.*; down: none/);
   expect(told).toMatch(/group 1: voters 1, 2, 3.*; led by node \d in term \d/);
   expect(told).toContain(`npx wavetank replay a.jsonl --why ${n}`);

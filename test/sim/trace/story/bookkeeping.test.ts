@@ -37,11 +37,10 @@ const machine: Machine<State, never, number, number, { round: number }> = {
   },
 };
 
-it('a story leaves out write numbers, waiting output and waiting requests, but not a field that is stored', () => {
+it('a story leaves out write numbers and what waits for a write, but not a field that is stored', () => {
   const system = systemOf({ initial: {} }, { machine: () => machine });
 
-  const { run, text } = storyOf(system, quiet(system, [100, 200]));
+  const { run } = storyOf(system, quiet(system, [100, 200]));
 
-  expect(run).toContain('client request 1: 1001; round: 0 → 1; after the sync reply 1: 0\n');
-  expect(text).toContain('bookkeeping: written, held, asked, synced');
+  expect(run).toContain('is asked 1001; round: 0 → 1; syncs all; answers 0\n');
 });

@@ -40,10 +40,8 @@ describe('where a story leads', () => {
 
     const { focus, run, text } = storyOf(system, quiet(system, [100, 200, 300]));
 
-    expect(focus).toMatch(
-      /^ +\d+ +201.000 ms {2}node 1 {2}the wrong answer: client request 2: 1002;.* reply 2: -1/,
-    );
-    expect(text).toContain(`replay a.jsonl --why ${parseInt(focus)}\n`);
+    expect(focus).toMatch(/^201 ms node 1 is asked 1002;.* answers -1.* \^ the wrong answer/);
+    expect(text).toMatch(/^left out +\d+ steps after the marked one/m);
     expect(run).not.toContain('1003');
   });
 
@@ -54,9 +52,7 @@ describe('where a story leads', () => {
       ],
     });
 
-    expect(storyOf(system, quiet(system, [100, 200])).focus).toMatch(
-      /202.000 ms {2}node 2 {2}the last step: gets Copy/,
-    );
+    expect(storyOf(system, quiet(system, [100, 200])).focus).toMatch(/202 ms node 2 gets Copy/);
   });
 
   it('to the step after which the nodes never agree again', () => {
@@ -64,12 +60,13 @@ describe('where a story leads', () => {
       properties: ({ eventually }: Makers<State, never>) => [eventually('level', isLevel)],
     });
 
-    const { focus, run } = storyOf(system, quiet(system, [100, 200, 300], { faults: [isolation] }));
+    const { focus, run, report } = storyOf(system, quiet(system, [100, 200, 300], { faults: [isolation] }));
 
-    expect(focus).toMatch(
-      /201.000 ms {2}node 1 {2}what must hold in the end never holds again.* to 2, 3 \(lost\)/,
-    );
-    expect(run).toContain('one.log: [1001] → [1001, 1003]');
+    expect(focus).toMatch(/201 ms node 1 .* to 2, 3 \(lost\) \^ what must hold in the end never holds again/);
+    expect(run).toContain('log: [1001] → [1001, 1003]');
+    expect(run).toMatch(/1300 ms +the calm begins.*\n13\d\d ms node/);
+    expect(report.detail.join()).toContain('not yet: level');
+    expect(report.waits.join()).toContain('node 3 repeats: timer Tick');
   });
 
   it('to the last start of a silent node, and the request that it does not answer', () => {
@@ -82,17 +79,16 @@ describe('where a story leads', () => {
     const scenario = quiet(system, [100], { faults: [crash] });
     const workload = { ...scenario.workload, clients: 3, finalRequests: 'answers and reads' } as const;
 
-    const { focus, run } = storyOf(system, {
+    const { focus, run, text } = storyOf(system, {
       ...scenario,
       workload,
       calm: { ...scenario.calm, limitMs: 20_000 },
     });
 
-    const start =
-      /node 2 {2}a request that is never answered; the node last started in line (\d+): client request 1/.exec(
-        focus,
-      );
-    expect(run).toMatch(new RegExp(` ${start?.[1]} +60.000 ms {2}node 2 {2}restarts .*isLate: false → true`));
+    expect(focus).toMatch(/node 2 is asked \d+ \^ this request is never answered/);
+    expect(run).toMatch(/60 ms node 2 restarts .*isLate: false → true/);
+    expect(text).toMatch(/node 2 has not answered \d+ \(step \d+\)/);
+    expect(text).toMatch(/node 1 has been idle for \d+ ms, since step \d+, and has no timer/);
   });
 });
 
@@ -104,7 +100,7 @@ describe('what a story tells', () => {
     const { run } = storyWith(isolation);
 
     expect(run).toMatch(
-      /150.000 ms {2}FAULT +node 3 is cut off from the other nodes, for 100 ms; lost meanwhile: 1 Copy\n[^]*250.000 ms {2}FAULT +no longer/,
+      /150 ms FAULT +node 3 is cut off from the other nodes, for 100 ms; lost meanwhile: 1 Copy\n[^]*250 ms FAULT +no longer/,
     );
   });
 
@@ -114,19 +110,16 @@ describe('what a story tells', () => {
     const { run } = storyWith({ type: 'Crash', atMs: 0, untilMs: 10, target: { node: 2 }, atStep });
 
     expect(run).toMatch(
-      /202.000 ms {2}FAULT +node 2 crashes and is down for 10 ms, when node 2 gets Copy for the 2nd time/,
+      /202 ms FAULT +node 2 crashes and is down for 10 ms, when node 2 gets Copy for the 2nd time/,
     );
-    expect(run).toMatch(
-      /212.000 ms {2}node 2 {2}restarts with nothing on its disk; one.log: \[1001, 1002\] → \[\]/,
-    );
+    expect(run).toMatch(/212 ms node 2 restarts with nothing on its disk; log: \[1001, 1002\] → \[\]/);
   });
 
   it('a message that is overtaken', () => {
     const { run } = storyWith({ type: 'SlowLink', atMs: 100, untilMs: 110, from: 1, to: 2, delayMs: 150 });
 
-    expect(run).toContain('to 2 (takes 151 ms), 3');
     expect(run).toMatch(
-      /value: 1001\} from 1 \(overtaken by a later one, sent 151 ms ago in line \d+\); one.log: \[1002\] → \[1002, 1001\]/,
+      /value: 1001\} from 1 \(step \d+, overtaken by a later one, sent 151 ms ago\); log: \[1002\] → \[1002, 1001\]/,
     );
   });
 
@@ -135,18 +128,17 @@ describe('what a story tells', () => {
 
     const { run } = storyWith({ type: 'Squall', atMs: 100, untilMs: 110, ...chances });
 
-    expect(run).toMatch(/\(a second copy, sent 1 ms ago in line \d+\); one.log: \[1001\] → \[1001, 1001\]/);
+    expect(run).toMatch(/\(step \d+, a second copy, sent 1 ms ago\); log: \[1001\] → \[1001, 1001\]/);
   });
 
-  it('the same step of several nodes once', () => {
-    expect(storyWith().run).toMatch(/102.000 ms {2}nodes 2, 3 {2}gets Copy/);
-  });
+  it('every step of a short run once, and which step sent a message', () => {
+    const { rows } = storyWith().report;
+    const asked = rows.find(({ parts }) => parts[0] === 'is asked 1001')?.step ?? 0;
 
-  it('no timers, clock readings and counters of heartbeats, but how many steps had only those', () => {
-    const { run, text } = storyWith();
-
-    expect(run).not.toMatch(/Tick|beats|heardAt/);
-    expect(text).toMatch(/only bookkeeping: \d\d;\s+bookkeeping: .*one.beats/);
+    expect(rows.map(({ step }) => step)).toEqual(Array.from({ length: 52 }, (_, i) => i + 4));
+    expect(
+      rows.filter(({ sentIn }) => sentIn?.includes(asked)).map(({ who, parts }) => `${who} ${parts[0]}`),
+    ).toEqual([2, 3].map((node) => `node ${node} gets Copy {value: 1001} from 1 (step ${asked})`));
   });
 
   it('a timer by its name, and of a restart neither its timers nor the name of the new run', () => {
@@ -160,8 +152,8 @@ describe('what a story tells', () => {
 
     const { run } = storyOf(timed, quiet(timed, [100], { faults: [crash] }));
 
-    expect(run).toContain('node 1  restarts with nothing on its disk\n');
-    expect(run).toContain('80.000 ms  node 1  timer "lease"; one.isOver: false → true\n');
+    expect(run).toContain('node 1 restarts with nothing on its disk\n');
+    expect(run).toContain('80 ms node 1 timer "lease"; isOver: false → true\n');
   });
 
   it('what timers change, where nothing is asked or written', () => {
@@ -171,7 +163,7 @@ describe('what a story tells', () => {
       ],
     });
 
-    expect(storyOf(counting, quiet(counting, [])).focus).toContain('one.beats: 8 → 9');
+    expect(storyOf(counting, quiet(counting, [])).focus).toContain('beats: 8 → 9');
   });
 
   it('a step that changes nothing, if its message is lost without a fault', () => {
@@ -186,12 +178,14 @@ describe('what a story tells', () => {
 
     const { run } = storyOf(pinging, quiet(pinging, [100], { interventions }));
 
-    expect(run.match(/node \d {2}starts.*/g)).toEqual([
-      expect.stringMatching(/^node 2 .*Ping.* to 3 \(lost\)/),
+    expect(run.match(/node \d starts.*/g)).toEqual([
+      'node 1 starts; sends Ping to 3',
+      'node 2 starts; sends Ping to 3 (lost)',
+      'node 3 starts; sends Ping to 3',
     ]);
   });
 
-  it('states and messages in the words of the author', () => {
+  it('states and messages in the words of the author, and the fields that those lack', () => {
     const described = systemOf(copier(1_002), {
       describe: {
         state: ({ actors }: State) => `${actors.one.log.length} long`,
@@ -199,8 +193,8 @@ describe('what a story tells', () => {
       },
     });
 
-    expect(storyOf(described, quiet(described, [100, 200])).run).toContain(
-      'gets copy of 1001 from 1; is now 1 long\n',
+    expect(storyOf(described, quiet(described, [100, 200])).run).toMatch(
+      /gets copy of 1001 from 1 \(step \d+\); is now 1 long; heardAt: [^;]*\n/,
     );
   });
 
@@ -209,7 +203,7 @@ describe('what a story tells', () => {
     const scenario = quiet(system, [100, 200, 300], { calm });
     const stories = [1, 2, 3].map((seed) => storyOf(system, { ...scenario, seed }).run);
 
-    expect(stories.join('\n')).toMatch(/50.000 ms {2}FAULT +the faults end, but node \d stays \w+/);
+    expect(stories.join('\n')).toMatch(/50 ms +the calm begins: the faults end, but node \d stays \w+/);
   });
 });
 
@@ -224,11 +218,11 @@ it('a long run has a short story, which keeps an early step that undoes somethin
   });
   const askedMs = Array.from({ length: 150 }, (_, i) => 10 * i);
 
-  const { rows, run, text } = storyOf(system, quiet(system, askedMs));
+  const { report, run, text } = storyOf(system, quiet(system, askedMs));
 
-  expect(rows.length).toBeLessThan(100);
-  expect(run).toContain('one.log: loses [18] 1019');
-  expect(run).toContain('reply 150: -1');
+  expect(report.rows).toHaveLength(40);
+  expect(run).toContain('log: loses [18] 1019');
+  expect(run).toContain('answers -1');
   expect(run).not.toContain('beats');
-  expect(text).toMatch(/steps that matter less: \d{3}/);
+  expect(text).toMatch(/^left out +\d{3} steps/m);
 });

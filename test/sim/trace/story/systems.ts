@@ -1,18 +1,10 @@
 /** Small systems and quiet scenarios, for stories that a test can predict. */
 
 import { createMachine, type Actor } from '../../../../core/index.js';
-import {
-  buildTimeline,
-  defineSystem,
-  formatTrace,
-  parseTrace,
-  recordSystem,
-  subjectOf,
-  tellFailure,
-  type Definition,
-  type Scenario,
-  type System,
-} from '../../../../sim/index.js';
+import { defineSystem, type Definition, type Scenario, type System } from '../../../../sim/index.js';
+import { failureText } from '../../../../sim/story/report-text.js';
+import { reportFailure, type FailureReport } from '../../../../sim/story/report.js';
+import type { WatchOptions } from '../../../../sim/story/watch.js';
 
 export interface Note {
   readonly to: 'one';
@@ -78,16 +70,18 @@ export function quiet<Settings>(
   };
 }
 
-/** The story of a run, with every step on one line. */
+/** `run` has every step on one line. `focus` is the marked step, or the last. */
 export function storyOf<Settings, S, M, Q, A, D>(
   system: System<Settings, S, M, Q, A, D>,
   scenario: Scenario<Settings>,
-): { readonly rows: readonly string[]; readonly text: string; readonly focus: string; readonly run: string } {
-  const { report, lines } = recordSystem(system, scenario);
-  const about = { version: 'test', about: 'a test', scenario, failure: report.failure ?? null };
-  const timeline = buildTimeline(parseTrace(formatTrace(about, lines)), subjectOf(system));
-  const rows = tellFailure(timeline, 'a.jsonl', system);
-  const text = rows.join('\n').replaceAll(/\n {32}/g, ' ');
-  const run = /in order of time\n([^]*?)\n(left out|\nmembers)/.exec(text)?.[1] ?? '';
-  return { rows, text, focus: text.split('\n')[1] ?? '', run };
+  options?: WatchOptions,
+): { readonly report: FailureReport; readonly text: string; readonly focus: string; readonly run: string } {
+  const report = reportFailure(system, scenario, options);
+  if (report === undefined) throw new Error('the scenario does not fail');
+  const lines = report.rows.map(
+    ({ atMs, who, parts, mark }) =>
+      `${atMs} ms ${who} ${parts.join('; ')}${mark === undefined ? '' : ` ^ ${mark}`}\n`,
+  );
+  const focus = lines.find((line) => line.includes(' ^ ')) ?? lines.at(-1) ?? '';
+  return { report, text: failureText(report), focus, run: lines.join('') };
 }
