@@ -8,6 +8,9 @@ import { INTERVENTION_SHAPES, type Intervention } from '../scenario/intervention
 import type { Fault, Scenario } from '../scenario/scenario.js';
 import type { RecordShape, Shape } from '../scenario/shape.js';
 
+const FIXED_STEPS =
+  'This run is a fixed list of steps, so it takes no faults or requests. Leave out a step instead, or open the run that was not shrunk.';
+
 const NODE_ACTIONS = [
   'Crash',
   'Isolate',
@@ -21,13 +24,15 @@ const NODE_ACTIONS = [
 
 export type NodeAction = (typeof NODE_ACTIONS)[number];
 
-/** `atUs` is the last moment that stays as it is. Only a `Lose` names the time at which its message was sent. */
+/** `atUs` is the last moment that stays as it is. A `Lose` names the time at which its message was sent, and a `Skip` that of its step. */
 export type Action =
   | Intervention
   | { readonly type: NodeAction; readonly atUs: number; readonly node: number }
   | { readonly type: 'Cut'; readonly atUs: number; readonly node: number; readonly other: number }
   /** Ends the fault at this place of the scenario. */
   | { readonly type: 'End'; readonly atUs: number; readonly fault: number }
+  /** Leaves the step with this id out of the schedule. */
+  | { readonly type: 'Skip'; readonly atUs: number; readonly step: number }
   /** Begins the calm, so that the run ends and is judged. No client has begun more than `operations` by then. */
   | { readonly type: 'Finish'; readonly atUs: number; readonly operations?: number };
 
@@ -36,10 +41,13 @@ export type Intent<Timed = Action> = Timed extends unknown ? Omit<Timed, 'atUs'>
 
 /** When an action takes effect. Faults begin at whole milliseconds. */
 export function effectiveUs({ type, atUs }: Action): number {
-  return type === 'Lose' ? atUs : (Math.floor(atUs / 1_000) + 1) * 1_000;
+  return type === 'Lose' || type === 'Skip' ? atUs : (Math.floor(atUs / 1_000) + 1) * 1_000;
 }
 
+/** @throws Error for an action that would do nothing in this kind of scenario. */
 export function withAction(scenario: Scenario, action: Action): Scenario {
+  if (action.type === 'Skip') return withoutStep(scenario, action.step);
+  if (scenario.schedule !== undefined) throw new Error(FIXED_STEPS);
   const { faults, calm, workload, interventions = [] } = scenario;
   const atMs = effectiveUs(action) / 1_000;
   const window = { atMs, untilMs: calm.atMs };
@@ -86,6 +94,15 @@ export function withAction(scenario: Scenario, action: Action): Scenario {
   }
 }
 
+function withoutStep(scenario: Scenario, step: number): Scenario {
+  const { schedule } = scenario;
+  if (schedule?.steps.some(({ id }) => id === step) !== true)
+    throw new Error(
+      `This run has no step with the id ${step} to leave out. Was the link made for another run?`,
+    );
+  return { ...scenario, schedule: { ...schedule, steps: schedule.steps.filter(({ id }) => id !== step) } };
+}
+
 function shapeOf(type: string, fields: RecordShape['fields']): RecordShape {
   const about = 'Copy the whole link.';
   return {
@@ -110,6 +127,7 @@ export const ACTIONS_SHAPE: Shape = {
       ...INTERVENTION_SHAPES,
       ...Object.fromEntries(NODE_ACTIONS.map((type) => [type, shapeOf(type, { node })])),
       Cut: shapeOf('Cut', { node, other: node }),
+      Skip: shapeOf('Skip', { step: count('A step of the schedule, by its id.', 1) }),
       End: shapeOf('End', { fault: count('A fault, by its place from 0.') }),
       Finish: shapeOf('Finish', { operations: count('Operations of each client.') }),
     },

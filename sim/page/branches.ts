@@ -40,11 +40,12 @@ export function createBranches(opened: Opened, isOpenEnded: boolean): Branches {
   return { opened, isOpenEnded, all: [shown], shown, compared: undefined };
 }
 
-/** An action in the past makes a new branch without the later actions. A lost message keeps them, so that it is the only difference. */
+/** An action in the past makes a new branch without the later actions. A lost message or step keeps them, so that it is the only difference. */
 export function act(branches: Branches, action: Action): void {
   const { actions, seenUs } = branches.shown;
-  const kept = action.type === 'Lose' ? actions : actionsUpTo(actions, action.atUs);
-  const isPast = action.type === 'Lose' || action.atUs < seenUs || kept.length < actions.length;
+  const isRemoval = action.type === 'Lose' || action.type === 'Skip';
+  const kept = isRemoval ? actions : actionsUpTo(actions, action.atUs);
+  const isPast = isRemoval || action.atUs < seenUs || kept.length < actions.length;
   (isPast ? fork : replace)(branches, [...kept, action]);
 }
 

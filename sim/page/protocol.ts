@@ -164,6 +164,8 @@ export interface CallRow {
 export interface Controls {
   /** Faults can begin only before the calm. */
   readonly isCalm: boolean;
+  /** Of a run that follows a schedule. It takes no faults or requests, but the `step` of the shown event can be left out. */
+  readonly schedule: { readonly step: number | undefined } | undefined;
   readonly canFinish: boolean;
   readonly requests: 'keys' | 'drawn' | 'none';
   readonly canChangeMembers: boolean;

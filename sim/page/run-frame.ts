@@ -10,6 +10,7 @@ import { diagramAround } from './diagram.js';
 import type { Origin } from './open-file.js';
 import type { Comparison, Controls, Frame, LessonFrame, Mark, Position, View } from './protocol.js';
 import { afterColon, countWhile, locate, type RunRecord } from './run.js';
+import { scheduledStepAt } from './scheduled-step.js';
 import { reportOfRecord } from './story.js';
 
 const MAX_CALLS = 6;
@@ -65,7 +66,7 @@ export function runFrame(
         text: clip(call.text),
         answer: answer !== undefined && answer.n <= n ? { n: answer.n, text: clip(answer.text) } : undefined,
       })),
-      controls: origin && controlsAt(record, origin, at.atUs, branches.isOpenEnded),
+      controls: origin && controlsAt(record, origin, at, branches.isOpenEnded),
       branch: shown.name,
       branches: all.map(({ name }) => name),
       actions: shown.actions,
@@ -95,14 +96,15 @@ function groupsAt({ timeline }: RunRecord, n: number): readonly number[] {
 function controlsAt(
   { timeline, answers }: RunRecord,
   { system }: Origin,
-  atUs: number,
+  { n, atUs }: Required<Position>,
   isOpenEnded: boolean,
 ): Controls {
-  const { calm, settings, interventions = [] } = timeline.trace.header.scenario;
+  const { calm, settings, schedule, interventions = [] } = timeline.trace.header.scenario;
   const asks = interventions.filter((one) => one.type === 'Ask');
   const isCalm = atUs + 1_000 >= calm.atMs * 1_000;
   return {
     isCalm,
+    schedule: schedule && { step: scheduledStepAt(timeline, n) },
     canFinish: isOpenEnded && !isCalm,
     requests:
       system.name === 'key-value' ? 'keys' : (system.ask ?? system.entities) === undefined ? 'none' : 'drawn',

@@ -2,6 +2,7 @@
 
 import type { Operation } from '../check/linearizability/history.js';
 import type { Fault, Scenario } from '../scenario/scenario.js';
+import type { ClockChange } from '../scenario/schedule.js';
 import type { Narration } from '../system/narration.js';
 import type { AnyEvent } from '../trace/any-machine.js';
 
@@ -15,9 +16,16 @@ export interface InjectedFault {
   readonly afterLine?: number;
 }
 
+export interface ChangedClock extends Pick<InjectedFault, 'atUs' | 'afterLine'> {
+  readonly node: number;
+  readonly change: ClockChange;
+}
+
 export interface RunFacts {
   /** In the order of time. */
   readonly strikes: readonly InjectedFault[];
+  /** Those of a schedule, which has no faults. */
+  readonly clockChanges?: readonly ChangedClock[];
   /** The nodes that the calm did not heal. */
   readonly unhealed: readonly number[];
   /** Of a run that did not end as it must: clients still wait, or the nodes are not level. */
@@ -35,8 +43,11 @@ export interface RunFacts {
 }
 
 /** As far as the scenario alone tells. */
-export function factsOfScenario({ faults, calm }: Scenario): RunFacts {
+export function factsOfScenario({ faults, calm, schedule }: Scenario): RunFacts {
   const timed = faults.filter(({ atStep, atMs }) => atStep === undefined && atMs < calm.atMs);
   const strikes = timed.map((fault) => ({ fault, atUs: fault.atMs * 1_000 }));
-  return { strikes: strikes.toSorted((a, b) => a.atUs - b.atUs), unhealed: [] };
+  const clockChanges = (schedule?.steps ?? []).flatMap((step) =>
+    step.type === 'Clock' ? { atUs: step.atUs, node: step.node, change: step } : [],
+  );
+  return { clockChanges, strikes: strikes.toSorted((a, b) => a.atUs - b.atUs), unhealed: [] };
 }

@@ -7,6 +7,7 @@ import type { RunFacts, InjectedFault } from './facts.js';
 import { tellFault, tellFaultEnd, withNames } from './fault-words.js';
 import type { Traffic } from './messages.js';
 import { counted, entryAt, FAULT, type Entry, type Story } from './rows.js';
+import { scheduledFaults } from './scheduled-faults.js';
 import { tally } from './weights.js';
 
 interface Scope {
@@ -34,8 +35,10 @@ export function faultStory(
   const nearest = new Set(begun.toSorted((a, b) => distance(a) - distance(b)).slice(0, MAX_FAULTS));
   const faulty = facts.unhealed.map((node) => `node ${node} stays ${ailmentOf(scenario.seed, node)}`);
   const calm = `the calm begins: ${faulty.length === 0 ? 'no more faults, and new messages arrive' : `the faults end, but ${faulty.join(' and ')}`}`;
-  const hasCalm = faulty.length > 0 || facts.stall !== undefined || 'schedule' in scenario;
+  const hasCalm = faulty.length > 0 || facts.stall !== undefined || scenario.schedule !== undefined;
+  const scheduled = scheduledFaults(timeline, facts);
   const entries = [
+    ...scheduled.slice(-MAX_FAULTS),
     ...begun
       .filter((strike) => nearest.has(strike))
       .flatMap((strike) => entriesOf(timeline, traffic, strike, calmUs, scale)),
@@ -49,7 +52,11 @@ export function faultStory(
         atMs: (entry.atUs * scale) / 1_000,
         parts: entry.parts.map((part) => withNames(part, timeline.subject.names)),
       })),
-    leftOut: counted(begun.length - nearest.size, 'fault', 'further from the failure'),
+    leftOut: counted(
+      begun.length - nearest.size + Math.max(0, scheduled.length - MAX_FAULTS),
+      'fault',
+      'further from the failure',
+    ),
   };
 }
 

@@ -146,7 +146,7 @@ function tellWhat(fault: Fault, who: string): string {
   }
 }
 
-function tellJump(clock: string, ms: number): readonly string[] {
+export function tellJump(clock: string, ms: number): readonly string[] {
   return ms === 0 ? [] : [`${clock} clock jumps ${Math.abs(ms)} ms ${ms < 0 ? 'back' : 'forward'}`];
 }
 

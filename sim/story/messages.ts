@@ -1,7 +1,7 @@
 /** What was unusual about the way of a message: it was lost, late, repeated or overtaken. */
 
 import { findCauses, type Sent } from '../trace/causes.js';
-import { momentAt, type Timeline } from '../trace/timeline.js';
+import { lastLine, momentAt, type Timeline } from '../trace/timeline.js';
 
 export interface Traffic {
   /** The messages that a line sent. */
@@ -28,9 +28,10 @@ export function trafficOf(timeline: Timeline): Traffic {
   const endUs = timeline.moments.at(-1)?.line.at ?? 0;
   const { scenario } = timeline.trace.header;
   // What no step of a schedule delivers is lost.
-  const scheduledUs = 'schedule' in scenario ? scenario.calm.atMs * 1_000 : 0;
+  const scheduledUs = scenario.schedule !== undefined ? scenario.calm.atMs * 1_000 : 0;
   const isLost = ({ n, receipts }: Sent): boolean =>
-    receipts.length === 0 && (endUs - timeOf(n) > lateUs || (timeOf(n) < scheduledUs && timeOf(n) < endUs));
+    receipts.length === 0 &&
+    (endUs - timeOf(n) > lateUs || (timeOf(n) < scheduledUs && n < lastLine(timeline)));
   const lost = sent.filter(isLost);
   const byLine = new Map<number, Sent[]>();
   for (const one of sent) byLine.set(one.n, [...(byLine.get(one.n) ?? []), one]);
@@ -42,7 +43,8 @@ export function trafficOf(timeline: Timeline): Traffic {
       if (cause?.type !== 'Sent') return undefined;
       const delayUs = timeOf(n) - timeOf(cause.n);
       const isOvertaken = overtaken.has(`${n} ${event}`);
-      if (!cause.copy && !isOvertaken && delayUs <= lateUs) return undefined;
+      // A schedule has no usual delay.
+      if (!cause.copy && !isOvertaken && (delayUs <= lateUs || timeOf(n) < scheduledUs)) return undefined;
       const how = cause.copy ? 'a second copy' : isOvertaken ? 'overtaken by a later one' : 'late';
       return `${how}, sent ${tellLength(delayUs)} ago`;
     },

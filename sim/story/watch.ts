@@ -13,7 +13,7 @@ import type { Moment, SystemSubject } from '../trace/subject.js';
 import type { Timeline } from '../trace/timeline.js';
 import { isObject } from './changes.js';
 import { followPlainSystem } from './divergence.js';
-import type { InjectedFault, RunFacts } from './facts.js';
+import type { ChangedClock, InjectedFault, RunFacts } from './facts.js';
 
 export interface WatchedRun {
   readonly timeline: Timeline;
@@ -42,6 +42,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
   const lines: TraceLine[] = [];
   const moments: Moment[] = [];
   const strikes: InjectedFault[] = [];
+  const clockChanges: ChangedClock[] = [];
   const unsynced = new Map<number, readonly { readonly effect: Persist<unknown>; readonly n: number }[]>();
   const lostWrites = new Map<number, readonly number[]>();
   const plain = marksVariant ? followPlainSystem(system, scenario, () => lines.length) : undefined;
@@ -97,6 +98,15 @@ export function watchRun<Settings, S, M, Q, A, D>(
       seen.world = world;
       world.onInjected = (fault, node) =>
         strikes.push({ fault, node, atUs: world.nowUs, afterLine: lines.length });
+      if (scenario.schedule === undefined) return;
+      world.listener = {
+        asked: () => undefined,
+        diskSwapped: () => undefined,
+        clockChanged(node, change) {
+          if (world.nowUs < scenario.calm.atMs * 1_000)
+            clockChanges.push({ node, change, atUs: world.nowUs, afterLine: lines.length });
+        },
+      };
     });
   };
   const machineOf = notingThrows(system, (thrown) => (seen.thrown = thrown));
@@ -129,6 +139,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
     },
     facts: {
       strikes,
+      clockChanges,
       unhealed,
       stall,
       unlevelSince: stall === 'nodes' && hasStates ? unlevelSince(system, scenario, unhealed) : undefined,

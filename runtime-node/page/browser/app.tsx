@@ -41,11 +41,17 @@ export function App(player: Player): VNode {
 
 function Panels({ frame, view }: { readonly frame: Frame; readonly view: View }): VNode {
   const { run, live, cluster, groups, group, notes } = frame;
-  const controls = run?.controls;
+  const isScheduled = run?.controls?.schedule !== undefined;
+  const controls = isScheduled ? undefined : run?.controls;
   const selected = cluster.nodes.find(({ node }) => node === view.node);
   return (
     <>
       {run?.lesson && <LessonPanel lesson={run.lesson} />}
+      {run?.verdict !== undefined && run.failure === undefined && (
+        <p class="verdict" role="status">
+          The run has ended. Verdict: {run.verdict}.
+        </p>
+      )}
       {run?.failure ? (
         <FailurePanels frame={frame} run={run} failure={run.failure} />
       ) : (
@@ -54,11 +60,6 @@ function Panels({ frame, view }: { readonly frame: Frame; readonly view: View })
       {notes.map((note) => (
         <p class="faint note">{note}</p>
       ))}
-      {run?.verdict !== undefined && run.failure === undefined && (
-        <p class="verdict" role="status">
-          The run has ended. Verdict: {run.verdict}.
-        </p>
-      )}
       <div class="columns">
         <div class="stack">
           <Panel title="Cluster">
@@ -84,6 +85,14 @@ function Panels({ frame, view }: { readonly frame: Frame; readonly view: View })
             <Panel title={`Node ${view.node}`} kind="controls">
               <FaultControls controls={controls} selected={selected} cluster={cluster} />
               <RequestControls controls={controls} node={view.node} />
+            </Panel>
+          )}
+          {isScheduled && (
+            <Panel title="Change the run" kind="controls">
+              <p class="faint">
+                This run is a fixed list of steps, so it takes no new faults or requests. Select a step and
+                leave it out, or open the run that was not shrunk.
+              </p>
             </Panel>
           )}
           {live && <LoadPanels live={live} />}

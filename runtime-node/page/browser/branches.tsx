@@ -15,6 +15,7 @@ export function BranchBar({
   readonly run: RunFrame;
   readonly atUs: number;
 }): VNode {
+  const step = controls?.schedule?.step;
   const choose = (type: 'Switch' | 'Compare' | 'Remove', name: string): void => {
     // Events have other numbers in another branch, so the time is kept.
     look({ position: { atUs } });
@@ -39,7 +40,18 @@ export function BranchBar({
           <button onClick={() => choose('Remove', branch)}>Remove branch</button>
         </>
       )}
-      {controls && <button onClick={() => void send({ type: 'Branch', atUs })}>Branch here</button>}
+      {controls && !controls.schedule && (
+        <button onClick={() => void send({ type: 'Branch', atUs })}>Branch here</button>
+      )}
+      {controls?.schedule && (
+        <button
+          disabled={step === undefined}
+          title="Select a step before the calm. The rest runs without it, as a new branch."
+          onClick={() => step !== undefined && act({ type: 'Skip', step })}
+        >
+          Leave out this step
+        </button>
+      )}
       {controls?.canFinish === true && (
         <button onClick={() => act({ type: 'Finish' })}>Heal and check</button>
       )}

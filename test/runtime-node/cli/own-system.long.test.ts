@@ -83,16 +83,25 @@ function typed(output: string, which: RegExp): Promise<Ran> {
 
 describe('a system in TypeScript, in a folder with a space', () => {
   it('is swept, and the report of its failure names the next commands', async () => {
-    const swept = await wavetank('sim', '--system', file, '--seeds', '2', '--profile', 'partitions');
+    const swept = await wavetank(
+      'sim',
+      '--system',
+      file,
+      '--seeds',
+      '2',
+      '--profile',
+      'partitions',
+      '--verbose',
+    );
 
     expect(swept).toMatchObject({ exitCode: 1, errors: '' });
     expect(swept.output).toContain('broken     tokens are low');
-    expect(swept.output).toMatch(/members by then\n {2}node 1: \{seen: \d+\}/);
-    const why = await typed(swept.output, /npx wavetank replay .*--why \d+/);
+    expect(swept.output).toMatch(/^states +node 1: \{seen: \d+\}/m);
+    const small = await typed(swept.output, /npx wavetank sim --scenario .*/);
     const again = await typed(swept.output, /npx wavetank sim --seed .*/);
-    const smaller = await typed(swept.output, /npx wavetank shrink .*/);
-    expect(why).toMatchObject({ exitCode: 0, errors: '' });
-    expect(smaller.output).toContain('trace      small.jsonl');
+    const smaller = await typed(again.output, /npx wavetank shrink .*/);
+    expect(small).toMatchObject({ exitCode: 1, errors: '' });
+    expect(smaller.output).toContain('look       npx wavetank view small.jsonl');
     expect(again.output).toContain('profile    partitions\n');
     expect(again.output).toContain('broken     tokens are low');
   });
@@ -116,7 +125,7 @@ describe('a system in TypeScript, in a folder with a space', () => {
     expect(replayed).toMatchObject({ exitCode: 0 });
     expect(replayed.output).toMatch(/bit for bit\nnode 1: \{seen: \d+\}/);
     expect(drawn.output).toContain('<svg');
-    expect(shrunk.output).toContain('to         0 faults');
+    expect(shrunk.output).toMatch(/^shrunk +to \d+ steps/m);
     expect(stopped).toMatchObject({ exitCode: 0 });
   });
 

@@ -40,10 +40,11 @@ function shopWith(isMailBroken: boolean): EntitySystem {
 
 function oneOrder(system: EntitySystem, profile: string): ReturnType<typeof storyOf> {
   const storm = withoutFaults(chooseProfile(system, profile).storm(1));
+  const { finalRequests: _, ...workload } = storm.workload;
   return storyOf(system, {
     ...storm,
     settings: { ...storm.settings, speedUp: profile === 'cluster' ? 10 : 1 },
-    workload: { ...storm.workload, clients: 1, operationsPerClient: 1 },
+    workload: { ...workload, clients: 1, operationsPerClient: 1 },
     calm: { ...storm.calm, atMs: 0 },
     minimumMs: 3_000,
   });
