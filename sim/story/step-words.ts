@@ -173,16 +173,22 @@ function tellOutputs(telling: Telling, { line, effects }: Moment): readonly stri
   }
   const sends = [...alike].map(([text, all]) => {
     const isTold = ({ receipts }: Sent): boolean => receipts.some((n) => rows.has(n));
-    const to = all.map((sent) => {
-      const fate = isTold(sent) ? undefined : traffic.fateOf(sent);
-      return fate === undefined ? sent.to : `${sent.to} (${fate})`;
-    });
+    const lost = all.filter((sent) => traffic.isLost(sent)).map((sent) => sent.to);
+    const to = all
+      .filter((sent) => !traffic.isLost(sent))
+      .map((sent) => {
+        const fate = isTold(sent) ? undefined : traffic.fateOf(sent);
+        return fate === undefined ? sent.to : `${sent.to} (${fate})`;
+      });
+    const targets = Object.entries({ to, 'in vain to': lost }).flatMap(([how, nodes]) =>
+      nodes.length === 0 ? [] : `${how} ${nodes.join(', ')}`,
+    );
     const isHeld = effects.some(
       (effect) =>
         effect.type === 'Send' && effect.after !== undefined && effect.messages.includes(all[0]?.message),
     );
     // The row that gets a message has its contents.
-    return `sends ${all.some(isTold) ? subject.messageType(all[0]?.message) : text} to ${to.join(', ')}${isHeld ? ' once synced' : ''}`;
+    return `sends ${all.some(isTold) ? subject.messageType(all[0]?.message) : text} ${targets.join(', ')}${isHeld ? ' once synced' : ''}`;
   });
   const others = effects.flatMap((effect) => {
     if (effect.type !== 'Reply') return effect.type === 'Halt' ? subject.describeEffect(effect) : [];
