@@ -55,8 +55,8 @@ function shrinkMachine(
   const given: Result = { scenario, failure, size: sizeOf(scenario, failure), steps: [], unfinished: false };
   const eventsOf = (result: Result | undefined): number => result?.size.events ?? Infinity;
   const isStorm = scenario.schedule === undefined;
-  let best = asShortSchedule(system, given, options, isStorm ? budget.part(0.5) : budget);
-  if (isStorm && eventsOf(best) > SMALL_EVENTS) {
+  let best = asShortSchedule(system, given, options, isStorm ? budget.part(0.6) : budget);
+  if (isStorm && eventsOf(best) > SMALL_EVENTS * (best?.unfinished === true ? 2 : 1)) {
     const timed = shrinkTimed(system, scenario, failure, options, budget.part(0.4));
     const second = timed && (asShortSchedule(system, timed, options, budget.part(0.8)) ?? timed);
     if (best === undefined || eventsOf(second) < eventsOf(best)) best = second;

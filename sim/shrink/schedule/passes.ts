@@ -29,6 +29,8 @@ const LOOSE: Attempt = { matchings: ['loose'] };
 const PLAINER: Attempt = { matchings: ['content'], isPlainer: true };
 /** The time between two steps that have been pulled together. */
 const GAP_US = 1_000;
+/** Single steps are tried when the coarsest passes give little. */
+const FIRST_SWEEP = 16;
 
 export const PASSES: Readonly<Record<string, (search: Search, parts: number) => void>> = {
   'an earlier end'(search) {
@@ -59,13 +61,37 @@ export const PASSES: Readonly<Record<string, (search: Search, parts: number) => 
   'fewer operations': (search, parts) =>
     inChunks(search, (step) => 'client' in step, parts, withoutOperations),
   'fewer faults': (search, parts) => inChunks(search, isFault, parts / 2),
-  // Heartbeats, repetitions and late acknowledgements.
+  // Heartbeats, repetitions and late acknowledgements. When those are gone, nobody needs the steps that sent to them.
   'fewer steps whose messages nobody gets'(search, parts) {
-    const kindOf = (step: ScheduledStep): string =>
-      step.type === 'Deliver' ? `a ${step.message}` : step.type;
-    for (const kind of new Set(search.best.steps.filter(({ type }) => type !== 'Start').map(kindOf))) {
-      const senders = new Set(search.best.steps.map((step) => step.type === 'Deliver' && step.sentBy));
-      inChunks(search, (step) => kindOf(step) === kind && !senders.has(step.id), parts / 4, without, STRICT);
+    for (let before = Infinity; search.best.steps.length < 0.9 * before;) {
+      before = search.best.steps.length;
+      const kinds = new Map(search.best.steps.map((step) => [step.id, kindOf(step, search.best)]));
+      for (const kind of new Set(kinds.values())) {
+        const senders = new Set(search.best.steps.map((step) => step.type === 'Deliver' && step.sentBy));
+        const isChosen = ({ id, type }: ScheduledStep): boolean =>
+          type !== 'Start' && kinds.get(id) === kind && !senders.has(id);
+        inChunks(search, isChosen, parts / 8, without, STRICT);
+      }
+    }
+  },
+  'fewer steps of each node'(search, parts) {
+    if (parts < FIRST_SWEEP) return;
+    // From the end, so that a step is tried when those that need it are gone. A node's bites grow while they succeed.
+    const bites: number[] = [];
+    const kept = new Set<number>();
+    while (!search.isOver()) {
+      const { steps } = search.best;
+      const senders = new Set(steps.map((step) => step.type === 'Deliver' && step.sentBy));
+      const open = steps.filter(({ id }) => !kept.has(id) && !senders.has(id));
+      const last = open.at(-1);
+      if (last === undefined) return;
+      const bite = open.filter(({ node }) => node === last.node).slice(-(bites[last.node] ?? 2));
+      search.attempt(without(steps, new Set(bite.map(({ id }) => id))), STRICT);
+      const isGone = search.best.steps.length < steps.length;
+      bites[last.node] = isGone ? 2 * bite.length : Math.ceil(bite.length / 4);
+      // An overdue timer comes back under a new number.
+      if (!isGone && bite.length === 1)
+        for (const { id } of [last, ...search.best.steps.slice(steps.indexOf(last))]) kept.add(id);
     }
   },
   'fewer nodes'(search, parts) {
@@ -76,7 +102,7 @@ export const PASSES: Readonly<Record<string, (search: Search, parts: number) => 
         search.attempt(renamed(search.best.steps, kept), { ...LOOSE, base: { ...search.best.base, nodes } });
       }
     for (let id = 1; id <= search.best.base.nodes; id += 1)
-      inChunks(search, ({ node, type }) => node === id && type !== 'Start', parts / 4);
+      inChunks(search, ({ node, type }) => node === id && type !== 'Start', parts / 8);
   },
   'fewer steps': (search, parts) =>
     inChunks(search, ({ type }) => type !== 'Start' || parts >= search.best.steps.length, parts),
@@ -96,6 +122,12 @@ const PLAINER_CONDITIONS: readonly ((base: Scenario) => Scenario)[] = [
   (base) => ({ ...base, host: { turnUs: base.host.turnUs, restartMs: base.host.restartMs } }),
   (base) => ({ ...base, calm: { ...base.calm, heal: 'all' } }),
 ];
+
+/** Steps of one kind have the same input, and the same types of effect. */
+function kindOf(step: ScheduledStep, { memo }: Taken): string {
+  const effects = 'entropy' in step ? (memo.get(step.entropy)?.step.effects ?? []) : [];
+  return [step.type, 'message' in step && step.message, ...new Set(effects.map(({ type }) => type))].join();
+}
 
 /** Edits all chosen steps, then halves of them, and so on. Later steps go first, because less must be computed again. */
 function inChunks(
@@ -158,8 +190,12 @@ function withoutSpan(steps: Steps, from: number, to: number): Steps {
 }
 
 function shuffledNodes(search: Search): number[] {
+  const { nodes: length } = search.best.base;
+  // Where nodes lead in turn, only a rotation keeps their order.
+  const by = search.below(2 * length);
+  if (by < length) return Array.from({ length }, (_, i) => 1 + ((i + by) % length));
   const nodes: number[] = [];
-  for (let id = 1; id <= search.best.base.nodes; id += 1) nodes.splice(search.below(id), 0, id);
+  for (let id = 1; id <= length; id += 1) nodes.splice(search.below(id), 0, id);
   return nodes;
 }
 

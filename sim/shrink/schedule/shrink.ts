@@ -13,6 +13,8 @@ import { recordSteps } from './record.js';
 import { costOf, failingSteps, ScheduleSearch, withRoomFor, type Failing } from './search.js';
 import { createTrials, scenarioOf, type Candidate, type Trials } from './trial.js';
 
+/** The first rounds divide the steps into so many parts. */
+const COARSEST = 8;
 /** Random changes for each step of the schedule, and at most, before the search gives up. */
 const SHAKES = { perStep: 25, most: 1_500 };
 /** A stall may need messages that were on their way when the faults ended. So the steps may go on for so many paces. */
@@ -38,7 +40,7 @@ export function shrinkSchedule(
   const search: ScheduleSearch = new ScheduleSearch(system, trials, budget, first, (isTaken) =>
     onRun(search.failing, pass, isTaken),
   );
-  for (let parts = 8; !search.isOver();) {
+  for (let parts = COARSEST; !search.isOver();) {
     const before = costOf(search.best);
     const isFinest = parts >= 2 * search.best.steps.length;
     for (const [name, take] of Object.entries(PASSES)) {
@@ -46,8 +48,8 @@ export function shrinkSchedule(
       take(search, isFinest ? Infinity : parts);
     }
     if (!search.confirm()) continue;
-    if (search.leaveCalm()) parts = 8;
-    else if (!isFinest) parts *= costOf(search.best) > 0.6 * before ? 2 : 1;
+    if (search.leaveCalm()) parts = COARSEST;
+    else if (!isFinest) parts *= costOf(search.best) <= 0.6 * before ? 1 : parts === COARSEST ? 2 : 8;
     else if (costOf(search.best) >= before) {
       pass = 'random changes';
       const shakes =
