@@ -13,6 +13,8 @@ export interface StateChange {
   readonly how: 'repeats' | 'rises' | 'falls' | 'is set' | 'gains' | 'loses';
   /** The new value, or the entries that came or went. */
   readonly value: unknown;
+  /** The path as it is shown. */
+  readonly name: string;
   text(): string;
 }
 
@@ -161,14 +163,15 @@ function note(
   value: unknown,
   text: () => string,
 ): void {
+  const name = (path.startsWith(walk.prefix) ? path.slice(walk.prefix.length) : path) || 'state';
   walk.changes.push({
     path,
     keys,
     field,
     how,
     value,
-    text: () =>
-      `${(path.startsWith(walk.prefix) ? path.slice(walk.prefix.length) : path) || 'state'}: ${text()}`,
+    name,
+    text: () => `${name}: ${text()}`,
   });
 }
 

@@ -123,6 +123,6 @@ function sizeOf({ timeline, facts: { narration, strikes } }: WatchedRun): string
     return `${many(narration.steps.filter(({ step }) => step !== undefined).length, 'step')}${nodes.length > 1 ? ` on ${members}` : ''}${faults}`;
   const calmUs = trace.header.scenario.calm.atMs * 1_000;
   const calm = moments.filter(({ line }) => line.at >= calmUs).length;
-  const after = calm === 0 || calm === moments.length ? '' : ` (${calm} in the calm)`;
-  return `${many(moments.length, 'step')}${after} on ${members}${faults}`;
+  if (calm === 0 || calm === moments.length) return `${many(moments.length, 'step')} on ${members}${faults}`;
+  return `${many(moments.length - calm, 'step')} on ${members} (and ${calm} in the calm)${faults}`;
 }

@@ -2,7 +2,6 @@
 
 import { showData } from '../system/plain-subject.js';
 import { findCauses, linesBehind, requestOf, type Sent } from '../trace/causes.js';
-import type { TraceLine } from '../trace/record.js';
 import type { Moment, SystemSubject } from '../trace/subject.js';
 import { momentAt, stateBefore, type Timeline } from '../trace/timeline.js';
 import { actorsOf, declaresFields, type StateChange } from './changes.js';
@@ -117,14 +116,22 @@ function tellInputs(telling: Telling, { moment, timers }: StoryStep): readonly s
   ];
 }
 
-function tellChanges(timeline: Timeline, { moment: { line, after }, changes }: StoryStep): readonly string[] {
+function tellChanges(timeline: Timeline, { moment, changes }: StoryStep): readonly string[] {
+  const { line, after } = moment;
   const { words, rest } = describeChanges(
     timeline.subject,
     stateBefore(timeline, line.node, line.n),
     after,
     changes,
   );
-  const texts = rest.map((change) => `${change.text()}${asTime(change, line)}`);
+  const texts = rest.flatMap((change) => {
+    const time = asTime(change, moment);
+    if (time === '') return change.text();
+    const same = rest.filter(({ value }) => value === change.value);
+    return same[0] === change
+      ? `${same.map(({ name }) => name).join(', ')} → ${String(change.value)}${time}`
+      : [];
+  });
   return [...(words === undefined ? [] : [`is now ${words}`]), ...atMost(texts, MAX_CHANGES, 'changes')];
 }
 
@@ -132,11 +139,12 @@ function tellChanges(timeline: Timeline, { moment: { line, after }, changes }: S
 const [NEAR_MS, LEAST_CLOCK_MS] = [60_000, 100_000];
 
 /** The clocks of nodes have their own zeros, so a reading alone says nothing. */
-function asTime({ value }: StateChange, line: TraceLine): string {
+function asTime({ value }: StateChange, { line, effects }: Moment): string {
   if (typeof value !== 'number' || 'crash' in line) return '';
   const { monotonic, wall } = 'turn' in line ? line.turn : line.start;
   const [name, now] = Math.abs(value - wall) <= NEAR_MS ? ['wall clock', wall] : ['clock', monotonic];
-  if (now < LEAST_CLOCK_MS || !(Math.abs(value - now) <= NEAR_MS)) return '';
+  const isAlarm = effects.some((effect) => effect.type === 'SetTimer' && effect.at === value);
+  if (!isAlarm && !(now >= LEAST_CLOCK_MS && Math.abs(value - now) <= NEAR_MS)) return '';
   return value === now
     ? ` (its ${name})`
     : ` (its ${name} ${value > now ? '+' : '-'} ${Math.abs(value - now)})`;

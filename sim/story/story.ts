@@ -1,6 +1,6 @@
 /**
  * The story of machines. A short run has every step. Of a long one the story has the steps before the calm if those are few, the start of
- * the calm if the run stalls, and the steps that matter most.
+ * the calm, and the steps that matter most.
  */
 
 import { lastLine, momentAt, type Timeline } from '../trace/timeline.js';
@@ -11,11 +11,11 @@ import { trafficOf, type Traffic } from './messages.js';
 import { CHOSEN_STEPS, counted, MAX_STEPS, type Story } from './rows.js';
 import { stepEntries, thrownEntries } from './step-words.js';
 import { linesOfStep, stepsOf, type StoryStep } from './steps.js';
-import { weighSteps } from './weights.js';
+import { kindOf, weighSteps } from './weights.js';
 
 /** Of a long run, only so many lines before and after the focus are looked at. */
 const [LINES_BEFORE, LINES_AFTER] = [2_000, 500];
-const [CALM_LINES, CALM_STEPS] = [300, 20];
+const [CALM_LINES, CALM_STEPS] = [600, 50];
 const DIVERGES = 'the bug first matters here: the correct code does something else';
 
 export function machineStory(timeline: Timeline, facts: RunFacts): Story {
@@ -65,7 +65,9 @@ function chooseSteps(
   const calmUs = timeline.trace.header.scenario.calm.atMs * 1_000;
   const stormy = Math.min(focus.until, timeline.moments.findLastIndex(({ line }) => line.at < calmUs) + 1);
   const storm = everyStep(timeline, stormy);
-  const calm = facts.stall === undefined ? [] : startOfCalm(timeline, stormy + 1, focus.until);
+  // Where the steps before the calm are few, the cause is as likely in its first steps.
+  const calmSteps = storm !== undefined ? CALM_STEPS : facts.stall === undefined ? 0 : CHOSEN_STEPS / 4;
+  const calm = calmSteps === 0 ? [] : startOfCalm(timeline, stormy + 1, focus.until).slice(0, calmSteps);
   const [first, last] = [Math.max(1, focus.n - LINES_BEFORE), Math.min(focus.until, focus.n + LINES_AFTER)];
   const also = [...new Set([...focus.also, facts.divergence ?? 0])].filter((n) => n > 0 && n <= focus.until);
   const far = also
@@ -86,22 +88,21 @@ function chooseSteps(
   );
   const sure = [...(storm ?? []), ...calm];
   const taken = new Set(sure.flatMap(linesOfStep));
-  const room = storm !== undefined && calm.length > 0 ? CHOSEN_STEPS / 4 : CHOSEN_STEPS;
+  const room = Math.max(CHOSEN_STEPS / 4, CHOSEN_STEPS - sure.length);
   return [...sure, ...weighed.filter(({ moment }) => !taken.has(moment.line.n)).slice(0, room)];
 }
 
-/** A step that changes nothing is told once, because a message that is ignored may be the cause of the stall. */
+/** The first step of each kind. A message that changes nothing counts too, because to ignore it may be the mistake. */
 function startOfCalm(timeline: Timeline, first: number, until: number): readonly StoryStep[] {
   const seen = new Set<string>();
-  return stepsOf(timeline, first, Math.min(until, first + CALM_LINES), 'no bookkeeping')
-    .filter(({ moment: { line, events }, changes }) => {
-      const inputs = events.map((event) =>
-        event.type === 'MessageReceived'
-          ? `${event.from} ${timeline.subject.messageType(event.message)}`
-          : event.type,
+  return stepsOf(timeline, first, Math.min(until, first + CALM_LINES), 'no bookkeeping').filter(
+    ({ moment: { line, events }, changes }) => {
+      const types = events.flatMap((event) =>
+        event.type === 'MessageReceived' ? timeline.subject.messageType(event.message) : [],
       );
-      const kind = [line.node, ...inputs, ...changes.map((change) => change.text())].join();
+      if (changes.length === 0 && types.length === 0) return !('turn' in line);
+      const kind = [...types, ...changes.map((change) => `${line.node} ${kindOf(change)}`)].join();
       return !seen.has(kind) && seen.add(kind).size > 0;
-    })
-    .slice(0, CALM_STEPS);
+    },
+  );
 }

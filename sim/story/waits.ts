@@ -95,5 +95,9 @@ function ofHosts({ timeline, facts: { history = [] } }: WatchedRun): readonly st
 
 function tellRepeats(who: string, repeats: readonly Entry[]): readonly string[] {
   const own = repeats.filter((entry) => entry.who === who).map(({ parts }) => withoutFates(parts.join('; ')));
-  return atMost(own, MAX_REPEATS, 'kinds of step').map((text) => `${who} repeats: ${text}`);
+  return atMost(
+    own.filter((text) => text !== 'timer' || own.length === 1),
+    MAX_REPEATS,
+    'kinds of step',
+  ).map((text) => `${who} repeats: ${text}`);
 }

@@ -115,7 +115,7 @@ function heaviestFirst(steps: readonly WeighedStep[]): readonly WeighedStep[] {
   return steps.toSorted((a, b) => (a.weight === b.weight ? 0 : b.weight - a.weight));
 }
 
-function kindOf({ field, how, value }: StateChange): string {
+export function kindOf({ field, how, value }: StateChange): string {
   return `${field} ${how} ${typeof value === 'string' && /^[A-Za-z ]*$/.test(value) ? value : ''}`;
 }
 

@@ -66,7 +66,7 @@ describe('where a story leads', () => {
       /201 ms node 1 .* to 2, in vain to 3 \^ what must hold in the end never holds again/,
     );
     expect(run).toContain('log: [1001] → [1001, 1003]');
-    expect(run).toMatch(/1300 ms +the calm begins.*\n13\d\d ms node/);
+    expect(run).toMatch(/1300 ms +the calm begins/);
     expect(report.detail.join()).toContain('not yet: level');
     expect(report.waits.join()).toContain('node 3 repeats: timer Tick');
   });
@@ -196,7 +196,7 @@ describe('what a story tells', () => {
     });
 
     expect(storyOf(described, quiet(described, [100, 200])).run).toMatch(
-      /gets copy of 1001 from 1 \(step \d+\); is now 1 long; heardAt: [^;]*\n/,
+      /gets copy of 1001 from 1 \(step \d+\); is now 1 long; heardAt[^;]*\n/,
     );
   });
 
