@@ -14,6 +14,7 @@ import {
 import { many } from '../../sim/story/rows.js';
 import { watchRun } from '../../sim/story/watch.js';
 import { SAME_TWICE, type SweepFailure } from '../../sim/sweep/report.js';
+import { pinFaults } from '../../sim/system/pin.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { quoted } from '../support/quoted.js';
 import { writeScenario, writeTrace, type Finding, type WrittenTrace } from './failure-files.js';
@@ -40,22 +41,25 @@ export interface Explained {
  * @param name of the files, without an ending.
  */
 export function explainFailure(
-  { failure, scenario }: Finding,
+  { failure, scenario: drawn }: Finding,
   system: AnySystem,
   options: ExplainOptions,
   name: string,
 ): Explained {
-  const write = (run: Scenario, to: string): WrittenTrace => {
-    writeScenario(`${to}.json`, run);
-    return writeTrace(`${to}.jsonl`, run, system, options);
-  };
   const { shrinkSeconds = Infinity } = options;
-  const whole = write(scenario, name);
+  const write = (run: Scenario, to: string): WrittenTrace & { readonly scenario: Scenario } => {
+    const trace = writeTrace(`${to}.jsonl`, run, system, options);
+    const scenario = trace.run?.timeline.trace.header.scenario ?? pinFaults(system, run);
+    writeScenario(`${to}.json`, scenario);
+    return { ...trace, scenario };
+  };
+  const whole = write(drawn, name);
+  const { scenario } = whole;
   const canShrink = failure.property !== SAME_TWICE;
   const shrunk = canShrink && shrinkSeconds > 0 ? shrinkFor(options, system, scenario, name) : undefined;
   const told = shrunk === undefined ? name : `${name}-small`;
   const trace = shrunk === undefined ? whole : write(shrunk.scenario, told);
-  const report = reportRun(failure, shrunk?.scenario ?? scenario, system, trace);
+  const report = reportRun(failure, trace.scenario, system, trace);
   const commands = [
     { label: 'again', command: againByFile(`${told}.json`, failure, options) },
     ...report.commands,

@@ -32,11 +32,14 @@ export function writeTrace(
     return { file, problem: `none, for it cannot be written: ${reasonOf(error)}` };
   }
   const {
-    header: { failure },
+    header: { failure, scenario: pinned },
     lines,
   } = run.timeline.trace;
   const about = `seed ${scenario.seed}: ${failure?.property ?? 'all holds'}`;
-  writeFileSync(file, traceText({ about, scenario, failure, ...sourceFor(file, options.system) }, lines));
+  writeFileSync(
+    file,
+    traceText({ about, scenario: pinned, failure, ...sourceFor(file, options.system) }, lines),
+  );
   return { file, run };
 }
 

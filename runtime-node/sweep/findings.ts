@@ -42,10 +42,9 @@ export function createFindings(
   const commands = new Map<SweepFailure, string>();
   const again = (failure: SweepFailure): string => commands.get(failure) ?? againBySeed(failure, sweep);
   const write = (found: Finding, name: string): void => {
-    const finding = { ...found, scenario: pinFaults(system, found.scenario) };
-    if (found.failure.verdict !== 'invalid') writeScenario(`${name}.json`, finding.scenario);
-    else if (found === worst?.finding) explained = explainFailure(finding, system, sweep, name);
-    else explainFailure(finding, system, { ...sweep, shrinkSeconds: 0 }, name);
+    if (found.failure.verdict !== 'invalid') writeScenario(`${name}.json`, pinFaults(system, found.scenario));
+    else if (found === worst?.finding) explained = explainFailure(found, system, sweep, name);
+    else explainFailure(found, system, { ...sweep, shrinkSeconds: 0 }, name);
   };
 
   const keepGuided = ({ finding, place }: Placed): void => {

@@ -120,7 +120,7 @@ export function followSchedule<S, M, Q, A, D>(
     currentId = step.id;
     // It is noted first, because the step that breaks a property throws.
     trial?.taken.push(step);
-    if (isPossible(node, step) && perform(node, step)) return;
+    if (isPossible(node, step) && perform(node, step)) return world.onScheduled?.(step);
     trial?.taken.pop();
     countEffect(world.felt, LEFT_OUT);
   };

@@ -1,4 +1,4 @@
-/** A shrunk failure, told in a few lines. */
+/** The released `describeShrunk`, which has only a scenario and no run. The tools print `story/report.ts`. */
 
 import type { Scenario } from '../scenario/scenario.js';
 import { tellConditions, tellDecision } from '../story/conditions.js';
@@ -30,10 +30,15 @@ export function describeShrunk<S>(
           `  ${at(fault.atMs)} ${fault.atStep === undefined ? '' : 'or later: '}${describeFault(fault)}`,
       ),
     ...(faults.length > SHOWN ? [`  … and ${faults.length - SHOWN} more faults`] : []),
-    ...(faults.length === 0 && calm.heal !== 'quorum' ? ['  There is no fault.'] : []),
+    ...(faults.length === 0 && scenario.schedule === undefined && calm.heal !== 'quorum'
+      ? ['  There is no fault.']
+      : []),
     ...(scenario.interventions ?? [])
       .slice(0, SHOWN)
       .map(({ atUs, type, ...rest }) => `  ${at(Math.floor(atUs / 1_000))} ${type} ${JSON.stringify(rest)}`),
+    ...(scenario.schedule === undefined
+      ? []
+      : [`  It follows a schedule of ${scenario.schedule.steps.length} steps.`]),
     `  ${at(calm.atMs)} calm`,
     ...(decisions.length === 0 ? [] : ['Messages with a fate of their own:']),
     ...decisions.slice(0, SHOWN).map((decision) => `  ${tellDecision(decision)}`),

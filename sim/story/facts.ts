@@ -2,7 +2,7 @@
 
 import type { Operation } from '../check/linearizability/history.js';
 import type { Fault, Scenario } from '../scenario/scenario.js';
-import type { ClockChange } from '../scenario/schedule.js';
+import type { ScheduledStep } from '../scenario/schedule.js';
 import type { Narration } from '../system/narration.js';
 import type { AnyEvent } from '../trace/any-machine.js';
 
@@ -16,16 +16,17 @@ export interface InjectedFault {
   readonly afterLine?: number;
 }
 
-export interface ChangedClock extends Pick<InjectedFault, 'atUs' | 'afterLine'> {
-  readonly node: number;
-  readonly change: ClockChange;
+export interface TakenStep {
+  readonly step: ScheduledStep;
+  /** How many lines the trace had after it. */
+  readonly afterLine?: number;
 }
 
 export interface RunFacts {
   /** In the order of time. */
   readonly strikes: readonly InjectedFault[];
-  /** Those of a schedule, which has no faults. */
-  readonly clockChanges?: readonly ChangedClock[];
+  /** The steps of a schedule, which has no faults. */
+  readonly taken?: readonly TakenStep[];
   /** The nodes that the calm did not heal. */
   readonly unhealed: readonly number[];
   /** Of a run that did not end as it must: clients still wait, or the nodes are not level. */
@@ -46,8 +47,6 @@ export interface RunFacts {
 export function factsOfScenario({ faults, calm, schedule }: Scenario): RunFacts {
   const timed = faults.filter(({ atStep, atMs }) => atStep === undefined && atMs < calm.atMs);
   const strikes = timed.map((fault) => ({ fault, atUs: fault.atMs * 1_000 }));
-  const clockChanges = (schedule?.steps ?? []).flatMap((step) =>
-    step.type === 'Clock' ? { atUs: step.atUs, node: step.node, change: step } : [],
-  );
-  return { clockChanges, strikes: strikes.toSorted((a, b) => a.atUs - b.atUs), unhealed: [] };
+  const taken = schedule?.steps.map((step) => ({ step })) ?? [];
+  return { taken, strikes: strikes.toSorted((a, b) => a.atUs - b.atUs), unhealed: [] };
 }

@@ -36,7 +36,7 @@ export function faultStory(
   const faulty = facts.unhealed.map((node) => `node ${node} stays ${ailmentOf(scenario.seed, node)}`);
   const calm = `the calm begins: ${faulty.length === 0 ? 'no more faults, and new messages arrive' : `the faults end, but ${faulty.join(' and ')}`}`;
   const hasCalm = faulty.length > 0 || facts.stall !== undefined || scenario.schedule !== undefined;
-  const scheduled = scheduledFaults(timeline, facts);
+  const scheduled = scheduledFaults(facts);
   const entries = [
     ...scheduled.slice(-MAX_FAULTS),
     ...begun

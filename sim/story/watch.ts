@@ -2,8 +2,9 @@
 
 import type { Persist } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
-import { machinesOf, type Scenario } from '../scenario/scenario.js';
+import { machinesOf, type Fault, type Scenario } from '../scenario/scenario.js';
 import type { ListenedContext, Narration } from '../system/narration.js';
+import { withDrawnFaults } from '../system/pin.js';
 import { subjectOf } from '../system/plain-subject.js';
 import { runSystem } from '../system/run.js';
 import type { AnySystem, System } from '../system/system.js';
@@ -13,9 +14,10 @@ import type { Moment, SystemSubject } from '../trace/subject.js';
 import type { Timeline } from '../trace/timeline.js';
 import { isObject } from './changes.js';
 import { followPlainSystem } from './divergence.js';
-import type { ChangedClock, InjectedFault, RunFacts } from './facts.js';
+import type { TakenStep, InjectedFault, RunFacts } from './facts.js';
 
 export interface WatchedRun {
+  /** The scenario in its header lists the faults that step rules drew. */
   readonly timeline: Timeline;
   readonly facts: RunFacts;
 }
@@ -42,7 +44,8 @@ export function watchRun<Settings, S, M, Q, A, D>(
   const lines: TraceLine[] = [];
   const moments: Moment[] = [];
   const strikes: InjectedFault[] = [];
-  const clockChanges: ChangedClock[] = [];
+  const taken: TakenStep[] = [];
+  const drawn: Fault[] = [];
   const unsynced = new Map<number, readonly { readonly effect: Persist<unknown>; readonly n: number }[]>();
   const lostWrites = new Map<number, readonly number[]>();
   const plain = marksVariant ? followPlainSystem(system, scenario, () => lines.length) : undefined;
@@ -98,19 +101,14 @@ export function watchRun<Settings, S, M, Q, A, D>(
       seen.world = world;
       world.onInjected = (fault, node) =>
         strikes.push({ fault, node, atUs: world.nowUs, afterLine: lines.length });
-      if (scenario.schedule === undefined) return;
-      world.listener = {
-        asked: () => undefined,
-        diskSwapped: () => undefined,
-        clockChanged(node, change) {
-          if (world.nowUs < scenario.calm.atMs * 1_000)
-            clockChanges.push({ node, change, atUs: world.nowUs, afterLine: lines.length });
-        },
-      };
+      world.onScheduled = (step) => taken.push({ step, afterLine: lines.length });
     });
   };
   const machineOf = notingThrows(system, (thrown) => (seen.thrown = thrown));
-  const { failure = null } = runSystem({ ...system, begin, machineOf }, scenario, { observer });
+  const { failure = null } = runSystem({ ...system, begin, machineOf }, scenario, {
+    observer,
+    onStepFault: (fault) => drawn.push(fault),
+  });
 
   const { hooks, world, narration, thrown } = seen;
   const faulty = world?.calm === true ? world.nodes.filter(({ calm, idle }) => !calm && !idle) : [];
@@ -125,7 +123,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
     format: TRACE_FORMAT,
     version: '',
     about: '',
-    scenario,
+    scenario: withDrawnFaults(scenario, drawn),
     failure,
   } as const;
   return {
@@ -139,7 +137,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
     },
     facts: {
       strikes,
-      clockChanges,
+      taken,
       unhealed,
       stall,
       unlevelSince: stall === 'nodes' && hasStates ? unlevelSince(system, scenario, unhealed) : undefined,
@@ -238,6 +236,9 @@ function unlevelSince(
     };
     return {
       ...withWorld(hooks, (world) => ({ nodes } = world)),
+      // Had the nodes got level once the run could end, it would not have stalled. So the rest is not needed.
+      settled: () => true,
+      judge: () => ({ verdict: 'unknown', failure: undefined }),
       observer: {
         started: (...seen) => (observer.started(...seen), count()),
         stepped: (...seen) => (observer.stepped(...seen), count()),

@@ -13,6 +13,15 @@ export function pinFaults<Settings, S, M, Q, A, D>(
   if (rulesIn(scenario.faults).length === 0) return scenario;
   const drawn: Fault[] = [];
   listen(system, scenario, { onStepFault: (fault) => drawn.push(fault) });
+  return withDrawnFaults(scenario, drawn);
+}
+
+/** The same, for a caller who has heard the faults of a run. */
+export function withDrawnFaults<Settings>(
+  scenario: Scenario<Settings>,
+  drawn: readonly Fault[],
+): Scenario<Settings> {
+  if (rulesIn(scenario.faults).length === 0) return scenario;
   return {
     ...scenario,
     faults: [...withoutRules(scenario.faults), ...drawn].toSorted((a, b) => a.atMs - b.atMs),

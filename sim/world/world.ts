@@ -32,7 +32,7 @@ import type { ConflictRow } from '../check/linearizability/report.js';
 import type { Fault, FileDamage } from '../scenario/fault.js';
 import type { ManualRequest } from '../scenario/intervention.js';
 import { machinesOf, type PlannedOperation, type Scenario } from '../scenario/scenario.js';
-import type { ClockChange, OperationName } from '../scenario/schedule.js';
+import type { ClockChange, OperationName, ScheduledStep } from '../scenario/schedule.js';
 import { createBuggifiers, type Buggifiers } from './buggify.js';
 import { draw, drawBelow, drawBetween, drawChance, streamOf, type Stream } from './chance.js';
 import { changeClock, EPOCH_MS, readClocks, whenMonotonic, type NodeClock } from './clock.js';
@@ -106,6 +106,8 @@ export interface World<State, Message, Request, Answer, Stored> {
   listener?: WorldListener<Answer> | undefined;
   /** When the run branches; a schedule ends then. */
   branchUs?: number | undefined;
+  /** Called with every step of a schedule that was possible. */
+  onScheduled?: ((step: ScheduledStep) => void) | undefined;
   /** Asked before a fault stops a node. False holds the fault back. */
   mayStop?: ((node: NodeId) => boolean) | undefined;
   /** Whether a node has yet to recover from a crash. The calm then leaves no other node faulty. */
@@ -345,6 +347,7 @@ export function createWorld<State, Message, Request, Answer, Stored>(
     onOperation: undefined,
     onStep: undefined,
     onInjected: undefined,
+    onScheduled: undefined,
     listener: undefined,
     branchUs: undefined,
     mayStop: undefined,

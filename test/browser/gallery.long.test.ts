@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
-import { launch, PAGE_URL, panel, settled, visit } from './driving.js';
+import { click, launch, PAGE_URL, panel, settled, visit } from './driving.js';
 
 const COMMAND = fileURLToPath(new URL('../cli/main.js', PAGE_URL));
 const EXAMPLES = new URL('../../../runtime-node/examples/', PAGE_URL);
@@ -57,6 +57,45 @@ it('the menu opens a bug at its failure, with the line of the source file that m
   expect(await panel(page, /^Violated: /).count()).toBe(1);
 });
 
+it.each([1_280, 390])(
+  'a bug opens on its story and diagram within the first screen, %i wide',
+  async (width) => {
+    await page.setViewportSize({ width, height: 720 });
+    onTestFinished(() => page.setViewportSize({ width: 1_280, height: 1_000 }));
+
+    await visit(page, `${PAGE_URL}#bug=raft/duplicate-votes`);
+
+    const [row, dot, footer] = await Promise.all(
+      ['.story li', '.story circle', 'footer'].map((part) => page.locator(part).first().boundingBox()),
+    );
+    expect((row?.y ?? NaN) + (row?.height ?? NaN)).toBeLessThan(footer?.y ?? NaN);
+    expect(Math.abs((dot?.y ?? NaN) - (row?.y ?? NaN))).toBeLessThan(20);
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
+  },
+);
+
+it('a row selects its step, and the run passes without the marked step, also from its link', async () => {
+  await visit(page, `${PAGE_URL}#bug=raft/duplicate-votes`);
+
+  await click(page, /the bug first matters here/);
+
+  const selected = await page.locator('.story [aria-current]').innerText();
+  expect(selected).toMatch(/gets Vote.*granted/);
+  expect(await page.locator('.place').innerText()).toContain(`Event ${parseInt(selected)} of`);
+  expect(await page.getByRole('button', { name: 'Crash', exact: true }).count()).toBe(0);
+  await click(page, 'Leave out this step');
+  expect(await page.locator('.verdict').innerText()).toContain('Verdict: valid');
+  await page.waitForURL(/Skip/);
+  await visit(page, page.url());
+  expect(await page.locator('.verdict').innerText()).toContain('Verdict: valid');
+});
+
+it('a link that adds a fault to a schedule is refused', async () => {
+  await visit(page, `${PAGE_URL}#bug=raft/duplicate-votes&actions=[{"type":"Crash","atUs":0,"node":1}]`);
+
+  expect(await page.getByRole('alert').innerText()).toContain('a fixed list of steps');
+});
+
 it('an unknown bug in a link is reported', async () => {
   await visit(page, `${PAGE_URL}#bug=raft/none`);
 
@@ -69,6 +108,8 @@ it('the command finds a bug, and serves its failure', { timeout: 300_000 }, asyn
   await visit(page, url);
 
   const property = /^broken +(.*), at /m.exec(said)?.[1];
+  expect(said).toContain('^ the bug first matters here');
+  expect(await page.locator('.story').innerText()).toContain('the bug first matters here');
   expect(said).toMatch(/^ +\d+ > .*'unclean-election'/m);
   expect(await panel(page, `Violated: ${property}`).count()).toBe(1);
   expect(await panel(page, 'Bug').innerText()).toContain('A broker outside the ISR is elected');

@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import type * as Catalog from '../../runtime-node/gallery/catalog.js';
 import { excerptsOf } from '../../runtime-node/gallery/excerpts.js';
 import { runSystem, type AnySystem, type Scenario } from '../../sim/index.js';
+import { reportFailure } from '../../sim/story/report.js';
 import { temporaryFolder } from './support/temporary-folder.js';
 
 const DIST = new URL('../../dist/', import.meta.url);
@@ -32,6 +33,9 @@ describe.each(catalog)('$notes.id', ({ notes, variant, scenarioFile }) => {
     expect(saved).toBe(variant);
     expect(runSystem(system, { ...scenario, variant }).verdict).toBe('invalid');
     expect(runSystem(system, scenario).failure).toBeUndefined();
+    expect(scenario.schedule).toBeDefined();
+    const { rows = [] } = reportFailure(system, { ...scenario, variant }, { marksVariant: true }) ?? {};
+    expect(rows.filter(({ mark }) => mark?.includes('first matters'))).toHaveLength(1);
   });
 });
 

@@ -42,7 +42,7 @@ it('the probability jumps when the fault strikes, long before the failure shows'
 });
 
 it('the probability jumps at the message that is lost', () => {
-  expect(explain(lossy).cause).toMatch(/from 0 % to 100 %[^]*sends Keep \{.*\} to 2 \(lost\)/);
+  expect(explain(lossy).cause).toMatch(/from 0 % to 100 %[^]*sends Keep \{.*\} in vain to 2/);
 });
 
 it('a jump without a fault or an unusual message is told as such', () => {

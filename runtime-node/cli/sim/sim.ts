@@ -260,7 +260,7 @@ function reportOne({ result, scenario, system, trace }: RunOnce, flags: SimFlags
   if (failure?.verdict !== 'invalid') return undefined;
   const file = flags.save ?? flags.scenario;
   if (file === undefined && flags.json !== true) {
-    const finding = { failure, report: result.report, scenario: pinFaults(system, scenario) };
+    const finding = { failure, report: result.report, scenario };
     return explainFailure(finding, system, { shrinkSeconds: 0, ...flags }, nameOf(scenario)).report;
   }
   const report = reportRun(failure, scenario, system, trace);

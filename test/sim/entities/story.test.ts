@@ -40,11 +40,10 @@ function shopWith(isMailBroken: boolean): EntitySystem {
 
 function oneOrder(system: EntitySystem, profile: string): ReturnType<typeof storyOf> {
   const storm = withoutFaults(chooseProfile(system, profile).storm(1));
-  const { finalRequests: _, ...workload } = storm.workload;
   return storyOf(system, {
     ...storm,
     settings: { ...storm.settings, speedUp: profile === 'cluster' ? 10 : 1 },
-    workload: { ...workload, clients: 1, operationsPerClient: 1 },
+    workload: { ...storm.workload, clients: 1, operationsPerClient: 1 },
     calm: { ...storm.calm, atMs: 0 },
     minimumMs: 3_000,
   });
@@ -53,14 +52,17 @@ function oneOrder(system: EntitySystem, profile: string): ReturnType<typeof stor
 it.each(['cluster', 'no-cluster'])(
   '%s: the story has the messages, timers, effects and fields of the user',
   (profile) => {
-    const { rows, detail, atMs } = oneOrder(shopWith(false), profile).report;
+    const { rows: all, detail, atMs } = oneOrder(shopWith(false), profile).report;
+    // The final requests of a run on the cluster order again.
+    const rows = all.filter(({ parts }, i) => i === 0 || parts[0] !== 'Order');
+    const call = rows[1]?.step;
     const dueMs = (rows[0]?.atMs ?? 0) + 1_000;
 
-    expect(rows.map(({ step, parts }) => `${step} ${parts.join('; ')}`)).toEqual([
-      `1 Order; sets timer Due for ${dueMs} ms`,
-      '2 timer Due; calls mail with "hello"',
-      '3 "hello" with key 1 (step 2); letters: 0 → 1; answers true',
-      '4 Sent {result: {ok: true, value: true}} from the effect of step 2; isSent: false → true',
+    expect(rows.map(({ parts }) => parts.join('; '))).toEqual([
+      `Order; sets timer Due for ${dueMs} ms`,
+      'timer Due; calls mail with "hello"',
+      `"hello" with key 1 (step ${call}); letters: 0 → 1; answers true`,
+      `Sent {result: {ok: true, value: true}} from the effect of step ${call}; isSent: false → true`,
     ]);
     expect(rows[1]?.atMs).toBeGreaterThanOrEqual(dueMs);
     expect(atMs).toBe(rows[3]?.atMs);

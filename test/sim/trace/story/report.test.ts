@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { createMachine, type Actor, type NodeId } from '../../../../core/index.js';
 import type { Fault } from '../../../../sim/index.js';
+import type { StepAction } from '../../../../sim/scenario/schedule.js';
 import { failureText } from '../../../../sim/story/report-text.js';
 import type { Makers } from '../../../../sim/system/properties.js';
 import { quiet, storyOf, systemOf, type Note } from './systems.js';
@@ -40,6 +41,33 @@ it('a crash names the write that it loses, and no other', () => {
   expect(run).toContain(
     'writes kept (not synced yet)\n701 ms node 1 CRASHES, and loses what it wrote in step 6\n',
   );
+});
+
+it('the changes of clocks and disks in a schedule have rows, unless the assumptions rule them out', () => {
+  const { operations: _, ...workload } = scenario.workload;
+  const actions: readonly StepAction[] = [
+    { type: 'Crash', lost: 0 },
+    { type: 'SwapDisk' },
+    { type: 'Start', entropy: 0 },
+    { type: 'Clock', addWallMs: -70 },
+    { type: 'Ask', client: 1, number: 3, entropy: 0 },
+  ];
+  const steps = actions.map((action, i) => ({ ...action, id: i + 1, atUs: 5_000, node: 1 }));
+  const inputsUnder = (assumes: object): readonly (string | undefined)[] =>
+    storyOf(systemOf(keeper(), { assumes }), {
+      ...scenario,
+      workload,
+      schedule: { steps, judgeEarly: true },
+    }).report.rows.map(({ parts }) => parts[0]);
+
+  expect(inputsUnder({ disks: 'may be empty' })).toEqual([
+    'CRASHES',
+    'node 1 gets an empty disk',
+    'restarts with nothing on its disk',
+    'on node 1 the wall clock jumps 70 ms back',
+    'is asked 1003',
+  ]);
+  expect(inputsUnder({ disks: 'kept', clockJumps: 'none' })).toHaveLength(3);
 });
 
 it('raw states and the settings of the simulator are verbose', () => {
