@@ -17,7 +17,7 @@ const FAULT_ROWS = 6;
 
 /** From `fromUs` up to and including `endUs`. */
 export function exchangeStory(timeline: Timeline, facts: RunFacts, fromUs: number, endUs: number): Story {
-  const all = exchangesOf(timeline).filter(({ atUs }) => atUs >= fromUs && atUs <= endUs);
+  const all = exchangesOf(timeline, facts).filter(({ atUs }) => atUs >= fromUs && atUs <= endUs);
   const faults = faultStory(timeline, facts, { focusUs: endUs, fromUs, endUs });
   // What goes on for ever in a stall is told once, as what the host keeps repeating.
   const endless = new Set(facts.stall === undefined ? [] : repeatsIn(timeline, all).map(shapeOf));
@@ -52,12 +52,16 @@ export function exchangeStory(timeline: Timeline, facts: RunFacts, fromUs: numbe
 }
 
 /** All steps that have something to tell. */
-export function exchangesOf(timeline: Timeline): readonly Entry[] {
+export function exchangesOf(timeline: Timeline, { lostWrites }: RunFacts): readonly Entry[] {
   const traffic = trafficOf(timeline);
   const seen = new Map<string, number>();
   return timeline.moments.flatMap((moment) => {
     const { n, at, node } = moment.line;
-    const parts = tellStep(timeline, traffic, moment, seen);
+    const lost = lostWrites?.get(n) ?? [];
+    const parts =
+      lost.length > 0
+        ? [`loses what it began to sync in step ${lost.join(', ')}`]
+        : tellStep(timeline, traffic, moment, seen);
     const sentIn = moment.events.flatMap((event) =>
       event.type === 'MessageReceived'
         ? (seen.get(`sends ${timeline.subject.contentOf?.(event.message)}`) ?? [])

@@ -71,8 +71,9 @@ function ofNode(
   ].map(withTypesInFront);
 }
 
-function ofHosts({ timeline, facts: { history = [] } }: WatchedRun): readonly string[] {
-  const steps = exchangesOf(timeline);
+function ofHosts({ timeline, facts }: WatchedRun): readonly string[] {
+  const { history = [] } = facts;
+  const steps = exchangesOf(timeline, facts);
   const repeats = repeatsIn(timeline, steps);
   return (timeline.subject.names ?? []).flatMap((name) => {
     // The newest come first: older ones may be those of a process that has ended.

@@ -11,13 +11,13 @@ const folder = useFolder();
 describe('check', () => {
   it('finds an answer before fsync within 10 seeds, and tells the power cut', async () => {
     await expect(check(journal, { seeds: 10, variant: 'early-answer' })).rejects.toThrow(
-      /breaks "no confirmed entry is lost".*server loses power.*sends HTTP 200 OK to client/s,
+      /breaks "no confirmed entry is lost".*sends HTTP 200 OK to client.*server loses power.*loses what it began to sync in step \d+/s,
     );
   });
 
   it('finds a retry without an idempotency key within 10 seeds, and tells the exchanges and the log', async () => {
     await expect(check(payments, { seeds: 10, variant: 'no-key' })).rejects.toThrow(
-      /breaks "no order is charged twice".*\nto +1 fault.*sends POST \/orders\/\d+ to bank.*logs: order \d+ is tried again: TimeoutError/s,
+      /breaks "no order is charged twice".*\nshrunk +to [^\n]* 1 fault, from.*sends POST \/orders\/\d+ to bank.*logs: order \d+ is tried again: TimeoutError/s,
     );
   });
 

@@ -60,7 +60,7 @@ it('the changes of clocks and disks in a schedule have rows, unless the assumpti
       schedule: { steps, judgeEarly: true },
     }).report.rows.map(({ parts }) => parts[0]);
 
-  expect(inputsUnder({ disks: 'may be empty' })).toEqual([
+  expect(inputsUnder({ disks: 'empty' })).toEqual([
     'CRASHES',
     'node 1 gets an empty disk',
     'restarts with nothing on its disk',
