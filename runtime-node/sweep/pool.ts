@@ -14,7 +14,7 @@ export interface Pool {
 
 /** @param system the one that `settings` name. A pool of one runs it in this thread, which has loaded it, and later explains its failure. */
 export function createPool(size: number, settings: WorkerSettings, system: AnySystem): Pool {
-  if (size <= 1) return inThisThread(system, settings.recheckPercent);
+  if (size <= 1) return inThisThread(system, settings);
   // A user's system imports the simulator's modules, and must share them with the worker.
   const file = settings.systemFile === undefined ? './worker.bundle.js' : './worker.js';
   const workers = Array.from(
@@ -31,13 +31,13 @@ export function createPool(size: number, settings: WorkerSettings, system: AnySy
   };
 }
 
-function inThisThread(system: AnySystem, recheckPercent: number): Pool {
+function inThisThread(system: AnySystem, settings: WorkerSettings): Pool {
   return {
     async run(next, onResult) {
       for (let task = next(); task !== undefined && task !== 'stop'; task = next()) {
         const piece = task;
         // Between tasks there is also time for signals, and for the promises that a user's machine may have left.
-        await inOwnTask(() => runTask(piece, system, recheckPercent, onResult));
+        await inOwnTask(() => runTask(piece, system, settings, onResult));
       }
     },
     close: () => undefined,

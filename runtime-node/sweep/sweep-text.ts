@@ -1,5 +1,7 @@
 /** A sweep's report for people and for programs. */
 
+import { PURITY_SAMPLE } from '../../sim/sweep/purity-sample.js';
+import { IMPURE } from '../../sim/system/guard.js';
 import {
   neverReached,
   verdictOf,
@@ -63,6 +65,11 @@ function checksOf({ checked = {} }: SweepReport): readonly string[] {
     ...(done.length === 0
       ? []
       : [`checked: ${done.map(([name, seeds]) => `${name} (${seeds} seeds)`).join('; ')}`]),
+    ...(checked[IMPURE] === undefined
+      ? []
+      : [
+          `purity is checked in the first ${PURITY_SAMPLE.first} seeds, in 1 of ${PURITY_SAMPLE.oneOf} others, and in every failure`,
+        ]),
     ...(idle.length === 0
       ? []
       : [`not checked, because no run gave it anything to look at: ${idle.join('; ')}`]),

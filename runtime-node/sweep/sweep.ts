@@ -88,6 +88,7 @@ export async function runSweep(system: AnySystem, options: SweepOptions): Promis
       profile: start.profile,
       threads: options.threads,
       variant: options.variant,
+      from: start.from,
       recheckPercent: options.recheck ?? RECHECK_PERCENT,
     },
     system,

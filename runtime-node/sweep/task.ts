@@ -1,7 +1,7 @@
 /** A piece of a sweep, which a worker thread or the main thread runs. */
 
 import type { Scenario } from '../../sim/scenario/scenario.js';
-import { runOnceOrTwice } from '../../sim/sweep/determinism.js';
+import { runSampled, type Sampling } from '../../sim/sweep/purity-sample.js';
 import type { SeedResult } from '../../sim/sweep/report.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { scenarioOfSeed } from '../../sim/system/choose-profile.js';
@@ -19,11 +19,11 @@ export type OnResult = (result: SeedResult, place: number) => void;
 export function runTask(
   task: Exclude<Task, 'stop'>,
   system: AnySystem,
-  recheckPercent: number,
+  sampling: Sampling,
   onResult: OnResult,
 ): void {
   const run = (scenario: Scenario, place: number): void =>
-    onResult(runOnceOrTwice(system, scenario, recheckPercent), place);
+    onResult(runSampled(system, scenario, sampling), place);
   if ('seeds' in task) task.seeds.forEach((seed, place) => run(scenarioOfSeed(system, seed), place));
   else run(task.scenario, task.place);
 }

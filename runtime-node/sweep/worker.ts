@@ -1,17 +1,16 @@
 /** A worker thread of `wavetank sim`: runs the scenarios that it is given, and reports each. */
 
 import { parentPort, workerData } from 'node:worker_threads';
+import type { Sampling } from '../../sim/sweep/purity-sample.js';
 import type { SeedResult } from '../../sim/sweep/report.js';
 import { runTask, type Task } from './task.js';
 import { loadSystem } from './load-system.js';
 
-export interface WorkerSettings {
+export interface WorkerSettings extends Sampling {
   readonly systemFile: string | undefined;
   readonly profile: string;
   readonly threads?: number | undefined;
   readonly variant?: string | undefined;
-  /** Of a hundred seeds, so many are run twice. */
-  readonly recheckPercent: number;
 }
 
 /** What it says: what came of each, in order, then that it wants more. */
@@ -26,7 +25,7 @@ if (port !== null) {
       port.close();
       return;
     }
-    runTask(task, system, settings.recheckPercent, (result, place) =>
+    runTask(task, system, settings, (result, place) =>
       port.postMessage({ result, place } satisfies WorkerWord),
     );
     port.postMessage('done' satisfies WorkerWord);

@@ -67,7 +67,12 @@ function importsOf(file: string): readonly { readonly path: string; readonly tex
 }
 
 async function repeats(systemFile: string, { scenario, report }: Finding): Promise<boolean> {
-  const workerData: WorkerSettings = { systemFile, profile: DEFAULT_PROFILE, recheckPercent: 0 };
+  const workerData: WorkerSettings = {
+    systemFile,
+    profile: DEFAULT_PROFILE,
+    recheckPercent: 0,
+    from: scenario.seed,
+  };
   const worker = new Worker(new URL('../sweep/worker.js', import.meta.url), {
     workerData,
     execArgv: [],

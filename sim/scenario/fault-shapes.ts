@@ -71,6 +71,20 @@ const stepRule: Shape = {
   optional: ['nodes', 'skips'],
 };
 
+const lateTypes: Shape = {
+  type: 'record',
+  about: 'Meanwhile, messages of some types are late.',
+  fields: {
+    choice: count('Any whole number. It decides which types.'),
+    byLink: { type: 'truth', about: 'Each link has its own late types.' },
+    typeChance: perMillion('The types that are chosen.'),
+    lateChance: perMillion('The messages of those types that are late.'),
+    minMs: milliseconds('The shortest added delay.', 1),
+    maxMs: milliseconds('The longest added delay.', 1),
+  },
+  optional: [],
+};
+
 /** Of each fault: what it does, and its fields besides `type`. */
 const FAULTS: {
   readonly [T in Fault['type']]: readonly [
@@ -116,6 +130,7 @@ const FAULTS: {
       corruptChance: perMillion('Messages that are damaged.'),
       maxDelayUs: microseconds('The longest delay, in microseconds.'),
       stepRule,
+      lateTypes,
     },
   ],
   Lag: [
@@ -245,7 +260,7 @@ const FAULTS: {
 };
 
 /** Fields that some faults may leave out. */
-const OPTIONAL = ['signal', 'only', 'how', 'stepRule', 'atStep'];
+const OPTIONAL = ['signal', 'only', 'how', 'stepRule', 'lateTypes', 'atStep'];
 
 const atStep: Shape = {
   type: 'record',

@@ -54,6 +54,7 @@ export type NetworkFault =
       readonly maxDelayUs: number;
       /** Meanwhile, this rule draws further faults at steps of the nodes. */
       readonly stepRule?: StepRule;
+      readonly lateTypes?: LateTypes;
     } & Window)
   /** Everything that is sent to the target is so much longer on its way. */
   | ({ readonly type: 'Lag'; readonly delayMs: number } & TimedFault)
@@ -66,6 +67,21 @@ export type NetworkFault =
     } & Window)
   /** The links from the target carry only so much. */
   | ({ readonly type: 'Throttle'; readonly bytesPerSecond: number } & TimedFault);
+
+/** While a `Squall` lasts, messages of some types are late. */
+export interface LateTypes {
+  /** Any whole number. It decides which types. */
+  readonly choice: number;
+  /** Each link has its own late types. */
+  readonly byLink: boolean;
+  /** Of a million types, so many are chosen. */
+  readonly typeChance: number;
+  /** Of a million messages of those types, so many are late. */
+  readonly lateChance: number;
+  /** By how much, on a logarithmic scale. */
+  readonly minMs: number;
+  readonly maxMs: number;
+}
 
 /** What becomes of the log files of a disk: a bit turns over, a write lands in a wrong place, a file is gone or has lost its end. */
 export const FILE_DAMAGES = ['flip', 'misdirect', 'remove', 'truncate'] as const;

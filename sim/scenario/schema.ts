@@ -11,7 +11,6 @@ import { highestNodeOf, INTERVENTION_SHAPES } from './intervention.js';
 import { machinesOf, type Scenario } from './scenario.js';
 import { checkSchedule, scheduleShape } from './schedule-shape.js';
 import { checkShape, suggest, toJsonSchema, type Problem, type RecordShape, type Shape } from './shape.js';
-import { rulesIn } from './timed-rules.js';
 
 export { describeProblem, type Problem } from './shape.js';
 
@@ -369,9 +368,16 @@ function checkFault(
       refuse('side', `[${fault.side.join(', ')}]`, expected, 'Leave somebody for the other side.');
     }
   }
-  for (const { minMs, maxMs } of rulesIn([fault]))
-    if (maxMs < minMs)
-      refuse('stepRule.maxMs', maxMs, `minMs (${minMs}) or more`, 'Raise it, or lower the other.');
+  for (const field of ['stepRule', 'lateTypes'] as const) {
+    const range = fault.type === 'Squall' ? fault[field] : undefined;
+    if (range !== undefined && range.maxMs < range.minMs)
+      refuse(
+        `${field}.maxMs`,
+        range.maxMs,
+        `minMs (${range.minMs}) or more`,
+        'Raise it, or lower the other.',
+      );
+  }
   if (fault.type === 'Bridge') exists('bridge', fault.bridge);
   if (fault.type === 'Partial') {
     fault.pairs.forEach((pair, i) => {

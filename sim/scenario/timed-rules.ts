@@ -8,8 +8,8 @@ export interface TimedRule extends StepRule {
   readonly untilMs: number;
 }
 
-/** A squall that does nothing but apply the rule. */
-export function asFault({ atMs, untilMs, ...stepRule }: TimedRule): Fault {
+/** A squall that changes nothing. */
+export function quietSquall(atMs: number, untilMs: number): Extract<Fault, { type: 'Squall' }> {
   return {
     type: 'Squall',
     atMs,
@@ -18,8 +18,12 @@ export function asFault({ atMs, untilMs, ...stepRule }: TimedRule): Fault {
     duplicateChance: 0,
     corruptChance: 0,
     maxDelayUs: 0,
-    stepRule,
   };
+}
+
+/** A squall that does nothing but apply the rule. */
+export function asFault({ atMs, untilMs, ...stepRule }: TimedRule): Fault {
+  return { ...quietSquall(atMs, untilMs), stepRule };
 }
 
 export function rulesIn(faults: readonly Fault[]): readonly TimedRule[] {
@@ -35,7 +39,8 @@ export function withoutRules(faults: readonly Fault[]): readonly Fault[] {
   return faults.flatMap((fault): readonly Fault[] => {
     if (fault.type !== 'Squall' || fault.stepRule === undefined) return [fault];
     const { stepRule: _rule, ...squall } = fault;
-    return squall.lossChance + squall.duplicateChance + squall.corruptChance + squall.maxDelayUs === 0
+    return squall.lossChance + squall.duplicateChance + squall.corruptChance + squall.maxDelayUs === 0 &&
+      squall.lateTypes === undefined
       ? []
       : [squall];
   });

@@ -84,6 +84,11 @@ function tellWhat(fault: Fault, who: string): string {
     case 'Squall':
       if (fault.stepRule !== undefined)
         return `faults are drawn at steps: ${fault.stepRule.disruptions.join(', ')}`;
+      if (fault.lateTypes !== undefined)
+        return [
+          `messages of some types are up to ${fault.lateTypes.maxMs} ms late`,
+          ...tellChances(fault),
+        ].join(', ');
       return [`messages take up to ${fault.maxDelayUs / 1_000} ms`, ...tellChances(fault)].join(', ');
     case 'Lag':
       return `messages to ${who} take ${fault.delayMs} ms longer`;

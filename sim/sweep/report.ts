@@ -3,6 +3,7 @@
  * machines. Adding up is commutative, so the order in which workers finish does not show.
  */
 
+import { IMPURE } from '../system/guard.js';
 import { VACUOUS, type Report } from '../system/run.js';
 import type { Verdict } from '../system/system.js';
 
@@ -112,6 +113,8 @@ export interface SeedResult {
   /** The seed was run twice; `divergence` says how the two runs differ, and is undefined when they do not. */
   readonly rechecked: boolean;
   readonly divergence: string | undefined;
+  /** The run checked that steps are pure; absent where a system does not leave that out in other runs. */
+  readonly isPurityChecked?: boolean;
 }
 
 /** A sweep counts so many features. A machine whose fields hold arbitrary words would give new ones without end. */
@@ -152,6 +155,7 @@ export function createTally(start: SweepReport): {
       }
       for (const [name, isDone] of Object.entries(report.checked ?? {}))
         checked.set(name, (checked.get(name) ?? 0) + (isDone ? 1 : 0));
+      if (result.isPurityChecked === true) checked.set(IMPURE, (checked.get(IMPURE) ?? 0) + 1);
       if (failure !== undefined) failures.push(failure);
       return failure;
     },

@@ -108,6 +108,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
   };
   /** What watches the machines of each run under way. */
   const guards = new WeakMap<Scenario<Settings>, Guard>();
+  const trusted = new WeakSet<Scenario>();
   const properties = definition.properties({ always, sometimes, eventually, atEnd });
   const plan: StormPlan<Settings> = {
     name,
@@ -157,11 +158,20 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
       accepts: (request) => workload?.accepts?.(request) ?? true,
     },
     machineOf(scenario) {
-      const guard = createGuard({ ...guardSettings, nodes: machinesOf(scenario) });
+      const guard = createGuard({
+        ...guardSettings,
+        nodes: machinesOf(scenario),
+        checksPurity: !trusted.has(scenario),
+      });
       guards.set(scenario, guard);
       return (node, version) => guard.watch(node, () => uncheckedMachineOf(scenario)(node, version));
     },
     uncheckedMachineOf,
+    withoutPurityChecks(scenario) {
+      const copy = { ...scenario };
+      trusted.add(copy);
+      return copy;
+    },
     allows: losesMinority,
     begin: (scenario, context) =>
       createRunHooks(

@@ -10,11 +10,11 @@ const DEEPEST = 200;
 /** A 32-bit hash: equal contents in equal order give equal hashes. */
 export function fingerprint(value: unknown, depth = 0): number {
   if (typeof value !== 'object' || value === null) return hashOf(value, depth);
+  const known = remembered.get(value);
+  if (known !== undefined) return known;
   const isFixed =
     Object.isFrozen(value) &&
     (Array.isArray(value) || (Object.getPrototypeOf(value) === Object.prototype && !('toJSON' in value)));
-  const known = isFixed ? remembered.get(value) : undefined;
-  if (known !== undefined) return known;
   if (!isFixed || depth > DEEPEST) changeable += 1;
   const before = changeable;
   const hash = hashOf(value, depth);
@@ -44,8 +44,8 @@ function hashOf(value: unknown, depth: number): number {
     hash = mixWord(9, fingerprint((value.toJSON as () => unknown)(), depth + 1));
   } else {
     hash = 10;
-    for (const [name, item] of Object.entries(value)) {
-      hash = mixWord(mixText(hash, name), fingerprint(item, depth + 1));
+    for (const name of Object.keys(value)) {
+      hash = mixWord(mixText(hash, name), fingerprint((value as Record<string, unknown>)[name], depth + 1));
     }
   }
   return finish(hash);

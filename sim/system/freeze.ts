@@ -47,12 +47,14 @@ export function thawedCopy(value: unknown, copies = new Map<object, unknown>()):
   const copy: Record<string, unknown> = {};
   copies.set(value, copy);
   for (const [name, item] of Object.entries(value)) {
-    Object.defineProperty(copy, name, {
-      value: thawedCopy(item, copies),
-      writable: true,
-      enumerable: true,
-      configurable: true,
-    });
+    if (name !== '__proto__') copy[name] = thawedCopy(item, copies);
+    else
+      Object.defineProperty(copy, name, {
+        value: thawedCopy(item, copies),
+        writable: true,
+        enumerable: true,
+        configurable: true,
+      });
   }
   return copy;
 }

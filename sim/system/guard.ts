@@ -38,6 +38,8 @@ export interface GuardSettings {
   readonly nodes: number;
   readonly messages: Carrier;
   readonly stored: Carrier;
+  /** Without it only the first state is frozen, and no step is taken again. */
+  readonly checksPurity: boolean;
 }
 
 export interface Guard {
@@ -64,6 +66,7 @@ function watchMachine<S, M, Q, A, D>(
   repeats: (() => void)[],
 ): Machine<S, M, Q, A, D> {
   type Taken = Step<S, HostEffect<M, A, D>>;
+  const { checksPurity } = settings;
   const machine = make();
   /** Since the last start, and in the whole run. */
   let steps = 0;
@@ -79,9 +82,13 @@ function watchMachine<S, M, Q, A, D>(
     const taken = attempt(where, () => take(machine, given));
     const problem = wrongStep(taken, settings.nodes);
     if (problem !== undefined) throw new PropertyBroken(INVALID_EFFECT, `${where()}: it ${problem}`);
-    freezeDeep(taken.state);
+    // Runs often share parts of the first state. One that changed them would change later runs.
+    if (checksPurity || steps === 0) freezeDeep(taken.state);
     calls += 1;
-    if (calls <= ALL_AT_FIRST || calls % (calls < LATER_ONE_OF ? ONE_OF : LATER_ONE_OF) === 0) {
+    if (
+      checksPurity &&
+      (calls <= ALL_AT_FIRST || calls % (calls < LATER_ONE_OF ? ONE_OF : LATER_ONE_OF) === 0)
+    ) {
       const outcome = fingerprint([taken.state, taken.effects]);
       const place = where();
       const repeat = (): void => takeAgain(place, make, given, take, outcome);
@@ -104,7 +111,7 @@ function watchMachine<S, M, Q, A, D>(
     step(state, turn) {
       steps += 1;
       const number = steps;
-      freezeDeep(turn);
+      if (checksPurity) freezeDeep(turn);
       return guarded(
         ([, { events }]) => `step ${number} since its start (${events.map(({ type }) => type).join(', ')})`,
         [state, bendsOnce(turn)] as const,

@@ -198,6 +198,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   scheduleLosses(world);
   world.onAnswer = options.onAnswer;
   world.network.onFate = options.onFate;
+  world.network.typeOf = system.messageType;
   world.onOperation = options.onOperation;
   world.reportSpace = hooks.reportSpace;
   world.passFault = hooks.passFault;

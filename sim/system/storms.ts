@@ -6,7 +6,8 @@ import type { Scenario, WorkloadSettings } from '../scenario/scenario.js';
 import { asStorm, STORM_KINDS, withLostWrites, type StormKind } from '../faults/storm-kinds.js';
 import { drawConditions, drawFaults } from '../faults/storm.js';
 import { GENERIC_PROFILES, type GenericProfile } from '../faults/generic-profiles.js';
-import { drawBelow, drawLogarithmic, drawOne, streamOf } from '../world/chance.js';
+import { drawPaces, ORDER_STORMS, type Paces } from '../faults/order-storms.js';
+import { drawBelow, drawOne, streamOf } from '../world/chance.js';
 import type { Profile } from './system.js';
 
 /** What the storms know of a system. */
@@ -24,10 +25,10 @@ export interface StormPlan<Settings> {
   readonly workload: Partial<WorkloadSettings> | undefined;
 }
 
-type ProfileName = StormKind | keyof typeof GENERIC_PROFILES;
+type ProfileName = StormKind | keyof typeof ORDER_STORMS | keyof typeof GENERIC_PROFILES;
 
 /** The kinds take turns in the default sweep, each as often as it stands here. */
-const MIX: readonly ProfileName[] = [
+export const MIX: readonly ProfileName[] = [
   'steps',
   'rounds',
   'slow-network',
@@ -36,10 +37,18 @@ const MIX: readonly ProfileName[] = [
   'rounds',
   'steps',
   'slow-network',
+  'contention',
+  'shifting',
+  'late-types',
+  'short',
+  'storm',
+  'contention',
+  'shifting',
+  'late-types',
 ];
 
 /** The profile of a seed in the default sweep of a user's system. */
-export function kindOfSeed(seed: number): ProfileName {
+function kindOfSeed(seed: number): ProfileName {
   return MIX[(seed + MIX.length - 1) % MIX.length] ?? 'storm';
 }
 
@@ -51,16 +60,18 @@ export function profilesOf<Settings>(plan: StormPlan<Settings>): readonly Profil
   const abouts = [
     ...Object.entries<GenericProfile>(GENERIC_PROFILES).map(([name, { about }]) => [name, about] as const),
     ...Object.entries(STORM_KINDS),
+    ...Object.entries(ORDER_STORMS).map(([name, { about }]) => [name, about] as const),
   ];
   return abouts.map(([name, about]) => ({
     name,
     about,
-    storm: (seed) => stormOf(plan, name as ProfileName, seed, isStormKind(name) ? 0 : LONG_STORM_MS),
+    storm: (seed) =>
+      stormOf(plan, name as ProfileName, seed, Object.hasOwn(GENERIC_PROFILES, name) ? LONG_STORM_MS : 0),
   }));
 }
 
 /** In paces: how long the faults go on, and how long the system has afterwards. */
-const STORM_PACES = { least: 24, most: 48 };
+const STORM_PACES: Paces = [24, 48];
 const CALM_PACES = 120;
 /** A system may have slower timers than its pace says. So the calm is at least so long, and so is a dense storm that is asked for by name. */
 const MIN_CALM_MS = 60_000;
@@ -79,15 +90,19 @@ function stormOf<Settings>(
 ): Scenario<Settings> {
   const below = (name: string, n: number): number => drawBelow(streamOf(seed, 'setting', name), n, 0);
   const settings = plan.settings(below);
-  const nodes = plan.sizes[below('nodes', plan.sizes.length)] ?? 1;
+  const order = isOrderStorm(profile) ? ORDER_STORMS[profile] : undefined;
+  const drawnNodes = plan.sizes[below('nodes', plan.sizes.length)] ?? 1;
+  const hasFewest = order?.prefersFewNodes === true && drawBelow(streamOf(seed, 'storm', 'nodes'), 3, 0) > 0;
+  const nodes = hasFewest ? Math.min(drawnNodes, ...plan.sizes) : drawnNodes;
   const paceMs = plan.paceMs(settings);
-  const drawnMs = drawLogarithmic(
-    streamOf(seed, 'storm', 'length'),
-    STORM_PACES.least * paceMs,
-    STORM_PACES.most * paceMs,
-    0,
+  const drawnMs = drawPaces(streamOf(seed, 'storm', 'length'), order?.length ?? STORM_PACES, paceMs, 0);
+  const { atMs, workload } = drawClients(
+    plan.workload,
+    seed,
+    paceMs,
+    Math.max(leastMs, drawnMs),
+    order?.think,
   );
-  const { atMs, workload } = drawClients(plan.workload, seed, paceMs, Math.max(leastMs, drawnMs));
   const shape = {
     seed,
     nodes,
@@ -118,6 +133,8 @@ function stormOf<Settings>(
     budgets: { maxEvents: 2_000_000, maxCheckSteps: 4_000_000 },
   };
   const { assumes } = plan;
+  if (isOrderStorm(profile))
+    return keepTo(assumes, withDiskSwaps(assumes, ORDER_STORMS[profile].draw(base, paceMs), paceMs), paceMs);
   if (isStormKind(profile))
     return keepTo(
       assumes,
@@ -130,6 +147,10 @@ function stormOf<Settings>(
     faults: drawFaults(shape, atMs, kinds).faults.filter((fault) => mayBeDrawn(fault, nodes)),
   };
   return keepTo(assumes, change(kinds === undefined ? withDiskSwaps(assumes, dense, paceMs) : dense), paceMs);
+}
+
+function isOrderStorm(name: string): name is keyof typeof ORDER_STORMS {
+  return Object.hasOwn(ORDER_STORMS, name);
 }
 
 function isStormKind(name: string): name is StormKind {
@@ -146,27 +167,23 @@ function mayBeDrawn(fault: Fault, nodes: number): boolean {
 /** Clients of the usual kind make at most so many operations, so that values such as `1000 * client + number` stay apart. */
 const MAX_OPERATIONS = 800;
 
-/** Clients that work from the start until the calm. Where the author has fixed how long they work, the storm is as long. */
+/**
+ * Clients that work from the start until the calm. Where the author has fixed how long they pause in all, the storm is at least as long.
+ * It is not shortened to that, because operations may take far longer than the pauses.
+ */
 function drawClients(
   fixed: Partial<WorkloadSettings> | undefined,
   seed: number,
   paceMs: number,
   drawnMs: number,
+  think: Paces = [1 / 8, 2],
 ): { readonly atMs: number; readonly workload: WorkloadSettings } {
   const stream = streamOf(seed, 'storm', 'clients');
   const { operationsPerClient: count, thinkMs: fixedThinkMs } = fixed ?? {};
-  const atMs =
-    fixedThinkMs === undefined
-      ? drawnMs
-      : count === undefined
-        ? Math.max(drawnMs, 10 * fixedThinkMs)
-        : Math.max(paceMs, count * fixedThinkMs);
+  const atMs = Math.max(drawnMs, (count ?? 10) * (fixedThinkMs ?? 0));
   const thinkMs =
     count === undefined
-      ? Math.max(
-          Math.ceil((2 * atMs) / MAX_OPERATIONS),
-          drawLogarithmic(stream, Math.ceil(paceMs / 8), 2 * paceMs, 0, 1),
-        )
+      ? Math.max(Math.ceil((2 * atMs) / MAX_OPERATIONS), drawPaces(stream, think, paceMs, 1))
       : Math.ceil(atMs / Math.max(1, count));
   const workload: WorkloadSettings = {
     clients: fixed === undefined ? 0 : drawOne(stream, [3, 4, 5], 0, 2),
@@ -175,7 +192,7 @@ function drawClients(
       10 + Math.ceil((2 * atMs) / Math.max(1, fixedThinkMs ?? thinkMs)),
     ),
     thinkMs,
-    clientTimeoutMs: drawLogarithmic(stream, Math.ceil(paceMs / 2), 2 * paceMs, 0, 3),
+    clientTimeoutMs: drawPaces(stream, [1 / 2, 2], paceMs, 3),
     giveUpChance: 0,
     skip: [],
     untilCalm: count === undefined,

@@ -43,6 +43,8 @@ export interface System<Settings, State, Message, Request, Answer, Stored> {
   readonly uncheckedMachineOf?: (
     scenario: Scenario<Settings>,
   ) => MachineOf<State, Message, Request, Answer, Stored>;
+  /** An equal scenario, in whose run states are not frozen and no step is taken again. All other checks stay. */
+  readonly withoutPurityChecks?: <Any>(scenario: Scenario<Any>) => Scenario<Any>;
   /** The time in which it reacts, in milliseconds. */
   readonly paceMs?: (settings: Settings) => number;
   /** The type of a message. With it, every run counts the kinds of its steps as reached; `parcels` serves for faults at steps too. */

@@ -7,15 +7,18 @@
  * nothing.
  */
 
+import type { LateTypes } from '../scenario/fault.js';
 import type { Decision, Decisions, NetworkSettings } from '../scenario/scenario.js';
 import { drawBelow, drawBetween, drawChance, streamOf, type Stream } from './chance.js';
 import { countEffect, type FaultEffects } from './fault-effects.js';
+import { createLateness, type Lateness } from './late-types.js';
 
 export interface NetworkConditions {
   readonly lossChance: number;
   readonly duplicateChance: number;
   readonly corruptChance: number;
   readonly maxDelayUs: number;
+  readonly lateTypes?: LateTypes;
 }
 
 export interface Network {
@@ -29,6 +32,10 @@ export interface Network {
   readonly squalls: Set<NetworkConditions>;
   /** The roughest of what the scenario says and the squalls under way. */
   weather: NetworkConditions;
+  /** Of the squalls under way that make some types late; undefined for none. */
+  lateness?: readonly Lateness[] | undefined;
+  /** The type of a message, where the system knows better than `parcels`. */
+  typeOf?: ((message: unknown) => string) | undefined;
   decided: ReadonlyMap<string, readonly number[]> | undefined;
   /** Hears what became of every message, as a decision that would make it so again. */
   onFate: ((fate: Decision) => void) | undefined;
@@ -40,7 +47,7 @@ export interface Link {
   readonly to: number;
   readonly stream: Stream;
   lastArrivalUs: number;
-  /** When the messages on their way arrive; kept only for `duplicateBelow`. */
+  /** When the messages on their way arrive, the latest first; kept only for `duplicateBelow`. */
   arriving?: number[];
   /** Tells messages of one moment apart. */
   sentAtUs: number;
@@ -100,6 +107,8 @@ export function createNetwork(
     felt,
     squalls: new Set(),
     weather: roughest({ settings, squalls: new Set() }),
+    lateness: undefined,
+    typeOf: undefined,
     decided: decisions === undefined ? undefined : decisionsByName(decisions),
     onFate: undefined,
   };
@@ -161,12 +170,18 @@ export function reconnect({ settings }: Network, link: Link, nowUs: number): voi
 
 export function beginSquall(network: Network, squall: NetworkConditions): void {
   network.squalls.add(squall);
-  network.weather = roughest(network);
+  applySqualls(network);
 }
 
 export function endSquall(network: Network, squall: NetworkConditions): void {
   network.squalls.delete(squall);
+  applySqualls(network);
+}
+
+function applySqualls(network: Network): void {
   network.weather = roughest(network);
+  const late = [...network.squalls].flatMap(({ lateTypes }) => lateTypes ?? []);
+  network.lateness = late.length === 0 ? undefined : late.map(createLateness);
 }
 
 function roughest({ settings, squalls }: Pick<Network, 'settings' | 'squalls'>): NetworkConditions {
@@ -246,7 +261,8 @@ function drawnArrivals(network: Network, link: Link, message: unknown, nowUs: nu
     countEffect(felt, 'message lost');
     return NEVER;
   }
-  const sentUs = departure(network, link, message, nowUs) + link.lagUs;
+  const sentUs =
+    departure(network, link, message, nowUs) + link.lagUs + lateBy(network, link, message, nowUs, salt);
   if (link.lagUs > 0) countEffect(felt, 'Lag');
   const atUs = arrival(network, link, weather.maxDelayUs, nowUs, sentUs, salt + 1);
   const corrupt = drawChance(link.stream, weather.corruptChance, nowUs, salt + 6) ? nowUs + salt : undefined;
@@ -264,6 +280,16 @@ function drawnArrivals(network: Network, link: Link, message: unknown, nowUs: nu
   ];
 }
 
+/** The microseconds that a message is late because of its type. */
+function lateBy(network: Network, link: Link, message: unknown, nowUs: number, salt: number): number {
+  if (network.lateness === undefined) return 0;
+  const type = (network.typeOf ?? network.parcels.kindOf)(message);
+  let lateUs = 0;
+  for (const lateness of network.lateness) lateUs = Math.max(lateUs, lateness(type, link, nowUs, salt));
+  if (lateUs > 0) countEffect(network.felt, 'message late by type');
+  return lateUs;
+}
+
 /** Notes a message that arrives at `atUs`, and says whether too many are on their way for a copy. */
 function isCrowded(
   { settings: { duplicateBelow } }: Network,
@@ -272,10 +298,16 @@ function isCrowded(
   atUs: number,
 ): boolean {
   if (duplicateBelow === undefined) return false;
-  const arriving = link.arriving?.filter((us) => us > nowUs) ?? [];
+  const arriving = (link.arriving ??= []);
+  while ((arriving.at(-1) ?? Infinity) <= nowUs) arriving.pop();
+  const isFull = arriving.length > duplicateBelow;
+  let place = arriving.length;
+  for (; place > 0 && (arriving[place - 1] as number) < atUs; place -= 1)
+    arriving[place] = arriving[place - 1] as number;
+  arriving[place] = atUs;
   // The latest ones are enough to tell.
-  link.arriving = [...arriving, atUs].sort((a, b) => b - a).slice(0, duplicateBelow + 1);
-  return arriving.length > duplicateBelow;
+  if (isFull) arriving.pop();
+  return isFull;
 }
 
 function decidedArrivals(

@@ -5,7 +5,7 @@
 import { availableParallelism } from 'node:os';
 import { Command, InvalidArgumentError } from 'commander';
 import { GENERIC_PROFILES } from '../../../sim/faults/generic-profiles.js';
-import { STORM_KINDS } from '../../../sim/faults/storm-kinds.js';
+import { MIX } from '../../../sim/system/storms.js';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { scenarioJsonSchema } from '../../../sim/store/defaults.js';
 import { ALL_PROFILES } from '../../../sim/store/profiles/profiles.js';
@@ -105,7 +105,8 @@ ${profileLines()}
 For every ${STORE_SEEDS_PER_RUNTIME_SEED} seeds, the default sweep also runs one with the real client, API, host, transport and log files.
 --system ${RUNTIME_SYSTEM} runs only those.
 
-With --system and a machine of your own, the seeds take turns at ${Object.keys(STORM_KINDS).join(', ')} and storm.
+With --system and a machine of your own, the seeds take turns at these profiles:
+${[...new Set(MIX)].join(', ')}.
 These profiles suit any system too: ${ANY_SYSTEM.join(', ')}.
 
 Exit codes: 0 all holds, 1 a property failed, 2 bad arguments, 3 a verdict is unknown (a budget ran out, nothing was checked, or a

@@ -51,7 +51,12 @@ const system = {
 function trySeed(seed: number): Breach | undefined {
   let breach: Breach | undefined;
   try {
-    runTask({ seeds: [seed] }, system, RECHECK_PERCENT, (result) => void (breach = breachOf(result)));
+    runTask(
+      { seeds: [seed] },
+      system,
+      { recheckPercent: RECHECK_PERCENT, from: seed },
+      (result) => void (breach = breachOf(result)),
+    );
   } catch (error) {
     return breachByThrow(error);
   }

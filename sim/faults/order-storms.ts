@@ -1,0 +1,214 @@
+/**
+ * Kinds of storm that aim at the order of messages and operations. Only a user's machine gets them.
+ *
+ * The storms of `storm-kinds.ts` take a node away for a timeout or longer. These change faster than the system reacts, so they
+ * interrupt an operation, an election or a recovery that is under way.
+ */
+
+import type { Fault, LateTypes } from '../scenario/fault.js';
+import type { Scenario } from '../scenario/scenario.js';
+import { asFault, quietSquall } from '../scenario/timed-rules.js';
+import { drawBelow, drawBetween, drawLogarithmic, drawOne, streamOf, type Stream } from '../world/chance.js';
+import { asStorm, withLostWrites } from './storm-kinds.js';
+import { drawNodes } from './storm.js';
+
+/** The least and the most, in paces. */
+export type Paces = readonly [number, number];
+
+interface OrderStorm {
+  readonly about: string;
+  readonly length: Paces;
+  /** The mean pause of a client between two operations. */
+  readonly think: Paces;
+  /** Most runs have the fewest nodes: fewer messages must then go wrong together. */
+  readonly prefersFewNodes: boolean;
+  /** Sets the network, the disks and the faults, until `calm.atMs`. */
+  readonly draw: <Settings>(base: Scenario<Settings>, paceMs: number) => Scenario<Settings>;
+}
+
+export const ORDER_STORMS = {
+  contention: {
+    about:
+      'Operations overlap, while many messages are far slower than the others and one node may keep restarting.',
+    length: [8, 20],
+    think: [1 / 16, 1 / 2],
+    prefersFewNodes: true,
+    draw: drawContention,
+  },
+  'late-types': {
+    about: 'Most messages of a few types are late, and all others are on time.',
+    length: [12, 24],
+    think: [1 / 8, 1],
+    prefersFewNodes: true,
+    draw: drawLateTypes,
+  },
+  shifting: {
+    about: 'Partitions change faster than the system reacts, and some deliver their messages later.',
+    length: [20, 32],
+    think: [1 / 4, 1],
+    prefersFewNodes: false,
+    draw: drawShifting,
+  },
+  short: {
+    about: 'A few timeouts with busy clients, and faults at steps.',
+    length: [4, 10],
+    think: [1 / 16, 1 / 4],
+    prefersFewNodes: true,
+    draw: (base, paceMs) => withLostWrites(asStorm('steps', base, paceMs), paceMs),
+  },
+} as const satisfies Readonly<Record<string, OrderStorm>>;
+
+/** A time in whole milliseconds, on a logarithmic scale. */
+export function drawPaces(stream: Stream, [least, most]: Paces, paceMs: number, salt: number): number {
+  return drawLogarithmic(stream, Math.ceil(least * paceMs), Math.ceil(most * paceMs), 0, salt);
+}
+
+/** Several whole operations fit into the time that one late message takes. Yet few timeouts end. */
+function drawContention<Settings>(base: Scenario<Settings>, paceMs: number): Scenario<Settings> {
+  const stream = streamOf(base.seed, 'storm', 'contention');
+  const quiet = asStorm('rounds', base, paceMs);
+  const lateMs = drawPaces(stream, [1 / 5, 2 / 3], paceMs, 1);
+  const delays = { minMs: Math.ceil(lateMs / 4), maxMs: lateMs };
+  const hasPivot = drawBelow(stream, 2, 0, 2) === 0;
+  const whole = { atMs: 0, untilMs: base.calm.atMs, stream };
+  const late =
+    hasPivot || drawBelow(stream, 3, 0, 3) === 0
+      ? [lateSquall(whole, { ...delays, byLink: false, typeChance: 1_000_000, lateChance: 500_000 })]
+      : drawPeriods(base, drawPaces(stream, [1 / 4, 2], lateMs, 4)).map((period) =>
+          lateSquall(period, { ...delays, byLink: true, typeChance: 400_000, lateChance: 950_000 }),
+        );
+  return {
+    ...quiet,
+    network: {
+      ...quiet.network,
+      minDelayUs: lateMs,
+      maxDelayUs: 20 * lateMs,
+      slowChance: 0,
+      duplicateChance: 0,
+    },
+    disk: { ...quiet.disk, minSyncUs: lateMs, maxSyncUs: 10 * lateMs },
+    faults: inOrder([...late, ...(hasPivot ? drawPivot(base, lateMs / 3) : [])]),
+  };
+}
+
+/** Two halves of the cluster reach only one node between them. So all majorities meet in that node, and it restarts again and again. */
+function drawPivot(base: Scenario, everyMs: number): readonly Fault[] {
+  const { seed, nodes, calm } = base;
+  const stream = streamOf(seed, 'storm', 'pivot');
+  const node = drawBetween(stream, 1, nodes, 0);
+  const restarts = drawPeriods(base, everyMs)
+    .slice(1)
+    .map(({ atMs }): Fault => ({ type: 'Crash', atMs, untilMs: atMs + 1, target: { node } }));
+  if (nodes < 3) return restarts;
+  const side = drawNodes(stream, 1, nodes - 1, (nodes - 1) >>> 1).map((other) =>
+    other >= node ? other + 1 : other,
+  );
+  return [{ type: 'Bridge', atMs: 0, untilMs: calm.atMs, side, bridge: node }, ...restarts];
+}
+
+/** Half of the runs also have outages, because many types are sent only after one. */
+function drawLateTypes<Settings>(base: Scenario<Settings>, paceMs: number): Scenario<Settings> {
+  const stream = streamOf(base.seed, 'storm', 'late types');
+  const storm = asStorm('steps', base, paceMs);
+  const late = drawPeriods(base, drawPaces(stream, [1 / 2, 4], paceMs, 1)).map((period) =>
+    lateSquall(period, {
+      byLink: drawBelow(period.stream, 2, 0, 2) === 0,
+      typeChance: 350_000,
+      lateChance: drawOne(period.stream, [650_000, 1_000_000], 0, 3),
+      minMs: Math.ceil(paceMs / 8),
+      maxMs: drawPaces(period.stream, [1 / 2, 4], paceMs, 4),
+    }),
+  );
+  return {
+    ...storm,
+    network: { ...storm.network, slowChance: 0 },
+    faults: inOrder([...late, ...(drawBelow(stream, 2, 0, 2) === 0 ? storm.faults : [])]),
+  };
+}
+
+/** The network is hardly ever whole. That gives many elections, and most runs restart nodes at their races. */
+function drawShifting<Settings>(base: Scenario<Settings>, paceMs: number): Scenario<Settings> {
+  const stream = streamOf(base.seed, 'storm', 'shifting');
+  const quiet = asStorm('rounds', base, paceMs);
+  const hasSides = drawBelow(stream, 2, 0, 1) === 0;
+  const cuts = drawPeriods(base, drawPaces(stream, [1 / 3, 1], paceMs, 2)).flatMap((period) =>
+    separate(period, drawPairs(period, base.nodes, hasSides), paceMs),
+  );
+  const atRaces = asFault({
+    atMs: 0,
+    untilMs: base.calm.atMs,
+    paceMs,
+    disruptions: ['crash'],
+    aim: 'races',
+    kindChance: 500_000,
+    strikeChance: 1_000_000,
+    maxLaterSteps: 0,
+    minMs: 1,
+    maxMs: Math.ceil(paceMs / 16),
+  });
+  const maxDelayUs = drawLogarithmic(stream, 16 * paceMs, 125 * paceMs, 0, 3);
+  return {
+    ...quiet,
+    network: { ...quiet.network, minDelayUs: Math.ceil(maxDelayUs / 16), maxDelayUs, slowChance: 0 },
+    faults: drawBelow(stream, 4, 0, 4) === 0 ? cuts : [atRaces, ...cuts],
+  };
+}
+
+interface Period {
+  readonly atMs: number;
+  readonly untilMs: number;
+  readonly stream: Stream;
+}
+
+/** Periods get longer where a storm would have many more than this. */
+const MAX_PERIODS = 100;
+
+/** Divides the storm into periods of half to twice the typical length. */
+function drawPeriods({ seed, calm }: Scenario, typicalMs: number): readonly Period[] {
+  const unitMs = Math.max(typicalMs, calm.atMs / MAX_PERIODS);
+  const periods: Period[] = [];
+  for (let atMs = 0; atMs < calm.atMs;) {
+    const stream = streamOf(seed, 'storm period', periods.length);
+    const untilMs = Math.min(calm.atMs, atMs + drawPaces(stream, [1 / 2, 2], unitMs, 0));
+    periods.push({ atMs, untilMs, stream });
+    atMs = untilMs;
+  }
+  return periods;
+}
+
+function lateSquall({ atMs, untilMs, stream }: Period, late: Omit<LateTypes, 'choice'>): Fault {
+  const lateTypes = { ...late, choice: drawBelow(stream, 1_000_000, 1) };
+  return { ...quietSquall(atMs, untilMs), lateTypes };
+}
+
+type Pair = readonly [number, number];
+
+/** The pairs between two halves of the cluster, or any half of all pairs. */
+function drawPairs({ stream }: Period, nodes: number, hasSides: boolean): readonly Pair[] {
+  const side = drawNodes(stream, 0, nodes, nodes >>> 1);
+  const pairs: Pair[] = [];
+  for (let a = 1; a < nodes; a += 1)
+    for (let b = a + 1; b <= nodes; b += 1)
+      if (hasSides ? side.includes(a) !== side.includes(b) : drawBelow(stream, 2, a, b) === 0)
+        pairs.push([a, b]);
+  return pairs;
+}
+
+/** Messages between the pairs are lost, or in a third of the periods held for some paces. */
+function separate(
+  { atMs, untilMs, stream }: Period,
+  pairs: readonly Pair[],
+  paceMs: number,
+): readonly Fault[] {
+  if (pairs.length === 0) return [];
+  if (drawBelow(stream, 3, 0, 1) > 0) return [{ type: 'Partial', atMs, untilMs, pairs }];
+  const held = { type: 'SlowLink', atMs, untilMs, delayMs: drawPaces(stream, [1, 4], paceMs, 2) } as const;
+  return pairs.flatMap(([a, b]) => [
+    { ...held, from: a, to: b },
+    { ...held, from: b, to: a },
+  ]);
+}
+
+function inOrder(faults: readonly Fault[]): readonly Fault[] {
+  return faults.toSorted((a, b) => a.atMs - b.atMs);
+}

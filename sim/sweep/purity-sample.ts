@@ -1,0 +1,42 @@
+/**
+ * Which runs of a sweep check that steps are pure: the first ones, a fixed share of the others, and every run that does not pass.
+ *
+ * The others only leave out freezing states and taking steps again. The choice depends on the seed, so jobs and shards do not change it.
+ */
+
+import type { Scenario } from '../scenario/scenario.js';
+import type { System } from '../system/system.js';
+import { runOnceOrTwice } from './determinism.js';
+import type { SeedResult } from './report.js';
+
+/** `oneOf` is a prime, so that every kind of storm gets its share. */
+export const PURITY_SAMPLE = { first: 8, oneOf: 11 } as const;
+
+export interface Sampling {
+  /** Of a hundred seeds, so many are run twice. */
+  readonly recheckPercent: number;
+  /** The first seed of the sweep. */
+  readonly from: number;
+}
+
+export function runSampled<Settings, S, M, Q, A, D>(
+  system: System<Settings, S, M, Q, A, D>,
+  scenario: Scenario<Settings>,
+  { recheckPercent, from }: Sampling,
+): SeedResult {
+  const run = (chosen: Scenario<Settings>): SeedResult => runOnceOrTwice(system, chosen, recheckPercent);
+  if (system.withoutPurityChecks === undefined) return run(scenario);
+  const { seed } = scenario;
+  const isChosen = (seed >= from && seed < from + PURITY_SAMPLE.first) || seed % PURITY_SAMPLE.oneOf === 0;
+  const quick = isChosen ? undefined : run(system.withoutPurityChecks(scenario));
+  if (quick !== undefined && passes(quick)) return quick;
+  const checked = { ...run(scenario), isPurityChecked: true };
+  if (quick === undefined || !passes(checked)) return checked;
+  const { failure, verdict } = quick.report;
+  const first = failure === undefined ? `is ${verdict}` : `breaks "${failure.property}"`;
+  return { ...checked, divergence: quick.divergence ?? `the first run ${first}, but the second is valid` };
+}
+
+function passes({ report, divergence }: SeedResult): boolean {
+  return report.verdict === 'valid' && divergence === undefined;
+}
