@@ -19,6 +19,9 @@ it.each(Object.keys(EXAMPLES).filter((name) => name !== APPLICATION))(
   },
 );
 
+/** One entity and one machine. To shrink all failures twice would take minutes. */
+const SHRUNK: readonly Example[] = ['job-queue', 'primary-backup-log'];
+
 /** The application gets the bug that the guide plants. */
 function planted(source: string): string {
   return source.replace('boolean = false', 'boolean = true').replace(' && message.result.value', '');
@@ -38,11 +41,10 @@ for (const example of [...Object.keys(EXAMPLES), PROGRAMS_EXAMPLE] as Example[])
       const sources = Object.entries(projectFiles('new', example, '*')).filter(([name]) =>
         name.endsWith('.ts'),
       );
-      // Shrinking a cluster of programs twice would take minutes.
-      const [module, option, flag] =
-        example === PROGRAMS_EXAMPLE
-          ? ['system', 'shrinkSeconds: 0,', '--shrink-seconds 0']
-          : ['service', '', ''];
+      const module = example === PROGRAMS_EXAMPLE ? 'system' : 'service';
+      const [option, flag] = SHRUNK.includes(example)
+        ? ['', '']
+        : ['shrinkSeconds: 0,', '--shrink-seconds 0'];
       for (const [name, text] of sources) save(name, planted(text).replace('{ seeds:', `{ ${option} seeds:`));
 
       const test = await run(`npx vitest run ${module}.test.ts`);
