@@ -50,6 +50,21 @@ describe('check', () => {
     await expect(counter(['kill'])).rejects.toThrow('breaks "linearizability"');
   });
 
+  it('tells the open call of a program that hangs, and only once what it repeats', async () => {
+    const a = await folder.program(`setInterval(() => console.log('beat', Date.now()), 5_000);
+      await record('save', () => new Promise(() => {}));`);
+    const watch = (): { unfinished(): string } => ({ unfinished: () => 'nothing is saved' });
+
+    const told = await check(defineProcesses({ name: 'hang', processes: { a }, watch }), {
+      seeds: 1,
+      profile: 'calm',
+      shrinkRuns: 1,
+    }).catch(String);
+
+    expect(told).toMatch(/^waits +a has no result of "save" \(since \d+ ms\)\n +a repeats: logs: beat/m);
+    expect(String(told).match(/beat/g)).toHaveLength(1);
+  });
+
   it('fails when the programs do not finish, note nothing, miss a goal or run differently twice', async () => {
     const processes = { a: await folder.program(`reach('start');`) };
     const sweep = (more: object): Promise<void> =>
