@@ -158,7 +158,7 @@ function modules(entry: string, isShared: (path: string) => boolean, shared: Set
       bundler.onLoad({ filter: /\.([cm]?[jt]s|tsx)$/, namespace: 'file' }, async ({ path }) => {
         if (path !== entry && isShared(path)) {
           shared.add(path);
-          const names = Object.keys((await import(pathToFileURL(path).href)) as object);
+          const names = await exportsOf(path);
           return { contents: `export const { ${names.join(', ')} } = __load(${JSON.stringify(path)});` };
         }
         const text = await readFile(path, 'utf8');
@@ -177,4 +177,16 @@ function modules(entry: string, isShared: (path: string) => boolean, shared: Set
       });
     },
   };
+}
+
+/** Read from the text, because Jest in its default mode cannot import an ES module. */
+async function exportsOf(path: string): Promise<readonly string[]> {
+  const { metafile } = await build({
+    entryPoints: [path],
+    format: 'esm',
+    metafile: true,
+    write: false,
+    logLevel: 'silent',
+  });
+  return Object.values(metafile.outputs).flatMap(({ exports }) => exports);
 }

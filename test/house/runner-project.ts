@@ -73,6 +73,7 @@ export const KINDS: readonly string[] = Object.keys(SYSTEMS);
 const TESTS = `
 import { writeFileSync } from 'node:fs';
 import { defineEntity } from 'wavetank';
+import { cluster } from 'wavetank/processes';
 import { check } from 'wavetank/test';
 ${KINDS.map((kind) => `import { subject as ${kind} } from './${kind}.js';`).join('\n')}
 for (const [kind, subject] of Object.entries({ ${KINDS.join()} })) {
@@ -84,7 +85,7 @@ for (const [kind, subject] of Object.entries({ ${KINDS.join()} })) {
 }
 test('a long one', async () => {
   const correct = defineEntity({ name: 'correct', initial: { n: 0 }, messages: entity.messages, receive: (state, n) => void (state.n = n) });
-  await Promise.all([check([correct], { seeds: 2 }), new Promise((resolve) => setTimeout(resolve, 5_100))]);
+  await Promise.all([check([correct], { seeds: 2 }), cluster(1), new Promise((resolve) => setTimeout(resolve, 5_100))]);
 });`;
 
 /** By their names. @param runner exports `test`; Jest has it as a global. */
