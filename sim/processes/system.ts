@@ -37,6 +37,8 @@ export interface ProcessPlan extends ProcessStormPlan, ProcessChecks {
 }
 
 const HEADER_BYTES = 40;
+/** Loading a program costs about as much as so many events. */
+const LOADING_WORK = 50;
 
 export function processSystem(plan: ProcessPlan): ProcessSystem {
   const kindOf = (message: unknown): string => segmentType(message as Segment);
@@ -62,6 +64,7 @@ export function processSystem(plan: ProcessPlan): ProcessSystem {
             ],
     },
     smaller: (scenario) => singleFaults(scenario, plan.paceMs),
+    extraWork: (_, isStart) => (isStart ? LOADING_WORK : 0),
     sizes: [plan.names.length],
     paceMs: () => plan.paceMs,
     parcels: { kindOf, bytesOf: (message) => HEADER_BYTES + (message as Segment).data.length },

@@ -21,6 +21,18 @@ export interface Budget {
 /** The work of setting up a run. */
 const RUN_WORK = 10;
 
+/** The steps of a schedule cost less than the events of a whole simulation. */
+const DEFAULT_WORK = { schedule: 500_000, timed: 100_000, most: 1_000_000 };
+/** A long run gets enough work for so many candidates of its own size. */
+const WHOLE_RUNS = 80;
+
+export function defaultWork(hasSchedules: boolean, events: number): number {
+  return Math.max(
+    DEFAULT_WORK[hasSchedules ? 'schedule' : 'timed'],
+    Math.min(DEFAULT_WORK.most, WHOLE_RUNS * events),
+  );
+}
+
 export function createBudget({ maxRuns = Infinity, maxWork = Infinity, shouldStop }: Limits): Budget {
   let [runs, spent] = [0, 0];
   const upTo = (most: number): Budget => ({

@@ -9,6 +9,7 @@ import {
   type WorkloadSettings,
 } from '../scenario/scenario.js';
 import { attempt, fewer, lower, type Hand, type Pass, type Steps } from './steps.js';
+import { endAt } from './times.js';
 
 /** Fewer clients, shorter ones, and then single operations. */
 export function fewerOperations<S>(): Pass<S> {
@@ -41,6 +42,33 @@ export function fewerOperations<S>(): Pass<S> {
           const wanted = new Set(kept);
           return change({ clients, operationsPerClient, skip: all.filter((name) => !wanted.has(name)) });
         },
+        what,
+      );
+    },
+  };
+}
+
+/** Only the first 1, 2, 4, … operations of each client, and a storm that is as much shorter. The cheap runs come first. */
+export function firstOperations<S>(): Pass<S> {
+  const what = 'the first operations';
+  return {
+    name: what,
+    *steps(hand) {
+      const { best } = hand;
+      const { workload } = best;
+      if (workload.operations !== undefined) return;
+      for (let each = 1; each < workload.operationsPerClient; each *= 2) {
+        const short = trim({ ...best, workload: { ...workload, operationsPerClient: each } });
+        if (yield* attempt(hand, endAt(short, 1 + 2 * each * workload.thinkMs), what)) break;
+      }
+      // No client has begun more operations than the run has events.
+      const operationsPerClient = Math.min(
+        hand.best.workload.operationsPerClient,
+        hand.failure?.events ?? Infinity,
+      );
+      yield* attempt(
+        hand,
+        trim({ ...hand.best, workload: { ...hand.best.workload, operationsPerClient } }),
         what,
       );
     },

@@ -3,7 +3,7 @@
 import type { Scenario } from '../scenario/scenario.js';
 import { operationsOf, pinFaults } from '../system/pin.js';
 import type { AnySystem, System } from '../system/system.js';
-import { createBudget, type Budget } from './budget.js';
+import { createBudget, defaultWork, type Budget } from './budget.js';
 import type { Failing } from './schedule/search.js';
 import { savedScenario, shrinkSchedule } from './schedule/shrink.js';
 import { scenarioOf } from './schedule/trial.js';
@@ -12,8 +12,6 @@ import { sizeOf, type Size } from './size.js';
 import type { Found } from './steps.js';
 import { failureOf, shrinkTimed } from './timed.js';
 
-/** The steps of a schedule cost less than the events of a whole simulation. */
-const DEFAULT_WORK = { schedule: 500_000, timed: 150_000 };
 /** A schedule with more events may be a bad local minimum, so the search begins again from a smaller storm. */
 const SMALL_EVENTS = 60;
 
@@ -33,7 +31,7 @@ export function shrinkRun<Settings, S, M, Q, A, D>(
   const hasSchedules = system.rules?.hasSchedules === true;
   const hasLimit = (options.maxRuns ?? options.maxWork ?? options.shouldStop) !== undefined;
   const budget = createBudget(
-    hasLimit ? options : { maxWork: DEFAULT_WORK[hasSchedules ? 'schedule' : 'timed'] },
+    hasLimit ? options : { maxWork: defaultWork(hasSchedules, failure.events ?? 0) },
   );
   // A caller's own rules are about faults and operations.
   const isTimed =

@@ -8,13 +8,13 @@
  */
 
 import type { Scenario } from '../scenario/scenario.js';
-import { fewerNodes, fewerOperations, smallerSettings } from './cluster.js';
+import { fewerNodes, fewerOperations, firstOperations, smallerSettings } from './cluster.js';
 import { neutralConditions } from './conditions.js';
 import { fewerDecisions, nameFates, type Fates } from './decisions.js';
 import { fewerFaults, fewerKindsOfFault, simplerFaults } from './faults.js';
 import { firstPart, lastPart, lessUnderOtherSeeds, shortStorms, type Drawn } from './parts.js';
 import { planFinalRequests, planOperations, type OperationsOf } from './plan.js';
-import { earlierSeeds, otherSeeds } from './seeds.js';
+import { earlierSeeds, otherSeeds, smallStorm } from './seeds.js';
 import { sizeOf, type Size } from './size.js';
 import type { Found, Hand, Pass } from './steps.js';
 import { cutEnd, pullTogether } from './times.js';
@@ -33,6 +33,8 @@ export interface ShrinkOptions<S> {
   readonly onProgress?: (progress: ShrinkProgress) => void;
   /** Smaller variants of what only the system understands, the most promising first. */
   readonly smaller?: (scenario: Scenario<S>) => Iterable<Scenario<S>>;
+  /** See `System.smallStorms`. */
+  readonly smallStorms?: (scenario: Scenario<S>) => Iterable<Scenario<S>>;
   /** What became of every message; without it, chance goes on to decide that. */
   readonly fates?: Fates<S>;
   /** The numbers of nodes that the system is made for; any when absent. */
@@ -144,7 +146,13 @@ export function shrink<S>(
     do settle(passesOf(options));
     while (take(lessUnderOtherSeeds(sizes)));
   } else {
-    for (const pass of [cutEnd<S>(), earlierSeeds<S>()]) take(pass);
+    const { smallStorms } = options;
+    // Most bugs of applications need few messages and no fault.
+    const firstPasses =
+      smallStorms === undefined
+        ? [cutEnd<S>(), earlierSeeds<S>()]
+        : [smallStorm(smallStorms), firstOperations<S>(), fewerFaults<S>()];
+    for (const pass of firstPasses) take(pass);
     // Other seeds help most while faults still follow the leader, whoever that is.
     do settle(coarsePasses(options));
     while (take(otherSeeds(sizes)));

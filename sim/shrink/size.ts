@@ -40,11 +40,12 @@ export function sizeOf(
     };
   }
   const skipped = new Set(workload.skip);
+  const asked = namesOf(workload).filter((name) => !skipped.has(name));
   return {
-    operations: namesOf(workload).filter((name) => !skipped.has(name)).length,
+    operations: asked.length,
     clients:
       workload.operations === undefined
-        ? workload.clients
+        ? new Set(asked.map((name) => name.split(':')[0])).size
         : new Set(workload.operations.map(({ client }) => client)).size,
     faults: faults.length,
     ...run,

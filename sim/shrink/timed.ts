@@ -58,12 +58,13 @@ function shrinkWith<Settings, S, M, Q, A, D>(
   options: ShrinkOptions<Settings>,
   budget: Budget,
 ): Shrunk<Settings> | undefined {
-  const { smaller, sizes, allows, paceMs } = system;
+  const { smaller, smallStorms, sizes, allows, paceMs } = system;
   return shrink(scenario, (candidate) => failureOf(system, candidate, budget), {
     fates: (candidate) => fatesOf(system, candidate),
     operationsOf: (candidate) => operationsOf(system, candidate),
     ...(paceMs && drawnAs(system, scenario)),
     ...(smaller && { smaller }),
+    ...(smallStorms && { smallStorms }),
     ...(sizes && { sizes }),
     ...(allows && { allows }),
     ...(paceMs && { paceMs: paceMs(scenario.settings) }),
@@ -99,14 +100,47 @@ export function failureOf<Settings, S, M, Q, A, D>(
   scenario: Scenario<Settings>,
   budget?: Budget,
 ): Found | undefined {
+  let extra = 0;
   try {
-    const { failure, events } = runSystem(system, scenario);
-    budget?.spend(events);
+    const { failure, events } = runSystem(
+      withExtraWork(system, (work) => (extra = work)),
+      scenario,
+    );
+    budget?.spend(events + extra);
     return failure === undefined ? undefined : { ...failure, events };
   } catch (error) {
     budget?.spend(THROWN_WORK);
     return { property: 'the run threw', detail: String(error), atUs: scenario.calm.atMs * 1_000 };
   }
+}
+
+/** @param count gets the sum so far. */
+function withExtraWork<Settings, S, M, Q, A, D>(
+  system: System<Settings, S, M, Q, A, D>,
+  count: (work: number) => void,
+): System<Settings, S, M, Q, A, D> {
+  const { extraWork } = system;
+  if (extraWork === undefined) return system;
+  return {
+    ...system,
+    begin(scenario, context) {
+      const hooks = system.begin(scenario, context);
+      // A run begins again when its time limit interrupts it, which depends on the machine.
+      let work = 0;
+      const observer: typeof hooks.observer = {
+        ...hooks.observer,
+        started(...seen) {
+          count((work += extraWork(seen[2], true)));
+          hooks.observer.started(...seen);
+        },
+        stepped(...seen) {
+          count((work += extraWork(seen[3], false)));
+          hooks.observer.stepped(...seen);
+        },
+      };
+      return { ...hooks, observer };
+    },
+  };
 }
 
 /** What became of every message of a run, as decisions that would make it so again. */

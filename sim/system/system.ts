@@ -5,7 +5,7 @@
 
 import type { DataCodec } from '../../core/data/codec.js';
 import type { AnyEntity } from '../../core/machine/entity.js';
-import type { Machine } from '../../core/machine/machine.js';
+import type { Machine, Step } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import type { Operation } from '../check/linearizability/history.js';
 import type { Orders } from '../faults/operator.js';
@@ -65,6 +65,10 @@ export interface System<Settings, State, Message, Request, Answer, Stored> {
   leads(state: State, group: number): boolean;
   /** Scenarios with plainer settings, the most promising first, for shrinking a failure. */
   readonly smaller?: (scenario: Scenario<Settings>) => Iterable<Scenario<Settings>>;
+  /** Much smaller scenarios under other seeds, the cheapest first. Shrinking goes on from the first that fails in the same way. */
+  readonly smallStorms?: (scenario: Scenario<Settings>) => Iterable<Scenario<Settings>>;
+  /** For the budget of shrinking: what a step or a start costs beyond its events, in events. */
+  readonly extraWork?: (step: Step<unknown, unknown>, isStart: boolean) => number;
   /** Wraps a whole run, for instance to set up guards and remove them afterwards. */
   readonly surround?: <Result>(run: () => Result) => Result;
   /** The properties, as single conditions on the cluster: `explore` checks them in every state. */

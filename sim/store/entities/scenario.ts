@@ -12,7 +12,6 @@ import { GENERIC_PROFILES, type GenericProfile } from '../../faults/generic-prof
 import { withTrueDrift } from '../leases.js';
 import { keyValueRules } from '../schema.js';
 import type { KeyValueSettings } from '../settings.js';
-import { smallerKeyValue } from '../smaller.js';
 import { underStorm } from '../storm-kinds.js';
 import { drawLogarithmic, streamOf } from '../../world/chance.js';
 import { withoutFaults } from '../../system/run.js';
@@ -227,10 +226,4 @@ function withUpgrade({ faults, nodes, calm }: Scenario): readonly Fault[] {
     version: 1,
   }));
   return [...faults.filter(({ type }) => type !== 'Upgrade'), ...rolling].sort((a, b) => a.atMs - b.atMs);
-}
-
-export function smallerEntities(scenario: EntityScenario): readonly EntityScenario[] {
-  const { settings } = scenario;
-  if (settings.withoutCluster !== true) return smallerKeyValue(scenario) as readonly EntityScenario[];
-  return settings.keys > 1 ? [{ ...scenario, settings: { ...settings, keys: 1 } }] : [];
 }

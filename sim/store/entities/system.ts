@@ -32,7 +32,6 @@ import {
   entityStorm,
   needsCluster,
   stormWithoutCluster,
-  smallerEntities,
   type EntityScenario,
   type EntitySettings,
 } from './scenario.js';
@@ -44,6 +43,7 @@ import { problemWithKinds } from './expected-kinds.js';
 import { beginOnCluster } from './on-cluster.js';
 import { entityRemarks } from './remarks.js';
 import { handlerSubject } from './handler-subject.js';
+import { handlerWork, smallerEntities, smallStorms } from './smaller.js';
 import { handlerMachine } from './without-cluster.js';
 
 export type EntitySystem = System<EntitySettings, NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>;
@@ -135,7 +135,9 @@ export function entitySystem(
     ...(timeLimit && { timeLimit }),
     rules: entityRules,
     sometimes: [],
+    extraWork: handlerWork,
     smaller: smallerEntities,
+    smallStorms: (scenario) => smallStorms(shape, scenario),
     surround: guardOutside,
     machineOf,
     subject: {

@@ -1,0 +1,52 @@
+/** What the shrinker must know of entities: smaller scenarios, and what a step costs. */
+
+import type { Step } from '../../../core/machine/machine.js';
+import { smallerKeyValue } from '../smaller.js';
+import { stormWithoutCluster, type EntityScenario, type EntityShape } from './scenario.js';
+import type { HandlerStep } from './without-cluster.js';
+
+export function smallerEntities(scenario: EntityScenario): readonly EntityScenario[] {
+  const { settings } = scenario;
+  if (settings.withoutCluster !== true) return smallerKeyValue(scenario) as readonly EntityScenario[];
+  return settings.keys > 1 ? [{ ...scenario, settings: { ...settings, keys: 1 } }] : [];
+}
+
+const OPERATIONS = [1, 2, 3, 4, 6, 8, 12, 20, 40];
+const SEEDS = 32;
+
+/**
+ * A few messages without the cluster, under many seeds. The removal of a message changes the delays and faults of all later ones, so a
+ * new search is often cheaper. At last comes the given run with one client and one id, for a bug that needs many messages to one entity.
+ */
+export function* smallStorms(shape: EntityShape, given: EntityScenario): Iterable<EntityScenario> {
+  const { settings, workload } = given;
+  const isAlone = settings.withoutCluster === true;
+  const asked = workload.clients * workload.operationsPerClient - workload.skip.length;
+  for (const count of OPERATIONS.filter((each) => each < asked))
+    for (let i = 0; i < SEEDS; i += 1) {
+      const seed = given.seed + count * SEEDS + i;
+      const storm = isAlone && i % 2 === 0 ? { ...given, seed } : stormWithoutCluster(shape, seed);
+      yield withOperations(storm, count, count % 2 === 0 && i % 4 < 2 ? 2 : 1);
+    }
+  const alone = isAlone ? given : stormWithoutCluster(shape, given.seed);
+  yield withOperations({ ...alone, settings: { ...alone.settings, keys: 1 } }, asked, 1);
+}
+
+function withOperations(storm: EntityScenario, count: number, clients: number): EntityScenario {
+  return {
+    ...storm,
+    workload: { ...storm.workload, clients, operationsPerClient: count / clients, skip: [] },
+  };
+}
+
+/** Each message decodes and encodes the state of its entity. So many bytes of it cost about as much as one event. */
+const BYTES_PER_EVENT = 400;
+
+export function handlerWork({ notices = [] }: Step<unknown, unknown>): number {
+  return (
+    (notices as readonly Partial<HandlerStep>[]).reduce(
+      (sum, { record }) => sum + (record?.state?.length ?? 0),
+      0,
+    ) / BYTES_PER_EVENT
+  );
+}
