@@ -61,7 +61,6 @@ const STEPS: Readonly<Record<ScheduledStep['type'], RecordShape>> = {
     fails: truth('It fails.'),
   }),
   Begin: step('A client begins an operation.', { ...operation, givesUp: truth('It gives up its open one.') }),
-  Store: step('Writes become durable, and the node is not told yet.', { left }),
   Crash: step('A node crashes.', { lost }),
   SwapDisk: step('A node gets an empty or older disk.', {}, { undone: count('So many changes are undone.') }),
   Clock: step(

@@ -66,8 +66,6 @@ export interface ClockChange {
 export type OutsideAction =
   /** Without this step, an operation begins with its first `Ask`. */
   | ({ readonly type: 'Begin'; readonly givesUp: boolean } & OperationName)
-  /** As `Sync`, but the node is not told yet. */
-  | { readonly type: 'Store'; readonly left: number }
   /** The newest `lost` writes are gone, as far as they are not durable. */
   | { readonly type: 'Crash'; readonly lost: number }
   /** A node that is down gets a copy of its disk from `undone` changes ago. Without `undone`, the disk is empty. */

@@ -83,8 +83,6 @@ export function followSchedule<S, M, Q, A, D>(
         if (asked !== undefined) node.ask(asked.request, asked.answered, step);
         return asked !== undefined;
       }
-      case 'Store':
-        return node.store(step.left);
       case 'FailSync':
         return node.failSync(step.lost, step);
       case 'Read':

@@ -31,7 +31,6 @@ export class ScheduledNode<S, M, Q, A, D> {
   private hosted: HostedNode<S, M, D> = stoppedNode([]);
   private inbox: HostEvent<M, Q, D>[] = [];
   private reads: Read[] = [];
-  private toldWrite = 0;
   private timerSetUs = 0;
   /** What the disk held before each of its changes. */
   private readonly copies: (readonly StoredRecord<D>[])[] = [];
@@ -54,7 +53,7 @@ export class ScheduledNode<S, M, Q, A, D> {
   }
 
   get canSync(): boolean {
-    return this.hosted.pending.length > 0 || (this.hosted.durableWrite ?? 0) > this.toldWrite;
+    return this.hosted.pending.length > 0;
   }
 
   /** Without `options`, it is the start that the world would make. */
@@ -96,22 +95,14 @@ export class ScheduledNode<S, M, Q, A, D> {
     this.receive({ type: 'TimerFired' }, options);
   }
 
-  store(left: number): boolean {
-    const count = this.hosted.pending.length - left;
-    if (count <= 0) return false;
+  /** Needs `canSync`. At least one write becomes durable. */
+  sync(left: number, options: TurnOptions, syncs = 0): void {
+    const count = Math.max(1, this.hosted.pending.length - left);
     this.showDurable(count);
-    const { hosted, sends } = syncWrites(this.hosted, count);
+    const { hosted, write, sends } = syncWrites(this.hosted, count);
     this.hosted = hosted;
     sends.forEach(this.send);
-    return true;
-  }
-
-  /** Needs `canSync`. */
-  sync(left: number, options: TurnOptions, syncs = 0): void {
-    if (!this.store(left) && (this.hosted.durableWrite ?? 0) <= this.toldWrite)
-      this.store(this.hosted.pending.length - 1);
-    this.toldWrite = this.hosted.durableWrite ?? 0;
-    this.receive({ type: 'WriteCompleted', write: writeNumber(this.toldWrite) }, options, syncs);
+    this.receive({ type: 'WriteCompleted', write }, options, syncs);
   }
 
   failSync(lost: number, options: TurnOptions): boolean {
@@ -159,7 +150,6 @@ export class ScheduledNode<S, M, Q, A, D> {
     own.heldSends.push(...held);
     own.stuckReads.push(...this.reads);
     own.waiting.clear();
-    if (durableWrite > this.toldWrite) own.inbox.push({ type: 'WriteCompleted', write: durableWrite });
     if (this.dueUs <= world.nowUs) {
       own.timerAt = undefined;
       own.inbox.push({ type: 'TimerFired' });
@@ -206,7 +196,6 @@ export class ScheduledNode<S, M, Q, A, D> {
     this.hosted = stoppedNode(this.loseWrites(lost));
     this.inbox = [];
     this.reads = [];
-    this.toldWrite = 0;
     this.world.observer.crashed(own.id);
   }
 

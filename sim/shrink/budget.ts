@@ -22,9 +22,9 @@ export interface Budget {
 const RUN_WORK = 10;
 
 /** The steps of a schedule cost less than the events of a whole simulation. */
-const DEFAULT_WORK = { schedule: 500_000, timed: 100_000, most: 1_000_000 };
+const DEFAULT_WORK = { schedule: 500_000, timed: 100_000, most: 300_000 };
 /** A long run gets enough work for so many candidates of its own size. */
-const WHOLE_RUNS = 80;
+const WHOLE_RUNS = 60;
 
 export function defaultWork(hasSchedules: boolean, events: number): number {
   return Math.max(

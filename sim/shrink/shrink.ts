@@ -75,6 +75,9 @@ export interface Shrunk<S> {
   readonly unfinished: boolean;
 }
 
+/** A new search in short storms is not worth its runs for so few faults. */
+const FEW_FAULTS = 3;
+
 /**
  * Makes a failing scenario small.
  *
@@ -129,16 +132,31 @@ export function shrink<S>(
 
   const { paceMs, operationsOf, sizes } = options;
   if (paceMs !== undefined && operationsOf !== undefined && scenario.draws !== undefined) {
-    take(planOperations(operationsOf));
+    const hasClients = scenario.workload.clients > 0;
+    if (hasClients) take(planOperations(operationsOf));
     before = sizeOf(hand.best, first);
-    // Programs have no simulated clients, and their runs cost much. Their own candidates help most.
-    if (options.smaller !== undefined && scenario.workload.clients === 0)
-      take(smallerSettings(options.smaller));
-    for (const pass of [fewerKindsOfFault<S>(), firstPart<S>(paceMs), cutEnd<S>(paceMs), lastPart<S>(paceMs)])
-      take(pass);
-    if (options.drawn !== undefined && take(shortStorms(options.drawn, paceMs)))
-      for (const pass of [planOperations(operationsOf), fewerKindsOfFault<S>(), firstPart<S>(paceMs)])
+    // The runs of programs cost much. So they get shorter first, and lose their faults before any new search.
+    const ofPrograms = hasClients ? undefined : options.smaller;
+    if (ofPrograms !== undefined)
+      for (const pass of [
+        cutEnd<S>(paceMs),
+        lastPart<S>(paceMs),
+        fewerFaults<S>(),
+        smallerSettings(ofPrograms),
+      ])
         take(pass);
+    if (ofPrograms === undefined || hand.best.faults.length > FEW_FAULTS) {
+      for (const pass of [
+        fewerKindsOfFault<S>(),
+        firstPart<S>(paceMs),
+        cutEnd<S>(paceMs),
+        lastPart<S>(paceMs),
+      ])
+        take(pass);
+      if (options.drawn !== undefined && take(shortStorms(options.drawn, paceMs)))
+        for (const pass of [planOperations(operationsOf), fewerKindsOfFault<S>(), firstPart<S>(paceMs)])
+          take(pass);
+    }
     // Final requests notice a failure under any seed, so they stay while the run gets shorter.
     do settle(coarsePasses(options));
     while (take(lastPart(paceMs)));

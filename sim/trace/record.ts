@@ -9,8 +9,11 @@
 import type { Scenario } from '../scenario/scenario.js';
 import type { Failure } from '../world/world.js';
 
-/** Since format 4 the scenario may name a variant, without which the lines replay on the wrong machine. The lines are as in format 3. */
-export const TRACE_FORMAT = 4;
+/**
+ * Since format 4 the scenario may name a variant, without which the lines replay on the wrong machine.
+ * Since format 5 it may have a schedule. The lines are as in format 3.
+ */
+export const TRACE_FORMAT = 5;
 /** Its hashes depend on the order in which the fields of a record were written. A replay compares what effects there are. */
 export const FORMAT_WITHOUT_HASHES = 2;
 

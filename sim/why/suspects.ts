@@ -1,6 +1,7 @@
 /** Which faults and named messages a failure needs: the scenario is run without each of them in turn. */
 
 import type { Scenario } from '../scenario/scenario.js';
+import { isFault, type ScheduledStep } from '../scenario/schedule.js';
 import { runSystem } from '../system/run.js';
 import type { System } from '../system/system.js';
 import { tellDecision } from '../story/conditions.js';
@@ -23,6 +24,14 @@ export interface Suspects {
   readonly untried: number;
 }
 
+const FAULT_STEPS: Readonly<Partial<Record<ScheduledStep['type'], string>>> = {
+  Crash: 'crashes',
+  FailSync: 'has a sync that fails',
+  Read: 'has a read that fails',
+  SwapDisk: 'gets another disk',
+  Clock: 'has its clocks changed',
+};
+
 /** Of each sort; each costs a run. */
 const MAX_TRIED = 20;
 
@@ -32,10 +41,22 @@ export function findSuspects<Settings, S, M, Q, A, D>(
   scenario: Scenario<Settings>,
   failureUs: number,
 ): Suspects {
-  const { faults, network } = scenario;
+  const { faults, network, schedule } = scenario;
   const { decisions } = network;
   const brokenIn = (other: Scenario<Settings>): string | null =>
     runSystem(system, other).failure?.property ?? null;
+  if (schedule !== undefined) {
+    const all = schedule.steps.filter(isFault);
+    const tried = all.slice(-MAX_TRIED).map((step) => ({
+      text: `node ${step.node} ${FAULT_STEPS[step.type] ?? step.type}`,
+      atUs: step.atUs,
+      without: brokenIn({
+        ...scenario,
+        schedule: { ...schedule, steps: schedule.steps.filter((each) => each !== step) },
+      }),
+    }));
+    return { tried, untried: all.length - tried.length };
+  }
   const struck = faultTimes(system, scenario)
     .map((atUs, place) => ({ atUs, place }))
     .filter(({ atUs }) => atUs <= failureUs)

@@ -40,8 +40,7 @@ export const PASSES: Readonly<Record<string, (search: Search, parts: number) => 
   'plainer steps'(search, parts) {
     for (const field of ['waits', 'syncsLater', 'answerLost', 'bent'])
       inChunks(search, (step) => field in step, parts / 2, withoutField(field), PLAINER);
-    for (const types of [['Begin', 'Store'], ['Clock']])
-      inChunks(search, ({ type }) => types.includes(type), parts / 2);
+    for (const chosen of ['Begin', 'Clock']) inChunks(search, ({ type }) => type === chosen, parts / 2);
   },
   'plainer conditions'(search) {
     for (const plainer of PLAINER_CONDITIONS) {

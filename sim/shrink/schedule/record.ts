@@ -134,7 +134,6 @@ export function recordSteps(system: AnySystem, scenario: Scenario, untilUs: numb
           disk.durable = disk.writes.lastIndexOf(write) + 1;
           changedUs[node]?.push(world.nowUs);
         }
-        if (nodeOf(world, node).heldSends.length > 0) add(node, { type: 'Store', left: unsynced(node) });
       },
       crashed: (node) => add(node, { type: 'Crash', lost: unsynced(node) }),
     }),

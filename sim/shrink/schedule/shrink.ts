@@ -117,7 +117,7 @@ function asSchedule(
 }
 
 /** What a scenario keeps beside a schedule: its settings and clocks, and a calm without faults. */
-function baseOf(scenario: Scenario): Scenario {
+export function baseOf(scenario: Scenario): Scenario {
   const base = { ...withoutFaults(scenario), host: scenario.host };
   const network = { ...base.network };
   delete base.linger;

@@ -9,7 +9,6 @@ import {
   run,
   type KeyValueScenario,
 } from '../../../sim/index.js';
-import { FORMAT_WITHOUT_HASHES, TRACE_FORMAT } from '../../../sim/trace/record.js';
 import { BUGS, FALSE_ALARMS } from '../../tools/bug-bank/bugs.js';
 import { GUARDS, SCENARIO_FOLDER } from '../../tools/bug-bank/guards.js';
 import { runScenario } from '../../tools/bug-bank/run-scenario.js';
@@ -17,10 +16,7 @@ import { long, runs } from '../../tiers.js';
 
 const TRACES = join(SCENARIO_FOLDER, '..');
 const MISTAKES = new Map([...BUGS, ...FALSE_ALARMS].map((bug) => [bug.id, bug]));
-const FORMATS = Array.from(
-  { length: TRACE_FORMAT - FORMAT_WITHOUT_HASHES + 1 },
-  (_, i) => FORMAT_WITHOUT_HASHES + i,
-);
+const RELEASED_FORMATS = [2, 3, 4];
 
 /** Scenarios that once showed a bug, and no longer reach it. */
 const FORMER = join(import.meta.dirname, 'former-findings');
@@ -33,8 +29,8 @@ const filesIn = (folder: string): string[] =>
     .sort();
 
 describe('the folder of traces', () => {
-  it('has one trace of each format, and the scenarios', () => {
-    const traces = FORMATS.map((format) => `format-${format}.jsonl`);
+  it('has one trace of each released format, and the scenarios', () => {
+    const traces = RELEASED_FORMATS.map((format) => `format-${format}.jsonl`);
 
     expect(filesIn(TRACES)).toEqual(['README.md', ...traces, 'scenarios']);
   });
