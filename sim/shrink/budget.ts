@@ -11,6 +11,7 @@ export interface Limits {
 
 export interface Budget {
   readonly runs: number;
+  readonly work: number;
   /** Counts one run with this work. */
   spend(work: number): void;
   isSpent(): boolean;
@@ -22,15 +23,18 @@ export interface Budget {
 const RUN_WORK = 10;
 
 /** The steps of a schedule cost less than the events of a whole simulation. */
-const DEFAULT_WORK = { schedule: 500_000, timed: 100_000, most: 300_000 };
-/** A long run gets enough work for so many candidates of its own size. */
+const DEFAULT_WORK = { schedule: 500_000, timed: 100_000, most: 500_000 };
 const WHOLE_RUNS = 60;
 
-export function defaultWork(hasSchedules: boolean, events: number): number {
-  return Math.max(
-    DEFAULT_WORK[hasSchedules ? 'schedule' : 'timed'],
-    Math.min(DEFAULT_WORK.most, WHOLE_RUNS * events),
-  );
+/** A long run gets more: enough for `WHOLE_RUNS` candidates of its own size, but only until `isSmall`. */
+export function defaultBudget(hasSchedules: boolean, events: number, isSmall: () => boolean): Budget {
+  if (hasSchedules) return createBudget({ maxWork: DEFAULT_WORK.schedule });
+  const maxWork = Math.max(DEFAULT_WORK.timed, Math.min(DEFAULT_WORK.most, WHOLE_RUNS * events));
+  const budget: Budget = createBudget({
+    maxWork,
+    shouldStop: () => budget.work >= DEFAULT_WORK.timed && isSmall(),
+  });
+  return budget;
 }
 
 export function createBudget({ maxRuns = Infinity, maxWork = Infinity, shouldStop }: Limits): Budget {
@@ -38,6 +42,9 @@ export function createBudget({ maxRuns = Infinity, maxWork = Infinity, shouldSto
   const upTo = (most: number): Budget => ({
     get runs() {
       return runs;
+    },
+    get work() {
+      return spent;
     },
     spend(work) {
       runs += 1;

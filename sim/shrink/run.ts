@@ -3,17 +3,24 @@
 import type { Scenario } from '../scenario/scenario.js';
 import { operationsOf, pinFaults } from '../system/pin.js';
 import type { AnySystem, System } from '../system/system.js';
-import { createBudget, defaultWork, type Budget } from './budget.js';
+import { createBudget, defaultBudget, type Budget } from './budget.js';
 import type { Failing } from './schedule/search.js';
 import { savedScenario, shrinkSchedule } from './schedule/shrink.js';
 import { scenarioOf } from './schedule/trial.js';
-import { isSameFailure, type Shrunk, type ShrinkOptions, type ShrinkStep } from './shrink.js';
+import {
+  isSameFailure,
+  type ShrinkOptions,
+  type ShrinkProgress,
+  type ShrinkStep,
+  type Shrunk,
+} from './shrink.js';
 import { sizeOf, type Size } from './size.js';
 import type { Found } from './steps.js';
 import { failureOf, shrinkTimed } from './timed.js';
 
 /** A schedule with more events may be a bad local minimum, so the search begins again from a smaller storm. */
 const SMALL_EVENTS = 60;
+const SMALL = { faults: 3, operations: 10 };
 
 /**
  * Shrinks a failing scenario: it removes steps, faults and operations for as long as the run still fails.
@@ -30,13 +37,17 @@ export function shrinkRun<Settings, S, M, Q, A, D>(
   if (failure === undefined) return undefined;
   const hasSchedules = system.rules?.hasSchedules === true;
   const hasLimit = (options.maxRuns ?? options.maxWork ?? options.shouldStop) !== undefined;
-  const budget = createBudget(
-    hasLimit ? options : { maxWork: defaultWork(hasSchedules, failure.events ?? 0) },
-  );
+  let size = sizeOf(pinned, failure);
+  const isSmall = (): boolean => size.faults <= SMALL.faults && size.operations <= SMALL.operations;
+  const budget = hasLimit ? createBudget(options) : defaultBudget(hasSchedules, failure.events ?? 0, isSmall);
+  const onProgress = (progress: ShrinkProgress): void => {
+    ({ size } = progress);
+    options.onProgress?.(progress);
+  };
   // A caller's own rules are about faults and operations.
   const isTimed =
     !hasSchedules || (pinned.schedule === undefined && (options.allows ?? options.smaller) !== undefined);
-  if (isTimed) return shrinkTimed(system, pinned, failure, options, budget);
+  if (isTimed) return shrinkTimed(system, pinned, failure, { ...options, onProgress }, budget);
   const sized = { ...system, ...(options.sizes && { sizes: options.sizes }) } as unknown as AnySystem;
   return shrinkMachine(sized, pinned, failure, options as ShrinkOptions<unknown>, budget) as Shrunk<Settings>;
 }

@@ -40,7 +40,7 @@ function withOperations(storm: EntityScenario, count: number, clients: number): 
 }
 
 /** Each message decodes and encodes the state of its entity. So many bytes of it cost about as much as one event. */
-const BYTES_PER_EVENT = 400;
+const BYTES_PER_EVENT = 200;
 
 export function handlerWork({ notices = [] }: Step<unknown, unknown>): number {
   return (
