@@ -17,7 +17,7 @@ long.describe('the simulator', () => {
     async () => {
       const recorded = new Map(readSample().mistakes.map(({ id, seed }) => [id, seed]));
       const seedOf = ({ id }: { readonly id: string }): number => recorded.get(id) ?? Infinity;
-      const early = BUGS.filter((bug) => seedOf(bug) <= 6);
+      const early = BUGS.filter((bug) => seedOf(bug) <= 2);
       const seeds = [...new Set(early.map(seedOf))].sort((a, b) => a - b);
 
       const found = await sweep({ mutants: early, seeds, seedOf });

@@ -22,6 +22,7 @@ import { transformSync } from 'rolldown/utils';
 import { CLUSTER_VERSION } from '../../../core/versions/cluster-version.js';
 import { SHORT_SWEEP_FLAGS } from '../../../runtime-node/sweep/engine.js';
 import { ALL_PROFILES, type RaftBound } from '../../../sim/index.js';
+import { watchForHang } from './hang.js';
 
 export const ROOT = fileURLToPath(
   new URL(import.meta.url.includes('/dist/') ? '../../../../' : '../../../', import.meta.url),
@@ -69,7 +70,7 @@ export interface Hunt {
   readonly seeds: readonly number[];
   /** Scenarios chosen by a guide instead: the seeds then only count them, from the first on. */
   readonly guided?: boolean;
-  /** A process that is silent for so long over one seed hangs, and that is a failure too. */
+  /** A process that computes for so long over one seed hangs, and that is a failure too. */
   readonly patienceMs?: number;
 }
 
@@ -283,34 +284,26 @@ function runSeeds(
     });
     let output = '';
     let complaints = '';
-    let hung = false;
-    const giveUp = (): void => {
-      hung = true;
-      child.kill('SIGKILL');
-    };
-    let alarm = setTimeout(giveUp, patienceMs);
+    const isHung = watchForHang(child, patienceMs);
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
       output += text;
-      clearTimeout(alarm);
-      alarm = setTimeout(giveUp, patienceMs);
     });
     child.stderr.setEncoding('utf8').on('data', (text: string) => (complaints += text));
     child.on('error', reject);
     child.on('close', (code) => {
-      clearTimeout(alarm);
       const lines = output
         .split('\n')
         .slice(0, -1)
         .map((line) => JSON.parse(line) as Partial<Found>);
       const failed = lines.find((line): line is Found => line.property !== undefined);
-      if (failed !== undefined || (!hung && code === 0)) return resolve(failed);
+      if (failed !== undefined || (!isHung() && code === 0)) return resolve(failed);
       const seed = seeds[lines.length];
-      if (seed === undefined || (lines.length === 0 && !hung))
+      if (seed === undefined || (lines.length === 0 && !isHung()))
         return reject(new Error(`the mutant in ${folder} did not run: ${complaints}`));
       resolve({
         seed,
         seconds: lines.at(-1)?.seconds ?? 0,
-        property: hung ? 'hang' : 'crash',
+        property: isHung() ? 'hang' : 'crash',
         detail: complaints,
       });
     });

@@ -7,6 +7,7 @@ import { build } from 'rolldown';
 import { STORE_SEEDS_PER_RUNTIME_SEED } from '../../../runtime-node/cli/sim/runtime-sweep.js';
 import { SHORT_SWEEP_FLAGS } from '../../../runtime-node/sweep/engine.js';
 import { ALL_PROFILES } from '../../../sim/index.js';
+import { watchForHang } from './hang.js';
 import { hasOwnSystem, hunt, TIMEOUT_MS, type Mutant } from './mutant.js';
 import type { SweepNews, SweepOrder } from './sweeper.js';
 import { writeTogether } from './together.js';
@@ -27,7 +28,7 @@ export interface Sweep<Kind extends Mutant> {
   readonly onFound?: (mutant: Kind, found: SweepFound) => void;
   /** Hears of every seed that is done, with the mistakes that are left. */
   readonly onSeed?: (seed: number, left: readonly Kind[], unsound: string | undefined) => void;
-  /** A process that is silent for so long over one run hangs, and that is a failure too. */
+  /** A process that computes for so long over one run hangs, and that is a failure too. */
   readonly patienceMs?: number;
 }
 
@@ -157,15 +158,8 @@ function runSweeper(
     );
     let unread = '';
     let complaints = '';
-    let isHung = false;
-    const giveUp = (): void => {
-      isHung = true;
-      child.kill('SIGKILL');
-    };
-    let alarm = setTimeout(giveUp, patienceMs);
+    const isHung = watchForHang(child, patienceMs);
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
-      clearTimeout(alarm);
-      alarm = setTimeout(giveUp, patienceMs);
       const lines = (unread + text).split('\n');
       unread = lines.pop() ?? '';
       for (const line of lines) hear(JSON.parse(line) as SweepNews);
@@ -173,9 +167,10 @@ function runSweeper(
     child.stderr.setEncoding('utf8').on('data', (text: string) => (complaints += text));
     child.on('error', reject);
     child.on('close', (code) => {
-      clearTimeout(alarm);
       resolve(
-        code === 0 ? undefined : { property: isHung ? 'hang' : 'crash', detail: complaints.slice(0, 1_000) },
+        code === 0
+          ? undefined
+          : { property: isHung() ? 'hang' : 'crash', detail: complaints.slice(0, 1_000) },
       );
     });
   });
