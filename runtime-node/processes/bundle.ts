@@ -8,6 +8,7 @@ import { createRequire, isBuiltin } from 'node:module';
 import { dirname, extname } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build, type Loader, type Plugin } from 'esbuild';
+import { IS_MAIN_REALM } from '../support/realm.js';
 import { countSteps } from './count-steps.js';
 
 /** Plain data, so that it can go to another thread. */
@@ -179,8 +180,9 @@ function modules(entry: string, isShared: (path: string) => boolean, shared: Set
   };
 }
 
-/** Read from the text, because Jest in its default mode cannot import an ES module. */
 async function exportsOf(path: string): Promise<readonly string[]> {
+  if (IS_MAIN_REALM) return Object.keys((await import(pathToFileURL(path).href)) as object);
+  // Jest in its default mode cannot import an ES module. The text is enough, because the built core has no `export *`.
   const { metafile } = await build({
     entryPoints: [path],
     format: 'esm',
