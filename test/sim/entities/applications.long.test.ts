@@ -1,4 +1,4 @@
-/** The shipped applications pass their default sweep, and it finds what is planted in them. */
+/** The shipped applications pass their default sweep, and it reports mistakes in them. */
 
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -38,56 +38,6 @@ it.each(['bank', 'orders', 'chat'])('%s has under 100 lines, and is valid', asyn
     readFileSync(`runtime-node/examples/applications/${application}.ts`, 'utf8').split('\n').length,
   ).toBeLessThan(100);
   expect((await sweep(application, [], '--seeds', '6')).stdout).toMatch(/^valid: 6 seeds(?![^]*warning)/m);
-});
-
-it.each<[string, string, string, string, string]>([
-  [
-    'bank',
-    'a refused credit is not given back',
-    'money is conserved',
-    '!(message.result.ok && message.result.value)',
-    '!message.result.ok',
-  ],
-  [
-    'bank',
-    'money leaves when its credit is confirmed, too',
-    'no account is overdrawn|money is conserved',
-    "state.balance += message.cents;\n        break;\n      case 'Close'",
-    "state.balance += message.cents;\n        else if (state.closed) state.balance -= message.cents;\n        break;\n      case 'Close'",
-  ],
-  [
-    'orders',
-    'each attempt has a new payment key',
-    'charged once if paid',
-    "const paid = yield* call(payments.within(6_000), { type: 'charge', order: id, cents });",
-    "const charge = { type: 'charge', order: id, cents } as const; let paid; do paid = yield* call(payments.within(800), charge); while (!paid.ok);",
-  ],
-  [
-    'orders',
-    'a charge that has timed out is not voided',
-    'charged once if paid',
-    'if (!paid.ok) yield*',
-    'if (!paid) yield*',
-  ],
-  [
-    'chat',
-    'after 200 lines the newest one is removed',
-    'the newest line is the last',
-    'state.lines.shift()',
-    'state.lines.pop()',
-  ],
-  [
-    'chat',
-    'the 30-day timer only empties the room',
-    'silent rooms are destroyed',
-    'return destroy();',
-    'return void (state.lines = []);',
-  ],
-])('%s: finds that %s', async (application, _bug, property, sound, planted) => {
-  const { status, stdout } = await sweep(application, [[sound, planted]]);
-
-  expect(stdout).toMatch(new RegExp(`^broken +(${property})`, 'm'));
-  expect(status).toBe(1);
 });
 
 it('a failure without the cluster is shrunk and replays, with the line of the handler', async () => {

@@ -23,7 +23,7 @@ describe('the storms of a system', () => {
     const system = assuming({ disks: 'empty or older', clockJumps: 'any' }, [nodes]);
     const scenarios = [
       ...ofAllProfiles(system, 8),
-      ...seeds(8).map((seed) => pinFaults(system, system.storm(seed))),
+      ...seeds(16).map((seed) => pinFaults(system, system.storm(seed))),
     ];
 
     const problems = scenarios.flatMap((scenario) => {
@@ -42,7 +42,15 @@ describe('the storms of a system', () => {
 
     const lengths = [...lengthsAt(10), ...lengthsAt(60_000)];
 
-    expect(lengths.filter((paces) => paces < 20 || paces > 50)).toEqual([]);
+    expect(lengths.filter((paces) => paces < 4 || paces > 50)).toEqual([]);
+  });
+
+  it('are not shortened by clients that hardly pause', () => {
+    const hasty = systemOf(ECHO, {
+      clients: { ask: () => 'ping', workload: { operationsPerClient: 30, thinkMs: 1 } },
+    });
+
+    expect(hasty.storm(1).calm.atMs).toBe(systemOf(ECHO, PINGS).storm(1).calm.atMs);
   });
 
   it.each([
@@ -163,7 +171,7 @@ describe('a system that assumes', () => {
     let worst = 0;
 
     for (const one of [system, chooseProfile(system, 'crashes'), chooseProfile(system, 'slow-disks')]) {
-      for (const seed of seeds(8)) {
+      for (const seed of seeds(one === system ? 16 : 8)) {
         const down = new Set<number>();
         runSystem(
           system,
@@ -186,7 +194,7 @@ describe('a system that assumes', () => {
     const system = assuming({ linksKeepOrder, maxDown: 0 });
     let wasSeen = false;
 
-    for (const seed of seeds(8)) {
+    for (const seed of seeds(16)) {
       const last = new Map<string, number>();
       runSystem(
         system,

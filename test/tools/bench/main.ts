@@ -2,7 +2,7 @@
  * `npm run bench`: what the system costs and carries, on this machine, now.
  *
  *     npm run bench                    everything
- *     npm run bench -- simulation      one part: simulation, sweep, processes, storms, guidance, step, snapshot, restart, counts, cluster, services, transactions,
+ *     npm run bench -- simulation      one part: simulation, sweep, processes, shares, storms, guidance, step, snapshot, restart, counts, cluster, services, transactions,
  *                                      entities, applications, etcd, steady, many-keys, many-locks, queue, revisions, watches, command, page, recorder, overload, groups, isolation, histories, explore, scripts,
  *                                      partition-map, pauses, large-values, churn, hot-spot, hot-spot-nemesis, logs, channel, channel-move or threads (which is
  *                                      threads-frames, threads-stream, threads-rest, threads-latency, threads-cores and threads-cluster)
@@ -41,7 +41,7 @@ import { benchRecorder } from './recorder.js';
 import { benchRestart } from './restart.js';
 import { benchEtcd, benchServices, benchTransactions } from './services.js';
 import { benchScripts } from './scripts.js';
-import { benchGuidance, benchStorms } from './search.js';
+import { benchGuidance, benchShares, benchStorms } from './search.js';
 import { benchSimulation, benchSweep } from './simulation.js';
 import { benchSnapshot } from './snapshot.js';
 import { benchStep } from './step.js';
@@ -62,6 +62,7 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   simulation: benchSimulation,
   sweep: benchSweep,
   processes: benchProcesses,
+  shares: benchShares,
   storms: benchStorms,
   guidance: benchGuidance,
   step: benchStep,

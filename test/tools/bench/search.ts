@@ -1,12 +1,15 @@
-/** How well the search finds the bugs of the gallery: each kind of storm with the same CPU time, and guided sweeps next to plain ones. */
+/** How well the search finds planted bugs: their shares of seeds, each kind of storm with the same CPU time, and guided sweeps next to plain ones. */
 
 import { fileURLToPath } from 'node:url';
 import { loadSystem } from '../../../runtime-node/sweep/load-system.js';
 import { chooseProfile, chooseVariant, createGuide, runSystem, type AnySystem } from '../../../sim/index.js';
+import { MIX } from '../../../sim/system/storms.js';
+import { PLANTED_BUGS } from '../planted/bugs.js';
+import { failuresOf } from '../planted/share.js';
 import type { Section } from './table.js';
 
 const PROTOCOLS = ['raft', 'kafka-isr', 'redlock'];
-const KINDS = ['rounds', 'slow-network', 'steps', 'storm'];
+const KINDS = [...new Set(MIX)];
 const CPU_SECONDS = 4;
 /** Where the compared sweeps begin, and how long each is at most. */
 const STARTS = [1, 1_001, 2_001, 3_001];
@@ -30,8 +33,20 @@ function cpuSeconds(): number {
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
+export async function benchShares(): Promise<Section> {
+  const rows: (string | number)[][] = [];
+  for (const bug of PLANTED_BUGS)
+    rows.push([bug.name, bug.profile ?? 'default', bug.seeds, (await failuresOf(bug)).length]);
+  return {
+    title: 'Seeds that find each planted bug',
+    columns: ['Bug', 'Profile', 'Seeds', 'Failing'],
+    rows,
+    notes: [],
+  };
+}
+
 export async function benchStorms(): Promise<Section> {
-  const failuresOf = (system: AnySystem): number => {
+  const countFailures = (system: AnySystem): number => {
     let failures = 0;
     for (let seed = 1, until = cpuSeconds() + CPU_SECONDS; cpuSeconds() < until; seed += 1)
       if (runSystem(system, system.storm(seed)).verdict === 'invalid') failures += 1;
@@ -39,7 +54,7 @@ export async function benchStorms(): Promise<Section> {
   };
   const rows = (await loadBugs()).map(([name, system]) => ({
     name,
-    counts: KINDS.map((kind) => failuresOf(chooseProfile(system, kind))),
+    counts: KINDS.map((kind) => countFailures(chooseProfile(system, kind))),
   }));
   const found = KINDS.map((_, column) => rows.filter(({ counts }) => counts[column] !== 0).length);
   return {
