@@ -7,6 +7,9 @@ import { faultStory } from './fault-entries.js';
 import { CHOSEN_STEPS, counted, MAX_STEPS, type Entry, type Story } from './rows.js';
 import { valuesIn } from './weights.js';
 
+/** So far back the chain of messages that led to the last step is followed. */
+const MAX_CAUSES = 8;
+
 export function narratedStory(timeline: Timeline, facts: RunFacts, { steps }: Narration): Story {
   const [headline = ''] = timeline.trace.header.failure?.detail.split('\n', 1) ?? [];
   const last = steps.at(-1);
@@ -22,8 +25,15 @@ export function narratedStory(timeline: Timeline, facts: RunFacts, { steps }: Na
   const named = steps
     .filter(({ step = -1, sentIn = -1 }) => own.has(step) || own.has(sentIn))
     .slice(-CHOSEN_STEPS / 2);
+  const causes = new Set([last?.sentIn]);
+  for (const { step = 0, sentIn } of steps.toReversed())
+    if (causes.has(step) && causes.size < MAX_CAUSES) causes.add(sentIn);
   const told = steps.filter(
-    (step, i) => steps.length <= MAX_STEPS || i >= steps.length - CHOSEN_STEPS / 2 || named.includes(step),
+    (step, i) =>
+      steps.length <= MAX_STEPS ||
+      i >= steps.length - CHOSEN_STEPS / 2 ||
+      named.includes(step) ||
+      causes.has(step.step ?? 0),
   );
   const endUs = facts.stall === undefined ? (last?.atUs ?? 0) : Infinity;
   const faults = faultStory(timeline, facts, { focusUs: last?.atUs ?? 0, endUs });

@@ -63,7 +63,8 @@ describe.each(GUIDES.slice(0, runs(GUIDES.length, 1)))('the examples of %s', (gu
     if (/^(npm start|npx wavetank (up|serve))\b/.test(command.text)) return start(command.text);
     const { code, output } = await workplace.run(command.text);
     if (command.shown === '') expect(code, `"${command.text}" printed ${output}`).toBe(0);
-    return output;
+    // Whether a sweep shows its progress depends on the speed of the machine.
+    return output.replaceAll(/^sweeping .*\n/gm, '');
   }
 
   async function tryConsole(block: Block): Promise<void> {

@@ -57,7 +57,7 @@ it('a failure without the cluster is shrunk and replays, with the line of the ha
 
 it('a story without the cluster tells how the states change, and nothing of their records', async () => {
   const edit = ['!(message.result.ok && message.result.value)', '!message.result.ok'] as const;
-  const { stdout } = await sweep('bank', [edit], '--profile', 'no-cluster', '--shrink-seconds', '1');
+  const { stdout } = await sweep('bank', [edit], '--profile', 'no-cluster', '--shrink-seconds', '0');
 
   expect(stdout).toMatch(/account "id-\d" .* balance: \d+ → \d+/);
   expect(stdout).not.toContain('__kahuna');
