@@ -28,6 +28,9 @@ import { createAnswerProbe } from './who-answers.js';
 
 export type { ClientsOf };
 
+/** Marks a scenario. It is a symbol, so that no saved scenario can turn the checks off. */
+const NO_PURITY_CHECKS = Symbol('no purity checks');
+
 /**
  * The argument of `defineSystem`. `Input` is the type of the operations in a history: the requests, or the operations of a
  * ready workload.
@@ -108,7 +111,6 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
   };
   /** What watches the machines of each run under way. */
   const guards = new WeakMap<Scenario<Settings>, Guard>();
-  const trusted = new WeakSet<Scenario>();
   const properties = definition.properties({ always, sometimes, eventually, atEnd });
   const plan: StormPlan<Settings> = {
     name,
@@ -161,17 +163,13 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
       const guard = createGuard({
         ...guardSettings,
         nodes: machinesOf(scenario),
-        checksPurity: !trusted.has(scenario),
+        checksPurity: !(NO_PURITY_CHECKS in scenario),
       });
       guards.set(scenario, guard);
       return (node, version) => guard.watch(node, () => uncheckedMachineOf(scenario)(node, version));
     },
     uncheckedMachineOf,
-    withoutPurityChecks(scenario) {
-      const copy = { ...scenario };
-      trusted.add(copy);
-      return copy;
-    },
+    withoutPurityChecks: (scenario) => ({ ...scenario, [NO_PURITY_CHECKS]: true }),
     allows: losesMinority,
     begin: (scenario, context) =>
       createRunHooks(

@@ -9,7 +9,7 @@ export function freezeDeep<T>(value: T): T {
   // First, so that a value that contains itself comes to an end.
   Object.freeze(value);
   if (Array.isArray(value)) for (const item of value) freezeDeep(item);
-  else for (const name in value) freezeDeep(value[name]);
+  else for (const item of Object.values(value)) freezeDeep(item);
   return value;
 }
 

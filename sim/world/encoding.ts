@@ -48,7 +48,7 @@ function copySimple(value: unknown, depth: number): unknown {
   }
   if (Object.getPrototypeOf(value) !== Object.prototype) return NOT_SIMPLE;
   const record: Record<string, unknown> = {};
-  for (const name in value) {
+  for (const name of Object.keys(value)) {
     const field = copySimple((value as Record<string, unknown>)[name], depth + 1);
     if (field === NOT_SIMPLE || name === '__proto__') return NOT_SIMPLE;
     record[name] = field;
