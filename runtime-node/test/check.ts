@@ -50,6 +50,8 @@ async function checkScenario(test: Test, place: string): Promise<void> {
   const result = await inOwnTask(() => runOnceOrTwice(system, scenario, RECHECK_PERCENT));
   const failure = failureOfSeed(result);
   if (failure !== undefined) throw await errorOf(test, { failure, report: result.report, scenario }, file);
+  const { excuse } = result.report;
+  if (excuse !== undefined) process.stderr.write(printable(`note: ${file}: ${excuse}\n`));
 }
 
 function systemOf(subject: unknown): AnySystem {
