@@ -4,7 +4,7 @@
  */
 
 import { clientOver, type ApplicationClient, type WavetankClient } from '../../client/client.js';
-import { startNode, type EmbeddedOptions, type RunningNode } from './start-node.js';
+import type { EmbeddedOptions, RunningNode } from './start-node.js';
 
 export type { EmbeddedOptions } from './start-node.js';
 
@@ -26,6 +26,8 @@ export interface EmbeddedNode extends WavetankClient, Omit<RunningNode, 'port'> 
 export async function startEmbedded(
   options: EmbeddedOptions = {},
 ): Promise<ApplicationClient & EmbeddedNode> {
+  // Every system that imports `wavetank` would otherwise load the whole node.
+  const { startNode } = await import('./start-node.js');
   const { port, ...node } = await startNode(options);
   return { ...clientOver(port, options), ...node };
 }
