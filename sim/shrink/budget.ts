@@ -22,17 +22,31 @@ export interface Budget {
 /** The work of setting up a run. */
 const RUN_WORK = 10;
 
-/** The steps of a schedule cost less than the events of a whole simulation. */
-const DEFAULT_WORK = { schedule: 500_000, timed: 100_000, most: 500_000 };
+const TIMED_WORK = { least: 100_000, most: 500_000 };
 const WHOLE_RUNS = 60;
 
-/** A long run gets more: enough for `WHOLE_RUNS` candidates of its own size, but only until `isSmall`. */
-export function defaultBudget(hasSchedules: boolean, events: number, isSmall: () => boolean): Budget {
-  if (hasSchedules) return createBudget({ maxWork: DEFAULT_WORK.schedule });
-  const maxWork = Math.max(DEFAULT_WORK.timed, Math.min(DEFAULT_WORK.most, WHOLE_RUNS * events));
+/** The default for faults and operations. A long run gets enough for `WHOLE_RUNS` candidates of its own size, but only until `isSmall`. */
+export function timedBudget(events: number, isSmall: () => boolean): Budget {
+  const { least, most } = TIMED_WORK;
   const budget: Budget = createBudget({
-    maxWork,
-    shouldStop: () => budget.work >= DEFAULT_WORK.timed && isSmall(),
+    maxWork: Math.max(least, Math.min(most, WHOLE_RUNS * events)),
+    shouldStop: () => budget.work >= least && isSmall(),
+  });
+  return budget;
+}
+
+/** The steps of a schedule cost less than the events of a whole simulation. */
+const SCHEDULE_WORK = { onceSmall: 400_000, most: 2_500_000 };
+
+/** The default for a machine. */
+export function scheduleBudget(isSmall: () => boolean): Budget {
+  let end = Infinity;
+  const budget: Budget = createBudget({
+    maxWork: SCHEDULE_WORK.most,
+    shouldStop() {
+      if (isSmall()) end = Math.min(end, budget.work + SCHEDULE_WORK.onceSmall);
+      return budget.work >= end;
+    },
   });
   return budget;
 }

@@ -3,7 +3,7 @@
 import type { Scenario } from '../scenario/scenario.js';
 import { operationsOf, pinFaults } from '../system/pin.js';
 import type { AnySystem, System } from '../system/system.js';
-import { createBudget, defaultBudget, type Budget } from './budget.js';
+import { createBudget, scheduleBudget, timedBudget, type Budget } from './budget.js';
 import type { Failing } from './schedule/search.js';
 import { savedScenario, shrinkSchedule } from './schedule/shrink.js';
 import { scenarioOf } from './schedule/trial.js';
@@ -19,8 +19,8 @@ import type { Found } from './steps.js';
 import { failureOf, shrinkTimed } from './timed.js';
 
 /** A schedule with more events may be a bad local minimum, so the search begins again from a smaller storm. */
-const SMALL_EVENTS = 60;
-const SMALL = { faults: 3, operations: 10 };
+const RESTART_EVENTS = 60;
+const SMALL = { faults: 3, operations: 10, events: 120 };
 
 /**
  * Shrinks a failing scenario: it removes steps, faults and operations for as long as the run still fails.
@@ -38,18 +38,29 @@ export function shrinkRun<Settings, S, M, Q, A, D>(
   const hasSchedules = system.rules?.hasSchedules === true;
   const hasLimit = (options.maxRuns ?? options.maxWork ?? options.shouldStop) !== undefined;
   let size = sizeOf(pinned, failure);
-  const isSmall = (): boolean => size.faults <= SMALL.faults && size.operations <= SMALL.operations;
-  const budget = hasLimit ? createBudget(options) : defaultBudget(hasSchedules, failure.events ?? 0, isSmall);
+  // A caller's own rules are about faults and operations.
+  const isTimed =
+    !hasSchedules || (pinned.schedule === undefined && (options.allows ?? options.smaller) !== undefined);
+  const byDefault = isTimed
+    ? timedBudget(
+        failure.events ?? 0,
+        () => size.faults <= SMALL.faults && size.operations <= SMALL.operations,
+      )
+    : scheduleBudget(() => (size.events ?? 0) <= SMALL.events);
+  const budget = hasLimit ? createBudget(options) : byDefault;
   const onProgress = (progress: ShrinkProgress): void => {
     ({ size } = progress);
     options.onProgress?.(progress);
   };
-  // A caller's own rules are about faults and operations.
-  const isTimed =
-    !hasSchedules || (pinned.schedule === undefined && (options.allows ?? options.smaller) !== undefined);
   if (isTimed) return shrinkTimed(system, pinned, failure, { ...options, onProgress }, budget);
   const sized = { ...system, ...(options.sizes && { sizes: options.sizes }) } as unknown as AnySystem;
-  return shrinkMachine(sized, pinned, failure, options as ShrinkOptions<unknown>, budget) as Shrunk<Settings>;
+  return shrinkMachine(
+    sized,
+    pinned,
+    failure,
+    { ...options, onProgress } as ShrinkOptions<unknown>,
+    budget,
+  ) as Shrunk<Settings>;
 }
 
 type Result = Omit<Shrunk<unknown>, 'before' | 'runs'>;
@@ -65,7 +76,7 @@ function shrinkMachine(
   const eventsOf = (result: Result | undefined): number => result?.size.events ?? Infinity;
   const isStorm = scenario.schedule === undefined;
   let best = asShortSchedule(system, given, options, isStorm ? budget.part(0.6) : budget);
-  if (isStorm && eventsOf(best) > SMALL_EVENTS * (best?.unfinished === true ? 2 : 1)) {
+  if (isStorm && eventsOf(best) > (best?.unfinished === true ? SMALL.events : RESTART_EVENTS)) {
     const timed = shrinkTimed(system, scenario, failure, options, budget.part(0.4));
     const second = timed && (asShortSchedule(system, timed, options, budget.part(0.8)) ?? timed);
     if (best === undefined || eventsOf(second) < eventsOf(best)) best = second;

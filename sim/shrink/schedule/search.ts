@@ -21,7 +21,7 @@ export interface Failing {
 /** A history with many unanswered operations can cost its checker seconds. A candidate may have only so many more than the best. */
 const MORE_UNANSWERED = 6;
 /** So many other sets of final requests are tried in a round. */
-const OTHER_REQUESTS = 4;
+const OTHER_REQUESTS = 12;
 
 export function costOf({ steps, events }: Taken): number {
   return steps.length + events;

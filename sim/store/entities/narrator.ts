@@ -87,7 +87,7 @@ export function createNarrator(
   }
 
   const tellTimer = (key: string, { message, dueAt }: EntityTimer): string =>
-    `timer ${show(key, message)} for ${tellMs(timeOf(dueAt))}`;
+    `timer ${show(key, message)}, due at ${tellMs(timeOf(dueAt))}`;
 
   function tellResults(key: string, before: EntityRecord, record: EntityRecord): readonly string[] {
     const { error, reply, timers, version, events = [] } = record;

@@ -70,7 +70,7 @@ describe('wavetank shrink', () => {
     expect(small.faults.length).toBeLessThan(2);
     expect(parseTrace(readFileSync(trace, 'utf8')).header.scenario).toEqual(small);
     expect(output).toContain('broken     liveness');
-    expect(output).toContain(`scenario   ${out}`);
+    expect(output).toContain(`--scenario ${out}`);
   });
 
   it('reads the scenario from the header of a trace', async () => {

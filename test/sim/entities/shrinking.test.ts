@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { defineEntity } from '../../../core/machine/entity.js';
 import { shrinkRun } from '../../../sim/index.js';
-import { defaultBudget } from '../../../sim/shrink/budget.js';
+import { scheduleBudget, timedBudget } from '../../../sim/shrink/budget.js';
 import { entitySystem } from '../../../sim/store/entities/system.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
 import { defined } from '../../defined.js';
@@ -48,7 +48,18 @@ it.each([
   [5_000, true, 100],
   [1e9, false, 500],
 ])('the default budget for %i events (small: %s) is %i thousand', (events, isSmall, thousands) => {
-  const budget = defaultBudget(false, events, () => isSmall);
+  const budget = timedBudget(events, () => isSmall);
+
+  while (!budget.isSpent()) budget.spend(990);
+
+  expect(budget.runs).toBe(thousands);
+});
+
+it.each([
+  [100, 500],
+  [Infinity, 2_500],
+])('that of a machine which is small after %s thousand is %i thousand', (smallAt, thousands) => {
+  const budget = scheduleBudget((): boolean => budget.runs >= smallAt);
 
   while (!budget.isSpent()) budget.spend(990);
 
