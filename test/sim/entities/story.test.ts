@@ -59,7 +59,7 @@ it.each(['cluster', 'no-cluster'])(
     const dueMs = (rows[0]?.atMs ?? 0) + 1_000;
 
     expect(rows.map(({ parts }) => parts.join('; '))).toEqual([
-      `Order; sets timer Due for ${dueMs} ms`,
+      `Order; sets timer Due, due at ${dueMs} ms`,
       'timer Due; calls mail with "hello"',
       `"hello" with key 1 (step ${call}); letters: 0 → 1; answers true`,
       `Sent {result: {ok: true, value: true}} from the effect of step ${call}; isSent: false → true`,

@@ -84,6 +84,11 @@ export const GUARDS: readonly Guard[] = [
   },
   { scenario: 'repeated-proposals', mistakes: ['retries-proposed-again'], breaks: 'liveness' },
   { scenario: 'replica-on-removed-node', mistakes: ['needed-replica-not-drained'], breaks: 'liveness' },
+  {
+    scenario: 'retry-after-move-and-restart',
+    mistakes: ['check-forgets-moved-retry'],
+    breaks: 'answers are true',
+  },
   { scenario: 'scan-time-ahead', mistakes: ['scan-time-refused'], breaks: 'answers make sense' },
   { scenario: 'scan-version-gone', mistakes: ['scan-not-restarted'], breaks: 'answers make sense' },
   { scenario: 'settled-for-old-roster', mistakes: ['settled-for-old-roster'], breaks: 'liveness' },

@@ -259,9 +259,11 @@ function doneElsewhere(
   if (first === undefined || first.reference === reference) return undefined;
   if (first.reference.firstOf.get(requestId)?.operation !== `${operation.type} ${operation.key}`)
     return undefined;
-  if (!isAdmitted(reference, operation, basis)) return undefined;
-  // Their records do not move, so the gateway must not send them on.
-  if (requestId.startsWith(OWN_REQUEST_ID_PREFIX))
+  const isOwn = requestId.startsWith(OWN_REQUEST_ID_PREFIX);
+  // A client's record has come with the key. So it also answers a retry through a node that has not applied the move yet.
+  if (!isAdmitted(reference, operation, isOwn ? basis : Infinity)) return undefined;
+  // The records of a gateway's own requests do not move, so it must not send them on.
+  if (isOwn)
     broken(
       'writes are applied once',
       reference,

@@ -43,6 +43,11 @@ export const FALSE_ALARMS: readonly Bug[] = [
     ),
   ),
   falseAlarm(
+    'check-forgets-moved-retry',
+    'a retry with a basis from before a move is expected to be refused, although its record has moved too',
+    edit('sim/store/check/reference/reference.ts', 'isOwn ? basis : Infinity', 'basis'),
+  ),
+  falseAlarm(
     'check-forbids-tick-at-pre-vote',
     'a leader may not write a due tick in the turn in which it receives a pre-vote request',
     edit(
