@@ -14,9 +14,11 @@ let urls: readonly string[];
 beforeAll(async () => {
   const ports = await freePorts(3);
   const peers = new Map(ports.map((port, index) => [index + 1, { host: HOST, port }]));
+  // A leader may move at any time, which by default aborts the sessions that have locks there.
+  const tuning = { detectLostLocks: 0 };
   nodes = await Promise.all(
     ports.map((port, index) =>
-      startService({ node: index + 1, peers, peerAddress: { host: HOST, port }, tuning: {} }),
+      startService({ node: index + 1, peers, peerAddress: { host: HOST, port }, tuning }),
     ),
   );
   urls = nodes.map(({ url }) => url);
