@@ -50,7 +50,9 @@ interface Launched {
   readonly output: () => string;
 }
 
-export async function openWorkplace(): Promise<Workplace> {
+export async function openWorkplace({
+  movesPorts = true,
+}: { readonly movesPorts?: boolean } = {}): Promise<Workplace> {
   const folder = mkdtempSync(join(tmpdir(), 'wavetank-guide-'));
   for (const name of readdirSync(PROJECT)) {
     if (!LEFT_OUT.test(name)) symlinkSync(join(PROJECT, name), join(folder, name));
@@ -61,7 +63,7 @@ export async function openWorkplace(): Promise<Workplace> {
     symlinkSync(join(PROJECT, 'node_modules', name), join(folder, 'node_modules', name));
   }
   symlinkSync(PROJECT, join(folder, 'node_modules/wavetank'));
-  const base = await freeRange();
+  const base = movesPorts ? await freeRange() : FIRST_PORT;
   const here = (text: string): string =>
     text.replaceAll(/\b2(?:0[7-9]|1[0-2])\d\b/g, (port) => `${Number(port) - FIRST_PORT + base}`);
   const shown = (text: string): string =>

@@ -36,7 +36,8 @@ for (const example of [...Object.keys(EXAMPLES), PROGRAMS_EXAMPLE] as Example[])
   long.it(
     `the test of a new ${example} finds its planted bug, with the seed and story of the command`,
     async ({ onTestFinished }) => {
-      const { save, run, close } = await openWorkplace();
+      // All ports are simulated.
+      const { save, run, close } = await openWorkplace({ movesPorts: false });
       onTestFinished(close);
       const sources = Object.entries(projectFiles('new', example, '*')).filter(([name]) =>
         name.endsWith('.ts'),
