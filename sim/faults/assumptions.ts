@@ -66,7 +66,7 @@ export function problemWithAssumptions(assumes: Assumptions): string | undefined
   return undefined;
 }
 
-function minorityOf(nodes: number): number {
+export function minorityOf(nodes: number): number {
   return (nodes - 1) >>> 1;
 }
 

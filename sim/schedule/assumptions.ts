@@ -1,6 +1,6 @@
 /** The steps that a system's assumptions about clocks and disks rule out. `mail.ts` keeps the order of links, and the world `maxDown`. */
 
-import type { Assumptions } from '../faults/assumptions.js';
+import { minorityOf, type Assumptions } from '../faults/assumptions.js';
 import type { ClockChange, ScheduledStep } from '../scenario/schedule.js';
 
 /** @param swapped the nodes that have got another disk so far. */
@@ -12,7 +12,7 @@ export function allowsStep(
 ): boolean {
   if (step.type === 'Clock') return allowsClockChange(assumes, step);
   if (step.type !== 'SwapDisk') return true;
-  const isMinority = swapped.has(step.node) || swapped.size < Math.max(1, (nodes - 1) >>> 1);
+  const isMinority = swapped.has(step.node) || swapped.size < Math.max(1, minorityOf(nodes));
   return isMinority && assumes.disks?.includes(step.undone === undefined ? 'empty' : 'older') === true;
 }
 

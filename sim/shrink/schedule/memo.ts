@@ -1,12 +1,10 @@
 /** Candidates share most steps with the best schedule. A step with the very same state and input is not computed again. */
 
-import type { HostEvent } from '../../../core/machine/machine.js';
 import { isSameData } from '../../system/log-views.js';
-import type { AnyMachine } from './open-run.js';
+import type { AnyEvent, AnyMachine } from '../../trace/any-machine.js';
 
 type AnyTurn = Parameters<AnyMachine['step']>[1];
 type AnyStep = ReturnType<AnyMachine['step']>;
-type AnyEvent = HostEvent<unknown, unknown>;
 
 interface Known {
   readonly machine: string;

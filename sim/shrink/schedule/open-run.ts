@@ -1,12 +1,10 @@
 /** A run whose world and machines the shrinker can reach. */
 
-import type { Machine } from '../../../core/machine/machine.js';
 import type { Scenario } from '../../scenario/scenario.js';
 import { beginRun, type OpenRun, type RunOptions } from '../../system/run.js';
 import type { AnySystem, RunHooks } from '../../system/system.js';
+import type { AnyMachine } from '../../trace/any-machine.js';
 import type { World } from '../../world/world.js';
-
-export type AnyMachine = Machine<unknown, unknown, unknown, unknown, unknown>;
 
 export interface WatchedRun {
   readonly world: World<unknown, unknown, unknown, unknown, unknown>;

@@ -75,8 +75,8 @@ export const PASSES: Readonly<Record<string, (search: Search, parts: number) => 
   },
   'fewer steps of each node'(search, parts) {
     if (parts < FIRST_SWEEP) return;
-    // From the end, so that a step is tried when those that need it are gone. A node's bites grow while they succeed.
-    const bites: number[] = [];
+    // From the end, so that a step is tried when those that need it are gone. A node's chunk doubles after each removal.
+    const chunkSizes: number[] = [];
     const kept = new Set<number>();
     while (!search.isOver()) {
       const { steps } = search.best;
@@ -84,12 +84,12 @@ export const PASSES: Readonly<Record<string, (search: Search, parts: number) => 
       const open = steps.filter(({ id }) => !kept.has(id) && !senders.has(id));
       const last = open.at(-1);
       if (last === undefined) return;
-      const bite = open.filter(({ node }) => node === last.node).slice(-(bites[last.node] ?? 2));
-      search.attempt(without(steps, new Set(bite.map(({ id }) => id))), STRICT);
+      const chunk = open.filter(({ node }) => node === last.node).slice(-(chunkSizes[last.node] ?? 2));
+      search.attempt(without(steps, new Set(chunk.map(({ id }) => id))), STRICT);
       const isGone = search.best.steps.length < steps.length;
-      bites[last.node] = isGone ? 2 * bite.length : Math.ceil(bite.length / 4);
+      chunkSizes[last.node] = isGone ? 2 * chunk.length : Math.ceil(chunk.length / 4);
       // An overdue timer comes back under a new number.
-      if (!isGone && bite.length === 1)
+      if (!isGone && chunk.length === 1)
         for (const { id } of [last, ...search.best.steps.slice(steps.indexOf(last))]) kept.add(id);
     }
   },

@@ -10,8 +10,9 @@ import {
 } from '../../scenario/schedule.js';
 import { nextEntropy } from '../../schedule/node.js';
 import type { AnySystem } from '../../system/system.js';
+import type { AnyMachine } from '../../trace/any-machine.js';
 import { nodeOf, type Attempt } from '../../world/world.js';
-import { openRun, type AnyMachine } from './open-run.js';
+import { openRun } from './open-run.js';
 
 export interface Recording {
   /** Deliveries do not name their senders' steps yet. A run that finds the `messages` by content adds that. */
