@@ -7,6 +7,8 @@ import { runs } from './tiers.js';
 // Vitest may have been started in `test`.
 process.chdir(fileURLToPath(new URL('../', import.meta.url)));
 
-// In CI, property tests have one seed, so a commit has one result. Elsewhere each run draws a new one; `PROPERTY_SEED` repeats a run.
-const seed = process.env['PROPERTY_SEED'] ?? (process.env['CI'] === undefined ? undefined : '1');
-fc.configureGlobal({ numRuns: runs(100), ...(seed !== undefined && { seed: Number(seed) }) });
+// Property tests have one seed, so a commit has one result.
+const seed = Number(process.env['PROPERTY_SEED'] ?? 1);
+if (!Number.isSafeInteger(seed))
+  throw new Error(`PROPERTY_SEED is "${process.env['PROPERTY_SEED']}", but must be a whole number`);
+fc.configureGlobal({ numRuns: runs(100), seed });

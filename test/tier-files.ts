@@ -6,6 +6,9 @@ import { join } from 'node:path';
 export const TIERS = ['quick', 'standard', 'long'] as const;
 export type Tier = (typeof TIERS)[number];
 
+/** The folders of `test` whose tests need more than Node. Each has its own command, and is in no tier. */
+export const NEED_MORE = ['browser', 'outside'] as const;
+
 /** Unit tests of pure code, and the import rules. They need no process, socket or build. */
 const QUICK = [
   /^test\/core\/(?!node\/|recovery\/|threads\/)/,
@@ -13,11 +16,13 @@ const QUICK = [
   /\/imports\.test\.ts$/,
 ];
 
-/** Every test file, as a path from the project's root. Those in `test/outside` need other programs, and have their own command. */
+/** Every test file that needs only Node, as a path from the project's root. */
 export function testFiles(root: string): readonly string[] {
   return readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
     .map((file) => `test/${file.replaceAll('\\', '/')}`)
-    .filter((file) => file.endsWith('.test.ts') && !file.startsWith('test/outside/'));
+    .filter(
+      (file) => file.endsWith('.test.ts') && !NEED_MORE.some((name) => file.startsWith(`test/${name}/`)),
+    );
 }
 
 export function filesOfTier(root: string, tier: Tier): readonly string[] {

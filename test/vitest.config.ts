@@ -1,12 +1,12 @@
 /**
- * The mode selects the tests: `quick`, `standard` or `long` for a tier, and `outside` for `test/outside`. With `built` or without a mode,
- * every file runs in full.
+ * The mode selects the tests: `quick`, `standard` or `long` for a tier, and `browser` or `outside` for that folder. With `built` or
+ * without a mode, every file that needs only Node runs in full.
  */
 
 import { dirname, join, relative, resolve } from 'node:path';
 import { defineConfig, type Plugin } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { filesOfTier, TIERS } from './tier-files.js';
+import { filesOfTier, NEED_MORE, testFiles, TIERS } from './tier-files.js';
 
 const ROOT = dirname(import.meta.dirname);
 
@@ -17,7 +17,7 @@ const ROOT = dirname(import.meta.dirname);
 const built: Plugin = {
   name: 'built',
   enforce: 'pre',
-  apply: (_config, { mode }) => ['standard', 'long', 'outside', 'built'].includes(mode),
+  apply: (_config, { mode }) => ['standard', 'long', 'built', ...NEED_MORE].includes(mode),
   resolveId(source, importer) {
     if (importer === undefined || !source.startsWith('.')) return undefined;
     const file = relative(ROOT, resolve(dirname(importer), source));
@@ -40,7 +40,7 @@ class FreezingLast extends BaseSequencer {
 function filesOf(mode: string): string[] {
   const tier = TIERS.find((each) => each === mode);
   if (tier !== undefined) return [...filesOfTier(ROOT, tier)];
-  return mode === 'outside' ? ['test/outside/*.test.ts'] : ['test/**/*.test.ts', '!test/outside/**'];
+  return NEED_MORE.some((name) => name === mode) ? [`test/${mode}/*.test.ts`] : [...testFiles(ROOT)];
 }
 
 const PRELOAD = `--require ${JSON.stringify(join(ROOT, 'test/short-process.cjs'))}`;

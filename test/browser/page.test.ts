@@ -14,7 +14,6 @@ import { createRealCluster } from '../integration/real-cluster.js';
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { staleRead, traceOf } from '../sim/session/viewing.js';
 import { choose, click, launch, leaders, PAGE_URL, panel, playUntil, settled, visit } from './driving.js';
-import { long, runs } from '../tiers.js';
 
 const COMMAND = fileURLToPath(new URL('../cli/main.js', PAGE_URL));
 const MARKUP = '<img src=x onerror=alert(1)>';
@@ -115,7 +114,7 @@ describe('a simulated cluster', () => {
     await expectStatesOfCommandLine([first, second], 'saved.jsonl');
   });
 
-  long.it('branches at a lost message, compares both branches, and links to the branch', async () => {
+  it('branches at a lost message, compares both branches, and links to the branch', async () => {
     await visit(page, `${PAGE_URL}#lesson=figure-8`);
     await page
       .getByRole('button', { name: /^Lose AppendAccepted/ })
@@ -133,7 +132,7 @@ describe('a simulated cluster', () => {
   });
 });
 
-long.describe('a failure', () => {
+describe('a failure', () => {
   it('is explained as on the command line, and stepped through by keyboard', async () => {
     await visit(page, await served('stale.jsonl'));
     await panel(page, 'Violated: linearizability').waitFor();
@@ -209,7 +208,7 @@ long.describe('a failure', () => {
   });
 });
 
-long.describe('wavetank view', () => {
+describe('wavetank view', () => {
   const counter = (more: string) => `
     import { defineSystem } from '${new URL('../wavetank.js', PAGE_URL).href}';
     export const system = defineSystem({
@@ -233,7 +232,7 @@ long.describe('wavetank view', () => {
     await expectStatesOfCommandLine([1, 2], 'found.jsonl');
   });
 
-  long.it('shows the exchanges, log lines and stack traces of programs', async () => {
+  it('shows the exchanges, log lines and stack traces of programs', async () => {
     const entry = JSON.stringify(new URL('../processes/index.js', PAGE_URL).href);
     const files = {
       'bank.mjs': `import http from 'node:http'; http.createServer((_, response) => response.end('42')).listen(80);`,
@@ -300,78 +299,68 @@ long.describe('wavetank view', () => {
   });
 });
 
-long.it(
-  'a real cluster is shown live, and its recording has the states of the command line after kill -9',
-  async () => {
-    const cluster = await createRealCluster(3, 3, [
-      '--page',
-      '127.0.0.1:0',
-      '--partitions',
-      '1',
-      '--record',
-      join(folder, 'recording'),
-    ]);
-    onTestFinished(() => cluster.destroy());
-    const nodes = [1, 2, 3];
-    nodes.forEach(cluster.start);
-    const groupOf = async (node: number) =>
-      (await cluster.status(node))?.groups.find((one) => one.group === 1);
-    await expect
-      .poll(async () => (await Promise.all(nodes.map(groupOf))).every((one) => one?.leader), PATIENCE)
-      .toBe(true);
-    // With two groups, at least one node leads nothing and has no such event to show.
-    const leading = /"node":(\d).*now leads/;
-    await expect.poll(cluster.logs, PATIENCE).toMatch(leading);
-    const node = Number(leading.exec(cluster.logs())?.[1]);
-    const [, url = ''] =
-      new RegExp(`"node":${node}.*page is at (http[^\\s"]+)`).exec(cluster.logs()) ??
-      expect.fail(cluster.logs());
-    const endpoint = ['--endpoints', cluster.endpoints[node - 1] ?? ''];
-    await visit(page, url);
+it('a real cluster is shown live, and its recording has the states of the command line after kill -9', async () => {
+  const cluster = await createRealCluster(3, 3, [
+    '--page',
+    '127.0.0.1:0',
+    '--partitions',
+    '1',
+    '--record',
+    join(folder, 'recording'),
+  ]);
+  onTestFinished(() => cluster.destroy());
+  const nodes = [1, 2, 3];
+  nodes.forEach(cluster.start);
+  const groupOf = async (node: number) => (await cluster.status(node))?.groups.find((one) => one.group === 1);
+  await expect
+    .poll(async () => (await Promise.all(nodes.map(groupOf))).every((one) => one?.leader), PATIENCE)
+    .toBe(true);
+  // With two groups, at least one node leads nothing and has no such event to show.
+  const leading = /"node":(\d).*now leads/;
+  await expect.poll(cluster.logs, PATIENCE).toMatch(leading);
+  const node = Number(leading.exec(cluster.logs())?.[1]);
+  const [, url = ''] =
+    new RegExp(`"node":${node}.*page is at (http[^\\s"]+)`).exec(cluster.logs()) ??
+    expect.fail(cluster.logs());
+  const endpoint = ['--endpoints', cluster.endpoints[node - 1] ?? ''];
+  await visit(page, url);
 
-    await wavetank('set', MARKUP, 'value', ...endpoint);
+  await wavetank('set', MARKUP, 'value', ...endpoint);
 
-    await panel(page, 'Hot keys').getByText(MARKUP).waitFor();
-    await click(page, 'Pause');
-    expect(await page.locator('main').innerText()).toMatch(
-      /p99 ms[^]*GiB free[^]*Recent events[^]*now leads/,
-    );
-    await click(page, 'Play');
-    const isAsReported = async () => {
-      const { leader, term, lastIndex, commit } = (await groupOf(node)) ?? {};
-      return (await group('Partitions').innerText()).includes(
-        [1, leader, term, lastIndex, commit].join('\t'),
-      );
-    };
-    await expect.poll(isAsReported, PATIENCE).toBe(true);
-    await expectAccessible();
-    // Nodes write their recordings in batches.
-    await expect
-      .poll(
-        async () => (await wavetank('replay', 'recording', '--state')).match(/group 1: .* 1 keys/g)?.length,
-        PATIENCE,
-      )
-      .toBe(3);
-    await Promise.all(nodes.map(cluster.kill));
-    await page.getByRole('alert').getByText('sends no report').waitFor();
+  await panel(page, 'Hot keys').getByText(MARKUP).waitFor();
+  await click(page, 'Pause');
+  expect(await page.locator('main').innerText()).toMatch(/p99 ms[^]*GiB free[^]*Recent events[^]*now leads/);
+  await click(page, 'Play');
+  const isAsReported = async () => {
+    const { leader, term, lastIndex, commit } = (await groupOf(node)) ?? {};
+    return (await group('Partitions').innerText()).includes([1, leader, term, lastIndex, commit].join('\t'));
+  };
+  await expect.poll(isAsReported, PATIENCE).toBe(true);
+  await expectAccessible();
+  // Nodes write their recordings in batches.
+  await expect
+    .poll(
+      async () => (await wavetank('replay', 'recording', '--state')).match(/group 1: .* 1 keys/g)?.length,
+      PATIENCE,
+    )
+    .toBe(3);
+  await Promise.all(nodes.map(cluster.kill));
+  await page.getByRole('alert').getByText('sends no report').waitFor();
 
-    await visit(page, await served('recording'));
-    await page.getByText('The replay matches').waitFor();
-    await press('End');
-    await expectStatesOfCommandLine(nodes, 'recording');
-    expect(await group('Summary').innerText()).toMatch(/group 1: .* 1 keys/);
-  },
-);
+  await visit(page, await served('recording'));
+  await page.getByText('The replay matches').waitFor();
+  await press('End');
+  await expectStatesOfCommandLine(nodes, 'recording');
+  expect(await group('Summary').innerText()).toMatch(/group 1: .* 1 keys/);
+});
 
-long.it(
-  'the entities of a real node are listed and shown, and a stuck message is tried again and dropped',
-  async () => {
-    const core = new URL('../../core/index.js', PAGE_URL).href;
-    const adminKey = 'k'.repeat(32);
-    writeFileSync(join(folder, 'admin.keys'), adminKey);
-    writeFileSync(
-      join(folder, 'box.mjs'),
-      `import { defineEntity } from '${core}';
+it('the entities of a real node are listed and shown, and a stuck message is tried again and dropped', async () => {
+  const core = new URL('../../core/index.js', PAGE_URL).href;
+  const adminKey = 'k'.repeat(32);
+  writeFileSync(join(folder, 'admin.keys'), adminKey);
+  writeFileSync(
+    join(folder, 'box.mjs'),
+    `import { defineEntity } from '${core}';
      export const box = defineEntity({ name: 'box', initial: { notes: [] },
        receive(state, message, { after, call, send }) {
          if (message.fail) throw new Error(message.fail);
@@ -381,53 +370,52 @@ long.it(
          send(box.of(message.to), { fail: message.note });
          call(box.of(message.to), { note: 'asked' }, { note: 'answered' });
        } });`,
-    );
-    const cluster = await createRealCluster(1, 1, [
-      ...['--page', '127.0.0.1:0', '--partitions', '2', '--system', join(folder, 'box.mjs')],
-      ...['--admin-api-key-file', join(folder, 'admin.keys')],
-    ]);
-    onTestFinished(() => cluster.destroy());
-    cluster.start(1);
-    await using client = createClient({ endpoints: cluster.endpoints, timeoutMs: PATIENCE.timeout });
-    const box = defineEntity<object, object>({ name: 'box', initial: {}, receive: () => undefined });
-    const id = `${MARKUP}/?#%`;
-    await client.entity(box, id).ask({ note: MARKUP, to: 'other' });
-    await Promise.all(Array.from({ length: 201 }, (_, i) => client.entity(box, `many-${i}`).ask({})));
-    await visit(page, /page is at (http[^\s"]+)/.exec(cluster.logs())?.[1] ?? expect.fail(cluster.logs()));
-    const entities = panel(page, 'Entities');
-    const after = async (button: string, part = entities) => {
-      await entities.getByRole('button', { name: button, exact: true }).first().click();
-      await entities.locator('[aria-busy=false]').waitFor();
-      return (await part.allInnerTexts()).join();
-    };
+  );
+  const cluster = await createRealCluster(1, 1, [
+    ...['--page', '127.0.0.1:0', '--partitions', '2', '--system', join(folder, 'box.mjs')],
+    ...['--admin-api-key-file', join(folder, 'admin.keys')],
+  ]);
+  onTestFinished(() => cluster.destroy());
+  cluster.start(1);
+  await using client = createClient({ endpoints: cluster.endpoints, timeoutMs: PATIENCE.timeout });
+  const box = defineEntity<object, object>({ name: 'box', initial: {}, receive: () => undefined });
+  const id = `${MARKUP}/?#%`;
+  await client.entity(box, id).ask({ note: MARKUP, to: 'other' });
+  await Promise.all(Array.from({ length: 201 }, (_, i) => client.entity(box, `many-${i}`).ask({})));
+  await visit(page, /page is at (http[^\s"]+)/.exec(cluster.logs())?.[1] ?? expect.fail(cluster.logs()));
+  const entities = panel(page, 'Entities');
+  const after = async (button: string, part = entities) => {
+    await entities.getByRole('button', { name: button, exact: true }).first().click();
+    await entities.locator('[aria-busy=false]').waitFor();
+    return (await part.allInnerTexts()).join();
+  };
 
-    expect(await after('List')).toContain('200 of more ids');
-    expect(await group('Ids').getByRole('button').count()).toBe(200);
-    await entities.getByLabel('Id or prefix').fill('<');
-    expect(await after('Show')).toContain('never had a message');
-    expect(await after('List', group('Ids'))).toBe(id);
-    expect(JSON.parse(await after(id, group('State')))).toEqual({ notes: [MARKUP] });
-    for (const table of ['Timers', 'History']) expect(await group(table).innerText()).toContain(MARKUP);
-    expect(await group('Undelivered messages and open calls').innerText()).toMatch(
-      /send\tbox\/other[^]*call\tbox\/other/,
-    );
-    await expect
-      .poll(() => after('Find stuck messages', group('Stuck messages')), PATIENCE)
-      .toContain(`box/other\t${MARKUP}`);
-    expect(await after('Retry')).toContain('the admin key is missing or wrong');
-    await entities.getByLabel('Admin key').fill(adminKey);
-    expect(await after('Retry')).toContain('it is tried again');
-    expect(await entities.locator('img').count()).toBe(0);
-    await expectAccessible();
-    page.once('dialog', (dialog) => void dialog.dismiss());
-    expect(await after('Drop')).not.toContain('it is dropped');
-    page.once('dialog', (dialog) => void dialog.accept());
-    expect(await after('Drop')).toMatch(/it is dropped\.\s+Stuck messages\s+None/);
-    await expect.poll(() => after('Refresh', group('State')), PATIENCE).toContain('answered');
-  },
-);
+  expect(await after('List')).toContain('200 of more ids');
+  expect(await group('Ids').getByRole('button').count()).toBe(200);
+  await entities.getByLabel('Id or prefix').fill('<');
+  expect(await after('Show')).toContain('never had a message');
+  expect(await after('List', group('Ids'))).toBe(id);
+  expect(JSON.parse(await after(id, group('State')))).toEqual({ notes: [MARKUP] });
+  for (const table of ['Timers', 'History']) expect(await group(table).innerText()).toContain(MARKUP);
+  expect(await group('Undelivered messages and open calls').innerText()).toMatch(
+    /send\tbox\/other[^]*call\tbox\/other/,
+  );
+  await expect
+    .poll(() => after('Find stuck messages', group('Stuck messages')), PATIENCE)
+    .toContain(`box/other\t${MARKUP}`);
+  expect(await after('Retry')).toContain('the admin key is missing or wrong');
+  await entities.getByLabel('Admin key').fill(adminKey);
+  expect(await after('Retry')).toContain('it is tried again');
+  expect(await entities.locator('img').count()).toBe(0);
+  await expectAccessible();
+  page.once('dialog', (dialog) => void dialog.dismiss());
+  expect(await after('Drop')).not.toContain('it is dropped');
+  page.once('dialog', (dialog) => void dialog.accept());
+  expect(await after('Drop')).toMatch(/it is dropped\.\s+Stuck messages\s+None/);
+  await expect.poll(() => after('Refresh', group('State')), PATIENCE).toContain('answered');
+});
 
-long.it('the runs of a real node are listed, shown as steps, signalled, resumed and ended', async () => {
+it('the runs of a real node are listed, shown as steps, signalled, resumed and ended', async () => {
   writeFileSync(
     join(folder, 'review.mjs'),
     `import { defineEntity, defineWorkflow } from '${new URL('../../core/index.js', PAGE_URL).href}';
@@ -526,7 +514,7 @@ describe('a lesson is solved by following its task', () => {
 
   const lessons = Object.entries(LESSONS);
 
-  it.each(lessons.slice(0, runs(lessons.length, 1)))('%s', async (title, goals) => {
+  it.each(lessons)('%s', async (title, goals) => {
     await page.getByText('Lessons').click();
     await page.getByRole('link', { name: title }).click();
     await page.getByRole('heading', { name: title }).waitFor();

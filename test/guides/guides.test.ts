@@ -6,7 +6,6 @@
  * other languages are no examples to run (`sh` for what takes long or another machine).
  */
 
-import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -85,7 +84,7 @@ describe.each(GUIDES.slice(0, runs(GUIDES.length, 1)))('the examples of %s', (gu
     const file = fileOf(block);
     if (file !== undefined) return workplace.save(file, block.text);
     // A program that is killed at the time limit cannot print its own seed.
-    const seed = fc.readConfigureGlobal().seed ?? randomInt(2 ** 31);
+    const { seed = 1 } = fc.readConfigureGlobal();
     const { code, output } = await workplace.runProgram(block.text, seed);
     expect(code, `${guide}:${block.line} ended with ${code} (PROPERTY_SEED=${seed}): ${output}`).toBe(0);
     expect(output.trim().split('\n').filter(Boolean)).toEqual(resultsIn(block));

@@ -22,6 +22,14 @@ describe('the tiers', () => {
     expect(users).toEqual(['setup.ts']);
   });
 
+  it('have no test that imports a browser or a server of other people', () => {
+    const demanding = testFiles(ROOT).filter((file) =>
+      /from '(playwright-core|.*\/browser\/driving\.js|.*\/outside\/.*)'/.test(textOf(file)),
+    );
+
+    expect(demanding).toEqual([]);
+  });
+
   it('have no quick test that imports processes, threads or sockets', () => {
     const impure = filesOfTier(ROOT, 'quick').filter((file) =>
       /from '(node:(child_process|worker_threads|net|tls|http2?|https)|.*\/runtime-node\/.*)'/.test(

@@ -1,35 +1,25 @@
-/** Other people's programs for the tests in this folder (`npm run test:outside`). They come from conda-forge, once. */
+/** Finds other people's programs for the tests in this folder (`npm run test:outside`). `.ci/install-tools` puts them there. */
 
-import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /**
- * The path of a program of a package.
+ * The path of a program of a package of conda-forge.
  *
  * @throws Error that says how to get it.
  */
 export function needProgram(packageName: string, program: string = packageName): string {
-  const prefix = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), `wavetank-${packageName}`);
-  return install(prefix, packageName, program);
+  const cache = process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache');
+  return need(join(cache, `wavetank-${packageName}`, 'bin', program));
 }
 
 /** The oldest Postgres that we support, or the newest one. Other users must be able to run it, so it does not lie in the home folder. */
 export function needPostgres(version: '15' | 'newest'): string {
-  const wanted = version === 'newest' ? 'postgresql' : `postgresql=${version}`;
-  return install(join(tmpdir(), `wavetank-postgresql-${version}`), wanted, 'postgres');
+  return need(join(tmpdir(), `wavetank-postgresql-${version}`, 'bin', 'postgres'));
 }
 
-function install(prefix: string, packageName: string, program: string): string {
-  const path = join(prefix, 'bin', program);
-  const args = ['create', '-q', '-y', '-p', prefix, '-c', 'conda-forge', packageName];
-  // Test files run at the same time. Two installs would damage each other, and a program exists before its install has ended.
-  const locked = [tmpdir(), 'sh', '-c', 'test -e "$0" || micromamba "$@"', path, ...args];
-  const { error, stderr } = spawnSync('flock', locked, { encoding: 'utf8' });
+function need(path: string): string {
   if (existsSync(path)) return path;
-  throw new Error(
-    `this test needs ${program}, and \`micromamba ${args.join(' ')}\` failed: ${error?.message ?? stderr}. ` +
-      `Install micromamba, or put the program at ${path}`,
-  );
+  throw new Error(`this test needs ${path}. Run .ci/install-tools, or put the program there yourself.`);
 }

@@ -145,7 +145,7 @@ describe('a scenario', () => {
     expect(run(parsed)).toEqual(run(SHORT));
   });
 
-  it('is not changed by being run', () => {
+  long.it('is not changed by being run', () => {
     const before = JSON.stringify(SHORT);
 
     run(SHORT);

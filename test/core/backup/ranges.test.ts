@@ -144,7 +144,7 @@ describe('a backup of key ranges', () => {
           KEYS.filter((key) => (revisions.get(key) ?? -1) < (momentAt(begun).revisions.get(key) ?? 0)),
         ).toEqual([]);
       }),
-      { seed: 1, numRuns: runs(250) },
+      { numRuns: runs(250) },
     );
 
     if (IS_FULL) expect(taken).toBeGreaterThan(40);

@@ -139,7 +139,7 @@ describe('a filtered radix array', () => {
 
         expect(radixFilter(array, (value) => value >= least)).toStrictEqual(expected);
       }),
-      { seed: 1, numRuns: runs(100) },
+      { numRuns: runs(100) },
     );
   });
 

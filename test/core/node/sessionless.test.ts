@@ -160,6 +160,6 @@ it('a script has the same answer and effect with and without a session', () => {
       });
       expect(without).toBe(within);
     }),
-    { seed: 1, numRuns: runs(500) },
+    { numRuns: runs(500) },
   );
 });

@@ -69,6 +69,6 @@ it('no range that has a removed key has an earlier time than its death', () => {
         );
       }
     }),
-    { numRuns: runs(2_000), seed: 1 },
+    { numRuns: runs(2_000) },
   );
 });

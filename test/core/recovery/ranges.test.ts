@@ -101,7 +101,7 @@ describe('a recovery of key ranges', () => {
         }
         for (const { result } of report.ranges) results.add(result);
       }),
-      { seed: 1, numRuns: runs(250, 50) },
+      { numRuns: runs(250, 50) },
     );
 
     if (IS_FULL) expect([...results].sort()).toEqual(['lost', 'older', 'partial']);

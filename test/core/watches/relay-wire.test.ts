@@ -84,6 +84,6 @@ it('damaged frames give a reason, or messages that can be written again', () => 
       if (read.ok) expect(decodeRelayFrame(encodeRelayFrame(read.value))).toEqual(read);
       else expect(read.reason).toContain('relay');
     }),
-    { numRuns: runs(1_000), seed: 1 },
+    { numRuns: runs(1_000) },
   );
 });

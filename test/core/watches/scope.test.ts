@@ -32,7 +32,7 @@ it('a span touches every scope with which it has a key in common', () => {
       if (KEYS.some((key) => covers(scope, key) && isInSpan(span, key)))
         expect(touches(scope, span)).toBe(true);
     }),
-    { numRuns: runs(1_000), seed: 1 },
+    { numRuns: runs(1_000) },
   );
 });
 

@@ -259,6 +259,7 @@ describe('what is decoded is what was encoded', () => {
         expect(after.outcome).toEqual(before.outcome);
         expect(contentsOf(after.state)).toEqual(contentsOf(before.state));
       }),
+      { numRuns: runs(100, 25) },
     );
   });
 
@@ -286,6 +287,7 @@ describe('a state in chunks', () => {
       fc.property(any.partitionState, fc.integer({ min: 1, max: 300 }), (state, maxBytes) => {
         expect(contentsOf(stateIn(chunksOf(state, maxBytes)))).toEqual(contentsOf(state));
       }),
+      { numRuns: runs(100, 25) },
     );
   });
 
@@ -362,6 +364,7 @@ describe('encoding is canonical', () => {
 
         expect(chunksOf({ ...state, keys }, 50)).toEqual(chunksOf(state, 50));
       }),
+      { numRuns: runs(100, 25) },
     );
   });
 

@@ -29,6 +29,6 @@ it('takes whatever JavaScript writes, and finds every integer that would be writ
         isKept ? undefined : String(integer),
       );
     }),
-    { seed: 1, numRuns: 500 },
+    { numRuns: 500 },
   );
 });

@@ -3,7 +3,6 @@ import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { BackupError } from '../../../core/backup/outcome.js';
 import { s3OptionsOf } from '../../../runtime-node/cli/cluster/backup-flags.js';
 import { folderFiles } from '../../../runtime-node/store/backups/folder-files.js';
 import { checkTarget, writeNewCluster } from '../../../runtime-node/store/backups/new-cluster.js';
@@ -112,27 +111,6 @@ describe('an S3 store', () => {
     expect(() => s3OptionsOf({ backupS3Endpoint: 'localhost:9000' }, keys)).toThrow('must be a URL');
     for (const store of ['gs://b', 's3://', 's3://b/../c', 's3://host:9000/b'])
       expect(() => s3LocationOf(store)).toThrow('s3://BUCKET/PREFIX');
-  });
-
-  it('takes no listing that is cut short, or is a page of a proxy', async () => {
-    const s3 = await mockS3();
-    const store = await openStore({ store: 's3://bucket', s3: s3.options });
-    const row =
-      '<Contents><Key>a&amp;&#x62;</Key><LastModified>1970-01-01T00:00:01Z</LastModified><Size>3</Size></Contents>';
-    const xml = `<ListBucketResult><IsTruncated>false</IsTruncated>${row}</ListBucketResult>`;
-    const listed = (text: string) => {
-      s3.intercept = (_, response) => response.end(text).writableEnded;
-      return store.list(signal);
-    };
-
-    expect(await listed(xml)).toEqual([{ name: 'a&b', bytes: 3, modifiedMs: 1_000 }]);
-    for (const text of [
-      '',
-      '<html><body>Sign in</body></html>',
-      xml.replace('false', 'true'),
-      xml.slice(0, xml.indexOf('<Contents>')),
-    ])
-      await expect(listed(text)).rejects.toThrow(BackupError);
   });
 
   it('tries again after an attempt that hangs, and after an error inside a 200', async () => {

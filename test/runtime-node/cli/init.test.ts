@@ -131,5 +131,5 @@ it('any script is read to an end, also one that calls itself', () => {
   const property = fc.property(fc.array(word), (words) => {
     expect(() => readStart(words.join(' '), { start: words.join(' ') })).not.toThrow();
   });
-  fc.assert(property, { seed: 1, numRuns: 2_000 });
+  fc.assert(property, { numRuns: 2_000 });
 });

@@ -65,7 +65,7 @@ it('works on a bounded number of rows and bytes, and gives every result its plac
     expect(done).toEqual(shapes.map(([rows]) => Array.from({ length: rows }, (_, at) => at)));
     expect([turns.underWay(), turns.waiting()]).toEqual([0, 0]);
   };
-  await fc.assert(fc.asyncProperty(batches, check), { numRuns: runs(30), seed: 1 });
+  await fc.assert(fc.asyncProperty(batches, check), { numRuns: runs(30) });
 });
 
 it('does no more than was begun when nobody waits any longer', async () => {

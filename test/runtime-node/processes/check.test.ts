@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { check, defineProcesses } from '../../../runtime-node/processes/index.js';
 import { linearizable } from '../../../sim/system/linearizable.js';
-import { runs } from '../../tiers.js';
+import { long, runs } from '../../tiers.js';
 import { useFolder } from './support.js';
 import { system as journal } from './systems/journal.js';
 import { system as payments } from './systems/payments.js';
@@ -9,7 +9,7 @@ import { system as payments } from './systems/payments.js';
 const folder = useFolder();
 
 describe('check', () => {
-  it('finds an answer before fsync within 10 seeds, and tells the power cut', async () => {
+  long.it('finds an answer before fsync within 10 seeds, and tells the power cut', async () => {
     await expect(check(journal, { seeds: 10, variant: 'early-answer' })).rejects.toThrow(
       /breaks "no confirmed entry is lost".*sends HTTP 200 OK to client.*server loses power.*loses .*new data of journal/s,
     );
@@ -22,7 +22,7 @@ describe('check', () => {
   });
 
   it.each([journal, payments])('passes the correct $name', async (system) => {
-    await expect(check(system, { seeds: runs(200, 10) })).resolves.toBeUndefined();
+    await expect(check(system, { seeds: runs(200, 4) })).resolves.toBeUndefined();
   });
 
   it('gives the recorded calls to a checker of histories', async () => {

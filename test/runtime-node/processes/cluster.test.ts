@@ -9,25 +9,28 @@ const folder = useFolder();
 const CLIENT = `import { createClient } from ${JSON.stringify(join(ROOT, 'dist/runtime-node/client/index.js'))};
   const client = createClient({ endpoints: ['http://node1:2070', 'http://node2:2070', 'http://node3:2070'] });`;
 
-it('keeps what a client has written through a power cut, a kill and a stop of the nodes, under the rules of Raft', async () => {
-  const user = await folder.program(`${CLIENT}
+long.it(
+  'keeps what a client has written through a power cut, a kill and a stop of the nodes, under the rules of Raft',
+  async () => {
+    const user = await folder.program(`${CLIENT}
     await client.keys.set('small', 'kept');
     await client.keys.set('large', 'x'.repeat(2_000));
     await sleep(8_000);
     note({ value: [await client.keys.getText('small'), (await client.keys.getText('large')).length] });`);
-  const crash = { type: 'Crash', atMs: 5_000, untilMs: 5_500 } as const;
-  const faults: Fault[] = [
-    { ...crash, target: { node: 1 } },
-    { ...crash, target: { node: 2 }, signal: 'SIGKILL' },
-    { ...crash, target: { node: 3 }, signal: 'SIGTERM' },
-  ];
+    const crash = { type: 'Crash', atMs: 5_000, untilMs: 5_500 } as const;
+    const faults: Fault[] = [
+      { ...crash, target: { node: 1 } },
+      { ...crash, target: { node: 2 }, signal: 'SIGKILL' },
+      { ...crash, target: { node: 3 }, signal: 'SIGTERM' },
+    ];
 
-  const { failure, values, reached } = await runWith({ ...(await cluster(3)), user }, faults);
+    const { failure, values, reached } = await runWith({ ...(await cluster(3)), user }, faults);
 
-  expect(failure).toBeUndefined();
-  expect(values).toEqual([['kept', 2_000]]);
-  expect(reached['node restarted from its files']).toBe(3);
-});
+    expect(failure).toBeUndefined();
+    expect(values).toEqual([['kept', 2_000]]);
+    expect(reached['node restarted from its files']).toBe(3);
+  },
+);
 
 long.it(
   'tells what programs exchange with the nodes, and not what the nodes send to each other',

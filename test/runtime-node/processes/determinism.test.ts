@@ -27,7 +27,7 @@ describe('runs of programs', { timeout: 900_000 }, () => {
     ).toBe(DIGEST);
   });
 
-  standard.it('have the same hashes without the deprecated function of Node', () => {
+  long.it('have the same hashes without the deprecated function of Node', () => {
     expect(
       createHash('sha256')
         .update(JSON.stringify(report('hashes', 'without-tick-callback')))

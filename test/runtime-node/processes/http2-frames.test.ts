@@ -8,7 +8,7 @@ import {
 } from '../../../runtime-node/processes/node/net/http2/frames.js';
 import { runs } from '../../tiers.js';
 
-const options = { seed: 1, numRuns: runs(500) };
+const options = { numRuns: runs(500) };
 const bytes = fc.string({ unit: fc.constantFrom(...'\0\x01\x10a\x7f\x80\xff') });
 const text = fc
   .tuple(bytes, fc.constantFrom(0, 120, 250, 17_000))

@@ -70,7 +70,7 @@ describe('the model of Redis', () => {
 
 describe('the parser of the model of Redis', () => {
   const text = fc.string({ unit: fc.constantFrom(...'*$-019a\r\n\xff') });
-  const options = { seed: 1, numRuns: runs(2_000) };
+  const options = { numRuns: runs(2_000) };
 
   it('reads a request exactly when all of it has arrived', () => {
     fc.assert(

@@ -77,6 +77,6 @@ it('a translated module does what its text does', () => {
         expect(seen).toEqual(expected);
       },
     ),
-    { numRuns: runs(5_000, 300), seed: 1 },
+    { numRuns: runs(5_000, 300) },
   );
 });

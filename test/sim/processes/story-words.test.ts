@@ -54,7 +54,7 @@ describe('WebSocket frames', () => {
         expect(reader.isInsideFrame).toBe(false);
       },
     );
-    fc.assert(property, { seed: 1, numRuns: 200 });
+    fc.assert(property, { numRuns: 200 });
   });
 
   it('give the same for any bytes, whole or in pieces', () => {
@@ -64,7 +64,7 @@ describe('WebSocket frames', () => {
 
       expect(read.includes(undefined) ? undefined : read).toEqual(new FrameReader().read(data));
     });
-    fc.assert(property, { seed: 1, numRuns: 2_000 });
+    fc.assert(property, { numRuns: 2_000 });
   });
 
   it('are told after the upgrade of their connection, and alike for sender and receiver', () => {

@@ -105,7 +105,7 @@ describe.each(SYSTEMS)('the schedule of a storm: %s', (_name, system) => {
         ran += 1;
         expect(runSystem(system, parsed.scenario).failure).toBeUndefined();
       }),
-      { seed: 1, numRuns: runs(25, 4) },
+      { numRuns: runs(25, 4) },
     );
 
     expect(ran).toBeGreaterThan(0);

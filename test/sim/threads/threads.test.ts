@@ -91,7 +91,7 @@ describe('the threads of a scenario', () => {
 
         expect(parse({ ...THREADS, [name]: value }).ok && !isRightKind).toBe(false);
       }),
-      { seed: 1, numRuns: runs(100) },
+      { numRuns: runs(100) },
     );
   });
 });
@@ -115,7 +115,7 @@ it('reads an order of a trace as it was written, or says that it is none', () =>
       expect(given).toMatchObject(order);
       expect(Object.values(order).filter((value) => !Number.isSafeInteger(value))).toEqual([order.type]);
     }),
-    { seed: 1, numRuns: runs(200) },
+    { numRuns: runs(200) },
   );
 });
 

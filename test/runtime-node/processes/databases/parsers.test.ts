@@ -12,7 +12,7 @@ import {
 import { withoutMachine } from '../../../../runtime-node/processes/databases/valkey/info.js';
 import { postgresWords } from '../../../../sim/processes/postgres-words.js';
 
-const SEEDED = { seed: 1, numRuns: 1_000 };
+const OFTEN = { numRuns: 1_000 };
 const bytes = fc.uint8Array({ maxLength: 30 }).map((each) => Buffer.from(each).toString('latin1'));
 
 describe('a script of SQL', () => {
@@ -34,7 +34,7 @@ describe('a script of SQL', () => {
     const property = fc.property(fc.array(fc.tuple(fc.constantFrom(...WHOLE), gap)), (parts) => {
       expect(statementsOf(parts.flat().join('')).map(({ sql }) => sql)).toEqual(parts.map(([sql]) => sql));
     });
-    fc.assert(property, SEEDED);
+    fc.assert(property, OFTEN);
   });
 
   it('keeps the rows of COPY, and knows its lines', () => {
@@ -60,7 +60,7 @@ describe('a script of SQL', () => {
       }
       for (const { sql } of statements) expect(text).toContain(sql);
     });
-    fc.assert(property, SEEDED);
+    fc.assert(property, OFTEN);
   });
 });
 
@@ -139,7 +139,7 @@ describe('a conversation with Postgres', () => {
         bytes,
         (more) => void expect(postgresWords(`${ready('I')}\0${more}`, true)).toBeUndefined(),
       ),
-      SEEDED,
+      OFTEN,
     );
   });
 
@@ -152,7 +152,7 @@ describe('a conversation with Postgres', () => {
       for (const text of follow([...EXCHANGES.slice(0, 2), ...exchanges], 7))
         expect(text.length).toBeLessThan(2_000);
     });
-    fc.assert(property, { ...SEEDED, numRuns: 300 });
+    fc.assert(property, { ...OFTEN, numRuns: 300 });
   });
 });
 
@@ -173,7 +173,7 @@ it('the records of the library are the same wherever the pipe cuts them', () => 
     const textOf = (each: readonly ServerRecord[]) => each.map(([, , value]) => value).join('');
     expect(textOf(whole)).toBe(textOf(records));
   });
-  fc.assert(property, SEEDED);
+  fc.assert(property, OFTEN);
 });
 
 describe('the filter of INFO', () => {
@@ -193,6 +193,6 @@ describe('the filter of INFO', () => {
       const data = values.map((parts) => bulk(parts.join(''))).join('');
       expect(withoutMachine(data)).toBe(data);
     });
-    fc.assert(property, SEEDED);
+    fc.assert(property, OFTEN);
   });
 });

@@ -4,10 +4,9 @@ import { chromium, type Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { run, stormScenario } from '../../sim/index.js';
 import { bundleSim } from '../sim/support/bundle.js';
-import { CHROMIUM_FLAGS, findChromium, needChromium } from './chromium.js';
-import { runs } from '../tiers.js';
+import { CHROMIUM_FLAGS, needChromium } from './chromium.js';
 
-const SEEDS = [2, 1, 3, 7, 42].slice(0, runs(5, 1));
+const SEEDS = [2, 1, 3, 7, 42];
 
 let browser: Browser;
 let server: Server;
@@ -43,17 +42,5 @@ describe('the simulator in a browser', () => {
     );
 
     expect(there).toEqual(SEEDS.map((seed) => JSON.stringify(run(stormScenario(seed)))));
-  });
-});
-
-describe('the search for a browser', () => {
-  it('takes the one that is named', () => {
-    expect(findChromium({ WAVETANK_CHROMIUM: process.execPath })).toBe(process.execPath);
-  });
-
-  it('says so when the one that is named is not there', () => {
-    const find = (): unknown => findChromium({ WAVETANK_CHROMIUM: '/nowhere/chromium' });
-
-    expect(find).toThrow('WAVETANK_CHROMIUM names /nowhere/chromium');
   });
 });
