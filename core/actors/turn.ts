@@ -42,6 +42,8 @@ export interface Turn {
   readonly write: WriteNumber;
   /** The newest write that is durable. */
   readonly durableWrite: WriteNumber;
+  /** The newest write whose Puts with `inBackground` are durable too. */
+  readonly durableBackground: WriteNumber;
   readonly bend: Buggifier | undefined;
   /** This thread's part of the memory that the options allow. */
   readonly memory: MemoryLimits;

@@ -88,6 +88,11 @@ export interface TimerFired {
 export interface WriteCompleted {
   readonly type: 'WriteCompleted';
   readonly write: WriteNumber;
+  /**
+   * Present while Puts with `inBackground` are behind: they are durable only up to this write. The host reports `write` again when they have
+   * come further.
+   */
+  readonly background?: WriteNumber;
 }
 
 /** The storage has failed. The write is not repeated: what is on the disk is unknown until it is read back. */
@@ -171,7 +176,16 @@ export interface Halt {
 
 /** One change of a machine's ordered key/value storage. Keys are compared by code unit. */
 export type StorageChange<Stored> =
-  | { readonly type: 'Put'; readonly key: string; readonly value: Stored }
+  | {
+      readonly type: 'Put';
+      readonly key: string;
+      readonly value: Stored;
+      /**
+       * The Put is no part of the atomic write. The host may give it to a second lane of the disk, for which no other write waits
+       * (`WriteCompleted.background`). The changes of one key keep their order. Only the store's node uses it.
+       */
+      readonly inBackground?: true;
+    }
   /** Removes one key, in the same atomic write as all other changes; the key need not exist. */
   | { readonly type: 'Drop'; readonly key: string }
   /**

@@ -22,7 +22,6 @@ import {
   type WriteNumber,
 } from '../machine/units.js';
 import { writeGroup } from '../actors/background-writer/background-writer.js';
-import { endOfPause } from '../actors/background-writer/checkpoint.js';
 import { checkReceiving } from '../actors/background-writer/snapshot-receiving.js';
 import { offerSnapshot, checkSending } from '../actors/background-writer/snapshot-sending.js';
 import { openedRecords } from '../actors/background-writer/state.js';
@@ -147,7 +146,6 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
   );
   setGroupAlarm(consensus, opened, earlierOf(deadline, keyValues && reclaimAt(keyValues)));
   setGroupAlarm(consensus, opened, planTick(turn, opened, keyValues, locks));
-  if (writer.writing.length > 0) setGroupAlarm(consensus, opened, endOfPause(turn, writer, group));
   if (!turn.isMuted) setGroupAlarm(consensus, opened, opened.paging?.dead?.at);
   setGroupAlarm(consensus, opened, earlierOf(keyValues?.ephemeral.checkAt, locks?.ephemeral.checkAt));
   const grown = leaderBytes(keyValues, locks) - leaderBytes(before.keyValues, before.locks);

@@ -1,5 +1,6 @@
 /**
- * Notices a disk that has stalled: writes are under way and none has ended for `diskStallMs`, or the same with reads.
+ * Notices a disk that has stalled: writes are under way and none has ended for `diskStallMs`, or the same with reads or
+ * with the background lane.
  *
  * Raft alone does not notice. A leader commits with the disks of its followers, so it would keep leading while its checkpoints and its
  * reads of cold keys hang. The node needs no timer for this: a leader has a turn in every heartbeat interval.
@@ -11,11 +12,12 @@ import type { NodeEffect } from './host.js';
 import type { DiskWork } from './state.js';
 import type { NodeTurn } from './turn.js';
 
-const IDLE: DiskWork = { writesSince: undefined, reads: 0, readsSince: undefined };
+const IDLE: DiskWork = { writesSince: undefined, reads: 0, readsSince: undefined, background: undefined };
 
 /** For how long the disk has owed an answer; 0 while it has no work. */
 export function diskSilenceMs(work: DiskWork | undefined, now: MonotonicMs): number {
-  return work === undefined ? 0 : now - Math.min(work.writesSince ?? now, work.readsSince ?? now);
+  if (work === undefined) return 0;
+  return now - Math.min(work.writesSince ?? now, work.readsSince ?? now, work.background?.since ?? now);
 }
 
 /** @param stallMs the setting `diskStallMs`. */
@@ -33,6 +35,17 @@ export function noticeDiskStall(turn: NodeTurn): void {
 export function noteWriteEnded(turn: NodeTurn, write: WriteNumber): void {
   const { reads, readsSince } = turn.diskWork ?? IDLE;
   setWork(turn, write < turn.before.lastWrite ? turn.now.monotonic : undefined, reads, readsSince);
+}
+
+/** Called when `turn.durableWrite` or `turn.durableBackground` has changed. */
+export function noteBackground(turn: NodeTurn): void {
+  const { durableBackground: durable, durableWrite, now } = turn;
+  const { writesSince, reads, readsSince, background: known } = turn.diskWork ?? IDLE;
+  if (known?.durable === durable) return;
+  const background = durable < durableWrite ? { durable, since: now.monotonic } : undefined;
+  if (background === known) return;
+  turn.diskWork = { writesSince, reads, readsSince, background };
+  setWork(turn, writesSince, reads, readsSince);
 }
 
 export function noteReadEnded(turn: NodeTurn): void {
@@ -57,5 +70,7 @@ function setWork(
   reads: number,
   readsSince: MonotonicMs | undefined,
 ): void {
-  turn.diskWork = writesSince === undefined && reads === 0 ? undefined : { writesSince, reads, readsSince };
+  const background = turn.diskWork?.background;
+  const isIdle = writesSince === undefined && reads === 0 && background === undefined;
+  turn.diskWork = isIdle ? undefined : { writesSince, reads, readsSince, background };
 }

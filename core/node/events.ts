@@ -21,7 +21,7 @@ import type { NodeTurn } from './turn.js';
 import { beginCompaction } from './compaction.js';
 import { openUpgradedMail } from './upgrade-mail.js';
 import { MAIN_THREAD, threadOfAddress, type ThreadPost } from '../messages/thread-post.js';
-import { noteReadEnded, noteWriteEnded } from './disk-stall.js';
+import { noteBackground, noteReadEnded, noteWriteEnded } from './disk-stall.js';
 import { workerReadCompleted } from './threads/main-thread.js';
 import type { MoveOrder } from './threads/posts.js';
 
@@ -34,7 +34,7 @@ export function happen(turn: NodeTurn, event: NodeEvent): void {
     case 'TimerFired':
       return timerFired(turn);
     case 'WriteCompleted':
-      return writeCompleted(turn, event.write);
+      return writeCompleted(turn, event.write, event.background ?? event.write);
     case 'WriteFailed':
       // There is no second try: what reached the disk is known only by reading it back.
       turn.outbox.halt = `write ${event.write} failed: ${event.reason}`;
@@ -220,16 +220,22 @@ function isDue({ now }: NodeTurn, alarms: Readonly<Alarms> | undefined): boolean
 }
 
 /** Sends what waited for this write and all earlier ones. */
-function writeCompleted(turn: NodeTurn, write: WriteNumber): void {
+function writeCompleted(turn: NodeTurn, write: WriteNumber, background: WriteNumber): void {
   const { lastWrite } = turn.before;
   assert(
     write <= lastWrite,
     () => `the host reports write ${write} durable, but only ${lastWrite} were issued`,
   );
-  if (write <= turn.durableWrite) return;
-  turn.durableWrite = write;
-  noteWriteEnded(turn, write);
-  if (turn.before.values !== undefined) send(turn, { to: 'background-writer', type: 'WriteCompleted' });
+  if (write > turn.durableWrite) {
+    turn.durableWrite = write;
+    noteWriteEnded(turn, write);
+  }
+  if (background > turn.durableBackground) {
+    turn.durableBackground = background;
+    if (turn.before.values !== undefined || turn.writer.writing.length > 0)
+      send(turn, { to: 'background-writer', type: 'WriteCompleted' });
+  }
+  noteBackground(turn);
   for (
     let held = fifoPeek(turn.held);
     held !== undefined && held.write <= write;

@@ -94,6 +94,7 @@ export function openNode(
     entropy,
     write,
     durableWrite: state.durableWrite,
+    durableBackground: state.diskWork?.background?.durable ?? state.durableWrite,
     bend,
     memory,
     shared: threads?.own === MAIN_THREAD ? undefined : threads?.shared,

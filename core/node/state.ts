@@ -55,7 +55,7 @@ export interface NodeState {
   readonly durableWrite: WriteNumber;
   /** What waits for a write, in the order of the writes. */
   readonly held: Fifo<Held>;
-  /** Undefined while no write or read is under way, and on a worker thread. */
+  /** Undefined while no write or read is under way. A worker thread keeps it only for `background`. */
   readonly diskWork?: DiskWork | undefined;
   /** When the host was last asked to wake this node; undefined once that time has come. */
   readonly timerAt: MonotonicMs | undefined;
@@ -119,6 +119,8 @@ export interface DiskWork {
   readonly writesSince: MonotonicMs | undefined;
   readonly reads: number;
   readonly readsSince: MonotonicMs | undefined;
+  /** While the background lane is behind `durableWrite`: how far it has come, and when. */
+  readonly background?: { readonly durable: WriteNumber; readonly since: MonotonicMs } | undefined;
 }
 
 export interface GroupState extends ConsensusGroup {

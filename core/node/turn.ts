@@ -35,6 +35,7 @@ export interface NodeTurn extends Turn {
   /** What both clocks of this node show. */
   readonly shown: Clocks;
   durableWrite: Turn['durableWrite'];
+  durableBackground: Turn['durableBackground'];
   diskWork: NodeState['diskWork'];
   /** The state as the turn found it. */
   readonly before: NodeState;

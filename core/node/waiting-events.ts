@@ -29,6 +29,7 @@ export function mayWait(options: FullNodeOptions, state: NodeState, event: NodeE
   if (timerAt === undefined || isMuted(state) || state.threads?.shared !== undefined) return false;
   if (event.type === 'MessageReceived') return isOnlyNoted(state, event.from, event.message, timerAt);
   if (event.type !== 'WriteCompleted') return false;
+  if (event.background !== undefined || state.diskWork?.background !== undefined) return false;
   // Health checks read the state between turns, and must not see a stall.
   return !isDiskStalled(state.diskWork, timerAt, options.diskStallMs) && releasesNothing(state, event.write);
 }

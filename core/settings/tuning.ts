@@ -179,7 +179,7 @@ export const NODE_TUNING = {
     default: 256 << 10,
     least: 1,
     about:
-      'Approximate size of the chunks in which snapshots are written and sent. One step handles one chunk. A larger key or retry record is a chunk by itself.',
+      'Approximate size of the chunks in which snapshots are written and sent. One step handles one chunk. Those of checkpoints are smaller unless the partition is busy. A larger key or retry record is a chunk by itself.',
   },
   maxInflightChunks: {
     default: 4,

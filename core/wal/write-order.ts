@@ -42,6 +42,10 @@ export function orderOf<Stored>(
   return { first, log, last };
 }
 
+export function isInBackground(change: StorageChange<unknown>): boolean {
+  return change.type === 'Put' && change.inBackground === true;
+}
+
 function keyOf(change: StorageChange<unknown>): string {
   return change.type === 'DropRange' ? change.from : change.key;
 }

@@ -38,6 +38,11 @@ export interface StoragePort<Stored> {
 export interface WriteListener {
   /** This write and every earlier one is durable. */
   completed(write: WriteNumber): void;
+  /**
+   * The same, but Puts with `inBackground` are durable only up to an earlier write. A later call of this or of `completed` tells of their
+   * progress. Without this function they are written like all others.
+   */
+  partlyCompleted?(write: WriteNumber, background: WriteNumber): void;
   /** At most once, and nothing after it. */
   failed(write: WriteNumber, reason: string): void;
 }
@@ -118,11 +123,15 @@ export function startHost<State, Message, Request, Answer, Stored>(
     if (!turnIsDue && machine.mayWait?.(state, event) !== true) takeTurnSoon();
   }
 
-  function writeCompleted(write: WriteNumber): void {
+  function writeCompleted(write: WriteNumber, background?: WriteNumber): void {
     if (stopped) return;
     durableWrite = write;
     for (const { to, messages } of takeDurable(held, write)) transport.send(to, messages);
-    happened({ type: 'WriteCompleted', write });
+    happened(
+      background === undefined
+        ? { type: 'WriteCompleted', write }
+        : { type: 'WriteCompleted', write, background },
+    );
   }
 
   function takeTurnSoon(): void {
@@ -232,6 +241,7 @@ export function startHost<State, Message, Request, Answer, Stored>(
   let state = start.state;
   storage.start({
     completed: writeCompleted,
+    partlyCompleted: writeCompleted,
     // The machine could only halt; what it would still want done must not be.
     failed: (write, reason) => die(`write ${write} failed: ${reason}`, {}),
   });

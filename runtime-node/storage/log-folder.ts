@@ -110,8 +110,11 @@ async function fillSegment(
 ): Promise<void> {
   await writeWhole(file, encodeSegmentHeader({ folder, segment, bytes }), 0);
   if (bytes > SEGMENT_BYTES) return file.truncate(bytes);
-  for (let at = SEGMENT_HEADER_BYTES; at < bytes; at += ZEROS.length)
+  for (let at = SEGMENT_HEADER_BYTES; at < bytes; at += ZEROS.length) {
     await writeWhole(file, ZEROS.subarray(0, bytes - at), at);
+    // The log's syncs would wait behind one sync of the whole file.
+    await file.datasync();
+  }
 }
 
 /** Reads the whole log and changes nothing. */

@@ -60,6 +60,7 @@ import {
 import { checkTable } from './scrub-pass.js';
 import { createScrubber, type Scrubber } from './scrubber.js';
 import { startShrinking, type Shrinking } from './shrinking.js';
+import { queueState } from './state-queue.js';
 import { createStateStore, type BatchStore, type StateProgress } from './state-store.js';
 import { codeOf, reasonOf, refusalFor } from './trouble.js';
 import { giveLog, raiseFormat } from './upgrade.js';
@@ -200,10 +201,12 @@ async function openFolder<Stored>(
     let scrubber: Scrubber | undefined;
     let pins = 0;
     let failedEarly: unknown;
-    const state = createStateStore(filed, codec, progress, (error) => {
-      failedEarly = error;
-      queue?.fail(error);
-    });
+    const state = queueState(
+      createStateStore(filed, codec, progress, (error) => {
+        failedEarly = error;
+        queue?.fail(error);
+      }),
+    );
     const log = await layout.openLog(() => state.settle(), repairs !== 'nothing');
     const readOnce = async (
       key: string,

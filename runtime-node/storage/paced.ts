@@ -7,7 +7,12 @@ import { crc32 } from 'node:zlib';
 import type { Codec } from '../host/codec.js';
 
 /** Bytes that are handled without a pause. */
-const STEP_BYTES = 1 << 20;
+export const STEP_BYTES = 256 << 10;
+
+/** Lets the event loop do its other work. */
+export function pause(): Promise<void> {
+  return new Promise((resolve) => setImmediate(resolve));
+}
 
 /** The encoded value; a promise only where it is large. */
 export function encodePaced<Value>(codec: Codec<Value>, value: Value): Uint8Array | Promise<Uint8Array> {
@@ -32,7 +37,7 @@ export async function gather(pieces: readonly Uint8Array[], more: number): Promi
       unpaused += step.length;
       if (unpaused < STEP_BYTES) continue;
       unpaused = 0;
-      await new Promise((resolve) => setImmediate(resolve));
+      await pause();
     }
   }
   return whole;
@@ -49,7 +54,7 @@ export async function checksumOf(parts: readonly Uint8Array[], before = 0): Prom
       unpaused += piece.length;
       if (unpaused < STEP_BYTES) continue;
       unpaused = 0;
-      await new Promise((resolve) => setImmediate(resolve));
+      await pause();
     }
   }
   return sum;

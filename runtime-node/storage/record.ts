@@ -7,7 +7,7 @@ import { crc32 } from 'node:zlib';
 
 import { assert } from '../../core/machine/assert.js';
 import { COLD_PREFIX } from '../../core/machine/machine.js';
-import { gather } from './paced.js';
+import { checksumOf, gather } from './paced.js';
 
 export const IDENTITY_KEY = 'identity';
 /** How many batches were written; in each of them. */
@@ -53,9 +53,9 @@ export function sealRecord(key: string, value: Uint8Array): Uint8Array {
 export function sealPieces(key: string, pieces: readonly Uint8Array[]): Uint8Array | Promise<Uint8Array> {
   const [first] = pieces;
   if (pieces.length === 1 && first !== undefined) return sealRecord(key, first);
-  return gather(pieces, CHECKSUM_BYTES).then((sealed) => {
+  return gather(pieces, CHECKSUM_BYTES).then(async (sealed) => {
     const length = sealed.length - CHECKSUM_BYTES;
-    sealed.writeUInt32LE(checksum(key, sealed.subarray(0, length)), length);
+    sealed.writeUInt32LE(await checksumOf([sealed.subarray(0, length)], crc32(key)), length);
     return sealed;
   });
 }

@@ -10,6 +10,7 @@
 import type { StorageChange } from '../../core/machine/machine.js';
 import type { Removal } from '../../core/wal/write-order.js';
 import type { Codec } from '../host/codec.js';
+import { pause, STEP_BYTES } from './paced.js';
 import { BATCHES_KEY, REMOVED_KEY, sealNumber, sealPieces, storageKey } from './record.js';
 
 /** The little of LevelDB that writing needs; tests put a failing one in its place. */
@@ -73,6 +74,7 @@ export function createStateStore<Stored>(
       const batch = store.batch();
       batch.put(BATCHES_KEY, sealNumber(BATCHES_KEY, batches + 1));
       let meetsClearing = false;
+      let unpaused = 0;
       for (const change of changes) {
         if (change.type === 'DropRange') continue;
         const key = storageKey(change.key);
@@ -82,7 +84,13 @@ export function createStateStore<Stored>(
         }
         const pieces = codec.encodePieces?.(change.value) ?? [codec.encode(change.value)];
         const sealed = sealPieces(key, pieces);
-        batch.put(key, sealed instanceof Promise ? await sealed : sealed);
+        const bytes = sealed instanceof Promise ? await sealed : sealed;
+        batch.put(key, bytes);
+        unpaused += bytes.length;
+        if (unpaused >= STEP_BYTES) {
+          unpaused = 0;
+          await pause();
+        }
         meetsClearing ||= clearing?.ranges.some(({ from, before }) => from <= key && key < before) === true;
       }
       await removing;

@@ -3,13 +3,15 @@
  * the next one. A sync costs the same however much rides on it.
  *
  * Writes become durable in order. What belongs to the log goes there, all else to the state store, in the order that
- * `orderOf` gives. Whatever fails, fails for good: nothing is known of the disk then but what is read back.
+ * `orderOf` gives. The log does not wait for Puts with `inBackground`; the state store does its work in order (`state-queue.ts`).
+ *
+ * Whatever fails, fails for good: nothing is known of the disk then but what is read back.
  */
 
 import type { Persist, StorageChange } from '../../core/machine/machine.js';
 import type { WriteNumber } from '../../core/machine/units.js';
 import type { LogChange } from '../../core/wal/record.js';
-import { orderOf } from '../../core/wal/write-order.js';
+import { isInBackground, orderOf } from '../../core/wal/write-order.js';
 import type { Codec } from '../host/codec.js';
 import type { WriteListener } from '../host/host.js';
 import type { LogWriter } from './log-writer.js';
@@ -45,6 +47,8 @@ export function createWriteQueue<Stored>(
   let draining: Promise<void> | undefined;
   let failed = false;
   let durable = 0 as WriteNumber;
+  /** For each batch of background Puts that is under way: the newest write before it. */
+  const behind: WriteNumber[] = [];
 
   async function drain(): Promise<void> {
     // `draining` is set before anything can be done.
@@ -73,7 +77,9 @@ export function createWriteQueue<Stored>(
     const preparing = prepare?.(changes);
     if (preparing !== undefined) await preparing;
     const order = orderOf(changes, isState);
-    if (order.first.length > 0) {
+    if (order.first.length > 0 && listener.partlyCompleted !== undefined && order.first.every(isInBackground))
+      writeInBackground(order.first);
+    else if (order.first.length > 0) {
       await state.write(order.first);
       log.note(state.batches());
     }
@@ -94,8 +100,27 @@ export function createWriteQueue<Stored>(
     }
     if (failed) return;
     durable = write;
-    listener.completed(write);
+    report();
     if (order.last.length > 0) state.remove(order.last, log.sequence());
+  }
+
+  function writeInBackground(changes: readonly StorageChange<Stored>[]): void {
+    const before = durable;
+    behind.push(before);
+    state.write(changes).then(
+      () => {
+        behind.shift();
+        log.note(state.batches());
+        if (!failed && before < durable) report();
+      },
+      (error: unknown) => fail(durable, error),
+    );
+  }
+
+  function report(): void {
+    const background = behind[0] ?? durable;
+    if (background < durable) listener.partlyCompleted?.(durable, background);
+    else listener.completed(durable);
   }
 
   function fail(write: WriteNumber, error: unknown): void {

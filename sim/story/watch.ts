@@ -1,5 +1,6 @@
 /** Runs a scenario and keeps all that its story needs. The same run can give the lines of its trace. */
 
+import { isInBackground } from '../../core/wal/write-order.js';
 import type { Persist } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import { machinesOf, type Fault, type Scenario } from '../scenario/scenario.js';
@@ -77,7 +78,11 @@ export function watchRun<Settings, S, M, Q, A, D>(
       synced(node, writes) {
         // A crash may leave only a part of a write.
         const isWhole = ({ write, changes }: Persist<unknown>): boolean =>
-          writes.some((one) => one.write === write && one.changes.length === changes.length);
+          writes.some(
+            (one) =>
+              one.write === write &&
+              one.changes.length >= changes.filter((change) => !isInBackground(change)).length,
+          );
         unsynced.set(node, unsynced.get(node)?.filter(({ effect }) => !isWhole(effect)) ?? []);
       },
       crashed(node) {

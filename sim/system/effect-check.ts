@@ -75,6 +75,8 @@ function wrongChange(change: unknown): string | undefined {
   switch (type) {
     case 'Put':
     case 'Drop':
+      if (change['inBackground'] !== undefined)
+        return `has a ${type} with "inBackground", which only the store may use`;
       return typeof key === 'string' ? undefined : `has a ${type} whose "key" is no text: ${inWords(key)}`;
     case 'DropRange':
       return typeof from === 'string' && typeof before === 'string'

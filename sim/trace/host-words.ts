@@ -19,7 +19,7 @@ export function tellEvent<M, Q, A, D>(words: Words<M, Q, A, D>, event: HostEvent
     case 'TimerFired':
       return 'timer';
     case 'WriteCompleted':
-      return `write ${event.write} is durable`;
+      return `write ${event.write} is durable${event.background === undefined ? '' : `, background work up to write ${event.background}`}`;
     case 'WriteFailed':
       return `write ${event.write} failed: ${event.reason}`;
     case 'ReadCompleted':

@@ -66,7 +66,10 @@ function writeEvent(script: Script, event: AnyEvent): TraceEvent {
     case 'TimerFired':
       return { timer: true };
     case 'WriteCompleted':
-      return { written: event.write };
+      return {
+        written: event.write,
+        ...(event.background !== undefined && { background: event.background }),
+      };
     case 'WriteFailed':
       return { failed: event.write, reason: event.reason };
     case 'ReadCompleted':
@@ -92,7 +95,11 @@ function readEvent(script: Script, event: TraceEvent, n: number): AnyEvent {
     return { type: 'RequestReceived', token, request };
   }
   if ('timer' in event) return { type: 'TimerFired' };
-  if ('written' in event) return { type: 'WriteCompleted', write: writeNumber(event.written) };
+  if ('written' in event) {
+    const { written, background } = event;
+    const behind = background !== undefined && { background: writeNumber(background) };
+    return { type: 'WriteCompleted', write: writeNumber(written), ...behind };
+  }
   if ('failed' in event)
     return { type: 'WriteFailed', write: writeNumber(event.failed), reason: event.reason };
   if ('unread' in event) return { type: 'ReadFailed', read: event.unread, reason: event.reason };

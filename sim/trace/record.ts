@@ -103,7 +103,7 @@ export type TraceEvent =
   | { readonly message: string; readonly from: number; readonly sent?: number }
   | RequestEvents[keyof RequestEvents]
   | { readonly timer: true }
-  | { readonly written: number }
+  | { readonly written: number; readonly background?: number }
   | { readonly failed: number; readonly reason: string }
   /** What the disk gave: null for nothing. */
   | { readonly read: number; readonly value: string | null }

@@ -11,6 +11,7 @@ import {
   type StorageChange,
   type StoredRecord,
 } from '../../core/machine/machine.js';
+import { deferBackground, type BackgroundLane } from './background-lane.js';
 
 export interface Disk<Stored> {
   /** What a crash is certain to leave. */
@@ -18,6 +19,7 @@ export interface Disk<Stored> {
   /** Issued and not yet durable, oldest first; the first `syncing` of them are in the sync under way. */
   pending: readonly Persist<Stored>[];
   syncing: number;
+  readonly lane: BackgroundLane<Stored>;
   /** Every sync takes so much longer. */
   slowUs: number;
   /** How many faults keep syncs from finishing, and writes from being taken. */
@@ -60,6 +62,7 @@ export function createDisk<Stored>(): Disk<Stored> {
     durable: new Map(),
     pending: NOTHING,
     syncing: 0,
+    lane: { writes: NOTHING, syncing: 0, syncs: 0 },
     slowUs: 0,
     stuck: 0,
     full: 0,
@@ -80,13 +83,33 @@ export function beginSync<Stored>(disk: Disk<Stored>): boolean {
   return true;
 }
 
-/** The sync under way is done: its writes are durable. Gives them, oldest first. */
+/** The sync under way is done: its writes are durable. Gives them, oldest first, without what has gone to the background lane. */
 export function finishSync<Stored>(disk: Disk<Stored>): readonly Persist<Stored>[] {
   const { pending, syncing } = disk;
   const done = syncing === pending.length ? pending : pending.slice(0, syncing);
   disk.pending = syncing === pending.length ? NOTHING : pending.slice(syncing);
   disk.syncing = 0;
-  for (const { changes } of done) applyChanges(disk.durable, changes);
+  return takeWrites(disk, done);
+}
+
+function takeWrites<Stored>(
+  disk: Disk<Stored>,
+  writes: readonly Persist<Stored>[],
+): readonly Persist<Stored>[] {
+  const taken = writes.map((write) => deferBackground(disk.lane, write));
+  for (const { changes } of taken) applyChanges(disk.durable, changes);
+  return taken;
+}
+
+/** The first writes of the background lane are durable. Gives them. */
+export function finishBackground<Stored>(
+  { lane, durable }: Disk<Stored>,
+  count: number,
+): readonly Persist<Stored>[] {
+  const done = lane.writes.slice(0, count);
+  lane.writes = lane.writes.slice(count);
+  lane.syncing = 0;
+  for (const { changes } of done) applyChanges(durable, changes);
   return done;
 }
 
@@ -107,8 +130,7 @@ export function dropUnsynced<Stored>(
   }
   disk.pending = NOTHING;
   disk.syncing = 0;
-  for (const { changes } of survivors) applyChanges(disk.durable, changes);
-  return survivors;
+  return takeWrites(disk, survivors);
 }
 
 /** Makes changes durable that are no whole write. */
@@ -143,9 +165,13 @@ export function readDisk<Stored>(disk: Disk<Stored>): readonly StoredRecord<Stor
 }
 
 /** What will be durable once all that was asked for is done. */
-export function writtenRecords<Stored>({ durable, pending }: Disk<Stored>): ReadonlyMap<string, Stored> {
+export function writtenRecords<Stored>({
+  durable,
+  pending,
+  lane,
+}: Disk<Stored>): ReadonlyMap<string, Stored> {
   const after = new Map(durable);
-  for (const { changes } of pending) applyChanges(after, changes);
+  for (const { changes } of [...lane.writes, ...pending]) applyChanges(after, changes);
   return after;
 }
 

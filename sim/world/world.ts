@@ -37,6 +37,7 @@ import { createBuggifiers, type Buggifiers } from './buggify.js';
 import { draw, drawBelow, drawBetween, drawChance, streamOf, type Stream } from './chance.js';
 import { changeClock, EPOCH_MS, readClocks, whenMonotonic, type NodeClock } from './clock.js';
 import { damageLog, isCold, tearWrite } from './disk-bytes.js';
+import { durableInBackground } from './background-lane.js';
 import {
   applyWrite,
   beginSync,
@@ -44,6 +45,7 @@ import {
   createDisk,
   dropUnsynced,
   enqueueWrite,
+  finishBackground,
   finishSync,
   readDisk,
   readRecord,
@@ -234,6 +236,7 @@ type Happening<Message, Request, Answer, Stored> =
   | { readonly type: 'Timer'; readonly node: NodeId; readonly run: number; readonly timer: number }
   | { readonly type: 'Ready'; readonly node: NodeId; readonly run: number }
   | { readonly type: 'Synced'; readonly node: NodeId; readonly run: number }
+  | { readonly type: 'BackgroundSynced'; readonly node: NodeId; readonly run: number }
   | { readonly type: 'Read'; readonly node: NodeId; readonly run: number; readonly effect: Read }
   | {
       readonly type: 'Request';
@@ -433,6 +436,8 @@ function happen<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, happening: Happen
     }
     case 'Synced':
       return syncFinished(world, nodeOf(world, happening.node), happening.run);
+    case 'BackgroundSynced':
+      return backgroundFinished(world, nodeOf(world, happening.node), happening.run);
     case 'Read':
       return readFinished(world, nodeOf(world, happening.node), happening.run, happening.effect);
     case 'Request':
@@ -679,7 +684,51 @@ function syncFinished<S, M, Q, A, D>(
   if (last === undefined) return;
   node.durableWrite = last.write;
   if (world.nowUs >= node.pausedUntilUs) sendDurable(world, node);
-  arrive(world, node, { type: 'WriteCompleted', write: last.write });
+  reportDurable(world, node);
+}
+
+function reportDurable<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, node: SimNode<S, M, Q, A, D>): void {
+  const { durableWrite: write } = node;
+  const background = durableInBackground(node.disk.lane);
+  if (background === undefined) return arrive(world, node, { type: 'WriteCompleted', write });
+  startBackground(world, node);
+  arrive(world, node, { type: 'WriteCompleted', write, background });
+}
+
+/** Of a million syncs of the background lane, so many take as long as the slowest syncs. */
+const SLOW_BACKGROUND = 250_000;
+
+function startBackground<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, node: SimNode<S, M, Q, A, D>): void {
+  const { lane, stuck, slowUs } = node.disk;
+  if (stuck > 0 || lane.syncing > 0 || lane.writes.length === 0) return;
+  lane.syncing = lane.writes.length;
+  lane.syncs += 1;
+  const { minSyncUs, maxSyncUs, slowMaxSyncUs } = world.settings.disk;
+  const slow = !node.calm && drawChance(node.readStream, SLOW_BACKGROUND, lane.syncs, -1);
+  const most = slow ? Math.max(maxSyncUs, slowMaxSyncUs) : maxSyncUs;
+  const takesUs = drawBetween(node.readStream, minSyncUs, most, lane.syncs, -2) + slowUs;
+  pushEvent(world.queue, world.nowUs + takesUs, { type: 'BackgroundSynced', node: node.id, run: node.run });
+}
+
+function backgroundFinished<S, M, Q, A, D>(
+  world: AnyWorld<S, M, Q, A, D>,
+  node: SimNode<S, M, Q, A, D>,
+  run: number,
+): void {
+  const { syncing } = node.disk.lane;
+  if (node.run !== run || syncing === 0) return;
+  world.observer.synced(node.id, finishBackground(node.disk, syncing));
+  reportDurable(world, node);
+}
+
+/** Of the background lane a drawn prefix survives. */
+function dropBackground<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, node: SimNode<S, M, Q, A, D>): void {
+  const { lane } = node.disk;
+  if (lane.writes.length === 0) return;
+  const kept = drawBelow(node.diskStream, lane.writes.length + 1, node.run, 5);
+  world.observer.synced(node.id, finishBackground(node.disk, kept));
+  if (lane.writes.length > 0) countEffect(world.felt, 'unsynced write lost');
+  lane.writes = NOTHING;
 }
 
 /** The disk gives up on everything that is not durable yet: some prefix of it may be there all the same. */
@@ -696,6 +745,7 @@ function failSync<S, M, Q, A, D>(
   node.mayHalt = true;
   const kept = cause === 'FullDisk' ? 0 : drawBelow(node.diskStream, disk.pending.length + 1, node.syncs, 4);
   world.observer.synced(node.id, dropUnsynced(disk, kept));
+  dropBackground(world, node);
   arrive(world, node, { type: 'WriteFailed', write: first.write, reason: cause });
 }
 
@@ -766,6 +816,7 @@ export function resumeDisk<S, M, Q, A, D>(
 ): void {
   if (node.state === undefined) return;
   startSync(world, node);
+  startBackground(world, node);
   for (const effect of node.stuckReads.splice(0)) startRead(world, node, effect);
 }
 
@@ -795,6 +846,7 @@ export function crashNode<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, id: Nod
   const next = pending[kept];
   const survivors = dropUnsynced(node.disk, kept, torn && !atomicWrites);
   world.observer.synced(id, survivors);
+  dropBackground(world, node);
   if (next !== undefined && atomicWrites) world.observer.synced(id, cutOff(world, node, next, torn));
   world.observer.crashed(id);
 }

@@ -21,7 +21,7 @@ import { store } from '../outbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
 import { groupView, hasGroup } from '../views.js';
 import { noteSnapshot, planFullCleaning } from './block-cleaning.js';
-import { checkpointIfDue, checkpointNow } from './checkpoint.js';
+import { checkpointIfDue, checkpointNow, chunksDurable } from './checkpoint.js';
 import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
 import { putHardState, recordWrite } from './journal.js';
 import { recordAsked, supplyRead, takeProbe } from './repair-source.js';
@@ -87,7 +87,8 @@ export function receive(turn: Turn, own: BackgroundWriter, message: ToBackground
     case 'SendCopy':
       return sendCopy(turn, own, groupView(turn, message.group), message.peer);
     case 'WriteCompleted':
-      return valuesDurable(own, turn.durableWrite);
+      valuesDurable(own, turn.durableBackground);
+      return chunksDurable(turn, own);
     default:
       return unreachable(message);
   }

@@ -38,7 +38,7 @@ const BLOCKS_AT_ONCE = 128;
 
 const NO_BLOCKS: RadixArray<Slots> = emptyRadixArray();
 
-/** The last chunk of a checkpoint of this state is written. Finds the blocks that have become due since the group's snapshot. */
+/** The last chunk of a checkpoint of this state is durable. Finds the blocks that have become due since the group's snapshot. */
 export function planCleaning(
   own: BackgroundWriter,
   view: GroupView,
@@ -105,6 +105,8 @@ export function cleanBlocks(turn: Turn, own: BackgroundWriter, { raft }: GroupVi
   const wait = number === undefined ? undefined : waitOf(own, number);
   if (wait !== undefined && wait.missing > 0) return;
   if (snapshot.index < cleaning.from || cleaning.write > turn.durableWrite) return;
+  // The next snapshot does not name a block that is cleaned now, and may be durable before its new record.
+  if (own.writing.some((one) => one.group === group && one.next.in === 'end')) return;
   if (number !== undefined && wait !== undefined) dropWait(own, number);
   if (imagesOf(own, group).some((index) => index < snapshot.index)) return;
 

@@ -1,23 +1,18 @@
 /**
  * Checkpoints: snapshots of a group's own state, taken without stopping the group.
  *
- * The state is an immutable value, so to keep it is enough to have the image, and the group goes on meanwhile. One chunk is made and written
- * at a time, and the next when that one is durable. The write of the last one also has the record that makes the snapshot count, and drops
- * the log behind it: until then a crash leaves the old snapshot and the whole log. A small snapshot has a single chunk, and is taken in the
- * turn in which it is due. It contains references to separated values; these are written with the chunk, unless they were before. Of a
- * leaf that is on the disk already it has only the reference too (`consensus/eviction.ts`).
+ * The state is an immutable value, so to keep it is enough to have the image, and the group goes on meanwhile. One small chunk is made at a
+ * time and written in the disk's background lane, and the next when that one is durable. After the last one, a record of the log makes the
+ * snapshot count and drops the entries behind it: until then a crash leaves the old snapshot and the whole log.
+ *
+ * A snapshot contains references to separated values; these are written with the chunk, unless they were before. Of a leaf that is on the
+ * disk already it has only the reference too (`consensus/eviction.ts`).
  */
 
 import { EMPTY_LIST, listWith } from '../../collections/list.js';
 import { mixBytes } from '../../data/digest.js';
 import { buggify } from '../../machine/bend.js';
-import {
-  monotonicMs,
-  writeNumber,
-  type GroupId,
-  type LogIndex,
-  type MonotonicMs,
-} from '../../machine/units.js';
+import { writeNumber, type GroupId, type LogIndex } from '../../machine/units.js';
 import { COPY_TERM } from '../../messages/repair.js';
 import type { ValueReference } from '../../operations/entries.js';
 import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
@@ -33,7 +28,6 @@ import { outlineOf } from './outline.js';
 import {
   beginSnapshot,
   openedRecords,
-  openRecords,
   setSnapshotRecords,
   type BackgroundWriter,
   type SnapshotWriting,
@@ -160,100 +154,58 @@ function begin(turn: Turn, own: BackgroundWriter, group: GroupId): void {
   });
 }
 
+/** Opens the groups whose checkpoints can go on. */
+export function chunksDurable(turn: Turn, own: BackgroundWriter): void {
+  for (const { group, write } of own.writing)
+    if (write <= turn.durableBackground) send(turn, { to: 'consensus', type: 'CheckTransfer', group });
+}
+
 function goOn(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting): void {
-  const { raft, partition } = groupView(turn, writing.group);
-  const overtaken = (raft.snapshot?.index ?? 0) > writing.state.applied;
-  if (!overtaken && writing.write > turn.durableWrite) return;
-  const { pause } = writing;
-  if (
-    !overtaken &&
-    pause !== undefined &&
-    turn.now.monotonic < pause.until &&
-    partition.applied < pause.applied + PAUSE_ENTRIES
-  )
-    return;
+  const overtaken = (groupView(turn, writing.group).raft.snapshot?.index ?? 0) > writing.state.applied;
+  if (!overtaken && writing.write > turn.durableBackground) return;
   own.writing = own.writing.filter((known) => known !== writing);
   if (overtaken) store(turn, dropChunks(writing.group, writing.number));
+  else if (writing.next.in === 'end') complete(turn, own, writing);
   else writeChunk(turn, own, writing);
 }
 
-/** Writes the next chunk; after the last one the snapshot is taken. */
+/** A turn encodes so many bytes of records, which takes about half a millisecond. */
+const TURN_BYTES = 32 << 10;
+
+/** It encodes so many more for each write since the last chunk. So a checkpoint keeps up with a partition whose turns are long. */
+const BYTES_PER_WRITE = 1 << 10;
+
 function writeChunk(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting): void {
-  const { options } = turn;
-  const { group, state, number, chunks, keepsNoEntries } = writing;
+  const { snapshotChunkBytes } = turn.options;
+  const { group, state, number, chunks } = writing;
+  const writes = writesApplied(groupView(turn, group).partition);
+  const budget = TURN_BYTES + BYTES_PER_WRITE * (writes - (writing.writes ?? writes));
+  const maxBytes = Math.min(snapshotChunkBytes, budget);
   const unwritten: LogIndex[] = [];
   const weigh = (reference: ValueReference): number => {
     if (!isUnwritten(own, group, reference)) return 0;
     unwritten.push(reference.index);
-    return reference.bytes;
+    // The turn does not touch the bytes of values, so they may fill a whole chunk.
+    return Math.ceil((reference.bytes * maxBytes) / snapshotChunkBytes);
   };
-  const { bytes, next } = encodeChunk(state, writing.next, options.snapshotChunkBytes, weigh);
+  const { bytes, next } = encodeChunk(state, writing.next, maxBytes, weigh);
   for (const index of unwritten) writeValue(turn, own, group, index);
+  store(turn, { ...putChunk(group, number, chunks, bytes), inBackground: true });
   const digest = mixBytes(writing.digest, bytes);
-  store(turn, putChunk(group, number, chunks, bytes));
-  openRecords(own, group).writes = true;
-  if (next.in === 'end') {
-    planCleaning(own, groupView(turn, group), state);
-    const generation = knownValues(own, group)?.generation;
-    const written = { number, chunks: chunks + 1, digest };
-    const isBusy = writesSince(groupView(turn, group).raft.snapshot?.state, state) >= STAGGERED_FROM;
-    const image = isBusy || buggify(turn.bend, 'only the outline of a snapshot') ? outlineOf(state) : state;
-    setSnapshotRecords(own, group, image, generation === undefined ? written : { ...written, generation });
-    const keepEntries = buggify(turn.bend, 'nothing kept behind a snapshot')
-      ? 0
-      : entriesToKeep(turn, group, state);
-    return send(turn, {
-      to: 'consensus',
-      type: 'Compact',
-      group,
-      state: image,
-      keepEntries: keepsNoEntries ? 0 : keepEntries,
-    });
-  }
   const { write } = turn;
-  own.writing = listWith(own.writing, {
-    group,
-    state,
-    number,
-    chunks: chunks + 1,
-    digest,
-    next,
-    write,
-    ...(keepsNoEntries && { keepsNoEntries }),
-    ...pauseAfter(turn, own, writing),
-  });
+  own.writing = listWith(own.writing, { ...writing, chunks: chunks + 1, digest, next, write, writes });
 }
 
-const PAUSE_MS = 30;
-const PAUSE_ENTRIES = 32;
-
-/**
- * The log waits for the write of each chunk. So a partition that is being written pauses between them, until it has applied some entries.
- * It does not while large values come in: those fill the memory until the checkpoint is complete.
- */
-function pauseAfter(
-  turn: Turn,
-  own: BackgroundWriter,
-  { group, state }: SnapshotWriting,
-): Pick<SnapshotWriting, 'pause'> {
-  const { applied } = groupView(turn, group).partition;
-  const { snapshotEveryEntries, snapshotChunkBytes } = turn.options;
-  const isLarge = snapshotEveryEntries >= STAGGERED_FROM && applied >= snapshotEveryEntries;
-  if (
-    !isLarge ||
-    applied === state.applied ||
-    (knownValues(own, group)?.appliedBytes ?? 0) > snapshotChunkBytes
-  )
-    return {};
-  return { pause: { until: monotonicMs(turn.now.monotonic + PAUSE_MS), applied } };
-}
-
-/** When a checkpoint of the group that pauses continues at the latest; undefined for none. */
-export function endOfPause(
-  { now }: Turn,
-  { writing }: BackgroundWriter,
-  group: GroupId,
-): MonotonicMs | undefined {
-  const until = writing.find((each) => each.group === group)?.pause?.until;
-  return until !== undefined && until > now.monotonic ? until : undefined;
+/** All chunks are durable, and so are the values to which they refer. */
+function complete(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting): void {
+  const { group, state, number, chunks, digest, keepsNoEntries } = writing;
+  planCleaning(own, groupView(turn, group), state);
+  const generation = knownValues(own, group)?.generation;
+  const written = { number, chunks, digest };
+  const isBusy = writesSince(groupView(turn, group).raft.snapshot?.state, state) >= STAGGERED_FROM;
+  const image = isBusy || buggify(turn.bend, 'only the outline of a snapshot') ? outlineOf(state) : state;
+  setSnapshotRecords(own, group, image, generation === undefined ? written : { ...written, generation });
+  const keepsNone = buggify(turn.bend, 'nothing kept behind a snapshot') || keepsNoEntries === true;
+  const keepEntries = keepsNone ? 0 : entriesToKeep(turn, group, state);
+  send(turn, { to: 'consensus', type: 'Compact', group, state: image, keepEntries });
 }

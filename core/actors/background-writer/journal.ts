@@ -110,7 +110,7 @@ export function putChunk(
   number: number,
   chunk: number,
   bytes: Uint8Array,
-): StorageChange<Stored> {
+): Extract<StorageChange<Stored>, { readonly type: 'Put' }> {
   return { type: 'Put', key: chunkKey(group, number, chunk), value: { type: 'SnapshotChunk', bytes } };
 }
 

@@ -99,7 +99,7 @@ export function checkDamage(turn: Turn, own: BackgroundWriter, group: GroupId): 
     ({ step, dueAt, failures }) => step === 'reading' || (step === 'asking' && dueAt > now && failures <= 2),
   );
   const due = all.filter(
-    ({ step, dueAt, write }) => step !== 'reading' && dueAt <= now && write <= turn.durableWrite,
+    ({ step, dueAt, write }) => step !== 'reading' && dueAt <= now && write <= turn.durableBackground,
   );
   for (const damage of due.slice(0, Math.max(0, MAX_REPAIRING - busy.length))) {
     keep(own, group, { ...damage, step: 'reading' });

@@ -30,7 +30,7 @@ export interface BackgroundWriter extends OpenValues {
 export interface GroupRecords {
   readonly group: GroupId;
   journal: Journal;
-  /** The snapshots whose last chunk is in this turn's write. One of them may become that of the group. */
+  /** The snapshots that this turn has completed. One of them may become that of the group. */
   snapshots: readonly WrittenSnapshot[];
   /** The turn writes something for the group beside what Raft asks for. */
   writes: boolean;
@@ -50,12 +50,12 @@ export interface SnapshotWriting {
   readonly chunks: number;
   readonly digest: number;
   readonly next: ChunkPlace;
-  /** The write that has the newest chunk: the next one is made when it is durable. */
+  /** The write that has the newest chunk: the checkpoint goes on when that is durable. */
   readonly write: WriteNumber;
   /** No entries are kept behind it, because they may hold an erased value. */
   readonly keepsNoEntries?: true;
-  /** The next one also waits until this time, or until some entries after this index are applied. */
-  readonly pause?: { readonly until: MonotonicMs; readonly applied: LogIndex };
+  /** How many writes the partition had applied when the newest chunk was made. */
+  readonly writes?: number;
 }
 
 /** A snapshot on its way to a follower; see `snapshot-sending.ts`. */
@@ -120,7 +120,7 @@ export function openedRecords({ records }: BackgroundWriter, group: GroupId): Gr
   return undefined;
 }
 
-/** The records of a snapshot of this state, if its last chunk is in this turn's write. */
+/** The records of a snapshot of this state, if this turn has completed it. */
 export function snapshotRecords(
   { snapshots }: GroupRecords,
   state: PartitionState,

@@ -32,7 +32,7 @@ export function putValue(
   generation: number,
   index: LogIndex,
   bytes: Uint8Array,
-): StorageChange<Stored> {
+): Extract<StorageChange<Stored>, { readonly type: 'Put' }> {
   return { type: 'Put', key: valueKey(group, generation, index), value: { type: 'Value', bytes } };
 }
 

@@ -212,7 +212,7 @@ export function isUnwritten(own: BackgroundWriter, group: GroupId, { index }: Va
   return values !== undefined && radixGet(values.unwritten, index) === true;
 }
 
-/** Puts the record of a value into this turn's write. */
+/** Puts the record of a value into this turn's write, for the background lane. */
 export function writeValue(turn: Turn, own: BackgroundWriter, group: GroupId, index: LogIndex): void {
   const { held, generation } = presentValues(own, group);
   const known = radixGet(held, index);
@@ -221,7 +221,10 @@ export function writeValue(turn: Turn, own: BackgroundWriter, group: GroupId, in
     () => `group ${group}: the value of entry ${index} is to be written, but is ${known?.type ?? 'gone'}`,
   );
   const { bytes } = known;
-  store(turn, putValue(group, generation, index, bytes));
+  const put = putValue(group, generation, index, bytes);
+  // Values stay in memory until they are durable. If the lane is too far behind, the log waits for it, and so do clients.
+  const isBehind = openStore(own).heldBytes - bytes.length > 2 * turn.memory.maxValueBytesInMemory;
+  store(turn, isBehind ? put : { ...put, inBackground: true });
   own.valuesWritten = added(own.valuesWritten, { group, generation, index });
   openStore(own).unwrittenBytes -= bytes.length;
   changeValues(own, group, (values) => {

@@ -178,7 +178,16 @@ export function closeMain(
   for (let joined = fifoPeek(state.writes); joined !== undefined; joined = fifoPeek(state.writes)) {
     if (joined.within > turn.durableWrite) break;
     state.writes = fifoPop(state.writes);
+    state.backgroundWrites = fifoPush(state.backgroundWrites, joined);
     postTo(own, joined.thread).durable = joined.write;
+  }
+  for (
+    let joined = fifoPeek(state.backgroundWrites);
+    joined !== undefined && joined.within <= turn.durableBackground;
+    joined = fifoPeek(state.backgroundWrites)
+  ) {
+    state.backgroundWrites = fifoPop(state.backgroundWrites);
+    postTo(own, joined.thread).background = joined.write;
   }
   const { outbox } = turn;
   if (outbox.replies.some(({ token }) => isOfWorker(token)))
@@ -208,9 +217,19 @@ export function withPostsToWorkers(
 ): readonly NodeEffect[] {
   if (posts.length === 0) return effects;
   const sends = posts.map(
-    ({ thread, mail, parcels, shared, durable, loaded, replies, recalls }): NodeEffect => {
+    ({ thread, mail, parcels, shared, durable, background, loaded, replies, recalls }): NodeEffect => {
       const clock = turn.clock.newest;
-      const body: PostToWorker = { clock, mail, parcels, shared, durable, loaded, replies, recalls };
+      const body: PostToWorker = {
+        clock,
+        mail,
+        parcels,
+        shared,
+        durable,
+        background,
+        loaded,
+        replies,
+        recalls,
+      };
       return { type: 'Send', to: threadAddress(thread), messages: [{ type: 'ThreadPost', body }] };
     },
   );

@@ -82,8 +82,7 @@ export function unpack(turn: NodeTurn, transfer: GroupTransfer): void {
   openRecords(writer, group).writes = true;
   openGroup(turn, turn.consensus, group);
   const numbers = transfer.values === undefined ? undefined : unpackValues(turn, transfer, transfer.values);
-  for (const one of transfer.writing)
-    writer.writing = [...writer.writing, { ...one, write: renumbered(transfer, one.write, turn.write) }];
+  for (const one of transfer.writing) writer.writing = [...writer.writing, { ...one, write: turn.write }];
   for (const { wait: old, ...one } of transfer.sending) {
     const wait = old === undefined ? undefined : numbers?.get(old);
     writer.sending = [...writer.sending, wait === undefined ? one : { ...one, wait }];

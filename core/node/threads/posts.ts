@@ -26,6 +26,8 @@ export interface PostToWorker extends Post {
   readonly shared: Shared | undefined;
   /** The newest write of the worker that is durable; undefined for no news. */
   readonly durable: WriteNumber | undefined;
+  /** The same for its Puts with `inBackground`. */
+  readonly background: WriteNumber | undefined;
   readonly loaded: readonly ReadCompleted<Stored>[];
   /** The answers to direct requests that the main thread has continued. */
   readonly replies: readonly Reply[];

@@ -34,6 +34,7 @@ export function postTo(own: OpenThreads, thread: number): OpenPost {
     parcels: EMPTY_LIST,
     shared: undefined,
     durable: undefined,
+    background: undefined,
     loaded: EMPTY_LIST,
     replies: EMPTY_LIST,
     recalls: EMPTY_LIST,

@@ -120,7 +120,10 @@ function workerEvent(turn: NodeTurn, own: OpenThreads, event: NodeEvent): void {
 
 function mainHeard(turn: NodeTurn, own: OpenThreads, post: PostToWorker): void {
   hearClock(turn, post.clock);
-  if (post.durable !== undefined) happen(turn, { type: 'WriteCompleted', write: post.durable });
+  if ((post.durable ?? post.background) !== undefined) {
+    const { durable: write = turn.durableWrite, background = turn.durableBackground } = post;
+    happen(turn, { type: 'WriteCompleted', write, background });
+  }
   for (const completed of post.loaded) happen(turn, completed);
   for (const message of post.mail) send(turn, message);
   for (const { token, answer } of post.replies) reply(turn, token, answer);

@@ -6,13 +6,24 @@ import { counter, type MetricFamily } from '../../support/exposition.js';
 import type { WorkCounts } from '../node-host.js';
 
 export function countingSyncs<Stored>(storage: StoragePort<Stored>, counts: WorkCounts): StoragePort<Stored> {
+  let durable = 0;
+  const count = (write: number): void => {
+    if (write > durable) counts.syncs += 1;
+    durable = write;
+  };
   return {
     start: (listener) =>
       storage.start({
         completed(write) {
-          counts.syncs += 1;
+          count(write);
           listener.completed(write);
         },
+        ...(listener.partlyCompleted && {
+          partlyCompleted(write, background) {
+            count(write);
+            listener.partlyCompleted?.(write, background);
+          },
+        }),
         failed: (write, reason) => listener.failed(write, reason),
       }),
     write: (persist) => storage.write(persist),

@@ -34,6 +34,12 @@ const platform: Platform = {
           show({ type: 'Synced', node, write });
           listener.completed(write);
         },
+        ...(listener.partlyCompleted && {
+          partlyCompleted(write, background) {
+            show({ type: 'Synced', node, write });
+            listener.partlyCompleted?.(write, background);
+          },
+        }),
         failed: (write, reason) => listener.failed(write, reason),
       }),
     write: (persist) => storage.write(persist),

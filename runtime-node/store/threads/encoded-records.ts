@@ -25,7 +25,7 @@ export function withEncodedRecords(post: PostToMain, give: ArrayBuffer[]): PostT
   if (write === undefined) return post;
   const changes = write.changes.map((change): StorageChange<Stored | EncodedRecord> => {
     if (change.type !== 'Put') return change;
-    return { type: 'Put', key: change.key, value: { type: 'Encoded', bytes: bytesOf(change.value, give) } };
+    return { ...change, value: { type: 'Encoded', bytes: bytesOf(change.value, give) } };
   });
   return { ...post, write: { ...write, changes: changes as readonly StorageChange<Stored>[] } };
 }

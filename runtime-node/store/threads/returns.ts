@@ -34,7 +34,15 @@ interface Return {
   recall: PostToWorker | undefined;
 }
 
-const NOTHING = { mail: [], parcels: [], shared: undefined, durable: undefined, loaded: [], replies: [] };
+const NOTHING = {
+  mail: [],
+  parcels: [],
+  shared: undefined,
+  durable: undefined,
+  background: undefined,
+  loaded: [],
+  replies: [],
+};
 
 export function createReturns({ channel, state, deliver }: ReturnsOptions): Returns {
   /** The first one is being copied, or is copied. */

@@ -77,8 +77,8 @@ export interface TestNode {
   now: number;
   wall: number;
   turn(...events: NodeEvent[]): readonly NodeEffect[];
-  /** Reports the writes under way as durable, up to one of them or all. */
-  complete(through?: WriteNumber): readonly NodeEffect[];
+  /** Reports the writes under way as durable, up to one of them or all. `background` is as in `WriteCompleted`. */
+  complete(through?: WriteNumber, background?: WriteNumber): readonly NodeEffect[];
   /** Answers all reads that are under way with what the disk holds. */
   answerReads(): readonly NodeEffect[];
   group(id?: number): GroupStatus;
@@ -181,13 +181,13 @@ export function startNode(setup: NodeSetup = {}): TestNode {
       note(step.effects);
       return step.effects;
     },
-    complete(through) {
+    complete(through, background) {
       const last = underWay[underWay.length - 1];
       if (last === undefined) return [];
       const write = through ?? last.write;
       for (const persist of underWay.filter((one) => one.write <= write)) applyChanges(disk, persist.changes);
       underWay = underWay.filter((persist) => persist.write > write);
-      return node.turn({ type: 'WriteCompleted', write });
+      return node.turn({ type: 'WriteCompleted', write, ...(background !== undefined && { background }) });
     },
     answerReads() {
       const answered = reading.map(({ read, key }): NodeEvent => {

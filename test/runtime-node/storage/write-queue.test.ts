@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import type { Persist, StorageChange } from '../../../core/machine/machine.js';
 import { writeNumber } from '../../../core/machine/units.js';
+import { queueState } from '../../../runtime-node/storage/state-queue.js';
 import {
   createStateStore,
   type BatchStore,
@@ -17,11 +18,12 @@ interface Rig {
   readonly events: string[];
   /** Ends what has been waiting longest. */
   finish(): Promise<void>;
+  finishNewest(): Promise<void>;
   breakDown(error?: Error): Promise<void>;
 }
 
 /** Keys that begin with `state/` or `cold/` lie in the state store. */
-function rig(): Rig {
+function rig(knowsLanes = true): Rig {
   const steps: string[] = [];
   const events: string[] = [];
   const pending: { readonly resolve: () => void; readonly reject: (error: Error) => void }[] = [];
@@ -44,11 +46,10 @@ function rig(): Rig {
     },
   };
   const queueOf: { queue?: WriteQueue<string> } = {};
-  const state: StateStore<string> = createStateStore(
-    database,
-    textCodec,
-    { batches: 0, removedUpTo: 0 },
-    (error) => queueOf.queue?.fail(error),
+  const state: StateStore<string> = queueState(
+    createStateStore(database, textCodec, { batches: 0, removedUpTo: 0 }, (error) =>
+      queueOf.queue?.fail(error),
+    ),
   );
   let sequence = 0;
   const log = {
@@ -63,6 +64,9 @@ function rig(): Rig {
   const isState = (key: string): boolean => key.startsWith('state/') || key.startsWith('cold/');
   const queue = createWriteQueue({ log, state, isState }, textCodec, {
     completed: (write) => events.push(`completed ${write}`),
+    ...(knowsLanes && {
+      partlyCompleted: (write, background) => events.push(`completed ${write}, background ${background}`),
+    }),
     failed: (write, reason) => events.push(`failed ${write}: ${reason}`),
   });
   queueOf.queue = queue;
@@ -72,6 +76,10 @@ function rig(): Rig {
     events,
     async finish() {
       pending.shift()?.resolve();
+      await settled();
+    },
+    async finishNewest() {
+      pending.pop()?.resolve();
       await settled();
     },
     async breakDown(error = new Error('the disk is on fire')) {
@@ -263,5 +271,67 @@ describe('a store that fails', () => {
 
     expect(events[0]).toContain('its disk is full');
     expect(events[0]).toContain('What was acknowledged is durable');
+  });
+});
+
+describe('the background lane', () => {
+  const later = (key: string): StorageChange<string> => ({ type: 'Put', key, value: '', inBackground: true });
+
+  /** The state store is busy with write 1, and the log has that. */
+  async function behind(): Promise<Rig> {
+    const made = rig();
+    made.queue.write(persist(1, later('cold/a')));
+    await settled();
+    return made;
+  }
+
+  it('holds up no write of the log, and joins what waits for it', async () => {
+    const { queue, steps, events, finish, finishNewest } = await behind();
+
+    for (const write of [2, 3]) {
+      queue.write(persist(write, later(`cold/${write}`), put(`${write}`)));
+      await settled();
+      await finishNewest();
+    }
+    expect(events).toEqual([1, 2, 3].map((write) => `completed ${write}, background 0`));
+    await finish();
+    expect(events.at(-1)).toBe('completed 3, background 1');
+    await finish();
+
+    expect(events.at(-1)).toBe('completed 3');
+    expect(steps.at(-1)).toMatch(/^state: .*cold\/2 .*cold\/3$/);
+  });
+
+  it('removes a key only after its Put', async () => {
+    const { queue, steps, finish, finishNewest } = await behind();
+
+    queue.write(persist(2, put('b'), drop('cold/a')));
+    await settled();
+    await finishNewest();
+    expect(steps).toHaveLength(2);
+    await finish();
+
+    expect(steps[2]).toMatch(/^state, not synced: .*-.*cold\/a$/);
+  });
+
+  it('fails the queue when it fails', async () => {
+    const { queue, events, breakDown } = await behind();
+
+    await breakDown();
+    queue.write(persist(2, put('b')));
+    await queue.settled();
+
+    expect(events).toEqual(['completed 1, background 0', expect.stringMatching(/^failed 2: .*on fire/)]);
+  });
+
+  it('is not used for a listener that does not know it', async () => {
+    const { queue, events, finish } = rig(false);
+
+    queue.write(persist(1, later('cold/a')));
+    await settled();
+    expect(events).toEqual([]);
+    await finish();
+
+    expect(events).toEqual(['completed 1']);
   });
 });

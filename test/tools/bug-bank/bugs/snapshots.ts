@@ -185,7 +185,37 @@ export const SNAPSHOTS: readonly Bug[] = [
   bug(
     'switch-before-data',
     'a snapshot counts from its first chunk on',
-    edit(WRITING, "if (next.in === 'end') {", 'if (chunks === 0) {'),
+    edit(WRITING, "else if (writing.next.in === 'end')", 'else if (writing.chunks === 1)'),
+  ),
+  bug(
+    'switch-before-background-lane',
+    'a snapshot counts while its chunks are still in the background lane',
+    edit(
+      WRITING,
+      'writing.write > turn.durableBackground) return;',
+      'writing.write > turn.durableWrite) return;',
+    ),
+  ),
+  bug(
+    'values-leave-before-background-lane',
+    'memory drops values that are still in the background lane',
+    edit(
+      'core/actors/background-writer/background-writer.ts',
+      'valuesDurable(own, turn.durableBackground);',
+      'valuesDurable(own, turn.durableWrite);',
+    ),
+  ),
+  under(
+    'threads',
+    bug(
+      'worker-ahead-of-background-lane',
+      'a worker is told that its background work is durable when only the log is',
+      edit(
+        'core/node/threads/main-thread.ts',
+        'joined.within <= turn.durableBackground;',
+        'joined.within <= turn.durableWrite;',
+      ),
+    ),
   ),
   bug(
     'snapshot-of-an-ended-term',
@@ -201,8 +231,8 @@ export const SNAPSHOTS: readonly Bug[] = [
     'the chunks of the old snapshot are dropped when the new one is begun',
     edit(
       'core/actors/background-writer/checkpoint.ts',
-      '  openRecords(own, group).writes = true;',
-      "  openRecords(own, group).writes = true;\n  if (number > 0) store(turn, { type: 'DropRange', from: dropChunks(group, 0).from, before: dropChunks(group, number).from } as never);",
+      '  const digest = mixBytes(writing.digest, bytes);',
+      "  const digest = mixBytes(writing.digest, bytes);\n  if (number > 0) store(turn, { type: 'DropRange', from: dropChunks(group, 0).from, before: dropChunks(group, number).from } as never);",
     ),
   ),
   under(

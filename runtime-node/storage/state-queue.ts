@@ -1,0 +1,45 @@
+/**
+ * The disk's lane for background work: puts the calls of a state store into one order, so that its callers need not wait for each other.
+ * Writes that wait together become one batch.
+ */
+
+import type { StorageChange } from '../../core/machine/machine.js';
+import type { StateStore } from './state-store.js';
+
+interface Batch<Stored> {
+  readonly parts: (readonly StorageChange<Stored>[])[];
+  readonly done: Promise<void>;
+}
+
+/** `write` may be called at any time. After a failure all later calls fail too. */
+export function queueState<Stored>(store: StateStore<Stored>): StateStore<Stored> {
+  let last: Promise<void> = Promise.resolve();
+  /** The newest job, while it is a batch that has not begun. */
+  let open: Batch<Stored> | undefined;
+
+  function enqueue(job: () => Promise<void> | void): Promise<void> {
+    open = undefined;
+    last = last.then(job);
+    // Whoever has asked for the failed write reports it.
+    last.catch(() => undefined);
+    return last;
+  }
+
+  return {
+    write(changes) {
+      if (open === undefined) {
+        const parts: Batch<Stored>['parts'] = [];
+        const done = enqueue(() => {
+          if (open?.parts === parts) open = undefined;
+          return store.write(parts.flat());
+        });
+        open = { parts, done };
+      }
+      open.parts.push(changes);
+      return open.done;
+    },
+    remove: (removals, sequence) => void enqueue(() => store.remove(removals, sequence)),
+    batches: () => store.batches(),
+    settle: () => last.then(() => store.settle()),
+  };
+}
