@@ -1,77 +1,85 @@
-/** etcd's own protocol, version 3: one unary call for each question, as its clients for Node make them. */
+/**
+ * etcd's own protocol, version 3: one unary call for each question, to the leader. The calls are written on HTTP/2 directly, because a gRPC
+ * library would take a large part of the processors from etcd.
+ */
 
-import { Client, credentials } from '@grpc/grpc-js';
+import { connect, type ClientHttp2Session } from 'node:http2';
 import protobuf from 'protobufjs';
 
-import { VALUE, type Question, type Wire } from './service-task.js';
+import { VALUE, type Wire } from './service-task.js';
 
 /** What is asked here of etcd's contract (rpc.proto of its version 3). */
 const SCHEMA = `
   syntax = "proto3";
-  message Put { bytes key = 1; bytes value = 2; }
-  message Range { bytes key = 1; }
+  message Request { bytes key = 1; bytes value = 2; }
   message RangeAnswer { int64 count = 4; }
-  message Compare { int32 result = 1; int32 target = 2; bytes key = 3; int64 create_revision = 5; }
-  message Op { Put put = 2; }
-  message Txn { repeated Compare compare = 1; repeated Op success = 2; }
-  message TxnAnswer { bool succeeded = 2; }
-  message Nothing {}
+  message Header { uint64 member_id = 2; }
+  message StatusAnswer { Header header = 1; uint64 leader = 4; }
 `;
-const EQUAL = 0;
-const CREATE_REVISION = 1;
-
 const { root } = protobuf.parse(SCHEMA, { keepCase: true });
-const type = (name: string): protobuf.Type => root.lookupType(name);
-const [PUT, RANGE, TXN] = [type('Put'), type('Range'), type('Txn')];
-const [NOTHING, RANGE_ANSWER, TXN_ANSWER] = [type('Nothing'), type('RangeAnswer'), type('TxnAnswer')];
+const REQUEST = root.lookupType('Request');
+const RANGE_ANSWER = root.lookupType('RangeAnswer');
+const STATUS_ANSWER = root.lookupType('StatusAnswer');
 
-export function openEtcdWire(ports: readonly number[]): Promise<Wire> {
-  const nodes = ports.map((port) => new Client(`127.0.0.1:${port}`, credentials.createInsecure()));
+/** A flag, and the length of the message. */
+const PREFIX_BYTES = 5;
 
-  function call(
-    lane: number,
-    method: string,
-    [asks, answers]: readonly [protobuf.Type, protobuf.Type],
-    asked: object,
-    answered: (answer: unknown) => void,
-  ): void {
-    nodes[lane % nodes.length]?.makeUnaryRequest(
-      `/etcdserverpb.KV/${method}`,
-      (message: object) => Buffer.from(asks.encode(message).finish()),
-      (bytes: Buffer) => answers.decode(bytes),
-      asked,
-      (error, answer) => answered(error === null ? answer : undefined),
-    );
-  }
-
-  function ask(lane: number, question: Question, answered: (isGood: boolean) => void): void {
-    switch (question.type) {
-      case 'put': {
-        const asked = { key: Buffer.from(question.key), value: VALUE };
-        return call(lane, 'Put', [PUT, NOTHING], asked, (answer) => answered(answer !== undefined));
-      }
-      case 'get': {
-        const asked = { key: Buffer.from(question.key) };
-        return call(lane, 'Range', [RANGE, RANGE_ANSWER], asked, (answer) =>
-          answered(Number((answer as { count?: unknown } | undefined)?.count) === 1),
-        );
-      }
-      case 'create': {
-        const key = Buffer.from(question.key);
-        const compare = [{ result: EQUAL, target: CREATE_REVISION, key, create_revision: 0 }];
-        const asked = { compare, success: [{ put: { key, value: VALUE } }] };
-        return call(lane, 'Txn', [TXN, TXN_ANSWER], asked, (answer) =>
-          answered((answer as { succeeded?: boolean } | undefined)?.succeeded === true),
-        );
-      }
-      default:
+export async function openEtcdWire(ports: readonly number[]): Promise<Wire> {
+  const nodes = ports.map((port) => connect(`http://127.0.0.1:${port}`));
+  const leader = nodes[(await Promise.all(nodes.map(leads))).indexOf(true)];
+  if (leader === undefined) throw new Error('no node of etcd says that it leads');
+  return {
+    ask(_, question, answered) {
+      if (question.type !== 'put' && question.type !== 'get')
         throw new Error(`etcd is not asked for this: ${question.type}`);
-    }
-  }
-  return Promise.resolve({
-    ask,
-    close() {
-      for (const node of nodes) node.close();
+      const key = Buffer.from(question.key);
+      if (question.type === 'put')
+        return call(leader, 'KV/Put', { key, value: VALUE }, (answer) => answered(answer !== undefined));
+      call(leader, 'KV/Range', { key }, (answer) =>
+        answered(answer !== undefined && Number(RANGE_ANSWER.decode(answer)['count']) === 1),
+      );
     },
+    close() {
+      for (const node of nodes) node.destroy();
+    },
+  };
+}
+
+function leads(node: ClientHttp2Session): Promise<boolean> {
+  return new Promise((resolve) =>
+    call(node, 'Maintenance/Status', {}, (answer) => {
+      const status = answer && STATUS_ANSWER.toObject(STATUS_ANSWER.decode(answer), { longs: String });
+      resolve(
+        status !== undefined && status['leader'] === (status['header'] as { member_id: string }).member_id,
+      );
+    }),
+  );
+}
+
+/** A call that fails has no message. */
+function call(
+  node: ClientHttp2Session,
+  method: string,
+  asked: object,
+  answered: (answer: Buffer | undefined) => void,
+): void {
+  const message = REQUEST.encode(asked).finish();
+  const body = Buffer.allocUnsafe(PREFIX_BYTES + message.length);
+  body.writeUInt8(0, 0);
+  body.writeUInt32BE(message.length, 1);
+  body.set(message, PREFIX_BYTES);
+  const stream = node.request({
+    ':method': 'POST',
+    ':path': `/etcdserverpb.${method}`,
+    'content-type': 'application/grpc',
+    te: 'trailers',
   });
+  let received: Buffer | undefined;
+  stream.on(
+    'data',
+    (piece: Buffer) => (received = received === undefined ? piece : Buffer.concat([received, piece])),
+  );
+  stream.on('error', () => (received = undefined));
+  stream.on('close', () => answered(received?.subarray(PREFIX_BYTES)));
+  stream.end(body);
 }

@@ -23,7 +23,8 @@ const FRAME = 15;
 const PERSISTENT = 1;
 const NORMAL = 3;
 
-export function openGrpcWire(ports: readonly number[]): Promise<Wire> {
+/** With `isRouted`, a key is asked of the node that an earlier answer has named as its leader. Otherwise each lane keeps to one node. */
+export function openGrpcWire(ports: readonly number[], { isRouted = false } = {}): Promise<Wire> {
   const nodes = ports.map((port) => new Client(`127.0.0.1:${port}`, credentials.createInsecure()));
   const keys = nodes.map((node) => openKeyStream(node));
   const locks = nodes.map((node) =>
@@ -31,16 +32,26 @@ export function openGrpcWire(ports: readonly number[]): Promise<Wire> {
   );
   const next = methodOf('sequences.proto', 'NextSequenceValue');
 
+  const leaders = new Map<string, number>();
+
+  function learn(key: string, answer: unknown): void {
+    const endpoint =
+      (answer as { readonly Route?: { readonly Endpoint: string } | null }).Route?.Endpoint ?? '';
+    const place = ports.indexOf(Number(endpoint.slice(endpoint.lastIndexOf(':') + 1)));
+    if (place >= 0) leaders.set(key, place);
+  }
+
   function ask(lane: number, question: Question, answered: Answered): void {
-    const place = lane % nodes.length;
+    const place = ('key' in question ? leaders.get(question.key) : undefined) ?? lane % nodes.length;
     switch (question.type) {
       case 'put':
       case 'create': {
         const flags = question.type === 'put' ? SetFlag.set : SetFlag.set | SetFlag.ifNotExists;
         const asked = { Key: question.key, Value: VALUE, Flags: flags, Durability: PERSISTENT };
-        return keys[place]?.send({ Type: 1, TrySetKeyValue: asked }, ({ TrySetKeyValue: answer }) =>
-          answered(typeOf(answer) === KeyValueCode.set),
-        );
+        return keys[place]?.send({ Type: 1, TrySetKeyValue: asked }, ({ TrySetKeyValue: answer }) => {
+          if (isRouted) learn(question.key, answer);
+          answered(typeOf(answer) === KeyValueCode.set);
+        });
       }
       case 'get': {
         const asked = { Key: question.key, Revision: -1, Durability: PERSISTENT };

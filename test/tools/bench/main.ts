@@ -3,7 +3,7 @@
  *
  *     npm run bench                    everything
  *     npm run bench -- simulation      one part: simulation, sweep, processes, databases, database-bugs, shares, storms, guidance, step, snapshot, restart, counts, cluster, services, transactions,
- *                                      entities, applications, workflows, etcd, steady, many-keys, many-locks, queue, revisions, watches, command, page, recorder, overload, groups, isolation, histories, explore, scripts,
+ *                                      entities, applications, workflows, etcd, many-keys, many-locks, queue, revisions, watches, command, page, recorder, overload, groups, isolation, histories, explore, scripts,
  *                                      partition-map, pauses, large-values, churn, hot-spot, hot-spot-nemesis, logs, channel, channel-move or threads (which is
  *                                      threads-frames, threads-stream, threads-rest, threads-latency, threads-cores and threads-cluster)
  *     npm run bench -- --json          one JSON object
@@ -27,7 +27,7 @@ import { benchLargeValues } from './large-values.js';
 import { benchLogs } from './logs.js';
 import { benchManyKeys } from './many-keys.js';
 import { benchRevisions } from './revisions.js';
-import { benchSteady } from './steady.js';
+import { benchEtcd } from './beside-etcd.js';
 import { benchGroups } from './groups.js';
 import { benchHistories } from './histories.js';
 import { benchHotSpot } from './hot-spot.js';
@@ -41,7 +41,7 @@ import { benchDatabaseBugs, benchDatabases } from './databases.js';
 import { benchProcesses } from './processes.js';
 import { benchRecorder } from './recorder.js';
 import { benchRestart } from './restart.js';
-import { benchEtcd, benchServices, benchTransactions } from './services.js';
+import { benchServices, benchTransactions } from './services.js';
 import { benchScripts } from './scripts.js';
 import { benchGuidance, benchShares, benchStorms } from './search.js';
 import { benchSimulation, benchSweep } from './simulation.js';
@@ -82,7 +82,6 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   services: benchServices,
   transactions: benchTransactions,
   etcd: benchEtcd,
-  steady: benchSteady,
   'many-keys': benchManyKeys,
   'many-locks': benchManyLocks,
   queue: benchQueue,

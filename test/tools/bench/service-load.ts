@@ -1,9 +1,8 @@
 /**
- * The load process of the services' bench: so many lanes, each of which asks for one thing after the other, over HTTP/1.1,
- * through the streams of gRPC, or of etcd.
+ * The load process of the services' bench: so many lanes, each of which asks for one thing after the other, over HTTP/1.1 or
+ * through the streams of gRPC.
  */
 
-import { openEtcdWire } from './etcd-wire.js';
 import { openGrpcWire } from './grpc-wire.js';
 import { openHttpWire } from './http-wire.js';
 import {
@@ -19,8 +18,7 @@ import { percentile } from './table.js';
 
 const WIRES: Readonly<Record<WireName, (ports: readonly number[], lanes: number) => Promise<Wire>>> = {
   http: openHttpWire,
-  grpc: openGrpcWire,
-  etcd: openEtcdWire,
+  grpc: (ports) => openGrpcWire(ports),
 };
 
 const KEYS = 10_000;

@@ -1,7 +1,6 @@
 /** What the services' bench asks of its load process, and what that asks of the cluster. */
 
-/** Over HTTP or gRPC to our own cluster, or by its own protocol to one of etcd. */
-export type WireName = 'http' | 'grpc' | 'etcd';
+export type WireName = 'http' | 'grpc';
 /** What a lane does over and over; a lock is taken and given back, which counts as one. */
 export type Work = ServiceWork | TransactionWork;
 /** `create` is compare-and-set: a key that must not be there yet. */

@@ -8,12 +8,11 @@ import { fileURLToPath } from 'node:url';
 
 import { SEQUENCES, type ServiceResult, type ServiceTask, type WireName, type Work } from './service-task.js';
 import type { Section } from './table.js';
-import { startThreeEtcds, startThreeProcesses, type ThreeProcesses } from './three-processes.js';
+import { startThreeProcesses, type ThreeProcesses } from './three-processes.js';
 
 const WIRES: readonly WireName[] = ['http', 'grpc'];
-const WORKS: readonly Work[] = ['put', 'get', 'lock', 'next', 'next-keyed'];
+const WORKS: readonly Work[] = ['put', 'create', 'get', 'lock', 'next', 'next-keyed'];
 const TRANSACTIONS: readonly Work[] = ['one partition', 'two partitions', 'contended'];
-const BESIDE_ETCD: readonly Work[] = ['put', 'create', 'get'];
 const OUTSTANDING = [1, 64, 256, 1_000];
 const COMPILE_MS = 4_000;
 const WARM_UP_MS = 500;
@@ -24,6 +23,7 @@ export function benchServices(): Promise<Section> {
     title: 'Services: three processes on this machine (outstanding operations in brackets)',
     notes: [
       'A lock is taken and given back: two requests that count as one.',
+      'create: a key that must not be there yet, which is what compare-and-set comes to.',
       'http: one connection for each outstanding operation. grpc: the batch streams of keys and locks, one to each node; ' +
         'unary calls for sequences, which have none.',
       `next: one value of ${SEQUENCES} sequences, out of blocks that leaders hold. next-keyed: with an idempotency key, so ` +
@@ -43,39 +43,16 @@ export function benchTransactions(): Promise<Section> {
   });
 }
 
-/** What a user would pick instead, beside it: etcd on the same machine, in the same minutes, from the same kind of load process. */
-export function benchEtcd(): Promise<Section> {
-  return benchWorks(
-    BESIDE_ETCD,
-    OUTSTANDING,
-    {
-      title: 'Beside etcd: three processes of each on this machine (outstanding operations in brackets)',
-      notes: [
-        'etcd: unary calls, which are all that it has for these; one connection to each node. It is measured where the program `etcd` is ' +
-          'installed. The load process is busy with these calls: a client in Go gets more out of it, at the same CPU of the servers.',
-        'http, grpc: this cluster, as in the part `services`.',
-        'create: a key that must not be there yet, which is what compare-and-set comes to.',
-      ],
-    },
-    [...WIRES, 'etcd'],
-  );
-}
-
 async function benchWorks(
   works: readonly Work[],
   outstandings: readonly number[],
   { title, notes }: Pick<Section, 'title' | 'notes'>,
-  wires: readonly WireName[] = WIRES,
 ): Promise<Section> {
   const ours = await startThreeProcesses();
-  const etcd = wires.includes('etcd') ? await startThreeEtcds() : undefined;
   try {
     await createSequences(ours.ports[0] as number);
     const rows: (string | number)[][] = [];
-    for (const wire of wires) {
-      const cluster = wire === 'etcd' ? etcd : ours;
-      if (cluster !== undefined) rows.push(...(await benchWire(cluster, wire, works, outstandings)));
-    }
+    for (const wire of WIRES) rows.push(...(await benchWire(ours, wire, works, outstandings)));
     return {
       title,
       columns: [
@@ -94,7 +71,7 @@ async function benchWorks(
       ],
     };
   } finally {
-    await Promise.all([ours.stop(), etcd?.stop()]);
+    await ours.stop();
   }
 }
 

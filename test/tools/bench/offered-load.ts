@@ -1,0 +1,62 @@
+/** Puts or gets of 10,000 keys: at a fixed rate whatever the answers do, or with a fixed number outstanding. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import type { Wire } from './service-task.js';
+
+/** It has `perSecond` or `outstanding`, and ends after `seconds` or `count` requests. */
+export interface Offer {
+  readonly work: 'put' | 'get';
+  readonly perSecond?: number;
+  readonly outstanding?: number;
+  readonly seconds?: number;
+  readonly count?: number;
+}
+
+export interface Answers {
+  readonly latenciesMs: readonly number[];
+  readonly failed: number;
+}
+
+const KEYS = Array.from({ length: 10_000 }, (_, i) => `bench-${String(i).padStart(10, '0')}`);
+
+/** Resolves when every request has its answer. */
+export function offerLoad(wire: Wire, offer: Offer): Promise<Answers> {
+  const { work, perSecond, outstanding = 0, seconds = Infinity, count = Infinity } = offer;
+  const until = performance.now() + 1_000 * seconds;
+  const latenciesMs: number[] = [];
+  let asked = 0;
+  let failed = 0;
+  let isOffering = perSecond !== undefined;
+  return new Promise((resolve) => {
+    const endIfDone = (): void => {
+      if (!isOffering && latenciesMs.length + failed === asked) resolve({ latenciesMs, failed });
+    };
+    const ask = (dueAt: number): void => {
+      // A counted load begins with every key once, so that later gets find them all.
+      const place = count < Infinity && asked < KEYS.length ? asked : Math.floor(Math.random() * KEYS.length);
+      asked += 1;
+      wire.ask(asked, { type: work, key: KEYS[place] as string }, (isGood) => {
+        const now = performance.now();
+        if (isGood) latenciesMs.push(now - dueAt);
+        else failed += 1;
+        if (perSecond === undefined && now < until && asked < count) ask(now);
+        endIfDone();
+      });
+    };
+    const askAtRate = async (rate: number): Promise<void> => {
+      for (
+        let dueAt = performance.now();
+        dueAt < until;
+        dueAt -= (1_000 * Math.log(1 - Math.random())) / rate
+      ) {
+        while (dueAt > performance.now()) await sleep(dueAt - performance.now());
+        ask(dueAt);
+      }
+      isOffering = false;
+      endIfDone();
+    };
+    if (perSecond !== undefined) void askAtRate(perSecond);
+    for (let lane = 0; lane < outstanding; lane += 1) ask(performance.now());
+  });
+}
