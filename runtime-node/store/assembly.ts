@@ -18,6 +18,7 @@ import type { NodeHost, WorkCounts } from './node-host.js';
 import { watchDamage } from './observe/damage-watch.js';
 import { watchDisk, type DiskWatch } from './observe/disk-watch.js';
 import { countingFrames, countingSyncs } from './observe/work-counts.js';
+import { measureWriteStages } from './observe/write-stages.js';
 import type { RangeService } from './ranges/service.js';
 import { STORED_CODEC } from './threads/encoded-records.js';
 import type { WatchService } from './watches/service.js';
@@ -91,6 +92,8 @@ export function assembleNode(assembly: Assembly, parts: OpenParts): AssembledNod
   const { storage, stored, folder, transport, ranges, watches, log, follow, onFatal } = assembly;
   const machine = watches.around(assembly.machine);
   const work: WorkCounts = { turns: 0, syncs: 0, frames: 0 };
+  const stages = measureWriteStages();
+  parts.add('observers', stages.stop);
   const hosted = (assembly.hosted ?? []).filter(isEffect);
   const types = (assembly.hosted ?? []).filter((part) => !isEffect(part));
   const effects = createEffectRunner({
@@ -99,10 +102,10 @@ export function assembleNode(assembly: Assembly, parts: OpenParts): AssembledNod
     request: (call) => started.request(call) as Promise<ClientAnswer>,
     log,
   });
-  const started: Omit<NodeHost, 'work' | 'effects' | 'types'> = startHost({
-    machine: assembly.around?.(machine) ?? machine,
+  const started: Omit<NodeHost, 'work' | 'stages' | 'effects' | 'types'> = startHost({
+    machine: stages.around(assembly.around?.(machine) ?? machine),
     stored,
-    storage: countingSyncs(storage, work),
+    storage: countingSyncs(storage, work, stages.synced),
     transport: countingFrames(transport, work),
     log,
     onFatal(reason) {
@@ -120,7 +123,18 @@ export function assembleNode(assembly: Assembly, parts: OpenParts): AssembledNod
   const scrubber = assembly.scrubber?.();
   const damage = scrubber && watchDamage(scrubber, assembly.scrubBytesPerSecond, started, log);
   parts.add('observers', damage?.stop);
-  const host: NodeHost = { ...started, work, effects, types, damage: damage?.status };
+  const host: NodeHost = {
+    ...started,
+    request(request, signal) {
+      stages.requested();
+      return started.request(request, signal);
+    },
+    work,
+    stages: stages.family,
+    effects,
+    types,
+    damage: damage?.status,
+  };
   parts.add('attempts', effects.finish);
   parts.add('observers', watchLackingCode(host, log));
   parts.add('host', host.stop);

@@ -16,7 +16,7 @@ export interface Readings {
   readonly requests: RequestMetrics;
   /** Undefined before the machine runs. */
   readonly node: NodeReadings | undefined;
-  readonly host?: Pick<NodeHost, 'state' | 'effects' | 'types'> | undefined;
+  readonly host?: Pick<NodeHost, 'state' | 'stages' | 'effects' | 'types'> | undefined;
   readonly ranges?: RangeService;
   /** Absent on a node with one thread. */
   readonly threads?: readonly MetricFamily[] | undefined;
@@ -50,7 +50,7 @@ export function metricsPage({
     ...(node === undefined
       ? []
       : [...nodeFamilies(node), ...entityFamilies(node.state), ...upgradeFamilies(node.state)]),
-    ...(host === undefined ? [] : codeFamilies(host)),
+    ...(host === undefined ? [] : [host.stages(), ...codeFamilies(host)]),
     ...(node && ranges ? rangeFamilies(node.state, ranges) : []),
     ...(disk === undefined ? [] : diskFamilies(disk, node?.state.isDiskLow === true)),
     ...(stall === undefined ? [] : stallFamilies(stall)),

@@ -5,6 +5,7 @@ import type { NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
 import type { NodeState } from '../../core/node/state.js';
 import type { Host } from '../host/host.js';
 import type { ScrubStatus } from '../storage/scrubber.js';
+import type { MetricFamily } from '../support/exposition.js';
 
 export interface WorkCounts {
   turns: number;
@@ -28,6 +29,8 @@ export interface HostedEffects {
 
 export interface NodeHost extends Host<NodeState, NodeRequest, NodeAnswer> {
   readonly work: Readonly<WorkCounts>;
+  /** Where the time of writes goes. */
+  readonly stages: () => MetricFamily;
   readonly effects: HostedEffects;
   /** The entities that it has code for. */
   readonly types: readonly { readonly name: string }[];

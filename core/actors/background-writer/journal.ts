@@ -95,6 +95,11 @@ function segmentKey(group: GroupId, segment: number): string {
   return `${groupPrefix(group)}segment/${hexadecimal(segment, 16)}`;
 }
 
+/** Undefined for a key that is not that of a segment. */
+export function groupOfSegment(key: string): GroupId | undefined {
+  return key.startsWith('segment/', PREFIX_LENGTH) ? groupInKey(key) : undefined;
+}
+
 function snapshotKey(group: GroupId, number: number): string {
   return `${groupPrefix(group)}snapshot/${hexadecimal(number, 16)}/`;
 }

@@ -1,15 +1,23 @@
 /** Counts the turns, syncs and frames of a node. Unlike times, they hardly depend on what else the machine does. */
 
+import type { WriteNumber } from '../../../core/machine/units.js';
 import { threadOfAddress } from '../../../core/messages/thread-post.js';
 import type { StoragePort, TransportPort } from '../../host/host.js';
 import { counter, type MetricFamily } from '../../support/exposition.js';
 import type { WorkCounts } from '../node-host.js';
 
-export function countingSyncs<Stored>(storage: StoragePort<Stored>, counts: WorkCounts): StoragePort<Stored> {
+/** @param synced is called when the log has come to a newer write. */
+export function countingSyncs<Stored>(
+  storage: StoragePort<Stored>,
+  counts: WorkCounts,
+  synced: (write: WriteNumber) => void,
+): StoragePort<Stored> {
   let durable = 0;
-  const count = (write: number): void => {
-    if (write > durable) counts.syncs += 1;
+  const count = (write: WriteNumber): void => {
+    if (write <= durable) return;
     durable = write;
+    counts.syncs += 1;
+    synced(write);
   };
   return {
     start: (listener) =>

@@ -45,7 +45,7 @@ const returns = createReturns({
 });
 const host = startWorkerHost();
 
-function startWorkerHost(): Omit<NodeHost, 'work' | 'effects' | 'types'> {
+function startWorkerHost(): Omit<NodeHost, 'work' | 'stages' | 'effects' | 'types'> {
   return startHost({
     machine: createWorkerThread(options, thread),
     stored: [],
