@@ -26,9 +26,16 @@ export function mixText(digest: number, text: string): number {
   return mixed;
 }
 
+/** From this length on, reading whole words saves more than a view costs. */
+const LONG_BYTES = 2_048;
+
 export function mixBytes(digest: number, bytes: Uint8Array): number {
   let mixed = mixWord(digest, bytes.length);
   let i = 0;
+  if (bytes.length >= LONG_BYTES) {
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    for (const last = bytes.length - 4; i <= last; i += 4) mixed = mixWord(mixed, view.getInt32(i, true));
+  }
   for (; i + 3 < bytes.length; i += 4) {
     const word =
       (bytes[i] as number) |
