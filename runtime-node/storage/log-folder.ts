@@ -88,14 +88,19 @@ export async function createLog(
   await syncFolder(folder);
 }
 
-/** Makes a segment in the log folder. It is there as a whole, or not at all. */
+/**
+ * Makes a segment in the log folder. It is there as a whole, or not at all.
+ *
+ * @param isAwaited whether the log waits for it by now.
+ */
 export async function createSegment(
   folder: string,
   id: FolderId,
   segment: number,
   bytes: number,
+  isAwaited?: () => boolean,
 ): Promise<void> {
-  await createFile(segmentFile(folder, segment), (file) => fillSegment(file, id, segment, bytes));
+  await createFile(segmentFile(folder, segment), (file) => fillSegment(file, id, segment, bytes, isAwaited));
 }
 
 /**
@@ -107,13 +112,14 @@ async function fillSegment(
   folder: FolderId,
   segment: number,
   bytes: number,
+  isAwaited: () => boolean = () => true,
 ): Promise<void> {
   await writeWhole(file, encodeSegmentHeader({ folder, segment, bytes }), 0);
   if (bytes > SEGMENT_BYTES) return file.truncate(bytes);
   for (let at = SEGMENT_HEADER_BYTES; at < bytes; at += ZEROS.length) {
     await writeWhole(file, ZEROS.subarray(0, bytes - at), at);
     // The log's syncs would wait behind one sync of the whole file.
-    await file.datasync();
+    if (!isAwaited()) await file.datasync();
   }
 }
 
