@@ -175,20 +175,22 @@ export function closeMain(
     countGroups(own, thread, 1);
   }
   tellWorkers(turn, own, groups !== closed);
+  let behind = state.backgroundWrites ?? emptyFifo();
   for (let joined = fifoPeek(state.writes); joined !== undefined; joined = fifoPeek(state.writes)) {
     if (joined.within > turn.durableWrite) break;
     state.writes = fifoPop(state.writes);
-    state.backgroundWrites = fifoPush(state.backgroundWrites, joined);
+    behind = fifoPush(behind, joined);
     postTo(own, joined.thread).durable = joined.write;
   }
   for (
-    let joined = fifoPeek(state.backgroundWrites);
+    let joined = fifoPeek(behind);
     joined !== undefined && joined.within <= turn.durableBackground;
-    joined = fifoPeek(state.backgroundWrites)
+    joined = fifoPeek(behind)
   ) {
-    state.backgroundWrites = fifoPop(state.backgroundWrites);
+    behind = fifoPop(behind);
     postTo(own, joined.thread).background = joined.write;
   }
+  state.backgroundWrites = behind;
   const { outbox } = turn;
   if (outbox.replies.some(({ token }) => isOfWorker(token)))
     outbox.replies = passReplies(own, outbox.replies);

@@ -27,7 +27,7 @@ export interface PostToWorker extends Post {
   /** The newest write of the worker that is durable; undefined for no news. */
   readonly durable: WriteNumber | undefined;
   /** The same for its Puts with `inBackground`. */
-  readonly background: WriteNumber | undefined;
+  readonly background?: WriteNumber | undefined;
   readonly loaded: readonly ReadCompleted<Stored>[];
   /** The answers to direct requests that the main thread has continued. */
   readonly replies: readonly Reply[];

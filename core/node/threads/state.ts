@@ -25,7 +25,7 @@ export interface Threads {
   /** Writes of workers that are not durable yet, each with the write of the main thread that holds it. */
   readonly writes: Fifo<JoinedWrite>;
   /** The same for those whose Puts with `inBackground` may not be durable. */
-  readonly backgroundWrites: Fifo<JoinedWrite>;
+  readonly backgroundWrites?: Fifo<JoinedWrite>;
   /** Groups that are recalled, with the messages that wait for them. */
   readonly returning: RadixArray<Fifo<ActorMessage>>;
 

@@ -39,7 +39,7 @@ const NOTHING = {
   parcels: [],
   shared: undefined,
   durable: undefined,
-  background: undefined,
+
   loaded: [],
   replies: [],
 };

@@ -8,7 +8,7 @@ import { set, startReadyNode } from '../../../test/core/node/support.js';
 /** A node of which each turn takes 1 ms. */
 function measured() {
   const clock = { ms: 0 };
-  const node = startReadyNode({ partitions: 1 });
+  const node = startReadyNode({ partitions: 1, joinWaitMs: 0 });
   const stages = measureWriteStages(() => clock.ms);
   onTestFinished(stages.stop);
   const machine = stages.around({
