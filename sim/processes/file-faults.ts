@@ -1,6 +1,7 @@
 /** The faults that act on single file calls: how they are drawn, and how the kernel of a host is told of them. */
 
 import type { Fault } from '../scenario/fault.js';
+import type { Scenario } from '../scenario/scenario.js';
 import { drawBelow, drawLogarithmic, streamOf } from '../world/chance.js';
 import type { FileFault, HostFaultKind } from './protocol.js';
 
@@ -13,6 +14,7 @@ interface FileStorm {
 /** The storm has so many parts, with at most one fault of each kind for each host. */
 const PARTS = 4;
 const MAX_CHANGES = 16;
+const EARLY_CHANGES = 4;
 const FREE_BYTES = { least: 16, most: 16_384 };
 
 /** They do nothing to a program that uses no files. */
@@ -42,4 +44,17 @@ export function asFileFault(fault: Fault): FileFault | undefined {
   if (fault.type === 'SlowDisk') return { fault: 'slow disk', amount: fault.syncMs };
   if (fault.type !== 'Crash' || fault.atFileChange === undefined) return undefined;
   return { fault: 'kill at a file change', amount: fault.atFileChange };
+}
+
+/** For the shrinker: a kill at one of the first changes of a file needs less work before it. */
+export function* earlierKills<Settings>(scenario: Scenario<Settings>): Iterable<Scenario<Settings>> {
+  for (const [place, fault] of scenario.faults.entries()) {
+    if (fault.type !== 'Crash') continue;
+    for (
+      let atFileChange = 1;
+      atFileChange < Math.min(fault.atFileChange ?? 0, EARLY_CHANGES + 1);
+      atFileChange += 1
+    )
+      yield { ...scenario, faults: scenario.faults.with(place, { ...fault, atFileChange }) };
+  }
 }

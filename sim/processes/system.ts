@@ -9,6 +9,7 @@ import type { TraceSubject } from '../trace/subject.js';
 import { ANSWERS } from './clients.js';
 import { createSegmentWords } from './conversations.js';
 import { NO_OPEN_TRANSACTION } from './database-checks.js';
+import { earlierKills } from './file-faults.js';
 import { KEEPS_RUNNING } from './lives.js';
 import type {
   Environment,
@@ -76,7 +77,10 @@ export function processSystem(plan: ProcessPlan): ProcessSystem {
               },
             ],
     },
-    smaller: (scenario) => singleFaults(scenario, plan.paceMs),
+    *smaller(scenario) {
+      yield* singleFaults(scenario, plan.paceMs);
+      yield* earlierKills(scenario);
+    },
     extraWork: (_, isStart) => (isStart ? LOADING_WORK : 0),
     sizes: [plan.names.length],
     paceMs: () => plan.paceMs,
