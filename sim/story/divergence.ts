@@ -6,6 +6,9 @@ import { fingerprint } from '../system/fingerprint.js';
 import type { AnySystem } from '../system/system.js';
 import type { AnyMachine } from '../trace/any-machine.js';
 import type { Observer } from '../world/world.js';
+import type { Entry } from './rows.js';
+
+export const DIVERGES = 'the bug first matters here: the correct code does something else';
 
 interface Follower extends Pick<
   Observer<unknown, unknown, unknown, unknown, unknown>,
@@ -16,8 +19,7 @@ interface Follower extends Pick<
 
 /** @param line gives the number of the step that is observed. */
 export function followPlainSystem(system: AnySystem, scenario: Scenario, line: () => number): Follower {
-  const { variant: _, ...plain } = scenario;
-  const machineOf = system.uncheckedMachineOf?.(plain);
+  const machineOf = system.uncheckedMachineOf?.(withoutVariant(scenario));
   const machines = new Map<number, AnyMachine | undefined>();
   let found: number | undefined;
   const outcomeOf = ({ state, effects }: Step<unknown, unknown>): number => fingerprint([state, effects]);
@@ -35,4 +37,18 @@ export function followPlainSystem(system: AnySystem, scenario: Scenario, line: (
         machines.get(node)?.step(before, { ...turn, bend: (point) => bent.includes(point) }),
       ),
   };
+}
+
+/** A program has no state to step from. But a run of the plain system is the same up to the first entry that the variant changes. */
+export function firstDifferent(entries: readonly Entry[], plain: readonly Entry[]): Entry | undefined {
+  const inOrder = (list: readonly Entry[]): readonly Entry[] =>
+    list.toSorted((a, b) => a.atUs - b.atUs || a.place - b.place);
+  const textOf = (entry: Entry | undefined): string =>
+    JSON.stringify([entry?.atUs, entry?.who, entry?.parts]);
+  const others = inOrder(plain);
+  return inOrder(entries).find((entry, i) => textOf(entry) !== textOf(others[i]));
+}
+
+export function withoutVariant<Settings>({ variant: _, ...plain }: Scenario<Settings>): Scenario<Settings> {
+  return plain;
 }

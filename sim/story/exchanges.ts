@@ -5,6 +5,7 @@
 
 import type { Moment } from '../trace/subject.js';
 import { stateBefore, type Timeline } from '../trace/timeline.js';
+import { DIVERGES, firstDifferent } from './divergence.js';
 import type { RunFacts } from './facts.js';
 import { faultStory } from './fault-entries.js';
 import { foldHeartbeats } from './heartbeats.js';
@@ -12,13 +13,24 @@ import { trafficOf, type Traffic } from './messages.js';
 import { repeatsIn, shapeOf, withoutRetries } from './repeats.js';
 import { counted, entryAt, FAULT, MAX_STEPS, PIECE, type Entry, type Story } from './rows.js';
 import { transactionStory, type SessionEntry } from './transactions.js';
+import type { WatchedRun } from './watch.js';
 
 const STEPS = { beforeFault: 4, afterFault: 6, atEnd: 24, ofHost: 3 };
 /** The steps around so many of the last rows of faults are told. */
 const FAULT_ROWS = 6;
 
-/** From `fromUs` up to and including `endUs`. */
-export function exchangeStory(timeline: Timeline, facts: RunFacts, fromUs: number, endUs: number): Story {
+/**
+ * From `fromUs` up to and including `endUs`.
+ *
+ * @param plain the run without the variant. With it, the story marks where the two part.
+ */
+export function exchangeStory(
+  timeline: Timeline,
+  facts: RunFacts,
+  fromUs: number,
+  endUs: number,
+  plain?: WatchedRun,
+): Story {
   const all = exchangesOf(timeline, facts).filter(({ atUs }) => atUs >= fromUs && atUs <= endUs);
   const faults = faultStory(timeline, facts, { focusUs: endUs, fromUs, endUs });
   // What goes on for ever in a stall is told once, as what the host keeps repeating.
@@ -51,8 +63,9 @@ export function exchangeStory(timeline: Timeline, facts: RunFacts, fromUs: numbe
       .sort((a, b) => a - b)
       .slice(-FAULT_ROWS),
   );
+  const first = plain && firstDifferent(everyEntry({ timeline, facts }), everyEntry(plain));
   return {
-    entries: [...faults.entries, ...sessions.entries, ...told],
+    entries: withMark([...faults.entries, ...sessions.entries, ...told], first),
     leftOut: [
       ...faults.leftOut,
       ...sessions.leftOut,
@@ -61,6 +74,20 @@ export function exchangeStory(timeline: Timeline, facts: RunFacts, fromUs: numbe
       ...counted(all.length - finite.length, 'step', 'of the kinds that repeat until the end'),
     ],
   };
+}
+
+function everyEntry({ timeline, facts }: WatchedRun): readonly Entry[] {
+  return [...sessionEntries(timeline).map(({ entry }) => entry), ...exchangesOf(timeline, facts)];
+}
+
+/** The marked entry is told even if the story has left it out. */
+function withMark(entries: readonly Entry[], marked: Entry | undefined): readonly Entry[] {
+  if (marked === undefined) return entries;
+  const place = entries.findIndex(
+    ({ step, who, parts }) => step === marked.step && who === marked.who && parts[0] === marked.parts[0],
+  );
+  const entry = { ...(entries[place] ?? marked), mark: DIVERGES };
+  return place < 0 ? [...entries, entry] : entries.with(place, entry);
 }
 
 function sessionEntries({ subject, moments }: Timeline): readonly SessionEntry[] {

@@ -107,8 +107,8 @@ export function bareReport(
   return { seed, property, atMs, detail: lines, size: `not shown, because ${reason}`, ...nothing, verbose };
 }
 
-function storyOf({ timeline, facts }: WatchedRun, untilUs: number): Story {
-  if (timeline.subject.notesOf !== undefined) return exchangeStory(timeline, facts, 0, untilUs);
+function storyOf({ timeline, facts, plain }: WatchedRun, untilUs: number): Story {
+  if (timeline.subject.notesOf !== undefined) return exchangeStory(timeline, facts, 0, untilUs, plain);
   return facts.narration !== undefined && facts.narration.steps.length > 0
     ? narratedStory(timeline, facts, facts.narration)
     : machineStory(timeline, facts);

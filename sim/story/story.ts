@@ -4,6 +4,7 @@
  */
 
 import { lastLine, momentAt, type Timeline } from '../trace/timeline.js';
+import { DIVERGES } from './divergence.js';
 import type { RunFacts } from './facts.js';
 import { faultStory, isCutAt } from './fault-entries.js';
 import { focusOf, type Focus } from './focus.js';
@@ -16,7 +17,6 @@ import { kindOf, weighSteps } from './weights.js';
 /** Of a long run, only so many lines before and after the focus are looked at. */
 const [LINES_BEFORE, LINES_AFTER] = [2_000, 500];
 const [CALM_LINES, CALM_STEPS] = [600, 50];
-const DIVERGES = 'the bug first matters here: the correct code does something else';
 
 export function machineStory(timeline: Timeline, facts: RunFacts): Story {
   if (lastLine(timeline) === 0) return { entries: thrownEntries(timeline, facts), leftOut: [] };

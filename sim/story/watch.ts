@@ -14,13 +14,15 @@ import { createObserver, type TraceWriter } from '../trace/recorder.js';
 import type { Moment, SystemSubject } from '../trace/subject.js';
 import type { Timeline } from '../trace/timeline.js';
 import { isObject } from './changes.js';
-import { followPlainSystem } from './divergence.js';
+import { followPlainSystem, withoutVariant } from './divergence.js';
 import type { TakenStep, InjectedFault, RunFacts } from './facts.js';
 
 export interface WatchedRun {
   /** The scenario in its header lists the faults that step rules drew. */
   readonly timeline: Timeline;
   readonly facts: RunFacts;
+  /** Of programs, with `marksVariant`: the run of the same scenario without its variant. */
+  readonly plain?: WatchedRun;
 }
 
 export interface WatchOptions {
@@ -152,6 +154,8 @@ export function watchRun<Settings, S, M, Q, A, D>(
       history: hooks?.history?.(),
       narration,
     },
+    ...(marksVariant &&
+      subject.notesOf !== undefined && { plain: watchRun(given, withoutVariant(scenario)) }),
   };
 }
 
