@@ -5,12 +5,12 @@ import { fileURLToPath } from 'node:url';
 
 import { StartRefused } from '../support/start-refused.js';
 
-const BUILT_PAGE = fileURLToPath(new URL('./index.html', import.meta.url));
+export const PAGE_FILE: string = fileURLToPath(new URL('./index.html', import.meta.url));
 const SOURCE_TAG = /(<meta name="wavetank-source" content=")"/;
 const REMEDY = 'Run `npm run build`, or install the package again.';
 
 /** @throws StartRefused when the file is missing or is not the page. */
-export function readPage(source: string, file: string = BUILT_PAGE): string {
+export function readPage(source: string, file: string = PAGE_FILE): string {
   let html: string;
   try {
     html = readFileSync(file, 'utf8');

@@ -1,14 +1,18 @@
-/** The gallery as a session sees it: published bugs, each a variant of an example system. The build of the page supplies them. */
+/** The gallery as a session sees it: bugs, each a variant of an example system. The build of the page supplies them. */
 
 import type { Scenario } from '../scenario/scenario.js';
 import { suggest } from '../scenario/shape.js';
+import type { FailureReport } from '../story/report.js';
 import type { AnySystem } from '../system/system.js';
 import type { Opened } from './open-file.js';
 import { requireScenario } from './problems.js';
 import type { BugNotes } from './protocol.js';
 import { simulatedRun } from './simulated-run.js';
 
-export interface GalleryBug {
+export type GalleryBug = RunnableBug | RecordedBug;
+
+/** A bug of a protocol. The page runs it. */
+export interface RunnableBug {
   readonly notes: BugNotes;
   readonly system: AnySystem;
   readonly variant: string;
@@ -16,8 +20,14 @@ export interface GalleryBug {
   readonly scenario: unknown;
 }
 
+/** A bug of a service. The page shows its saved report. */
+export interface RecordedBug {
+  readonly notes: BugNotes;
+  readonly report: FailureReport;
+}
+
 /** @throws Error for an unknown bug, or one without a saved failure. */
-export function openBug(id: string, gallery: readonly GalleryBug[]): Opened {
+export function findBug(id: string, gallery: readonly GalleryBug[]): GalleryBug {
   const bug = gallery.find(({ notes }) => notes.id === id);
   if (bug === undefined)
     throw new Error(
@@ -26,17 +36,24 @@ export function openBug(id: string, gallery: readonly GalleryBug[]): Opened {
         gallery.map(({ notes }) => notes.id),
       )}`,
     );
-  if (bug.scenario === undefined)
+  if (!('report' in bug) && bug.scenario === undefined)
     throw new Error(
       `No failure of ${id} is saved. Run "wavetank gallery ${id} --save", and build the page again.`,
     );
-  const { system } = bug;
+  return bug;
+}
+
+export function openBug(bug: RunnableBug): Opened {
+  const {
+    system,
+    notes: { id },
+  } = bug;
   const scenario: Scenario = requireScenario(bug.scenario, system);
   return { title: `Gallery: ${id}`, run: simulatedRun(system, scenario, true), origin: { system, scenario } };
 }
 
 /** The notes of the bug that a run has; undefined for a run of any other system or variant. */
-export function notesOf({ origin }: Opened, gallery: readonly GalleryBug[]): BugNotes | undefined {
+export function notesOf({ origin }: Opened, gallery: readonly RunnableBug[]): BugNotes | undefined {
   return gallery.find(
     ({ system, variant }) => system === origin?.system && variant === origin.scenario.variant,
   )?.notes;

@@ -7,13 +7,14 @@ import type { AnySystem } from '../system/system.js';
 import { searchProbability, type ProbabilityPoint } from '../why/probability.js';
 import { effectiveUs, type Action } from './actions.js';
 import { act, actionsUpTo, choose, createBranches, fork, replace, type Branches } from './branches.js';
-import { notesOf, openBug, type GalleryBug } from './gallery.js';
+import { findBug, notesOf, openBug, type GalleryBug } from './gallery.js';
 import { openLesson, type OpenLesson } from './lessons/open-lesson.js';
 import { liveSession } from './live-session.js';
 import { openFiles, type Decode } from './open-file.js';
 import { playgroundOf } from './playground.js';
 import { requireScenario } from './problems.js';
 import type { BugNotes, Command, Position } from './protocol.js';
+import { recordedSession } from './recorded-session.js';
 import { placeIn, runFrame } from './run-frame.js';
 import type { Session } from './session.js';
 import { simulatedRun } from './simulated-run.js';
@@ -33,13 +34,18 @@ export function openSession(
 ): Session {
   if (source.type === 'Live') return liveSession();
   if (source.type === 'Files' || source.type === 'Bug') {
+    const bug = source.type === 'Bug' ? findBug(source.id, gallery) : undefined;
+    if (bug !== undefined && 'report' in bug) return recordedSession(bug.notes, bug.report);
+    const runnable = gallery.filter((each) => 'system' in each);
     const systems = [
       ...(own === undefined ? [] : [own]),
       OURS,
-      ...new Set(gallery.map(({ system }) => system)),
+      ...new Set(runnable.map(({ system }) => system)),
     ];
     const opened =
-      source.type === 'Bug' ? openBug(source.id, gallery) : openFiles(source.files, systems, decode);
+      bug === undefined
+        ? openFiles(source.type === 'Files' ? source.files : [], systems, decode)
+        : openBug(bug);
     const branches = createBranches(opened, false);
     const { isOver, failure } = branches.shown.run.record;
     if (actions !== undefined) fork(branches, actions);
@@ -47,7 +53,7 @@ export function openSession(
       branches,
       isOver && failure === undefined ? { atUs: 0 } : {},
       undefined,
-      notesOf(opened, gallery),
+      notesOf(opened, runnable),
     );
   }
   const lesson = source.type === 'Lesson' ? openLesson(source.id, OURS) : undefined;

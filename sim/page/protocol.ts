@@ -206,12 +206,16 @@ export interface LessonFrame {
 }
 
 export interface BugNotes {
-  /** The protocol and the variant, such as `raft/duplicate-votes`. */
+  /** The folder and the variant, such as `raft/duplicate-votes`. */
   readonly id: string;
   readonly about: string;
   readonly explanation: string;
-  /** Where the bug was published. */
-  readonly source: string;
+  /** Of a protocol: where the bug was published. */
+  readonly source?: string;
+  /** Of a service: what the correct code does. */
+  readonly fix?: string;
+  /** What a search needs besides Node. */
+  readonly needs?: string;
   readonly excerpts: readonly Excerpt[];
 }
 

@@ -90,6 +90,37 @@ it('a row selects its step, and the run passes without the marked step, also fro
   expect(await page.locator('.verdict').innerText()).toContain('Verdict: valid');
 });
 
+it.each([1_280, 390])(
+  'a service opens from the disk with its story, cause and fix, %i wide',
+  async (width) => {
+    await page.setViewportSize({ width, height: 720 });
+    onTestFinished(() => page.setViewportSize({ width: 1_280, height: 1_000 }));
+    await visit(page, `${PAGE_URL}#lesson=election`);
+
+    await chooseBug('services/lost-update');
+    await click(page, 'Go to the marked step');
+
+    expect(await panel(page, 'Violated: never a lost update').count()).toBe(1);
+    expect(await page.locator('.story [aria-current]').first().innerText()).toContain('select balance');
+    expect(await panel(page, 'Bug').innerText()).toMatch(
+      /Both read.*Fix\. Read with "for update".*needs Linux, Postgres/s,
+    );
+    expect(await panel(page, 'Bug').locator('mark').innerText()).toContain("bug === 'lost-update'");
+    expect(await panel(page, 'Cluster').count()).toBe(0);
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
+  },
+);
+
+it('the command finds the bug of a service, and serves its recording', async () => {
+  const { said, url } = await served('gallery', 'services/keep-alive-race', '--jobs', '1');
+
+  await visit(page, url);
+
+  expect(said).toContain(`recorded   ${PAGE_URL}#bug=services/keep-alive-race`);
+  expect(said).toMatch(/^broken +no request fails.*\^ the bug first matters here.*^fix /ms);
+  expect(await panel(page, 'Violated: no request fails').count()).toBe(1);
+});
+
 it('a link that adds a fault to a schedule is refused', async () => {
   await visit(page, `${PAGE_URL}#bug=raft/duplicate-votes&actions=[{"type":"Crash","atUs":0,"node":1}]`);
 

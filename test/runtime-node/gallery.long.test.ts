@@ -6,6 +6,7 @@ import type * as Catalog from '../../runtime-node/gallery/catalog.js';
 import { excerptsOf } from '../../runtime-node/gallery/excerpts.js';
 import { runSystem, type AnySystem, type Scenario } from '../../sim/index.js';
 import { reportFailure } from '../../sim/story/report.js';
+import { describeServices, SWEEPS } from './gallery-services.js';
 import { temporaryFolder } from './support/temporary-folder.js';
 
 const DIST = new URL('../../dist/', import.meta.url);
@@ -22,21 +23,32 @@ async function gallery(...args: string[]): Promise<{ code: unknown; text: string
   );
 }
 
-describe.each(catalog)('$notes.id', ({ notes, variant, scenarioFile }) => {
-  it('has code to show, and a saved scenario that fails only with the bug (`wavetank gallery --save` rewrites it)', async () => {
-    const { system } = (await built(`examples/gallery/${notes.id.split('/')[0]}/system.js`)) as {
-      system: AnySystem;
-    };
-    const { variant: saved, ...scenario } = JSON.parse(readFileSync(scenarioFile, 'utf8')) as Scenario;
+describeServices('Node');
 
-    expect(notes.excerpts).not.toEqual([]);
-    expect(saved).toBe(variant);
-    expect(runSystem(system, { ...scenario, variant }).verdict).toBe('invalid');
-    expect(runSystem(system, scenario).failure).toBeUndefined();
-    expect(scenario.schedule).toBeDefined();
-    const { rows = [] } = reportFailure(system, { ...scenario, variant }, { marksVariant: true }) ?? {};
-    expect(rows.filter(({ mark }) => mark?.includes('first matters'))).toHaveLength(1);
-  });
+describe.each(catalog.filter(({ reportFile }) => reportFile === undefined))(
+  '$notes.id',
+  ({ notes, variant, scenarioFile }) => {
+    it('has code to show, and a saved scenario that fails only with the bug (`wavetank gallery --save` rewrites it)', async () => {
+      const { system } = (await built(`examples/gallery/${notes.id.split('/')[0]}/system.js`)) as {
+        system: AnySystem;
+      };
+      const { variant: saved, ...scenario } = JSON.parse(readFileSync(scenarioFile, 'utf8')) as Scenario;
+
+      expect(notes.excerpts).not.toEqual([]);
+      expect(saved).toBe(variant);
+      expect(runSystem(system, { ...scenario, variant }).verdict).toBe('invalid');
+      expect(runSystem(system, scenario).failure).toBeUndefined();
+      expect(scenario.schedule).toBeDefined();
+      const { rows = [] } = reportFailure(system, { ...scenario, variant }, { marksVariant: true }) ?? {};
+      expect(rows.filter(({ mark }) => mark?.includes('first matters'))).toHaveLength(1);
+    });
+  },
+);
+
+it('every service has a test', () => {
+  const services = catalog.filter(({ reportFile }) => reportFile !== undefined);
+
+  expect(services.map(({ variant }) => variant)).toEqual(Object.keys(SWEEPS));
 });
 
 it('an excerpt is the paragraph that tests for the variant, with the numbers of its lines', () => {
@@ -57,7 +69,7 @@ it('an excerpt is the paragraph that tests for the variant, with the numbers of 
 });
 
 it('the command lists all bugs, and refuses an unknown one', async () => {
-  expect((await gallery()).text.match(/^\S+\/\S+/gm)).toHaveLength(13);
+  expect((await gallery()).text.match(/^\S+\/\S+/gm)).toHaveLength(20);
   expect(await gallery('raft/duplicate-vote')).toEqual({
     code: 2,
     text: expect.stringContaining('raft/duplicate-votes'),

@@ -1,11 +1,15 @@
-/** `wavetank gallery`: finds a published bug with an ordinary sweep, and shows it with its code. */
+/** `wavetank gallery`: finds a known bug with an ordinary sweep, and shows it with its code. */
 
-import { copyFileSync, mkdirSync } from 'node:fs';
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { Command, Option } from 'commander';
 import { suggest } from '../../../sim/scenario/shape.js';
 import type { BugNotes } from '../../../sim/page/protocol.js';
 import { readCatalog, type ListedBug } from '../../gallery/catalog.js';
+import { recordFailure } from '../../gallery/recording.js';
+import { PAGE_FILE } from '../../page/page-file.js';
+import { loadSystem } from '../../sweep/load-system.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { quoted } from '../../support/quoted.js';
 import { refuseArguments } from '../shared/refuse.js';
@@ -30,7 +34,7 @@ interface GalleryFlags extends JsonFlag {
 
 export function galleryCommand(): Command {
   return new Command('gallery')
-    .description('list published bugs of Raft, Kafka and Redlock, or find one and show it in the page')
+    .description('list known bugs of services, Raft, Kafka and Redlock, or find one and show it in the page')
     .argument('[bug]', 'such as raft/duplicate-votes')
     .option('--seeds <count>', 'give up after this many seeds', wholeNumber('--seeds', 1), 10_000)
     .option('--from <number>', 'the first seed', wholeNumber('--from', 0), 1)
@@ -58,6 +62,7 @@ Exit codes: 0 listed or found, 2 bad arguments, 3 no seed failed.
 
 Examples:
   wavetank gallery
+  wavetank gallery services/torn-file
   wavetank gallery raft/duplicate-votes`,
     )
     .action(gallery);
@@ -75,6 +80,7 @@ async function gallery(id: string | undefined, flags: GalleryFlags, command: Com
     refuseArguments(command, `the gallery has no bug "${id}". ${suggest(id ?? '', ids)}`);
   }
   for (const bug of chosen) {
+    if (bug.reportFile !== undefined && flags.json !== true) print(pointToRecording(bug.notes));
     const { name, hasFailed } = await find(bug, flags, command);
     if (flags.json === true) return void (process.exitCode = hasFailed ? 0 : NOT_FOUND);
     if (name === undefined) {
@@ -84,19 +90,36 @@ async function gallery(id: string | undefined, flags: GalleryFlags, command: Com
     }
     print(['', ...describeBug(bug.notes), '']);
     if (flags.save === true) {
-      mkdirSync(dirname(bug.scenarioFile), { recursive: true });
-      copyFileSync(`${name}.json`, bug.scenarioFile);
+      await save(bug, `${name}.json`);
       print([`saved      ${bug.scenarioFile}; \`npm run build\` puts it into the page`]);
     } else if (flags.page) {
-      // The page has the code of the gallery, so it needs no system from here.
+      // The page has the code of the protocols, and the recorded failures of the services.
       await servePage(
         readViewFiles([`${name}.jsonl`], (note) => print([note])),
         undefined,
         flags.port,
         command,
+        bug.reportFile === undefined ? '' : `#bug=${bug.notes.id}`,
       );
     }
   }
+}
+
+/** The search can lack a program, so this comes before it. */
+function pointToRecording({ id, needs }: BugNotes): readonly string[] {
+  return [
+    `recorded   ${pathToFileURL(PAGE_FILE).href}#bug=${id}`,
+    ...(needs === undefined ? [] : [`           That link needs only a browser. The search needs ${needs}.`]),
+  ];
+}
+
+async function save(bug: ListedBug, found: string): Promise<void> {
+  const { systemFile, scenarioFile, reportFile } = bug;
+  mkdirSync(dirname(scenarioFile), { recursive: true });
+  copyFileSync(found, scenarioFile);
+  if (reportFile === undefined) return;
+  const report = await recordFailure(await loadSystem(systemFile), bug);
+  writeFileSync(reportFile, `${JSON.stringify(report, null, 2)}\n`);
 }
 
 /** Does what `wavetank sim` does. Gives the name of the shrunk failure's files, without an ending. */
@@ -140,10 +163,11 @@ function listOf(catalog: readonly ListedBug[]): readonly string[] {
   ];
 }
 
-function describeBug({ about, explanation, source, excerpts }: BugNotes): readonly string[] {
+function describeBug({ about, explanation, source, fix, excerpts }: BugNotes): readonly string[] {
   return [
     `bug        ${about}. ${explanation}`,
-    `published  ${source}`,
+    ...(fix === undefined ? [] : [`fix        ${fix}`]),
+    ...(source === undefined ? [] : [`published  ${source}`]),
     ...excerpts.flatMap(({ file, firstLine, lines }) => [
       `code       ${file}`,
       ...lines.map(

@@ -73,12 +73,13 @@ export async function servePage(
   system: AnySystem | undefined,
   wantedPort: number | undefined,
   command: Command,
+  fragment: string = '',
 ): Promise<void> {
   try {
     const address = { host: '127.0.0.1', port: wantedPort ?? 0 };
     const { host, port } = await listen(createViewServer(files, system), address, 'the page', '--port');
     stopOnSignals(() => Promise.resolve());
-    process.stdout.write(`Open http://${host}:${port}/ in a browser. Ctrl-C stops the server.\n`);
+    process.stdout.write(`Open http://${host}:${port}/${fragment} in a browser. Ctrl-C stops the server.\n`);
   } catch (error) {
     refuseArguments(command, reasonOf(error));
   }

@@ -41,10 +41,7 @@ export function App(player: Player): VNode {
 }
 
 function Panels({ frame, view }: { readonly frame: Frame; readonly view: View }): VNode {
-  const { run, live, cluster, groups, group, notes } = frame;
-  const isScheduled = run?.controls?.schedule !== undefined;
-  const controls = isScheduled ? undefined : run?.controls;
-  const selected = cluster.nodes.find(({ node }) => node === view.node);
+  const { run, bug, cluster, notes } = frame;
   return (
     <>
       {run?.lesson && <LessonPanel lesson={run.lesson} />}
@@ -56,53 +53,64 @@ function Panels({ frame, view }: { readonly frame: Frame; readonly view: View })
       {run?.failure ? (
         <FailurePanels frame={frame} run={run} failure={run.failure} />
       ) : (
-        frame.bug && <BugPanel bug={frame.bug} />
+        bug && <BugPanel bug={bug} />
       )}
       {notes.map((note) => (
         <p class="faint note">{note}</p>
       ))}
-      <div class="columns">
-        <div class="stack">
-          <Panel title="Cluster">
-            {groups.length > 1 && (
-              <Choice
-                label="Group"
-                value={group}
-                options={groups}
-                onChoice={(value) => look({ group: Number(value) })}
-              />
-            )}
-            <Cluster picture={cluster} selected={view.node} controls={controls} />
-          </Panel>
-          {run?.comparison && <ComparisonPanel comparison={run.comparison} node={view.node} />}
-          {live?.workflowTypes?.[0] !== undefined && <RunPanel types={live.workflowTypes} />}
-          {live?.entityTypes?.[0] !== undefined && <EntityPanel live={live} />}
-          {live && <PartitionsPanel live={live} />}
-          {live && <PlacementPanels live={live} />}
-          {run && <SpaceTime run={run} n={frame.n} nodes={cluster.nodes.map(({ node }) => node)} />}
-          {run?.step && <StepPanel step={run.step} n={frame.n} />}
-        </div>
-        <div class="stack">
-          {controls && selected && (
-            <Panel title={`Node ${view.node}`} kind="controls">
-              <FaultControls controls={controls} selected={selected} cluster={cluster} />
-              <RequestControls controls={controls} node={view.node} />
-            </Panel>
-          )}
-          {isScheduled && (
-            <Panel title="Change the run" kind="controls">
-              <p class="faint">
-                This run is a fixed list of steps, so it takes no new faults or requests. Select a step and
-                leave it out, or open the run that was not shrunk.
-              </p>
-            </Panel>
-          )}
-          {live && <LoadPanels live={live} />}
-          {run && <FlightsPanel flights={cluster.flights} canLose={controls !== undefined} />}
-          {run && <CallsPanel calls={run.calls} />}
-          {run && <StatePanel state={run.state} view={view} />}
-        </div>
-      </div>
+      {(bug === undefined || cluster.nodes.length > 0) && <Columns frame={frame} view={view} />}
     </>
+  );
+}
+
+/** A recorded failure of the gallery has no nodes to show here. */
+function Columns({ frame, view }: { readonly frame: Frame; readonly view: View }): VNode {
+  const { run, live, cluster, groups, group } = frame;
+  const isScheduled = run?.controls?.schedule !== undefined;
+  const controls = isScheduled ? undefined : run?.controls;
+  const selected = cluster.nodes.find(({ node }) => node === view.node);
+  return (
+    <div class="columns">
+      <div class="stack">
+        <Panel title="Cluster">
+          {groups.length > 1 && (
+            <Choice
+              label="Group"
+              value={group}
+              options={groups}
+              onChoice={(value) => look({ group: Number(value) })}
+            />
+          )}
+          <Cluster picture={cluster} selected={view.node} controls={controls} />
+        </Panel>
+        {run?.comparison && <ComparisonPanel comparison={run.comparison} node={view.node} />}
+        {live?.workflowTypes?.[0] !== undefined && <RunPanel types={live.workflowTypes} />}
+        {live?.entityTypes?.[0] !== undefined && <EntityPanel live={live} />}
+        {live && <PartitionsPanel live={live} />}
+        {live && <PlacementPanels live={live} />}
+        {run && <SpaceTime run={run} n={frame.n} nodes={cluster.nodes.map(({ node }) => node)} />}
+        {run?.step && <StepPanel step={run.step} n={frame.n} />}
+      </div>
+      <div class="stack">
+        {controls && selected && (
+          <Panel title={`Node ${view.node}`} kind="controls">
+            <FaultControls controls={controls} selected={selected} cluster={cluster} />
+            <RequestControls controls={controls} node={view.node} />
+          </Panel>
+        )}
+        {isScheduled && (
+          <Panel title="Change the run" kind="controls">
+            <p class="faint">
+              This run is a fixed list of steps, so it takes no new faults or requests. Select a step and
+              leave it out, or open the run that was not shrunk.
+            </p>
+          </Panel>
+        )}
+        {live && <LoadPanels live={live} />}
+        {run && <FlightsPanel flights={cluster.flights} canLose={controls !== undefined} />}
+        {run && <CallsPanel calls={run.calls} />}
+        {run && <StatePanel state={run.state} view={view} />}
+      </div>
+    </div>
   );
 }

@@ -1,11 +1,11 @@
-/** A bug of the gallery: what goes wrong, where it was published, and its code. */
+/** A bug of the gallery: what goes wrong, its code, and its fix or where it was published. */
 
 import type { VNode } from 'preact';
 import type { BugNotes, Excerpt } from '../../../sim/page/protocol.js';
 import { goTo, player, togglePlay } from './player.js';
 
 export function BugPanel({
-  bug: { id, about, explanation, source, excerpts },
+  bug: { id, about, explanation, source, fix, needs, excerpts },
 }: {
   readonly bug: BugNotes;
 }): VNode {
@@ -17,12 +17,18 @@ export function BugPanel({
     <section class="panel bug" aria-label="Bug">
       <h2>{about}</h2>
       <p>{explanation}</p>
+      {fix !== undefined && (
+        <p>
+          <b>Fix.</b> {fix}
+        </p>
+      )}
       {excerpts.map((excerpt) => (
         <Code excerpt={excerpt} />
       ))}
-      <p class="faint">Published in: {source}.</p>
+      {source !== undefined && <p class="faint">Published in: {source}.</p>}
       <p class="faint">
         The simulator found this run and shrank it. To search yourself: <code>npx wavetank gallery {id}</code>
+        {needs !== undefined && `. That needs ${needs}.`}
       </p>
       <button onClick={watch}>Watch from the start</button>
     </section>

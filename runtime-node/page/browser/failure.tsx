@@ -57,6 +57,7 @@ function StoryPanel({ frame, run: { report, probability, controls }, failure }: 
       ? []
       : [report.size, ...report.conditions, ...report.leftOut.map((text) => `left out: ${text}`)]),
   ];
+  const session = report?.rows.find(({ who, parts }) => /#\d+$/.test(who) && parts[0]?.startsWith('| '))?.who;
   const marked = report?.rows.find(({ mark }) => mark !== undefined)?.step;
   return (
     <Panel title={`Violated: ${property.slice(0, MAX_CHARACTERS)}`} kind="failure">
@@ -66,6 +67,12 @@ function StoryPanel({ frame, run: { report, probability, controls }, failure }: 
         </Scrolls>
       )}
       <div class="faint">{facts.join(' · ')}</div>
+      {session !== undefined && (
+        <div class="faint">
+          {session} is a session of the database. A | marks a statement inside a transaction, and =&gt; its
+          result.
+        </div>
+      )}
       {report && <Story key={frame.title} rows={report.rows} n={frame.n} />}
       <div class="row">
         {marked !== undefined && <button onClick={() => goTo({ n: marked })}>Go to the marked step</button>}

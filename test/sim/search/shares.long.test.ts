@@ -32,9 +32,9 @@ it.each(PLANTED_BUGS)('$name keeps two thirds of its failing seeds', async (bug)
   expect(length).toBeGreaterThanOrEqual(Math.max(1, (2 * Number(failing)) / 3));
 });
 
-it('every bug of the gallery and every template is measured', async () => {
+it("every bug of the gallery's protocols and every template is measured", async () => {
   const shipped = [
-    ...(await readCatalog()).map(({ notes }) => notes.id),
+    ...(await readCatalog()).flatMap(({ notes, reportFile }) => (reportFile === undefined ? notes.id : [])),
     ...Object.keys(EXAMPLES),
     PROGRAMS_EXAMPLE,
   ];

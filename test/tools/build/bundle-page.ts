@@ -12,21 +12,22 @@ const libraries = new Set<string>();
 
 const catalog = await readCatalog();
 
-/** Makes the module `wavetank:gallery`, which has the systems, notes and saved failures of all bugs. */
+/** Makes the module `wavetank:gallery`, which has the notes and saved failures of all bugs, and the systems of the protocols. */
 const gallery: Plugin = {
   name: 'gallery',
   resolveId: (id) => (id === 'wavetank:gallery' ? '\0gallery' : null),
   load(id) {
     if (id !== '\0gallery') return null;
-    const imports = catalog.map(
-      ({ systemFile }, i) => `import { system as system${i} } from ${JSON.stringify(systemFile)};`,
+    const read = (file: string): unknown =>
+      existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : undefined;
+    const imports = catalog.flatMap(({ systemFile, reportFile }, i) =>
+      reportFile === undefined ? `import { system as system${i} } from ${JSON.stringify(systemFile)};` : [],
     );
-    const bugs = catalog.map(({ notes, variant, scenarioFile }, i) => {
-      const scenario: unknown = existsSync(scenarioFile)
-        ? JSON.parse(readFileSync(scenarioFile, 'utf8'))
-        : undefined;
-      return `{ system: system${i}, ...${JSON.stringify({ notes, variant, scenario })} }`;
-    });
+    const bugs = catalog.map(({ notes, variant, scenarioFile, reportFile }, i) =>
+      reportFile === undefined
+        ? `{ system: system${i}, ...${JSON.stringify({ notes, variant, scenario: read(scenarioFile) })} }`
+        : JSON.stringify({ notes, report: read(reportFile) }),
+    );
     return `${imports.join('\n')}\nexport const GALLERY = [${bugs.join(',\n')}];`;
   },
 };

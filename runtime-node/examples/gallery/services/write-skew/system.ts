@@ -1,0 +1,30 @@
+/** At least one doctor must be on call. */
+
+import fc from 'fast-check';
+import { defineProcesses, httpClients, postgres, program } from 'wavetank/processes';
+
+const body = { doctor: fc.constantFrom('alice', 'bob') };
+
+export const system = defineProcesses({
+  name: 'gallery-write-skew',
+  processes: {
+    db: await postgres({
+      schema: `create table doctors (name text primary key, on_call bool);
+        insert into doctors values ('alice', true), ('bob', true);`,
+      // This bug needs no fault.
+      faults: [],
+      never: {
+        'nobody on call': 'select * from doctors where not exists (select from doctors where on_call)',
+      },
+    }),
+    server: await program(new URL('./server.ts', import.meta.url), { faults: [] }),
+    clients: httpClients({
+      url: 'http://server',
+      requests: {
+        leave: { method: 'POST', path: '/leave', body },
+        join: { method: 'POST', path: '/join', body },
+      },
+    }),
+  },
+  variants: { 'write-skew': { about: 'checks the rule in a snapshot', env: { BUG: 'write-skew' } } },
+});
