@@ -601,14 +601,13 @@ export {
   /** @deprecated */ type HoldEntry,
 } from './partition/mvcc/retention.js';
 export { /** @deprecated */ type Floor } from './operations/entries.js';
+export { /** @deprecated */ executeRead, /** @deprecated */ answerRead } from './partition/execute.js';
 export {
   /** @deprecated */ type PartitionState,
   /** @deprecated */ EMPTY_PARTITION,
   /** @deprecated */ type Applied,
   /** @deprecated */ applyNothing,
   /** @deprecated */ applyCommand,
-  /** @deprecated */ executeRead,
-  /** @deprecated */ answerRead,
 } from './partition/partition.js';
 export {
   /** @deprecated */ isFrozen,

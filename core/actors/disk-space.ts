@@ -5,7 +5,7 @@
  * transactions, changes of members, and checkpoints, after which the log is cut. A follower accepts what its leader sends.
  */
 
-import { KeyValueCode, type Operation, type Outcome } from '../operations/command.js';
+import { KeyValueCode, type Operation, type Outcome, type Work } from '../operations/command.js';
 import { RETENTION_POLICIES_KEY } from '../operations/hold-command.js';
 
 export function addsData(operation: Operation): boolean {
@@ -27,6 +27,6 @@ export function addsData(operation: Operation): boolean {
 }
 
 /** Whether a leader may have refused the operation for want of space. */
-export function isRefusalByDisk(operation: Operation, { code }: Outcome): boolean {
-  return addsData(operation) && code === KeyValueCode.errored;
+export function isRefusalByDisk(operation: Work, { code }: Outcome): boolean {
+  return operation.type !== 'Batch' && addsData(operation) && code === KeyValueCode.errored;
 }

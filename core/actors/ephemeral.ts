@@ -8,9 +8,11 @@
 
 import { logIndex, monotonicMs } from '../machine/units.js';
 import { isAhead } from '../partition/transactions/blocking.js';
-import type { Expiry, Operation, RequestId } from '../operations/command.js';
+import type { Command, Operation, RequestId } from '../operations/command.js';
+import { entryOf } from '../operations/stored-forms.js';
 import type { Answer } from '../partition/contents.js';
-import { answerRead, applyCommand } from '../partition/partition.js';
+import { answerRead } from '../partition/execute.js';
+import { applyEntry } from '../partition/partition.js';
 import { newTimestamp } from './outbox.js';
 import type { Turn } from './turn.js';
 import { ephemeralExpiriesFor, leasesAfter } from './expiry.js';
@@ -29,7 +31,7 @@ export function executeEphemeral(
   if (lapsed === undefined && isRead(operation) && !isAhead(state.ephemeral.state, operation)) {
     return answerRead(state.ephemeral.state, operation);
   }
-  return changeEphemeral(turn, own, requestId, operation, lapsed);
+  return changeEphemeral(turn, own, requestId, lapsed === undefined ? { operation } : { operation, lapsed });
 }
 
 /** Executes an operation that ends something, or writes. */
@@ -37,21 +39,19 @@ export function changeEphemeral(
   turn: Turn,
   own: LeaderActor,
   requestId: RequestId,
-  operation: Operation,
-  lapsed: readonly Expiry[] | undefined,
+  asked: Pick<Command, 'operation' | 'lapsed'>,
 ): Answer {
   const known = presentState(own);
   const { state, leases, bytes = 0, checkAt } = known.ephemeral;
   const soon = monotonicMs(turn.now.monotonic + EPHEMERAL_CHECK_MS);
-  const plain = { requestId, basis: state.applied, stampedAt: newTimestamp(turn), operation };
-  const command = lapsed === undefined ? plain : { ...plain, lapsed };
+  const entry = entryOf({ requestId, basis: state.applied, stampedAt: newTimestamp(turn), ...asked });
   const index = logIndex(state.applied + 1);
-  const applied = applyCommand(state, index, command, turn.options.retryWindow);
+  const applied = applyEntry(state, index, entry, turn.options.retryWindow);
   own.state = withSweepTime(turn, {
     ...known,
     ephemeral: {
       state: applied.state,
-      leases: leasesAfter(turn, leases, state, applied.state, index, command),
+      leases: leasesAfter(turn, leases, state, applied.state, index, entry),
       bytes,
       checkAt: checkAt !== undefined && checkAt < soon ? checkAt : soon,
     },

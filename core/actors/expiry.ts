@@ -26,23 +26,31 @@ import { assert } from '../machine/assert.js';
 import { endOfInherited, leadOf } from '../leases/timing.js';
 import { isEnabled } from '../versions/cluster-version.js';
 import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
-import type { Command, Expiry, Operation } from '../operations/command.js';
+import type { Expiry, Operation, Work } from '../operations/command.js';
 import type { Contents } from '../partition/contents.js';
 import { holdIdOf } from '../partition/mvcc/holds.js';
 import { expiriesIn, type HasEnded } from '../partition/expired.js';
-import type { GroupView, Turn } from './turn.js';
+import { send, type GroupView, type Turn } from './turn.js';
 import { writtenBy } from './written-keys.js';
-import type { LeaderState } from './leader-state.js';
+import { leadingState, type LeaderActor, type LeaderState } from './leader-state.js';
+import type { Execution } from '../messages/execution.js';
 import { purgedBy } from '../partition/ranges/purge.js';
 import { isKeyWrite } from '../operations/operation-table.js';
-import { isJoined } from '../operations/joined-writes.js';
+import { namedIn, type LogEntry } from '../operations/log-entry.js';
+
+/** Has consensus propose a write, with what has expired of all that it looks at. */
+export function proposeWithExpiries(turn: Turn, own: LeaderActor, execution: Execution<Work>): void {
+  const state = leadingState(own);
+  const lapsed = state && expiriesFor(turn, state, own.group, execution.operation);
+  send(turn, { to: 'consensus', type: 'Propose', execution, lapsed });
+}
 
 /** What has expired of all that a persistent operation looks at; undefined for nothing. */
 export function expiriesFor(
   turn: Turn,
   { leases, unseen }: LeaderState,
   group: GroupView,
-  operation: Operation,
+  operation: Work,
 ): readonly Expiry[] | undefined {
   const now = turn.now.monotonic;
   if (unseen === undefined && !isAnyOver(leases, now)) return undefined;
@@ -74,7 +82,7 @@ export function ephemeralExpiriesFor(
 function endedIn(
   turn: Turn,
   contents: Contents,
-  operation: Operation,
+  operation: Work,
   endOf: (...lease: Parameters<HasEnded>) => MonotonicMs | undefined,
 ): readonly Expiry[] | undefined {
   const ended: ArmedLease[] = [];
@@ -97,15 +105,16 @@ export function expiryOfLease(turn: Turn, { space, name, armedAt, endsAt }: Arme
     : { space, name, armedAt };
 }
 
-/** The leases after a command was applied, at `index`, to what was `before` and is now `contents`. */
+/** The leases after an entry was applied, at `index`, to what was `before` and is now `contents`. */
 export function leasesAfter(
   turn: Turn,
   leases: Leases,
   before: Contents,
   contents: Contents,
   index: LogIndex,
-  { operation, lapsed }: Command,
+  entry: LogEntry,
 ): Leases {
+  const { lapsed } = entry;
   let next = leases;
   if (lapsed !== undefined) {
     const retryAt = monotonicMs(turn.now.monotonic + turn.options.expirySweepMs);
@@ -117,10 +126,8 @@ export function leasesAfter(
           : noted(turn, next, contents, space, name, index);
     }
   }
-  if (!isJoined(operation)) return leasesAfterWrite(turn, next, before, contents, index, operation);
-  for (const write of operation.joined)
-    if (write.operation !== undefined)
-      next = leasesAfterWrite(turn, next, before, contents, index, write.operation);
+  for (const { operation } of namedIn(entry))
+    if (operation !== undefined) next = leasesAfterWrite(turn, next, before, contents, index, operation);
   return next;
 }
 

@@ -1,25 +1,30 @@
 /** What kind of operation it is, as far as that decides which actor executes it and how. */
 
 import type { LeaseOwner } from '../messages/to-consensus.js';
-import type { Operation, SpecialReadMode } from '../operations/command.js';
+import type { Named, Operation, SpecialReadMode, Work } from '../operations/command.js';
 import type { TransactionLockOperation, TransactionWrite } from '../operations/transaction-command.js';
 import { OPERATIONS } from '../operations/operation-table.js';
-import { isJoined } from '../operations/joined-writes.js';
 
 /** The actor that executes an operation on the leader. Reservations go to the sequences actor instead. */
-export function actorFor(operation: Operation): LeaseOwner {
-  const first = isJoined(operation)
-    ? operation.joined.find((write) => write.operation)?.operation
-    : operation;
-  return first !== undefined && 'resource' in first ? 'locks' : 'key-values';
+export function actorFor(operation: Operation | undefined): LeaseOwner {
+  return operation !== undefined && 'resource' in operation ? 'locks' : 'key-values';
+}
+
+/** The same for several, which are all about locks, or none is. */
+export function actorForAll(named: readonly Named[]): LeaseOwner {
+  return actorFor(named.find(isKept)?.operation);
+}
+
+function isKept({ operation }: Named): boolean {
+  return operation !== undefined;
 }
 
 /** Only the leader has ephemeral keys and locks. */
-export function isEphemeral(operation: Operation): boolean {
+export function isEphemeral(operation: Work): boolean {
   return 'ephemeral' in operation && operation.ephemeral === true;
 }
 
-export function isTransactionLocking(operation: Operation): operation is TransactionLockOperation {
+export function isTransactionLocking(operation: Work): operation is TransactionLockOperation {
   return operation.type === 'AcquireTransactionLocks' || operation.type === 'ReleaseTransactionLocks';
 }
 
@@ -29,12 +34,12 @@ export function isTransactionWrite(operation: Operation): operation is Transacti
 }
 
 /** How a read is to be confirmed; undefined for the usual way, and for what is no read. */
-export function modeOf(operation: Operation): SpecialReadMode | undefined {
+export function modeOf(operation: Work): SpecialReadMode | undefined {
   if (!('mode' in operation)) return undefined;
   return operation.mode !== 'lease' && isEphemeral(operation) ? undefined : operation.mode;
 }
 
 /** Releases all locks of a transaction that has ended. No client repeats it, so the gateway tries until its deadline. */
-export function isLastRelease(operation: Operation): boolean {
+export function isLastRelease(operation: Work): boolean {
   return operation.type === 'ReleaseTransactionLocks' && operation.needs === undefined;
 }

@@ -11,7 +11,8 @@ import {
   versionInUse,
   type Feature,
 } from '../versions/cluster-version.js';
-import type { ClientCall, Command, Operation } from '../operations/command.js';
+import type { ClientCall, Operation } from '../operations/command.js';
+import type { LogEntry } from '../operations/log-entry.js';
 import { RETENTION_POLICIES_KEY } from '../operations/hold-command.js';
 import type { StartTransaction } from '../transactions/calls.js';
 import type { SessionCall } from '../transactions/session-state.js';
@@ -38,8 +39,8 @@ export function firstVersionOptions(options: FullNodeOptions): FullNodeOptions {
   };
 }
 
-/** Whether the first release may have applied this command on some replica. Then every replica applies it in that way, also later. */
-export function isOfPreviousRelease({ published }: Turn, { isUpgraded }: Command): boolean {
+/** Whether the first release may have applied this entry on some replica. Then every replica applies it in that way, also later. */
+export function isOfPreviousRelease({ published }: Turn, { isUpgraded }: LogEntry): boolean {
   return beganAtFirstVersion(published.membership.state) && isUpgraded !== true;
 }
 

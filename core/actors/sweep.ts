@@ -21,8 +21,10 @@ import {
 import { endOfInherited, leadOf } from '../leases/timing.js';
 import { present } from '../machine/assert.js';
 import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
-import type { Addition, LeaseOwner } from '../messages/to-consensus.js';
-import { OWN_REQUEST_ID_PREFIX, type Expiry, type Operation, type RequestId } from '../operations/command.js';
+import type { LeaseOwner } from '../messages/to-consensus.js';
+import { OWN_REQUEST_ID_PREFIX, type Expiry, type RequestId } from '../operations/command.js';
+import type { Upkeep } from '../operations/log-entry.js';
+import { storedUpkeep } from '../operations/stored-forms.js';
 import { mayExpire } from '../partition/expired.js';
 import { liveHolds } from '../partition/mvcc/holds.js';
 import { send, type Turn } from './turn.js';
@@ -98,15 +100,13 @@ function hasDue({ leases, ephemeral }: LeaderState, now: MonotonicMs): boolean {
 export function sweepProposed(
   turn: Turn,
   own: LeaderActor,
-  { addition, index }: { readonly addition: Addition; readonly index: LogIndex | undefined },
+  { lapsed }: Extract<Upkeep, { readonly type: 'Sweep' }>,
+  index: LogIndex | undefined,
 ): void {
   const state = leadingState(own);
   if (state === undefined || index !== undefined) return;
   const retryAt = monotonicMs(turn.now.monotonic + turn.options.heartbeatIntervalMs);
-  const leases = (addition.lapsed ?? []).reduce(
-    (all, expiry) => withRetry(all, expiry, retryAt),
-    state.leases,
-  );
+  const leases = lapsed.reduce((all, expiry) => withRetry(all, expiry, retryAt), state.leases);
   own.state = withSweepTime(turn, { ...state, leases });
 }
 
@@ -122,39 +122,18 @@ function sweepPersistent(turn: Turn, own: LeaderActor, actor: LeaseOwner): void 
     else leases = withRetry(leases, lease, monotonicMs(now + turn.options.expirySweepMs));
   }
   own.state = { ...state, leases };
-  const [first] = lapsed;
-  if (first === undefined) return;
-  send(turn, {
-    to: 'consensus',
-    type: 'ProposeOwn',
-    from: actor,
-    group: raft.group,
-    purpose: 'sweep',
-    operation: harmlessRead(first),
-    addition: { lapsed },
-  });
+  if (lapsed.length === 0) return;
+  const upkeep = { type: 'Sweep', lapsed } as const;
+  send(turn, { to: 'consensus', type: 'ProposeOwn', from: actor, group: raft.group, upkeep });
 }
 
 /** Only this leader knows the ephemeral part, so nobody has to agree. */
 function sweepEphemeral(turn: Turn, own: LeaderActor): void {
   const { state, leases } = presentState(own).ephemeral;
   const lapsed = endedLeases(leases, turn.now.monotonic).map((lease) => expiryOfLease(turn, lease));
-  const [first] = lapsed;
-  if (first === undefined) return;
+  if (lapsed.length === 0) return;
   const requestId = `${OWN_REQUEST_ID_PREFIX}sweep-${state.applied}` as RequestId;
-  changeEphemeral(turn, own, requestId, harmlessRead(first), lapsed);
-}
-
-/** Every command has an operation; the result of this one goes to nobody. */
-function harmlessRead({ space, name }: Expiry): Operation {
-  switch (space) {
-    case 'key':
-      return { type: 'Exists', key: name };
-    case 'lock':
-      return { type: 'GetLock', resource: name };
-    case 'hold':
-      return { type: 'GetFloor' };
-  }
+  changeEphemeral(turn, own, requestId, storedUpkeep({ type: 'Sweep', lapsed }));
 }
 
 /** Continues the search for leases of earlier leaders, because the keys that were missing are in memory now. */

@@ -1,15 +1,15 @@
 /** An operation on its way through a node, and where its result goes. */
 
 import type { GroupId, LogIndex, NodeId, Term } from '../machine/units.js';
-import type { Operation, RequestId, RowWrite } from '../operations/command.js';
+import type { Operation, RequestId, RowWrite, Work } from '../operations/command.js';
 import type { TransactionId } from '../operations/transaction-command.js';
 
 /** An operation for a partition that this node may lead, or whose state it may read. */
-export interface Execution {
+export interface Execution<Asked extends Work = Operation> {
   readonly group: GroupId;
   readonly requestId: RequestId;
   readonly basis: LogIndex;
-  readonly operation: Operation;
+  readonly operation: Asked;
   readonly replyTo: ReplyAddress;
   /** See `Forward`. */
   readonly within?: TransactionId | undefined;

@@ -25,7 +25,8 @@ export type ToBackgroundWriter =
       readonly to: 'background-writer';
       readonly type: 'Applied';
       readonly group: GroupId;
-      readonly operation: Operation;
+      /** Absent for upkeep. */
+      readonly operation?: Operation;
       readonly before: PartitionState;
       readonly after: PartitionState;
       readonly index: LogIndex;

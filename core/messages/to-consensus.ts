@@ -1,7 +1,8 @@
 /** Messages to consensus, which has the Raft state and the replicated state of every partition of this node. */
 
 import type { GroupId, LogIndex, NodeId, Term, WriteNumber } from '../machine/units.js';
-import type { Command, Expiry, Operation } from '../operations/command.js';
+import type { Expiry, SequenceTake, Work } from '../operations/command.js';
+import type { Upkeep } from '../operations/log-entry.js';
 import type { PartitionState } from '../partition/partition.js';
 import type { Snapshot } from '../raft/messages.js';
 import type { Execution } from './execution.js';
@@ -17,9 +18,6 @@ import type { Roster } from '../placement/roster.js';
 import type { Search } from '../partition/paging/footprint.js';
 import type { PageRecord } from './disk.js';
 import type { CopyAsk } from './repair.js';
-
-/** What a leader adds to an operation when it makes a command of it. */
-export type Addition = Pick<Command, 'lapsed' | 'take' | 'trim' | 'reclaim' | 'tick'>;
 
 /** The actors that know when leases end. */
 export type LeaseOwner = 'key-values' | 'locks';
@@ -63,7 +61,7 @@ type FromNetwork =
 
 type Proposals =
   /** Execute an operation. */
-  | { readonly to: 'consensus'; readonly type: 'Submit'; readonly execution: Execution }
+  | { readonly to: 'consensus'; readonly type: 'Submit'; readonly execution: Execution<Work> }
   /** Execute a write again that has waited for a transaction. */
   | { readonly to: 'consensus'; readonly type: 'Resume'; readonly execution: Execution }
   /** Execute a reservation that has waited for a block of its sequence. */
@@ -74,7 +72,7 @@ type Proposals =
   | {
       readonly to: 'consensus';
       readonly type: 'Propose';
-      readonly execution: Execution;
+      readonly execution: Execution<Work>;
       readonly lapsed: readonly Expiry[] | undefined;
     }
   /** Append a read to the log, because something that it looks at has expired, or its time has not come yet. */
@@ -89,18 +87,15 @@ type Proposals =
       readonly to: 'consensus';
       readonly type: 'ProposeReservation';
       readonly execution: Execution;
-      readonly take: NonNullable<Command['take']>;
+      readonly take: SequenceTake;
     }
-  /** Append a command of the leader itself. The sender gets `Proposed`. */
+  /** Append an entry of the leader itself. The sender gets `Proposed`. */
   | {
       readonly to: 'consensus';
       readonly type: 'ProposeOwn';
       readonly from: LeaseOwner | 'entities';
       readonly group: GroupId;
-      /** The beginning of the command's request id. */
-      readonly purpose: string;
-      readonly operation: Operation;
-      readonly addition: Addition;
+      readonly upkeep: Upkeep;
     }
   /** When the first timer of the partition's entities is due; undefined when there is none any more. */
   | {
@@ -238,7 +233,7 @@ export interface ReplyPass {
 /** Work that needs keys which are on the disk. */
 export type WaitingWork =
   /** A write or a stale read. It is submitted again. */
-  | { readonly type: 'Submitted'; readonly execution: Execution }
+  | { readonly type: 'Submitted'; readonly execution: Execution<Work> }
   /** An operation that was confirmed in this term. It also waits until the log is applied up to the index. */
   | {
       readonly type: 'Confirmed';

@@ -1,10 +1,11 @@
 /** Messages that consensus sends to both actors that own leases: key-values and locks. */
 
 import type { GroupId, LogIndex, Term } from '../machine/units.js';
-import type { Command, Outcome } from '../operations/command.js';
+import type { Batch, Outcome } from '../operations/command.js';
+import type { LogEntry, Upkeep } from '../operations/log-entry.js';
 import type { PartitionState } from '../partition/partition.js';
 import type { Execution } from './execution.js';
-import type { Addition, LeaderWork, LeaseOwner } from './to-consensus.js';
+import type { LeaderWork, LeaseOwner } from './to-consensus.js';
 
 export type ToLeaseOwner<Owner extends LeaseOwner> =
   | Extract<LeaderWork, { readonly to: Owner }>
@@ -23,22 +24,24 @@ export type ToLeaseOwner<Owner extends LeaseOwner> =
       readonly term: Term;
       readonly confirmed: boolean;
     }
-  /** A command was applied, and changed the partition's state from `before` to `after`. */
+  /** Propose a batch, without the writes that this leader would refuse. */
+  | { readonly to: Owner; readonly type: 'ExecuteBatch'; readonly execution: Execution<Batch> }
+  /** An entry was applied, and changed the partition's state from `before` to `after`. */
   | {
       readonly to: Owner;
       readonly type: 'Applied';
       readonly group: GroupId;
-      readonly command: Command;
+      readonly entry: LogEntry;
       readonly before: PartitionState;
       readonly after: PartitionState;
       readonly index: LogIndex;
       readonly outcome: Outcome;
     }
-  /** The answer to `ProposeOwn`: where the command is in the log; undefined when it was refused. */
+  /** The answer to `ProposeOwn`: where the entry is in the log; undefined when it was refused. */
   | {
       readonly to: Owner;
       readonly type: 'Proposed';
       readonly group: GroupId;
-      readonly addition: Addition;
+      readonly upkeep: Upkeep;
       readonly index: LogIndex | undefined;
     };

@@ -38,6 +38,28 @@ export type ReadOperation =
   | GetFloorOperation
   | RangeRead;
 
+/** What a node asks of a partition. */
+export type Work = Operation | Batch;
+
+/** Independent writes of one partition (`joined-writes.ts`). */
+export interface Batch {
+  readonly type: 'Batch';
+  readonly group: GroupId;
+  readonly operations: readonly Named[];
+}
+
+/** An operation in a batch or in a log entry. */
+export interface Named {
+  /** In a batch, only if a retry must find it. */
+  readonly requestId?: RequestId;
+  /** Absent if the leader has put the write off. */
+  readonly operation?: Operation;
+  /** Only with a reservation: the values that the leader has planned to take. */
+  readonly take?: SequenceTake | undefined;
+  /** Only with the `Set` of an entity's record: written after it, if it succeeds. */
+  readonly rows?: readonly RowWrite[] | undefined;
+}
+
 /** A client's request to a node. */
 export interface ClientCall {
   /** Absent if the client gave none: a retry after a lost answer is then a new operation. */
@@ -67,7 +89,7 @@ export interface Told {
   readonly servedAt?: { readonly group: GroupId; readonly index: LogIndex };
 }
 
-/** A command in the log: what to do, who asked, and when. */
+/** A log entry as it is stored: what to do, who asked, and when. The node reads it as a `LogEntry` (`stored-forms.ts`). */
 export interface Command {
   readonly requestId: RequestId;
   /**
@@ -89,8 +111,6 @@ export interface Command {
   readonly trim?: Trim;
   /** The same. */
   readonly reclaim?: Reclaim;
-  /** Only with the `Set` of an entity's record: written after it, if it succeeds. */
-  readonly rows?: readonly RowWrite[];
   /** Advances the lease clock; absent in most commands. */
   readonly tick?: Tick;
   /** In a cluster that the previous release created: proposed after the upgrade, so the current rules apply to it. */

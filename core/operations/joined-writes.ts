@@ -8,30 +8,9 @@
  * The writes of one command are all about locks, or all about keys, because different actors know the leases of each.
  */
 
-import { EMPTY_LIST } from '../collections/list.js';
-import type { GroupId } from '../machine/units.js';
-import { KeyValueCode, type Operation } from './command.js';
+import { KeyValueCode, type Batch, type Named, type Operation, type Outcome } from './command.js';
 import { refusal } from './operation.js';
-import type {
-  CommitAtOnceOperation,
-  JoinableOperation,
-  JoinedAnswer,
-  JoinedWrite,
-  TransactionId,
-} from './transaction-command.js';
-
-export type JoinedOperation = CommitAtOnceOperation & { readonly joined: readonly JoinedWrite[] };
-
-/** No transaction has this id. */
-const JOINED = 'joined' as TransactionId;
-
-export function joinWrites(group: GroupId, joined: readonly JoinedWrite[]): JoinedOperation {
-  return { type: 'CommitAtOnce', group, transaction: JOINED, writes: EMPTY_LIST, reads: EMPTY_LIST, joined };
-}
-
-export function isJoined(operation: Operation): operation is JoinedOperation {
-  return operation.type === 'CommitAtOnce' && operation.joined !== undefined;
-}
+import type { JoinableOperation, JoinedAnswer } from './transaction-command.js';
 
 /** Whether an operation is of a kind that can be joined. */
 export function isJoinable(operation: Operation): operation is JoinableOperation {
@@ -43,13 +22,12 @@ export function isJoinable(operation: Operation): operation is JoinableOperation
     case 'ReleaseLock':
     case 'Prepare':
     case 'Settle':
+    case 'CommitAtOnce':
       return operation.ephemeral !== true;
     case 'Finish':
       return true;
     case 'Delete':
       return operation.ephemeral !== true && operation.erases !== true;
-    case 'CommitAtOnce':
-      return operation.ephemeral !== true && operation.joined === undefined;
     default:
       return false;
   }
@@ -59,23 +37,22 @@ export function isUnrecorded(operation: Operation): boolean {
   return operation.type === 'CommitAtOnce' && operation.unrecorded === true;
 }
 
-/** The operations that a command has for its partition: the joined ones, or its only one. */
-export function operationsIn(operation: Operation): readonly Operation[] {
-  if (!isJoined(operation)) return [operation];
-  const operations: Operation[] = [];
-  for (const write of operation.joined) if (write.operation !== undefined) operations.push(write.operation);
-  return operations;
+/** The operations that are not put off. */
+export function operationsIn(named: readonly Named[]): readonly Operation[] {
+  return named.flatMap(({ operation }) => operation ?? []);
 }
 
-/** The command without the writes that are put off. They keep their places. */
-export function withoutPutOff(
-  whole: JoinedOperation,
-  isPutOff: (operation: JoinableOperation) => boolean,
-): JoinedOperation {
-  const joined = whole.joined.map((write) =>
+/** The batch without the writes that are put off. They keep their places. */
+export function withoutPutOff(batch: Batch, isPutOff: (operation: Operation) => boolean): Batch {
+  const operations = batch.operations.map((write) =>
     write.operation !== undefined && isPutOff(write.operation) ? {} : write,
   );
-  return joinWrites(whole.group, joined);
+  return { type: 'Batch', group: batch.group, operations };
+}
+
+/** The answer to each write of a batch; undefined for any other outcome, and if the batch was not executed. */
+export function answersIn(outcome: Outcome): readonly JoinedAnswer[] | undefined {
+  return outcome.family === 'transaction' ? outcome.joined : undefined;
 }
 
 export const PUT_OFF: JoinedAnswer = { outcome: refusal(KeyValueCode.mustRetry) };

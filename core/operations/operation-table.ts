@@ -3,7 +3,7 @@
  * operation gets the routing, fencing, retries and access checks of its family. A missing row is a compile error.
  */
 
-import type { Operation, ReadOperation, WriteOperation } from './command.js';
+import type { Operation, ReadOperation, Work, WriteOperation } from './command.js';
 import type { AskEntityOperation } from './entity-command.js';
 import type { HoldOperation, SetFloorOperation } from './hold-command.js';
 import type { KeyRead, KeyValueWrite, ScanOperation } from './key-value-command.js';
@@ -101,8 +101,8 @@ export const OPERATIONS: { readonly [O in Operation as O['type']]: OperationFact
 };
 
 /** Whether an operation changes nothing. */
-export function isRead(operation: Operation): operation is ReadOperation {
-  return OPERATIONS[operation.type].effect === 'read';
+export function isRead(operation: Work): operation is ReadOperation {
+  return operation.type !== 'Batch' && OPERATIONS[operation.type].effect === 'read';
 }
 
 export function isOfFamily<F extends Family>(operation: Operation, family: F): operation is Families[F] {

@@ -3,7 +3,7 @@
 import { ZERO_TIMESTAMP } from '../clock/hybrid-clock.js';
 import { revision, type GroupId } from '../machine/units.js';
 import { bucketNamed, partitionOfKey, partitionOfKeySpace } from '../keys/partition-of-key.js';
-import type { Operation, Outcome } from './command.js';
+import type { Operation, Outcome, Work } from './command.js';
 import { KeyValueCode, type KeyValueOutcome } from './key-value-command.js';
 import { HoldCode, HOLDS_GROUP, isAboutHistoryHold } from './hold-command.js';
 import { nothing } from './hold-outcome.js';
@@ -11,6 +11,7 @@ import { LockCode } from './lock-command.js';
 import { SEQUENCE_KEY_PREFIX, SequenceCode } from './sequence-command.js';
 import { TransactionCode } from './transaction-command.js';
 import { RangeCode, valueBytesOfBatch } from './range-command.js';
+import { storedOperation } from './stored-forms.js';
 import { isOfFamily, nameIn, OPERATIONS } from './operation-table.js';
 
 /** The partition that an operation belongs to, unless its key space is registered (`placement/routing.ts`). */
@@ -29,7 +30,8 @@ export function groupOfOperation(operation: Operation, partitions: number): Grou
  * The text that a request id is bound to. A retry has the same text; another operation with the same id, by mistake,
  * most likely has not.
  */
-export function describeOperation(operation: Operation): string {
+export function describeOperation(work: Work): string {
+  const operation = storedOperation(work);
   const { type } = operation;
   const space = 'ephemeral' in operation && operation.ephemeral === true ? 'ephemeral ' : '';
   return `${space}${type.charAt(0).toLowerCase()}${type.slice(1)} ${nameIn(operation)}`;
@@ -41,7 +43,7 @@ export function isAboutHolds(operation: Operation): boolean {
 }
 
 /** The total size of an operation's values, in bytes. */
-export function valueBytesIn(operation: Operation): number {
+export function valueBytesIn(operation: Work): number {
   switch (operation.type) {
     case 'Set':
       return operation.value?.length ?? 0;
@@ -61,8 +63,8 @@ export function valueBytesIn(operation: Operation): number {
 export type Refusal = 'invalidInput' | 'mustRetry' | 'errored';
 
 /** The outcome of an operation that was not executed, in the codes of its family. */
-export function refusalOf(operation: Operation, why: Refusal): Outcome {
-  const { family } = OPERATIONS[operation.type];
+export function refusalOf(operation: Work, why: Refusal): Outcome {
+  const { family } = OPERATIONS[storedOperation(operation).type];
   switch (family) {
     case 'key':
       return refusal(KeyValueCode[why]);

@@ -178,7 +178,7 @@ export interface CommitAtOnceOperation extends Writing {
   readonly ephemeral?: true;
   /** Only among joined writes: the transaction has no locks and gets no record. The retry record of its entry has its outcome. */
   readonly unrecorded?: true;
-  /** Makes this the command of several independent writes (`joined-writes.ts`). It then has no writes or reads of its own. */
+  /** Only in the stored form of a batch (`stored-forms.ts`). It then has no writes or reads of its own. */
   readonly joined?: readonly JoinedWrite[];
 }
 

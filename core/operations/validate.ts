@@ -2,7 +2,7 @@
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import { isRowKey } from '../keys/row-keys.js';
-import { OWN_REQUEST_ID_PREFIX, type Operation, type RequestId } from './command.js';
+import { OWN_REQUEST_ID_PREFIX, type Batch, type Operation, type RequestId } from './command.js';
 import {
   ALL_SET_FLAGS,
   MAX_EXPIRES_MS,
@@ -21,7 +21,8 @@ import { problemWithSequence } from './validate-sequence.js';
 import { problemWithTransaction } from './validate-transaction.js';
 import { isAboutHistoryHold } from './hold-command.js';
 import { isKeyRead, isOfFamily, isRangeOperation } from './operation-table.js';
-import { isJoinable, isJoined, operationsIn, type JoinedOperation } from './joined-writes.js';
+import { isJoinable, isUnrecorded, operationsIn } from './joined-writes.js';
+import { workOf } from './stored-forms.js';
 
 /** The longest request id, in UTF-16 units. */
 export const MAX_REQUEST_ID_LENGTH = 128;
@@ -55,10 +56,8 @@ export function problemWithRequest(operation: Operation, isInternal: boolean = f
   if (isInternal && isRangeOperation(operation)) return undefined;
   if (operation.type === 'AskEntity' && operation.envelope !== undefined && !isInternal)
     return 'only nodes may send a message with an envelope';
-  if (operation.type === 'CommitAtOnce') {
-    if (isJoined(operation)) return isInternal ? problemWithJoined(operation) : 'only nodes may join writes';
-    if (operation.unrecorded === true) return 'only a joined transaction may be without a record';
-  }
+  if (workOf(operation).type === 'Batch') return 'only nodes may join writes';
+  if (isUnrecorded(operation)) return 'only a joined transaction may be without a record';
   // A list of entities or of their rows is like any scan, but for its reserved prefix.
   if (
     isInternal &&
@@ -78,8 +77,8 @@ export function problemWithRequest(operation: Operation, isInternal: boolean = f
   return problemWithEntityKey(operation.key) ?? problemWithRead(operation);
 }
 
-function problemWithJoined(whole: JoinedOperation): string | undefined {
-  const operations = operationsIn(whole);
+export function problemWithBatch(batch: Batch): string | undefined {
+  const operations = operationsIn(batch.operations);
   const locks = operations.filter((operation) => 'resource' in operation).length;
   if (locks > 0 && locks < operations.length) return 'writes of locks and of keys cannot be joined';
   for (const operation of operations) {

@@ -1,41 +1,54 @@
 /** A digest of everything that a command changes, so that replicas which applied different commands can be told apart. */
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
+import { EMPTY_LIST } from '../collections/list.js';
 import { mixBytes, mixNumber, mixText } from '../data/digest.js';
 import type { LogIndex } from '../machine/units.js';
 import type { HoldOutcome } from '../operations/hold-command.js';
-import type { Command, Operation, Outcome } from '../operations/command.js';
+import type { Operation, Outcome, RequestId } from '../operations/command.js';
+import type { LogEntry, Stamped } from '../operations/log-entry.js';
 import { SetFlag, type KeyValueOutcome } from '../operations/key-value-command.js';
 import type { LockOutcome } from '../operations/lock-command.js';
 import type { SequenceOutcome } from '../operations/sequence-command.js';
 import type { StagedWrite, TransactionOutcome } from '../operations/transaction-command.js';
 import { nameIn } from '../operations/operation-table.js';
 
-export function mixCommand(digest: number, index: LogIndex, command: Command, outcome: Outcome): number {
-  let mixed = mixNumber(digest, index);
-  mixed = mixText(mixed, command.requestId);
-  mixed = mixText(mixed, nameIn(command.operation));
-  mixed = mixOperation(mixed, command.operation);
-  for (const { space, name, armedAt, agoMs } of command.lapsed ?? []) {
-    mixed = mixTimestamp(mixNumber(mixText(mixText(mixed, space), name), armedAt), command.stampedAt);
+/** @param executed the writes of a batch, or the record and rows of an entity. */
+export function mixEntry(
+  digest: number,
+  index: LogIndex,
+  entry: LogEntry,
+  outcome: Outcome,
+  executed: readonly { readonly command: Stamped; readonly outcome: Outcome }[],
+): number {
+  let mixed = digest;
+  for (const { command, outcome: own } of executed)
+    mixed = mixOutcome(mixRequest(mixed, index, command.requestId, command.operation), own);
+  mixed = mixRequest(mixed, index, entry.requestId, entry.storedAs);
+  for (const { space, name, armedAt, agoMs } of entry.lapsed ?? EMPTY_LIST) {
+    mixed = mixTimestamp(mixNumber(mixText(mixText(mixed, space), name), armedAt), entry.stampedAt);
     if (agoMs !== undefined) mixed = mixNumber(mixed, agoMs);
   }
-  if (command.rows !== undefined)
-    for (const { key, value } of command.rows)
-      mixed = mixText(value === null ? mixed : mixBytes(mixed, value), key);
-  if (command.tick !== undefined)
-    mixed = mixNumber(mixNumber(mixed, command.tick.nowMs), command.tick.committed);
-  const { trim, reclaim } = command;
-  if (reclaim !== undefined) {
-    mixed = mixNumber(mixNumber(mixed, reclaim.stripBeforeMs), reclaim.removeBeforeMs);
-    for (const name of [...reclaim.keys, ...reclaim.locks, ...(reclaim.policies ?? [])])
-      mixed = mixText(mixed, name);
+  if (entry.tick !== undefined) mixed = mixNumber(mixNumber(mixed, entry.tick.nowMs), entry.tick.committed);
+  if (entry.type === 'Reclaim') {
+    const { keys, locks, policies = [], stripBeforeMs, removeBeforeMs } = entry.reclaim;
+    mixed = mixNumber(mixNumber(mixed, stripBeforeMs), removeBeforeMs);
+    for (const name of [...keys, ...locks, ...policies]) mixed = mixText(mixed, name);
   }
-  if (trim !== undefined) {
-    mixed = mixTimestamp(mixNumber(mixText(mixText(mixed, trim.from), trim.to), trim.keep), trim.before);
-    for (const key of trim.keys ?? []) mixed = mixText(mixed, key);
+  if (entry.type === 'Trim') {
+    const { from, to, keep, before, keys = [] } = entry.trim;
+    mixed = mixTimestamp(mixNumber(mixText(mixText(mixed, from), to), keep), before);
+    for (const key of keys) mixed = mixText(mixed, key);
   }
-  mixed = mixNumber(mixed, outcome.code);
+  return mixOutcome(mixed, outcome);
+}
+
+function mixRequest(digest: number, index: LogIndex, requestId: RequestId, operation: Operation): number {
+  return mixOperation(mixText(mixText(mixNumber(digest, index), requestId), nameIn(operation)), operation);
+}
+
+function mixOutcome(digest: number, outcome: Outcome): number {
+  const mixed = mixNumber(digest, outcome.code);
   switch (outcome.family) {
     case undefined:
       return mixKeyValueOutcome(mixed, outcome);
@@ -53,17 +66,6 @@ export function mixCommand(digest: number, index: LogIndex, command: Command, ou
       // A read; it changes only what has expired, which is mixed in already.
       return mixed;
   }
-}
-
-/** Mixes in the joined writes that an entry has executed. */
-export function mixJoined(
-  digest: number,
-  index: LogIndex,
-  executed: readonly { readonly command: Command; readonly outcome: Outcome }[] = [],
-): number {
-  let mixed = digest;
-  for (const { command, outcome } of executed) mixed = mixCommand(mixed, index, command, outcome);
-  return mixed;
 }
 
 /** Mixes in what the outcome does not say about the change. The outcome of a deletion says everything. */

@@ -3,7 +3,7 @@
 import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapForEach, mapGet } from '../collections/ordered-map.js';
 import { wallMs } from '../machine/units.js';
-import type { Expiry, Operation } from '../operations/command.js';
+import type { Expiry, Work } from '../operations/command.js';
 import type { KeyEntry } from '../operations/entries.js';
 import type { ScanOperation } from '../operations/key-value-command.js';
 import { isKeyRead } from '../operations/operation-table.js';
@@ -17,7 +17,7 @@ import { mayChange } from './ranges/ownership.js';
 import { MAX_PAGE_BYTES, walkPage } from './scan.js';
 import { intentOn } from './transactions/write-intents.js';
 import { sizeOf } from './value-reference.js';
-import { isJoined, operationsIn } from '../operations/joined-writes.js';
+import { operationsIn } from '../operations/joined-writes.js';
 
 export type HasEnded = (space: Expiry['space'], name: string, entry: Expiring) => boolean;
 type Expiring = KeyEntry | LockEntry | HoldEntry;
@@ -26,7 +26,7 @@ type Expiring = KeyEntry | LockEntry | HoldEntry;
  * The expired keys, locks and holds that the operation uses. `hasEnded` is called only for live entries with a time
  * to live. For a scan these include the keys that the page reaches because expired keys before them are skipped.
  */
-export function expiriesIn(contents: Contents, operation: Operation, hasEnded: HasEnded): readonly Expiry[] {
+export function expiriesIn(contents: Contents, operation: Work, hasEnded: HasEnded): readonly Expiry[] {
   if ('key' in operation) {
     if (isKeyRead(operation) && isHistorical(contents, operation)) return NONE;
     return expiryOfKey(contents, operation.key, mapGet(contents.keys, operation.key), hasEnded);
@@ -34,8 +34,8 @@ export function expiriesIn(contents: Contents, operation: Operation, hasEnded: H
   if ('resource' in operation) {
     return expiryOf('lock', operation.resource, mapGet(contents.locks, operation.resource), hasEnded);
   }
-  if (isJoined(operation))
-    return operationsIn(operation).flatMap((one) => expiriesIn(contents, one, hasEnded));
+  if (operation.type === 'Batch')
+    return operationsIn(operation.operations).flatMap((one) => expiriesIn(contents, one, hasEnded));
   if (isAboutHolds(operation)) return expiredHolds(contents, hasEnded);
   return operation.type === 'Scan' ? expiriesInPage(contents, operation, hasEnded) : NONE;
 }

@@ -8,7 +8,8 @@
 import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapGet, mapSet } from '../collections/ordered-map.js';
 import { logIndex, revision, type LogIndex } from '../machine/units.js';
-import type { Command, Expiry } from '../operations/command.js';
+import type { Expiry } from '../operations/command.js';
+import type { Stamped } from '../operations/log-entry.js';
 import { isEntityKey } from '../operations/entity-command.js';
 import type { KeyEntry, KeyVersion } from '../operations/entries.js';
 import {
@@ -58,7 +59,7 @@ import { keptValue, shownValue } from './value-reference.js';
 export function writeKey(
   contents: Contents,
   index: LogIndex,
-  command: Command,
+  command: Stamped,
   operation: KeyValueWrite,
   apart: Separated,
 ): Change {
@@ -75,7 +76,7 @@ export function writeKey(
 function setKey(
   contents: Contents,
   index: LogIndex,
-  command: Command,
+  command: Stamped,
   operation: SetOperation,
   apart: Separated,
 ): Change {
@@ -108,7 +109,7 @@ function setKey(
 
 function deleteKey(
   contents: Contents,
-  { stampedAt }: Command,
+  { stampedAt }: Stamped,
   { key }: DeleteOperation,
   apart: Separated,
 ): Change {
@@ -125,7 +126,7 @@ function deleteKey(
 function extendKey(
   contents: Contents,
   index: LogIndex,
-  command: Command,
+  command: Stamped,
   { key, expiresMs }: ExtendOperation,
 ): Change {
   const current = mapGet(contents.keys, key);
@@ -146,7 +147,7 @@ export type Lifetime = Pick<KeyEntry, 'expires' | 'expiresMs' | 'armedAt'>;
 export const FOR_EVER: Lifetime = { expires: ZERO_TIMESTAMP, expiresMs: 0, armedAt: logIndex(0) };
 
 /** The time to live that the entry at `index` starts; absent for none. */
-export function lifetime(index: LogIndex, { stampedAt }: Command, expiresMs: number | undefined): Lifetime {
+export function lifetime(index: LogIndex, { stampedAt }: Stamped, expiresMs: number | undefined): Lifetime {
   if (expiresMs === undefined) return FOR_EVER;
   return { expires: endOfLease(stampedAt, expiresMs), expiresMs, armedAt: index };
 }

@@ -8,7 +8,8 @@
 import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapGet, mapSet } from '../collections/ordered-map.js';
 import { logIndex, type LogIndex } from '../machine/units.js';
-import type { Command, Expiry } from '../operations/command.js';
+import type { Expiry } from '../operations/command.js';
+import type { Stamped } from '../operations/log-entry.js';
 import { endOfLease, nextStamp, type Answer, type Change, type Contents } from './contents.js';
 import { valuesEqual } from './value-reference.js';
 import {
@@ -27,7 +28,7 @@ import { withRetention } from './contents.js';
 export function writeLock(
   contents: Contents,
   index: LogIndex,
-  command: Command,
+  command: Stamped,
   operation: LockWrite,
 ): Change {
   switch (operation.type) {
@@ -44,7 +45,7 @@ export function writeLock(
 function acquire(
   contents: Contents,
   index: LogIndex,
-  command: Command,
+  command: Stamped,
   { resource, owner, expiresMs }: AcquireLockOperation,
 ): Change {
   const current = mapGet(contents.locks, resource);
@@ -70,7 +71,7 @@ function acquire(
 function extend(
   contents: Contents,
   index: LogIndex,
-  command: Command,
+  command: Stamped,
   { resource, owner, expiresMs }: ExtendLockOperation,
 ): Change {
   const current = mapGet(contents.locks, resource);
@@ -85,7 +86,7 @@ function extend(
 }
 
 /** A release succeeds even if the lease has expired. */
-function release(contents: Contents, command: Command, operation: ReleaseLockOperation): Change {
+function release(contents: Contents, command: Stamped, operation: ReleaseLockOperation): Change {
   const { resource, owner } = operation;
   const current = mapGet(contents.locks, resource);
   if (current === undefined || current.owner === null) {
@@ -125,7 +126,7 @@ const NO_LEASE = { expiresMs: 0, armedAt: logIndex(0), expires: ZERO_TIMESTAMP }
 
 function lease(
   index: LogIndex,
-  { stampedAt }: Command,
+  { stampedAt }: Stamped,
   expiresMs: number,
 ): Pick<LockEntry, 'expiresMs' | 'armedAt' | 'expires'> {
   return { expiresMs, armedAt: index, expires: endOfLease(stampedAt, expiresMs) };

@@ -6,6 +6,7 @@
 import { finish, mixText } from '../data/digest.js';
 import type { LogIndex } from '../machine/units.js';
 import type { Outcome, RequestId } from '../operations/command.js';
+import { answersIn } from '../operations/joined-writes.js';
 import { present } from '../machine/assert.js';
 
 export interface RetryRecord {
@@ -35,7 +36,7 @@ export function recordOfWrite(
   { requestId, operation, place }: NamedWrite,
 ): RetryRecord {
   const answer = present(
-    outcome.family === 'transaction' ? outcome.joined?.[place] : undefined,
+    answersIn(outcome)?.[place],
     () => `the retry record at index ${index} has no answer for request ${requestId}`,
   );
   return { requestId, index, operation, outcome: answer.outcome };

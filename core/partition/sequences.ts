@@ -10,7 +10,8 @@
 import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapDelete, mapGet, mapSet } from '../collections/ordered-map.js';
 import type { LogIndex } from '../machine/units.js';
-import type { Command, SequenceTake } from '../operations/command.js';
+import type { SequenceTake } from '../operations/command.js';
+import type { Stamped } from '../operations/log-entry.js';
 import { nextStamp, type Answer, type Change, type Contents } from './contents.js';
 import { withRetention } from './contents.js';
 import {
@@ -36,7 +37,7 @@ import type { KeyedAllocation, SequenceEntry } from './sequence-entry.js';
 export function writeSequence(
   contents: Contents,
   _index: LogIndex,
-  command: Command,
+  command: Stamped,
   operation: SequenceWrite,
 ): Change {
   const current = mapGet(contents.sequences, operation.name);
@@ -70,7 +71,7 @@ export function readSequence({ sequences }: Contents, { name }: GetSequenceOpera
   return { outcome: outcomeOf(SequenceCode.success, current.record) };
 }
 
-function create(contents: Contents, command: Command, operation: CreateSequenceOperation): Change {
+function create(contents: Contents, command: Stamped, operation: CreateSequenceOperation): Change {
   const { name, initialValue, increment, maxValue = null, blockSize = null } = operation;
   const createdAt = nextStamp(contents, command.stampedAt);
   const record: SequenceRecord = {
@@ -91,7 +92,7 @@ function create(contents: Contents, command: Command, operation: CreateSequenceO
 /** Keeps the allocations that can be replayed. */
 function update(
   contents: Contents,
-  command: Command,
+  command: Stamped,
   operation: UpdateSequenceOperation,
   { record, keyed }: SequenceEntry,
 ): Change {
@@ -117,7 +118,7 @@ function update(
 
 function reserve(
   contents: Contents,
-  { stampedAt, take }: Command,
+  { stampedAt, take }: Stamped,
   operation: ReserveSequenceOperation,
   current: SequenceEntry,
 ): Change {

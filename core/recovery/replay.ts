@@ -9,7 +9,6 @@ import { logIndex, type GroupId, type LogIndex } from '../machine/units.js';
 import type { Stored } from '../messages/disk.js';
 import {
   OWN_REQUEST_ID_PREFIX,
-  type Command,
   type Operation,
   type Outcome,
   type RequestId,
@@ -17,9 +16,9 @@ import {
 import type { ValueReference } from '../operations/entries.js';
 import type { Decision, TransactionId } from '../operations/transaction-command.js';
 import { NOTHING_SEPARATED, type Separated } from '../partition/contents.js';
-import { missingForCommand } from '../partition/paging/footprint.js';
+import { missingForEntry } from '../partition/paging/footprint.js';
 import { takeStalePages } from '../partition/paging/paged-maps.js';
-import { applyCommand, applyNothing, EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
+import { applyEntry, applyNothing, EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
 import { recordOf } from '../partition/transactions/transaction-records.js';
 import {
   forEachPrepared,
@@ -30,7 +29,7 @@ import {
 import { META_GROUP } from '../placement/roster.js';
 import { entryAt } from '../raft/log.js';
 import type { FullTuning } from '../settings/tuning.js';
-import { decodeCommand } from '../wire/operations/command.js';
+import { decodeEntry } from '../wire/operations/command.js';
 import { encodeVersions } from '../wire/records/archived-revisions.js';
 import { isRecordOf, newRecords } from '../wire/records/history-records.js';
 import { withPageLoaded } from '../wire/records/leaf-pages.js';
@@ -38,6 +37,8 @@ import { RETRY_CODEC } from '../wire/records/retry-blocks.js';
 import type { BestLog } from './best-log.js';
 import { damaged, type Folder } from './survivors.js';
 import { operationsIn } from '../operations/joined-writes.js';
+import { namedIn, soleOperationOf, type LogEntry } from '../operations/log-entry.js';
+import { entryOf } from '../operations/stored-forms.js';
 
 /** The settings on which the result of a log depends. They must be those of the old cluster. */
 export type ReplayTuning = Pick<FullTuning, 'retryWindow' | 'separateValuesFrom' | 'hotRevisions'>;
@@ -103,14 +104,13 @@ export function* replay(log: BestLog, through: LogIndex, tuning: ReplayTuning): 
       partition.state = applyNothing(partition.state, index, tuning.retryWindow);
       continue;
     }
-    const command = decodeCommand(payload);
-    if (!command.ok)
-      throw damaged(survivor.folder.name, `entry ${index} of partition ${raft.group}: ${command.reason}`);
+    const entry = decodeEntry(payload);
+    if (!entry.ok)
+      throw damaged(survivor.folder.name, `entry ${index} of partition ${raft.group}: ${entry.reason}`);
     const before = partition.state;
-    yield* applyNext(partition, command.value);
+    yield* applyNext(partition, entry.value);
     if (index <= log.committed) partition.certainUntil = partition.state.lastModified;
-    for (const operation of operationsIn(command.value.operation))
-      noteTransaction(partition, before, operation);
+    for (const operation of operationsIn(namedIn(entry.value))) noteTransaction(partition, before, operation);
     const { ranges, transfer } = partition.state.ownership ?? {};
     if (transfer?.phase === 'ceded' && ranges !== before.ownership?.ranges)
       partition.ceded.push({ span: transfer.span, move: transfer.move, state: before });
@@ -122,11 +122,14 @@ export function* replay(log: BestLog, through: LogIndex, tuning: ReplayTuning): 
 export function applyOwn(partition: Replayed, operation: Operation, at?: Timestamp): Reading<Outcome> {
   const { applied, lastModified } = partition.state;
   const requestId = `${OWN_REQUEST_ID_PREFIX}recovery-${applied}` as RequestId;
-  return applyNext(partition, { requestId, basis: applied, stampedAt: at ?? lastModified, operation });
+  return applyNext(
+    partition,
+    entryOf({ requestId, basis: applied, stampedAt: at ?? lastModified, operation }),
+  );
 }
 
-function applyNext(partition: Replayed, command: Command): Reading<Outcome> {
-  return withPages(partition, () => tryToApply(partition, command));
+function applyNext(partition: Replayed, entry: LogEntry): Reading<Outcome> {
+  return withPages(partition, () => tryToApply(partition, entry));
 }
 
 /** Repeats the work until the partition's state has all pages that it needs. */
@@ -145,19 +148,19 @@ export function* withPages<Result>(partition: Replayed, work: () => Result): Rea
 }
 
 /** @throws PageFault; it has changed nothing then. */
-function tryToApply(partition: Replayed, command: Command): Outcome {
+function tryToApply(partition: Replayed, entry: LogEntry): Outcome {
   const { state, tuning, written } = partition;
-  const [missing] = missingForCommand(state, command);
+  const [missing] = missingForEntry(state, entry);
   if (missing !== undefined) throw new PageFault(missing);
   const index = logIndex(state.applied + 1);
-  const applied = applyCommand(state, index, command, tuning.retryWindow, keptApart(partition));
+  const applied = applyEntry(state, index, entry, tuning.retryWindow, keptApart(partition));
   partition.state = takeStalePages(applied.state).contents;
-  for (const { pages } of applied.executed ?? [applied])
+  for (const { pages } of entry.type === 'Operations' ? (applied.executed ?? []) : [applied])
     for (const record of pages === undefined ? [] : newRecords(pages))
       written.set(record.index, record.bytes);
-  const { operation } = command;
+  const operation = soleOperationOf(entry);
   if (
-    operation.type === 'Set' &&
+    operation?.type === 'Set' &&
     operation.value !== null &&
     operation.value.length >= tuning.separateValuesFrom
   )

@@ -10,7 +10,8 @@ import { EMPTY_LIST } from '../collections/list.js';
 import { mapGet } from '../collections/ordered-map.js';
 import { present } from '../machine/assert.js';
 import type { GroupId, LogIndex } from '../machine/units.js';
-import { KeyValueCode, type Command, type Outcome, type Value } from '../operations/command.js';
+import { KeyValueCode, type Outcome, type Value } from '../operations/command.js';
+import type { Stamped } from '../operations/log-entry.js';
 import { TransactionCode, type StagedWrite, type TransactionId } from '../operations/transaction-command.js';
 import { nextStamp } from '../partition/contents.js';
 import type { PartitionState } from '../partition/partition.js';
@@ -82,7 +83,7 @@ export type ChangeNotice = KeyChange | StateReplaced | RangeMoved | ReplicaDropp
 /** A write that was applied for the first time under its request id, and the states around its entry. */
 export interface AppliedEntry {
   readonly group: GroupId;
-  readonly command: Command;
+  readonly command: Stamped;
   readonly outcome: Outcome;
   readonly before: PartitionState;
   readonly after: PartitionState;

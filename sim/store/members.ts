@@ -31,11 +31,12 @@ import type { PartitionState } from '../../core/partition/partition.js';
 import { isJoint, isMember, type Configuration } from '../../core/raft/configuration.js';
 import type { Entry } from '../../core/raft/messages.js';
 import { newestOf, type RaftState } from '../../core/raft/state.js';
-import { decodeCommand } from '../../core/wire/operations/command.js';
+import { decodeEntry } from '../../core/wire/operations/command.js';
 import { decodeRoster } from '../../core/wire/records/roster.js';
 import type { Orders, Wish } from '../faults/operator.js';
 import type { Observer, SimNode } from '../world/world.js';
 import { memberOn } from './identities.js';
+import { soleOperationOf } from '../../core/operations/log-entry.js';
 
 type Nodes = readonly SimNode<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>[];
 type NodeOrders = Orders<NodeRequest, NodeAnswer>;
@@ -166,10 +167,10 @@ function after(voters: readonly number[], wishes: readonly Wish[]): readonly (re
 }
 
 function rosterOf({ payload }: Entry): Roster | undefined {
-  const command = payload.length === 0 ? undefined : decodeCommand(payload);
+  const command = payload.length === 0 ? undefined : decodeEntry(payload);
   if (command?.ok !== true) return undefined;
-  const { operation } = command.value;
-  if (operation.type !== 'Set' || operation.key !== ROSTER_KEY || operation.value === null) return undefined;
+  const operation = soleOperationOf(command.value);
+  if (operation?.type !== 'Set' || operation.key !== ROSTER_KEY || operation.value === null) return undefined;
   const roster = decodeRoster(operation.value);
   return roster.ok ? roster.value : undefined;
 }

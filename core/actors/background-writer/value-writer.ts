@@ -71,7 +71,7 @@ export function applied(
   const { written, removed, freedBytes = 0 } = pages;
   // Only a checkpoint gives the space back.
   if (freedBytes > 0) noteFreed(own, group, freedBytes);
-  const isSeparated = operation.type === 'Set' && sizeOf(operation.value) >= turn.options.separateValuesFrom;
+  const isSeparated = operation?.type === 'Set' && sizeOf(operation.value) >= turn.options.separateValuesFrom;
   const records = newRecords(pages);
   if (!isSeparated && records.length === 0 && knownValues(own, group) === undefined) return;
   if (isSeparated) {
@@ -92,7 +92,7 @@ export function applied(
     forEachOfPage(page, (reference) => supersede(turn, own, group, index, reference));
   }
   for (const reference of pages.values ?? EMPTY_LIST) supersede(turn, own, group, index, reference);
-  for (const key of keysOf(before, operation)) {
+  for (const key of operation ? keysOf(before, operation) : EMPTY_LIST) {
     const was = mapGet(before.keys, key);
     const is = mapGet(after.keys, key);
     if (was === undefined || is === undefined || is === was) continue;

@@ -6,24 +6,23 @@
 import { added, EMPTY_LIST } from '../../collections/list.js';
 import { mapDelete } from '../../collections/ordered-map.js';
 import { radixDelete, radixGet } from '../../collections/radix-array.js';
-import { PageFault, type Page } from '../../collections/tree-node.js';
+import { PageFault } from '../../collections/tree-node.js';
 import { assert, present } from '../../machine/assert.js';
 import { logIndex, type GroupId, type LogIndex, type Term } from '../../machine/units.js';
 import { META_GROUP } from '../../placement/roster.js';
 import {
   KeyValueCode,
   SetFlag,
-  type Command,
   type Operation,
   type Outcome,
   type ReadOperation,
 } from '../../operations/command.js';
 import { refusal } from '../../operations/operation.js';
-import type { StagedWrite } from '../../operations/transaction-command.js';
-import { NOTHING_SEPARATED, type Answer as PartitionAnswer } from '../../partition/contents.js';
+import type { StagedWrite, TransactionId } from '../../operations/transaction-command.js';
+import { NOTHING_SEPARATED, type Answer } from '../../partition/contents.js';
 import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
 import { isLive } from '../../partition/mvcc/key-history.js';
-import { missingForCommand } from '../../partition/paging/footprint.js';
+import { missingForEntry } from '../../partition/paging/footprint.js';
 import {
   bytesInMemory,
   hasStalePages,
@@ -32,16 +31,16 @@ import {
   takeStalePages,
   WRITE_BYTES,
 } from '../../partition/paging/paged-maps.js';
-import { applyCommand, applyNothing, type PartitionState } from '../../partition/partition.js';
+import { applyEntry, applyNothing, type Applied, type PartitionState } from '../../partition/partition.js';
 import { intentsIn } from '../../partition/transactions/blocking.js';
 import { entryAt } from '../../raft/log.js';
 import { changesOfEntry, type ChangeNotice } from '../../watches/change.js';
-import { decodeCommand } from '../../wire/operations/command.js';
+import { decodeEntry } from '../../wire/operations/command.js';
 import { encodeVersions } from '../../wire/records/archived-revisions.js';
 import { RETRY_CODEC } from '../../wire/records/retry-blocks.js';
-import { executed, tryAgain } from '../answer.js';
+import { answer, executed, tryAgain } from '../answer.js';
 import { isStateLost } from '../damage.js';
-import { actorFor, isTransactionWrite } from '../operation-kinds.js';
+import { actorForAll, isTransactionWrite } from '../operation-kinds.js';
 import { isOfPreviousRelease } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';
 import { writtenBy } from '../written-keys.js';
@@ -51,8 +50,8 @@ import { answerApplied } from './proposals.js';
 import { addKeyBytes, isLeading, setKeyBytes, type Consensus, type OpenGroup, type Waiter } from './state.js';
 import { noteApplied } from './ticks.js';
 import { isRead, nameIn } from '../../operations/operation-table.js';
-import { operationsIn } from '../../operations/joined-writes.js';
-import type { ExecutedWrite } from '../../partition/joined-writes.js';
+import { namedIn, soleOperationOf, type LogEntry } from '../../operations/log-entry.js';
+import type { ExecutedWrite } from '../../partition/entity-rows.js';
 import { writesApplied } from '../../partition/write-count.js';
 
 /** Executes the committed entries, up to one whose keys are on the disk, and answers the requests that wait for them. */
@@ -65,50 +64,32 @@ export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): v
   if (opened.isReplaced || opened.partition.applied < raft.log.baseIndex) installImage(turn, own, opened);
   while (opened.partition.applied < raft.commit && !hasAppliedEnough(opened)) {
     const index = logIndex(opened.partition.applied + 1);
-    const entry = entryAt(raft.log, index);
+    const { term, payload } = entryAt(raft.log, index);
     const waiter = radixGet(opened.waiting, index);
     const before = opened.partition;
-    const { command, given, missing } = applyEntry(turn, opened, index, entry.payload);
-    if (missing.length > 0) {
-      loadForLog(turn, opened, missing);
-      break;
-    }
+    const entry = payload.length === 0 ? undefined : entryIn(payload, index);
+    const given = applyNext(turn, opened, index, entry);
+    if (given === undefined) break;
     const { keys, locks, sequences } = opened.partition;
-    if (
-      command !== undefined &&
-      (keys !== before.keys || locks !== before.locks || sequences !== before.sequences)
-    ) {
+    const hasChanged = keys !== before.keys || locks !== before.locks || sequences !== before.sequences;
+    if (entry !== undefined && hasChanged) {
       let bytes = 0;
-      deaths += (command.lapsed?.length ?? 0) + (command.reclaim?.keys.length ?? 0);
-      for (const operation of operationsIn(command.operation)) {
-        bytes += addedBy(before, operation);
-        deaths += deathsBy(before, operation);
-      }
-      for (const { key, value } of command.rows ?? EMPTY_LIST) {
-        bytes += WRITE_BYTES + key.length + (value?.length ?? 0);
-        if (value === null) deaths += 1;
+      deaths += (entry.lapsed?.length ?? 0) + (entry.type === 'Reclaim' ? entry.reclaim.keys.length : 0);
+      for (const { command } of given.executed ?? EMPTY_LIST) {
+        bytes += addedBy(before, command.operation);
+        deaths += deathsBy(before, command.operation);
       }
       addKeyBytes(own, opened, bytes);
     }
     if (waiter !== undefined) {
       opened.waiting = radixDelete(opened.waiting, index);
       opened.proposed = mapDelete(opened.proposed, waiter.requestId);
-      const isOwn = waiter.term === entry.term;
-      const isOff = isOwn && command !== undefined && isPutOff(turn, opened, command, given, waiter.replyTo);
-      const read = isOwn && command !== undefined ? readShown(command, given) : undefined;
-      const result = isOwn
-        ? executed(given, index, command?.basis)
-        : tryAgain(opened, 'another leader put a different entry in place of the write');
-      for (const replyTo of isOff ? EMPTY_LIST : waiter.replyTo) {
-        if (read === undefined) answerApplied(turn, group, waiter.operation, replyTo, result);
-        else {
-          const image = opened.partition;
-          send(turn, { to: 'background-writer', type: 'Show', group, operation: read, replyTo, image });
-        }
-      }
+      const lost = 'another leader put a different entry in place of the write';
+      if (waiter.term === term && entry !== undefined) answerWaiter(turn, opened, waiter, entry, given);
+      else for (const replyTo of waiter.replyTo) answer(turn, { group, replyTo }, tryAgain(opened, lost));
     }
-    if (command === undefined || opened.ledIn === undefined) continue;
-    tellActors(turn, opened, command, before, { index, term: entry.term, outcome: given.outcome });
+    if (entry === undefined || opened.ledIn === undefined) continue;
+    tellActors(turn, opened, entry, before, { index, term, outcome: given.outcome });
   }
   noteApplied(turn, opened, clock);
   noteDeaths(turn, opened, deaths);
@@ -152,68 +133,69 @@ function deathsBy(before: PartitionState, operation: Operation): number {
   }
 }
 
-function addedByWrite(write: Command['operation'] | StagedWrite): number {
+function addedByWrite(write: Operation | StagedWrite): number {
   if ('owner' in write) return WRITE_BYTES + write.resource.length + write.owner.length;
   if ('name' in write) return 2 * WRITE_BYTES + write.name.length;
   return WRITE_BYTES + (write.type === 'Set' ? write.key.length + (write.value?.length ?? 0) : 0);
 }
 
-/** The read that a command is. It is executed again on the state that it led to, because it may show separated values. */
-function readShown({ operation }: Command, { outcome, lacks }: PartitionAnswer): ReadOperation | undefined {
+/** Answers those who wait for the entry that was just applied. */
+function answerWaiter(turn: Turn, opened: OpenGroup, waiter: Waiter, entry: LogEntry, given: Answer): void {
+  const { requestId, basis } = entry;
+  const { partition: image, raft } = opened;
+  const { group } = raft;
+  assert(
+    requestId === waiter.requestId,
+    () => `group ${group}: ${waiter.requestId} waits for index ${image.applied}, which has ${requestId}`,
+  );
+  const operation = soleOperationOf(entry);
+  const on = operation && blockerOf(opened, operation, given);
+  const read = operation && readShown(operation, given);
+  for (const replyTo of waiter.replyTo) {
+    if (operation !== undefined && on !== undefined) {
+      const execution = { group, requestId, basis, operation, replyTo };
+      send(turn, { to: 'key-values', type: 'Wait', execution, on, confirmed: isRead(operation) });
+    } else if (read !== undefined)
+      send(turn, { to: 'background-writer', type: 'Show', group, operation: read, replyTo, image });
+    else answerApplied(turn, group, waiter.operation, replyTo, executed(given, image.applied, basis));
+  }
+}
+
+/** The read that an operation is. It is executed again on the state that it led to, because it may show separated values. */
+function readShown(operation: Operation, { outcome, lacks }: Answer): ReadOperation | undefined {
   if (lacks === true && isRead(operation)) return operation;
   if (operation.type !== 'Get' && operation.type !== 'Scan') return undefined;
   return outcome.code === KeyValueCode.got ? operation : undefined;
 }
 
-/**
- * Whether a transaction that was prepared before the command was applied excludes it. Then it was not executed, and those who wait for it
- * continue to wait.
- */
-function isPutOff(
-  turn: Turn,
+/** The transaction that was prepared before the operation was applied, and has excluded it. Its callers continue to wait. */
+function blockerOf(
   opened: OpenGroup,
-  { requestId, basis, operation }: Command,
-  { outcome, fence }: PartitionAnswer,
-  addresses: Waiter['replyTo'],
-): boolean {
-  if (outcome.code !== KeyValueCode.mustRetry || !isLeading(opened)) return false;
-  if (fence !== undefined) return false;
-  const [on] = intentsIn(opened.partition, operation);
-  if (on === undefined) return false;
-  const { group } = opened.raft;
-  for (const replyTo of addresses) {
-    const execution = { group, requestId, basis, operation, replyTo };
-    send(turn, { to: 'key-values', type: 'Wait', execution, on, confirmed: isRead(operation) });
-  }
-  return true;
+  operation: Operation,
+  { outcome, fence }: Answer,
+): TransactionId | undefined {
+  if (outcome.code !== KeyValueCode.mustRetry || !isLeading(opened) || fence !== undefined) return undefined;
+  return intentsIn(opened.partition, operation)[0];
 }
 
 /** What the other actors of the partition keep for its leader depends on what is applied. */
 function tellActors(
   turn: Turn,
   opened: OpenGroup,
-  command: Command,
+  entry: LogEntry,
   before: PartitionState,
   { index, term, outcome }: { readonly index: LogIndex; readonly term: Term; readonly outcome: Outcome },
 ): void {
   const { group } = opened.raft;
   const after = opened.partition;
-  const { operation } = command;
-  send(turn, { to: actorFor(operation), type: 'Applied', group, command, before, after, index, outcome });
-  if (isTransactionWrite(operation)) return;
+  const to =
+    entry.type === 'Sweep' && entry.lapsed[0]?.space === 'lock' ? 'locks' : actorForAll(namedIn(entry));
+  send(turn, { to, type: 'Applied', group, entry, before, after, index, outcome });
+  const operation = soleOperationOf(entry);
+  if (operation === undefined || isTransactionWrite(operation)) return;
   if (after.sequences === before.sequences && operation.type !== 'ReserveSequence') return;
   const isOwn = term === opened.ledIn;
-  send(turn, {
-    to: 'sequences',
-    type: 'Applied',
-    group,
-    operation,
-    before,
-    after,
-    index,
-    isOwn,
-    outcome,
-  });
+  send(turn, { to: 'sequences', type: 'Applied', group, operation, before, after, index, isOwn, outcome });
 }
 
 /** A snapshot replaced the log: the partition becomes what the snapshot says. */
@@ -246,28 +228,30 @@ function notify({ outbox }: Turn, notice: ChangeNotice): void {
   outbox.notices = added(outbox.notices, notice);
 }
 
-interface Applied {
-  /** Undefined for an entry that carries none. */
-  readonly command: Command | undefined;
-  readonly given: PartitionAnswer;
-  /** Pages that the entry needs. If there are any, it was not applied. */
-  readonly missing: readonly Page[];
+function entryIn(payload: Uint8Array, index: LogIndex): LogEntry {
+  const entry = decodeEntry(payload);
+  assert(
+    entry.ok,
+    () => `the committed command at index ${index} cannot be read: ${entry.ok ? '' : entry.reason}`,
+  );
+  return entry.value;
 }
 
-const NOTHING_GIVEN: PartitionAnswer = { outcome: refusal(KeyValueCode.errored) };
+const NOTHING_GIVEN: Answer = { outcome: refusal(KeyValueCode.errored) };
 
-function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uint8Array): Applied {
+/** Undefined if the entry needs pages that are on the disk. Then it was not applied, and they are being loaded. */
+function applyNext(
+  turn: Turn,
+  opened: OpenGroup,
+  index: LogIndex,
+  entry: LogEntry | undefined,
+): Omit<Applied, 'state'> | undefined {
   const { retryWindow } = turn.options;
-  if (payload.length === 0) {
-    opened.partition = applyNothing(opened.partition, index, retryWindow);
-    return { command: undefined, given: NOTHING_GIVEN, missing: EMPTY_LIST };
-  }
-  const command = decodeCommand(payload);
-  assert(
-    command.ok,
-    () => `the committed command at index ${index} cannot be read: ${command.ok ? '' : command.reason}`,
-  );
   const before = opened.partition;
+  if (entry === undefined) {
+    opened.partition = applyNothing(before, index, retryWindow);
+    return NOTHING_GIVEN;
+  }
   const { group } = opened.raft;
   // Whatever reads the roster reads it at once.
   const apart =
@@ -278,29 +262,25 @@ function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uin
           encodeVersions,
           hotRevisions: turn.options.hotRevisions,
           retryCodec: RETRY_CODEC,
-          isPreviousRelease: isOfPreviousRelease(turn, command.value),
+          isPreviousRelease: isOfPreviousRelease(turn, entry),
         };
   // Also for a joined write that is not executed: the actors look at its key afterwards.
-  const missing = missingForCommand(before, command.value);
-  if (missing.length > 0) return { command: undefined, given: NOTHING_GIVEN, missing };
-  let applied: ReturnType<typeof applyCommand>;
+  const missing = missingForEntry(before, entry);
+  if (missing.length > 0) return void loadForLog(turn, opened, missing);
+  let applied: Applied;
   try {
-    applied = applyCommand(before, index, command.value, retryWindow, apart);
+    applied = applyEntry(before, index, entry, retryWindow, apart);
   } catch (error) {
     if (!(error instanceof PageFault)) throw error;
-    return { command: undefined, given: NOTHING_GIVEN, missing: [error.page] };
+    return void loadForLog(turn, opened, [error.page]);
   }
-  const after = applied.state;
+  const { state: after, executed: writes = EMPTY_LIST, pages } = applied;
   opened.partition = after;
-  if (applied.executed !== undefined)
-    for (const write of applied.executed) noticeWrite(turn, group, write, before, after);
-  else {
-    const { outcome, pages } = applied;
-    const write = { command: command.value, outcome };
-    noticeWrite(turn, group, pages === undefined ? write : { ...write, pages }, before, after);
-  }
-  if (after.ownership !== before.ownership) noticeMove(turn, group, command.value, before, after);
-  return { command: command.value, given: applied, missing };
+  for (const write of writes) noticeWrite(turn, group, write, before, after);
+  if (entry.type !== 'Operations' && pages !== undefined)
+    send(turn, { to: 'background-writer', type: 'Applied', group, before, after, index, pages });
+  if (after.ownership !== before.ownership) noticeMove(turn, group, soleOperationOf(entry), before, after);
+  return applied;
 }
 
 /** Tells the change feed and the background writer of a write. The states are those around its entry. */
@@ -323,13 +303,13 @@ function noticeWrite(
 function noticeMove(
   turn: Turn,
   partition: GroupId,
-  { operation }: Command,
+  operation: Operation | undefined,
   before: PartitionState,
   after: PartitionState,
 ): void {
   const { ownership, applied: index, lastModified: at } = after;
-  if (ownership === undefined || !('other' in operation) || ownership.ranges === before.ownership?.ranges)
-    return;
+  if (ownership === undefined || ownership.ranges === before.ownership?.ranges) return;
+  if (operation === undefined || !('other' in operation)) return;
   const { span, move } = ownership.transfer;
   const moved = { type: 'RangeMoved', partition, index, at, move, span, other: operation.other } as const;
   notify(

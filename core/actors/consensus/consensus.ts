@@ -12,7 +12,9 @@ import type { Forward, SnapshotAnswer, SnapshotChunk, SpokenMessage } from '../.
 import { COPY_TERM } from '../../messages/repair.js';
 import type { LeaderWork, ToConsensus } from '../../messages/to-consensus.js';
 import { refusalOf } from '../../operations/operation.js';
-import { problemWithRequest } from '../../operations/validate.js';
+import type { Work } from '../../operations/command.js';
+import { workOf } from '../../operations/stored-forms.js';
+import { problemWithBatch, problemWithRequest } from '../../operations/validate.js';
 import { writesCompleted } from '../../raft/durability.js';
 import { answersUs, heardFrom } from '../../raft/progress.js';
 import { compact, hearsLeader, lacksSnapshot, snapshotMoved } from '../../raft/snapshot.js';
@@ -73,7 +75,7 @@ export function receive(turn: Turn, own: Consensus, message: ToConsensus): void 
       const opened = openGroup(turn, own, execution.group);
       // Its repetition may have come in the same turn.
       if (isInFlight(opened, execution)) return;
-      proposeOperation(turn, opened, execution, lapsed === undefined ? undefined : { lapsed });
+      proposeOperation(turn, opened, execution, lapsed && { lapsed });
       return;
     }
     case 'ProposeRead':
@@ -89,9 +91,9 @@ export function receive(turn: Turn, own: Consensus, message: ToConsensus): void 
       return send(turn, { to: 'sequences', type: 'Proposed', execution, take, index });
     }
     case 'ProposeOwn': {
-      const { from, group, purpose, operation, addition } = message;
-      const index = proposeOwn(turn, openGroup(turn, own, group), purpose, operation, addition);
-      return send(turn, { to: from, type: 'Proposed', group, addition, index });
+      const { from, group, upkeep } = message;
+      const index = proposeOwn(turn, openGroup(turn, own, group), upkeep);
+      return send(turn, { to: from, type: 'Proposed', group, upkeep, index });
     }
     case 'Tick': {
       const opened = openGroup(turn, own, message.group);
@@ -183,14 +185,16 @@ function raftReceived(
 
 /** Another node asks this one, because it believes that this one leads the group. */
 function forwarded(turn: Turn, own: Consensus, from: NodeId, forward: Forward): void {
-  const { group, requestId, basis, operation, within } = forward;
+  const { group, requestId, basis, within } = forward;
+  const operation = workOf(forward.operation);
   const replyTo = { type: 'Node', node: from, requestId } as const;
   const known = radixGet(own.groups, group);
   if (known === undefined) {
     const reason = `this node has no partition ${group}`;
     return answer(turn, { group, replyTo }, { type: 'TryAgain', leader: NO_NODE, reason, overloaded: false });
   }
-  const problem = problemWithRequest(operation, true);
+  const problem =
+    operation.type === 'Batch' ? problemWithBatch(operation) : problemWithRequest(operation, true);
   if (problem === undefined)
     return submitIfHosted(turn, own, { group, requestId, basis, operation, replyTo, within });
   // The sender should have refused it; perhaps it is of another version.
@@ -200,7 +204,7 @@ function forwarded(turn: Turn, own: Consensus, from: NodeId, forward: Forward): 
 }
 
 /** A replica that is still empty, or on its way out, answers nothing. */
-function submitIfHosted(turn: Turn, own: Consensus, execution: Execution): void {
+function submitIfHosted(turn: Turn, own: Consensus, execution: Execution<Work>): void {
   const { group } = execution;
   if (group > turn.options.partitions && isBeforeItsRange(turn, execution)) {
     const result = tryAgain(
@@ -222,7 +226,7 @@ function submitIfHosted(turn: Turn, own: Consensus, execution: Execution): void 
 }
 
 /** An empty replica does not know that it owns no keys, and would tell a stale read that they do not exist. */
-function isBeforeItsRange(turn: Turn, { group, operation }: Execution): boolean {
+function isBeforeItsRange(turn: Turn, { group, operation }: Execution<Work>): boolean {
   if (modeOf(operation) !== 'stale' || !hasGroup(turn, group)) return false;
   const asksForAllItHas =
     operation.type === 'Scan' && operation.group !== undefined && operation.inRange !== true;

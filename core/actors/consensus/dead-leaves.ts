@@ -90,9 +90,6 @@ function askForCheckpoint(turn: Turn, opened: OpenGroup): 'later' | 'done' {
     });
     return 'done';
   }
-  // A checkpoint needs an entry after the last one. This one changes nothing.
   const mayPropose = isLeading(opened) && !raft.rest.asleep && raft.log.lastIndex === partition.applied;
-  return mayPropose && proposeOwn(turn, opened, 'checkpoint', { type: 'GetFloor' }, {}) !== undefined
-    ? 'later'
-    : 'done';
+  return mayPropose && proposeOwn(turn, opened, { type: 'Checkpoint' }) !== undefined ? 'later' : 'done';
 }

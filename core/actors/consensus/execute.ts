@@ -13,7 +13,7 @@ import { expiriesIn } from '../../partition/expired.js';
 import { assert, present } from '../../machine/assert.js';
 import type { Execution } from '../../messages/execution.js';
 import { intentsIn, isAhead } from '../../partition/transactions/blocking.js';
-import type { Expiry, Outcome, ReadOperation } from '../../operations/command.js';
+import type { Batch, Expiry, Operation, Outcome, ReadOperation, Work } from '../../operations/command.js';
 import { knowsFloor, setFloor } from '../../partition/mvcc/holds.js';
 import { describeOperation, refusalOf } from '../../operations/operation.js';
 import { requestRead } from '../../raft/read-index.js';
@@ -21,7 +21,7 @@ import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { damageOf, isDamaged } from '../damage.js';
 import { whyFull } from '../mailbox.js';
 import { addsData } from '../disk-space.js';
-import { actorFor, isEphemeral, isTransactionLocking, modeOf } from '../operation-kinds.js';
+import { actorFor, actorForAll, isEphemeral, isTransactionLocking, modeOf } from '../operation-kinds.js';
 import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
 import { noticeLeadership, wakeToLead } from './leadership.js';
@@ -34,11 +34,11 @@ import { mapGet } from '../../collections/ordered-map.js';
 import type { Answer as PartitionAnswer } from '../../partition/contents.js';
 import { isEnabled } from '../../versions/cluster-version.js';
 import { isRead } from '../../operations/operation-table.js';
-import { isJoined, withoutPutOff } from '../../operations/joined-writes.js';
+import { withoutPutOff } from '../../operations/joined-writes.js';
 import { entriesKept } from '../../partition/retry-table.js';
 
 /** Starts an operation. Its result comes now or in a later turn, unless this node crashes first. */
-export function submit(turn: Turn, own: Consensus, given: Execution): void {
+export function submit(turn: Turn, own: Consensus, given: Execution<Work>): void {
   const execution = withRulesInUse(turn, given);
   const { group, operation } = execution;
   const mode = modeOf(operation);
@@ -55,11 +55,16 @@ export function submit(turn: Turn, own: Consensus, given: Execution): void {
   }
   noticeLeadership(turn, opened);
   if (opened.submitted === 1) expireKeysFirst(turn, opened);
+  if (!isAlone(execution)) return writeBatch(turn, own, opened, execution as Execution<Batch>);
   const isForMemory = isEphemeral(operation) || isTransactionLocking(operation);
   if (isRead(operation) || isForMemory) confirm(turn, own, execution);
   else if (operation.type === 'ReserveSequence') reserve(turn, opened, execution, false);
   else if (operation.type === 'AskEntity') send(turn, { to: 'entities', type: 'Execute', execution });
   else write(turn, own, opened, execution);
+}
+
+function isAlone(execution: Execution<Work>): execution is Execution {
+  return execution.operation.type !== 'Batch';
 }
 
 /** Keys expire before an operation advances the partition's time past their ends. */
@@ -69,7 +74,7 @@ export function expireKeysFirst(turn: Turn, { before, raft }: OpenGroup): void {
 }
 
 /** A scan may get into the log, and a replica of the previous release must end it at the same key. */
-function withRulesInUse(turn: Turn, execution: Execution): Execution {
+function withRulesInUse(turn: Turn, execution: Execution<Work>): Execution<Work> {
   const { operation } = execution;
   if (operation.type !== 'Scan' || isEnabled(turn, 'deadEntries')) return execution;
   return { ...execution, operation: { ...operation, countsDead: true } };
@@ -79,7 +84,7 @@ function withRulesInUse(turn: Turn, execution: Execution): Execution {
 function waitsForPages(
   turn: Turn,
   own: Consensus,
-  execution: Execution,
+  execution: Execution<Work>,
   partition: OpenGroup['partition'],
 ): boolean {
   if (missingForOperation(partition, execution.operation).length === 0) return false;
@@ -102,7 +107,7 @@ export function resumeWork(turn: Turn, own: Consensus, opened: OpenGroup): void 
 /** Answers a read from this state. The background writer has the values that the state refers to. */
 function show(
   turn: Turn,
-  { group, replyTo }: Execution,
+  { group, replyTo }: Execution<Work>,
   operation: ReadOperation,
   image: OpenGroup['partition'],
 ): void {
@@ -141,9 +146,8 @@ export function reserve(turn: Turn, opened: OpenGroup, execution: Execution, con
 }
 
 /** Has the key-values or locks actor execute a write, unless it is a repetition, or refused here. */
-export function write(turn: Turn, own: Consensus, opened: OpenGroup, given: Execution): void {
-  if (isRepetition(turn, opened, given)) return;
-  const execution = withoutFailingWrites(turn, own, opened, given);
+export function write(turn: Turn, own: Consensus, opened: OpenGroup, execution: Execution): void {
+  if (isRepetition(turn, opened, execution)) return;
   const { operation } = execution;
   const { partition, raft } = opened;
   const ofMove = answerOfMove(turn, partition, execution);
@@ -165,22 +169,18 @@ export function write(turn: Turn, own: Consensus, opened: OpenGroup, given: Exec
   send(turn, { to: actorFor(operation), type: 'Execute', execution, term: raft.term, confirmed: false });
 }
 
-/** Puts off the joined writes that a full disk or a damaged page would refuse, so that the others succeed. */
-function withoutFailingWrites(
-  turn: Turn,
-  { isDiskLow }: Consensus,
-  { partition }: OpenGroup,
-  given: Execution,
-): Execution {
-  const { group, operation } = given;
-  if (!isJoined(operation) || (isDiskLow !== true && damageOf(turn, group).length === 0)) return given;
-  const rest = withoutPutOff(
-    operation,
-    (one) =>
-      (isDiskLow === true && addsData(one)) ||
-      missingForOperation(partition, one).some((page) => isDamaged(turn, group, page)),
-  );
-  return { ...given, operation: rest };
+/** The same for a batch. It puts off the writes that a full disk or a damaged page would refuse, so that the others succeed. */
+function writeBatch(turn: Turn, own: Consensus, opened: OpenGroup, given: Execution<Batch>): void {
+  if (isRepetition(turn, opened, given)) return;
+  const { group } = given;
+  const { isDiskLow } = own;
+  const fails = (one: Operation): boolean =>
+    (isDiskLow === true && addsData(one)) ||
+    missingForOperation(opened.partition, one).some((page) => isDamaged(turn, group, page));
+  const isSound = isDiskLow !== true && damageOf(turn, group).length === 0;
+  const execution = isSound ? given : { ...given, operation: withoutPutOff(given.operation, fails) };
+  if (waitsForPages(turn, own, execution, opened.partition)) return;
+  send(turn, { to: actorForAll(execution.operation.operations), type: 'ExecuteBatch', execution });
 }
 
 /** The answer to a write that another partition has applied, or whose range has moved or is moving. Applying checks both again. */
@@ -229,8 +229,7 @@ export function proposeRead(
   }
   // A read may be executed twice, so it does not matter whether it was applied before.
   const basis = opened.partition.applied;
-  const addition = lapsed === undefined ? undefined : { lapsed };
-  proposeOperation(turn, opened, { group, requestId, basis, operation, replyTo }, addition);
+  proposeOperation(turn, opened, { group, requestId, basis, operation, replyTo }, lapsed && { lapsed });
 }
 
 /** Continues with what is confirmed by now, and refuses what this node may no longer serve. */

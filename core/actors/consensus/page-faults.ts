@@ -9,13 +9,9 @@ import { EMPTY_LIST, listWith } from '../../collections/list.js';
 import type { Page } from '../../collections/tree-node.js';
 import { logIndex } from '../../machine/units.js';
 import type { WaitingWork } from '../../messages/to-consensus.js';
-import {
-  missingForCommand,
-  missingForOperation,
-  missingForSearch,
-} from '../../partition/paging/footprint.js';
+import { missingForEntry, missingForOperation, missingForSearch } from '../../partition/paging/footprint.js';
 import { entryAt } from '../../raft/log.js';
-import { decodeCommand } from '../../wire/operations/command.js';
+import { decodeEntry } from '../../wire/operations/command.js';
 import { withPageLoaded } from '../../wire/records/leaf-pages.js';
 import { answer, overloaded } from '../answer.js';
 import { damageRefusal, isDamaged } from '../damage.js';
@@ -102,8 +98,8 @@ export function loadForLog(turn: Turn, opened: OpenGroup, missing: readonly Page
     let through = logIndex(partition.applied + 1);
     while (through < last && wanted.size < MAX_LOADS) {
       through = logIndex(through + 1);
-      const command = decodeCommand(entryAt(raft.log, through).payload);
-      if (command.ok) for (const page of missingForCommand(partition, command.value)) wanted.add(page);
+      const entry = decodeEntry(entryAt(raft.log, through).payload);
+      if (entry.ok) for (const page of missingForEntry(partition, entry.value)) wanted.add(page);
     }
     changePaging(opened, { prefetch: { through, since: turn.now.monotonic } });
   }

@@ -20,12 +20,12 @@ import {
 } from '../../versions/cluster-version.js';
 import { sameAddress, type Execution, type ReplyAddress } from '../../messages/execution.js';
 import type { ForwardResult, TryAgain } from '../../messages/node-message.js';
-import type { Addition } from '../../messages/to-consensus.js';
 import {
   OWN_REQUEST_ID_PREFIX,
   type Command,
   type Operation,
   type RequestId,
+  type Work,
 } from '../../operations/command.js';
 import { HoldCode } from '../../operations/hold-command.js';
 import { describeOperation } from '../../operations/operation.js';
@@ -38,14 +38,15 @@ import { send, type Turn } from '../turn.js';
 import { refusedHold } from './hold-limits.js';
 import type { OpenGroup, Waiter } from './state.js';
 import { changeLead, tickForTimers, tickOf, tickProposed } from './ticks.js';
-import { isJoined } from '../../operations/joined-writes.js';
+import type { Upkeep } from '../../operations/log-entry.js';
+import { storedOperation, storedUpkeep, type StoredCommand } from '../../operations/stored-forms.js';
 import { LEFT_IN_LOG } from '../../operations/unknown-outcome.js';
 
 /**
  * Whether a request is already applied, or on its way: then it is answered from the retry table, or waits for the entry that is proposed.
  * To propose it again would not change the outcome, but a slow log would get more and more repetitions, and never recover.
  */
-export function isRepetition(turn: Turn, opened: OpenGroup, execution: Execution): boolean {
+export function isRepetition(turn: Turn, opened: OpenGroup, execution: Execution<Work>): boolean {
   const { requestId, operation, replyTo } = execution;
   const earlier = findStoredRetry(opened.partition.retries, requestId, execution.basis);
   if (earlier !== undefined && earlier.operation === describeOperation(operation)) {
@@ -57,7 +58,7 @@ export function isRepetition(turn: Turn, opened: OpenGroup, execution: Execution
 }
 
 /** Whether a request is proposed and not yet applied: then it waits for that entry too. */
-export function isInFlight(opened: OpenGroup, { requestId, operation, replyTo }: Execution): boolean {
+export function isInFlight(opened: OpenGroup, { requestId, operation, replyTo }: Execution<Work>): boolean {
   const inFlight = mapGet(opened.proposed, requestId);
   return inFlight !== undefined && joinWaiters(opened, inFlight, operation, replyTo);
 }
@@ -66,7 +67,8 @@ export function isInFlight(opened: OpenGroup, { requestId, operation, replyTo }:
 export function isJoinedInFlight({ waiting }: OpenGroup, { requestId }: Execution): boolean {
   let isFound = false;
   radixForEach(waiting, ({ operation }) => {
-    isFound ||= isJoined(operation) && operation.joined.some((write) => write.requestId === requestId);
+    isFound ||=
+      operation.type === 'Batch' && operation.operations.some((write) => write.requestId === requestId);
   });
   return isFound;
 }
@@ -89,7 +91,7 @@ export function isInBacklog({ proposed, waiting, raft }: OpenGroup, operation: O
 export function answerApplied(
   turn: Turn,
   group: GroupId,
-  operation: Operation,
+  operation: Work,
   replyTo: ReplyAddress,
   result: ForwardResult,
 ): void {
@@ -106,11 +108,11 @@ export function answerApplied(
 export function proposeOperation(
   turn: Turn,
   opened: OpenGroup,
-  execution: Execution,
-  addition: Addition | undefined,
+  execution: Execution<Work>,
+  addition: Pick<Command, 'lapsed' | 'take'> | undefined,
 ): LogIndex | undefined {
   const { requestId, basis, operation, replyTo, rows } = execution;
-  const noHold = refusedHold(turn, opened, operation);
+  const noHold = operation.type === 'Batch' ? undefined : refusedHold(turn, opened, operation);
   if (noHold !== undefined) {
     answer(turn, execution, executed(noHold, opened.partition.applied));
     return undefined;
@@ -118,12 +120,17 @@ export function proposeOperation(
   // The entities actor has answered its callers when that term ended.
   if (replyTo.type === 'Entity' && replyTo.term !== opened.raft.term) return undefined;
   const tick = replyTo.type === 'Entity' ? tickForTimers(turn, opened, operation) : undefined;
-  const plain: Command = { requestId, basis, stampedAt: newTimestamp(turn), operation };
-  const command: Command =
+  const plain: Command = {
+    requestId,
+    basis,
+    stampedAt: newTimestamp(turn),
+    operation: storedOperation(operation),
+  };
+  const command: StoredCommand =
     (addition ?? rows) === undefined ? plain : { ...plain, ...addition, ...(rows && { rows }) };
   const proposal = propose(
     opened.raftTurn,
-    payloadOf(turn, opened, tick === undefined ? command : { ...command, tick }),
+    payloadOf(turn, opened, tick === undefined ? command : { ...command, tick }, mayExtend(operation)),
   );
   if (proposal.type === 'Refused') {
     const { why } = proposal;
@@ -137,20 +144,15 @@ export function proposeOperation(
   return proposal.index;
 }
 
-/** Proposes a command of the leader itself, for which nobody waits. Gives its index; undefined when it cannot be proposed now. */
-export function proposeOwn(
-  turn: Turn,
-  opened: OpenGroup,
-  purpose: string,
-  operation: Operation,
-  addition: Addition,
-): LogIndex | undefined {
+/** Proposes an entry of the leader itself, for which nobody waits. Gives its index; undefined when it cannot be proposed now. */
+export function proposeOwn(turn: Turn, opened: OpenGroup, upkeep: Upkeep): LogIndex | undefined {
   const { term, log } = opened.raft;
   const stampedAt = newTimestamp(turn);
-  const requestId = `${OWN_REQUEST_ID_PREFIX}${purpose}-${log.lastIndex}-${term}` as RequestId;
+  const requestId =
+    `${OWN_REQUEST_ID_PREFIX}${upkeep.type.toLowerCase()}-${log.lastIndex}-${term}` as RequestId;
   const basis = opened.partition.applied;
-  const command: Command = { requestId, basis, stampedAt, operation, ...addition };
-  const proposal = propose(opened.raftTurn, payloadOf(turn, opened, command));
+  const command: Command = { requestId, basis, stampedAt, ...storedUpkeep(upkeep) };
+  const proposal = propose(opened.raftTurn, payloadOf(turn, opened, command, false));
   return proposal.type === 'Refused' ? undefined : proposal.index;
 }
 
@@ -160,16 +162,15 @@ export function proposeTick(turn: Turn, opened: OpenGroup): void {
   const now = turn.now.monotonic;
   if (lead?.tickAt === undefined || lead.tickAt > now) return;
   const tick = tickOf(turn, opened, lead);
-  if (proposeOwn(turn, opened, 'tick', { type: 'GetFloor' }, { tick }) !== undefined)
-    tickProposed(turn, opened, lead, tick);
+  if (proposeOwn(turn, opened, { type: 'Tick', tick }) !== undefined) tickProposed(turn, opened, lead, tick);
   else changeLead(opened, { ...lead, tickAt: undefined, isRefused: true });
 }
 
-function payloadOf(turn: Turn, opened: OpenGroup, given: Command): Uint8Array {
+function payloadOf(turn: Turn, opened: OpenGroup, given: Command, extend: boolean): Uint8Array {
   const { state } = turn.published.membership;
   const command = withBlockSize(turn, opened, given);
   const isUpgraded = beganAtFirstVersion(state) && versionInUse(state) > FIRST_CLUSTER_VERSION;
-  const keepsExpiry = mayExtend(command.operation) && hasFeature(state, 'expiryHistory');
+  const keepsExpiry = extend && hasFeature(state, 'expiryHistory');
   const marked = keepsExpiry ? { ...command, keepsExpiry } : command;
   return encodeCommand(isUpgraded ? { ...marked, isUpgraded } : marked);
 }
@@ -182,19 +183,14 @@ function withBlockSize(turn: Turn, { raft, partition }: OpenGroup, command: Comm
   return mayUseBlocks ? { ...command, versionsPerBlock } : command;
 }
 
-function mayExtend(operation: Operation): boolean {
-  if (isJoined(operation))
-    return operation.joined.some((write) => write.operation && mayExtend(write.operation));
+function mayExtend(operation: Work): boolean {
+  if (operation.type === 'Batch')
+    return operation.operations.some((write) => write.operation && mayExtend(write.operation));
   if (operation.type === 'CommitAtOnce') return operation.writes.some(({ type }) => type === 'Extend');
   return operation.type === 'Extend' || operation.type === 'Settle';
 }
 
-function joinWaiters(
-  opened: OpenGroup,
-  index: LogIndex,
-  operation: Operation,
-  replyTo: ReplyAddress,
-): boolean {
+function joinWaiters(opened: OpenGroup, index: LogIndex, operation: Work, replyTo: ReplyAddress): boolean {
   const waiter = present(
     radixGet(opened.waiting, index),
     () => `nobody waits for the request at index ${index}`,

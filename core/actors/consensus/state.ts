@@ -9,7 +9,7 @@ import { ImpossibleState } from '../../machine/assert.js';
 import type { GroupId, LogIndex, MonotonicMs, NodeId, Term } from '../../machine/units.js';
 import type { Execution, ReplyAddress } from '../../messages/execution.js';
 import type { GroupHeartbeat, GroupHeartbeatAnswer } from '../../messages/node-message.js';
-import type { Operation, RequestId } from '../../operations/command.js';
+import type { RequestId, Work } from '../../operations/command.js';
 import type { PartitionState } from '../../partition/partition.js';
 import { heardQuiescent } from '../../raft/quiescence.js';
 import type { RaftState, Rest } from '../../raft/state.js';
@@ -149,7 +149,7 @@ export type Stage = (typeof Stage)[keyof typeof Stage];
 export interface Waiter {
   readonly term: Term;
   readonly requestId: RequestId;
-  readonly operation: Operation;
+  readonly operation: Work;
   readonly replyTo: readonly ReplyAddress[];
 }
 

@@ -8,7 +8,7 @@
 import { leadOf, readingOf, type Lead } from '../../leases/timing.js';
 import { logIndex, monotonicMs, type MonotonicMs } from '../../machine/units.js';
 import { isEnabled } from '../../versions/cluster-version.js';
-import type { Operation, Tick } from '../../operations/command.js';
+import type { Tick, Work } from '../../operations/command.js';
 import type { LeaseClock } from '../../partition/lease-clock.js';
 import { hasTimers } from '../../wire/records/entity-record.js';
 import type { LeaderView, Turn } from '../turn.js';
@@ -116,7 +116,7 @@ export function tickOf({ now, options }: Turn, opened: OpenGroup, lead: Lead): T
  * The tick that goes with the record of an entity with timers. They have readings of this leader's clock. Without it the next leader would
  * count on from an older tick, and a faster clock would make them early.
  */
-export function tickForTimers(turn: Turn, opened: OpenGroup, operation: Operation): Tick | undefined {
+export function tickForTimers(turn: Turn, opened: OpenGroup, operation: Work): Tick | undefined {
   const lead = leadOf(opened);
   if (lead?.origin === undefined || operation.type !== 'Set' || !hasTimers(operation.value?.length ?? 0))
     return undefined;

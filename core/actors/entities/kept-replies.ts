@@ -122,8 +122,8 @@ export function removeExpired(turn: Turn, own: Entities, group: GroupId, pass: R
   if (expired.length > 0) {
     if (raft.rest.asleep) return send(turn, { to: 'consensus', type: 'Wake', then });
     const reclaim = { keys: expired, locks: [], stripBeforeMs: 0, removeBeforeMs: now.wall };
-    const proposal = { from: 'entities', group, purpose: 'replies', addition: { reclaim } } as const;
-    send(turn, { to: 'consensus', type: 'ProposeOwn', ...proposal, operation: { type: 'GetFloor' } });
+    const upkeep = { type: 'Reclaim', reclaim } as const;
+    send(turn, { to: 'consensus', type: 'ProposeOwn', from: 'entities', group, upkeep });
   }
   if (from === undefined) {
     if (lastExpiry > 0)

@@ -3,19 +3,14 @@
 import { addDeadline } from '../../collections/deadlines.js';
 import { NO_NODE } from '../../machine/units.js';
 import type { RangeScan } from '../../messages/asking.js';
-import {
-  KeyValueCode,
-  type ClientAnswer,
-  type Operation,
-  type ScanOperation,
-} from '../../operations/command.js';
+import { KeyValueCode, type ClientAnswer, type ScanOperation, type Work } from '../../operations/command.js';
 import { firstPart, isOutdated } from '../../placement/routing.js';
 import { send, type Turn } from '../turn.js';
 import { mapOf } from '../views.js';
 import { afterRange, beginScan, requestOfScan } from './range-scans.js';
 import { enterRequest, requestUnder, type ClientRequest, type Gateway } from './state.js';
 
-export function isRangeScan(turn: Turn, operation: Operation): operation is ScanOperation {
+export function isRangeScan(turn: Turn, operation: Work): operation is ScanOperation {
   return (
     operation.type === 'Scan' &&
     operation.group === undefined &&

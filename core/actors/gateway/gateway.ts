@@ -9,12 +9,13 @@
 import { addDeadline, dropEarliest } from '../../collections/deadlines.js';
 import { EMPTY_LIST, listWith } from '../../collections/list.js';
 import { mapDelete, mapGet, mapSet } from '../../collections/ordered-map.js';
-import { unreachable } from '../../machine/assert.js';
+import { assert, unreachable } from '../../machine/assert.js';
 import { logIndex, monotonicMs, NO_NODE, type GroupId, type NodeId } from '../../machine/units.js';
 import type { Ask } from '../../messages/asking.js';
 import type { Fence, ForwardAnswer, ForwardResult } from '../../messages/node-message.js';
 import type { ToGateway } from '../../messages/to-gateway.js';
-import type { ClientAnswer, ClientCall, Operation } from '../../operations/command.js';
+import type { ClientAnswer, ClientCall, Work } from '../../operations/command.js';
+import { storedOperation } from '../../operations/stored-forms.js';
 import { describeOperation, isAboutHolds, refusalOf, valueBytesIn } from '../../operations/operation.js';
 import { problemWithId, problemWithRequest } from '../../operations/validate.js';
 import { withoutSpentAlarms } from '../alarms.js';
@@ -167,7 +168,7 @@ function asked(turn: Turn, own: Gateway, { operation, asker, requestId, within, 
 }
 
 /** Why no node can execute the request now, nor soon; undefined while there is hope. */
-function whyNobody(turn: Turn, group: GroupId, operation: Operation): string | undefined {
+function whyNobody(turn: Turn, group: GroupId, operation: Work): string | undefined {
   if (isLastRelease(operation)) return undefined;
   const isWaiting = placeOf(turn, group, operation, leaderOf(turn, group)) === NO_NODE;
   return isWaiting ? whyCutOff(turn, group) : undefined;
@@ -178,7 +179,7 @@ const MOVING_MS = 64;
 const MOVED_BYTES = 256 << 10;
 
 /** How much longer an operation may take because of the values that it contains. */
-export function movingMs(operation: Operation): number {
+export function movingMs(operation: Work): number {
   return MOVING_MS * Math.floor(valueBytesIn(operation) / MOVED_BYTES);
 }
 
@@ -224,7 +225,7 @@ function keysMoved(turn: Turn, own: Gateway, known: ClientRequest, { index }: Fe
   const { operation, within, redirects } = known;
   const basis = logIndex(Math.max(known.basis, index));
   const request = { ...known, basis, sentTo: NO_NODE, wasSent: false, isRepeated: undefined };
-  if (isOutdated(mapOf(turn), operation)) {
+  if (operation.type !== 'Batch' && isOutdated(mapOf(turn), operation)) {
     // A session must know which partitions it has read.
     if (within === undefined && isRangeScan(turn, operation)) return divide(turn, own, request, operation);
     const reason = 'keys have moved to another partition, and nothing was executed: ask again';
@@ -247,7 +248,7 @@ function mapChanged(turn: Turn, own: Gateway): void {
 
 // Attempts.
 
-function refusedFor(operation: Operation, reason: string): ClientAnswer {
+function refusedFor(operation: Work, reason: string): ClientAnswer {
   return { ...refusalOf(operation, 'invalidInput'), reason };
 }
 
@@ -259,7 +260,7 @@ function contradicts(own: Gateway, token: number, request: ClientRequest): boole
 }
 
 /** The node that is to execute an operation, given who leads; 0 for none yet. */
-function placeOf(turn: Turn, group: GroupId, operation: Operation, leader: NodeId): NodeId {
+function placeOf(turn: Turn, group: GroupId, operation: Work, leader: NodeId): NodeId {
   const mode = modeOf(operation);
   if (!isHosted(turn, group)) return mode === 'stale' ? replicaOf(turn, group) : leader;
   if (mode === 'stale') return turn.options.node;
@@ -291,7 +292,14 @@ function attempt(
     const execution = { group, requestId, basis, operation, replyTo, within };
     send(turn, { to: 'consensus', type: 'Submit', execution });
   } else {
-    sendAtOnce(turn, place, { type: 'Forward', group, requestId, basis, operation, within });
+    sendAtOnce(turn, place, {
+      type: 'Forward',
+      group,
+      requestId,
+      basis,
+      operation: storedOperation(operation),
+      within,
+    });
   }
 }
 
@@ -541,6 +549,10 @@ function tell(
 ): void {
   const { token, asker, operation } = request;
   if (asker === undefined) return reply(turn, token, answer);
+  assert(
+    operation.type !== 'Batch',
+    () => `${asker.type} has asked for a batch, which only the gateway makes`,
+  );
   if (asker.type === 'Nobody') return;
   if (asker.type !== 'RangeScan')
     return send(turn, { to: ACTOR_OF[asker.type], type: 'Answered', asker, operation, answer });

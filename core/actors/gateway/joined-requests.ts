@@ -1,10 +1,10 @@
 /** The request for joined writes, and what its answer means for each of them. */
 
 import { monotonicMs, NO_NODE, type MonotonicMs } from '../../machine/units.js';
-import type { ClientAnswer } from '../../operations/command.js';
-import { isUnrecorded, joinWrites, wasPutOff } from '../../operations/joined-writes.js';
+import type { ClientAnswer, Named } from '../../operations/command.js';
+import { answersIn, isUnrecorded, wasPutOff } from '../../operations/joined-writes.js';
 import { refusalOf } from '../../operations/operation.js';
-import { TransactionCode, type JoinedWrite } from '../../operations/transaction-command.js';
+import { TransactionCode } from '../../operations/transaction-command.js';
 import { isRemoved } from '../../placement/partition-map.js';
 import type { Turn } from '../turn.js';
 import { basisOf, mapOf } from '../views.js';
@@ -24,7 +24,7 @@ export function requestFor(
   const { group } = first;
   const token = newToken(own);
   let deadline = turn.now.monotonic + turn.options.requestTimeoutMs;
-  const writes = members.map(({ token: ofMember, requestId, operation, deadline: until }): JoinedWrite => {
+  const operations = members.map(({ token: ofMember, requestId, operation, deadline: until }): Named => {
     deadline = Math.min(deadline, until);
     // The steps of transactions need no ids: their records make repetitions harmless.
     return ofMember >= 0 && requestId !== undefined ? { requestId, operation } : { operation };
@@ -34,7 +34,7 @@ export function requestFor(
     group,
     requestId: ownRequestId(turn, token),
     basis: basisOf(turn, group),
-    operation: joinWrites(group, writes),
+    operation: { type: 'Batch', group, operations },
     deadline: monotonicMs(deadline),
     retryAt: turn.now.monotonic,
     sentTo: NO_NODE,
@@ -64,7 +64,7 @@ export function resultFor(
   whole: ClientAnswer,
 ): ClientAnswer | 'alone' | 'stays' {
   const { servedAt, reason = 'the write was put off' } = whole;
-  const given = whole.family === 'transaction' ? whole.joined?.[place] : undefined;
+  const given = answersIn(whole)?.[place];
   if (given !== undefined && servedAt !== undefined && !wasPutOff(given)) return answerWith(given, servedAt);
   const isGone = isRemoved(mapOf(turn), group);
   if (isUnrecorded(operation)) {

@@ -1,14 +1,14 @@
 /** The answers of a partition that is removed. It had no keys, no write intents and no open records of transactions. */
 
 import type { Asker } from '../../messages/asking.js';
-import type { ClientAnswer, Operation } from '../../operations/command.js';
+import type { ClientAnswer, Work } from '../../operations/command.js';
 import { refusalOf } from '../../operations/operation.js';
 import { TransactionCode } from '../../operations/transaction-command.js';
 import { RANGE_QUIESCED } from '../../partition/ranges/fence.js';
 
 const reason = 'the partition was merged into another one';
 
-export function answerOfRemoved(operation: Operation, asker: Asker | undefined): ClientAnswer {
+export function answerOfRemoved(operation: Work, asker: Asker | undefined): ClientAnswer {
   switch (operation.type) {
     case 'Prepare':
     case 'CommitAtOnce':

@@ -17,7 +17,7 @@ import {
 } from '../../collections/radix-array.js';
 import type { GroupId, LogIndex, MonotonicMs, NodeId } from '../../machine/units.js';
 import type { Asker } from '../../messages/asking.js';
-import type { Operation, RequestId } from '../../operations/command.js';
+import type { RequestId, Work } from '../../operations/command.js';
 import type { JoinableOperation, TransactionId } from '../../operations/transaction-command.js';
 
 /** What the gateway owns. */
@@ -74,7 +74,7 @@ export interface ClientRequest {
   readonly group: GroupId;
   readonly requestId: RequestId;
   readonly basis: LogIndex;
-  readonly operation: Operation;
+  readonly operation: Work;
   /** When to give up. */
   readonly deadline: MonotonicMs;
   /** When to try again. */

@@ -12,20 +12,21 @@ import type { Execution } from '../../messages/execution.js';
 import type { ForwardResult } from '../../messages/node-message.js';
 import type { ToKeyValues } from '../../messages/to-key-values.js';
 import { intentsIn, isAhead } from '../../partition/transactions/blocking.js';
-import type { Operation, Outcome, ReadOperation } from '../../operations/command.js';
+import type { Batch, Operation, Outcome, ReadOperation } from '../../operations/command.js';
 import type { Contents } from '../../partition/contents.js';
 import { refusalOf } from '../../operations/operation.js';
 import { isAnyDue, isAnyEnding } from '../../leases/leases.js';
 import { leadOf, readingOf } from '../../leases/timing.js';
 import { mayHaveMore } from '../../partition/expired.js';
-import { answerRead, type PartitionState } from '../../partition/partition.js';
+import { answerRead } from '../../partition/execute.js';
+import type { PartitionState } from '../../partition/partition.js';
 import type { TransactionId } from '../../operations/transaction-command.js';
 import { answer, executed, tryAgain } from '../answer.js';
 import { isEphemeral, isTransactionLocking, isTransactionWrite } from '../operation-kinds.js';
 import { leadingState, presentState, withSweepTime } from '../leader-state.js';
 import { send, type Turn } from '../turn.js';
 import { executeEphemeral } from '../ephemeral.js';
-import { expiriesFor, leasesAfter } from '../expiry.js';
+import { expiriesFor, leasesAfter, proposeWithExpiries } from '../expiry.js';
 import { displaceLocks, executeLocking, refusedByLock, releaseAfter } from './locking.js';
 import { refusedByBound } from './prepared-bound.js';
 import { beginTrimming, trimIfDue, trimNow, trimProposed } from './retention.js';
@@ -39,7 +40,8 @@ import { loadOf } from './range-load.js';
 import { beginReclaiming, reclaimIfDue, reclaimNow, reclaimProposed } from './reclaiming.js';
 import { reclaimEphemeralIfDue } from '../dead-ephemeral.js';
 import { isRead } from '../../operations/operation-table.js';
-import { isJoined, isUnrecorded, wasPutOff, withoutPutOff } from '../../operations/joined-writes.js';
+import { answersIn, isUnrecorded, wasPutOff, withoutPutOff } from '../../operations/joined-writes.js';
+import { namedIn, soleOperationOf } from '../../operations/log-entry.js';
 
 export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void {
   switch (message.type) {
@@ -49,6 +51,8 @@ export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void 
       return message.confirmed
         ? executeConfirmed(turn, own, message)
         : executeWrite(turn, own, message.execution);
+    case 'ExecuteBatch':
+      return executeBatch(turn, own, message.execution);
     case 'Wait':
       if (leadingState(own) === undefined) {
         const reason = 'leadership was lost before the transaction that excludes the operation was settled';
@@ -74,11 +78,10 @@ export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void 
     case 'FindOldRevisions':
       return trimNow(turn, own);
     case 'Proposed': {
-      const { addition, index } = message;
-      if (addition.reclaim !== undefined) return reclaimProposed(turn, own, index);
-      return addition.trim === undefined
-        ? sweepProposed(turn, own, message)
-        : trimProposed(turn, own, addition.trim, index);
+      const { upkeep, index } = message;
+      if (upkeep.type === 'Sweep') return sweepProposed(turn, own, upkeep, index);
+      if (upkeep.type === 'Trim') return trimProposed(turn, own, upkeep.trim, index);
+      return reclaimProposed(turn, own, index);
     }
     default:
       return unreachable(message);
@@ -101,25 +104,21 @@ function leadershipChanged(
   radixForEach(lost.byArrival, ({ execution: { replyTo } }) => answer(turn, { group, replyTo }, result));
 }
 
-function executeWrite(turn: Turn, own: KeyValues, given: Execution): void {
-  const state = leadingState(own);
-  const { partition } = own.group;
-  if (state !== undefined && isHeldUp(turn, own, given, partition)) return;
-  const execution = state === undefined ? given : withoutRefused(turn, own, given);
-  const lapsed = state === undefined ? undefined : expiriesFor(turn, state, own.group, execution.operation);
-  send(turn, { to: 'consensus', type: 'Propose', execution, lapsed });
+function executeWrite(turn: Turn, own: KeyValues, execution: Execution): void {
+  if (leadingState(own) === undefined || !isHeldUp(turn, own, execution, own.group.partition))
+    proposeWithExpiries(turn, own, execution);
 }
 
-/** Puts off the joined writes that this leader would refuse. Write intents put writes off when they are applied. */
-function withoutRefused(turn: Turn, own: KeyValues, execution: Execution): Execution {
-  if (!isJoined(execution.operation)) return execution;
+/** Puts off the writes that this leader would refuse. Write intents put writes off when they are applied. */
+function executeBatch(turn: Turn, own: KeyValues, execution: Execution<Batch>): void {
+  if (leadingState(own) === undefined) return proposeWithExpiries(turn, own, execution);
   const operation = withoutPutOff(
     execution.operation,
     (one) =>
       (refusedByLock(turn, own, { operation: one }) ?? refusedByBound(turn, own.group.partition, one)) !==
       undefined,
   );
-  return { ...execution, operation };
+  proposeWithExpiries(turn, own, { ...execution, operation });
 }
 
 /**
@@ -262,29 +261,28 @@ function resume(turn: Turn, own: KeyValues, transaction: TransactionId): void {
   }
 }
 
-/** A command was applied: leases may begin or end, and a transaction may have changed. */
+/** An entry was applied: leases may begin or end, and a transaction may have changed. */
 function applied(
   turn: Turn,
   own: KeyValues,
-  { command, before, after, index, outcome }: Extract<ToKeyValues, { readonly type: 'Applied' }>,
+  { entry, before, after, index, outcome }: Extract<ToKeyValues, { readonly type: 'Applied' }>,
 ): void {
   const state = leadingState(own);
   if (state === undefined) return;
   // Leases of earlier terms are found by the search.
   const isInherited = index < own.group.raft.termStart;
-  const leases = isInherited ? state.leases : leasesAfter(turn, state.leases, before, after, index, command);
+  const leases = isInherited ? state.leases : leasesAfter(turn, state.leases, before, after, index, entry);
   if (leases !== state.leases) own.state = withSweepTime(turn, { ...state, leases });
-  const { operation } = command;
+  const operation = soleOperationOf(entry);
   if (
-    operation.type === 'CedeRange' &&
+    operation?.type === 'CedeRange' &&
     after.ownership !== undefined &&
     after.ownership.ranges !== before.ownership?.ranges
   )
     displaceLocks(own, after.ownership.transfer.span);
-  if (!isJoined(operation)) return transactionApplied(turn, own, operation, outcome);
-  if (outcome.family !== 'transaction') return;
-  outcome.joined?.forEach((answer, place) => {
-    const one = operation.joined[place]?.operation;
+  if (operation !== undefined) return transactionApplied(turn, own, operation, outcome);
+  answersIn(outcome)?.forEach((answer, place) => {
+    const one = namedIn(entry)[place]?.operation;
     if (one !== undefined && !wasPutOff(answer)) transactionApplied(turn, own, one, answer.outcome);
   });
 }

@@ -5,10 +5,11 @@ import type { Operation } from '../../operations/command.js';
 import type { RangeLoad } from '../../operations/range-command.js';
 import { isInSpan, type KeySpan } from '../../keys/key-span.js';
 import { entryAt } from '../../raft/log.js';
-import { decodeCommand } from '../../wire/operations/command.js';
+import { decodeEntry } from '../../wire/operations/command.js';
 import type { GroupView, Turn } from '../turn.js';
 import { isKeyWrite } from '../../operations/operation-table.js';
 import { operationsIn } from '../../operations/joined-writes.js';
+import { namedIn } from '../../operations/log-entry.js';
 
 /** At most so many entries and bytes are read, and so many keys reported. */
 const MAX_ENTRIES = 512;
@@ -31,12 +32,12 @@ export function loadOf(
     index -= 1
   ) {
     const { payload } = entryAt(log, logIndex(index));
-    const command = payload.length === 0 ? undefined : decodeCommand(payload);
-    if (command?.ok !== true) continue;
+    const entry = payload.length === 0 ? undefined : decodeEntry(payload);
+    if (entry?.ok !== true) continue;
     bytes += payload.length;
-    coveredMs = Math.min(windowMs, Math.max(1, now.wall - command.value.stampedAt.wall));
+    coveredMs = Math.min(windowMs, Math.max(1, now.wall - entry.value.stampedAt.wall));
     if (coveredMs === windowMs) break;
-    for (const key of operationsIn(command.value.operation).flatMap(keysOf))
+    for (const key of operationsIn(namedIn(entry.value)).flatMap(keysOf))
       if (isInSpan(span, key)) written.push(key);
   }
   // Before the first entry of a partition there were no writes.

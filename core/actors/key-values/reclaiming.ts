@@ -90,16 +90,8 @@ function advance(turn: Turn, own: KeyValues, search: DeadSearch): Reclaiming | u
     space === 'key'
       ? { keys: names, locks: [], ...policiesAround(turn, search) }
       : { keys: [], locks: names };
-  send(turn, {
-    to: 'consensus',
-    type: 'ProposeOwn',
-    from: 'key-values',
-    group,
-    purpose: 'reclaim',
-    // Every command has an operation. This one reads no entry.
-    operation: { type: 'GetFloor' },
-    addition: { reclaim: { ...named, stripBeforeMs, removeBeforeMs } },
-  });
+  const upkeep = { type: 'Reclaim', reclaim: { ...named, stripBeforeMs, removeBeforeMs } } as const;
+  send(turn, { to: 'consensus', type: 'ProposeOwn', from: 'key-values', group, upkeep });
   // A key with a long history needs several commands, so the search continues with the same names.
   const from = page !== undefined && page.first < first ? laterOf(search.from, page.first) : first;
   return { type: 'Proposed', index: ASKED, search: { ...search, from } };

@@ -8,7 +8,7 @@
 import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';
 import { mapForEach } from '../../collections/ordered-map.js';
 import { logIndex, monotonicMs, wallMs, type LogIndex, type MonotonicMs } from '../../machine/units.js';
-import type { Command } from '../../operations/command.js';
+import type { Trim } from '../../operations/command.js';
 import type { PartitionState } from '../../partition/partition.js';
 import type { HistoryPage } from '../../partition/mvcc/archived-revisions.js';
 import { isTrimmed, type Retained } from '../../partition/mvcc/trim.js';
@@ -59,15 +59,8 @@ export function trimIfDue(turn: Turn, own: KeyValues): void {
     ...retained,
     ...(policiesOf(turn).length > 0 && { keys: [...keys] }),
   };
-  send(turn, {
-    to: 'consensus',
-    type: 'ProposeOwn',
-    from: 'key-values',
-    group,
-    purpose: 'trim',
-    operation: { type: 'Exists', key: first.key },
-    addition: { trim },
-  });
+  const upkeep = { type: 'Trim', trim, key: first.key } as const;
+  send(turn, { to: 'consensus', type: 'ProposeOwn', from: 'key-values', group, upkeep });
 }
 
 /** Begins a pass now, in place of one that is under way. */
@@ -93,12 +86,7 @@ export function trimNow(turn: Turn, own: KeyValues): void {
 }
 
 /** The command that removes pages is in the log at this index; undefined: it was refused, and is proposed again. */
-export function trimProposed(
-  turn: Turn,
-  own: KeyValues,
-  { from }: NonNullable<Command['trim']>,
-  index: LogIndex | undefined,
-): void {
+export function trimProposed(turn: Turn, own: KeyValues, { from }: Trim, index: LogIndex | undefined): void {
   const known = leadingState(own);
   if (known?.trimming === undefined) return;
   const { trimming } = known;

@@ -7,12 +7,11 @@
  */
 
 import { unreachable } from '../../machine/assert.js';
-import type { Execution } from '../../messages/execution.js';
 import type { ToLocks } from '../../messages/to-locks.js';
-import { answerRead } from '../../partition/partition.js';
+import { answerRead } from '../../partition/execute.js';
 import { answer, executed, tryAgain } from '../answer.js';
 import { executeEphemeral } from '../ephemeral.js';
-import { expiriesFor, leasesAfter } from '../expiry.js';
+import { expiriesFor, leasesAfter, proposeWithExpiries } from '../expiry.js';
 import { leadingState, newLeaderState, withSweepTime, type LeaderActor } from '../leader-state.js';
 import { isEphemeral } from '../operation-kinds.js';
 import { findLeases, sweepIfDue, sweepProposed } from '../sweep.js';
@@ -27,7 +26,11 @@ export function receive(turn: Turn, own: LeaderActor, message: ToLocks): void {
       return;
     }
     case 'Execute':
-      return message.confirmed ? executeConfirmed(turn, own, message) : propose(turn, own, message.execution);
+      return message.confirmed
+        ? executeConfirmed(turn, own, message)
+        : proposeWithExpiries(turn, own, message.execution);
+    case 'ExecuteBatch':
+      return proposeWithExpiries(turn, own, message.execution);
     case 'Applied':
       return applied(turn, own, message);
     case 'Sweep':
@@ -36,16 +39,11 @@ export function receive(turn: Turn, own: LeaderActor, message: ToLocks): void {
     case 'FindLeases':
       return findLeases(turn, own);
     case 'Proposed':
-      return sweepProposed(turn, own, message);
+      if (message.upkeep.type === 'Sweep') sweepProposed(turn, own, message.upkeep, message.index);
+      return;
     default:
       return unreachable(message);
   }
-}
-
-function propose(turn: Turn, own: LeaderActor, execution: Execution): void {
-  const state = leadingState(own);
-  const lapsed = state && expiriesFor(turn, state, own.group, execution.operation);
-  send(turn, { to: 'consensus', type: 'Propose', execution, lapsed });
 }
 
 /** Executes a read, or an operation on an ephemeral lock, after it was confirmed that this node leads in that term. */
@@ -74,15 +72,15 @@ function executeConfirmed(
   answer(turn, execution, executed(answerRead(partition, operation), partition.applied));
 }
 
-/** A command was applied: a lease may begin or end. */
+/** An entry was applied: a lease may begin or end. */
 function applied(
   turn: Turn,
   own: LeaderActor,
-  { command, before, after, index }: Extract<ToLocks, { readonly type: 'Applied' }>,
+  { entry, before, after, index }: Extract<ToLocks, { readonly type: 'Applied' }>,
 ): void {
   const state = leadingState(own);
   // Leases of earlier terms are found by the search.
   if (state === undefined || index < own.group.raft.termStart) return;
-  const leases = leasesAfter(turn, state.leases, before, after, index, command);
+  const leases = leasesAfter(turn, state.leases, before, after, index, entry);
   if (leases !== state.leases) own.state = withSweepTime(turn, { ...state, leases });
 }

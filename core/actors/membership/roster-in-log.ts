@@ -6,7 +6,8 @@ import { ROSTER_KEY, type Roster } from '../../placement/roster.js';
 import type { PartitionState } from '../../partition/partition.js';
 import { isReference } from '../../partition/value-reference.js';
 import type { Entry } from '../../raft/messages.js';
-import { decodeCommand } from '../../wire/operations/command.js';
+import { soleOperationOf } from '../../operations/log-entry.js';
+import { decodeEntry } from '../../wire/operations/command.js';
 import { decodeRoster } from '../../wire/records/roster.js';
 
 /** The roster in a state of the meta partition; undefined when none was ever written. */
@@ -24,10 +25,9 @@ export function rosterIn(partition: PartitionState): Roster | undefined {
 export function rosterInLog(entries: readonly Entry[]): Roster | undefined {
   for (let i = entries.length - 1; i >= 0; i -= 1) {
     const { payload } = entries[i] as Entry;
-    const command = payload.length === 0 ? undefined : decodeCommand(payload);
-    if (command?.ok !== true) continue;
-    const { operation } = command.value;
-    if (operation.type !== 'Set' || operation.key !== ROSTER_KEY || operation.value === null) continue;
+    const entry = payload.length === 0 ? undefined : decodeEntry(payload);
+    const operation = entry?.ok === true ? soleOperationOf(entry.value) : undefined;
+    if (operation?.type !== 'Set' || operation.key !== ROSTER_KEY || operation.value === null) continue;
     const roster = decodeRoster(operation.value);
     if (roster.ok) return roster.value;
   }

@@ -7,9 +7,9 @@
 
 import { added, EMPTY_LIST, listWith } from '../../collections/list.js';
 import { assert } from '../../machine/assert.js';
-import type { Command } from '../../operations/command.js';
 import type { KeyEntry, KeyVersion, OpenPage } from '../../operations/entries.js';
-import type { Contents, Separated } from '../contents.js';
+import type { LogEntry } from '../../operations/log-entry.js';
+import type { Change, Contents, Separated } from '../contents.js';
 import { MAX_HISTORY, MAX_HISTORY_BYTES, VERSION_BYTES } from '../key-entry.js';
 import { isReference, sizeOf } from '../value-reference.js';
 import {
@@ -46,22 +46,19 @@ export interface Archive {
 /** A new object that nobody else uses yet. It is changed in place, because a copy would cost as much as the rest of a put. */
 type Draft<T> = { -readonly [Field in keyof T]: T[Field] };
 
-/** The contents with the size of blocks that a command sets. */
-export function withBlocks(contents: Contents, { versionsPerBlock }: Command): Contents {
+/** The contents with the size of blocks that an entry sets. */
+export function withBlocks(contents: Contents, { versionsPerBlock }: LogEntry): Contents {
   if (versionsPerBlock === undefined) return contents;
   return { ...contents, blocks: withBlockSize(contents.blocks, versionsPerBlock) };
 }
 
 /** Releases what the removed pages have in blocks. Blocks that become empty are added to the change. */
-export function releasePages(
-  contents: Contents,
-  pages: HistoryChange | undefined,
-): { readonly contents: Contents; readonly pages: HistoryChange | undefined } {
-  if (pages === undefined || pages.removed.length === 0 || contents.blocks === undefined)
-    return { contents, pages };
+export function releasePages(change: Change): Change {
+  const { contents, pages } = change;
+  if (pages === undefined || pages.removed.length === 0 || contents.blocks === undefined) return change;
   const { blocks, emptied } = releaseVersions(contents.blocks, pages.removed.flatMap(numbersOf));
   const values = [...(pages.values ?? []), ...emptied.map((block) => blockReference(block, 0))];
-  return { contents: { ...contents, blocks }, pages: { ...pages, values } };
+  return { ...change, contents: { ...contents, blocks }, pages: { ...pages, values } };
 }
 
 export function openArchive({ past, blocks }: Contents): Archive {

@@ -17,7 +17,8 @@ import {
 import { sha256 } from '../../collections/sha256.js';
 import { utf8Bytes } from '../../data/utf8.js';
 import type { LogIndex } from '../../machine/units.js';
-import type { Command, Expiry } from '../../operations/command.js';
+import type { Expiry } from '../../operations/command.js';
+import type { Stamped } from '../../operations/log-entry.js';
 import { endOfLease, type Answer, type Change, type Contents } from '../contents.js';
 import {
   HoldCode,
@@ -57,7 +58,7 @@ export function lowestHeld(live: OrderedMap<HoldEntry>): Timestamp {
 export function writeHold(
   contents: Contents,
   index: LogIndex,
-  command: Command,
+  command: Stamped,
   operation: HoldWrite,
 ): Change {
   switch (operation.type) {
@@ -80,7 +81,7 @@ export function writeHold(
 function acquire(
   contents: Contents,
   index: LogIndex,
-  command: Command,
+  command: Stamped,
   { holder, timestamp, leaseMs }: AcquireHoldOperation,
 ): Change {
   const live = liveHolds(contents);
@@ -95,7 +96,7 @@ function acquire(
 function renew(
   contents: Contents,
   index: LogIndex,
-  command: Command,
+  command: Stamped,
   { hold, leaseMs }: RenewHoldOperation,
 ): Change {
   const known = mapGet(liveHolds(contents), hold);
@@ -141,7 +142,7 @@ function withHolds(contents: Contents, live: OrderedMap<HoldEntry>, changedAt: L
 
 function lease(
   index: LogIndex,
-  { stampedAt }: Command,
+  { stampedAt }: Stamped,
   expiresMs: number,
 ): Pick<HoldEntry, 'expiresMs' | 'armedAt' | 'expires'> {
   return { expiresMs, armedAt: index, expires: endOfLease(stampedAt, expiresMs) };

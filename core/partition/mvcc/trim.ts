@@ -10,9 +10,9 @@ import { compareTimestamps } from '../../clock/hybrid-clock.js';
 import { mapForEach, mapGet, mapSet } from '../../collections/ordered-map.js';
 import { NO_NODE } from '../../machine/units.js';
 import type { Trim } from '../../operations/command.js';
-import type { Contents } from '../contents.js';
+import type { Change, Contents } from '../contents.js';
 import { MAX_HISTORY, NEVER_WRITTEN } from '../key-entry.js';
-import { pageAfter, withoutPage, type HistoryPage } from './archived-revisions.js';
+import { bytesOfPage, pageAfter, withoutPage, type HistoryPage } from './archived-revisions.js';
 import { historyLength } from './key-history.js';
 import { floorOf } from './retention.js';
 
@@ -41,19 +41,14 @@ export function isTrimmed(
   return isBeyond || (before.node !== NO_NODE && compareTimestamps(page.until, before) < 0);
 }
 
-export interface Trimmed {
-  readonly contents: Contents;
-  readonly removed: readonly HistoryPage[];
-}
-
 /** Removes the pages that the rules select. The entries of their keys record the newest revision that was removed. */
 export function trimArchive(
   contents: Contents,
-  trim: Trim | undefined,
+  trim: Trim,
   isPreviousRelease: boolean = false,
-): Trimmed {
+): Pick<Change, 'contents' | 'pages'> {
   const { past } = contents;
-  if (trim === undefined || past === undefined) return { contents, removed: [] };
+  if (past === undefined) return { contents };
   const removed: HistoryPage[] = [];
   const named = trim.keys && new Set(trim.keys);
   const visit = (name: string, page: HistoryPage): boolean => {
@@ -71,5 +66,8 @@ export function trimArchive(
     if (entry === undefined || page.newest <= (entry.forgotten ?? NEVER_WRITTEN)) continue;
     keys = mapSet(keys, page.key, { ...entry, forgotten: page.newest });
   }
-  return { contents: { ...contents, keys, past: left }, removed };
+  const after = { ...contents, keys, past: left };
+  if (removed.length === 0) return { contents: after };
+  const freedBytes = removed.reduce((sum, page) => sum + bytesOfPage(page), 0);
+  return { contents: after, pages: { written: [], removed, freedBytes } };
 }

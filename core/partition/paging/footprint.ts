@@ -5,7 +5,7 @@
 
 import { forEachLoaded, missingPageOf } from '../../collections/paged-map.js';
 import { forEachLeaf, isPage, PageFault, smallestKey, type Page } from '../../collections/tree-node.js';
-import type { Command, Operation } from '../../operations/command.js';
+import type { Named, Work } from '../../operations/command.js';
 import type { ScanOperation } from '../../operations/key-value-command.js';
 import type { Observation } from '../../operations/transaction-command.js';
 import type { Contents } from '../contents.js';
@@ -22,7 +22,7 @@ import { mayHavePages } from '../dead/reclaim.js';
 import { forEachWantedLeaf } from '../../collections/census.js';
 import { forEachNotDead, keysNotDeadAt } from '../dead/walk.js';
 import { isKeyWrite, isKeyRead, isOfFamily } from '../../operations/operation-table.js';
-import { isJoined, operationsIn } from '../../operations/joined-writes.js';
+import type { LogEntry } from '../../operations/log-entry.js';
 
 /** A leader's search through a partition, from a name on. */
 export type Search =
@@ -43,11 +43,10 @@ const READ_AHEAD = 32;
 /** Empty pages of archived revisions make a read go at least as far as the real ones will. */
 const EMPTY_HANDED: AtHand = { valueOf: () => new Uint8Array(0), versionsOf: () => [] };
 
-export function missingForOperation(contents: Contents, operation: Operation): readonly Page[] {
+export function missingForOperation(contents: Contents, operation: Work): readonly Page[] {
   if (contents.paged === undefined || ('ephemeral' in operation && operation.ephemeral === true)) return NONE;
+  if (operation.type === 'Batch') return forNamed(contents, operation.operations);
   if (isKeyWrite(operation)) return forKey(contents, operation.key);
-  if (isJoined(operation))
-    return operationsIn(operation).flatMap((one) => missingForOperation(contents, one));
   if (isKeyRead(operation))
     return operation.at === undefined && operation.revision === undefined
       ? forKey(contents, operation.key)
@@ -86,21 +85,33 @@ export function missingForOperation(contents: Contents, operation: Operation): r
   }
 }
 
-/** Applying a command may need more: pages of the index of archived revisions. It reports those as page faults. */
-export function missingForCommand(contents: Contents, command: Command): readonly Page[] {
-  const { operation, lapsed, trim, reclaim, rows } = command;
-  const missing = missingForOperation(contents, operation);
-  if (contents.paged === undefined || (lapsed ?? trim ?? reclaim ?? rows) === undefined) return missing;
-  return [
-    ...missing,
-    ...new Set(forKeys(contents, rows ?? [])),
-    ...(lapsed ?? []).flatMap(({ space, name }) =>
-      space === 'hold' ? NONE : forName<unknown>(space === 'key' ? contents.keys : contents.locks, name),
-    ),
-    ...(trim === undefined ? NONE : forPast(contents, trim.from, (name) => trim.to === '' || name < trim.to)),
-    ...(reclaim?.keys ?? []).flatMap((key) => forDeadKey(contents, key)),
-    ...(reclaim?.locks ?? []).flatMap((name) => forName(contents.locks, name)),
+/** Applying an entry may need more: pages of the index of archived revisions. It reports those as page faults. */
+export function missingForEntry(contents: Contents, entry: LogEntry): readonly Page[] {
+  if (contents.paged === undefined) return NONE;
+  const missing = [
+    ...(entry.type === 'Operations'
+      ? forNamed(contents, entry.operations)
+      : missingForOperation(contents, entry.storedAs)),
   ];
+  for (const { space, name } of entry.lapsed ?? [])
+    if (space !== 'hold')
+      missing.push(...forName<unknown>(space === 'key' ? contents.keys : contents.locks, name));
+  if (entry.type === 'Trim') {
+    const { from, to } = entry.trim;
+    return missing.concat(forPast(contents, from, (name) => to === '' || name < to));
+  }
+  if (entry.type !== 'Reclaim') return missing;
+  return missing.concat(
+    entry.reclaim.keys.flatMap((key) => forDeadKey(contents, key)),
+    entry.reclaim.locks.flatMap((name) => forName(contents.locks, name)),
+  );
+}
+
+function forNamed(contents: Contents, named: readonly Named[]): readonly Page[] {
+  return named.flatMap(({ operation, rows }) => {
+    const missing = operation === undefined ? NONE : missingForOperation(contents, operation);
+    return rows === undefined ? missing : [...missing, ...new Set(forKeys(contents, rows))];
+  });
 }
 
 /** Its entry, and then the first of its archived revisions. */

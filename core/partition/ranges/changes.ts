@@ -2,7 +2,7 @@
 
 import { emptyOrderedMap, mapSet } from '../../collections/ordered-map.js';
 import type { LogIndex } from '../../machine/units.js';
-import type { Command } from '../../operations/command.js';
+import type { Expiry, Operation } from '../../operations/command.js';
 import { isInSpan } from '../../keys/key-span.js';
 import type { Contents } from '../contents.js';
 import { pageName, type HistoryChange } from '../mvcc/archived-revisions.js';
@@ -14,11 +14,18 @@ export interface Executed {
   readonly before: Contents;
   readonly after: Contents;
   readonly index: LogIndex;
-  readonly command: Command;
+  readonly operation: Operation | undefined;
+  readonly lapsed?: readonly Expiry[] | undefined;
   readonly pages: HistoryChange | undefined;
 }
 
-export function ownershipAfter(ownership: Ownership, executed: Executed): Ownership {
+/** The contents after an operation, in a partition that has an `ownership`. */
+export function withOwnership(executed: Executed): Contents {
+  const { after } = executed;
+  return { ...after, ownership: ownershipAfter(after.ownership as Ownership, executed) };
+}
+
+function ownershipAfter(ownership: Ownership, executed: Executed): Ownership {
   const { phase } = ownership.transfer;
   const isSending = phase === 'sending' || phase === 'frozen';
   if (isSending && executed.after.keys !== executed.before.keys) return withChanges(ownership, executed);
@@ -27,19 +34,19 @@ export function ownershipAfter(ownership: Ownership, executed: Executed): Owners
   return isOver ? { ...ownership, adopted: emptyOrderedMap() } : ownership;
 }
 
-function withChanges(ownership: Ownership, { before, index, command, pages }: Executed): Ownership {
+function withChanges(ownership: Ownership, { before, index, operation, lapsed, pages }: Executed): Ownership {
   let { changed } = ownership;
   const note = (key: string, page: number): void => {
     if (isInSpan(ownership.transfer.span, key))
       changed = mapSet(changed, pageName(key, page), { key, page, index });
   };
-  for (const key of keysWritten(before, command)) note(key, 0);
-  for (const { space, name } of command.lapsed ?? []) if (space === 'key') note(name, 0);
+  for (const key of operation ? keysWritten(before, operation) : []) note(key, 0);
+  for (const { space, name } of lapsed ?? []) if (space === 'key') note(name, 0);
   for (const { page } of pages?.written ?? []) note(page.key, page.oldest + 1);
   return changed === ownership.changed ? ownership : { ...ownership, changed };
 }
 
-function keysWritten(before: Contents, { operation }: Command): readonly string[] {
+function keysWritten(before: Contents, operation: Operation): readonly string[] {
   if (isKeyWrite(operation)) return [operation.key];
   switch (operation.type) {
     case 'CommitAtOnce':

@@ -3,12 +3,12 @@
 import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';
 import { mapDelete, mapGet, mapSet } from '../../collections/ordered-map.js';
 import { revision } from '../../machine/units.js';
-import type { Command } from '../../operations/command.js';
+import type { Stamped } from '../../operations/log-entry.js';
 import { MAP_HEAD_KEY, RangeCode, type ChangeMapOperation } from '../../operations/range-command.js';
 import { nextStamp, type Change, type Contents } from '../contents.js';
 import { FOR_EVER } from '../keys.js';
 
-export function changeMap(contents: Contents, { stampedAt }: Command, operation: ChangeMapOperation): Change {
+export function changeMap(contents: Contents, { stampedAt }: Stamped, operation: ChangeMapOperation): Change {
   const outcome = { family: 'range', code: RangeCode.done, phase: 'none' } as const;
   if ((mapGet(contents.keys, MAP_HEAD_KEY)?.revision ?? 0) !== operation.version)
     return { contents, outcome: { ...outcome, code: RangeCode.outdated } };

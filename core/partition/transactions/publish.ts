@@ -4,7 +4,7 @@ import { compareTimestamps, type Timestamp } from '../../clock/hybrid-clock.js';
 import { mapGet, mapSet } from '../../collections/ordered-map.js';
 import { assert, present } from '../../machine/assert.js';
 import type { LogIndex, Revision } from '../../machine/units.js';
-import type { Command } from '../../operations/command.js';
+import type { Stamped } from '../../operations/log-entry.js';
 import type { KeyEntry } from '../../operations/entries.js';
 import type { StagedWrite } from '../../operations/transaction-command.js';
 import { withChanges, type Contents, type Separated } from '../contents.js';
@@ -17,7 +17,7 @@ import { isLive } from '../mvcc/key-history.js';
 export interface Publication {
   /** The index of the entry that publishes, from which times to live count, and its command. */
   readonly index: LogIndex;
-  readonly command: Command;
+  readonly command: Stamped;
   /** The time of all versions. */
   readonly at: Timestamp;
   /** None of the keys was changed after this time, nor at it. */

@@ -10,7 +10,7 @@ import { compareTimestamps, type Timestamp } from '../../clock/hybrid-clock.js';
 import { mapGet } from '../../collections/ordered-map.js';
 import { assert } from '../../machine/assert.js';
 import type { LogIndex } from '../../machine/units.js';
-import type { Command } from '../../operations/command.js';
+import type { Stamped } from '../../operations/log-entry.js';
 import {
   nextStamp,
   withChanges,
@@ -50,7 +50,7 @@ import {
 /** The place and time at which a command is applied. */
 export interface Moment {
   readonly index: LogIndex;
-  readonly command: Command;
+  readonly command: Stamped;
   /** The highest age of a request, in entries (`partition/retry-table.ts`). */
   readonly window: number;
   readonly apart: Separated;

@@ -27,8 +27,9 @@ import { checkedKey, checkedRequestId } from '../values.js';
 import { keepableSet } from './key-operations.js';
 import { ROW_WRITE } from './entity-operations.js';
 import { OPERATIONS } from './operations.js';
-import { isJoined } from '../../operations/joined-writes.js';
+import { type LogEntry } from '../../operations/log-entry.js';
 import type { JoinableOperation } from '../../operations/transaction-command.js';
+import { entryOf, type StoredCommand } from '../../operations/stored-forms.js';
 
 /** The bytes of a command: the payload of its log entry. Equal commands give equal bytes. */
 export function encodeCommand(command: Command): Uint8Array {
@@ -43,6 +44,15 @@ export function encodeCommand(command: Command): Uint8Array {
  */
 export function decodeCommand(bytes: Uint8Array): Decoded<Command> {
   return decoded(bytes, 'a command', readCommand);
+}
+
+/** The same as the node's own type. */
+export function decodeEntry(bytes: Uint8Array): Decoded<LogEntry> {
+  return decoded(bytes, 'a command', readEntry);
+}
+
+function readEntry(reader: Reader): LogEntry {
+  return entryOf(readCommand(reader));
 }
 
 interface ExpiryFields {
@@ -120,7 +130,7 @@ const PART = message<Part>('SequencePart', {
 });
 
 /** The bytes say that a scan skips dead keys, and its operation says that it counts them. */
-type CommandFields = Command & { readonly skipsDead?: true };
+type CommandFields = StoredCommand & { readonly skipsDead?: true };
 
 /**
  * An operation in the log, with its request and its time. A read is logged only if it found something expired, or reads a time
@@ -186,8 +196,7 @@ function keepableOperation(operation: Operation): Operation {
       return keepableSet(operation);
     case 'Prepare':
     case 'CommitAtOnce':
-      if (isJoined(operation)) for (const write of operation.joined) makeKeepable(write.operation);
-      else makeKeepable(operation);
+      makeKeepable(operation);
       return operation;
     default:
       return operation;
@@ -197,6 +206,7 @@ function keepableOperation(operation: Operation): Operation {
 /** Changes an operation that was just made, so nobody sees it. */
 function makeKeepable(operation: JoinableOperation | undefined): void {
   if (operation === undefined) return;
+  if ('joined' in operation) for (const write of operation.joined) makeKeepable(write.operation);
   if ('writes' in operation) for (const write of operation.writes) keepValueOf(write);
   else keepValueOf(operation);
 }

@@ -1,5 +1,6 @@
 /** The records that make up most of a partition's state: keys with their history, and retry records. */
 
+import { answersIn } from '../../operations/joined-writes.js';
 import type { Outcome } from '../../operations/command.js';
 import type { KeyEntry, KeyVersion } from '../../operations/entries.js';
 import type { PageOutcome } from '../../operations/key-value-command.js';
@@ -113,7 +114,7 @@ const NAMED_WRITE = hotMessage<NamedWrite>('NamedWrite', {
 });
 
 function checkNamed(reader: Reader, { outcome, named = [] }: RetryRecord): void {
-  const answers = outcome.family === 'transaction' ? (outcome.joined?.length ?? 0) : 0;
+  const answers = answersIn(outcome)?.length ?? 0;
   if (named.some(({ place }) => place >= answers))
     malformed(reader, `a NamedWrite has no place among the ${answers} answers of its RetryRecord`);
 }

@@ -12,7 +12,7 @@ import type { GroupState } from '../../../core/node/state.js';
 import type { Operation, Outcome } from '../../../core/operations/command.js';
 import { KeyValueCode, type ScanOperation } from '../../../core/operations/key-value-command.js';
 import { LockCode } from '../../../core/operations/lock-command.js';
-import { decodeCommand } from '../../../core/wire/operations/command.js';
+import { decodeEntry } from '../../../core/wire/operations/command.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { Reference } from './reference.js';
 import { isThere } from './reference/keys.js';
@@ -182,7 +182,7 @@ function writeAt({ effects }: Reference, from: number, at: Timestamp): number | 
 }
 
 function stampOf(proposal: Proposal | undefined): Timestamp | undefined {
-  const command = proposal?.payload && decodeCommand(proposal.payload);
+  const command = proposal?.payload && decodeEntry(proposal.payload);
   return command?.ok === true ? command.value.stampedAt : undefined;
 }
 

@@ -8,7 +8,7 @@
  */
 
 import { radixGet } from '../../../core/collections/radix-array.js';
-import { decodeCommand } from '../../../core/wire/operations/command.js';
+import { decodeEntry } from '../../../core/wire/operations/command.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { Raft } from './raft/group-history.js';
 import { armedBy, type Reference } from './reference.js';
@@ -55,7 +55,7 @@ export function createExpiryRules(
         const entry = radixGet(after.log.entries, index);
         // What others proposed was judged when they did.
         if (entry === undefined || entry.payload.length === 0 || entry.term !== after.term) continue;
-        const decoded = decodeCommand(entry.payload);
+        const decoded = decodeEntry(entry.payload);
         for (const expiry of (decoded.ok ? decoded.value.lapsed : undefined) ?? []) {
           const { space, name, armedAt, agoMs = 0 } = expiry;
           const say = (what: string): never => {

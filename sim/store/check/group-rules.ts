@@ -14,7 +14,7 @@ import { nameIn } from '../../../core/operations/operation-table.js';
 import { groupOfOperation } from '../../../core/operations/operation.js';
 import { META_GROUP, ROSTER_KEY } from '../../../core/placement/roster.js';
 import { hasFeature } from '../../../core/versions/cluster-version.js';
-import { decodeCommand } from '../../../core/wire/operations/command.js';
+import { decodeEntry } from '../../../core/wire/operations/command.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { KeyPages } from './key-pages.js';
 import { checkGroupBounds } from './limit-rules.js';
@@ -29,6 +29,7 @@ import { checkForgotten, compareAll, compareChanges, execute, type Reference } f
 import type { ThreadTurn } from './thread-turn.js';
 import type { TransactionRules } from './transaction-rules.js';
 import { operationsIn } from '../../../core/operations/joined-writes.js';
+import { namedIn, soleOperationOf } from '../../../core/operations/log-entry.js';
 
 export function checkGroups(
   rules: NodeRuleState,
@@ -205,35 +206,29 @@ function catchUp(
 ): void {
   for (let index = reference.effects.length; index <= lastCommitted(history); index += 1) {
     const payload = history.committed[index]?.payload;
-    const command = payload === undefined || payload.length === 0 ? undefined : decodeCommand(payload);
+    const command = payload === undefined || payload.length === 0 ? undefined : decodeEntry(payload);
     if (command !== undefined && !command.ok) {
       throw new PropertyBroken(
         'commands can be read',
         `group ${reference.group}: index ${index}: ${command.reason}`,
       );
     }
-    // A command that only reclaims, ticks or allows a checkpoint carries a read of the floor, in whichever partition.
-    const isOwn =
-      command?.value.operation.type === 'GetFloor' &&
-      ((command.value.reclaim ?? command.value.tick) !== undefined ||
-        command.value.requestId.startsWith('n:checkpoint-'));
-    for (const operation of command === undefined || isOwn ? [] : operationsIn(command.value.operation)) {
-      if (mayCommit(reference, operation, ranges)) continue;
-      throw new PropertyBroken(
-        'keys have one place',
-        `group ${reference.group} has committed a write of ${nameIn(operation)}, which is not its own`,
-      );
-    }
-    if (command !== undefined && 'ephemeral' in command.value.operation) {
-      throw new PropertyBroken(
-        'ephemeral things stay in memory',
-        `group ${reference.group} has committed an ephemeral ${command.value.operation.type} at index ${index}`,
-      );
+    for (const operation of command === undefined ? [] : operationsIn(namedIn(command.value))) {
+      if (!mayCommit(reference, operation, ranges))
+        throw new PropertyBroken(
+          'keys have one place',
+          `group ${reference.group} has committed a write of ${nameIn(operation)}, which is not its own`,
+        );
+      if ('ephemeral' in operation)
+        throw new PropertyBroken(
+          'ephemeral things stay in memory',
+          `group ${reference.group} has committed an ephemeral ${operation.type} at index ${index}`,
+        );
     }
     execute(reference, command?.value, window);
     if (command === undefined) continue;
-    transactions.executed(reference, index, command.value);
-    ranges.executed(reference, index, command.value);
+    transactions.executed(reference, index, soleOperationOf(command.value));
+    ranges.executed(reference, index, soleOperationOf(command.value));
   }
 }
 

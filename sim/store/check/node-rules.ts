@@ -41,6 +41,7 @@ import { createRangeRules, type RangeRules } from './range-rules.js';
 import { createCluster, type Reference } from './reference.js';
 import { checkChunksTaken, checkPartsKept, checkSnapshotWork } from './snapshot-rules.js';
 import { checkTimers } from './timer-rules.js';
+import { storedOperation } from '../../../core/operations/stored-forms.js';
 
 const NO_CONTEXT: RunContext = {
   nowUs: () => 0,
@@ -151,7 +152,11 @@ function checkStart(
   });
   // Stale reads that the node took while it checked its identity, and that still wait for the disk.
   radixForEach(step.state.requests, ({ token, requestId, operation }) =>
-    answers.heard(node, { type: 'RequestReceived', token, request: { requestId, operation } }),
+    answers.heard(node, {
+      type: 'RequestReceived',
+      token,
+      request: { requestId, operation: storedOperation(operation) },
+    }),
   );
   radixForEach(step.state.groups, ({ raft }, id) => checkRecovered(viewOf(node, id), raft));
   noteWritten(node, step.effects);

@@ -1,7 +1,7 @@
 /** Follows splits and merges through the committed logs: checks each version of the partition map, and names each step that is done. */
 
 import { META_GROUP } from '../../../core/placement/roster.js';
-import type { Command } from '../../../core/operations/command.js';
+import type { Operation } from '../../../core/operations/command.js';
 import { MAP_HEAD_KEY, type MovePhase } from '../../../core/operations/range-command.js';
 import type { RunContext } from '../../system/system.js';
 import { checkMap, readMap, type KnownMap } from './map-rules.js';
@@ -18,8 +18,8 @@ export interface RangeRules {
   /** The hashed partitions, and those that own a range. */
   serving(): readonly number[];
   replicaStep(step: ReplicaStep): void;
-  /** The reference of a group has executed the command at an index. */
-  executed(reference: Reference, index: number, command: Command): void;
+  /** The reference of a group has executed the entry at an index, which has this operation alone. */
+  executed(reference: Reference, index: number, operation: Operation | undefined): void;
 }
 
 /** What the leader of a group has just committed. `ended` follows the purge or the undoing. */
@@ -99,7 +99,8 @@ export function createRangeRules(
           ? [group]
           : [],
       ),
-    executed(reference, index, { operation }) {
+    executed(reference, index, operation) {
+      if (operation === undefined) return;
       if (operation.type === 'ChangeMap') {
         if ((latest(reference.map, MAP_HEAD_KEY)?.revision ?? 0) !== map.head.version) mapChanged(reference);
         return;

@@ -12,14 +12,15 @@ import type { NodeEvent } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
 import type { Operation, Outcome } from '../../../core/operations/command.js';
 import { ROSTER_KEY } from '../../../core/placement/roster.js';
-import { decodeCommand } from '../../../core/wire/operations/command.js';
+import { decodeEntry } from '../../../core/wire/operations/command.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { ThreadStep } from '../threads/machine.js';
 import type { NodeObserver } from './node-observer.js';
 import type { Raft } from './raft/group-history.js';
 import { isErrored } from './reference.js';
-import { isJoined, operationsIn } from '../../../core/operations/joined-writes.js';
+import { operationsIn } from '../../../core/operations/joined-writes.js';
 import { RETENTION_POLICIES_KEY } from '../../../core/operations/hold-command.js';
+import { namedIn } from '../../../core/operations/log-entry.js';
 
 export interface SpaceRules {
   /** The same observer, with these rules beside it. It sees nodes, and not members. */
@@ -111,8 +112,8 @@ function proposedIn(before: Raft, { role, term, log }: Raft): readonly Operation
     const entry = radixGet(log.entries, index);
     // What others proposed was for them to refuse.
     if (entry === undefined || entry.term !== term || entry.payload.length === 0) continue;
-    const decoded = decodeCommand(entry.payload);
-    if (decoded.ok) operations.push(...operationsIn(decoded.value.operation));
+    const decoded = decodeEntry(entry.payload);
+    if (decoded.ok) operations.push(...operationsIn(namedIn(decoded.value)));
   }
   return operations;
 }
@@ -148,10 +149,9 @@ export function placeInLog(
 ): number | undefined {
   for (let index = Math.max(applied, log.baseIndex) + 1; index <= log.lastIndex; index += 1) {
     const payload = radixGet(log.entries, index)?.payload;
-    const decoded = payload === undefined || payload.length === 0 ? undefined : decodeCommand(payload);
+    const decoded = payload === undefined || payload.length === 0 ? undefined : decodeEntry(payload);
     if (decoded?.ok !== true || requestId === undefined) continue;
-    const { operation } = decoded.value;
-    const requests = isJoined(operation) ? operation.joined : [decoded.value];
+    const requests = [decoded.value, ...namedIn(decoded.value)];
     if (requests.some((request) => request.requestId === requestId)) return index;
   }
   return undefined;

@@ -5,7 +5,7 @@
  */
 
 import { compareTimestamps, type Timestamp } from '../../../core/clock/hybrid-clock.js';
-import type { Command, Operation } from '../../../core/operations/command.js';
+import type { Operation } from '../../../core/operations/command.js';
 import { TransactionCode, type Participant } from '../../../core/operations/transaction-command.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { Reference } from './reference.js';
@@ -13,8 +13,8 @@ import { isUnrecorded } from '../../../core/operations/joined-writes.js';
 import type { Effect } from './reference/state.js';
 
 export interface TransactionRules {
-  /** The reference of a group has executed the command at an index. */
-  executed(reference: Reference, index: number, command: Command): void;
+  /** The reference of a group has executed the entry at an index, which has this operation alone. */
+  executed(reference: Reference, index: number, operation: Operation | undefined): void;
   crashed(node: number): void;
   /** What became of the transactions whose names begin so, as the logs have it: at most one end. */
   endOf(prefix: string): 'committed' | 'aborted' | undefined;
@@ -188,7 +188,7 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
   };
 
   return {
-    executed({ effects }, index, { operation }) {
+    executed({ effects }, index, operation) {
       const effect = effects[index];
       if (effect?.parts === undefined) return executed(effect, index, operation);
       if (effect.first !== index) return reach('joined writes were repeated');

@@ -9,13 +9,14 @@ import { isEntityKey } from '../../../core/operations/entity-command.js';
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import { entryAt } from '../../../core/raft/log.js';
 import type { Decoded } from '../../../core/data/decoded.js';
-import { decodeCommand } from '../../../core/wire/operations/command.js';
+import { decodeEntry } from '../../../core/wire/operations/command.js';
 import { isReplyKey } from '../../../core/keys/row-keys.js';
 import type { RowWrite } from '../../../core/operations/command.js';
 import { joinRecord } from '../../../core/wire/records/entity-rows.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import { findStoredRetry as findRetry } from '../../../core/wire/records/retry-blocks.js';
 import { PropertyBroken } from '../../world/world.js';
+import { namedIn } from '../../../core/operations/log-entry.js';
 
 export interface Commit {
   readonly key: string;
@@ -62,8 +63,7 @@ export function watchCommits(onCommit: (commit: Commit) => void, nowUs: () => nu
         digests.set(place, partition.digest);
         for (let index = (applied.get(group) ?? 0) + 1; index <= partition.applied; index += 1) {
           applied.set(group, index);
-          const commit = commitAt(earlier, now, group, index, rows);
-          if (commit !== undefined)
+          for (const commit of commitsAt(earlier, now, group, index, rows))
             onCommit({ ...commit, proposedAtUs: proposedAtUs.get(`${group}/${index}`) ?? nowUs() });
         }
       });
@@ -71,31 +71,31 @@ export function watchCommits(onCommit: (commit: Commit) => void, nowUs: () => nu
   };
 }
 
-function commitAt(
+function* commitsAt(
   earlier: GroupState,
   now: GroupState,
   group: number,
   index: number,
   rows: Map<string, Map<string, RowWrite>>,
-): Omit<Commit, 'proposedAtUs'> | undefined {
+): Generator<Omit<Commit, 'proposedAtUs'>> {
   // A checkpoint may have cut the log in the same step.
   const { log } = (index > now.raft.log.baseIndex ? now : earlier).raft;
-  if (index > log.lastIndex) return undefined;
+  if (index > log.lastIndex) return;
   const { payload } = entryAt(log, logIndex(index));
-  if (payload.length === 0) return undefined;
-  const { operation, requestId, rows: written = [] } = valueOf(decodeCommand(payload));
-  const retry = findRetry(now.partition.retries, requestId);
-  const outcome = retry?.index === index ? retry.outcome : undefined;
-  if (outcome === undefined || outcome.family !== undefined || outcome.code !== KeyValueCode.set)
-    return undefined;
-
-  if (operation.type !== 'Set' || operation.value === null || !isEntityKey(operation.key)) return undefined;
-  const { key, value } = operation;
-  const own = rows.get(key) ?? new Map<string, RowWrite>();
-  for (const row of written) if (!isReplyKey(row.key)) rows.set(key, own.set(row.key, row));
-  const { record } = joinRecord(valueOf(decodeEntityRecord(value)), own.values());
-  const entry = { group, index, timeMs: outcome.lastModified.wall };
-  return { key, requestId, revision: outcome.revision, value, record, entry };
+  if (payload.length === 0) return;
+  for (const { operation, requestId, rows: written = [] } of namedIn(valueOf(decodeEntry(payload)))) {
+    if (operation?.type !== 'Set' || requestId === undefined) continue;
+    const { key, value } = operation;
+    if (value === null || !isEntityKey(key)) continue;
+    const retry = findRetry(now.partition.retries, requestId);
+    const outcome = retry?.index === index ? retry.outcome : undefined;
+    if (outcome === undefined || outcome.family !== undefined || outcome.code !== KeyValueCode.set) continue;
+    const own = rows.get(key) ?? new Map<string, RowWrite>();
+    for (const row of written) if (!isReplyKey(row.key)) rows.set(key, own.set(row.key, row));
+    const { record } = joinRecord(valueOf(decodeEntityRecord(value)), own.values());
+    const entry = { group, index, timeMs: outcome.lastModified.wall };
+    yield { key, requestId, revision: outcome.revision, value, record, entry };
+  }
 }
 
 function valueOf<Value>(decoded: Decoded<Value>): Value {

@@ -31,7 +31,8 @@ import { tellEffect, tellEvent, type Words } from '../../trace/host-words.js';
 import { tellRangeCommand, tellRangeOperation } from './range-words.js';
 import { nameOfCode, tellBytes, tellJson } from './words.js';
 import { isKeyRead, isRangeOperation } from '../../../core/operations/operation-table.js';
-import { isJoined } from '../../../core/operations/joined-writes.js';
+import { workOf } from '../../../core/operations/stored-forms.js';
+import type { Work } from '../../../core/operations/command.js';
 
 const WORDS: Words<NodeMessage, NodeRequest, NodeAnswer, Stored> = {
   message: describeMessage,
@@ -96,7 +97,7 @@ export function describeMessage(sent: NodeMessage): string {
       return `heartbeat answers: ${said.join(', ')}`;
     }
     case 'Forward':
-      return `forward ${message.requestId}: ${tellOperation(message.operation)}`;
+      return `forward ${message.requestId}: ${tellOperation(workOf(message.operation))}`;
     case 'ForwardAnswer': {
       const { result } = message;
       const said =
@@ -311,7 +312,8 @@ export function describeOutcome(outcome: Outcome): string {
 const SHOWN_ITEMS = 4;
 
 /** An operation in few words. */
-export function tellOperation(operation: Operation): string {
+export function tellOperation(operation: Work): string {
+  if (operation.type === 'Batch') return `${operation.operations.length} joined writes`;
   const kept = 'ephemeral' in operation && operation.ephemeral === true ? ', ephemeral' : '';
   return `${tellAsked(operation)}${kept}`;
 }
@@ -361,7 +363,6 @@ function tellAsked(operation: Operation): string {
       return `get sequence ${operation.name}`;
     case 'Prepare':
     case 'CommitAtOnce': {
-      if (isJoined(operation)) return `${operation.joined.length} joined writes`;
       const { type, transaction, writes, reads } = operation;
       return `${type} ${transaction}: ${writes.length} writes, ${reads.length} seen`;
     }

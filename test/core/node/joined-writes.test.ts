@@ -2,13 +2,19 @@ import { describe, expect, it } from 'vitest';
 
 import { hostRequest, type NodeRequest } from '../../../core/messages/admin.js';
 import { KeyValueCode, SetFlag } from '../../../core/operations/command.js';
-import { joinWrites, operationsIn } from '../../../core/operations/joined-writes.js';
 import { LockCode } from '../../../core/operations/lock-command.js';
-import type { JoinableOperation } from '../../../core/operations/transaction-command.js';
 import { groupId } from '../../../core/machine/units.js';
 import type { FullNodeOptions } from '../../../core/settings/options.js';
 import { Driver, keyIn, put } from './driver.js';
-import { acquire, call, commandsAfter, ephemeral, LEASE_BY_LEADER_MS, setFor } from './operations.js';
+import {
+  acquire,
+  call,
+  commandsAfter,
+  operationsOf,
+  ephemeral,
+  LEASE_BY_LEADER_MS,
+  setFor,
+} from './operations.js';
 import {
   get,
   groupOf,
@@ -20,6 +26,7 @@ import {
   type InFlight,
   type TestCluster,
 } from './support.js';
+import { storedOperation } from '../../../core/operations/stored-forms.js';
 
 let lastToken = 10_000;
 
@@ -46,7 +53,7 @@ const sets = (count: number, prefix = 'k') =>
 
 /** The number of writes in each entry of the leader's log. */
 const entriesOf = (cluster: TestCluster, group = 1) =>
-  commandsAfter(cluster.leader(group), 0, group).map(({ operation }) => operationsIn(operation).length);
+  commandsAfter(cluster.leader(group), 0, group).map((command) => operationsOf(command).length);
 
 function started(options: Partial<FullNodeOptions> = {}) {
   const cluster = startReadyCluster(3, options);
@@ -142,7 +149,11 @@ describe('writes that arrive together', () => {
 
   it('cannot be joined by a client', () => {
     const { cluster, leader } = started();
-    const joined = joinWrites(groupId(1), [{ operation: put('a', 'v') as JoinableOperation }]);
+    const joined = storedOperation({
+      type: 'Batch',
+      group: groupId(1),
+      operations: [{ operation: put('a', 'v') }],
+    });
 
     expect(answersTo(cluster, leader, call(joined))[0]?.reason).toBe('only nodes may join writes');
   });

@@ -11,6 +11,9 @@ import type {
 } from '../../../core/operations/command.js';
 import { decodeCommand } from '../../../core/wire/operations/command.js';
 import { set, type TestNode } from './support.js';
+import { operationsIn } from '../../../core/operations/joined-writes.js';
+import { namedIn } from '../../../core/operations/log-entry.js';
+import { entryOf } from '../../../core/operations/stored-forms.js';
 
 /** With the default drift of 5 %, a lease of 950 ms is over after 1050 ms by the leader's clock, and not before. */
 export const LEASE_MS = 950;
@@ -86,4 +89,9 @@ export function commandsAfter(node: TestNode, index: number, group = 1): readonl
 
 export function lapsesOf(commands: readonly Command[]): readonly string[] {
   return commands.flatMap(({ lapsed = [] }) => lapsed.map(({ space, name }: Expiry) => `${space} ${name}`));
+}
+
+/** The operations of a command, unless it is upkeep. */
+export function operationsOf(command: Command): readonly Operation[] {
+  return operationsIn(namedIn(entryOf(command)));
 }

@@ -2,9 +2,8 @@ import { expect, it } from 'vitest';
 
 import { compareTimestamps } from '../../../core/clock/hybrid-clock.js';
 import { ScriptCode, utf8Bytes, type KeyValueOutcome, type RunAnswer } from '../../../core/index.js';
-import { operationsIn } from '../../../core/operations/joined-writes.js';
 import { Driver, keyIn } from './driver.js';
-import { commandsAfter } from './operations.js';
+import { commandsAfter, operationsOf } from './operations.js';
 import { get, groupOf, revisionOf, set, textOf, type InFlight } from './support.js';
 
 const [A, B, C] = [keyIn(1), keyIn(2), keyIn(3)];
@@ -20,8 +19,8 @@ function start({ cluster }: Driver, node: number, source: string): () => RunAnsw
 }
 
 const logOf = ({ cluster }: Driver, group: number) =>
-  commandsAfter(cluster.leader(group), 0, group).flatMap(({ operation }) =>
-    operationsIn(operation).map(({ type }) => type),
+  commandsAfter(cluster.leader(group), 0, group).flatMap((command) =>
+    operationsOf(command).map(({ type }) => type),
   );
 
 const recordsOf = ({ cluster }: Driver, group: number) =>

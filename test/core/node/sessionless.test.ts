@@ -3,10 +3,9 @@ import { expect, it } from 'vitest';
 
 import { ScriptCode, utf8Bytes, type RunAnswer } from '../../../core/index.js';
 import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
-import { operationsIn } from '../../../core/operations/joined-writes.js';
 import { runs } from '../../tiers.js';
 import { Driver, put } from './driver.js';
-import { commandsAfter } from './operations.js';
+import { commandsAfter, operationsOf } from './operations.js';
 import { get, groupOf, revisionOf, set, textOf, type InFlight } from './support.js';
 
 const GROUP = partitionOfKey('x/a', 4);
@@ -40,7 +39,7 @@ it('transactions within one partition share an entry, and leave no session or re
 
   const node = driver.cluster.node(1);
   expect(answers().map((answer) => answer?.code)).toEqual([ScriptCode.set, ScriptCode.set]);
-  expect(commandsAfter(node, 0, GROUP).map(({ operation }) => operationsIn(operation).length)).toEqual([2]);
+  expect(commandsAfter(node, 0, GROUP).map((command) => operationsOf(command).length)).toEqual([2]);
   expect(node.state.coordination).toBeUndefined();
   expect(node.state.scripts?.count).toBe(0);
   expect(groupOf(node.state, GROUP).partition.transactions.closed.size).toBe(0);

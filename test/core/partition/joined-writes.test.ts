@@ -4,10 +4,10 @@ import { groupId, logIndex, nodeId, wallMs } from '../../../core/machine/units.j
 import {
   KeyValueCode,
   type Command,
+  type Named,
   type Operation,
   type RequestId,
 } from '../../../core/operations/command.js';
-import { joinWrites } from '../../../core/operations/joined-writes.js';
 import type { JoinableOperation, TransactionId } from '../../../core/operations/transaction-command.js';
 import { applyCommand, EMPTY_PARTITION, type PartitionState } from '../../../core/partition/partition.js';
 import { exportRetries } from '../../../core/partition/ranges/export-retries.js';
@@ -22,6 +22,7 @@ import {
   wholeState,
 } from '../../../core/wire/records/snapshot-chunk.js';
 import { bytes, set } from './support.js';
+import { storedOperation } from '../../../core/operations/stored-forms.js';
 
 const WINDOW = 640;
 const group = groupId(1);
@@ -35,11 +36,10 @@ function commandOf({ applied }: PartitionState, operation: Operation, basis = ap
 const apply = (state: PartitionState, operation: Operation, basis = state.applied) =>
   applyCommand(state, logIndex(state.applied + 1), commandOf(state, operation, basis), WINDOW, APART);
 
+const joinWrites = (operations: readonly Named[]) => storedOperation({ type: 'Batch', group, operations });
+
 const joined = (...operations: readonly JoinableOperation[]) =>
-  joinWrites(
-    group,
-    operations.map((operation) => ({ operation })),
-  );
+  joinWrites(operations.map((operation) => ({ operation })));
 
 /** Applies entries with ten writes each. The id of a write is its entry's index and its place. */
 function afterEntries(count: number, from = EMPTY_PARTITION): PartitionState {
@@ -49,7 +49,7 @@ function afterEntries(count: number, from = EMPTY_PARTITION): PartitionState {
       requestId: `${state.applied + 1}-${i}` as RequestId,
       operation: set(`x/${i}`, bytes(i)),
     }));
-    ({ state } = apply(state, joinWrites(group, writes)));
+    ({ state } = apply(state, joinWrites(writes)));
   }
   return state;
 }
@@ -149,7 +149,7 @@ it('a joined command is read as it was written, its values are copies, and damag
     {},
     { operation: prepare('t', 'b') },
   ];
-  const command = commandOf(EMPTY_PARTITION, joinWrites(group, [...writes, { operation: set('c', value) }]));
+  const command = commandOf(EMPTY_PARTITION, joinWrites([...writes, { operation: set('c', value) }]));
   const payload = encodeCommand(command);
 
   const read = decodeCommand(payload);

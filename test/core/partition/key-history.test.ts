@@ -5,7 +5,7 @@ import { mapGet } from '../../../core/collections/ordered-map.js';
 import { logIndex } from '../../../core/machine/units.js';
 import { KeyValueCode, SetFlag, type KeyValueOutcome, type Value } from '../../../core/operations/command.js';
 import { MAX_HISTORY, MAX_HISTORY_BYTES } from '../../../core/partition/key-entry.js';
-import { answerRead } from '../../../core/partition/partition.js';
+import { answerRead } from '../../../core/partition/execute.js';
 import { bytes, emptyPartition, get, remove, set, stamp, type PartitionUnderTest } from './support.js';
 import { IS_FULL, runs } from '../../tiers.js';
 

@@ -5,7 +5,7 @@ import { mapGet } from '../../../core/collections/ordered-map.js';
 import { KeyValueCode, SetFlag, type KeyValueWrite } from '../../../core/operations/command.js';
 import { NEVER_WRITTEN } from '../../../core/partition/key-entry.js';
 import { valuesEqual } from '../../../core/partition/value-reference.js';
-import { executeRead } from '../../../core/partition/partition.js';
+import { executeRead } from '../../../core/partition/execute.js';
 import { bytes, emptyPartition, remove, set, stamp } from './support.js';
 
 const { ifExists, ifNotExists, ifEqualToValue, ifEqualToRevision } = SetFlag;

@@ -7,7 +7,7 @@ import { mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
 import { logIndex, revision } from '../../../core/machine/units.js';
 import { KeyValueCode, SetFlag, type KeyValueOutcome, type Trim } from '../../../core/operations/command.js';
 import { MAX_HISTORY, MAX_HISTORY_BYTES, MAX_UNPAGED_HISTORY } from '../../../core/partition/key-entry.js';
-import { answerRead } from '../../../core/partition/partition.js';
+import { answerRead } from '../../../core/partition/execute.js';
 import {
   FIRST_PAGE,
   mayReferTo,

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { ImpossibleState } from '../../../core/machine/assert.js';
 import type { Operation } from '../../../core/operations/command.js';
 import { problemWith } from '../../../core/operations/validate.js';
-import { executeRead } from '../../../core/partition/partition.js';
+import { executeRead } from '../../../core/partition/execute.js';
 import { decodeCommand, encodeCommand } from '../../../core/wire/operations/command.js';
 import {
   decodeChunk,

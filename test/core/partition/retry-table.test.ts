@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import { radixForEach } from '../../../core/collections/radix-array.js';
 import { KeyValueCode, SetFlag, type RequestId } from '../../../core/operations/command.js';
-import { executeRead } from '../../../core/partition/partition.js';
+import { executeRead } from '../../../core/partition/execute.js';
 import { findRetry, type RetryTable } from '../../../core/partition/retry-table.js';
 import { bytes, emptyPartition, remove, set } from './support.js';
 import { IS_FULL, runs } from '../../tiers.js';

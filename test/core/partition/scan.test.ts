@@ -13,7 +13,7 @@ import {
 } from '../../../core/operations/command.js';
 import { expiriesIn } from '../../../core/partition/expired.js';
 import { MAX_HISTORY } from '../../../core/partition/key-entry.js';
-import { answerRead } from '../../../core/partition/partition.js';
+import { answerRead } from '../../../core/partition/execute.js';
 import { keysLookedAt, MAX_PAGE_BYTES, MAX_PAGE_ITEMS } from '../../../core/partition/scan.js';
 import { bytes, emptyPartition, get, remove, set, stamp, type PartitionUnderTest } from './support.js';
 import { runs, standard } from '../../tiers.js';

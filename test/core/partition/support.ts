@@ -39,8 +39,8 @@ import { NOTHING_SEPARATED, type Separated } from '../../../core/partition/conte
 import { NOTHING_AT_HAND } from '../../../core/partition/mvcc/archived-revisions.js';
 import { recordsOfPage } from '../../../core/partition/mvcc/block-pages.js';
 import { encodeVersions } from '../../../core/wire/records/archived-revisions.js';
+import { answerRead } from '../../../core/partition/execute.js';
 import {
-  answerRead,
   applyCommand,
   applyNothing,
   EMPTY_PARTITION,

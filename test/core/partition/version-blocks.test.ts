@@ -20,7 +20,8 @@ import {
 } from '../../../core/partition/mvcc/archived-revisions.js';
 import { blockReference, recordsOfPage } from '../../../core/partition/mvcc/block-pages.js';
 import { keepVersions, releaseVersions, type Blocks } from '../../../core/partition/mvcc/version-blocks.js';
-import { answerRead, type PartitionState } from '../../../core/partition/partition.js';
+import { answerRead } from '../../../core/partition/execute.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
 import { cleanedRecord, isRecordOf } from '../../../core/wire/records/history-records.js';
 import {
   decodeChunk,

@@ -1,7 +1,6 @@
 /** Stops simulated runs at many moments, and gives the disks of their nodes together with what was really committed. */
 
 import {
-  decodeCommand,
   entryAt,
   nodeId,
   radixForEach,
@@ -22,6 +21,8 @@ import { beginRun } from '../../../sim/system/run.js';
 import { bootRecords } from '../../../sim/world/disk.js';
 import type { Operation } from '../../../core/operations/command.js';
 import { operationsIn } from '../../../core/operations/joined-writes.js';
+import { namedIn } from '../../../core/operations/log-entry.js';
+import { decodeEntry } from '../../../core/wire/operations/command.js';
 
 export interface Disk extends Folder {
   readonly records: ReadonlyMap<string, Stored>;
@@ -134,9 +135,9 @@ export function* momentsOf(scenario: KeyValueScenario, every: number, most: numb
 }
 
 function noteTransaction({ transactions }: Truth, { payload }: Entry): void {
-  const command = payload.length === 0 ? undefined : decodeCommand(payload);
+  const command = payload.length === 0 ? undefined : decodeEntry(payload);
   if (command?.ok !== true) return;
-  for (const operation of operationsIn(command.value.operation)) noteOperation(transactions, operation);
+  for (const operation of operationsIn(namedIn(command.value))) noteOperation(transactions, operation);
 }
 
 function noteOperation(transactions: Truth['transactions'], operation: Operation): void {

@@ -9,12 +9,8 @@ import { nodeId, logIndex, monotonicMs, wallMs, type GroupId } from '../../../co
 import { intentsIn, isAhead } from '../../../core/partition/transactions/blocking.js';
 import type { Operation, Outcome, RequestId } from '../../../core/operations/command.js';
 import { keysUnder } from '../../../core/partition/transactions/locked-keys.js';
-import {
-  applyCommand,
-  EMPTY_PARTITION,
-  executeRead,
-  type PartitionState,
-} from '../../../core/partition/partition.js';
+import { executeRead } from '../../../core/partition/execute.js';
+import { applyCommand, EMPTY_PARTITION, type PartitionState } from '../../../core/partition/partition.js';
 import { forEachPrepared } from '../../../core/partition/transactions/write-intents.js';
 import {
   TransactionCode,

@@ -29,6 +29,7 @@ import type { Served } from '../../../sim/store/check/answer-context.js';
 import { createAnswerRules, type AnswerRules } from '../../../sim/store/check/answers.js';
 import { createReference, execute } from '../../../sim/store/check/reference.js';
 import { leader, raft, verdictOf } from './support/states.js';
+import { entryOf } from '../../../core/operations/stored-forms.js';
 
 const READ: KeyValueOperation = { type: 'Get', key: 'a' };
 const WRITE: KeyValueOperation = {
@@ -59,7 +60,7 @@ beforeEach(() => {
   committed = 1;
   isDiskLow = false;
   const reference = createReference(1);
-  execute(reference, COMMAND, 100);
+  execute(reference, entryOf(COMMAND), 100);
   rules = createAnswerRules({
     nowUs: () => nowUs,
     partitions: 1,
@@ -390,7 +391,7 @@ describe('a hold that is granted', () => {
     const run = (operation: Operation): void =>
       execute(
         held,
-        { requestId: operation.type as RequestId, basis: logIndex(0), stampedAt: STAMP, operation },
+        entryOf({ requestId: operation.type as RequestId, basis: logIndex(0), stampedAt: STAMP, operation }),
         100,
       );
     run({ type: 'AcquireHold', holder: 'a', timestamp: HELD, leaseMs: 1_000 });

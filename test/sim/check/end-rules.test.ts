@@ -17,6 +17,7 @@ import {
 import { createEndRules, type EndRules } from '../../../sim/store/check/end-rules.js';
 import { createReference, execute, type Reference } from '../../../sim/store/check/reference.js';
 import { leader, raft, verdictOf } from './support/states.js';
+import { entryOf } from '../../../core/operations/stored-forms.js';
 
 const NODE = 1;
 const PERCENT = 20;
@@ -59,8 +60,8 @@ const commandOf = (operation: Operation): Command => ({
 
 beforeEach(() => {
   reference = createReference(1);
-  execute(reference, commandOf(set), 100);
-  execute(reference, commandOf(acquire), 100);
+  execute(reference, entryOf(commandOf(set)), 100);
+  execute(reference, entryOf(commandOf(acquire)), 100);
   rules = createEndRules(PERCENT, () => undefined);
 });
 

@@ -12,6 +12,7 @@ import {
 import { createExpiryRules } from '../../../sim/store/check/expiry-rules.js';
 import { createReference, execute, type Reference } from '../../../sim/store/check/reference.js';
 import { leader, raft, verdictOf } from './support/states.js';
+import { entryOf } from '../../../core/operations/stored-forms.js';
 
 const acquire: Operation = {
   type: 'AcquireLock',
@@ -34,7 +35,7 @@ const commandOf = (operation: Operation, lapsed?: Command['lapsed']): Command =>
 beforeEach(() => {
   nowUs = 5_000;
   reference = createReference(1);
-  execute(reference, commandOf(acquire), 100);
+  execute(reference, entryOf(commandOf(acquire)), 100);
 });
 
 /** What a leader that proposes the end of a lease after so long is told. */

@@ -43,6 +43,7 @@ import {
   type Reference,
 } from '../../../sim/store/check/reference.js';
 import { verdictOf } from './support/states.js';
+import { entryOf } from '../../../core/operations/stored-forms.js';
 
 const WINDOW = 1_000;
 /** The time of the command at an index. */
@@ -70,7 +71,7 @@ function commit(operation: Operation, added: Pick<Command, 'lapsed' | 'trim'> = 
     operation,
     ...added,
   };
-  execute(reference, command, WINDOW);
+  execute(reference, entryOf(command), WINDOW);
   const applied = applyCommand(state, index, command, WINDOW, APART);
   state = applied.state;
   return applied.outcome;

@@ -37,6 +37,7 @@ import {
   type Reference,
 } from '../../../sim/store/check/reference.js';
 import { verdictOf } from './support/states.js';
+import { entryOf } from '../../../core/operations/stored-forms.js';
 
 const WINDOW = 100;
 const owner = (name: string): Uint8Array => new TextEncoder().encode(name);
@@ -61,7 +62,7 @@ function commit(operation: Operation, added: Pick<Command, 'lapsed' | 'take'> = 
     operation,
     ...added,
   };
-  execute(reference, command, WINDOW);
+  execute(reference, entryOf(command), WINDOW);
   const applied = applyCommand(state, index, command, WINDOW);
   state = applied.state;
   told.push(applied.outcome);

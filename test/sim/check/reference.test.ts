@@ -32,6 +32,7 @@ import {
   type Reference,
 } from '../../../sim/store/check/reference.js';
 import { verdictOf } from './support/states.js';
+import { entryOf } from '../../../core/operations/stored-forms.js';
 
 const WINDOW = 100;
 
@@ -61,7 +62,7 @@ function commit(requestId: string, operation: WriteOperation): void {
     stampedAt: { node: nodeId(1), wall: outcomes.length as never, counter: 0 },
     operation,
   };
-  execute(reference, command, WINDOW);
+  execute(reference, entryOf(command), WINDOW);
   const applied = applyCommand(state, logIndex(state.applied + 1), command, WINDOW);
   state = applied.state;
   outcomes.push(applied.outcome);

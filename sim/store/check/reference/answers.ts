@@ -23,6 +23,7 @@ import type { Effect, Reference } from './state.js';
 import { stateAt } from './timeline.js';
 import { blockedRead, wrongTransactionRead } from './transactions.js';
 import { isRead, nameIn } from '../../../../core/operations/operation-table.js';
+import { answersIn } from '../../../../core/operations/joined-writes.js';
 
 /** What is wrong with what a request is said to have led to; undefined for nothing. */
 export function wrongOutcome(
@@ -33,7 +34,7 @@ export function wrongOutcome(
   const { outcome, read, first, parts } = effect ?? NO_EFFECT;
   if (read !== undefined) return wrongAnswer(reference, first, read, told);
   if (parts !== undefined) {
-    const answers = (told.family === 'transaction' ? told.joined : undefined) ?? [];
+    const answers = answersIn(told) ?? [];
     if (answers.length !== parts.length) return `there it had ${parts.length} writes, not ${answers.length}`;
     const wrong = answers.map((answer, place) => wrongOutcome(reference, parts[place], answer.outcome));
     return wrong.find((each) => each !== undefined);

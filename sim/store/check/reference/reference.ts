@@ -16,7 +16,7 @@ import { mayMatch } from '../../../../core/keys/key-span.js';
 import { bucketNamed, partitionOfKey } from '../../../../core/keys/partition-of-key.js';
 import {
   OWN_REQUEST_ID_PREFIX,
-  type Command,
+  type Named,
   type Expiry,
   type Operation,
   type Outcome,
@@ -28,11 +28,7 @@ import {
 } from '../../../../core/operations/key-value-command.js';
 import { refusal, refusalOf } from '../../../../core/operations/operation.js';
 import { MAP_HEAD_KEY, type ChangeMapOperation } from '../../../../core/operations/range-command.js';
-import {
-  TransactionCode,
-  type JoinedWrite,
-  type ValidateOperation,
-} from '../../../../core/operations/transaction-command.js';
+import { TransactionCode, type ValidateOperation } from '../../../../core/operations/transaction-command.js';
 import { PropertyBroken } from '../../../world/world.js';
 import { eraseDead, reclaimDead } from './dead.js';
 import { floorsAt } from './floors.js';
@@ -46,7 +42,7 @@ import type { Cluster, Effect, Part, Place, Reference } from './state.js';
 import { latest, put, stateAt } from './timeline.js';
 import { createTransactionFacts, intentOf, writeTransaction, type Course } from './transactions.js';
 import { isRead, nameIn, isRangeOperation } from '../../../../core/operations/operation-table.js';
-import { isJoined } from '../../../../core/operations/joined-writes.js';
+import type { LogEntry, Stamped } from '../../../../core/operations/log-entry.js';
 import { beginEntry, countJoined, createWindow } from './window.js';
 
 export function createCluster(pool = 0, references: Cluster['references'] = []): Cluster {
@@ -92,16 +88,18 @@ export function createReference(group: number, paged = false, cluster: Cluster =
   };
 }
 
-/** Executes the next committed command; undefined for an entry without one. */
-export function execute(reference: Reference, command: Command | undefined, size: number): void {
+/** Executes the next committed entry; undefined for an empty one. */
+export function execute(reference: Reference, entry: LogEntry | undefined, size: number): void {
   const { effects } = reference;
   const index = effects.length;
   const window = beginEntry(reference.window, size);
-  if (command === undefined || index - command.basis > window) {
+  if (entry === undefined || index - entry.basis > window) {
     effects.push(NO_EFFECT);
     return;
   }
-  const effect = repetitionOf(reference, command, window) ?? effectOf(reference, command, window);
+  const effect =
+    repetitionOf(reference, { ...entry, operation: entry.storedAs }, window) ??
+    effectOfEntry(reference, entry, window);
   if (effect.first === index) countJoined(reference.window, effect.parts?.length ?? 1, size);
   effects.push(effect);
 }
@@ -113,7 +111,7 @@ export function execute(reference: Reference, command: Command | undefined, size
  */
 function repetitionOf(
   reference: Reference,
-  command: Command,
+  command: Stamped,
   window: number,
   parts?: readonly Part[],
 ): Effect | undefined {
@@ -148,8 +146,8 @@ const PUT_OFF: Outcome = refusal(KeyValueCode.mustRetry);
 /** Executes joined writes one after the other. A key is written at most once in an entry. */
 function executeJoined(
   reference: Reference,
-  { basis, stampedAt, requestId: ofAll }: Command,
-  joined: readonly JoinedWrite[],
+  { basis, stampedAt, requestId: ofAll }: LogEntry,
+  joined: readonly Named[],
   window: number,
 ): readonly Part[] {
   const index = reference.effects.length;
@@ -186,15 +184,13 @@ function keysOf(
   return newest.index === index ? undefined : newest.state.writes.map(({ key }) => key);
 }
 
-/** Executes a request for the first time. */
-function effectOf(reference: Reference, command: Command, window: number, isNamed: boolean = true): Effect {
-  const { effects, firstOf } = reference;
-  const index = effects.length;
-  const { requestId, operation } = command;
-  const { lapsed = [] } = command;
+/** Executes an entry for the first time. */
+function effectOfEntry(reference: Reference, entry: LogEntry, window: number): Effect {
+  const index = reference.effects.length;
+  const { requestId, lapsed = [] } = entry;
   const touched: Place[] = lapsed.map(({ space, name }) => ({ space, name }));
-  const moment = momentOf(reference, index, command);
-  if (command.tick !== undefined) reference.ticks.push({ ...command.tick, index });
+  const moment = momentOf(reference, index, entry);
+  if (entry.tick !== undefined) reference.ticks.push({ ...entry.tick, index });
   for (const { space, name, armedAt, agoMs } of lapsed) {
     if (space === 'lock') endLock(reference.locks, moment, name, armedAt);
     else if (space === 'hold') endHold(reference.pasts, moment, name, armedAt);
@@ -202,24 +198,42 @@ function effectOf(reference: Reference, command: Command, window: number, isName
     else if (intentOf(reference, name, index) === undefined && isWritable(reference, name))
       endKey(
         reference.keys,
-        agoMs === undefined ? moment : momentOf(reference, index, before(command, agoMs)),
+        agoMs === undefined ? moment : momentOf(reference, index, before(entry, agoMs)),
         name,
         armedAt,
       );
   }
-  if (command.trim !== undefined) {
+  if (entry.type === 'Trim') {
     if (reference.stages.at(-1)?.phase === 'receiving')
-      reference.receiving.trims.push({ trim: command.trim, floor: moment.floor });
-    for (const name of trimKeys(reference.keys, moment, command.trim)) touched.push({ space: 'key', name });
+      reference.receiving.trims.push({ trim: entry.trim, floor: moment.floor });
+    for (const name of trimKeys(reference.keys, moment, entry.trim)) touched.push({ space: 'key', name });
   }
-  if (command.reclaim !== undefined) touched.push(...reclaimDead(reference, moment, command.reclaim));
-  if (isJoined(operation)) {
-    const parts = executeJoined(reference, command, operation.joined, window);
-    firstOf.set(requestId, { index, operation: meaningOf(operation) });
-    touched.push(...parts.flatMap((part) => part.touched));
-    const outcome = { family: 'transaction', code: TransactionCode.done } as const;
-    return { requestId, touched, outcome, read: undefined, first: index, parts };
+  if (entry.type === 'Reclaim') touched.push(...reclaimDead(reference, moment, entry.reclaim));
+  if (entry.type !== 'Operations') return { ...NO_EFFECT, requestId, touched, first: index };
+  if (entry.joinedIn === undefined) {
+    const { operation, take } = entry.operations[0] as Required<Named>;
+    const effect = effectOf(reference, { ...entry, operation, take }, window, true, moment);
+    return { ...effect, touched: [...touched, ...effect.touched] };
   }
+  const parts = executeJoined(reference, entry, entry.operations, window);
+  reference.firstOf.set(requestId, { index, operation: meaningOf(entry.storedAs) });
+  touched.push(...parts.flatMap((part) => part.touched));
+  const outcome = { family: 'transaction', code: TransactionCode.done } as const;
+  return { requestId, touched, outcome, read: undefined, first: index, parts };
+}
+
+/** Executes an operation for the first time. */
+function effectOf(
+  reference: Reference,
+  command: Stamped,
+  window: number,
+  isNamed: boolean,
+  moment: Moment = momentOf(reference, reference.effects.length, command),
+): Effect {
+  const { firstOf } = reference;
+  const { index } = moment;
+  const { requestId, operation } = command;
+  const touched: Place[] = [];
   const { outcome, wrote, settled } = write(reference, { ...moment, window }, command);
   for (const name of wrote) touched.push({ space: 'key', name });
   if (operation.type === 'ChangeMap')
@@ -252,7 +266,7 @@ function isAdmitted(reference: Reference, { key }: KeyValueWrite, basis: number)
 /** The outcome that the request had in another partition, from which its key has moved here. */
 function doneElsewhere(
   reference: Reference,
-  { requestId, basis }: Command,
+  { requestId, basis }: Stamped,
   operation: KeyValueWrite,
 ): Outcome | undefined {
   const first = reference.cluster.writes.get(requestId);
@@ -303,15 +317,15 @@ function spaceOf(operation: Operation): Place['space'] {
   return 'name' in operation ? 'sequence' : 'key';
 }
 
-/** Each change has a time of its own, later than all before. */
 /** An expiry counts from when it was due. */
-function before({ stampedAt }: Command, agoMs: number): Pick<Command, 'stampedAt'> {
+function before({ stampedAt }: LogEntry, agoMs: number): Pick<Stamped, 'stampedAt'> {
   return {
     stampedAt: { ...stampedAt, wall: Math.max(1, stampedAt.wall - agoMs) as Timestamp['wall'], counter: 0 },
   };
 }
 
-function momentOf(reference: Reference, index: number, { stampedAt }: Pick<Command, 'stampedAt'>): Moment {
+/** Each change has a time of its own, later than all before. */
+function momentOf(reference: Reference, index: number, { stampedAt }: Pick<Stamped, 'stampedAt'>): Moment {
   const next = (): Timestamp => {
     const { lastModified } = reference;
     return compareTimestamps(stampedAt, lastModified) > 0
@@ -332,7 +346,7 @@ interface Written extends Pick<Effect, 'outcome' | 'settled'> {
 function write(
   reference: Reference,
   moment: Moment & { readonly window: number },
-  { operation, requestId, take, basis }: Command,
+  { operation, requestId, take, basis }: Stamped,
 ): Written {
   const course = (): Course => ({ ...moment, comeTo: (at) => comeTo(reference, at) });
   switch (operation.type) {

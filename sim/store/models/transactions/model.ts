@@ -27,12 +27,8 @@ import {
   type Decision,
   type TransactionId,
 } from '../../../../core/operations/transaction-command.js';
-import {
-  answerRead,
-  applyCommand,
-  EMPTY_PARTITION,
-  type PartitionState,
-} from '../../../../core/partition/partition.js';
+import { answerRead } from '../../../../core/partition/execute.js';
+import { applyCommand, EMPTY_PARTITION, type PartitionState } from '../../../../core/partition/partition.js';
 import { intentsIn, isAhead } from '../../../../core/partition/transactions/blocking.js';
 import { forEachUnfinished } from '../../../../core/partition/transactions/transaction-records.js';
 import { forEachPrepared, preparedIn } from '../../../../core/partition/transactions/write-intents.js';

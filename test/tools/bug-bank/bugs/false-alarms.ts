@@ -10,8 +10,8 @@ export const FALSE_ALARMS: readonly Bug[] = [
     'the checks do not see a stale read that a node accepted while it checked its identity',
     edit(
       'sim/store/check/node-rules.ts',
-      "answers.heard(node, { type: 'RequestReceived', token, request: { requestId, operation } })",
-      'undefined',
+      'radixForEach(step.state.requests, ({ token, requestId, operation }) =>',
+      'radixForEach(step.state.requests, ({ token, requestId, operation }) => token < 0 &&',
     ),
   ),
   falseAlarm(

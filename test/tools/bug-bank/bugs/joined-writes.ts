@@ -32,14 +32,14 @@ export const JOINED_WRITES: readonly Bug[] = [
     'the key of a joined write that is not executed stays on the disk, although actors look at it',
     edit(
       'core/partition/paging/footprint.ts',
-      'return operationsIn(operation).flatMap((one) => missingForOperation(contents, one));',
-      'return NONE;',
+      'const missing = operation === undefined ? NONE : missingForOperation(contents, operation);',
+      'const missing = operation === undefined || named.length > 1 ? NONE : missingForOperation(contents, operation);',
     ),
   ),
   bug(
     'joined-answers-mixed-up',
     'all joined writes get the answer of the first one',
-    edit(REQUESTS, 'whole.joined?.[place]', 'whole.joined?.[Math.min(0, place)]'),
+    edit(REQUESTS, 'answersIn(whole)?.[place]', 'answersIn(whole)?.[Math.min(0, place)]'),
   ),
   bug(
     'joined-sent-again-alone',
@@ -62,7 +62,7 @@ export const JOINED_WRITES: readonly Bug[] = [
     'joined writes find keys and locks that have expired',
     edit(
       'core/partition/expired.ts',
-      'operationsIn(operation).flatMap((one) => expiriesIn(contents, one, hasEnded))',
+      'operationsIn(operation.operations).flatMap((one) => expiriesIn(contents, one, hasEnded))',
       'NONE',
     ),
   ),
@@ -71,8 +71,8 @@ export const JOINED_WRITES: readonly Bug[] = [
     'the leader does not note the leases of joined writes',
     edit(
       'core/actors/expiry.ts',
-      'next = leasesAfterWrite(turn, next, before, contents, index, write.operation);',
-      'void 0;',
+      'if (operation !== undefined) next = leasesAfterWrite',
+      'if (operation !== undefined && entry.joinedIn === undefined) next = leasesAfterWrite',
     ),
   ),
   bug(
@@ -80,14 +80,14 @@ export const JOINED_WRITES: readonly Bug[] = [
     'watchers get only the first of the joined writes',
     edit(
       'core/actors/consensus/applying.ts',
-      'for (const write of applied.executed)',
-      'for (const write of applied.executed.slice(0, 1))',
+      'for (const write of writes)',
+      'for (const write of writes.slice(0, 1))',
     ),
   ),
   bug(
     'joined-not-moved',
     'a range that moves misses what joined writes change',
-    edit(APPLYING, '      ownership === undefined\n', '      ownership === undefined || index > 0\n'),
+    edit(APPLYING, 'contents = after.ownership', 'contents = after.ownership && index < 0'),
   ),
   bug(
     'joined-fill-low-disk',

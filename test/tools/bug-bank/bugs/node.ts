@@ -54,7 +54,7 @@ export const NODE: readonly Bug[] = [
       'if (raft.role === before.raft.role && raft.term === before.raft.term) return;',
       'if (raft.term >= 0) return;',
     ),
-    edit(APPLYING, 'waiter.term === entry.term;\n', 'waiter.term > 0;\n'),
+    edit(APPLYING, 'waiter.term === term &&', 'waiter.term > 0 &&'),
   ),
   bug(
     'waiters-kept',
@@ -134,8 +134,8 @@ export const NODE: readonly Bug[] = [
     'an entry that comes together with many others is not applied',
     edit(
       APPLYING,
-      'if (payload.length === 0) {',
-      'if (payload.length === 0 || (opened.raft.commit - index > 4 && index % 7 === 0)) {',
+      'payload.length === 0 ?',
+      'payload.length === 0 || (opened.raft.commit - index > 4 && index % 7 === 0) ?',
     ),
   ),
   bug(

@@ -119,8 +119,8 @@ export const STATE_MACHINE: readonly Bug[] = [
     'a replica stamps changes with its own wall clock',
     edit(
       APPLYING,
-      'applyCommand(before, index, command.value, retryWindow, apart);',
-      'applyCommand(before, index, { ...command.value, stampedAt: { ...command.value.stampedAt, wall: turn.now.wall } }, retryWindow, apart);',
+      'applyEntry(before, index, entry, retryWindow, apart);',
+      'applyEntry(before, index, { ...entry, stampedAt: { ...entry.stampedAt, wall: turn.now.wall } }, retryWindow, apart);',
     ),
   ),
   bug(
@@ -128,14 +128,14 @@ export const STATE_MACHINE: readonly Bug[] = [
     'a replica stamps changes with its own number',
     edit(
       APPLYING,
-      'applyCommand(before, index, command.value, retryWindow, apart);',
-      'applyCommand(before, index, { ...command.value, stampedAt: { ...command.value.stampedAt, node: turn.options.node } }, retryWindow, apart);',
+      'applyEntry(before, index, entry, retryWindow, apart);',
+      'applyEntry(before, index, { ...entry, stampedAt: { ...entry.stampedAt, node: turn.options.node } }, retryWindow, apart);',
     ),
   ),
   bug(
     'retries-unknown',
     'a partition has no memory of the requests that it has applied',
-    edit(PARTITION, 'findRetry(retries, requestId, apart.retryCodec, command.basis) ??', ''),
+    edit(PARTITION, 'findRetry(retries, requestId, apart.retryCodec, entry.basis) ??', ''),
     edit(
       'core/actors/consensus/proposals.ts',
       'const earlier = findStoredRetry(opened.partition.retries, requestId, execution.basis);',
@@ -170,8 +170,8 @@ export const STATE_MACHINE: readonly Bug[] = [
     'a request that was refused is not remembered, and may succeed when it is repeated',
     edit(
       PARTITION,
-      'retries: isRemembered(operation, outcome)',
-      'retries: isRemembered(operation, outcome) && lastModified !== state.lastModified',
+      'retries: isRemembered(storedAs, outcome)',
+      'retries: isRemembered(storedAs, outcome) && lastModified !== state.lastModified',
     ),
   ),
   bug(
@@ -179,8 +179,8 @@ export const STATE_MACHINE: readonly Bug[] = [
     'a repeated request is told the present revision instead of its own',
     edit(
       PARTITION,
-      'return { state: next, outcome: earlier.outcome };',
-      'return { state: next, outcome: { ...earlier.outcome, revision: mapGet(state.keys, operation.key)?.revision ?? earlier.outcome.revision } };',
+      '...repeated(earlier, requestId, storedAs) }',
+      'outcome: { ...earlier.outcome, revision: mapGet(state.keys, storedAs.key)?.revision ?? earlier.outcome.revision } }',
     ),
   ),
   clockBug(

@@ -141,11 +141,7 @@ export const WORKFLOWS: readonly Bug[] = [
   bug(
     'entity-rows-not-erased',
     'an erasure leaves the rows',
-    edit(
-      'core/partition/entity-rows.ts',
-      'if (rows.length === 0) return undefined;',
-      'if (rows.length >= 0) return undefined;',
-    ),
+    edit('core/partition/entity-rows.ts', 'rows.length === 0 ? undefined : rows', 'undefined'),
   ),
   bug(
     'entity-reply-not-read',

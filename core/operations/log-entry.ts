@@ -1,0 +1,56 @@
+/**
+ * What an entry of a partition's log says. It has operations, or the leader's own upkeep.
+ *
+ * The bytes of every entry are those of the released `Command`. Only `stored-forms.ts` knows how each kind is written as one.
+ */
+
+import { EMPTY_LIST } from '../collections/list.js';
+import type { GroupId } from '../machine/units.js';
+import type { Command, Expiry, Named, Operation, Reclaim, Tick, Trim } from './command.js';
+
+export type LogEntry = Header & (Operations | Upkeep);
+
+/** One operation, or the writes of a batch. */
+export interface Operations {
+  readonly type: 'Operations';
+  readonly operations: readonly Named[];
+  /** The group of a batch; undefined for an operation that was requested alone. */
+  readonly joinedIn: GroupId | undefined;
+}
+
+/** What a leader proposes without a request. Nobody waits for its outcome. */
+export type Upkeep =
+  | { readonly type: 'Tick'; readonly tick: Tick }
+  | { readonly type: 'Sweep'; readonly lapsed: readonly Expiry[] }
+  /** `key` is that of the first page. */
+  | { readonly type: 'Trim'; readonly trim: Trim; readonly key: string }
+  | { readonly type: 'Reclaim'; readonly reclaim: Reclaim }
+  /** Changes nothing. A checkpoint needs an entry after the last one. */
+  | { readonly type: 'Checkpoint' };
+
+type Optional = 'lapsed' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'versionsPerBlock';
+
+export type Header = Pick<Command, 'requestId' | 'basis' | 'stampedAt'> & {
+  readonly [Field in Optional]?: Command[Field] | undefined;
+} & {
+  /** The operation in its bytes. Digests and retry records name it, so that they equal those of released nodes. */
+  readonly storedAs: Operation;
+};
+
+/** An operation of an entry, with what its execution needs of the header. */
+export interface Stamped
+  extends Pick<Header, 'requestId' | 'basis' | 'stampedAt' | 'keepsExpiry'>, Pick<Named, 'take'> {
+  readonly operation: Operation;
+}
+
+/** The operations of an entry in their places, with those that were put off. */
+export function namedIn(entry: LogEntry): readonly Named[] {
+  return entry.type === 'Operations' ? entry.operations : EMPTY_LIST;
+}
+
+/** The operation that was requested alone; undefined for a batch and for upkeep. */
+export function soleOperationOf(entry: LogEntry): Operation | undefined {
+  return entry.type === 'Operations' && entry.joinedIn === undefined
+    ? entry.operations[0]?.operation
+    : undefined;
+}
