@@ -5,11 +5,11 @@
  */
 
 import { EMPTY_LIST, listWith, listWithout } from '../collections/list.js';
-import type { GroupId } from '../machine/units.js';
 import { NOBODY } from '../messages/asking.js';
-import type { FinishOperation, TransactionId } from '../operations/transaction-command.js';
+import type { FinishOperation } from '../operations/transaction-command.js';
 import { setAlarm, type Alarms } from './alarms.js';
 import { send, type Turn } from './turn.js';
+import type { Operation } from '../operations/command.js';
 
 /** What an actor that commits transactions keeps for this. */
 export interface Finishing {
@@ -34,13 +34,14 @@ export function finishLater(turn: Turn, own: Finishing & Alarms, operation: Fini
   setAlarm(own, FINISHING_ALARM, turn.now.monotonic + WAIT_MS);
 }
 
-/** Takes a transaction whose record a short commit in this anchor is to finish; undefined if none waits. */
-export function takeUnfinished(own: Finishing, anchor: GroupId): TransactionId | undefined {
-  const at = own.unfinished.findIndex(({ group }) => group === anchor);
-  if (at < 0) return undefined;
+/** If the request is a short commit, it also finishes a record that waits in its anchor. */
+export function withUnfinished(own: Finishing, request: Operation): Operation {
+  if (request.type !== 'CommitAtOnce' || request.participants === undefined) return request;
+  const at = own.unfinished.findIndex(({ group }) => group === request.group);
+  if (at < 0) return request;
   const { transaction } = own.unfinished[at] as FinishOperation;
   own.unfinished = listWithout(own.unfinished, at);
-  return transaction;
+  return { finishes: transaction, ...request };
 }
 
 export function finishAll(turn: Turn, own: Finishing): void {

@@ -5,6 +5,7 @@ import type { ClientAnswer, Operation, PageItem, RequestId, ScanOperation } from
 import type { TransactionId } from '../operations/transaction-command.js';
 import type { CallSite } from './call-site.js';
 import type { Timestamp } from '../clock/hybrid-clock.js';
+import type { FinalizingStep } from '../transactions/commit-state.js';
 
 /** The actor that asked, and what it needs to find the request among its own. */
 export type Asker =
@@ -12,8 +13,8 @@ export type Asker =
   | { readonly type: 'Session'; readonly session: string; readonly step: number }
   /** A script without a session, at the place where it asked. */
   | { readonly type: 'Script'; readonly site: CallSite }
-  /** The same after its commit: one of `count` partitions is told to settle. */
-  | { readonly type: 'Settling'; readonly run: number; readonly anchor: GroupId; readonly count: number }
+  /** The commit of such a script, for a job of that step. */
+  | { readonly type: 'Commit'; readonly commit: number; readonly step: FinalizingStep; readonly job: number }
   /** The answer is dropped. */
   | { readonly type: 'Nobody' }
   /** The intent resolver of a group that this node leads, in that term, and the item that it works on. */

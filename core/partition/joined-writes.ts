@@ -6,6 +6,7 @@
  */
 
 import { mapGet } from '../collections/ordered-map.js';
+import { assert } from '../machine/assert.js';
 import type { LogIndex } from '../machine/units.js';
 import type { Named, Operation, RequestId } from '../operations/command.js';
 import { PUT_OFF, wasPutOff } from '../operations/joined-writes.js';
@@ -57,8 +58,10 @@ export function applyJoined(
     }
     const { contents: after, outcome, reason, pages } = executeNamed(contents, applying, write);
     const answer = (reason === undefined ? { outcome } : { outcome, reason }) as JoinedAnswer;
+    const previous = contents;
     contents = after.ownership ? withOwnership({ before: contents, after, index, operation, pages }) : after;
     if (wasPutOff(answer)) {
+      checkUnchanged(previous, after, index);
       answers.push(PUT_OFF);
       continue;
     }
@@ -70,6 +73,14 @@ export function applyJoined(
     answers.push(answer);
   }
   return { contents, outcome: { family: 'transaction', code: TransactionCode.done, joined: answers }, named };
+}
+
+/** The gateway sends a write that was put off again, under another id. */
+function checkUnchanged(before: Contents, { keys, locks, transactions }: Contents, index: LogIndex): void {
+  assert(
+    keys === before.keys && locks === before.locks && transactions === before.transactions,
+    () => `a write of entry ${index} is put off, although it has taken effect`,
+  );
 }
 
 /** The answer to a request whose id has a record. */

@@ -1,21 +1,17 @@
-/**
- * How a session ends: by commit, rollback or timeout, with the same result for all callers.
- *
- * Two-phase commit with one canonical record (`operations/transaction-command.ts`). It is serializable because all
- * write intents are placed before the first observation is validated: of two transactions that each write what the
- * other has read, at least one sees the other's write intent. It is atomic because only the record decides.
- */
+/** How a session ends: by commit (`commit.ts`), rollback or timeout, with the same result for all callers. */
 
 import { mapForEach } from '../collections/ordered-map.js';
 import type { GroupId } from '../machine/units.js';
 import type { Observation, Participant, StagedWrite } from '../operations/transaction-command.js';
 import { SessionCode } from './calls.js';
-import { mayBeShort, startStep } from './commit.js';
+import { mayBeShort } from './commit-requests.js';
+import type { Part, Verdict } from './commit-state.js';
+import { newCommit, openCommit, startCommit, type CommitTurn } from './commit.js';
 import { observationOf } from './key-view.js';
 import { checksBefore, locksToCheck, withLockTerms } from './lock-checks.js';
-import type { Caller, Finalizing, Part, Verdict, Waiter } from './session-state.js';
-import { nameOfParticipant, participantOf, reply, type SessionTurn } from './session-turn.js';
-import { answerOf, conclude, endSession } from './verdict.js';
+import type { Caller, Finalizing, Waiter } from './session-state.js';
+import { ask, nameOfParticipant, participantOf, reply, type SessionTurn } from './session-turn.js';
+import { announce, answerOf, endSession } from './verdict.js';
 
 /** A caller asks to commit or to roll back. */
 export function finalize(turn: SessionTurn, waiter: Waiter): void {
@@ -82,32 +78,49 @@ export function drained(turn: SessionTurn): void {
 /** Starts the commit: from now on its input does not change. */
 function freeze(turn: SessionTurn, waiters: readonly Waiter[]): void {
   const { session } = turn;
-  const { parts: all, anchorKey, anchor } = partsOf(turn);
+  const { parts: all, anchorKey } = partsOf(turn);
   const locks = locksToCheck(turn);
   const parts = isOneRead(turn, all) ? [] : withLockTerms(all, locks);
   const isDurable = session.options.decisionDurability === 'durable';
-  const frozen: Finalizing = {
-    type: 'Finalizing',
-    step: 'CheckingLocks',
-    waiters,
+  const { onlySets, origin } = session.options;
+  const commit = newCommit({
+    transaction: session.id,
     parts,
     checks: checksBefore(turn, parts, locks),
+    isShort: turn.context.shortCommits === true && mayBeShort(parts, false),
+    waitsFor: onlySets === 'blind' ? 'nothing' : 'intents and locks',
+    shownKey: session.lastKey,
+    origin,
+  });
+  const frozen: Finalizing = {
+    type: 'Finalizing',
+    waiters,
     ...(anchorKey !== undefined && { anchorKey }),
-    ...(anchor !== undefined && { anchor }),
-    jobs: [],
-    verdict: undefined,
-    tainted: false,
-    isShort: turn.context.shortCommits === true && mayBeShort(parts),
+    ...commit,
   };
   session.phase = frozen;
   if (isDurable && parts.some(({ participant, writes: own }) => participant.ephemeral && own.length > 0)) {
-    return conclude(turn, {
-      type: 'Aborted',
-      refusal: 'invalidWorkingSet',
-      reason: 'a durable transaction has ephemeral writes',
-    });
+    const reason = 'a durable transaction has ephemeral writes';
+    announce(turn, frozen, { type: 'Aborted', refusal: 'invalidWorkingSet', reason });
+    return endSession(turn);
   }
-  startStep(turn, 'CheckingLocks');
+  stepCommit(turn, startCommit);
+}
+
+/** Takes a step of the session's commit, if it has one, and carries out what follows. */
+export function stepCommit(turn: SessionTurn, step: (commit: CommitTurn) => void): void {
+  const { session, context } = turn;
+  if (session.phase.type !== 'Finalizing') return;
+  const opened = openCommit(session.phase, context.now.monotonic);
+  step(opened);
+  session.phase = opened.commit;
+  for (const effect of opened.effects) {
+    if (effect.type === 'Ask')
+      ask(turn, { type: 'ForFinalizing', step: effect.step, job: effect.job }, effect.operation, effect.once);
+    else if (effect.type === 'Ended') announce(turn, opened.commit, effect.verdict);
+    else if (effect.type === 'Gone') endSession(turn);
+    else turn.effects.push(effect);
+  }
 }
 
 /** A single read is serializable by itself, and so are keys that one answer has shown together. */
@@ -133,7 +146,6 @@ function wasShownAtOnce({ session }: SessionTurn): boolean {
 interface Frozen {
   readonly parts: readonly Part[];
   readonly anchorKey?: string;
-  readonly anchor?: GroupId;
 }
 
 /**
@@ -180,7 +192,6 @@ function partsOf(turn: SessionTurn): Frozen {
         : { since: context.appliedOf(group), ...part };
     }),
     ...(anchorKey !== undefined && { anchorKey }),
-    ...(anchor !== undefined && { anchor }),
   };
 }
 

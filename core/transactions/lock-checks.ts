@@ -13,7 +13,8 @@ import type {
   Participant,
   TransactionOperation,
 } from '../operations/transaction-command.js';
-import { SESSION_LEASE_MS, type HeldLock, type Part } from './session-state.js';
+import type { Part } from './commit-state.js';
+import { SESSION_LEASE_MS, type HeldLock } from './session-state.js';
 import { isYielding, nameOfParticipant, type SessionTurn } from './session-turn.js';
 
 interface LocksAt {

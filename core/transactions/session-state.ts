@@ -11,7 +11,6 @@ import type { RadixArray } from '../collections/radix-array.js';
 import type { Clocks } from '../machine/machine.js';
 import type { GroupId, LogIndex, MonotonicMs, Term } from '../machine/units.js';
 import type { Outcome } from '../operations/command.js';
-import type { CommitRefusal } from '../operations/commit-refusal.js';
 import type {
   KeyValueOperation,
   KeyValueRead,
@@ -19,12 +18,9 @@ import type {
   Value,
 } from '../operations/key-value-command.js';
 import type {
-  Decision,
   LockNeed,
-  Observation,
   Participant,
   RangeObservation,
-  Since,
   StagedWrite,
   TransactionId,
   TransactionOperation,
@@ -40,6 +36,7 @@ import type {
 } from './calls.js';
 import type { PartitionMap } from '../placement/partition-map.js';
 import type { LockParts } from './lock-parts.js';
+import type { Commit, FinalizingStep, Verdict } from './commit-state.js';
 
 /** The highest number of concurrent operations in a session, and of operations in total. */
 export const MAX_PENDING_OPERATIONS = 4_096;
@@ -121,74 +118,11 @@ export interface Waiter {
 }
 
 /** The commit is in progress. Its input does not change. */
-export interface Finalizing {
+export interface Finalizing extends Commit {
   readonly type: 'Finalizing';
-  readonly step: FinalizingStep;
   readonly waiters: readonly Waiter[];
-  readonly parts: readonly Part[];
-  /** The requests of the step `CheckingLocks`. */
-  readonly checks: readonly TransactionOperation[];
   /** The key whose group has the record; absent if nothing is written. */
   readonly anchorKey?: string;
-  readonly anchor?: GroupId;
-  /** The commit time, once it is known; what was read must not be overwritten before it. */
-  readonly commitAt?: Timestamp;
-  /** The latest change among everything that was read. */
-  readonly latest?: Timestamp;
-  /** The requests of this step. */
-  readonly jobs: readonly Job[];
-  /** The result of the transaction; undefined until it is known. */
-  readonly verdict: Verdict | undefined;
-  /** The decision that the record will have, or has. */
-  readonly decision?: Decision;
-  /** A participant may have placed write intents, so the record must decide about them. */
-  readonly tainted: boolean;
-  /** A short commit: the anchor is not prepared. When all others are, one entry there writes its keys and decides. */
-  readonly isShort?: boolean;
-  /** Why the commit in one step was refused, if a reason is known. */
-  readonly refusal?: Aborted;
-}
-
-export type FinalizingStep =
-  'CheckingLocks' | 'CommittingAtOnce' | 'Preparing' | 'Validating' | 'Deciding' | 'Settling' | 'Finishing';
-
-/** The reads and writes of one participant, or the reads of a partition that is not written. */
-export interface Part {
-  readonly participant: Participant;
-  readonly writes: readonly StagedWrite[];
-  readonly reads: readonly Observation[];
-  /** This group has the record. It may have no writes: the record is replicated even if all writes are ephemeral. */
-  readonly record?: true;
-  /** The partition's applied index before the first request of this commit; see `Since`. */
-  readonly since?: Since;
-  /** The oldest term in which the transaction got a lock here. */
-  readonly lockTerm?: Term;
-  /** When its write intents were placed. */
-  readonly preparedAt?: Timestamp;
-}
-
-export interface Job {
-  /** The index of the part, or of the check. */
-  readonly part: number;
-  readonly state: 'asked' | 'paused' | 'done';
-  /** How often the request was sent before. */
-  readonly attempt: number;
-  /** When the request is repeated, if it is paused. */
-  readonly retryAt?: MonotonicMs;
-}
-
-export type Verdict =
-  /** `at` is absent if no persistent key was written. */
-  | { readonly type: 'Committed'; readonly at?: Timestamp; readonly revision?: number }
-  | Aborted
-  | { readonly type: 'RolledBack' }
-  /** The result can no longer be determined. */
-  | { readonly type: 'Unknown'; readonly reason: string };
-
-export interface Aborted {
-  readonly type: 'Aborted';
-  readonly refusal: CommitRefusal;
-  readonly reason: string;
 }
 
 export interface Registered {
@@ -308,7 +242,7 @@ export interface SessionContext {
   readonly partitions: number;
   /** Absent while there is none. */
   readonly map?: PartitionMap | undefined;
-  /** Whether commits may be short; see `Finalizing`. */
+  /** Whether commits may be short; see `Commit`. */
   readonly shortCommits?: boolean;
   /** The most keys that a session may write, and locks that it may hold; 0 or absent for no limit. */
   readonly maxMutations?: number;

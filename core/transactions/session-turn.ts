@@ -9,7 +9,6 @@ import type { SessionAnswer } from './calls.js';
 import type {
   Asked,
   Caller,
-  Finalizing,
   KeyView,
   SessionAsk,
   SessionContext,
@@ -79,11 +78,6 @@ export function saveView({ session }: SessionTurn, view: KeyView): void {
 
 export function nameOfParticipant({ group, ephemeral }: Participant): string {
   return `${group}${ephemeral === true ? '~' : ''}`;
-}
-
-/** The phase of a commit in progress; undefined in any other phase. */
-export function finalizingOf({ session }: SessionTurn): Finalizing | undefined {
-  return session.phase.type === 'Finalizing' ? session.phase : undefined;
 }
 
 export function isYielding({ session }: SessionTurn): boolean {

@@ -12,12 +12,13 @@ import { monotonicMs, type MonotonicMs } from '../machine/units.js';
 import type { TransactionId } from '../operations/transaction-command.js';
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { SessionOptions } from './calls.js';
-import { jobAnswered, retryJobs } from './commit.js';
-import { abandon, finalize } from './finalize.js';
+import { jobAnswered, nextRetryOf, retryJobs } from './commit.js';
+import { abandon, finalize, stepCommit } from './finalize.js';
 import { answerOf, answerLateCallers } from './verdict.js';
 import { renewLocks } from './locks.js';
 import { operate, operationAnswered } from './operate.js';
-import type { SessionContext, SessionInput, SessionState, SessionStep, Verdict } from './session-state.js';
+import type { Verdict } from './commit-state.js';
+import type { SessionContext, SessionInput, SessionState, SessionStep } from './session-state.js';
 import { openSessionTurn, reply, type SessionTurn } from './session-turn.js';
 
 export interface NewSession {
@@ -74,9 +75,11 @@ function handle(turn: SessionTurn, input: SessionInput): void {
       const asked = radixGet(session.asks, input.ask);
       if (asked === undefined) return;
       session.asks = radixDelete(session.asks, input.ask);
-      if (asked.type === 'ForFinalizing') return jobAnswered(turn, asked.step, asked.job, input.told);
-      if (asked.type === 'ForOperation') operationAnswered(turn, asked, input.told);
-      return;
+      const { told } = input;
+      if (asked.type === 'ForOperation') operationAnswered(turn, asked, told);
+      if (asked.type !== 'ForFinalizing') return;
+      const outcome = told.type === 'Told' ? told.outcome : undefined;
+      return stepCommit(turn, (commit) => jobAnswered(commit, asked, outcome, told.reason));
     }
     case 'TimeCame':
       return timeCame(turn);
@@ -126,7 +129,7 @@ function timeCame(turn: SessionTurn): void {
   if (expire(turn) !== undefined) return;
   answerLateCallers(turn);
   if (session.renewAt !== undefined && session.renewAt <= context.now.monotonic) renewLocks(turn);
-  retryJobs(turn);
+  stepCommit(turn, retryJobs);
 }
 
 function wakeAtOf({ session }: SessionTurn): MonotonicMs | undefined {
@@ -135,8 +138,6 @@ function wakeAtOf({ session }: SessionTurn): MonotonicMs | undefined {
   let wakeAt: number = phase.type === 'Finalizing' ? Number.POSITIVE_INFINITY : endsAt;
   if (renewAt !== undefined) wakeAt = Math.min(wakeAt, renewAt);
   if (phase.type !== 'Open') for (const { until } of phase.waiters) wakeAt = Math.min(wakeAt, until);
-  if (phase.type === 'Finalizing') {
-    for (const { retryAt } of phase.jobs) wakeAt = Math.min(wakeAt, retryAt ?? wakeAt);
-  }
+  if (phase.type === 'Finalizing') wakeAt = Math.min(wakeAt, nextRetryOf(phase));
   return wakeAt === Number.POSITIVE_INFINITY ? undefined : monotonicMs(wakeAt);
 }

@@ -2,26 +2,17 @@
 
 import { SessionCode, type SessionAnswer } from './calls.js';
 import { releaseAll } from './locks.js';
-import type { Phase, Verdict, Waiter } from './session-state.js';
+import type { Finalizing, Phase, Waiter } from './session-state.js';
 import { nameOfParticipant, reply, type SessionTurn } from './session-turn.js';
+import type { Verdict } from './commit-state.js';
 
 /** The result is known: answers all callers. Requests to participants may still follow. */
-export function announce(turn: SessionTurn, verdict: Verdict): void {
-  const { session } = turn;
-  const { phase } = session;
-  if (phase.type !== 'Finalizing' || phase.verdict !== undefined) return;
-  for (const { caller, wish } of phase.waiters) {
-    reply(turn, caller, answerOf(verdict, wish, phase.anchorKey));
-  }
+export function announce(turn: SessionTurn, phase: Finalizing, verdict: Verdict): void {
   const { anchorKey } = phase;
+  for (const { caller, wish } of phase.waiters) reply(turn, caller, answerOf(verdict, wish, anchorKey));
   turn.effects.push({ type: 'Ended', verdict, ...(anchorKey !== undefined && { anchorKey }) });
-  session.phase = { ...phase, waiters: [], verdict };
-}
-
-/** Announces the result and ends the session. */
-export function conclude(turn: SessionTurn, verdict: Verdict): void {
-  announce(turn, verdict);
-  endSession(turn);
+  turn.session.phase = { ...phase, waiters: [], verdict };
+  if (verdict.type === 'Committed') releaseAll(turn, withoutLocks(turn.session.phase));
 }
 
 /** Answers callers that have waited long enough: the result is not known yet. */
@@ -102,7 +93,7 @@ export function answerOf(
 }
 
 /** Participants that release the transaction's locks themselves, when they apply its commit or its preparation. */
-export function withoutLocks(phase: Phase): ReadonlySet<string> {
+function withoutLocks(phase: Phase): ReadonlySet<string> {
   const names = new Set<string>();
   if (phase.type !== 'Finalizing' || phase.verdict?.type !== 'Committed') return names;
   for (const { participant, writes } of phase.parts) {

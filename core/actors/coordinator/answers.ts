@@ -2,7 +2,8 @@
 
 import { unreachable } from '../../machine/assert.js';
 import { SessionCode, type SessionAnswer } from '../../transactions/calls.js';
-import type { SessionCall, Verdict } from '../../transactions/session-state.js';
+import type { Verdict } from '../../transactions/commit-state.js';
+import type { SessionCall } from '../../transactions/session-state.js';
 import { reply, sendAtOnce } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
 import type { CallerPlace } from './state.js';

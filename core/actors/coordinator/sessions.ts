@@ -21,17 +21,17 @@ import { transactionIdOf, type TransactionId } from '../../operations/transactio
 import { SessionCode, type SessionAnswer, type TransactionHandle } from '../../transactions/calls.js';
 import { OF_ANOTHER_USER, ownerIn } from '../../transactions/owner.js';
 import { stepSession } from '../../transactions/session.js';
+import type { Verdict } from '../../transactions/commit-state.js';
 import type {
   SessionCall,
   SessionEffect,
   SessionInput,
   SessionState,
   Told,
-  Verdict,
 } from '../../transactions/session-state.js';
 import { answerOf } from '../../transactions/verdict.js';
 import { newNumber, setAlarm, withoutSpentAlarms } from '../alarms.js';
-import { FINISHING_ALARM, finishLater, takeUnfinished } from '../finishing.js';
+import { FINISHING_ALARM, finishLater, withUnfinished } from '../finishing.js';
 import { isLastRelease } from '../operation-kinds.js';
 import { send, type Turn } from '../turn.js';
 import { basisOf, groupView, hasRecentIndex, isHosted, mapOf } from '../views.js';
@@ -166,12 +166,10 @@ function ask(
 ): void {
   const requestId =
     once === undefined ? {} : { requestId: `${OWN_REQUEST_ID_PREFIX}${once}:${id}` as RequestId };
-  const isShort = operation.type === 'CommitAtOnce' && operation.participants !== undefined;
-  const finishes = isShort ? takeUnfinished(own, operation.group) : undefined;
   send(turn, {
     to: 'gateway',
     type: 'Ask',
-    operation: isShort && finishes !== undefined ? { finishes, ...operation } : operation,
+    operation: withUnfinished(own, operation),
     asker: { type: 'Session', session: id, step: number },
     within: id,
     ...(isLastRelease(operation) ? { timeoutMs: RELEASE_TIMEOUT_MS } : requestId),

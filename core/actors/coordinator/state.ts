@@ -8,7 +8,8 @@ import type { MonotonicMs, NodeId } from '../../machine/units.js';
 import type { CallSite } from '../../messages/call-site.js';
 import type { TransactionId } from '../../operations/transaction-command.js';
 import type { StartTransaction, TransactionPriority } from '../../transactions/calls.js';
-import type { SessionCall, SessionState, Verdict } from '../../transactions/session-state.js';
+import type { Verdict } from '../../transactions/commit-state.js';
+import type { SessionCall, SessionState } from '../../transactions/session-state.js';
 import { NO_ADMISSIONS, type Admissions } from '../admission.js';
 import { NOTHING_TO_FINISH, type Finishing } from '../finishing.js';
 

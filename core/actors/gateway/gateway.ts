@@ -34,6 +34,7 @@ import {
   enterRequest,
   forEachRequest,
   newToken,
+  release,
   removeRequest,
   requestUnder,
   type ClientRequest,
@@ -225,6 +226,7 @@ function keysMoved(turn: Turn, own: Gateway, known: ClientRequest, { index }: Fe
   const { operation, within, redirects } = known;
   const basis = logIndex(Math.max(known.basis, index));
   const request = { ...known, basis, sentTo: NO_NODE, wasSent: false, isRepeated: undefined };
+  enterRequest(own, request);
   if (operation.type !== 'Batch' && isOutdated(mapOf(turn), operation)) {
     // A session must know which partitions it has read.
     if (within === undefined && isRangeScan(turn, operation)) return divide(turn, own, request, operation);
@@ -492,7 +494,7 @@ function finish(turn: Turn, own: Gateway, request: ClientRequest, given: ClientA
   const { token, requestId, members } = request;
   noteAnswered(turn, own, request);
   if (members !== undefined && !answerMembers(turn, own, request, members, given)) return;
-  removeRequest(own, token);
+  removeRequest(own, request);
   own.requestAlarms = withoutSpentAlarms(
     own.requestAlarms,
     (other, at) => requestUnder(own, other)?.retryAt === at,
@@ -520,7 +522,7 @@ function answerMembers(
     if (result === 'stays') deadline = Math.min(deadline, member.deadline);
     else if (result === 'alone') begin(turn, own, alone(turn, own, member));
     else {
-      if (member.token >= 0) own.requestCount -= 1;
+      release(own, member);
       tell(turn, own, member, result);
     }
     return result === 'stays' ? member : undefined;
@@ -534,7 +536,7 @@ function answerMembers(
 const ACTOR_OF = {
   Session: 'coordinator',
   Script: 'scripts',
-  Settling: 'scripts',
+  Commit: 'scripts',
   Resolver: 'intent-resolver',
   Ranges: 'ranges',
   Courier: 'entities',

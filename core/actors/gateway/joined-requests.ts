@@ -1,5 +1,6 @@
 /** The request for joined writes, and what its answer means for each of them. */
 
+import { assert } from '../../machine/assert.js';
 import { monotonicMs, NO_NODE, type MonotonicMs } from '../../machine/units.js';
 import type { ClientAnswer, Named } from '../../operations/command.js';
 import { answersIn, isUnrecorded, wasPutOff } from '../../operations/joined-writes.js';
@@ -10,7 +11,7 @@ import type { Turn } from '../turn.js';
 import { basisOf, mapOf } from '../views.js';
 import { answerOfRemoved } from './removed.js';
 import { answerWith, newRequest, ownRequestId } from './requests.js';
-import { newToken, type ClientRequest, type Gateway, type Member } from './state.js';
+import { newToken, release, type ClientRequest, type Gateway, type Member } from './state.js';
 
 /** The request for the writes of one command. A single write needs none, unless only the log may refuse it. */
 export function requestFor(
@@ -22,6 +23,11 @@ export function requestFor(
   const [first] = members as [Member];
   if (members.length === 1 && !isUnrecorded(first.operation)) return alone(turn, own, first, countedSince);
   const { group } = first;
+  const isOfLocks = 'resource' in first.operation;
+  assert(
+    members.every((one) => one.group === group && 'resource' in one.operation === isOfLocks),
+    () => `a batch for group ${group} has a write of another group, or writes of both locks and keys`,
+  );
   const token = newToken(own);
   let deadline = turn.now.monotonic + turn.options.requestTimeoutMs;
   const operations = members.map(({ token: ofMember, requestId, operation, deadline: until }): Named => {
@@ -47,8 +53,13 @@ export function requestFor(
 
 /** The request of a write on its own. From now on that counts in its place. */
 export function alone(turn: Turn, own: Gateway, member: Member, countedSince?: MonotonicMs): ClientRequest {
-  if (member.token >= 0) own.requestCount -= 1;
+  assert(!isUnrecorded(member.operation), unrecordedAlone);
+  release(own, member);
   return newRequest(turn, member, countedSince);
+}
+
+function unrecordedAlone(): string {
+  return 'a commit without a record is sent alone, but only the retry record of a batch keeps its outcome';
 }
 
 /**

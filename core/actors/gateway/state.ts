@@ -15,10 +15,12 @@ import {
   radixSet,
   type RadixArray,
 } from '../../collections/radix-array.js';
+import { assert } from '../../machine/assert.js';
 import type { GroupId, LogIndex, MonotonicMs, NodeId } from '../../machine/units.js';
 import type { Asker } from '../../messages/asking.js';
 import type { RequestId, Work } from '../../operations/command.js';
 import type { JoinableOperation, TransactionId } from '../../operations/transaction-command.js';
+import { isRead } from '../../operations/operation-table.js';
 
 /** What the gateway owns. */
 export interface Gateway {
@@ -123,8 +125,10 @@ export function requestUnder(
 /** Enters a request, or what has changed about it. */
 export function enterRequest(own: Gateway, request: ClientRequest): void {
   const { token } = request;
+  const known = requestUnder(own, token);
+  if (known !== undefined) checkRepetition(known, request);
   if (token >= 0) {
-    if (radixGet(own.requests, token) === undefined) own.requestCount += 1;
+    if (known === undefined) own.requestCount += 1;
     own.requests = radixSet(own.requests, token, request);
     return;
   }
@@ -132,9 +136,34 @@ export function enterRequest(own: Gateway, request: ClientRequest): void {
   own.internal = { requests: radixSet(requests, -token, request), given };
 }
 
-export function removeRequest(own: Gateway, token: number): void {
+/** Only the retry table of its partition recognizes the copies of a write, and only back to its basis. */
+function checkRepetition(
+  known: ClientRequest,
+  { wasSent, deadline, group, basis, operation }: ClientRequest,
+): void {
+  const mayHaveEffect = known.wasSent && wasSent && known.deadline === deadline && !isRead(operation);
+  assert(
+    !mayHaveEffect || (group === known.group && basis === known.basis),
+    () =>
+      `${known.requestId} may take effect in group ${known.group} after ${known.basis}, but goes to group ${group} after ${basis}`,
+  );
+}
+
+/** A client's request, or its joined write, no longer counts. */
+export function release(own: Gateway, { token }: Pick<ClientRequest, 'token'>): void {
+  if (token < 0) return;
+  own.requestCount -= 1;
+  assert(own.requestCount >= 0, moreEndedThanBegun);
+}
+
+function moreEndedThanBegun(): string {
+  return 'more requests of clients have ended than have begun';
+}
+
+export function removeRequest(own: Gateway, request: ClientRequest): void {
+  const { token } = request;
   if (token >= 0) {
-    if (radixGet(own.requests, token) !== undefined) own.requestCount -= 1;
+    if (radixGet(own.requests, token) !== undefined) release(own, request);
     own.requests = radixDelete(own.requests, token);
   } else if (own.internal !== undefined) {
     const { requests, given } = own.internal;

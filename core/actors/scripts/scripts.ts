@@ -30,11 +30,12 @@ import { admitNext, carryOutEffect, partitionAnswered, sessionAnswered, sessionB
 import { answered, newRun, runWaiting, saveRun, type ScriptRun, type Scripts, type Wait } from './state.js';
 import {
   answeredWithoutSession,
+  concludedWithoutSession,
   needsNoSession,
   resumeWithoutSession,
   startWithoutSession,
 } from './sessionless.js';
-import { settleAnswered } from './settling.js';
+import { commitAnswered, commitDue } from './committing.js';
 import { EMPTY_LIST } from '../../collections/list.js';
 import type { AskerAnswer } from '../../messages/asking.js';
 import { valuesEqual } from '../../partition/value-reference.js';
@@ -131,19 +132,18 @@ function planOf({ now }: Turn, own: Scripts, { script, hash }: RunScript): Prepa
 
 function storeAnswered(turn: Turn, own: Scripts, message: AskerAnswer): void {
   const { asker, answer } = message;
-  if (asker.type !== 'Script') return settleAnswered(turn, own, message);
-  const { site } = asker;
+  const concluded = commitAnswered(turn, own, message);
+  const site = asker.type === 'Script' ? asker.site : concluded?.site;
+  if (site === undefined) return;
   const run = runWaiting(own, site);
   if (run?.sessionless === undefined) return partitionAnswered(turn, own, message);
-  const end = answeredWithoutSession(turn, own, site, run, answer);
+  const end =
+    concluded === undefined
+      ? answeredWithoutSession(turn, own, site, run, answer)
+      : concludedWithoutSession(turn, own, run, concluded);
   if (end === undefined) return;
-  stepped(
-    turn,
-    own,
-    site.run,
-    run,
-    stepScript(run.evaluation, { type: 'Answered', now: turn.now, answers: [end] }),
-  );
+  const step = stepScript(run.evaluation, { type: 'Answered', now: turn.now, answers: [end] });
+  stepped(turn, own, site.run, run, step);
 }
 
 function answerOf({ code, entries, reason }: ScriptOutcome): RunAnswer {
@@ -160,7 +160,9 @@ function stepped(turn: Turn, own: Scripts, number: number, run: ScriptRun, step:
       own.count -= 1;
       own.alarms = withoutSpentAlarms(
         own.alarms,
-        (id) => id === FINISHING_ALARM || (radixGet(own.runs, id) ?? radixGet(own.waiting, id)) !== undefined,
+        (id) =>
+          id === FINISHING_ALARM ||
+          (radixGet(own.runs, id) ?? radixGet(own.waiting, id) ?? radixGet(own.commits, id)) !== undefined,
       );
       // A script can end without a commit or a rollback: for example when it gets some of its locks and is refused another.
       if (handle !== undefined) send(turn, { to: 'coordinator', type: 'DiscardSession', handle });
@@ -230,6 +232,7 @@ function timerDue(turn: Turn, own: Scripts): void {
     if (number === FINISHING_ALARM) finishAll(turn, own);
     else if (run !== undefined) runDue(turn, own, number, run, at);
     else if (radixGet(own.waiting, number) !== undefined) admitNext(turn, own);
+    else commitDue(turn, own, number);
   }
 }
 

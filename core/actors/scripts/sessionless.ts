@@ -2,24 +2,15 @@
  * Scripts with fixed keys, which first run without a session and without locks (`transactions/fixed-keys.ts`).
  *
  * Such a script reads each key, unless it only sets keys, and then runs to its end. Small writes in one partition are one joined write
- * without a record. Any other commit takes the steps of `transactions/fixed-commit.ts`. After a conflict the script begins again in a session;
+ * without a record. Any other commit takes the usual steps, in `committing.ts`. After a conflict the script begins again in a session;
  * one that only sets keys first waits for the write intents that it meets.
  */
 
+import { EMPTY_LIST } from '../../collections/list.js';
 import { monotonicMs } from '../../machine/units.js';
 import type { CallSite } from '../../messages/call-site.js';
-import {
-  KeyValueCode,
-  OWN_REQUEST_ID_PREFIX,
-  type ClientAnswer,
-  type Operation,
-  type RequestId,
-} from '../../operations/command.js';
-import {
-  TransactionCode,
-  transactionIdOf,
-  type TransactionId,
-} from '../../operations/transaction-command.js';
+import { KeyValueCode, type ClientAnswer, type Operation } from '../../operations/command.js';
+import { TransactionCode, transactionIdOf } from '../../operations/transaction-command.js';
 import { problemWith } from '../../operations/validate.js';
 import { bytesOfStaged } from '../../operations/validate-transaction.js';
 import { routeKey } from '../../placement/routing.js';
@@ -27,26 +18,19 @@ import { ScriptCode, type Answer } from '../../script/effects.js';
 import type { Plan } from '../../script/plan.js';
 import { onlySets } from '../../script/planner.js';
 import { keyOf } from '../../script/statement.js';
-import {
-  failureOf,
-  fixedCommitAnswered,
-  type Failure,
-  newFixedCommit,
-  requestOf,
-  type FixedCommit,
-} from '../../transactions/fixed-commit.js';
+import { mayBeShort } from '../../transactions/commit-requests.js';
+import type { CommitInput, Part } from '../../transactions/commit-state.js';
 import { evaluateOn, hasFixedKeys, UNREAD, viewOfRead } from '../../transactions/fixed-keys.js';
-import { fixedPartsOf, type FixedPart } from '../../transactions/fixed-parts.js';
+import { fixedPartsOf } from '../../transactions/fixed-parts.js';
 import { MAX_STAGED_BYTES, type KeyView } from '../../transactions/session-state.js';
 import { newNumber, setAlarm } from '../alarms.js';
-import { takeUnfinished } from '../finishing.js';
 import { joinsWrites, mayJoin } from '../joinable.js';
 import { whyLeaseMustWait } from '../long-leases.js';
 import { newTimestamp } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
-import { basisOf, hasRecentIndex, mapOf } from '../views.js';
+import { hasRecentIndex, mapOf } from '../views.js';
 import { beginAgain, firstEvaluation } from './effects.js';
-import { settle } from './settling.js';
+import { beginCommit, type Concluded } from './committing.js';
 import { answered, saveRun, type ScriptRun, type Scripts, type Sessionless } from './state.js';
 
 /** A commit without a record is repeated for so long. Then nobody knows whether it took effect. */
@@ -111,33 +95,45 @@ function evaluate(
     answered(turn, own, site, { type: 'Done' });
     return true;
   }
-  const { group, writes, written, unwritten } = first;
-  const shown = writes.findIndex(({ key }) => key === shownKey);
+  const { participant, writes, reads } = first;
   if (parts.length === 1 && writes.length > 0) {
-    const reads = unwritten.length === 0 ? written : written.concat(unwritten);
+    const { group } = participant;
     const transaction = transactionIdOf(stamp, 's');
     const operation = { type: 'CommitAtOnce', group, transaction, writes, reads, unrecorded: true } as const;
     if (mayJoin(turn, operation)) {
+      const shown = writes.findIndex(({ key }) => key === shownKey);
       saveRun(own, number, { ...run, sessionless: { type: 'Joined', shown } });
       const asker = { type: 'Script', site } as const;
       send(turn, { to: 'gateway', type: 'Ask', operation, asker, timeoutMs: COMMIT_TIMEOUT_MS });
       return true;
     }
   }
-  // A record needs an id that is never used again, even if the clock goes back.
-  const transaction = transactionIdOf(stamp, `${turn.incarnation}.s${newNumber(own)}`);
-  const unknown = parts.filter((part) => part.writes.length > 0 && !hasRecentIndex(turn, part.group));
-  if (unknown.length === 0) beginCommit(turn, own, number, run, { transaction, parts, shown });
+  const input: CommitInput = {
+    // A record needs an id that is never used again, even if the clock goes back.
+    transaction: transactionIdOf(stamp, `${turn.incarnation}.s${newNumber(own)}`),
+    parts,
+    checks: EMPTY_LIST,
+    isShort: mayBeShort(parts, true),
+    // What it has read is probably about to change.
+    waitsFor: views.some(({ observed }) => observed) ? 'nothing' : 'intents',
+    shownKey,
+    origin: undefined,
+  };
+  const unknown = parts.filter(
+    (part) => part.writes.length > 0 && !hasRecentIndex(turn, part.participant.group),
+  );
+  if (unknown.length === 0) commit(turn, own, number, run, input);
   else {
-    saveRun(own, number, { ...run, sessionless: { type: 'Routing', transaction, parts, shown } });
+    saveRun(own, number, { ...run, sessionless: { type: 'Routing', input } });
     const then = { to: 'scripts', type: 'RoutesKnown', run: number } as const;
-    send(turn, { to: 'routing', type: 'AwaitRoutes', groups: unknown.map((part) => part.group), then });
+    const groups = unknown.map((part) => part.participant.group);
+    send(turn, { to: 'routing', type: 'AwaitRoutes', groups, then });
   }
   return true;
 }
 
 /** A session has the answers for writes that are not allowed. */
-function mayWrite(turn: Turn, parts: readonly FixedPart[]): boolean {
+function mayWrite(turn: Turn, parts: readonly Part[]): boolean {
   let bytes = 0;
   for (const { writes } of parts) {
     for (const write of writes) if (whyLeaseMustWait(turn, write) !== undefined) return false;
@@ -146,54 +142,17 @@ function mayWrite(turn: Turn, parts: readonly FixedPart[]): boolean {
   return bytes <= MAX_STAGED_BYTES;
 }
 
-interface ToCommit {
-  readonly transaction: TransactionId;
-  readonly parts: readonly FixedPart[];
-  readonly shown: number;
-}
-
-/** A commit needs a recent index of each partition that it writes (`Since`). */
-function beginCommit(
-  turn: Turn,
-  own: Scripts,
-  number: number,
-  run: ScriptRun,
-  { transaction, parts, shown }: ToCommit,
-): void {
-  const since = parts.map(({ group }) => basisOf(turn, group));
-  const commit = newFixedCommit(transaction, parts, since);
-  saveRun(own, number, { ...run, sessionless: { type: 'Committing', commit, shown } });
-  askStep(turn, own, number, run, commit);
-}
-
-function askStep(turn: Turn, own: Scripts, number: number, { round }: ScriptRun, commit: FixedCommit): void {
-  const asker = { type: 'Script', site: { run: number, round, place: 0 } } as const;
-  for (let place = 0; place < commit.parts.length; place += 1) {
-    let operation = requestOf(commit, place);
-    if (operation === undefined) continue;
-    if (operation.type === 'Decide') {
-      // Its repetitions add no entries to the log of a slow partition.
-      const requestId = `${OWN_REQUEST_ID_PREFIX}Deciding:${commit.transaction}` as RequestId;
-      send(turn, { to: 'gateway', type: 'Ask', operation, asker, requestId });
-      continue;
-    }
-    if (operation.type === 'CommitAtOnce' && operation.participants !== undefined) {
-      const finishes = takeUnfinished(own, operation.group);
-      if (finishes !== undefined) operation = { finishes, ...operation };
-    }
-    send(turn, { to: 'gateway', type: 'Ask', operation, asker });
-  }
+function commit(turn: Turn, own: Scripts, number: number, run: ScriptRun, input: CommitInput): void {
+  saveRun(own, number, { ...run, sessionless: { type: 'Committing' } });
+  beginCommit(turn, own, { run: number, round: run.round, place: 0 }, input);
 }
 
 /** The routes that a commit waited for are known, or a pause is over. */
 export function resumeWithoutSession(turn: Turn, own: Scripts, number: number, run: ScriptRun): void {
   const stage = run.sessionless;
-  if (stage?.type === 'Routing') return beginCommit(turn, own, number, run, stage);
+  if (stage?.type === 'Routing') return commit(turn, own, number, run, stage.input);
   const awake = { ...run, continueAt: undefined };
-  if (stage?.type === 'Committing') {
-    saveRun(own, number, awake);
-    askStep(turn, own, number, awake, stage.commit);
-  } else if (!startWithoutSession(turn, own, number, awake)) beginAgain(turn, own, number, awake);
+  if (!startWithoutSession(turn, own, number, awake)) beginAgain(turn, own, number, awake);
 }
 
 /** A partition answers a script that has no session. Returns what ends the script's transaction; undefined while it goes on. */
@@ -205,7 +164,6 @@ export function answeredWithoutSession(
   answer: ClientAnswer,
 ): Answer | undefined {
   const stage = run.sessionless as Sessionless;
-  if (stage.type === 'Committing') return stepAnswered(turn, own, site, run, stage, answer);
   const { code, reason = 'a partition did not answer' } = answer;
   if (stage.type === 'Reading' && answer.family === undefined) {
     const isRead = code === KeyValueCode.got || code === KeyValueCode.doesNotExist;
@@ -220,37 +178,26 @@ export function answeredWithoutSession(
   } else if (stage.type === 'Joined' && answer.family === 'transaction') {
     if (code === TransactionCode.committed)
       return { type: 'Done', revision: answer.revisions?.[stage.shown] };
-    if (code !== TransactionCode.aborted) return unknown(reason);
+    if (code !== TransactionCode.aborted) {
+      const unknown = `whether the transaction was committed could not be found out: ${reason}`;
+      return { type: 'Stopped', code: ScriptCode.errored, reason: unknown };
+    }
   }
-  return aborted(turn, own, site, run, failureOf(answer));
+  const isBlocked = answer.family === 'transaction' && answer.blockerAnchor !== undefined;
+  return aborted(turn, own, site, run, reason, isBlocked);
 }
 
-function stepAnswered(
+/** The same for the result of its commit. */
+export function concludedWithoutSession(
   turn: Turn,
   own: Scripts,
-  site: CallSite,
   run: ScriptRun,
-  { commit: before, shown }: Extract<Sessionless, { readonly type: 'Committing' }>,
-  answer: ClientAnswer,
+  { site, verdict, isBlocked }: Concluded,
 ): Answer | undefined {
-  const next = fixedCommitAnswered(before, answer);
-  if (next.type === 'Waits' || next.type === 'Asks') {
-    const { commit } = next;
-    const pauses = next.type === 'Asks' && next.afterMs > 0;
-    const continueAt = pauses ? monotonicMs(turn.now.monotonic + next.afterMs) : undefined;
-    saveRun(own, site.run, { ...run, continueAt, sessionless: { type: 'Committing', commit, shown } });
-    if (pauses) setAlarm(own, site.run, continueAt);
-    else if (next.type === 'Asks') askStep(turn, own, site.run, run, commit);
-    return undefined;
-  }
-  if (next.decision !== undefined) settle(turn, site.run, before, next.decision);
-  if (next.type === 'Committed') return { type: 'Done', revision: next.revisions?.[shown] };
-  return next.type === 'Unknown' ? unknown(next.reason) : aborted(turn, own, site, run, next.failure);
-}
-
-function unknown(why: string): Answer {
-  const reason = `whether the transaction was committed could not be found out: ${why}`;
-  return { type: 'Stopped', code: ScriptCode.errored, reason };
+  if (verdict.type === 'Committed') return { type: 'Done', revision: verdict.revision };
+  if (verdict.type === 'Unknown')
+    return { type: 'Stopped', code: ScriptCode.errored, reason: verdict.reason };
+  return aborted(turn, own, site, run, 'reason' in verdict ? verdict.reason : '', isBlocked);
 }
 
 /** Runs the script again, unless it has waited long. */
@@ -259,7 +206,8 @@ function aborted(
   own: Scripts,
   site: CallSite,
   run: ScriptRun,
-  { reason, isBlocked }: Failure,
+  reason: string,
+  isBlocked: boolean,
 ): Answer | undefined {
   const evaluation = firstEvaluation(turn, run);
   if (evaluation === undefined) return { type: 'Stopped', code: ScriptCode.aborted, reason };

@@ -7,9 +7,7 @@ import type { Answer, Effect } from '../../script/effects.js';
 import type { Evaluation, ScriptStep } from '../../script/evaluation.js';
 import { emptyPlanCache, type PlanCache } from '../../script/plan-cache.js';
 import type { LockInTransaction, RunScript, TransactionHandle } from '../../transactions/calls.js';
-import type { TransactionId } from '../../operations/transaction-command.js';
-import type { FixedCommit } from '../../transactions/fixed-commit.js';
-import type { FixedPart } from '../../transactions/fixed-parts.js';
+import type { Commit, CommitInput } from '../../transactions/commit-state.js';
 import type { StoreCall } from '../../transactions/script-operations.js';
 import { NO_ADMISSIONS, type Admissions } from '../admission.js';
 import { NOTHING_TO_FINISH, type Finishing } from '../finishing.js';
@@ -22,8 +20,8 @@ export interface Scripts extends Admissions<CallSite>, Finishing {
   /** By number. */
   runs: RadixArray<ScriptRun>;
   count: number;
-  /** By the number of a script that is over: the answers so far, while several partitions settle its commit. */
-  settling: RadixArray<{ readonly answered: number; readonly hasFailed: boolean }>;
+  /** By number. A commit goes on after its script has the verdict. */
+  commits: RadixArray<ScriptCommit>;
   plans: PlanCache;
   /** The newest short script. Most clients send the same one again and again, and few send a hash. */
   newest: { readonly script: Uint8Array; readonly plan: Plan } | undefined;
@@ -41,7 +39,7 @@ export const NO_SCRIPTS: ScriptsState = {
   ...NO_ADMISSIONS,
   runs: emptyRadixArray(),
   count: 0,
-  settling: emptyRadixArray(),
+  commits: emptyRadixArray(),
   ...NOTHING_TO_FINISH,
   plans: emptyPlanCache(),
   newest: undefined,
@@ -74,22 +72,26 @@ export interface ScriptRun {
     { readonly step: Extract<ScriptStep, { readonly type: 'Needs' }>; readonly at: MonotonicMs } | undefined;
 }
 
-/** See `sessionless.ts`. `shown` is the place of the anchor's write whose revision the script returns; -1 if it knows that itself. */
+/** See `sessionless.ts`. */
 export type Sessionless =
   /** The keys that are read already are observed. */
   | { readonly type: 'Reading'; readonly views: readonly KeyView[] }
   /** It has met a write intent, and begins again after a pause. */
   | { readonly type: 'Blocked' }
-  /** Its commit is one joined write. */
+  /** Its commit is one joined write. `shown` is the place of the write whose revision it returns; -1 if it knows that itself. */
   | { readonly type: 'Joined'; readonly shown: number }
   /** Its commit waits for the indexes of partitions on other nodes. */
-  | {
-      readonly type: 'Routing';
-      readonly transaction: TransactionId;
-      readonly parts: readonly FixedPart[];
-      readonly shown: number;
-    }
-  | { readonly type: 'Committing'; readonly commit: FixedCommit; readonly shown: number };
+  | { readonly type: 'Routing'; readonly input: CommitInput }
+  | { readonly type: 'Committing' };
+
+/** See `committing.ts`. */
+export interface ScriptCommit {
+  readonly commit: Commit;
+  /** Where its script waits; undefined once that has the verdict. */
+  readonly site: CallSite | undefined;
+  /** It has met the write intent of another transaction. */
+  readonly isBlocked: boolean;
+}
 
 /** All runs have the same fields, which makes their copies many times faster. */
 export function newRun(

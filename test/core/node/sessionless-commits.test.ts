@@ -66,7 +66,7 @@ it.each([
   const { coordination, scripts } = driver.cluster.node(1).state;
   expect([ScriptCode.set, ScriptCode.doesNotExist]).toContain(code);
   expect(coordination).toBeUndefined();
-  expect(scripts).toMatchObject({ count: 0, unfinished: [], settling: { root: undefined } });
+  expect(scripts).toMatchObject({ count: 0, unfinished: [], commits: { root: undefined } });
   for (const group of [1, 2, 3, 4])
     expect(recordsOf(driver, group)).toMatchObject({ open: { size: 0 }, prepared: { size: 0 } });
 });

@@ -9,7 +9,8 @@ const APPLYING = 'core/partition/joined-writes.ts';
 const JOINING = 'core/actors/gateway/joining.ts';
 const REQUESTS = 'core/actors/gateway/joined-requests.ts';
 const SESSIONLESS = 'core/actors/scripts/sessionless.ts';
-const COMMIT = 'core/transactions/fixed-commit.ts';
+const COMMIT = 'core/transactions/commit.ts';
+const COMMIT_REQUESTS = 'core/transactions/commit-requests.ts';
 
 export const JOINED_WRITES: readonly Bug[] = [
   bug(
@@ -128,10 +129,62 @@ export const JOINED_WRITES: readonly Bug[] = [
     'writes linger until the expected ones have come, however long that takes',
     edit(JOINING, 'endOfWait(turn, joining, lingerMs)', 'monotonicMs(lingerMs + 2 ** 40)'),
   ),
+  bug(
+    'joined-across-partitions',
+    'writes of different partitions are joined',
+    edit(JOINING, "2 * group + ('resource' in operation ? 1 : 0)", "'resource' in operation ? 1 : 0"),
+  ),
+  bug(
+    'joined-locks-with-keys',
+    'writes of locks are joined with writes of keys',
+    edit(JOINING, "2 * group + ('resource' in operation ? 1 : 0)", 'group'),
+  ),
+  bug(
+    'joined-put-off-after-effect',
+    'a joined write that has taken effect is reported as put off',
+    edit(APPLYING, 'if (wasPutOff(answer)) {', 'if (wasPutOff(answer) || answers.length === 2) {'),
+  ),
+  bug(
+    'joined-counted-twice',
+    'a joined write leaves the count of requests twice',
+    edit(
+      'core/actors/gateway/gateway.ts',
+      'else {\n      release(own, member);',
+      'else {\n      release(own, member);\n      release(own, member);',
+    ),
+  ),
+  bug(
+    'sent-write-gets-new-basis',
+    'a write that may have taken effect is sent again with a newer basis',
+    edit(
+      'core/actors/gateway/gateway.ts',
+      'group === known.group ? known :',
+      'group === known.group ? { ...known, basis: basisOf(turn, group) } :',
+    ),
+  ),
+  ofScripts(
+    'unrecorded-commit-alone',
+    'a commit without a record is sent outside a batch, whose retry record it needs',
+    edit(REQUESTS, ' && !isUnrecorded(first.operation)', ''),
+  ),
+  ofScripts(
+    'settled-as-asked',
+    'participants are settled with the decision that was asked for, not with that of the record',
+    edit(COMMIT, 'commit.decision = isCommitted ?', 'commit.decision ??= isCommitted ?'),
+  ),
+  ofScripts(
+    'commit-ends-untold',
+    'a commit that has failed before any write intent ends without a verdict',
+    edit(
+      COMMIT,
+      'jobDone(turn, job) : conclude(turn, failure(turn, heard));',
+      'jobDone(turn, job) : end(turn);',
+    ),
+  ),
   ofScripts(
     'sessionless-reads-unchecked',
     'the commit of a script without a session does not check what it has read',
-    edit(SESSIONLESS, 'unwritten.length === 0 ? written : written.concat(unwritten)', 'written.slice(0, 0)'),
+    edit(SESSIONLESS, 'writes, reads, unrecorded', 'writes, reads: [], unrecorded'),
   ),
   ofScripts(
     'sessionless-unknown-aborted',
@@ -140,42 +193,50 @@ export const JOINED_WRITES: readonly Bug[] = [
   ),
   ofScripts(
     'sessionless-prepare-unchecked',
-    'a script without a session prepares a key without a check of what it has read there',
-    edit(COMMIT, 'reads: written, since', 'reads: [], since'),
+    'a commit prepares a key without a check of what it has read there',
+    edit(COMMIT_REQUESTS, 'reads: ofWritten(part, true)', 'reads: []'),
   ),
   ofScripts(
     'sessionless-always-short',
     'a script without a session does not validate the partitions that it only reads',
-    edit(COMMIT, 'place === 0 || unwritten.length === 0', 'place >= 0 || unwritten.length === 0'),
+    edit(COMMIT_REQUESTS, 'anchorMayRead && part.record === true', 'anchorMayRead'),
   ),
   ofScripts(
     'sessionless-anchor-unchecked',
     'the anchor of a script without a session does not validate the keys that are only read',
-    edit(COMMIT, 'unwritten.length === 0 ? written : written.concat(unwritten)', 'written'),
-  ),
-  ofScripts(
-    'sessionless-abort-undecided',
-    'a script without a session aborts without asking the record, although the anchor may have committed',
-    edit(COMMIT, "if (isShort && step === 'Preparing')", 'if (isShort)'),
-  ),
-  ofScripts(
-    'sessionless-commit-too-early',
-    'a script without a session commits at a time before a change that it has read',
     edit(
-      COMMIT,
-      'compareTimestamps(at, before.at) > 0',
-      "step === 'Preparing' && compareTimestamps(at, before.at) > 0",
+      COMMIT_REQUESTS,
+      "'CommitAtOnce', group, transaction, writes, reads }",
+      "'CommitAtOnce', group, transaction, writes, reads: commit.isShort ? ofWritten(part, true) : reads }",
     ),
   ),
   ofScripts(
+    'sessionless-abort-undecided',
+    'a commit is reported as aborted before the record is asked, although the anchor may have committed',
+    edit(
+      COMMIT,
+      '  commit.refusal = refusal;\n',
+      '  commit.refusal = refusal;\n  announce(turn, refusal);\n',
+    ),
+  ),
+  ofScripts(
+    'sessionless-commit-too-early',
+    'a commit has a time before a change that it has read',
+    edit(COMMIT, 'latest === undefined || compareTimestamps(latest, commitAt) <= 0', 'true'),
+  ),
+  ofScripts(
     'sessionless-finished-early',
-    'the record of a script is finished although a partition has not settled',
-    edit('core/actors/scripts/settling.ts', 'if (!hasFailed)', 'if (answered === count)'),
+    'the record of a commit is finished although a partition has not settled',
+    edit(
+      COMMIT,
+      'if (outcome?.code === TransactionCode.done) return jobDone(turn, job);',
+      'if (job >= 0) return jobDone(turn, job);',
+    ),
   ),
   ofScripts(
     'sessionless-waits-for-ever',
-    'two scripts without a session wait for the write intents of each other without a bound',
-    edit(COMMIT, 'return tries < (isFirst', 'return 0 < (isFirst'),
+    'two commits wait for the write intents of each other without a bound',
+    edit(COMMIT, 'return attempt < (isOlder', 'return 0 < (isOlder'),
   ),
   ofScripts(
     'sessionless-blocked-locks',

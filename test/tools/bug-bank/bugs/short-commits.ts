@@ -4,13 +4,13 @@ import { bugsOf, edit, under, type Bug } from './bug.js';
 
 const bug = bugsOf('transactions');
 
-const COMMIT = 'core/transactions/commit.ts';
+const COMMIT = 'core/transactions/commit-requests.ts';
 
 export const SHORT_COMMITS: readonly Bug[] = [
   bug(
     'short-commit-too-early',
     'a short commit may have a time before the others were prepared',
-    edit(COMMIT, 'latestOf(phase.parts) as Timestamp', 'undefined'),
+    edit(COMMIT, 'notBefore: commitAt', 'notBefore: undefined'),
   ),
   bug(
     'short-commit-closed',

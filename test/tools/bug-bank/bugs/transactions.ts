@@ -19,8 +19,8 @@ const MISTAKES: readonly Bug[] = [
     'what was read is not looked at again once all is prepared',
     edit(
       COMMIT,
-      '      return validate(turn, latestOf(parts));',
-      "      return decide(turn, { type: 'Commit', at: latestOf(parts) as Timestamp });",
+      "return startStep(turn, isShort ? 'CommittingAtOnce' : 'Validating');",
+      "return isShort ? startStep(turn, 'CommittingAtOnce') : decide(turn, { type: 'Commit', at: commitAt });",
     ),
   ),
   bug(
@@ -168,8 +168,8 @@ const MISTAKES: readonly Bug[] = [
     'a transaction is committed at the time when the first of its intents was placed',
     edit(
       COMMIT,
-      '    if (latest === undefined || compareTimestamps(preparedAt, latest) > 0) latest = preparedAt;',
-      '    if (latest === undefined || compareTimestamps(preparedAt, latest) < 0) latest = preparedAt;',
+      'commit.commitAt = laterOf(commit.commitAt, outcome.at);',
+      'if (laterOf(commit.commitAt, outcome.at) !== outcome.at || !commit.commitAt) commit.commitAt = outcome.at;',
     ),
   ),
   bug(
@@ -187,17 +187,13 @@ const MISTAKES: readonly Bug[] = [
     edit(
       COMMIT,
       "      return decide(turn, { type: 'Commit', at: commitAt });",
-      "      announce(turn, { type: 'Committed', at: commitAt });\n      return decide(turn, { type: 'Commit', at: commitAt });",
+      "      return decide(turn, { type: 'Commit', at: commitAt }), announce(turn, { type: 'Committed', at: commitAt });",
     ),
   ),
   bug(
     'turned-away-is-final',
     'whom a lock kept from a commit at once is told that it is aborted, though its request may still come',
-    edit(
-      COMMIT,
-      '    if (!mayCome && phase.isShort !== true)',
-      '    if ((!mayCome || blocker !== undefined) && phase.isShort !== true)',
-    ),
+    edit(COMMIT, 'if (!mayCome &&', 'if ((!mayCome || blocker !== undefined) &&'),
   ),
   bug(
     'left-is-aborted-unasked',
@@ -344,7 +340,7 @@ const ASKED_ANEW = bug(
   edit(
     'core/transactions/commit.ts',
     '  const once = isFinal ?',
-    '  const once = isFinal && request === undefined ?',
+    '  const once = isFinal && operation === undefined ?',
   ),
   edit(
     'core/actors/intent-resolver/resolver.ts',

@@ -1,0 +1,93 @@
+/** Drives the commits of scripts without a session (`transactions/commit.ts`). */
+
+import { radixDelete, radixGet, radixSet } from '../../collections/radix-array.js';
+import type { AskerAnswer } from '../../messages/asking.js';
+import type { CallSite } from '../../messages/call-site.js';
+import { OWN_REQUEST_ID_PREFIX, type RequestId } from '../../operations/command.js';
+import type { CommitInput, Verdict } from '../../transactions/commit-state.js';
+import {
+  jobAnswered,
+  newCommit,
+  nextRetryOf,
+  openCommit,
+  retryJobs,
+  startCommit,
+  type CommitTurn,
+} from '../../transactions/commit.js';
+import { newNumber, setAlarm } from '../alarms.js';
+import { finishLater, withUnfinished } from '../finishing.js';
+import { send, type Turn } from '../turn.js';
+import { basisOf } from '../views.js';
+import type { ScriptCommit, Scripts } from './state.js';
+
+/** The result of a commit, for the script that waits at `site`. */
+export interface Concluded extends Pick<ScriptCommit, 'isBlocked'> {
+  readonly site: CallSite;
+  readonly verdict: Verdict;
+}
+
+/** The node must know a recent index of each partition that is written (`Since`). */
+export function beginCommit(turn: Turn, own: Scripts, site: CallSite, input: CommitInput): void {
+  const parts = input.parts.map(({ participant, writes, reads, record }) => {
+    return { participant, writes, reads, record, since: basisOf(turn, participant.group) };
+  });
+  step(
+    turn,
+    own,
+    newNumber(own),
+    { commit: newCommit({ ...input, parts }), site, isBlocked: false },
+    startCommit,
+  );
+}
+
+export function commitAnswered(
+  turn: Turn,
+  own: Scripts,
+  { asker, answer }: AskerAnswer,
+): Concluded | undefined {
+  if (asker.type !== 'Commit') return undefined;
+  const known = radixGet(own.commits, asker.commit);
+  if (known === undefined) return undefined;
+  const isBlocked = answer.family === 'transaction' && answer.blockerAnchor !== undefined;
+  return step(turn, own, asker.commit, isBlocked ? { ...known, isBlocked } : known, (opened) =>
+    jobAnswered(opened, asker, answer, answer.reason),
+  );
+}
+
+export function commitDue(turn: Turn, own: Scripts, number: number): void {
+  const known = radixGet(own.commits, number);
+  if (known !== undefined) step(turn, own, number, known, retryJobs);
+}
+
+function step(
+  turn: Turn,
+  own: Scripts,
+  number: number,
+  { commit: before, site, isBlocked }: ScriptCommit,
+  change: (opened: CommitTurn) => void,
+): Concluded | undefined {
+  const opened = openCommit(before, turn.now.monotonic);
+  change(opened);
+  const { commit, effects } = opened;
+  const { transaction, verdict } = commit;
+  for (const effect of effects) {
+    if (effect.type === 'Settled')
+      finishLater(turn, own, { type: 'Finish', group: effect.anchor, transaction });
+    if (effect.type !== 'Ask') continue;
+    const operation = withUnfinished(own, effect.operation);
+    const asker = { type: 'Commit', commit: number, step: effect.step, job: effect.job } as const;
+    const requestId = effect.once && (`${OWN_REQUEST_ID_PREFIX}${effect.once}:${transaction}` as RequestId);
+    send(turn, { to: 'gateway', type: 'Ask', operation, asker, ...(requestId && { requestId }) });
+  }
+  const retryAt = nextRetryOf(commit);
+  const isPaused = retryAt < Number.POSITIVE_INFINITY;
+  if (isPaused) setAlarm(own, number, retryAt);
+  const isGone = effects.at(-1)?.type === 'Gone';
+  // A script that is aborted runs again, and would meet its own write intents. So it waits until they are being settled, unless that takes long.
+  const isTold =
+    site !== undefined && verdict !== undefined && (isGone || isPaused || commit.step === 'Settling');
+  own.commits = isGone
+    ? radixDelete(own.commits, number)
+    : radixSet(own.commits, number, { commit, site: isTold ? undefined : site, isBlocked });
+  return isTold ? { site, verdict, isBlocked } : undefined;
+}

@@ -1,0 +1,155 @@
+/** Which participants each step of a commit asks, and what (`commit.ts`). */
+
+import { assert, present } from '../machine/assert.js';
+import type { GroupId } from '../machine/units.js';
+import type {
+  CommitAtOnceOperation,
+  DecideOperation,
+  ValidateOperation,
+  Decision,
+  Observation,
+  Participant,
+  TransactionOperation,
+} from '../operations/transaction-command.js';
+import type { Commit, Job, Part } from './commit-state.js';
+
+/**
+ * Reads of keys that are not written must be validated after all write intents are placed, so they need the separate steps.
+ *
+ * @param anchorMayRead the anchor may have such reads. Its entry validates them after the others are prepared.
+ */
+export function mayBeShort(parts: readonly Part[], anchorMayRead: boolean): boolean {
+  const fits = (part: Part): boolean =>
+    (anchorMayRead && part.record === true) || toValidate(part).length === 0;
+  return parts.length > 1 && parts.every((part) => part.participant.ephemeral !== true && fits(part));
+}
+
+/** The jobs with which the present step begins. */
+export function jobsOf(commit: Commit): readonly Job[] {
+  const { step, checks, parts } = commit;
+  const jobs: Job[] = [];
+  (step === 'CheckingLocks' ? checks : parts).forEach((_, part) => {
+    if (concerns(commit, part)) jobs.push({ part, state: 'asked', attempt: 0 });
+  });
+  return jobs;
+}
+
+function concerns({ step, parts, isShort, decision }: Commit, place: number): boolean {
+  if (step === 'CheckingLocks') return true;
+  const part = parts[place] as Part;
+  const isLast = isShort && part.record === true;
+  switch (step) {
+    case 'CommittingAtOnce':
+      return isShort ? isLast : takesPart(part);
+    case 'Preparing':
+      return takesPart(part) && !isLast;
+    case 'Settling':
+      return takesPart(part) && !(isLast && decision?.type === 'Commit');
+    case 'Validating':
+      return toValidate(part).length > 0;
+    case 'Deciding':
+    case 'Finishing':
+      return part.record === true;
+  }
+}
+
+function takesPart({ writes, record }: Part): boolean {
+  return writes.length > 0 || record === true;
+}
+
+/** The request of a job of the present step. */
+export function requestOf(commit: Commit, job: number): TransactionOperation {
+  const { transaction, step, commitAt, origin } = commit;
+  const place = (commit.jobs[job] as Job).part;
+  if (step === 'CheckingLocks') return commit.checks[place] as TransactionOperation;
+  const part = commit.parts[place] as Part;
+  const { participant, writes, reads, since, lockTerm } = part;
+  const { group, ephemeral } = participant;
+  switch (step) {
+    case 'CommittingAtOnce':
+      return withPresent(
+        { type: 'CommitAtOnce', group, transaction, writes, reads },
+        commit.isShort
+          ? { participants: participantsOf(commit), notBefore: commitAt, since, lockTerm, origin }
+          : { ephemeral, since, lockTerm, origin },
+      );
+    case 'Preparing':
+      return withPresent(
+        {
+          type: 'Prepare',
+          group,
+          transaction,
+          anchor: anchorOf(commit),
+          writes,
+          reads: ofWritten(part, true),
+        },
+        { ephemeral, participants: part.record && participantsOf(commit), since, lockTerm, origin },
+      );
+    case 'Validating':
+      return withPresent(
+        { type: 'Validate', group, transaction, reads: toValidate(part) },
+        { ephemeral, at: commitAt, lockTerm: writes.length === 0 ? lockTerm : undefined },
+      );
+    case 'Deciding': {
+      const decision = decisionOf(commit);
+      const show = commit.shownKey === undefined ? undefined : true;
+      return withPresent(
+        { type: 'Decide', group, transaction, decision },
+        decision.type === 'Abort' ? { since, participants: participantsOf(commit), show } : { since },
+      );
+    }
+    case 'Settling': {
+      const decision = decisionOf(commit);
+      assert(
+        commit.verdict?.type === (decision.type === 'Commit' ? 'Committed' : 'Aborted'),
+        () => `${transaction} is settled with ${decision.type}, but its verdict is ${commit.verdict?.type}`,
+      );
+      return withPresent({ type: 'Settle', group, transaction, decision }, { ephemeral });
+    }
+    case 'Finishing':
+      return { type: 'Finish', group, transaction };
+  }
+}
+
+type Fields = Omit<CommitAtOnceOperation, 'type'> &
+  Pick<ValidateOperation, 'at'> &
+  Pick<DecideOperation, 'show'>;
+type OptionalFields = { readonly [Name in keyof Fields]?: Fields[Name] | undefined };
+
+/** Adds the optional fields that have a value to a new request. */
+function withPresent(request: TransactionOperation, fields: OptionalFields): TransactionOperation {
+  const made: Record<string, unknown> = request as never;
+  let name: keyof OptionalFields;
+  for (name in fields) if (fields[name] !== undefined) made[name] = fields[name];
+  return request;
+}
+
+function decisionOf({ transaction, decision }: Commit): Decision {
+  return present(decision, () => `${transaction} has no decision to tell`);
+}
+
+/** The group that has the record. */
+export function anchorOf({ transaction, parts }: Commit): GroupId {
+  const part = parts.find(({ record }) => record);
+  return present(part, () => `${transaction} writes in several partitions, but none has its record`)
+    .participant.group;
+}
+
+/**
+ * What must be validated after the preparation. Keys that the transaction writes were checked when they were
+ * prepared, and its write intents protect them since.
+ */
+function toValidate(part: Part): readonly Observation[] {
+  return part.writes.length === 0 ? part.reads : ofWritten(part, false);
+}
+
+/** The observations of keys that the part writes, or all others. */
+function ofWritten({ writes, reads }: Part, isWritten: boolean): readonly Observation[] {
+  if (reads.length === 0) return reads;
+  const written = new Set(writes.map(({ key }) => key));
+  return reads.filter((read) => (read.type === 'Key' && written.has(read.key)) === isWritten);
+}
+
+function participantsOf({ parts }: Commit): readonly Participant[] {
+  return parts.filter(takesPart).map(({ participant }) => participant);
+}
