@@ -12,7 +12,7 @@ export type {
   /** @deprecated */ WriteListener,
   /** @deprecated */ TransportPort,
 } from './host/host.js';
-export type { /** @deprecated */ PageOptions } from './page/live-server.js';
+export type { /** @deprecated */ PageOptions } from './store/live/live-server.js';
 export type {
   /** @deprecated */ HealthStatus,
   /** @deprecated */ ServerStatus,

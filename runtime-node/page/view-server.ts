@@ -12,8 +12,8 @@ import type { AnySystem } from '../../sim/system/system.js';
 import { inOwnTask } from '../support/own-task.js';
 import { createDriver, type PageRequest } from './driver.js';
 import { MAX_FILE_BYTES } from './limits.js';
-import { readPage } from './page-file.js';
-import { whyForeign } from './same-origin.js';
+import { readPage } from '../http/page-file.js';
+import { whyForeign } from '../security/same-origin.js';
 
 /** Each tab has a session. Beyond this number, the one that was unused for the longest time is dropped. */
 const MAX_SESSIONS = 8;

@@ -11,7 +11,7 @@ import {
 } from '../../core/settings/options.js';
 import type { StoragePort } from '../host/host.js';
 import type { ProcessOptions } from '../machines/process-options.js';
-import type { PageOptions } from '../page/live-server.js';
+import type { PageOptions } from './live/live-server.js';
 import type { DatabaseEngine } from '../storage/database.js';
 import { formatAddress, type Address } from '../support/address.js';
 import { memoryLimit } from '../support/memory-limit.js';

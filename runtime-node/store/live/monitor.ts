@@ -1,14 +1,14 @@
 /** Collects what the live page shows. It wraps the node's log and API, so a node without a page pays nothing. */
 
-import { nameIn } from '../../core/operations/operation-table.js';
-import type { NodeOptions } from '../../core/settings/options.js';
-import type { TransactionCall } from '../../core/transactions/calls.js';
-import type { LiveEvent, LiveReport } from '../../sim/page/live-report.js';
-import type { DiskSpace } from '../storage/disk-space.js';
-import type { DirectBackend } from '../store/grpc/direct-path.js';
-import type { NodeHost } from '../store/node-host.js';
-import type { Log, LogFields } from '../support/log.js';
-import { packageVersion } from '../support/version.js';
+import { nameIn } from '../../../core/operations/operation-table.js';
+import type { NodeOptions } from '../../../core/settings/options.js';
+import type { TransactionCall } from '../../../core/transactions/calls.js';
+import type { LiveEvent, LiveReport } from '../../../sim/page/live-report.js';
+import type { DiskSpace } from '../../storage/disk-space.js';
+import type { DirectBackend } from '../grpc/direct-path.js';
+import type { NodeHost } from '../node-host.js';
+import type { Log, LogFields } from '../../support/log.js';
+import { packageVersion } from '../../support/version.js';
 import { reportCluster } from './cluster-report.js';
 import { createTraffic } from './traffic.js';
 

@@ -1,6 +1,6 @@
 /** The most frequent keys and the latencies of the last seconds, in bounded memory. */
 
-import type { HotKey, Latency, LiveReport } from '../../sim/page/live-report.js';
+import type { HotKey, Latency, LiveReport } from '../../../sim/page/live-report.js';
 
 export interface Traffic {
   /** @param key empty for an operation without one. */

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 
 import { StartRefused } from '../support/start-refused.js';
 
-export const PAGE_FILE: string = fileURLToPath(new URL('./index.html', import.meta.url));
+export const PAGE_FILE: string = fileURLToPath(new URL('../page/index.html', import.meta.url));
 const SOURCE_TAG = /(<meta name="wavetank-source" content=")"/;
 const REMEDY = 'Run `npm run build`, or install the package again.';
 

@@ -1,10 +1,16 @@
 /** Ranges, replicas and moves for the live page. The cluster is asked only while somebody looks, and never waited for. */
 
-import type { LiveTable } from '../../sim/page/live-report.js';
-import { reportPlacement } from '../store/service/placement-report.js';
-import type { PlacementBackend } from '../store/service/placement.js';
-import type { PlacementReport } from '../protocol/placement-report.js';
-import { moveTable, nodeTable, partitionTable, planTable, rangeTable } from '../protocol/placement-tables.js';
+import type { LiveTable } from '../../../sim/page/live-report.js';
+import { reportPlacement } from '../service/placement-report.js';
+import type { PlacementBackend } from '../service/placement.js';
+import type { PlacementReport } from '../../protocol/placement-report.js';
+import {
+  moveTable,
+  nodeTable,
+  partitionTable,
+  planTable,
+  rangeTable,
+} from '../../protocol/placement-tables.js';
 
 const ASK_EVERY_MS = 900;
 /** An older report is not shown. */

@@ -5,19 +5,19 @@
 
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 
-import type { LiveReport } from '../../sim/page/live-report.js';
-import { openLimits } from '../http/client-port.js';
-import type { ClientLimits } from '../http/limits.js';
-import { createSharedPort } from '../http/shared-port.js';
-import { isLoopback } from '../security/exposure.js';
-import { CHALLENGES } from '../security/http-guard.js';
-import type { Security } from '../security/security.js';
-import { formatAddress, type Address } from '../support/address.js';
-import { listen } from '../support/listen.js';
-import { SILENT_LOG } from '../support/log.js';
-import { problemJson, type BadRequest } from '../support/problem.js';
-import { readPage } from './page-file.js';
-import { whyForeign } from './same-origin.js';
+import type { LiveReport } from '../../../sim/page/live-report.js';
+import { openLimits } from '../../http/client-port.js';
+import type { ClientLimits } from '../../http/limits.js';
+import { createSharedPort } from '../../http/shared-port.js';
+import { isLoopback } from '../../security/exposure.js';
+import { CHALLENGES } from '../../security/http-guard.js';
+import type { Security } from '../../security/security.js';
+import { formatAddress, type Address } from '../../support/address.js';
+import { listen } from '../../support/listen.js';
+import { SILENT_LOG } from '../../support/log.js';
+import { problemJson, type BadRequest } from '../../support/problem.js';
+import { readPage } from '../../http/page-file.js';
+import { whyForeign } from '../../security/same-origin.js';
 
 export interface PageOptions {
   readonly address: Address;

@@ -1,14 +1,14 @@
 /** Members and partitions, as the state of one node has them. */
 
-import type { NodeOptions } from '../../core/settings/options.js';
-import { radixForEach } from '../../core/collections/radix-array.js';
-import { NO_NODE } from '../../core/machine/units.js';
-import { nodeOfMember } from '../../core/placement/member-id.js';
-import { foundingRoster, META_GROUP } from '../../core/placement/roster.js';
-import type { GroupState, NodeState } from '../../core/node/state.js';
-import { leaderHintOf, mapOfNode } from '../../core/node/status.js';
-import { partitionsOf } from '../../core/placement/partition-map.js';
-import type { LiveMember, LivePartition, LiveReport } from '../../sim/page/live-report.js';
+import type { NodeOptions } from '../../../core/settings/options.js';
+import { radixForEach } from '../../../core/collections/radix-array.js';
+import { NO_NODE } from '../../../core/machine/units.js';
+import { nodeOfMember } from '../../../core/placement/member-id.js';
+import { foundingRoster, META_GROUP } from '../../../core/placement/roster.js';
+import type { GroupState, NodeState } from '../../../core/node/state.js';
+import { leaderHintOf, mapOfNode } from '../../../core/node/status.js';
+import { partitionsOf } from '../../../core/placement/partition-map.js';
+import type { LiveMember, LivePartition, LiveReport } from '../../../sim/page/live-report.js';
 
 /** @param nowMs by the node's monotonic clock. */
 export function reportCluster(
