@@ -8,7 +8,7 @@ import { suggest } from '../../../sim/scenario/shape.js';
 import type { BugNotes } from '../../../sim/page/protocol.js';
 import { readCatalog, type ListedBug } from '../../gallery/catalog.js';
 import { recordFailure } from '../../gallery/recording.js';
-import { PAGE_FILE } from '../../page/page-file.js';
+import { PAGE_FILE } from '../../http/page-file.js';
 import { loadSystem } from '../../sweep/load-system.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { quoted } from '../../support/quoted.js';
