@@ -6,15 +6,8 @@
  * new epoch, which is on disk before anybody hears of it, so that news of its earlier life cannot pass for new.
  */
 
-import {
-  monotonicMs,
-  nodeId,
-  writeNumber,
-  type HostEffect,
-  type Machine,
-  type NodeId,
-} from '../../core/index.js';
-import { defineSystem } from '../../sim/index.js';
+import { monotonicMs, nodeId, writeNumber, type HostEffect, type Machine, type NodeId } from 'wavetank/core';
+import { defineSystem } from 'wavetank/sim';
 
 export interface Beat {
   readonly epoch: number;

@@ -13,8 +13,8 @@ import {
   type Machine,
   type NodeId,
   type Outbox,
-} from '../../core/index.js';
-import { defineSystem } from '../../sim/index.js';
+} from 'wavetank/core';
+import { defineSystem } from 'wavetank/sim';
 
 type Outcome = 'working' | 'prepared' | 'committed' | 'aborted';
 type Message =
