@@ -58,7 +58,7 @@ function explain(error: unknown, path: string): string {
   const reason = reasonOf(error);
   const code = (error as { readonly code?: unknown } | null)?.code;
   if (code === 'ERR_MODULE_NOT_FOUND' && reason.includes("'wavetank'")) {
-    return `${reason}. Run \`npm install wavetank\` in its folder, or save it in a project that has wavetank`;
+    return `${reason}. Save it in a project that has wavetank, or install a tarball of wavetank in its folder (runtime-node/docs/install.md)`;
   }
   if (/does not provide an export named/.test(reason) && TYPESCRIPT.test(path)) {
     return `${reason}${placeOf(error, path)}\nIf it is a type, import it with \`type\`: import { type Machine } from 'wavetank/core'`;

@@ -47,6 +47,17 @@ it.each([
   expect(status).toBe(0);
 });
 
+it('a project without Wavetank is told to install a tarball, and not a name of the registry', () => {
+  const cwd = writeProject({
+    'package.json': '{}',
+    'server.js': "require('http').createServer().listen(4000);",
+  });
+
+  const { stdout } = spawnSync(process.execPath, [MAIN, 'init'], { cwd, encoding: 'utf8' });
+
+  expect(stdout).toMatch(/npm pack \S.*\n +npm install --save-dev \.\/wavetank-[\d.]+\.tgz fast-check\n/);
+});
+
 it('init overwrites nothing', () => {
   const { cwd, init } = project('', { 'wavetank.test.mjs': 'mine' });
 

@@ -6,9 +6,11 @@ import { Command, Option } from 'commander';
 import { quoted } from '../../../support/quoted.js';
 import { reasonOf } from '../../../support/reason.js';
 import { printable } from '../../../support/terminal.js';
+import { packageVersion } from '../../../support/version.js';
 import { wholeNumber } from '../../shared/arguments.js';
 import { printResult, withJsonOption, type JsonFlag } from '../../shared/json-option.js';
 import { refuse, refuseArguments } from '../../shared/refuse.js';
+import { packageFolder } from '../new-files.js';
 import { fileNames, systemText, testCommand, testText } from './files.js';
 import { guessProject, RUNNERS, type Choices } from './guess.js';
 
@@ -46,7 +48,7 @@ function addTest(folder: string, flags: Choices & JsonFlag): void {
   writeFileSync(join(folder, test), testText(guess), { flag: 'wx' });
   const next = [
     ...(folder === '.' ? [] : [`cd ${quoted(folder)}`]),
-    ...(guess.missing.length === 0 ? [] : [`npm install --save-dev ${guess.missing.join(' ')}`]),
+    ...installCommands(guess.missing),
     testCommand(guess),
   ];
   const lines = [
@@ -63,4 +65,14 @@ function addTest(folder: string, flags: Choices & JsonFlag): void {
     { files: [system, test], entry, port, runner, reasons, next },
     printable(lines.join('\n')),
   );
+}
+
+/** No registry has Wavetank, so the project gets a tarball of the package that runs this command. */
+function installCommands(missing: readonly string[]): readonly string[] {
+  if (missing.length === 0) return [];
+  const specs = missing.map((name) => (name === 'wavetank' ? `./wavetank-${packageVersion()}.tgz` : name));
+  return [
+    ...(missing.includes('wavetank') ? [`npm pack ${quoted(packageFolder())}`] : []),
+    `npm install --save-dev ${specs.join(' ')}`,
+  ];
 }
