@@ -13,10 +13,10 @@ export {
   type HandlerContext,
 } from './machine/entity.js';
 export type { Access, Caller } from './machine/caller.js';
-export { defineEffect, EffectError } from './machine/effect.js';
-export { defineWorkflow } from './workflows/workflow.js';
-export type { Result } from './machine/target.js';
-export type { Flow } from './workflows/flow.js';
+export { defineEffect, EffectError, type Effect } from './machine/effect.js';
+export { defineWorkflow, type WorkflowMessage, type WorkflowState } from './workflows/workflow.js';
+export type { Result, Target } from './machine/target.js';
+export type { Flow, FlowStep } from './workflows/flow.js';
 export type {
   Boot,
   Clocks,

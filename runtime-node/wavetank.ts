@@ -10,10 +10,10 @@ export {
   type HandlerContext,
 } from '../core/machine/entity.js';
 export type { Access, Caller } from '../core/machine/caller.js';
-export { defineEffect, EffectError } from '../core/machine/effect.js';
-export { defineWorkflow } from '../core/workflows/workflow.js';
-export type { Result } from '../core/machine/target.js';
-export type { Flow } from '../core/workflows/flow.js';
+export { defineEffect, EffectError, type Effect } from '../core/machine/effect.js';
+export { defineWorkflow, type WorkflowMessage, type WorkflowState } from '../core/workflows/workflow.js';
+export type { Result, Target } from '../core/machine/target.js';
+export type { Flow, FlowStep } from '../core/workflows/flow.js';
 export type { Machine } from '../core/machine/machine.js';
 export { createClient } from './client/client.js';
 export { WavetankError } from './client/error.js';
@@ -21,6 +21,7 @@ export { createMachineClient } from './client/machine-client.js';
 export { startEmbedded } from './store/embedded/embedded.js';
 export { defineSystem, entitySystem } from './store/systems.js';
 export { storm } from '../sim/store/arbitraries.js';
+export type { EntitySystem } from '../sim/store/entities/system.js';
 export { linearizable } from '../sim/system/linearizable.js';
 export { replicatedLog } from '../sim/system/replicated-log.js';
 export { runSystem } from '../sim/system/run.js';

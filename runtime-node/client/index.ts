@@ -1,12 +1,24 @@
-/** `wavetank/client`: the client of a cluster. */
+/** `wavetank/client`: the client of a cluster, and the definitions of entities, effects and workflows. It does not load the simulator. */
 
 export type { Timestamp } from '../../core/clock/hybrid-clock.js';
+export type { DataCodec } from '../../core/data/codec.js';
+export type { Access, Caller } from '../../core/machine/caller.js';
+export { defineEffect, EffectError, type Effect } from '../../core/machine/effect.js';
+export {
+  defineEntity,
+  type Entity,
+  type EntityContext,
+  type HandlerContext,
+} from '../../core/machine/entity.js';
+export type { Result, Target } from '../../core/machine/target.js';
 export type { ReadMode, Value } from '../../core/operations/key-value-command.js';
 export type { SequenceAllocation, SequenceRecord } from '../../core/operations/sequence-command.js';
 export type { KeyChange } from '../../core/watches/change.js';
 export type { WatchCursor } from '../../core/watches/cursor.js';
 export type { WatchScope } from '../../core/watches/frames.js';
 export type { HistoryHold } from '../../core/watches/hold-records.js';
+export type { Flow, FlowStep } from '../../core/workflows/flow.js';
+export { defineWorkflow, type WorkflowMessage, type WorkflowState } from '../../core/workflows/workflow.js';
 export type { AdminOptions } from './admin-port.js';
 export type { CallOptions } from './call-options.js';
 export { createClient, type ApplicationClient, type ClientOptions, type WavetankClient } from './client.js';

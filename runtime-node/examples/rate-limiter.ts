@@ -1,7 +1,7 @@
 /** A rate limiter: at most five permits in any minute. Use one id for each user. */
 
 import fc from 'fast-check';
-import { defineEntity } from 'wavetank';
+import { defineEntity } from 'wavetank/client';
 
 /** The bug: it counts by calendar minute, so twice the limit passes when a minute ends. */
 const PLANTED_BUG: boolean = true;

@@ -2,6 +2,7 @@
 
 export type { HttpExchange, HttpRequest } from '../../sim/processes/clients.js';
 export type { Fact, Watcher } from '../../sim/processes/run-hooks.js';
+export type { ProcessSystem } from '../../sim/processes/system.js';
 export { cluster } from '../store/simulated/cluster.js';
 export { check, type CheckOptions } from '../test/check-programs.js';
 export type { DatabaseOptions } from './databases/options.js';

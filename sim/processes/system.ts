@@ -35,6 +35,7 @@ import {
   segmentType,
 } from './words.js';
 
+/** What `defineProcesses` gives: a system for `check`, `runSystem` and `--system`. */
 export type ProcessSystem = System<Environment, HostState, Segment, HostFault, never, string>;
 
 export interface ProcessPlan extends ProcessStormPlan, ProcessChecks {

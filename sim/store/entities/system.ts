@@ -46,6 +46,7 @@ import { handlerSubject } from './handler-subject.js';
 import { handlerWork, smallerEntities, smallStorms } from './smaller.js';
 import { handlerMachine } from './without-cluster.js';
 
+/** What `entitySystem` gives: a system for `check`, `runSystem` and `--system`. */
 export type EntitySystem = System<EntitySettings, NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>;
 
 /** The options of `entitySystem`. */
