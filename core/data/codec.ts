@@ -30,6 +30,15 @@ const DEFAULT: DataCodec = {
   },
 };
 
+const IS_DEFAULT = Symbol.for('wavetank.default-codec');
+// Not enumerable, so a codec that is spread from this one does not get it.
+Object.defineProperty(DEFAULT, IS_DEFAULT, { value: true });
+
+/** Also for that of another copy of this code: an entity of `wavetank-client` brings its own. */
+export function isDefaultCodec(codec: object): boolean {
+  return codec === DEFAULT || Object.hasOwn(codec, IS_DEFAULT);
+}
+
 /** @throws Error that begins with `what`, when the bytes hold no value. */
 export function decodeOrThrow<Value>(codec: DataCodec<Value>, bytes: Uint8Array, what: string): Value {
   const decoded = codec.decode(bytes);

@@ -1,6 +1,6 @@
 /** The values of a handler as bytes, within the limits of their entity. */
 
-import { dataCodec, type DataCodec } from '../data/codec.js';
+import { isDefaultCodec, type DataCodec } from '../data/codec.js';
 import { withoutDrafts } from '../data/drafts.js';
 
 /** An entity, or what stands for one. */
@@ -14,7 +14,7 @@ export function encodeWithin(encoding: Encoding, value: unknown, what: string): 
   const { codec } = encoding;
   let bytes: unknown;
   try {
-    bytes = codec.encode(codec === dataCodec() ? value : withoutDrafts(value));
+    bytes = codec.encode(isDefaultCodec(codec) ? value : withoutDrafts(value));
   } catch (error) {
     throw new Error(`${what} cannot be stored: ${textOf(error)}`, { cause: error });
   }

@@ -7,8 +7,8 @@
 
 import { ImpossibleState } from './assert.js';
 
-declare const brand: unique symbol;
-type Branded<Name extends string> = number & { readonly [brand]: Name };
+/** The key is no symbol, so that the types of `wavetank-client`, which are a copy, fit these. */
+type Branded<Name extends string> = number & { readonly '~brand': Name };
 
 /** Identifies a node of the cluster: 1 or more. */
 export type NodeId = Branded<'NodeId'>;

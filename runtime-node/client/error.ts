@@ -101,6 +101,12 @@ export class WavetankError extends Error {
     if (details.endpoint !== undefined) this.endpoint = details.endpoint;
     if (details.refusal !== undefined) this.refusal = details.refusal;
   }
+
+  /** Also true for an error of another copy of this class: a test may give an embedded node to code that uses `wavetank-client`. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    if (super[Symbol.hasInstance](value)) return true;
+    return this === WavetankError && value instanceof Error && value.name === 'WavetankError';
+  }
 }
 
 /** Tells whether an error is a `WavetankError`. */

@@ -49,7 +49,7 @@ function candidatesOf(callers: readonly string[], name: string): readonly string
     .filter(
       ({ path, text }) =>
         !callers.includes(path) &&
-        /["']wavetank["'/]/.test(text) &&
+        /["']wavetank(?:-client)?["'/]/.test(text) &&
         DEFINITION.test(text) &&
         !TEST_IMPORT.test(text),
     );

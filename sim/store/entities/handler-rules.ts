@@ -1,6 +1,6 @@
 /** What must hold of each record: it is what the handler makes of the one before it, and the entity's invariants hold in it. */
 
-import { decodeOrThrow } from '../../../core/data/codec.js';
+import { decodeOrThrow, isDefaultCodec } from '../../../core/data/codec.js';
 import { hasRunHandler } from '../../../core/entities/call-results.js';
 import { isRefusedByRun } from '../../../core/entities/errors.js';
 import {
@@ -110,7 +110,7 @@ export function createHandlerRules(
     if (kind !== 'result' && kind !== 'failure') return;
     const { result } = decodeOrThrow(code.codec, given, key) as { readonly result: Result<unknown> };
     const { codec } = codeOf(envelope?.from ?? '', NO_ENTITY_RECORD);
-    if (code.codec !== codec) return;
+    if (code.codec !== codec && !(isDefaultCodec(code.codec) && isDefaultCodec(codec))) return;
     const reply = kind === 'failure' || message.length === 0 ? undefined : decodeOrThrow(codec, message, key);
     const encoded = (value: unknown): Uint8Array | null => (value === undefined ? null : codec.encode(value));
     const isRight = result.ok
