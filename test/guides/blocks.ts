@@ -58,7 +58,7 @@ export function resultsIn({ text }: Block): readonly string[] {
 
 /** The file in which a program is to be saved, when its first line is a comment that names one. */
 export function fileOf({ text }: Block): string | undefined {
-  return /^\/\/ ([\w/.-]+\.ts)\n/.exec(text)?.[1];
+  return /^\/\/ ([\w/.-]+\.[cm]?[jt]s)\n/.exec(text)?.[1];
 }
 
 /** What differs from run to run, in what is shown and printed alike. */
