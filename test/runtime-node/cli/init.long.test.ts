@@ -55,7 +55,7 @@ it('a project without Wavetank is told to install a tarball, and not a name of t
 
   const { stdout } = spawnSync(process.execPath, [MAIN, 'init'], { cwd, encoding: 'utf8' });
 
-  expect(stdout).toMatch(/npm pack \S.*\n +npm install --save-dev \.\/wavetank-[\d.]+\.tgz fast-check\n/);
+  expect(stdout).toMatch(/npm pack \S.*\n +npm install --save-dev \.\/wavetank-[\d.]+\.tgz fast-check@4\n/);
 });
 
 it('init overwrites nothing', () => {

@@ -70,9 +70,13 @@ function addTest(folder: string, flags: Choices & JsonFlag): void {
 /** No registry has Wavetank, so the project gets a tarball of the package that runs this command. */
 function installCommands(missing: readonly string[]): readonly string[] {
   if (missing.length === 0) return [];
-  const specs = missing.map((name) => (name === 'wavetank' ? `./wavetank-${packageVersion()}.tgz` : name));
+  const specs: Readonly<Record<string, string>> = {
+    wavetank: `./wavetank-${packageVersion()}.tgz`,
+    // Version 5 has no default export, which our examples import.
+    'fast-check': 'fast-check@4',
+  };
   return [
     ...(missing.includes('wavetank') ? [`npm pack ${quoted(packageFolder())}`] : []),
-    `npm install --save-dev ${specs.join(' ')}`,
+    `npm install --save-dev ${missing.map((name) => specs[name] ?? name).join(' ')}`,
   ];
 }
