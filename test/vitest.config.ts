@@ -9,6 +9,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { filesOfTier, NEED_MORE, testFiles, TIERS } from './tier-files.js';
 
 const ROOT = dirname(import.meta.dirname);
+const BUILT_MODES = ['standard', 'long', 'built', ...NEED_MORE];
 
 /**
  * In these modes, tests import the product from `dist/`, and Node loads it itself. Vitest's own loader turns every
@@ -17,11 +18,28 @@ const ROOT = dirname(import.meta.dirname);
 const built: Plugin = {
   name: 'built',
   enforce: 'pre',
-  apply: (_config, { mode }) => ['standard', 'long', 'built', ...NEED_MORE].includes(mode),
+  apply: (_config, { mode }) => BUILT_MODES.includes(mode),
   resolveId(source, importer) {
     if (importer === undefined || !source.startsWith('.')) return undefined;
     const file = relative(ROOT, resolve(dirname(importer), source));
     return /^(core|sim|runtime-node)[/\\].*\.js$/.test(file) ? join(ROOT, 'dist', file) : undefined;
+  },
+};
+
+const ENTRIES: Readonly<Record<string, string>> = {
+  wavetank: 'runtime-node/wavetank.ts',
+  'wavetank/core': 'core/index.ts',
+  'wavetank/sim': 'sim/index.ts',
+};
+
+/** The machines of `test/machines` import the package, as users do. They must get the same copy of the simulator as their tests. */
+const machinesFromSources: Plugin = {
+  name: 'machines-from-sources',
+  enforce: 'pre',
+  apply: (_config, { mode }) => !BUILT_MODES.includes(mode),
+  resolveId(source, importer) {
+    const entry = importer?.includes('/test/machines/') === true ? ENTRIES[source] : undefined;
+    return entry === undefined ? undefined : join(ROOT, entry);
   },
 };
 
@@ -51,7 +69,7 @@ const PRELOAD = `--require ${JSON.stringify(join(ROOT, 'test/short-process.cjs')
  */
 export default defineConfig(({ mode }) => ({
   root: ROOT,
-  plugins: [built],
+  plugins: [built, machinesFromSources],
   test: {
     server: { deps: { external: [/\/dist\/(core|sim|runtime-node)\//] } },
     include: filesOf(mode),
