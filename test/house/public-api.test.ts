@@ -57,3 +57,24 @@ it('uses no deprecated name in the manual or the examples', () => {
   expect(imported.length).toBeGreaterThan(50);
   expect(imported.filter(({ name }) => deprecated.has(name))).toEqual([]);
 });
+
+it('names no deprecated function in the text of the manual', () => {
+  const supported = new Set(names.flatMap(({ name, isDeprecated }) => (isDeprecated ? [] : name)));
+  // A name of one word, such as `run`, is often that of a method.
+  const gone = new Set(
+    names.flatMap(({ name }) => (!supported.has(name) && /^[a-z]+[A-Z]/.test(name) ? name : [])),
+  );
+  // Also the name of a bound of the explorer.
+  gone.delete('inFlight');
+  // The pages in core/docs are about our own code, which still uses such names.
+  const guides = ['sim/docs', 'runtime-node/docs'].flatMap((folder) =>
+    readdirSync(folder).flatMap((file) => (file.endsWith('.md') ? `${folder}/${file}` : [])),
+  );
+
+  const named = ['README.md', ...guides].flatMap((file) =>
+    [...readFileSync(file, 'utf8').matchAll(/`(\w+)[`(]/g)].map(([, name = '']) => ({ file, name })),
+  );
+
+  expect(gone.size).toBeGreaterThan(0);
+  expect(named.filter(({ name }) => gone.has(name))).toEqual([]);
+});
