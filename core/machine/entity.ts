@@ -1,12 +1,13 @@
 /** What a user writes to get an entity: named, replicated, durable state with a message handler. */
 
-import type { Arbitrary } from 'fast-check';
 import { isDraftable, type Draft } from 'immer';
 import { dataCodec, type DataCodec } from '../data/codec.js';
 import type { Added } from './added.js';
+import type { Arbitrary } from './arbitrary.js';
 import type { Access, Caller } from './caller.js';
 import { carrying, unknownFields, problemWithCount, problemWithTypeName } from './definition-fields.js';
 import { isEffect, type AnyEffect } from './effect.js';
+import { problemWithRelease } from './release.js';
 import { problemWithSchema, type Schema } from './standard-schema.js';
 import type { Target, Then } from './target.js';
 
@@ -232,7 +233,7 @@ export function problemWithEntities(parts: readonly (AnyEntity | AnyEffect)[]): 
   const twice = parts.find(
     (part) => parts.find(({ kind, name }) => kind === part.kind && name === part.name) !== part,
   );
-  if (twice === undefined) return undefined;
+  if (twice === undefined) return parts.map(problemWithRelease).find((problem) => problem !== undefined);
   return `two ${isEffect(twice) ? 'effects' : 'entities'} have the name "${twice.name}": rename one, or leave it out`;
 }
 

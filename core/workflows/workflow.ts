@@ -1,8 +1,8 @@
 /** What a user writes to get a workflow: a generator function whose steps survive crashes. It is an entity (`run.ts`). */
 
-import type { Arbitrary } from 'fast-check';
 import { dataCodec, decodeOrThrow } from '../data/codec.js';
 import { REPLAY, RUN_CONTEXT, type ReplayRows, type RunContext } from '../entities/run-context.js';
+import type { Arbitrary } from '../machine/arbitrary.js';
 import type { Access, Caller } from '../machine/caller.js';
 import { carrying, unknownFields } from '../machine/definition-fields.js';
 import {
@@ -13,6 +13,7 @@ import {
   type Entity,
   type EntityDefinition,
 } from '../machine/entity.js';
+import { OF_THIS_RELEASE } from '../machine/release.js';
 import { problemWithSchema, validate, type Checked, type Schema } from '../machine/standard-schema.js';
 import { parseEntityKey, type AskEntityOperation } from '../operations/entity-command.js';
 import type { Flow, FlowStep } from './flow.js';
@@ -130,6 +131,7 @@ export function defineWorkflow<In, Out, Signal = never, Event = never>(
   return {
     ...entity,
     ...carrying(unknownFields(`workflow "${name}"`, definition, FIELDS)),
+    ...OF_THIS_RELEASE,
     [REPLAY]: replayRows,
     [CODE]: code,
   } as never;

@@ -83,8 +83,11 @@ const SHOPPED = 'paid,declined,aborted,handlerFailed,small';
 const SYSTEM = `
 import fc from 'fast-check';
 import { entitySystem } from 'wavetank';
+import * as full from 'wavetank/client';
 import { defineEntity } from 'wavetank-client';
 import { charge, order, stock } from './shop.js';
+export const counter = full.defineEntity({ name: 'counter', initial: { n: 0 }, receive: (state, n) => void (state.n += n), messages: fc.nat() });
+export const drawn: number[] = typeof counter.messages === 'object' ? fc.sample(counter.messages.map((n) => n + 1)) : [];
 // @ts-expect-error The entity takes no such messages.
 defineEntity({ ...stock, messages: fc.nat() });
 export const system = entitySystem([

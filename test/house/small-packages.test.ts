@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { RELEASE } from '../../core/machine/release.js';
 import { ROOT, smallProject } from './small-project.js';
 
 const NAMES = {
@@ -70,4 +71,20 @@ it('`wavetank` knows the errors and the default codec of `wavetank-client`', () 
     known: [true, true, true],
     unknown: [false, false, false],
   });
+});
+
+it('a workflow of another version of `wavetank-client` is refused', () => {
+  const project = smallProject('wavetank');
+  const read = (file: string): string => readFileSync(join(ROOT, 'dist/packages/client', file), 'utf8');
+  project.write({
+    'older.mjs': read('esm/index.js').replace(`"${RELEASE}"`, '"0.0.7"'),
+    'main.mjs': `import { defineWorkflow } from './older.mjs';
+      import { problemWithEntities } from './node_modules/wavetank/dist/core/machine/entity.js';
+      console.log(problemWithEntities([{ ...defineWorkflow({ name: 'order', *run() {} }) }]));`,
+  });
+
+  expect(JSON.parse(read('package.json')).version).toBe(RELEASE);
+  expect(project.node('main.mjs').output).toContain(
+    `"order" was defined with version 0.0.7 of Wavetank, but this is version ${RELEASE}`,
+  );
 });

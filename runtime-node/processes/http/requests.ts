@@ -2,7 +2,8 @@
 
 import { validateHeaderName, validateHeaderValue } from 'node:http';
 import { inspect, types } from 'node:util';
-import { sample, type Arbitrary } from 'fast-check';
+import { sample } from 'fast-check';
+import type { Arbitrary } from '../../../core/machine/arbitrary.js';
 import type { HttpExchange, HttpRequest } from '../../../sim/processes/clients.js';
 import type { Order, Result } from './sender.js';
 

@@ -7,27 +7,12 @@ import { readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { parseSync, type ESTree } from 'rolldown/utils';
 
-/**
- * In place of the class of fast-check, which has one type for ES modules and another for CommonJS. This one can be assigned from both and
- * to both, in a project without fast-check too.
- */
-const ARBITRARY = `/** An arbitrary of fast-check. */
-export interface Arbitrary<Value> {
-  canShrinkWithoutContext(value: unknown): value is Value;
-  generate: any;
-  shrink: any;
-  filter: any;
-  map: any;
-  chain: any;
-}`;
-
 /** The libraries whose types a small package has too. */
 const LIBRARIES: Readonly<Record<string, string>> = {
   'immer.d.ts': readFileSync(
     new URL('../../../../node_modules/immer/dist/immer.d.ts', import.meta.url),
     'utf8',
   ),
-  'fast-check.d.ts': ARBITRARY,
 };
 
 /** What a name means in a file: statements of that file, or a name of another module. */

@@ -1,0 +1,15 @@
+/** A workflow runs partly on the code of the package that defined it. So that package and the node must be of one release. */
+
+/** The version in `package.json`. */
+export const RELEASE: string = '0.3.0';
+
+const DEFINED_BY = Symbol.for('wavetank.release');
+
+/** Spread this into a workflow. */
+export const OF_THIS_RELEASE: object = { [DEFINED_BY]: RELEASE };
+
+export function problemWithRelease(part: { readonly name: string }): string | undefined {
+  const release = (part as { readonly [DEFINED_BY]?: string })[DEFINED_BY] ?? RELEASE;
+  if (release === RELEASE) return undefined;
+  return `the workflow "${part.name}" was defined with version ${release} of Wavetank, but this is version ${RELEASE}. Install the same version of wavetank and wavetank-client (runtime-node/docs/install.md)`;
+}
