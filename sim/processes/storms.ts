@@ -109,6 +109,8 @@ const PROFILES = {
 
 type ProfileName = keyof typeof PROFILES;
 
+export const PROGRAM_PROFILES: Readonly<Record<string, { readonly about: string }>> = PROFILES;
+
 /** The profiles take turns in the default sweep. */
 const MIX: readonly ProfileName[] = [
   'pauses',

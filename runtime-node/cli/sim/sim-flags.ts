@@ -16,6 +16,7 @@ export interface SimFlags {
   readonly system?: string;
   readonly variant?: string;
   readonly profile: string;
+  readonly profiles?: boolean;
   readonly threads?: number;
   readonly from: number;
   readonly jobs: number;

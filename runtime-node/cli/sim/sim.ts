@@ -4,19 +4,14 @@
 
 import { availableParallelism } from 'node:os';
 import { Command, InvalidArgumentError } from 'commander';
-import { GENERIC_PROFILES } from '../../../sim/faults/generic-profiles.js';
-import { MIX } from '../../../sim/system/storms.js';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { scenarioJsonSchema } from '../../../sim/store/defaults.js';
-import { ALL_PROFILES } from '../../../sim/store/profiles/profiles.js';
-import { describeProfile, profileNames } from '../../../sim/store/profiles/services.js';
 import { runOnceOrTwice } from '../../../sim/sweep/determinism.js';
 import { failureOfSeed, type SeedResult, type Shard, type SweepFailure } from '../../../sim/sweep/report.js';
 import { outcomeLines, warningLines } from '../../../sim/system/outcome.js';
 import { pinFaults } from '../../../sim/system/pin.js';
 import { systemsOf } from '../../../sim/system/rules.js';
 import type { Report } from '../../../sim/system/run.js';
-import { RUNTIME_SYSTEM } from '../../modules/trace-source.js';
 import { inOwnTask } from '../../support/own-task.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { refuseArguments } from '../shared/refuse.js';
@@ -26,7 +21,7 @@ import { explainFailure, reportRun } from '../../sweep/explain.js';
 import { nameOf, writeScenario, writeTrace, type WrittenTrace } from '../../sweep/failure-files.js';
 import { describeReport, SIM_EXIT_CODES } from '../../sweep/report-text.js';
 import { againByFile, againBySeed } from '../../sweep/reproduce.js';
-import { STORE_SEEDS_PER_RUNTIME_SEED } from './runtime-sweep.js';
+import { profileHelp, profileList } from './profile-list.js';
 import { readScenario, systemFileFor } from './scenario-file.js';
 import { tuneEngine } from '../../sweep/engine.js';
 import { profileUsed } from '../../sweep/conclusion.js';
@@ -41,6 +36,7 @@ import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 export function simCommand(): Command {
   return new Command('sim')
     .description('run the system with simulated faults, and check its properties')
+    .option('--system <file>', 'test the entities or the system that this file exports, instead of the store')
     .option('--seed <number>', 'run this one seed', wholeNumber('--seed', 0))
     .option(
       '--seeds <count>',
@@ -54,12 +50,9 @@ export function simCommand(): Command {
     )
     .option('--scenario <file>', 'run this scenario (JSON), or that of a trace')
     .option('--schema', 'print the JSON Schema of a scenario, for completion and checks in editors')
-    .option(
-      '--system <file>',
-      'try the entities or the system that this .ts, .js or .mjs file exports, instead of ours',
-    )
     .addOption(variantOption())
     .option('--profile <name>', 'the kind of scenarios; see below', DEFAULT_PROFILE)
+    .option('--profiles', 'list the profiles of the system')
     .option(
       '--threads <count>',
       'give the nodes of every scenario between 2 and this many threads',
@@ -100,34 +93,24 @@ export function simCommand(): Command {
 A seed decides everything: the cluster, its clients, every fault and every delay. The same seed prints the same
 hash every time, everywhere.
 
-Profiles, the kinds of scenarios:
-${profileLines()}
-
-For every ${STORE_SEEDS_PER_RUNTIME_SEED} seeds, the default sweep also runs one with the real client, API, host, transport and log files.
---system ${RUNTIME_SYSTEM} runs only those.
-
-With --system and a machine of your own, the seeds take turns at these profiles:
-${[...new Set(MIX)].join(', ')}.
-These profiles suit any system too: ${ANY_SYSTEM.join(', ')}.
+${profileHelp()}
 
 Exit codes: 0 all holds, 1 a property failed, 2 bad arguments, 3 a verdict is unknown (a budget ran out, nothing was checked, or a
 sweep of 200 seeds or more never reached what it must).
 
 Examples:
-  wavetank sim --seed 7
-  wavetank sim --seconds 60
-  wavetank sim --seeds 1000 --coverage
-  wavetank sim --seeds 1000 --profile partitions
+  wavetank sim --system system.ts --seeds 500
+  wavetank sim --system system.ts --seeds 500 --profile crashes
+  wavetank sim --system system.ts --seeds 500 --variant no-fsync
+  wavetank sim --system system.ts --seconds 60 --coverage
+  wavetank sim --system system.ts --seed 7 --trace seven.jsonl && wavetank replay seven.jsonl --to 100 --state
+  wavetank sim --system system.ts --schema > scenario.schema.json
   wavetank sim --seeds 1000 --threads 4
-  wavetank sim --schema > scenario.schema.json
   wavetank sim --seeds 20000 --report sweep.json          and later, with --resume, the rest of it
-  wavetank sim --seeds 1000000 --shard 3/64 --report part-3.json --keep-going    then: wavetank merge part-*.json
-  wavetank sim --seed 7 --trace seven.jsonl && wavetank replay seven.jsonl --to 100 --state
-  wavetank sim --system ./my-system.ts --seeds 500
-  wavetank sim --system ./my-system.ts --seeds 500 --variant no-fsync
-  wavetank sim --system ./my-system.ts --seed 7 --trace seven.jsonl`,
+  wavetank sim --seeds 1000000 --shard 3/64 --report part-3.json --keep-going    then: wavetank merge part-*.json`,
     )
     .action(async (flags: SimFlags, command: Command) => {
+      if (flags.profiles === true) return printProfiles(flags, command);
       refuseContradictions(flags, command);
       if (flags.schema === true) return printSchema(await systemOf(flags, command));
       process.exitCode = await trySystem(flags.system, command, () =>
@@ -136,15 +119,9 @@ Examples:
     });
 }
 
-const ANY_SYSTEM = Object.keys(GENERIC_PROFILES);
-
-function profileLines(): string {
-  const width = Math.max(...profileNames.map((name) => name.length));
-  const line = (name: string, about: string): string => `  ${name.padEnd(width)}  ${about}`;
-  return [
-    line(ALL_PROFILES, 'The default: the seeds take turns at all of the following.'),
-    ...profileNames.map((name) => line(name, describeProfile(name))),
-  ].join('\n');
+async function printProfiles(flags: SimFlags, command: Command): Promise<void> {
+  const system = flags.system === undefined ? undefined : await systemOf(flags, command);
+  process.stdout.write(`${profileList(system, flags.json === true)}\n`);
 }
 
 function printSchema(system: AnySystem): void {

@@ -70,6 +70,12 @@ export const ENTITY_PROFILES: Readonly<Record<keyof typeof GENERIC_PROFILES | St
   steps: { about: STORM_KINDS.steps, storm: 'steps' },
 };
 
+/** The two profiles that choose where the handlers run. */
+export const PLACES = {
+  'no-cluster': { about: 'Only the handlers, with many messages, long pauses and the faults of effects.' },
+  cluster: { about: 'The default storms, all on the cluster.' },
+} as const;
+
 const defaultProfile = takeTurns('profiles of entities', [
   'storm',
   'steps',

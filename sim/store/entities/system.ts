@@ -28,6 +28,7 @@ import { entityAbstraction } from './abstraction.js';
 import { isolated, outermostOnly, showEncoded, spedUp } from './handlers.js';
 import {
   ENTITY_PROFILES,
+  PLACES,
   entityRules,
   entityStorm,
   needsCluster,
@@ -123,12 +124,12 @@ export function entitySystem(
       })),
       {
         name: 'cluster',
-        about: 'The default storms, all on the cluster.',
+        ...PLACES.cluster,
         storm: (seed) => entityStorm(shape, seed),
       },
       {
         name: 'no-cluster',
-        about: 'Only the handlers, with many messages, long pauses and the faults of effects.',
+        ...PLACES['no-cluster'],
         storm: (seed) => stormWithoutCluster(shape, seed),
       },
     ],
