@@ -145,6 +145,14 @@ groups:
         annotations:
           summary: 'A process that runs the effects of {{ $labels.instance }} has crashed.'
 
+      - alert: WavetankMessagesStuck
+        # With the sum, the ten minutes go on when another node takes over the partition.
+        expr: sum by (job) (wavetank_entity_stuck_messages) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} messages of entities keep failing.'
+
       - alert: WavetankBackupMissing
         expr: time() - max by (job) (wavetank_backup_last_success_timestamp_seconds) > 26 * 3600
         for: 2h
