@@ -21,7 +21,7 @@ export { createMachineClient } from './client/machine-client.js';
 export { startEmbedded } from './store/embedded/embedded.js';
 export { defineSystem, entitySystem } from './store/systems.js';
 export { storm } from '../sim/store/arbitraries.js';
-export type { EntitySystem } from '../sim/store/entities/system.js';
+export type { EntitySystem, EntitySystemOptions } from '../sim/store/entities/system.js';
 export { linearizable } from '../sim/system/linearizable.js';
 export { replicatedLog } from '../sim/system/replicated-log.js';
 export { runSystem } from '../sim/system/run.js';

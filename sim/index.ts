@@ -30,6 +30,7 @@ export { replicatedLog, type ReplicatedLog } from './system/replicated-log.js';
 export { runSystem, type Report, type RunOptions } from './system/run.js';
 export type { AnySystem, Profile, RunContext, RunHooks, System, Variant } from './system/system.js';
 export { workloads } from './workload/ready/index.js';
+export type { LogOperation } from './workload/ready/log.js';
 export type { ClientContext, Workload } from './workload/workload.js';
 export { drawBelow, drawBetween, drawChance, drawOne, type Stream } from './world/chance.js';
 export { PropertyBroken } from './world/world.js';

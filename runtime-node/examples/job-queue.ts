@@ -1,6 +1,6 @@
 /** A job queue. A worker takes a job, and has 30 seconds to finish it; then another one may take it. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineEntity } from 'wavetank/client';
 
 /** The bug: a job's id comes from the length of the queue, so it is used again after another job is done. */

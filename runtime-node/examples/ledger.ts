@@ -1,6 +1,6 @@
 /** A ledger with two-step payments. A hold reserves money, and expires unless it is captured in time. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineEntity } from 'wavetank/client';
 
 /** The bug: the timer refunds a hold that was captured meanwhile. */

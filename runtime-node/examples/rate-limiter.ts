@@ -1,6 +1,6 @@
 /** A rate limiter: at most five permits in any minute. Use one id for each user. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineEntity } from 'wavetank/client';
 
 /** The bug: it counts by calendar minute, so twice the limit passes when a minute ends. */

@@ -13,19 +13,19 @@ import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { launch } from './driving.js';
 
 const MAIN = resolve('dist/runtime-node/cli/main.js');
-const PAGE = '/runtime-node/examples/applications/chat.html';
+const PAGE = '/chat.html';
+const CLIENT = 'dist/runtime-node/browser/index.js';
 const PATIENT = { timeout: 60_000 };
-const CHAT = readFileSync('runtime-node/examples/applications/chat.ts', 'utf8').replace(
-  /export const system[^]*/,
-  '',
-);
+const CHAT = readFileSync('runtime-node/examples/applications/chat.ts', 'utf8');
 const SENDER = `export const sender = defineEntity({ name: 'sender', initial: {},
   receive: (_state, _message, { send }) => send(room.of('x'), null) });`;
 
+/** As from a project that has a copy of the page. */
 async function serveFiles(): Promise<string> {
   const server = createServer(({ url = '' }, response) => {
     const isPage = url.startsWith(PAGE);
-    const file = isPage ? `.${PAGE}` : url === '/dist/runtime-node/browser/index.js' ? `.${url}` : undefined;
+    const client = url === `/node_modules/wavetank/${CLIENT}` ? CLIENT : undefined;
+    const file = isPage ? `runtime-node/examples/applications${PAGE}` : client;
     response.writeHead(file ? 200 : 404, { 'content-type': isPage ? 'text/html' : 'text/javascript' });
     response.end(file && readFileSync(file));
   }).listen(0, '127.0.0.1');

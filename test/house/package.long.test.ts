@@ -2,10 +2,12 @@
 
 import { execSync, spawnSync } from 'node:child_process';
 import {
+  cpSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -56,6 +58,27 @@ it('a new project passes its own tests', () => {
     status: 0,
     output: expect.stringContaining('1 passed'),
   });
+});
+
+it.for([
+  ['only `strict` and `declaration`', {}],
+  ['the settings of `tsc --init`', { extends: './initial.json' }],
+] as const)('copies of all shipped examples compile with %s', ([, base], { onTestFinished }) => {
+  const place = mkdtempSync(join(project, 'copies-'));
+  onTestFinished(() => rmSync(place, { recursive: true }));
+  const tsc = join(ROOT, 'node_modules/@typescript/native/bin/tsc');
+  node(place, tsc, '--init');
+  renameSync(join(place, 'tsconfig.json'), join(place, 'initial.json'));
+  const filter = (path: string): boolean => !/(\.test\.ts|tsconfig\.json)$/.test(path);
+  for (const from of ['runtime-node/examples', 'test/machines'])
+    cpSync(join(installed, from), join(place, from), { recursive: true, filter });
+  mkdirSync(join(place, 'node_modules/@types'), { recursive: true });
+  for (const name of ['zod', 'kysely', 'pg', '@types/pg'])
+    symlinkSync(join(ROOT, 'node_modules', name), join(place, 'node_modules', name));
+  const compilerOptions = { module: 'nodenext', types: ['node'], strict: true, declaration: true };
+  writeFileSync(join(place, 'tsconfig.json'), JSON.stringify({ ...base, compilerOptions }));
+
+  expect(node(place, tsc, '--skipLibCheck')).toEqual({ status: 0, output: '' });
 });
 
 it('the installed command runs an example inside the package', () => {

@@ -46,6 +46,7 @@ for (const example of [...Object.keys(EXAMPLES), PROGRAMS_EXAMPLE] as Example[])
         name.endsWith('.ts'),
       );
       const module = example === PROGRAMS_EXAMPLE ? 'system' : 'service';
+      const system = APPLICATIONS.includes(example) ? 'system' : module;
       const [option, flag] = SHRUNK.includes(example)
         ? ['', '']
         : ['shrinkSeconds: 0,', '--shrink-seconds 0'];
@@ -57,7 +58,7 @@ for (const example of [...Object.keys(EXAMPLES), PROGRAMS_EXAMPLE] as Example[])
         `wavetank sim --scenario ${/^look +npx wavetank view (.*)$/m.exec(test.output)?.[1]}`,
       );
       for (const [name, text] of sources) save(name, planted(text));
-      const sim = await run(`wavetank sim --system ${module}.ts --seeds 100 --jobs 1 ${flag}`);
+      const sim = await run(`wavetank sim --system ${system}.ts --seeds 100 --jobs 1 ${flag}`);
 
       expect([test.code, sim.code, fixed.code], test.output + fixed.output).toEqual([1, 1, 0]);
       expect(storyIn(sim.output)).toBeDefined();

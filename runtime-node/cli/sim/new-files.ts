@@ -52,8 +52,11 @@ export function projectFiles(
   const own = isService
     ? {
         'service.ts': source(`${isApplication ? 'applications/' : ''}${example}.ts`),
-        'service.test.ts': testOf(EXAMPLES[example], 'service', 100),
-        'README.md': `# ${name}\n${README}${example === 'orders' ? PAYMENTS : isApplication ? '' : PLANT}${GUIDE}`,
+        ...(isApplication && {
+          'system.ts': source(`applications/${example}.system.ts`).replace(`./${example}.js`, './service.js'),
+        }),
+        'service.test.ts': testOf(EXAMPLES[example], isApplication ? 'system' : 'service', 100),
+        'README.md': `# ${name}\n${README}${example === 'orders' ? PAYMENTS : isApplication ? '' : PLANT}${isApplication ? SYSTEM : ''}${GUIDE}`,
       }
     : {
         ...Object.fromEntries(
@@ -76,10 +79,10 @@ export function projectFiles(
         start: isService
           ? 'wavetank up --system service.ts'
           : hasPostgres
-            ? 'node migrate.ts && node server.ts'
+            ? 'tsc --noEmit false --outDir dist && node dist/migrate.js && node dist/server.js'
             : 'wavetank up',
         test: 'tsc && vitest run .test.ts',
-        sim: `wavetank sim --system ${isService ? 'service.ts --seeds 1000' : 'system.ts --seeds 100'}`,
+        sim: `wavetank sim --system ${isService && !isApplication ? 'service' : 'system'}.ts --seeds ${isService ? 1000 : 100}`,
       },
       dependencies: {
         ...(isService && versionsOf('fast-check')),
@@ -91,9 +94,7 @@ export function projectFiles(
         ...(hasPostgres && { ...versionsOf('@types/pg', 'fast-check'), wavetank }),
       },
     }),
-    'tsconfig.json': json({
-      compilerOptions: { ...COMPILER_OPTIONS, ...(hasPostgres && { allowImportingTsExtensions: true }) },
-    }),
+    'tsconfig.json': json({ compilerOptions: COMPILER_OPTIONS }),
     '.github/workflows/ci.yml': WORKFLOW,
     '.gitignore': 'node_modules/\ndist/\n.wavetank/\nwavetank-failure-*\n',
   };
@@ -157,6 +158,7 @@ The simulator uses the fake of the payment service. \`npm start\` needs a real o
 It gets \`POST /charge\` and \`POST /void\`.
 `;
 
+const SYSTEM = '`system.ts` gives the service and its properties to the simulator.\n';
 const PLANT = 'Set `PLANTED_BUG` in `service.ts` to `true` to see the simulator find a bug.\n';
 const GUIDE =
   '[Getting started](node_modules/wavetank/runtime-node/docs/getting-started.md) has the next steps.\n';
@@ -185,7 +187,7 @@ simulator, and checks that no update is lost. That needs Linux, Postgres 15 or l
 npm install
 npm test      # types, and 10 simulated runs; a failure is shrunk and explained
 npm run sim   # 100 runs, on all cores
-npm start     # with Node 24: the service itself, on the database of DATABASE_URL
+npm start     # the service itself, on the database of DATABASE_URL
 \`\`\`
 
 Set \`PLANTED_BUG\` in \`server.ts\` to \`true\` to read without a lock, and see the simulator lose an update.

@@ -1,7 +1,8 @@
 /** A bank: money moves between accounts, and none is lost. */
 
-import fc from 'fast-check';
-import { defineEntity, entitySystem, type Result } from 'wavetank';
+import * as fc from 'fast-check';
+import type { EntitySystemOptions } from 'wavetank';
+import { defineEntity, type Result } from 'wavetank/client';
 import { z } from 'zod';
 
 const cents = z.number().int().positive();
@@ -62,11 +63,13 @@ export const account = defineEntity<Account, Message, boolean>({
   invariants: { 'no account is overdrawn': ({ balance }) => balance >= 0 },
 });
 
-export const system = entitySystem([account], {
+// For the simulator, which only the file of the system loads.
+export const parts = [account];
+export const properties: EntitySystemOptions = {
   always: {
     'money is conserved': ({ states, isQuiet }) => {
       const gain = [...states(account).values()].reduce((sum, a) => sum + a.balance - a.deposited, 0);
       return !isQuiet || gain === 0 || `the balances differ from the deposits by ${gain} cents`;
     },
   },
-});
+};

@@ -1,7 +1,8 @@
 /** A chat: a room keeps its last 200 lines, pushes new ones to its subscribers, and is destroyed after 30 days of silence. */
 
-import fc from 'fast-check';
-import { defineEntity, entitySystem } from 'wavetank';
+import * as fc from 'fast-check';
+import type { EntitySystemOptions } from 'wavetank';
+import { defineEntity } from 'wavetank/client';
 import { z } from 'zod';
 
 const Post = z.object({ user: z.string().min(1).max(40), text: z.string().min(1).max(500) });
@@ -40,8 +41,10 @@ export const room = defineEntity<{ lines: Line[] }, Line | 'expire', undefined, 
   },
 });
 
-export const system = entitySystem([room], {
+// For the simulator, which only the file of the system loads.
+export const parts = [room];
+export const properties: EntitySystemOptions = {
   eventually: {
     'silent rooms are destroyed': ({ states, hasTimers }) => hasTimers || states(room).size === 0,
   },
-});
+};

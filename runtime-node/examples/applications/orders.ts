@@ -1,7 +1,8 @@
 /** Orders: reserve the goods, charge the customer at a payment service, and undo both if that fails. */
 
-import fc from 'fast-check';
-import { defineEffect, defineEntity, defineWorkflow, entitySystem } from 'wavetank';
+import * as fc from 'fast-check';
+import type { EntitySystemOptions } from 'wavetank';
+import { defineEffect, defineEntity, defineWorkflow } from 'wavetank/client';
 import { z } from 'zod';
 
 interface Payment {
@@ -74,7 +75,9 @@ export const order = defineWorkflow({
   }),
 });
 
-export const system = entitySystem([order, stock, payments], {
+// For the simulator, which only the file of the system loads.
+export const parts = [order, stock, payments];
+export const properties: EntitySystemOptions = {
   eventually: {
     'charged once if paid, else never': ({ states, fake }) => {
       const { charges, voided } = fake(payments);
@@ -86,4 +89,4 @@ export const system = entitySystem([order, stock, payments], {
       return true;
     },
   },
-});
+};

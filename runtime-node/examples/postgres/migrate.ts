@@ -1,7 +1,7 @@
 /** Brings the database to the newest schema. */
 
 import { Migrator, type Migration } from 'kysely';
-import { db } from './database.ts';
+import { db } from './database.js';
 
 const migrations: Record<string, Migration> = {
   '1-accounts': {

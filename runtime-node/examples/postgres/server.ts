@@ -1,7 +1,7 @@
 /** An ordinary HTTP service. It knows nothing of Wavetank. */
 
 import Fastify from 'fastify';
-import { db } from './database.ts';
+import { db } from './database.js';
 
 /** Reads the balance without a lock. */
 const PLANTED_BUG: boolean = true;

@@ -1,6 +1,6 @@
 /** The service, its clients and a real Postgres on simulated hosts, and what must hold of the data. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineProcesses, httpClients, postgres, program } from 'wavetank/processes';
 
 const env = { DATABASE_URL: 'postgres://postgres@db/postgres', HOST: '0.0.0.0' };

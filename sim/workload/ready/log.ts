@@ -28,6 +28,7 @@ interface Append extends Update {
   readonly type: 'append';
   readonly value: number;
 }
+/** What a client of `workloads.log` does. */
 export type LogOperation = Read | Append;
 
 export interface LogOptions<Request, Answer> extends Mapping<Request, Answer> {

@@ -21,6 +21,8 @@ async function sweep(application: string, edits: readonly (readonly [string, str
     symlinkSync(resolve('node_modules', name), join(cwd, 'node_modules', name));
   writeFileSync(join(cwd, 'package.json'), '{"type":"module"}');
   writeFileSync(join(cwd, 'service.ts'), source);
+  const system = readFileSync(`runtime-node/examples/applications/${application}.system.ts`, 'utf8');
+  writeFileSync(join(cwd, 'system.ts'), system.replace(`./${application}.js`, './service.js'));
   const run = (...words: string[]) =>
     spawnSync(process.execPath, [resolve('dist/runtime-node/cli/main.js'), ...words], {
       cwd,
@@ -29,7 +31,7 @@ async function sweep(application: string, edits: readonly (readonly [string, str
   const shrink = flags.includes('--shrink-seconds') ? [] : ['--shrink-seconds', '0'];
   return {
     run,
-    ...run('sim', '--system', 'service.ts', '--seeds', `${SEEDS}`, '--jobs', '1', ...shrink, ...flags),
+    ...run('sim', '--system', 'system.ts', '--seeds', `${SEEDS}`, '--jobs', '1', ...shrink, ...flags),
   };
 }
 
@@ -68,9 +70,10 @@ it('finds a change that breaks running workflows, unless the old code is kept', 
     [
       ['export const order = defineWorkflow({', `const older = defineWorkflow({`],
       [
-        'export const system = entitySystem([order, stock, payments], {',
+        'export const parts = [order, stock, payments];\nexport const properties: EntitySystemOptions = {',
         `const order = defineWorkflow({ name: 'order', messages: older.messages, ${fields} *run({ sleep }) { yield* sleep(1); return 'sold out'; } });
-         export const system = entitySystem([order, stock, payments], { previous: [older],`,
+         export const parts = [order, stock, payments];
+         export const properties = { previous: [older],`,
       ],
       ['  *run({ id, call', '  run: first = function* ({ id, call'],
       ['const amount =', 'let first; const amount ='],

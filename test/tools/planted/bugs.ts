@@ -136,7 +136,9 @@ function application(name: string, breaks: RegExp, sound: string, planted: strin
       symlinkSync(join(packageFolder(), 'node_modules', library), join(folder, 'node_modules', library));
     writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
     writeFileSync(join(folder, 'service.ts'), parts.join(planted));
-    return loadSystem(join(folder, 'service.ts'));
+    const system = readFileSync(file.replace(/ts$/, 'system.ts'), 'utf8');
+    writeFileSync(join(folder, 'system.ts'), system.replace(/\.\/\w+\.js/, './service.js'));
+    return loadSystem(join(folder, 'system.ts'));
   };
   return { name, seeds, breaks, load };
 }

@@ -72,7 +72,7 @@ function installCommands(missing: readonly string[]): readonly string[] {
   if (missing.length === 0) return [];
   const specs: Readonly<Record<string, string>> = {
     wavetank: `./wavetank-${packageVersion()}.tgz`,
-    // Version 5 has no default export, which our examples import.
+    // As Wavetank has, so that the project gets only one copy.
     'fast-check': 'fast-check@4',
   };
   return [

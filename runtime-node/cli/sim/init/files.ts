@@ -47,7 +47,7 @@ export function systemText(guess: Guess): string {
   return [
     '// The service and its clients in the simulator. See node_modules/wavetank/sim/docs/http-service.md.',
     ...(isCommonJs ? [importOf(guess, '{ join }', 'node:path')] : []),
-    `// ${importOf(guess, 'fc', 'fast-check')}`,
+    `// ${importOf(guess, isCommonJs ? 'fc' : '* as fc', 'fast-check')}`,
     importOf(
       guess,
       `{ defineProcesses, httpClients, ${postgres ? 'postgres, ' : ''}program${redis ? `, ${redis}` : ''} }`,

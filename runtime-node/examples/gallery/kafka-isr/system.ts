@@ -66,10 +66,11 @@ export const system = defineSystem({
         : `${node.role} in epoch ${node.metadata.epoch}, log with epochs ${epochsOf(node.log)}, high watermark ${node.highWatermark}`,
     draw({ actors: { controller: boss, broker: node } }) {
       const { epoch = 0, isr = [] } = (node ?? boss)?.metadata ?? {};
-      if (node === undefined) return { role: 'controller', facts: { epoch, ISR: isr.join(' ') } };
+      const facts: Record<string, string | number> = { epoch, ISR: isr.join(' ') };
+      if (node === undefined) return { role: 'controller', facts };
       return {
         role: node.role,
-        facts: { epoch, ISR: isr.join(' '), 'high watermark': node.highWatermark },
+        facts: { ...facts, 'high watermark': node.highWatermark },
         log: node.log.map((entry, i) => ({
           index: i + 1,
           term: entry.epoch,
