@@ -58,7 +58,8 @@ export interface BrowserClient extends Added<{
 }
 
 /**
- * Creates a client of entities for a browser. It repeats a call at the next node until one answers, and a message takes effect once.
+ * Creates a client of entities for a browser. It repeats a call at the next node until one answers, and a message takes effect once,
+ * within the limits in `runtime-node/docs/retries.md`.
  *
  * @throws TypeError without an endpoint.
  */

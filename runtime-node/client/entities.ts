@@ -43,7 +43,8 @@ export interface ApplicationEntities
 /** Sends messages to one entity, and reads its state. It gains no members, so a test can write one by hand. */
 export interface EntityClient<State, Message, Reply> {
   /**
-   * Sends a message, and repeats it until it is answered. It takes effect once.
+   * Sends a message, and repeats it until it is answered. It takes effect once, within the nodes' `retryWindow`,
+   * or with an `idempotencyKey` within the type's `idempotencyKeyMs`.
    *
    * @throws WavetankError; with the code `handlerFailed` the state has not changed.
    */

@@ -53,7 +53,7 @@ export interface KeyValue extends KeyInfo {
 }
 
 /**
- * The client's methods for keys. Each write carries an operation id, so it takes effect once, however often it is sent.
+ * The client's methods for keys. Each write carries an operation id, so its retries take effect once, within the nodes' `retryWindow`.
  *
  * @example
  * ```ts

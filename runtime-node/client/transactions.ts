@@ -69,8 +69,8 @@ export interface Transactions {
   /** Begins a session, which is rolled back when it is disposed of without a commit. @throws WavetankError */
   begin(options?: BeginOptions): Promise<Session>;
   /**
-   * Does the work in a session and commits it, unless the work did so itself or rolled it back. Where it is aborted, or somebody else's
-   * lock is in its way, all of it is done again in a new session, after a pause; so the work should do nothing else that counts.
+   * Runs the callback in a session and commits it, unless the callback has committed or rolled back. After a conflict the callback runs
+   * again in a new session, so it must have no other side effects.
    *
    * @returns the result of the attempt that committed.
    * @throws WavetankError with `aborted` when no attempt committed; and whatever else the work throws.

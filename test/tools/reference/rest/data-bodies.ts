@@ -32,7 +32,7 @@ interface Stored {
 }
 
 interface Identified {
-  /** The upper 64 bits of an operation id. A write that is repeated with the same id takes effect once. @default 0 */
+  /** The upper 64 bits of an operation id. A write that is repeated with the same id within `retryWindow` writes of its partition takes effect once. @default 0 */
   operationIdHigh?: number | string;
   /** The lower 64 bits of the operation id. In a transaction the id must not be 0. @default 0 */
   operationIdLow?: number | string;
