@@ -26,6 +26,8 @@ export interface ProcessesDefinition<
   readonly processes: Readonly<Record<string, Program>>;
   /** The longest lease or timeout of the programs, in milliseconds. Faults last about so long. Default 1,000. */
   readonly paceMs?: number;
+  /** How long the programs have to finish after the faults, at least 4 times `paceMs`. Default six minutes, or 120 times `paceMs` if that is longer. */
+  readonly finishWithinMs?: number;
   /** Makes the checker of the facts, once for each run. It gets the variables of `env`. */
   readonly watch?: (env: Environment) => Watcher<Noted>;
   /** Judges the calls that the programs made through `record`, and the requests of `httpClients`, for instance with `linearizable`. Times are virtual microseconds. */
@@ -40,6 +42,8 @@ export interface ProcessesDefinition<
 
 const HOST_NAME = /^[a-z][a-z\d.-]*$/;
 const MAX_HOSTS = 64;
+/** Every run goes on for three paces after its faults. */
+const MIN_FINISH_PACES = 4;
 const MAX_STEPS = 10_000_000;
 
 /**
@@ -51,8 +55,8 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
   definition: ProcessesDefinition<Noted, Input, Output>,
 ): ProcessSystem {
   const { name, processes, paceMs = 1_000, sometimes = [], env = () => ({}), variants } = definition;
-  const { watch, judge } = definition as ProcessesDefinition;
-  const problem = problemWith(processes, paceMs);
+  const { watch, judge, finishWithinMs } = definition as ProcessesDefinition;
+  const problem = problemWith(processes, paceMs, finishWithinMs);
   if (problem !== undefined) throw new TypeError(`defineProcesses of "${name}": ${problem}`);
   const names = Object.keys(processes);
   const programs = Object.values(processes);
@@ -74,6 +78,7 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
     name,
     names,
     paceMs: Math.ceil(paceMs),
+    finishWithinMs,
     faults: programs.map(({ options }) => options.faults ?? HOST_FAULTS),
     monitors: programs.map(({ service }) => service?.monitor),
     background: programs.flatMap(({ service }, place) =>
@@ -123,12 +128,18 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
 function problemWith(
   processes: Readonly<Record<string, Program>> | undefined,
   paceMs: number,
+  finishWithinMs: number | undefined,
 ): string | undefined {
   const hosts = Object.entries(processes ?? {});
   if (hosts.length === 0 || hosts.length > MAX_HOSTS)
     return `\`processes\` has ${hosts.length} hosts, but must have 1 to ${MAX_HOSTS}.`;
   if (!(paceMs >= 1 && paceMs < Infinity))
     return `paceMs is ${paceMs}, but must be the longest timeout in milliseconds, at least 1.`;
+  if (
+    finishWithinMs !== undefined &&
+    !(Number.isSafeInteger(finishWithinMs) && finishWithinMs >= MIN_FINISH_PACES * paceMs)
+  )
+    return `finishWithinMs is ${finishWithinMs}, but must be a whole number of at least ${MIN_FINISH_PACES} times paceMs.`;
   for (const [host, program] of hosts) {
     if (!HOST_NAME.test(host) || host === 'localhost')
       return `"${host}" cannot name a host. Begin with a small letter, use small letters, digits, "-" and ".", and avoid "localhost".`;

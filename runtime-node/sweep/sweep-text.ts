@@ -1,5 +1,6 @@
 /** A sweep's report for people and for programs. */
 
+import { many } from '../../sim/story/rows.js';
 import { PURITY_SAMPLE } from '../../sim/sweep/purity-sample.js';
 import { IMPURE } from '../../sim/system/guard.js';
 import { outcomeLines, warningLines, warningsOf } from '../../sim/system/outcome.js';
@@ -41,12 +42,14 @@ export function describeSweep(report: SweepReport, again: Again, told?: SweepFai
     `${events} events and ${operations} operations in ${Math.round(virtualMs / 1_000)} virtual seconds`,
     `${(realMs / 1_000).toFixed(1)} s of real time, ${perSecond} events a second`,
     ...checksOf(report),
-    ...(rechecked === 0 ? [] : [`${rechecked} seeds run twice, bit for bit the same`]),
+    ...(rechecked === 0 ? [] : [`${many(rechecked, 'seed')} run twice, bit for bit the same`]),
     // Fewer seeds would give a share of 100 %.
     ...(verdict === 'valid' && seeds > 3
       ? [`a failure in more than ${rateOf(seeds)} of runs would have shown itself (95 %)`]
       : []),
-    ...(vacuous === 0 ? [] : [`vacuous: in ${vacuous} valid seeds the faults left no client an answer`]),
+    ...(vacuous === 0
+      ? []
+      : [`vacuous: in ${many(vacuous, 'valid seed')} the faults left no client an answer`]),
     ...(missed.length === 0 ? [] : [`never reached: ${missed.join('; ')}`]),
     ...outcomeLines(report),
     ...failuresOf(report, again, told),
@@ -63,7 +66,7 @@ export function describeVerdict(report: SweepReport, again: Again, told?: SweepF
 function verdictLine(report: SweepReport): string {
   const { valid, invalid, unknown } = report.verdicts;
   const calm = report.failures.some(isOfCalmRun) ? '; the first run, without faults, failed' : '';
-  return `${verdictOf(report)}: ${valid + invalid + unknown} seeds, ${invalid} failed, ${unknown} unknown${calm}`;
+  return `${verdictOf(report)}: ${many(valid + invalid + unknown, 'seed')}, ${invalid} failed, ${unknown} unknown${calm}`;
 }
 
 function checksOf({ checked = {} }: SweepReport): readonly string[] {
@@ -72,7 +75,7 @@ function checksOf({ checked = {} }: SweepReport): readonly string[] {
   return [
     ...(done.length === 0
       ? []
-      : [`checked: ${done.map(([name, seeds]) => `${name} (${seeds} seeds)`).join('; ')}`]),
+      : [`checked: ${done.map(([name, seeds]) => `${name} (${many(seeds, 'seed')})`).join('; ')}`]),
     ...(checked[IMPURE] === undefined
       ? []
       : [

@@ -6,6 +6,7 @@
  */
 
 import { many, oneLine } from '../story/rows.js';
+import { readableLog } from './log-line.js';
 import type { HostStep } from './protocol.js';
 
 export const KEEPS_RUNNING = 'no program keeps exiting';
@@ -92,7 +93,7 @@ export class Lives {
     const lines = (this.isRunning && (isLooping || this.#log.length === 0) ? this.#logBefore : this.#log)
       .flatMap((text) => text.split('\n', LOG_LINES / 2))
       .slice(-LOG_LINES)
-      .map((line) => `\n  ${oneLine(line)}`);
+      .map((line) => `\n  ${oneLine(readableLog(line))}`);
     return `${this.name} ${state}. ${lines.length === 0 ? 'It has logged nothing.' : `Its last log lines:${lines.join('')}`}`;
   }
 

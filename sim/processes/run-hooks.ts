@@ -35,6 +35,8 @@ export interface Watcher<Noted = Readonly<Record<string, unknown>>> {
   logLine?(line: Fact<{ readonly text: string }>): string | undefined | void;
   /** A process has ended: by itself, by a signal or by a power cut. */
   ended?(process: string): string | undefined | void;
+  /** The faults have ended. It is called once, before the first step after that. Processes may still be restarting. */
+  faultsEnded?(): string | undefined | void;
   /** Says what is still to be done, or nothing. The run fails if that lasts for long after the faults. */
   unfinished?(): string | undefined | void;
   atEnd?(): string | undefined | void;
@@ -78,6 +80,7 @@ export function createProcessHooks(
   const isCalm = scenario.faults.length === 0 && scenario.disk.failChance === 0;
   let clients: RunningClients | undefined;
   let hasExchanges = false;
+  let haveFaultsEnded = false;
   let hash = 0;
   let facts = 0;
 
@@ -137,8 +140,15 @@ export function createProcessHooks(
     }
   }
 
+  function noticeEndOfFaults(): void {
+    if (haveFaultsEnded || context.nowUs() < scenario.calm.atMs * 1_000) return;
+    haveFaultsEnded = true;
+    ask('faultsEnded', () => watcher.faultsEnded?.());
+  }
+
   function look(node: number, step: HostStep): void {
     const { state, effects, probes } = step;
+    noticeEndOfFaults();
     if (probes !== undefined)
       for (const probe of probes) {
         if (node === plan?.node) clients?.hear(probe);
@@ -245,6 +255,7 @@ export function createProcessHooks(
       const failure =
         failureToStart() ??
         failureBy(() => {
+          noticeEndOfFaults();
           ask('atEnd', () => watcher.atEnd?.());
           judgement = callAuthored('judge', () => judge?.(wholeHistory())) ?? VALID;
         }, context.nowUs());

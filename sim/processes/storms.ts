@@ -29,6 +29,7 @@ export interface ProcessStormPlan {
   /** For each host; set for real databases. */
   readonly databases: readonly (DatabaseFaults | undefined)[];
   readonly paceMs: number;
+  readonly finishWithinMs?: number | undefined;
   readonly clients?: ClientsPlan | undefined;
   readonly env: (below: (name: string, n: number) => number) => Environment;
 }
@@ -301,7 +302,7 @@ function stormOf(plan: ProcessStormPlan, profile: ProfileName, seed: number): Sc
       }),
       ...(TIMED.includes(profile) ? drawTimedFaults(plan, kinds, seed, atMs) : []),
     ].sort((a, b) => a.atMs - b.atMs),
-    calm: { atMs, heal: 'all', limitMs: Math.max(MIN_CALM_MS, 120 * paceMs) },
+    calm: { atMs, heal: 'all', limitMs: plan.finishWithinMs ?? Math.max(MIN_CALM_MS, 120 * paceMs) },
     minimumMs: atMs,
     expect: 'service',
     budgets: { maxEvents: 2_000_000, maxCheckSteps: 4_000_000 },

@@ -2,6 +2,7 @@
 
 import { tellSocketFault } from '../story/fault-words.js';
 import { showData } from '../system/plain-subject.js';
+import { readableLog } from './log-line.js';
 import { postgresWords } from './postgres-words.js';
 import {
   BROKEN,
@@ -16,7 +17,6 @@ import {
 const REQUEST = /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) (\S+) HTTP\/1\.[01]\r\n/;
 const RESPONSE = /^HTTP\/1\.[01] (\d{3}[^\r]*)\r\n/;
 const REDIS_COMMANDS = /^\*\d+\r\n\$\d+\r\n/;
-const COLOURS = /\x1b\[[\d;]*m/g;
 const POSTGRES_PORT = 5432;
 const DATA_ROOM = 100;
 const PAGE_ROOM = 4_000;
@@ -145,7 +145,7 @@ export function describeNotice(notice: Notice): string {
     case 'Ended':
       return `the process ends: ${notice.how}`;
     case 'Log':
-      return `logs: ${notice.text.replaceAll(COLOURS, '')}`;
+      return `logs: ${readableLog(notice.text)}`;
     case 'File':
       return notice.text;
     case 'Warning':

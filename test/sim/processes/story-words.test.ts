@@ -123,3 +123,12 @@ describe('heartbeats', () => {
 it('a log line is told without its colours', () => {
   expect(describeNotice({ type: 'Log', text: '\x1b[0mPOST \x1b[1;32m201\x1b[0m' })).toBe('logs: POST 201');
 });
+
+it.each([
+  ['{"level":50,"pid":7,"msg":"no database"}', 'no database {"level":50,"pid":7}'],
+  ['{"message":"ready"}', 'ready'],
+  ['{"msg":7}', '{"msg":7}'],
+  ['{"msg":"cut', '{"msg":"cut'],
+])('the log line %s is told as %s', (text, told) => {
+  expect(describeNotice({ type: 'Log', text })).toBe(`logs: ${told}`);
+});
