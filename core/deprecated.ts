@@ -48,10 +48,7 @@ export {
   /** @deprecated */ type withProgress,
   /** @deprecated */ type isFounder,
 } from './actors/identity/state.js';
-export {
-  /** @deprecated */ describeIdentity,
-  /** @deprecated */ type IdentityStatus,
-} from './actors/identity/status.js';
+export { /** @deprecated */ describeIdentity } from './actors/identity/status.js';
 export { /** @deprecated */ linkAlarm } from './actors/links.js';
 export type {
   /** @deprecated */ MembershipActor,
@@ -70,7 +67,6 @@ export { /** @deprecated */ whyNotServing } from './actors/reach.js';
 export type { /** @deprecated */ Link } from './actors/turn.js';
 export {
   /** @deprecated */ clockStatusOf,
-  /** @deprecated */ type ClockStatus,
   /** @deprecated */ type ClusterTime,
 } from './clock/cluster-time.js';
 export {
@@ -127,7 +123,6 @@ export {
 } from './collections/tree-node.js';
 export { /** @deprecated */ toBase64, /** @deprecated */ fromBase64 } from './data/base64.js';
 export { /** @deprecated */ decodeOrThrow } from './data/codec.js';
-export type { /** @deprecated */ Decoded } from './data/decoded.js';
 export {
   /** @deprecated */ mixWord,
   /** @deprecated */ mixNumber,
@@ -149,7 +144,6 @@ export {
   /** @deprecated */ NO_ENTITY_RECORD,
 } from './entities/record.js';
 export {
-  /** @deprecated */ type KeyBound,
   /** @deprecated */ type KeySpan,
   /** @deprecated */ type Bounded,
   /** @deprecated */ isBetween,
@@ -169,8 +163,6 @@ export {
   /** @deprecated */ jumpHash,
 } from './keys/partition-of-key.js';
 export { /** @deprecated */ xxHash32 } from './keys/xxhash32.js';
-export type { /** @deprecated */ ActorMachine } from './machine/actor-machine.js';
-export type { /** @deprecated */ Addressable, /** @deprecated */ SendTime } from './machine/actor.js';
 export {
   /** @deprecated */ ImpossibleState,
   /** @deprecated */ present,
@@ -181,49 +173,21 @@ export {
   /** @deprecated Use `buggify`. */ buggify as isBent,
 } from './machine/bend.js';
 export {
-  /** @deprecated */ type EntityStep,
-  /** @deprecated */ type AnyEntity,
-  /** @deprecated */ type TimeLimit,
   /** @deprecated */ type HandlerBatch,
-  /** @deprecated */ type HostedEntities,
   /** @deprecated */ isEntity,
   /** @deprecated */ entityNamed,
   /** @deprecated */ problemWithEntities,
   /** @deprecated */ MAX_ENTITY_BYTES,
 } from './machine/entity.js';
-export {
-  /** @deprecated */ type InternalMessage,
-  /** @deprecated */ type MessageReceived,
-  /** @deprecated */ type RequestReceived,
-  /** @deprecated */ type TimerFired,
-  /** @deprecated */ type WriteCompleted,
-  /** @deprecated */ type WriteFailed,
-  /** @deprecated */ type ReadCompleted,
-  /** @deprecated */ type ReadFailed,
-  /** @deprecated */ type Send,
-  /** @deprecated */ type Persist,
-  /** @deprecated */ type Read,
-  /** @deprecated */ type SetTimer,
-  /** @deprecated */ type Reply,
-  /** @deprecated */ type Halt,
-  /** @deprecated */ COLD_PREFIX,
-} from './machine/machine.js';
+export { /** @deprecated */ COLD_PREFIX } from './machine/machine.js';
 export type { /** @deprecated */ Tunable } from './machine/tunable.js';
 export {
-  /** @deprecated */ type GroupId,
-  /** @deprecated */ type Term,
-  /** @deprecated */ type LogIndex,
-  /** @deprecated */ type WriteNumber,
-  /** @deprecated */ type Revision,
-  /** @deprecated */ type MonotonicMs,
-  /** @deprecated */ type WallMs,
   /** @deprecated */ groupId,
   /** @deprecated */ term,
   /** @deprecated */ logIndex,
   /** @deprecated */ NO_NODE,
 } from './machine/units.js';
 export {
-  /** @deprecated */ type NodeRequest,
   /** @deprecated */ type DirectCall,
   /** @deprecated */ isTransactionAnswer,
   /** @deprecated */ isClientAnswer,
@@ -326,7 +290,7 @@ export {
   /** @deprecated */ threadAddress,
   /** @deprecated */ threadOfAddress,
 } from './messages/thread-post.js';
-export type { /** @deprecated */ NodeEffect, /** @deprecated */ NodeMachine } from './node/host.js';
+export type { /** @deprecated */ NodeEffect } from './node/host.js';
 export { /** @deprecated */ delivered, /** @deprecated */ isIdentityMessage } from './node/member-mail.js';
 export type {
   /** @deprecated */ NodeState,
@@ -334,7 +298,6 @@ export type {
   /** @deprecated */ Held,
 } from './node/state.js';
 export {
-  /** @deprecated */ type GroupStatus,
   /** @deprecated */ type ValuesStatus,
   /** @deprecated */ type NodeStatus,
   /** @deprecated */ describeNode,
@@ -358,21 +321,12 @@ export type { /** @deprecated */ Threads, /** @deprecated */ Usage } from './nod
 export { /** @deprecated */ createWorkerThread } from './node/threads/worker-thread.js';
 export {
   /** @deprecated */ OWN_REQUEST_ID_PREFIX,
-  /** @deprecated */ type WriteOperation,
-  /** @deprecated */ type ReadOperation,
-  /** @deprecated */ type ClientCall,
-  /** @deprecated */ type Outcome,
-  /** @deprecated */ type ClientAnswer,
-  /** @deprecated */ type Told,
   /** @deprecated */ type Command,
   /** @deprecated */ type Trim,
   /** @deprecated */ type Expiry as Lapse,
   /** @deprecated */ type SequenceTake,
 } from './operations/command.js';
-export {
-  /** @deprecated */ COMMIT_REFUSALS,
-  /** @deprecated */ type CommitRefusal,
-} from './operations/commit-refusal.js';
+export { /** @deprecated */ COMMIT_REFUSALS } from './operations/commit-refusal.js';
 export {
   /** @deprecated */ type AskEntityOperation,
   /** @deprecated */ ENTITY_KEY_PREFIX,
@@ -400,37 +354,16 @@ export {
 } from './operations/hold-command.js';
 export {
   /** @deprecated */ ALL_SET_FLAGS,
-  /** @deprecated */ KeyValueCode,
   /** @deprecated */ RESERVED_KEY_PREFIX,
   /** @deprecated */ MAX_VALUE_BYTES,
   /** @deprecated */ MAX_EXPIRES_MS,
   /** @deprecated */ type Value,
   /** @deprecated */ type KeyValueOperation,
-  /** @deprecated */ type KeyValueWrite,
   /** @deprecated */ type KeyValueRead,
-  /** @deprecated */ type SetOperation,
-  /** @deprecated */ type DeleteOperation,
-  /** @deprecated */ type ExtendOperation,
-  /** @deprecated */ type GetOperation,
-  /** @deprecated */ type ExistsOperation,
-  /** @deprecated */ type ScanOperation,
   /** @deprecated */ type ReadMode,
-  /** @deprecated */ type SpecialReadMode,
   /** @deprecated */ READ_MODES,
-  /** @deprecated */ type KeyValueOutcome,
-  /** @deprecated */ type PageOutcome,
-  /** @deprecated */ type PageItem,
 } from './operations/key-value-command.js';
-export {
-  /** @deprecated */ LockCode,
-  /** @deprecated */ type LockWrite,
-  /** @deprecated */ type LockOperation,
-  /** @deprecated */ type AcquireLockOperation,
-  /** @deprecated */ type ExtendLockOperation,
-  /** @deprecated */ type ReleaseLockOperation,
-  /** @deprecated */ type GetLockOperation,
-  /** @deprecated */ type LockOutcome,
-} from './operations/lock-command.js';
+export { /** @deprecated */ type LockOperation } from './operations/lock-command.js';
 export {
   /** @deprecated */ isRead,
   /** @deprecated */ nameIn,
@@ -482,18 +415,10 @@ export {
   /** @deprecated */ type RangeLoad,
 } from './operations/range-command.js';
 export {
-  /** @deprecated */ SequenceCode,
   /** @deprecated */ SEQUENCE_KEY_PREFIX,
-  /** @deprecated */ type SequenceWrite,
   /** @deprecated */ type SequenceOperation,
-  /** @deprecated */ type CreateSequenceOperation,
-  /** @deprecated */ type UpdateSequenceOperation,
-  /** @deprecated */ type ReserveSequenceOperation,
-  /** @deprecated */ type DeleteSequenceOperation,
-  /** @deprecated */ type GetSequenceOperation,
   /** @deprecated */ type SequenceRecord,
   /** @deprecated */ type SequenceAllocation,
-  /** @deprecated */ type SequenceOutcome,
 } from './operations/sequence-command.js';
 export {
   /** @deprecated */ type TransactionId,
@@ -849,27 +774,7 @@ export {
   /** @deprecated */ type Candidate as ScriptCandidate,
   /** @deprecated */ type Completions as ScriptCompletions,
 } from './script/complete.js';
-export {
-  /** @deprecated */ ScriptCode,
-  /** @deprecated */ type Answer as ScriptAnswer,
-  /** @deprecated */ type Effect as ScriptEffect,
-  /** @deprecated */ type Entry as ScriptEntry,
-  /** @deprecated */ type LockNeed as ScriptLockNeed,
-  /** @deprecated */ type Priority as ScriptPriority,
-  /** @deprecated */ type ScriptDelete,
-  /** @deprecated */ type ScriptExtend,
-  /** @deprecated */ type ScriptPageRead,
-  /** @deprecated */ type ScriptPointRead,
-  /** @deprecated */ type ScriptSet,
-  /** @deprecated */ type StoreOperation as ScriptOperation,
-  /** @deprecated */ type TransactionOptions as ScriptTransactionOptions,
-} from './script/effects.js';
-export type {
-  /** @deprecated */ Evaluation as ScriptEvaluation,
-  /** @deprecated */ ScriptInput,
-  /** @deprecated */ ScriptOutcome,
-  /** @deprecated */ ScriptStep,
-} from './script/evaluation.js';
+export type { /** @deprecated */ Evaluation as ScriptEvaluation } from './script/evaluation.js';
 export { /** @deprecated */ FUNCTION_NAMES as SCRIPT_FUNCTIONS } from './script/functions.js';
 export {
   /** @deprecated */ highlight,
@@ -880,7 +785,6 @@ export {
   /** @deprecated */ DEFAULT_SCRIPT_LIMITS,
   /** @deprecated */ MAX_PAGE_ENTRIES,
   /** @deprecated */ MAX_SLEEP_MS,
-  /** @deprecated */ type ScriptLimits,
 } from './script/limits.js';
 export {
   /** @deprecated */ parseScript,
@@ -894,22 +798,14 @@ export {
   /** @deprecated */ type PlanCache,
   /** @deprecated */ type PlanCacheLimits,
   /** @deprecated */ type PlanWanted,
-  /** @deprecated */ type PreparedScript,
 } from './script/plan-cache.js';
 export type {
   /** @deprecated */ Mode as ScriptMode,
   /** @deprecated */ Plan as ScriptPlan,
 } from './script/plan.js';
-export type { /** @deprecated */ SyntaxProblem } from './script/problem.js';
-export type {
-  /** @deprecated */ Parameter as ScriptParameter,
-  /** @deprecated */ ScriptRequest,
-} from './script/step.js';
 export type { /** @deprecated */ Script } from './script/syntax.js';
 export { /** @deprecated */ KEYWORDS as SCRIPT_KEYWORDS } from './script/token.js';
 export {
-  /** @deprecated */ type ThreadedNodeOptions,
-  /** @deprecated */ type FullNodeOptions,
   /** @deprecated */ withDefaultTuning,
   /** @deprecated */ limitsHistory,
   /** @deprecated */ configuresPlacement,
@@ -917,10 +813,7 @@ export {
 } from './settings/options.js';
 export {
   /** @deprecated */ NODE_TUNING,
-  /** @deprecated */ type TunableName,
   /** @deprecated */ OPTIONAL_TUNABLES,
-  /** @deprecated */ type FullTuning,
-  /** @deprecated */ type NodeTuning,
   /** @deprecated */ TUNABLE_NAMES,
   /** @deprecated */ DEFAULT_TUNING,
   /** @deprecated */ problemWithTunable,
@@ -931,8 +824,6 @@ export {
   /** @deprecated */ type TransactionCall,
   /** @deprecated */ SessionCode,
   /** @deprecated */ TRANSACTION_PRIORITIES,
-  /** @deprecated */ type TransactionPriority,
-  /** @deprecated */ type ConflictPolicy,
   /** @deprecated */ type StartTransaction,
   /** @deprecated */ type SessionOptions,
   /** @deprecated */ type TransactionHandle,
@@ -953,7 +844,6 @@ export { /** @deprecated */ newSession, /** @deprecated */ stepSession } from '.
 export {
   /** @deprecated */ FIRST_CLUSTER_VERSION as PREVIOUS_CLUSTER_VERSION,
   /** @deprecated */ CLUSTER_VERSION,
-  /** @deprecated */ type ClusterVersion,
   /** @deprecated */ CLUSTER_VERSION_RECORD,
   /** @deprecated */ type StoredClusterVersion,
   /** @deprecated */ type UpgradePhase,

@@ -17,4 +17,5 @@ export { StartRefused } from './support/start-refused.js';
 export { openTransport } from './transport/transport.js';
 export type { TransportOptions } from './transport/options.js';
 export * from './client/index.js';
+export type * from './signature-types.js';
 export * from './deprecated.js';

@@ -1,64 +1,17 @@
 /** Names that a release exported from `wavetank/sim` and that are not part of the supported API. They keep working. Add none. */
 
-export type {
-  /** @deprecated */ JudgedModel,
-  /** @deprecated */ JudgedKey,
-  /** @deprecated */ JudgeOptions,
-  /** @deprecated */ Judgement,
-} from './check/history-files/judge.js';
-export {
-  /** @deprecated */ guessFormat,
-  /** @deprecated */ type HistoryFormat,
-} from './check/history-files/read.js';
-export type {
-  /** @deprecated */ Outcome,
-  /** @deprecated */ RecordedOperation,
-  /** @deprecated */ Recording,
-} from './check/history-files/recording.js';
+export { /** @deprecated */ guessFormat } from './check/history-files/read.js';
 export {
   /** @deprecated */ beginningWith,
   /** @deprecated */ toCasRegisterOperations,
   /** @deprecated */ toRegisterOperations,
   /** @deprecated */ toTextOperations,
   /** @deprecated */ type Converted,
-  /** @deprecated */ type FailedCas,
 } from './check/history-files/to-operations.js';
 export { /** @deprecated */ toTransactions } from './check/history-files/to-transactions.js';
 export { /** @deprecated */ UnreadableHistory } from './check/history-files/unreadable.js';
-export type {
-  /** @deprecated */ Anomaly,
-  /** @deprecated */ AnomalyName,
-  /** @deprecated */ CycleClass,
-  /** @deprecated */ CycleName,
-  /** @deprecated */ CycleStep,
-  /** @deprecated */ DependencyKind,
-  /** @deprecated */ IsolationLevel,
-  /** @deprecated */ SingleName,
-} from './check/isolation/anomaly.js';
-export type {
-  /** @deprecated */ IsolationOptions,
-  /** @deprecated */ IsolationResult,
-  /** @deprecated */ IsolationStatistics,
-} from './check/isolation/check.js';
-export {
-  /** @deprecated */ findTransactionProblems,
-  /** @deprecated */ type Element,
-  /** @deprecated */ type HistoryModel,
-  /** @deprecated */ type MicroOperation,
-  /** @deprecated */ type Transaction,
-} from './check/isolation/history.js';
+export { /** @deprecated */ findTransactionProblems } from './check/isolation/history.js';
 export { /** @deprecated */ explainAnomalies } from './check/isolation/report.js';
-export type {
-  /** @deprecated */ CheckOptions,
-  /** @deprecated */ CheckResult,
-  /** @deprecated */ KeyResult,
-} from './check/linearizability/check.js';
-export type {
-  /** @deprecated */ BlockedOperation,
-  /** @deprecated */ Counterexample,
-  /** @deprecated */ DescribedContradiction,
-  /** @deprecated */ DescribedOperation,
-} from './check/linearizability/counterexample.js';
 export {
   /** @deprecated */ findHistoryNotes,
   /** @deprecated */ findHistoryProblems,
@@ -75,17 +28,12 @@ export type {
 } from './check/linearizability/key-value-operations.js';
 export {
   /** @deprecated */ determinize,
-  /** @deprecated */ type Contradiction,
-  /** @deprecated */ type Hint,
   /** @deprecated */ type NondeterministicModel,
 } from './check/linearizability/model.js';
 export {
   /** @deprecated */ casRegisterModel,
   /** @deprecated */ type CasRegisterInput,
   /** @deprecated */ type CasRegisterOutput,
-  /** @deprecated */ type RegisterInput,
-  /** @deprecated */ type RegisterOutput,
-  /** @deprecated */ type RegisterState,
 } from './check/linearizability/register-model.js';
 export { /** @deprecated */ explainCounterexample } from './check/linearizability/report.js';
 export { /** @deprecated */ drawCounterexample } from './check/linearizability/svg.js';
@@ -124,7 +72,6 @@ export {
   /** @deprecated */ type SequenceOperation,
   /** @deprecated */ type SequenceRequest,
 } from './check/sequences/history.js';
-export type { /** @deprecated */ ExploreVerdict, /** @deprecated */ Progress } from './explore/explore.js';
 export {
   /** @deprecated */ createFingerprint,
   /** @deprecated */ put,
@@ -135,27 +82,11 @@ export {
   /** @deprecated */ putValue,
   /** @deprecated */ type Fingerprint,
 } from './explore/fingerprint.js';
-export type {
-  /** @deprecated */ Bounds,
-  /** @deprecated */ Flight,
-  /** @deprecated */ Happened,
-  /** @deprecated */ MachineAction,
-  /** @deprecated */ MachineModel,
-  /** @deprecated */ MachineSpec,
-  /** @deprecated */ Names,
-  /** @deprecated */ Place,
-  /** @deprecated */ Projection,
-  /** @deprecated */ Watch,
-  /** @deprecated */ World as MachineWorld,
-} from './explore/machine-spec.js';
+export type { /** @deprecated */ Flight, /** @deprecated */ MachineAction } from './explore/machine-spec.js';
 export {
   /** @deprecated */ alwaysHolds,
   /** @deprecated */ eventuallyHolds,
   /** @deprecated */ sometimesHolds,
-  /** @deprecated */ type Always,
-  /** @deprecated */ type Breach,
-  /** @deprecated */ type Eventually,
-  /** @deprecated */ type Sometimes,
 } from './explore/model.js';
 export {
   /** @deprecated */ follow,
@@ -168,8 +99,6 @@ export {
 export {
   /** @deprecated */ DEFAULT_SYSTEM_BOUND,
   /** @deprecated */ recordWay,
-  /** @deprecated */ type SystemBound,
-  /** @deprecated */ type SystemModel,
 } from './explore/system-model.js';
 export {
   /** @deprecated */ GENERIC_PROFILES as WEATHERS,
@@ -184,62 +113,27 @@ export {
 } from './faults/storm.js';
 export { /** @deprecated */ isRecording } from './recording/format.js';
 export type {
-  /** @deprecated */ OpenedRecording,
-  /** @deprecated */ RecordingOptions,
-} from './recording/open.js';
-export type { /** @deprecated */ RecordingFile } from './recording/segment.js';
-export type {
-  /** @deprecated */ Target,
-  /** @deprecated */ NetworkFault,
   /** @deprecated */ FILE_DAMAGES,
-  /** @deprecated */ FileDamage,
-  /** @deprecated */ DiskFault,
   /** @deprecated */ SWAPPED_DISKS,
-  /** @deprecated */ SwappedDisk,
-  /** @deprecated */ ClockFault,
-  /** @deprecated */ ProcessFault,
-  /** @deprecated */ ClusterFault,
-  /** @deprecated */ MemberFault,
   /** @deprecated */ changesMembers,
   /** @deprecated */ destroyed,
 } from './scenario/fault.js';
 export type {
-  /** @deprecated */ NetworkSettings,
   /** @deprecated */ Decisions,
   /** @deprecated */ Decision,
-  /** @deprecated */ DiskSettings,
-  /** @deprecated */ ClockSettings,
-  /** @deprecated */ HostSettings,
-  /** @deprecated */ WorkloadSettings,
-  /** @deprecated */ BuggifySettings as BendSettings,
-  /** @deprecated */ CalmSettings,
-  /** @deprecated */ Budgets,
   /** @deprecated */ machinesOf,
 } from './scenario/scenario.js';
-export type {
-  /** @deprecated */ SystemRules,
-  /** @deprecated */ Systems,
-  /** @deprecated */ Parsed,
-} from './scenario/schema.js';
-export { /** @deprecated */ describeProblem, /** @deprecated */ type Problem } from './scenario/shape.js';
+export type { /** @deprecated */ SystemRules, /** @deprecated */ Systems } from './scenario/schema.js';
+export { /** @deprecated */ describeProblem } from './scenario/shape.js';
 export { /** @deprecated */ failureOf, /** @deprecated */ fatesOf } from './shrink/timed.js';
 export {
   /** @deprecated */ passesOf,
   /** @deprecated */ shrink,
   /** @deprecated */ type Fails,
-  /** @deprecated */ type ShrinkProgress,
-  /** @deprecated */ type ShrinkOptions,
-  /** @deprecated */ type ShrinkStep,
-  /** @deprecated */ type Shrunk,
 } from './shrink/shrink.js';
-export {
-  /** @deprecated */ describeSize,
-  /** @deprecated */ sizeOf,
-  /** @deprecated */ type Size,
-} from './shrink/size.js';
+export { /** @deprecated */ describeSize, /** @deprecated */ sizeOf } from './shrink/size.js';
 export type {
   /** @deprecated */ Candidate,
-  /** @deprecated */ Found,
   /** @deprecated */ Hand,
   /** @deprecated */ Pass,
   /** @deprecated */ Steps,
@@ -252,7 +146,6 @@ export {
   /** @deprecated */ scenarioJsonSchema,
   /** @deprecated */ type TraceAbout,
   /** @deprecated */ type TraceHeader,
-  /** @deprecated */ type Replay,
   /** @deprecated */ buildTimeline,
   /** @deprecated */ type Timeline,
 } from './store/defaults.js';
@@ -290,19 +183,13 @@ export { /** @deprecated */ ALL_PROFILES } from './store/profiles/profiles.js';
 export {
   /** @deprecated */ describeProfile,
   /** @deprecated */ profileNames,
-  /** @deprecated */ type ProfileName,
 } from './store/profiles/services.js';
 export { /** @deprecated */ keyValueRules } from './store/schema.js';
 export type {
-  /** @deprecated */ KeyValueScenario,
   /** @deprecated */ KeyValueSettings,
   /** @deprecated */ NodeSettings,
 } from './store/settings.js';
-export {
-  /** @deprecated */ recordRun,
-  /** @deprecated */ type KeyValueRunOptions,
-  /** @deprecated */ type KeyValueSystem,
-} from './store/system.js';
+export { /** @deprecated */ recordRun } from './store/system.js';
 export { /** @deprecated */ withThreads } from './store/threads/scenarios.js';
 export {
   /** @deprecated */ MAX_THREADS as MOST_THREADS,
@@ -347,13 +234,10 @@ export { /** @deprecated */ chooseProfile } from './system/choose-profile.js';
 export {
   /** @deprecated */ plainSubject,
   /** @deprecated */ subjectOf,
-  /** @deprecated */ type Description,
   /** @deprecated */ type PlainSubjectSettings,
 } from './system/plain-subject.js';
-export type { /** @deprecated */ Predicate } from './system/property.js';
 export { /** @deprecated */ systemsOf } from './system/rules.js';
 export type {
-  /** @deprecated */ Verdict,
   /** @deprecated */ Deployment,
   /** @deprecated Use `RunContext`. */ RunContext as Desk,
   /** @deprecated Use `RunHooks`. */ RunHooks as Trial,
@@ -396,7 +280,6 @@ export {
   /** @deprecated */ type Answer,
   /** @deprecated */ type Session,
 } from './trace/debugger/session.js';
-export type { /** @deprecated */ Drawing, /** @deprecated */ DrawnEntry } from './trace/drawing.js';
 export {
   /** @deprecated */ toPerfetto,
   /** @deprecated */ type PerfettoEvent,
@@ -415,11 +298,7 @@ export {
   /** @deprecated */ type SystemSource,
   /** @deprecated */ type TraceLine,
 } from './trace/record.js';
-export {
-  /** @deprecated */ type Parting,
-  /** @deprecated */ walkTrace,
-  /** @deprecated */ type Walk,
-} from './trace/replay.js';
+export { /** @deprecated */ walkTrace, /** @deprecated */ type Walk } from './trace/replay.js';
 export {
   /** @deprecated */ diffStates,
   /** @deprecated */ tellDiff,
@@ -463,7 +342,6 @@ export {
   /** @deprecated */ searchProbability,
 } from './why/probability.js';
 export { /** @deprecated */ startClients } from './workload/clients.js';
-export type { /** @deprecated */ ClientsOf } from './workload/custom.js';
 export type {
   /** @deprecated */ Client,
   /** @deprecated */ Clients,
@@ -475,8 +353,6 @@ export { /** @deprecated */ streamOf, /** @deprecated */ draw } from './world/ch
 export {
   /** @deprecated */ type WorldSettings,
   /** @deprecated */ type World,
-  /** @deprecated */ type Failure,
-  /** @deprecated */ type MachineOf,
   /** @deprecated */ type SimNode,
   /** @deprecated */ type Observer,
   /** @deprecated */ createWorld,

@@ -34,4 +34,5 @@ export type { LogOperation } from './workload/ready/log.js';
 export type { ClientContext, Workload } from './workload/workload.js';
 export { drawBelow, drawBetween, drawChance, drawOne, type Stream } from './world/chance.js';
 export { PropertyBroken } from './world/world.js';
+export type * from './signature-types.js';
 export * from './deprecated.js';

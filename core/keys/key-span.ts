@@ -49,6 +49,7 @@ export function describeSpan({ keySpace, start, end }: KeySpan): string {
   return end === '' ? `"${keySpace}" from "${start}" on` : `"${keySpace}" from "${start}" to "${end}"`;
 }
 
+/** One end of a range of keys. */
 export interface KeyBound {
   readonly key: string;
   readonly inclusive: boolean;

@@ -6,6 +6,7 @@
  * message, an earlier timeout, a refusal that every client must handle anyway.
  */
 
+/** @opaque */
 export type Buggifier = (point: string) => boolean;
 
 /**

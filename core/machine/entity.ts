@@ -128,7 +128,7 @@ export type Entity<State = unknown, Message = unknown, Reply = unknown, Event = 
  */
 export type TimeLimit = (work: () => void, batch?: HandlerBatch) => boolean;
 
-/** The handlers that the work runs. A recorder notes where they were interrupted, and a replay stops at the same place. */
+/** The handlers that the work runs. A recorder notes where they were interrupted, and a replay stops at the same place. @opaque */
 export interface HandlerBatch {
   completed(): number;
   runFirst(count: number): void;

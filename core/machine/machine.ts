@@ -48,6 +48,7 @@ export interface Step<State, Effect> {
   readonly notices?: readonly unknown[];
 }
 
+/** A message between two actors of one node, for traces. */
 export interface InternalMessage {
   readonly from: string;
   readonly to: string;

@@ -8,9 +8,11 @@ export interface Schema<Output> {
   };
 }
 
+/** What a schema makes of a value: its output, or its issues. */
 export type Checked<Output> =
   { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly SchemaIssue[] };
 
+/** One reason why a schema refuses a value. */
 export interface SchemaIssue {
   readonly message: string;
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;

@@ -17,7 +17,7 @@ export type NodeRequest = ClientCall | AdminRequest | TransactionRequest | Range
 /** An answer of the store's node to a client or an operator. */
 export type NodeAnswer = ClientAnswer | AdminAnswer | TransactionAnswer | RangeAnswer;
 
-/** A client's request that the host gives to a worker thread (`node/threads/direct.ts`). */
+/** A client's request that the host gives to a worker thread (`node/threads/direct.ts`). @opaque */
 export interface DirectCall {
   readonly direct: ClientCall;
   /** `routeOperation` of it, by the present partition map or an earlier one. */
@@ -42,6 +42,7 @@ export function isAdminAnswer(answer: NodeAnswer): answer is AdminAnswer {
   return 'outcome' in answer && !isTransactionAnswer(answer);
 }
 
+/** @opaque */
 export interface AdminRequest {
   readonly admin: AdminCommand | ReportSpace;
 }
@@ -87,6 +88,7 @@ export interface ReportSpareCpu {
   readonly hasSpareCpu: boolean;
 }
 
+/** @opaque */
 export type AdminCommand =
   ListMembers | ChangeMembers | TransferLeadership | HandOver | FinalizeUpgrade | PlacementCommand;
 
@@ -167,6 +169,7 @@ export const ADMIN_REFUSALS = [
 ] as const;
 export type AdminRefusal = (typeof ADMIN_REFUSALS)[number];
 
+/** @opaque */
 export interface AdminAnswer {
   readonly outcome: AdminOutcome;
   readonly refusal?: AdminRefusal;

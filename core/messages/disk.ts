@@ -8,7 +8,7 @@ import type { Entry } from '../raft/messages.js';
 import type { StoredClusterVersion } from '../versions/cluster-version.js';
 import type { StoredIdentity } from './identity.js';
 
-/** The values under a node's storage keys; `journal.ts` says which key holds which. */
+/** The values under a node's storage keys; `journal.ts` says which key holds which. @opaque */
 export type Stored =
   | StoredHardState
   | StoredCommit

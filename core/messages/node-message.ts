@@ -17,6 +17,7 @@ import type { PlacementCommand } from './placement-admin.js';
 import type { PlacementMessage } from './placement-messages.js';
 import type { ThreadPost } from './thread-post.js';
 
+/** @opaque */
 export type NodeMessage =
   | GroupMessage
   | SnapshotChunk

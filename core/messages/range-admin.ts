@@ -3,6 +3,7 @@
 import type { GroupId, NodeId } from '../machine/units.js';
 import type { RangeDescriptor } from '../placement/map-records.js';
 
+/** @opaque */
 export interface RangeRequest {
   readonly ranges: RangeCommand;
 }
@@ -37,6 +38,7 @@ export type RangeStatus =
   | 'InvalidInput'
   | 'KeyRangeDisabled';
 
+/** @opaque */
 export interface RangeAnswer {
   readonly family: 'ranges';
   readonly status: RangeStatus;

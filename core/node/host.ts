@@ -9,4 +9,5 @@ import type { NodeState } from './state.js';
 /** An input of the store's node. */
 export type NodeEvent = HostEvent<NodeMessage, NodeRequest, Stored>;
 export type NodeEffect = HostEffect<NodeMessage, NodeAnswer, Stored>;
+/** The machine of a node of the store. */
 export type NodeMachine = Machine<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>;

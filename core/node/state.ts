@@ -45,6 +45,7 @@ export type { ClientRequest } from '../actors/gateway/state.js';
 export type { Addressed } from '../actors/outbox.js';
 export type { Link } from '../actors/turn.js';
 
+/** @opaque */
 export interface NodeState {
   /** This run's name; see `Boot.incarnation`. */
   readonly incarnation: string;

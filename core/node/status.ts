@@ -12,6 +12,7 @@ import { MAIN_THREAD } from '../messages/thread-post.js';
 import { usageOfNode } from './threads/shares.js';
 import { countLiveKeys } from '../partition/dead/walk.js';
 
+/** The state of one Raft group on a node. */
 export interface GroupStatus {
   readonly group: GroupId;
   readonly role: 'follower' | 'precandidate' | 'candidate' | 'leader';

@@ -27,8 +27,10 @@ export * from './request-id.js';
 
 /** An operation of the store: that of a client, or of the coordinator of a transaction. */
 export type Operation = WriteOperation | ReadOperation | TransactionLockOperation | AskEntityOperation;
+/** An operation that may change the store. */
 export type WriteOperation =
   KeyValueWrite | LockWrite | SequenceWrite | TransactionWrite | HoldWrite | SetFloorOperation | RangeWrite;
+/** An operation that changes nothing. */
 export type ReadOperation =
   | KeyRead
   | ScanOperation
@@ -82,6 +84,7 @@ export type Outcome =
 /** The answer to a client. */
 export type ClientAnswer = Outcome & Told;
 
+/** What a node adds to the outcome of an operation. */
 export interface Told {
   /** The reason for `invalidInput`, `mustRetry` or `errored`, as text for people. */
   readonly reason?: string;

@@ -21,4 +21,5 @@ export const COMMIT_REFUSALS = [
   'commitTimestampOutsideWindow',
   'rangeQuiesced',
 ] as const;
+/** Why a commit was refused. */
 export type CommitRefusal = (typeof COMMIT_REFUSALS)[number];

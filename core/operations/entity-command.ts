@@ -6,6 +6,8 @@ import { ENTITY_KEY_PREFIX } from '../keys/row-keys.js';
 /**
  * The outcome is that of a key: `set` with the reply as its value, or `notSet` with the reason why the handler failed. The operation is
  * never in a log. The leader runs the handler, and proposes the result as a `Set`.
+ *
+ * @opaque
  */
 export interface AskEntityOperation {
   readonly type: 'AskEntity';

@@ -47,6 +47,7 @@ export function isAboutHistoryHold({ key }: { readonly type: string; readonly ke
   );
 }
 
+/** @opaque */
 export type HoldWrite = AcquireHoldOperation | RenewHoldOperation | ReleaseHoldOperation;
 /** The operations that clients may send. */
 export type HoldOperation = HoldWrite | GetFloorOperation;
@@ -77,12 +78,12 @@ export interface ReleaseHoldOperation {
   readonly hold: string;
 }
 
-/** A read of the earliest held time. */
+/** A read of the earliest held time. @opaque */
 export interface GetFloorOperation {
   readonly type: 'GetFloor';
 }
 
-/** Sent by the leader of the holds to a partition: what it must retain from now on. Clients cannot send it. */
+/** Sent by the leader of the holds to a partition: what it must retain from now on. Clients cannot send it. @opaque */
 export interface SetFloorOperation {
   readonly type: 'SetFloor';
   readonly group: GroupId;
@@ -95,6 +96,7 @@ export interface SetFloorOperation {
   readonly position: LogIndex;
 }
 
+/** @opaque */
 export interface HoldOutcome {
   readonly family: 'hold';
   readonly code: HoldCode;

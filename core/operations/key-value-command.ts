@@ -54,11 +54,13 @@ export const MAX_SHORT_LEASE_MS = 0x7fff_ffff;
 export type Value = Uint8Array | null;
 
 export type KeyValueOperation = KeyValueWrite | KeyValueRead;
+/** An operation that changes a key. */
 export type KeyValueWrite = SetOperation | DeleteOperation | ExtendOperation;
 export type KeyValueRead = GetOperation | ExistsOperation | ScanOperation;
 /** The reads of one key. Transactions support those that are also in `KeyValueRead`. */
 export type KeyRead = GetOperation | ExistsOperation;
 
+/** Writes a key. */
 export interface SetOperation {
   readonly type: 'Set';
   readonly key: string;
@@ -75,6 +77,7 @@ export interface SetOperation {
   readonly ephemeral?: true;
 }
 
+/** Deletes a key. */
 export interface DeleteOperation {
   readonly type: 'Delete';
   readonly key: string;
@@ -92,10 +95,12 @@ export interface ExtendOperation {
   readonly ephemeral?: true;
 }
 
+/** Reads the value of a key. */
 export interface GetOperation extends PointRead {
   readonly type: 'Get';
 }
 
+/** Reads whether a key exists. */
 export interface ExistsOperation extends PointRead {
   readonly type: 'Exists';
 }
@@ -161,6 +166,7 @@ export interface ScanOperation {
  *   state may be old, and two reads of one client at different nodes may be out of order.
  */
 export type ReadMode = 'linearizable' | SpecialReadMode;
+/** The read modes other than the default. */
 export type SpecialReadMode = 'lease' | 'follower' | 'stale';
 
 /** All read modes, the default first. */
@@ -192,6 +198,7 @@ export interface PageOutcome {
   readonly at: Timestamp;
 }
 
+/** One key in the result of a scan. */
 export interface PageItem {
   readonly key: string;
   readonly value: Value;

@@ -22,9 +22,11 @@ export const LockCode = {
 } as const;
 export type LockCode = (typeof LockCode)[keyof typeof LockCode];
 
+/** An operation that changes a lock. */
 export type LockWrite = AcquireLockOperation | ExtendLockOperation | ReleaseLockOperation;
 export type LockOperation = LockWrite | GetLockOperation;
 
+/** Acquires a lock. */
 export interface AcquireLockOperation {
   readonly type: 'AcquireLock';
   readonly resource: string;
@@ -36,6 +38,7 @@ export interface AcquireLockOperation {
   readonly ephemeral?: true;
 }
 
+/** Gives a held lock a new lease. */
 export interface ExtendLockOperation {
   readonly type: 'ExtendLock';
   readonly resource: string;
@@ -45,6 +48,7 @@ export interface ExtendLockOperation {
   readonly ephemeral?: true;
 }
 
+/** Releases a lock. */
 export interface ReleaseLockOperation {
   readonly type: 'ReleaseLock';
   readonly resource: string;
@@ -52,12 +56,14 @@ export interface ReleaseLockOperation {
   readonly ephemeral?: true;
 }
 
+/** Reads who holds a lock. */
 export interface GetLockOperation {
   readonly type: 'GetLock';
   readonly resource: string;
   readonly ephemeral?: true;
 }
 
+/** The outcome of an operation on a lock. */
 export interface LockOutcome {
   readonly family: 'lock';
   readonly code: LockCode;

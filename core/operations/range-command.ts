@@ -45,7 +45,9 @@ export const MOVE_PHASES = [
 export type MovePhase = (typeof MOVE_PHASES)[number];
 
 export type RangeOperation = RangeWrite | RangeRead;
+/** @opaque */
 export type RangeWrite = MoveWrite | ChangeMapOperation;
+/** @opaque */
 export type RangeRead = ExportRange | MeasureRange;
 export type MoveWrite =
   | BeginSending
@@ -201,6 +203,7 @@ export interface MeasureRange {
   readonly span: KeySpan;
 }
 
+/** @opaque */
 export interface RangeOutcome {
   readonly family: 'range';
   readonly code: RangeCode;

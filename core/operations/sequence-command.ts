@@ -25,10 +25,12 @@ export type SequenceCode = (typeof SequenceCode)[keyof typeof SequenceCode];
 /** A sequence belongs to the partition of the key with this prefix and its name. */
 export const SEQUENCE_KEY_PREFIX = '__kahuna:sequences:';
 
+/** An operation that changes a sequence. */
 export type SequenceWrite =
   CreateSequenceOperation | UpdateSequenceOperation | ReserveSequenceOperation | DeleteSequenceOperation;
 export type SequenceOperation = SequenceWrite | GetSequenceOperation;
 
+/** Creates a sequence. */
 export interface CreateSequenceOperation {
   readonly type: 'CreateSequence';
   /** Trimmed, 1 … 1,024 characters. */
@@ -56,6 +58,7 @@ export interface UpdateSequenceOperation {
   readonly blockSize?: number | null;
 }
 
+/** Takes values of a sequence. */
 export interface ReserveSequenceOperation {
   readonly type: 'ReserveSequence';
   readonly name: string;
@@ -68,11 +71,13 @@ export interface ReserveSequenceOperation {
   readonly idempotencyKey?: string;
 }
 
+/** Deletes a sequence. */
 export interface DeleteSequenceOperation {
   readonly type: 'DeleteSequence';
   readonly name: string;
 }
 
+/** Reads a sequence. */
 export interface GetSequenceOperation {
   readonly type: 'GetSequence';
   readonly name: string;
@@ -104,6 +109,7 @@ export interface SequenceAllocation {
   readonly revision: number;
 }
 
+/** The outcome of an operation on a sequence. */
 export interface SequenceOutcome {
   readonly family: 'sequence';
   readonly code: SequenceCode;

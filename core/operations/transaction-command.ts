@@ -119,8 +119,10 @@ export interface Participant {
 }
 
 export type TransactionOperation = TransactionWrite | TransactionRead | TransactionLockOperation;
+/** @opaque */
 export type TransactionWrite =
   PrepareOperation | CommitAtOnceOperation | DecideOperation | SettleOperation | FinishOperation;
+/** @opaque */
 export type TransactionRead = ValidateOperation | GetDecisionOperation;
 
 interface InTransaction {
@@ -258,7 +260,7 @@ export interface GetDecisionOperation {
   readonly transaction: string;
 }
 
-/** These locks exist only in the memory of the partition's leader, and are lost with its leadership. */
+/** These locks exist only in the memory of the partition's leader, and are lost with its leadership. @opaque */
 export type TransactionLockOperation = AcquireTransactionLocks | ReleaseTransactionLocks;
 
 /** Acquires all locks or none. Renews those that the transaction already holds. */
@@ -314,7 +316,7 @@ export interface RangeLock {
   readonly mode: 'exclusive' | 'shared';
 }
 
-/** The outcome of every operation of a transaction. */
+/** The outcome of every operation of a transaction. @opaque */
 export interface TransactionOutcome {
   readonly family: 'transaction';
   readonly code: TransactionCode;

@@ -46,6 +46,7 @@ export interface RollbackEffect {
   readonly type: 'Rollback';
 }
 
+/** The options with which a script begins its transaction. */
 export interface TransactionOptions {
   readonly locking: 'pessimistic' | 'optimistic';
   readonly asyncRelease: boolean;
@@ -64,6 +65,7 @@ export interface TransactionOptions {
 }
 
 export const PRIORITIES = ['background', 'low', 'normal', 'high', 'critical'] as const;
+/** The priority of a script's transaction. */
 export type Priority = (typeof PRIORITIES)[number];
 
 /** An exclusive lock on a key, or on all keys of a bucket, in one of the two key spaces. */
@@ -71,8 +73,10 @@ export type LockNeed =
   | { readonly type: 'Key'; readonly key: string; readonly ephemeral?: true }
   | { readonly type: 'Bucket'; readonly bucket: string; readonly ephemeral?: true };
 
+/** What a script asks of the store. */
 export type StoreOperation = ScriptSet | ScriptDelete | ScriptExtend | ScriptPointRead | ScriptPageRead;
 
+/** A script writes a key. */
 export interface ScriptSet {
   readonly type: 'Set';
   readonly key: string;
@@ -88,12 +92,14 @@ export interface ScriptSet {
   readonly ephemeral?: true;
 }
 
+/** A script deletes a key. */
 export interface ScriptDelete {
   readonly type: 'Delete';
   readonly key: string;
   readonly ephemeral?: true;
 }
 
+/** A script gives a key a new time to live. */
 export interface ScriptExtend {
   readonly type: 'Extend';
   readonly key: string;
@@ -102,6 +108,7 @@ export interface ScriptExtend {
   readonly ephemeral?: true;
 }
 
+/** A script reads one key. */
 export interface ScriptPointRead {
   readonly type: 'Get' | 'Exists';
   readonly key: string;

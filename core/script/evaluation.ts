@@ -10,6 +10,7 @@ import type { Plan } from './plan.js';
 import type { StoreStatement } from './syntax.js';
 import type { ArrayValue, ScriptValue } from './value.js';
 
+/** @opaque */
 export interface Evaluation {
   readonly plan: Plan;
   readonly limits: ScriptLimits;
@@ -80,6 +81,7 @@ export type ScriptInput =
   /** Time went by: for a run that paused, and when a deadline has come though answers are still missing. */
   | { readonly type: 'Elapsed'; readonly now: Clocks };
 
+/** What a running script needs next, or how it has ended. */
 export type ScriptStep =
   /**
    * Something must happen first: all effects, which may be carried out at once, and then `Answered`; or the deadline comes, and then

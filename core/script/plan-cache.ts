@@ -22,6 +22,7 @@ import type { Plan } from './plan.js';
 import { planScript } from './planner.js';
 import type { SyntaxProblem } from './problem.js';
 
+/** A script that can run, or the reason why it cannot. */
 export type PreparedScript =
   | { readonly type: 'Prepared'; readonly plan: Plan }
   | { readonly type: 'Refused'; readonly problem: SyntaxProblem };

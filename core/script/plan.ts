@@ -9,6 +9,7 @@ import type { TransactionOptions } from './effects.js';
 import type { Failure } from './failure.js';
 import type { Expression, Key, StoreStatement } from './syntax.js';
 
+/** @opaque */
 export interface Plan {
   readonly mode: Mode;
   readonly code: readonly Instruction[];

@@ -6,6 +6,7 @@
 
 import type { Token } from './token.js';
 
+/** What is wrong with the text of a script, and where. */
 export interface SyntaxProblem {
   /** The token that cannot stand there, or what is wrong with it. */
   readonly found: string;

@@ -31,6 +31,7 @@ export interface Parameter {
   readonly value: string | null;
 }
 
+/** What `startScript` needs to run a script. */
 export interface ScriptRequest {
   readonly plan: Plan;
   /** Of two with one name the first counts; what the script does not use is ignored. */

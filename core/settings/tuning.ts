@@ -553,6 +553,7 @@ export const NODE_TUNING = {
   },
 } as const satisfies Readonly<Record<string, Tunable>>;
 
+/** The name of a setting of a node. */
 export type TunableName = keyof typeof NODE_TUNING;
 
 /** The settings of the first release, which options and scenarios must have. This list is closed: every later setting is optional. */

@@ -12,7 +12,7 @@ import type { LockNeed } from '../operations/transaction-command.js';
 import type { Entry, ScriptCode } from '../script/effects.js';
 import type { Parameter } from '../script/step.js';
 
-/** All requests of clients except plain operations and administrative commands. */
+/** All requests of clients except plain operations and administrative commands. @opaque */
 export interface TransactionRequest {
   readonly transaction: TransactionCall;
 }
@@ -45,6 +45,7 @@ export type SessionCode = (typeof SessionCode)[keyof typeof SessionCode];
 
 /** The priorities of transactions, lowest first; the position in this list is Kahuna's number. */
 export const TRANSACTION_PRIORITIES = ['background', 'low', 'normal', 'high', 'critical'] as const;
+/** The priority of a transaction. */
 export type TransactionPriority = (typeof TRANSACTION_PRIORITIES)[number];
 
 /** With `yield`, other writers take over the keys that the transaction has locked or written, and it is aborted. */
@@ -155,6 +156,7 @@ export interface RunScript {
   readonly priority: TransactionPriority;
 }
 
+/** @opaque */
 export type TransactionAnswer = SessionAnswer | RunAnswer;
 
 export interface SessionAnswer {

@@ -70,6 +70,7 @@ export const CLUSTER_VERSIONS = {
   },
 } as const;
 
+/** Says which formats the nodes of a cluster use. */
 export type ClusterVersion = keyof typeof CLUSTER_VERSIONS;
 export type Feature = (typeof CLUSTER_VERSIONS)[ClusterVersion]['features'][number];
 

@@ -20,6 +20,7 @@ import { preparedIn } from '../partition/transactions/write-intents.js';
 import { timestampOf } from '../transactions/names.js';
 import type { KeySpan } from '../keys/key-span.js';
 
+/** What a change did to its key. */
 export type ChangeKind = 'set' | 'deleted' | 'extended';
 
 /** A committed change of a persistent key. */

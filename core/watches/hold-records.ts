@@ -20,6 +20,7 @@ export interface HistoryHold extends HoldRecord {
   readonly expires: Timestamp;
 }
 
+/** A history hold as it is stored. */
 export interface HoldRecord {
   /** The slot and the revision with which the hold began there, so no id is given twice. */
   readonly id: string;

@@ -7,6 +7,7 @@
 import { dataCodec, decodeOrThrow } from '../data/codec.js';
 import type { Caller } from '../machine/caller.js';
 
+/** Whether a run of a workflow goes on, and if not, how it has ended. */
 export type RunStatus = 'running' | 'done' | 'failed' | 'cancelled';
 
 export interface Run {

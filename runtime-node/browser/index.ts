@@ -13,6 +13,9 @@ import { followRuns, queryOf, type ListedRun, type RunFilter } from '../protocol
 import { codeOf, connect, failure, pathOf, pause } from './requests.js';
 import { createSubscriptions } from './subscriptions.js';
 
+export type { WorkflowType } from '../protocol/run-handle.js';
+export type { RunFilter } from '../protocol/run-views.js';
+
 /** The options of `createBrowserClient`. */
 export interface BrowserClientOptions {
   /** Base URLs of some nodes. */

@@ -32,6 +32,7 @@ export interface ClientOptions extends CommonOptions {
   readonly routed?: boolean;
 }
 
+/** The options that the client of a cluster and an embedded node share. */
 export interface CommonOptions {
   /** For one operation on keys or sequences, repetitions included. Default 10,000. */
   readonly timeoutMs?: number;

@@ -70,11 +70,13 @@ export interface EntityHandle<State, Message, Reply, Event = unknown>
       }): AsyncIterable<PublishedEvent<Event>>;
     }> {}
 
+/** The options of `ask`. */
 export interface EntityAskOptions extends CallOptions {
   /** A later call with this key and the same message gets the first reply, for the type's `idempotencyKeyMs`. With another message it is refused. */
   readonly idempotencyKey?: string;
 }
 
+/** The options of an entity's `read`. */
 export interface EntityReadOptions extends CallOptions {
   readonly revision?: number;
   readonly at?: Moment;

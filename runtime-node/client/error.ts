@@ -48,6 +48,7 @@ export type WavetankErrorCode =
   /** A node answered with what this client does not know. */
   | 'unexpected';
 
+/** What a `WavetankError` is made from. */
 export interface WavetankErrorDetails {
   readonly operation: string;
   readonly code: WavetankErrorCode;

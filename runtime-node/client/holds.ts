@@ -22,6 +22,7 @@ export interface Hold {
   readonly expires: Timestamp;
 }
 
+/** The earliest time that a hold keeps readable, and the number of live holds. */
 export interface SnapshotFloor {
   /** The earliest time that is held; undefined when nothing is. */
   readonly timestamp: Timestamp | undefined;

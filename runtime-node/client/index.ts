@@ -61,4 +61,5 @@ export type { Moment, ValueInput } from './values.js';
 export type { Watch, WatchOptions } from './watch.js';
 export type { PlacementReport } from '../protocol/placement-report.js';
 export type { RangeMap } from '../protocol/range-answers.js';
+export type * from './signature-types.js';
 export * from './deprecated.js';

@@ -16,6 +16,7 @@ import type { AdminCall, AdminOptions } from './admin-port.js';
 import { WavetankError } from './error.js';
 import type { ClientPort } from './port.js';
 
+/** Which replica to move, and to which node. */
 export interface ReplicaMove {
   readonly partitionId: number;
   readonly fromNodeId: number;

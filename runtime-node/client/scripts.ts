@@ -23,8 +23,10 @@ export interface RunOptions extends CallOptions {
   readonly priority?: TransactionPriority;
 }
 
+/** The outcome of a script that has succeeded. */
 export type ScriptOutcomeName = 'set' | 'notSet' | 'extended' | 'got' | 'deleted' | 'exists' | 'doesNotExist';
 
+/** One value in the result of a script. */
 export interface ScriptEntry {
   /** Absent for what the script made itself. */
   readonly key?: string;

@@ -12,6 +12,7 @@ import { setOperation, spaceOf } from './key-options.js';
 import type { Keys } from './keys.js';
 import type { SetItem } from './many-keys.js';
 
+/** Whether `setAll` has written, and which items it has refused. */
 export interface SetAllResult {
   readonly written: boolean;
   /** The items whose conditions do not hold. */

@@ -78,11 +78,13 @@ export type SessionKeys = Pick<
   | 'iterate'
 >;
 
+/** The options of a lock in a session. */
 export interface SessionLockOptions extends SpaceOptions {
   /** In milliseconds; as long as the session when absent. */
   readonly leaseMs?: number;
 }
 
+/** The options of a lock on a range of keys, with its bounds. */
 export interface RangeLockOptions extends SessionLockOptions {
   /** The first key; from the prefix on when absent. */
   readonly start?: string;

@@ -28,6 +28,7 @@ import {
 } from './session-needs.js';
 import { createSessionPort } from './session-port.js';
 
+/** Whether a session is open, and if not, how it has ended. */
 export type SessionState = 'open' | 'committed' | 'rolledBack' | 'aborted' | 'unknown';
 
 /**

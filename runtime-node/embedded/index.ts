@@ -5,3 +5,4 @@ export { isWavetankError, WavetankError, type WavetankErrorCode } from '../clien
 export { startEmbedded, type EmbeddedNode } from '../store/embedded/embedded.js';
 export type { EmbeddedOptions } from '../store/embedded/start-node.js';
 export { StartRefused } from '../support/start-refused.js';
+export type { WatchSettings } from '../http/watch-limits.js';

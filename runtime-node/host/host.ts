@@ -35,6 +35,7 @@ export interface StoragePort<Stored> {
   read(key: string): Promise<Stored | undefined>;
 }
 
+/** Hears how each write of a storage has ended. */
 export interface WriteListener {
   /** This write and every earlier one is durable. */
   completed(write: WriteNumber): void;

@@ -134,6 +134,7 @@ export const CLIENT_LIMITS = {
   ...WATCH_SETTINGS,
 } as const satisfies Readonly<Record<string, Tunable>>;
 
+/** The name of a limit of the client port. */
 export type ClientLimitName = keyof typeof CLIENT_LIMITS;
 
 /** A value for each of them. */

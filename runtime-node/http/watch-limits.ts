@@ -82,6 +82,7 @@ export const WATCH_SETTINGS = {
   },
 } as const satisfies Readonly<Record<string, Tunable>>;
 
+/** The limits of a node's watches. */
 export type WatchSettings = { readonly [Name in keyof typeof WATCH_SETTINGS]: number };
 
 /** The defaults with what was asked for, lowered to fit into so much memory. @throws RangeError */

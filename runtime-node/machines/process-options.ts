@@ -8,6 +8,7 @@ import type { Log } from '../support/log.js';
 import type { TlsIdentity } from '../tls/server-certificate.js';
 import type { NodeAuth } from '../transport/node-auth.js';
 
+/** Who a node is, where it listens, and where it keeps its data. */
 export interface ProcessOptions {
   readonly cluster: string;
   readonly node: number;

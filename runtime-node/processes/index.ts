@@ -12,3 +12,6 @@ export { defineProcesses, type ProcessesDefinition } from './define.js';
 export { httpClients } from './http/clients.js';
 export { program, type Program, type ProgramOptions } from './program.js';
 export { redis } from './redis/program.js';
+export type { Environment, HostFaultKind } from '../../sim/processes/protocol.js';
+export type { HttpClientsOptions } from './http/clients.js';
+export type { RequestContext, RequestSource } from './http/requests.js';

@@ -15,7 +15,7 @@ import { projectAt } from './project.js';
 
 export type { ProgramOptions };
 
-/** A program of ours that other programs use. */
+/** A program of ours that other programs use. @opaque */
 export interface Service {
   readonly monitor: Monitor;
   /** Otherwise most faults go to the other hosts. */

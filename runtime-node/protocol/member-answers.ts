@@ -21,6 +21,7 @@ export interface MembersAnswer extends ChangeAnswer {
   readonly unsettled: readonly number[];
 }
 
+/** One member of the cluster. */
 export interface MemberAnswer {
   readonly nodeId: number;
   readonly endpoint: string;

@@ -23,6 +23,7 @@ export interface PlacementReport {
   readonly blockedMoves: readonly { readonly partitionId: number; readonly reason: string }[];
 }
 
+/** A node in a `PlacementReport`. */
 export interface ReportedNode {
   readonly nodeId: number;
   /** `down`: it does not answer. `lost`: not for so long that its replicas are rebuilt elsewhere. */
@@ -39,6 +40,7 @@ export interface ReportedNode {
   readonly freeDiskBytes: number | null;
 }
 
+/** A partition in a `PlacementReport`. */
 export interface ReportedPartition {
   readonly partitionId: number;
   readonly state: PartitionState;
@@ -54,10 +56,12 @@ export interface ReportedPartition {
   readonly reason: string;
 }
 
+/** A key range in a `PlacementReport`. */
 export interface ReportedRange extends RangeDescriptor {
   readonly keySpace: string;
 }
 
+/** A change of the placement, with its reason. */
 export interface Move {
   /** `split`, `merge`, or what happens to replicas and leaders, such as `repair`, `balance` or `leader`. */
   readonly kind: string;
@@ -67,6 +71,7 @@ export interface Move {
   readonly reason: string;
 }
 
+/** A change of the placement, with its time. */
 export interface PastMove extends Move {
   /** By the wall clock of the asked node. */
   readonly atMs: number;

@@ -11,6 +11,7 @@ export interface RangeDescriptor {
   readonly generation: number;
 }
 
+/** The ranges of one key space. */
 export interface KeySpaceRanges {
   readonly keySpace: string;
   readonly routingMode: RoutingMode;
@@ -39,6 +40,7 @@ export interface LeaderOnly {
 
 type Refusal = 'Indeterminate' | 'InvalidInput' | 'KeyRangeDisabled';
 
+/** The answer to the registration of a key space for ranges. */
 export interface RegisterAnswer extends Outcome<'Seeded' | 'AlreadySeeded' | Refusal> {
   /** This call made the first range. */
   readonly seeded: boolean;
@@ -46,11 +48,13 @@ export interface RegisterAnswer extends Outcome<'Seeded' | 'AlreadySeeded' | Ref
   readonly descriptorCount: number;
 }
 
+/** The answer to the removal of a key space's ranges. */
 export interface UnregisterAnswer extends Outcome<'Removed' | 'QuiesceWindowOpen' | Refusal> {
   readonly routingMode: RoutingMode;
   readonly descriptorCount: number;
 }
 
+/** How the split of a range has ended. */
 export type SplitStatus =
   | 'Succeeded'
   | 'NotLeader'
@@ -72,12 +76,14 @@ interface MoveOutcome<Status extends string> extends Outcome<Status>, LeaderOnly
   readonly leaderHint: string | null;
 }
 
+/** The answer to the split of a range. */
 export interface SplitAnswer extends MoveOutcome<SplitStatus> {
   /** It has the keys from the split key on. 0 unless the split succeeded. */
   readonly newPartitionId: number;
   readonly newGeneration: number;
 }
 
+/** The answer to a merge of ranges. */
 export interface MergeAnswer extends MoveOutcome<'Completed' | 'NotLeader' | 'Indeterminate'> {
   /** Pairs of ranges that became one. */
   readonly merges: number;
@@ -90,6 +96,7 @@ export interface RangePlan
   readonly ranges: readonly MeasuredRange[];
 }
 
+/** A key range with its size, its load, and the change that is planned for it. */
 export interface MeasuredRange extends RangeDescriptor {
   readonly keySpace: string;
   /** Keys that are only on the disk are estimated. */
@@ -103,6 +110,7 @@ export interface MeasuredRange extends RangeDescriptor {
   } | null;
 }
 
+/** The answer to a change of the replication factor. */
 export interface ReplicationFactorAnswer extends Outcome<'Success' | 'InvalidInput' | 'Refused'>, LeaderOnly {
   /** Of the partition's placement; 0 when it was refused. */
   readonly generation: number;
@@ -121,8 +129,10 @@ export interface Placement {
 
 /** `Moving`: its replicas are not yet those that are wanted. `Draining`: a merge has emptied it, and it will be removed. */
 export type PartitionState = 'Active' | 'Moving' | 'Draining';
+/** The role of a replica in its partition. */
 export type ReplicaRole = 'Voter' | 'Learner' | 'Removing';
 
+/** Where the replicas of a partition are. */
 export interface PartitionPlacement {
   readonly partitionId: number;
   readonly state: PartitionState;

@@ -12,6 +12,7 @@ export type WorkflowType<In, Out, Signal> = Entity<
   { readonly output: Out }
 >;
 
+/** The signal that aborts a call. */
 export interface Limits {
   readonly signal?: AbortSignal;
 }

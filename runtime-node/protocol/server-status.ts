@@ -4,6 +4,7 @@ import type { IdentityStatus } from '../../core/actors/identity/status.js';
 import type { ClockStatus } from '../../core/clock/cluster-time.js';
 import type { GroupStatus } from '../../core/node/status.js';
 
+/** What a node says about itself, as in `wavetank status`. */
 export interface ServerStatus {
   readonly node: number;
   readonly pid: number;

@@ -44,6 +44,7 @@ export interface Database {
   close(): Promise<void>;
 }
 
+/** @opaque */
 export interface DatabaseEngine {
   /** Opens the database in a data folder, or creates it. */
   open(folder: string, savesMemory: boolean): Promise<Database>;

@@ -25,6 +25,7 @@ export const FORMAT_WITH_RECORD_FILES = 9;
 /** The oldest that this program reads. Format 1 held a snapshot in a single record. */
 export const OLDEST_FORMAT: number = CLUSTER_VERSIONS[FIRST_CLUSTER_VERSION].dataFormat;
 
+/** The cluster and the node to which a data folder belongs. */
 export interface DataIdentity {
   readonly cluster: string;
   readonly node: number;

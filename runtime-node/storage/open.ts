@@ -66,6 +66,7 @@ import { codeOf, reasonOf, refusalFor } from './trouble.js';
 import { giveLog, raiseFormat } from './upgrade.js';
 import { createWriteQueue, type WriteQueue } from './write-queue.js';
 
+/** The open data folder of a node. */
 export interface Storage<Stored> extends StoragePort<Stored> {
   readonly folder: string;
   /** What the folder was given at its first start. */
@@ -90,7 +91,7 @@ export interface Storage<Stored> extends StoragePort<Stored> {
   close(): Promise<void>;
 }
 
-/** The state store as it is at one moment, whatever is written or removed later. */
+/** The state store as it is at one moment, whatever is written or removed later. @opaque */
 export interface PinnedStorage<Stored> {
   read(key: string): Promise<Stored | undefined>;
   release(): Promise<void>;

@@ -28,6 +28,7 @@ import { IDENTITY_KEY, storageKey } from './record.js';
 import { isSetAside } from './set-aside.js';
 import type { BatchStore } from './state-store.js';
 
+/** @opaque */
 export interface PreviousFormatOptions {
   /** A folder of an earlier release keeps its format until the machine stores a new cluster version. Without this it is converted when it is opened. */
   readonly keepsOldFormat?: boolean;

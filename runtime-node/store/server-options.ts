@@ -62,7 +62,7 @@ export interface ServerOptions extends ProcessOptions {
   readonly platform?: Platform;
 }
 
-/** What differs on a host without native addons and HTTP/2, and where a simulator watches the node. */
+/** What differs on a host without native addons and HTTP/2, and where a simulator watches the node. @opaque */
 export interface Platform {
   /** Takes the place of LevelDB. */
   readonly database: DatabaseEngine;

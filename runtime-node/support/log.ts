@@ -9,6 +9,7 @@ import { pino } from 'pino';
 
 import type { LogLevel } from './log-level.js';
 
+/** The data of a log line. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
 /** A structured log. A pino logger fits. */

@@ -24,6 +24,7 @@ export interface PortCredentials {
   readonly authorities: readonly X509Certificate[];
 }
 
+/** @opaque */
 export type PortTls = Reloading<PortCredentials>;
 
 const SERVER_AND_CLIENT_AUTH = ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2'];

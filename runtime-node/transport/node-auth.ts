@@ -8,6 +8,7 @@ import { StartRefused } from '../support/start-refused.js';
 import { shownOn } from '../tls/certificates.js';
 import { contextOptionsOf, renewOn, type PortTls } from '../tls/port-tls.js';
 
+/** How nodes prove to each other that they belong to the cluster. */
 export type NodeAuth =
   /** Made by the node itself from `security.nodeCa`. */
   | { readonly mode: 'Authority'; readonly tls: PortTls }

@@ -27,6 +27,7 @@ import type { TransportOptions } from './options.js';
 import { createPeerLinks } from './peer-links.js';
 import { startPulse } from './pulse.js';
 
+/** The open connections of a node to its peers. */
 export interface Transport<Message> extends TransportPort<Message> {
   /** Where this node listens for its peers. */
   readonly address: Address;

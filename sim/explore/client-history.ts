@@ -20,6 +20,7 @@ import type { Happened, PossibleRequest } from './machine-spec.js';
 /** Nodes may redirect in a circle. After so many redirects the client gives up. */
 const MAX_REDIRECTS = 2;
 
+/** @opaque */
 export interface ClientHistory<Answer> {
   readonly operations: readonly Operation<unknown, Answer>[];
   /** By operation: where its request is. Undefined once the client waits no longer. */

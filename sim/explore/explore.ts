@@ -25,6 +25,7 @@ export interface ExploreOptions {
   readonly onProgress?: (progress: Progress) => boolean;
 }
 
+/** How far an exploration is. */
 export interface Progress {
   /** Distinct states, and all successors that were made, initial states included (as TLC counts them). */
   readonly states: number;

@@ -11,7 +11,7 @@
 
 import { finish } from '../../core/data/digest.js';
 
-/** Two signed 32-bit lanes, written to by the functions below; reused, never kept. */
+/** Two signed 32-bit lanes, written to by the functions below; reused, never kept. @opaque */
 export interface Fingerprint {
   low: number;
   high: number;

@@ -64,12 +64,14 @@ export interface Happened<State, Message, Request, Answer, Stored> {
   readonly effects: readonly HostEffect<Message, Answer, Stored>[];
 }
 
+/** A request that the explorer may give to a node. */
 export interface PossibleRequest<Request> {
   readonly node: NodeId;
   readonly token: number;
   readonly request: Request;
 }
 
+/** What `machineModel` needs: the machines, the bounds and the properties. */
 export interface MachineSpec<State, Message, Request, Answer, Stored, History> {
   /** Nodes are numbered 1 … nodes. */
   readonly nodes: number;
@@ -126,6 +128,7 @@ export interface Place<State, Stored> extends HostedNode<State, unknown, Stored>
   readonly outcomes: Map<number, unknown>;
 }
 
+/** @opaque */
 export interface Flight<Message> {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -135,12 +138,13 @@ export interface Flight<Message> {
   readonly number: number;
 }
 
+/** @opaque */
 export interface Remembered<History> {
   readonly value: History;
   readonly prints: Int32Array;
 }
 
-/** What can happen. Messages and requests stand here for reading; `flight` is the place in the bag. */
+/** What can happen. Messages and requests stand here for reading; `flight` is the place in the bag. @opaque */
 export type MachineAction<Message, Request> =
   | {
       readonly type: 'Deliver' | 'Lose' | 'Duplicate';
@@ -156,6 +160,7 @@ export type MachineAction<Message, Request> =
   | { readonly type: 'Crash'; readonly node: NodeId; readonly surviving: number }
   | { readonly type: 'Ask'; readonly node: NodeId; readonly token: number; readonly request: Request };
 
+/** What `machineModel` gives to `explore`. */
 export interface MachineModel<State, Message, Request, Answer, Stored, History> extends StateModel<
   World<State, Message, Stored, History>,
   MachineAction<Message, Request>

@@ -32,7 +32,7 @@ export interface StateModel<State, Action> {
   checks?(): Checks;
 }
 
-/** What an exploration has checked of a system, and what it has not. */
+/** What an exploration has checked of a system, and what it has not. @opaque */
 export interface Checks {
   /** The names of the `always` properties, and of what the clients' judge checks if it judged a history. */
   readonly checked: readonly string[];
@@ -43,6 +43,7 @@ export interface Checks {
   readonly remedy: string | null;
 }
 
+/** What the explorer checks of the states. */
 export type Property<State> = Always<State> | Sometimes<State> | Eventually<State>;
 
 /** What is wrong, and which property it breaks. */

@@ -20,6 +20,7 @@ import type { Bounds, MachineAction, MachineModel, MachineSpec, World } from './
 import type { Property as ModelProperty } from './model.js';
 import { checksOf } from './system-checks.js';
 
+/** The size of the cluster that `systemModel` explores. */
 export interface SystemBound {
   /** Decides the settings of the machines, and what clients ask. */
   readonly seed: number;
@@ -40,6 +41,7 @@ export const DEFAULT_SYSTEM_BOUND: Omit<SystemBound, 'nodes'> = {
   requests: 2,
 };
 
+/** What `systemModel` gives to `explore`. */
 export type SystemModel<State, Message, Request, Answer, Stored> = MachineModel<
   State,
   Message,

@@ -23,7 +23,7 @@ export type Wish =
   /** The node that is asked leads nothing more that others can. */
   | { readonly type: 'HandOver' };
 
-/** How a system takes orders, in one run. */
+/** How a system takes orders, in one run. @opaque */
 export interface Orders<Request, Answer> {
   toRequest(wish: Wish): Request;
   /** What an answer says: it is so, it will not be, or nobody can say and it should be asked for again. */

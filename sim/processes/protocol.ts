@@ -3,7 +3,7 @@
 import type { HostEffect, HostEvent, Machine, Step } from '../../core/machine/machine.js';
 import type { SocketFault } from '../scenario/fault.js';
 
-/** A packet of the simulated TCP, or a UDP datagram. */
+/** A packet of the simulated TCP, or a UDP datagram. @opaque */
 export interface Segment {
   /** `Read` tells the sender how many bytes the program has read. `Probe` is a keep-alive, or with data the handshake of TLS. */
   readonly type: 'Connect' | 'Accept' | 'Data' | 'Close' | 'Read' | 'Probe' | 'Ack' | 'Reset' | 'Datagram';
@@ -27,7 +27,7 @@ export interface Segment {
 /** The data of a `Close` or `Reset` that a fault has caused. */
 export const BROKEN = 'broken';
 
-/** A fault that the kernel of a host carries out. It is sent once when it begins and once when it is over. */
+/** A fault that the kernel of a host carries out. It is sent once when it begins and once when it is over. @opaque */
 export interface HostFault {
   readonly fault: 'SIGKILL' | 'SIGTERM' | 'slow reader';
   readonly isOver: boolean;
@@ -93,7 +93,7 @@ export type Notice =
   | { readonly type: 'Returned'; readonly call: number; readonly output: unknown }
   | { readonly type: 'Failed'; readonly property: string; readonly detail: string };
 
-/** What the tools see of a host. The heap of the process is not in it. */
+/** What the tools see of a host. The heap of the process is not in it. @opaque */
 export interface HostState {
   readonly name: string;
   readonly status: 'running' | 'syncing' | 'ended';
@@ -157,6 +157,7 @@ export interface DatabaseStatus {
 
 /** The kinds of fault that a host can be given. */
 export const HOST_FAULTS = ['network', 'pause', 'slow reader', 'kill', 'power cut', 'disk', 'clock'] as const;
+/** A kind of fault that the host of a program may get. */
 export type HostFaultKind = (typeof HOST_FAULTS)[number];
 
 /** The `settings` of a scenario: variables that all programs of the run get. */

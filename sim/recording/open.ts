@@ -14,6 +14,7 @@ import type { Player } from './player.js';
 import { readSegment, type RecordingFile, type Segment } from './segment.js';
 import { DEFAULT_MAX_EVENTS, secondsOf, windowOf, type Window } from './window.js';
 
+/** The options of `openRecording`. */
 export interface RecordingOptions {
   /** The code of user-defined machines and entities. */
   readonly systems?: readonly AnySystem[];
@@ -25,6 +26,7 @@ export interface RecordingOptions {
   readonly verifiesAll?: boolean;
 }
 
+/** A recording as a trace. */
 export interface OpenedRecording {
   /** Of its scenario, only `system` and `nodes` mean anything. */
   readonly trace: Trace<Scenario>;

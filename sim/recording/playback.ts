@@ -39,7 +39,7 @@ export interface PlayedEnd extends Placed {
   readonly says: string;
 }
 
-/** What was found equal to the record. */
+/** What was found equal to the record. @opaque */
 export interface Verified {
   turns: number;
   states: number;

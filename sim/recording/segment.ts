@@ -18,6 +18,7 @@ import {
 } from './format.js';
 import { readValues } from './value-reader.js';
 
+/** One file of the flight recorder. */
 export interface RecordingFile {
   readonly name: string;
   readonly bytes: Uint8Array;

@@ -40,6 +40,7 @@ export const SESSION_FAULTS = [
   'killed session',
   'vanished client',
 ] as const;
+/** A kind of fault of a database's session. */
 export type SessionFaultKind = (typeof SESSION_FAULTS)[number];
 
 export function isSessionFault({ only }: SocketFault): boolean {
@@ -68,6 +69,7 @@ export interface SocketFault {
   readonly again?: number;
 }
 
+/** A fault of links, messages or connections. */
 export type NetworkFault =
   /** No message passes between the target and the others. */
   | ({ readonly type: 'Isolate' } & TimedFault & SocketFault)
@@ -123,8 +125,10 @@ export interface LateTypes {
 
 /** What becomes of the log files of a disk: a bit turns over, a write lands in a wrong place, a file is gone or has lost its end. */
 export const FILE_DAMAGES = ['flip', 'misdirect', 'remove', 'truncate'] as const;
+/** A kind of damage to a file. */
 export type FileDamage = (typeof FILE_DAMAGES)[number];
 
+/** A fault of a disk or of its files. */
 export type DiskFault =
   /** Every sync takes so much longer. */
   | ({ readonly type: 'SlowDisk'; readonly syncMs: number } & TimedFault)
@@ -159,8 +163,10 @@ export type DiskFault =
     };
 
 export const SWAPPED_DISKS = ['empty', 'older copy', 'of another node'] as const;
+/** What a node finds in place of its own disk. */
 export type SwappedDisk = (typeof SWAPPED_DISKS)[number];
 
+/** A fault of a node's clocks. */
 export type ClockFault =
   /** The clocks are set: the wall clock by any amount, the monotonic one only forward. */
   | {
@@ -175,6 +181,7 @@ export type ClockFault =
   /** The clocks run at another rate, in parts per million of difference from the right one. */
   | ({ readonly type: 'ClockDrift'; readonly driftPpm: number } & TimedFault);
 
+/** A fault that ends, stops or slows a process. */
 export type ProcessFault =
   /** The target's process ends, and starts again from its disk. With a signal, the host of a program keeps its power. */
   | ({
@@ -196,6 +203,7 @@ export type ProcessFault =
   /** Every turn of the target takes so long. */
   | ({ readonly type: 'SlowNode'; readonly turnUs: number } & TimedFault);
 
+/** A restart of a node with another version of its code. */
 export type ClusterFault =
   /** The node stops, and starts again as another version of its machine. */
   {

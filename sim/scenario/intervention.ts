@@ -3,6 +3,7 @@
 import { count, microseconds } from './fault-shapes.js';
 import type { RecordShape } from './shape.js';
 
+/** @opaque */
 export type Intervention = Loss | ManualRequest;
 
 /** The `nth` message that is sent on a link from `atUs` on does not arrive. With `to: 0` it is an answer to a client. */
@@ -14,7 +15,7 @@ export interface Loss {
   readonly nth: number;
 }
 
-/** An additional client asks a node once. The same `id` again is a retry of the first request with that id. */
+/** An additional client asks a node once. The same `id` again is a retry of the first request with that id. @opaque */
 export interface ManualRequest {
   readonly type: 'Ask';
   readonly atUs: number;

@@ -59,6 +59,7 @@ export interface Scenario<Settings = unknown> {
   readonly budgets: Budgets;
 }
 
+/** The delays and losses of the network, apart from faults. */
 export interface NetworkSettings {
   readonly minDelayUs: number;
   readonly maxDelayUs: number;
@@ -86,6 +87,8 @@ export interface NetworkSettings {
 /**
  * A schedule that outlives its seed: fates of messages that are named by link, kind and number, so that they still
  * mean something after the code has changed and a seed means another run.
+ *
+ * @opaque
  */
 export interface Decisions {
   /** Every message without a decision of its own takes so long, and is neither lost nor repeated. */
@@ -95,6 +98,7 @@ export interface Decisions {
   readonly keepOrder?: boolean;
 }
 
+/** @opaque */
 export interface Decision {
   /** 0 for the clients, whose kinds are `Ask` and, from a node to 0, `Answer`. */
   readonly from: number;
@@ -107,6 +111,7 @@ export interface Decision {
   readonly arriveUs: readonly number[];
 }
 
+/** The delays and failures of the disks, apart from faults. */
 export interface DiskSettings {
   readonly minSyncUs: number;
   readonly maxSyncUs: number;
@@ -122,11 +127,13 @@ export interface DiskSettings {
   readonly atomicWrites: boolean;
 }
 
+/** How far the clocks of the nodes may be wrong, apart from faults. */
 export interface ClockSettings {
   readonly maxDriftPpm: number;
   readonly maxWallOffsetMs: number;
 }
 
+/** How long a node takes for a turn and for a restart. */
 export interface HostSettings {
   /** How long a node is busy with one turn; what arrives meanwhile is handled in the next one, together. */
   readonly turnUs: number;
@@ -136,6 +143,7 @@ export interface HostSettings {
   readonly timerTickMs?: number;
 }
 
+/** How many clients there are, and how much they ask. */
 export interface WorkloadSettings {
   readonly clients: number;
   readonly operationsPerClient: number;
@@ -157,6 +165,7 @@ export interface WorkloadSettings {
   readonly finalRequests?: 'answers and reads' | 'reads';
 }
 
+/** @opaque */
 export interface PlannedOperation {
   /** What is asked follows from the client and the number. */
   readonly client: number;
@@ -187,6 +196,7 @@ export interface CalmSettings {
   readonly limitMs: number;
 }
 
+/** The limits on the work of a run and of its checks. */
 export interface Budgets {
   /** Inputs handed to machines; a run that needs more is `unknown`. */
   readonly maxEvents: number;

@@ -1,5 +1,6 @@
 /** A schedule: all that happens before the calm, step by step. A message that no step delivers is lost. */
 
+/** @opaque */
 export interface StepSchedule {
   /** All nodes start before the first step. A step that is not possible is left out. */
   readonly steps: readonly ScheduledStep[];

@@ -14,7 +14,7 @@ import { checkShape, suggest, toJsonSchema, type Problem, type RecordShape, type
 
 export { describeProblem, type Problem } from './shape.js';
 
-/** What a system knows of its own scenarios. */
+/** What a system knows of its own scenarios. @opaque */
 export interface SystemRules {
   readonly settings: Shape;
   /** Groups that may be led, numbered from 1. Called with settings that have the shape. */
@@ -31,9 +31,10 @@ export interface SystemRules {
   check(scenario: Scenario): readonly Problem[];
 }
 
-/** Rules by name of the system. */
+/** Rules by name of the system. @opaque */
 export type Systems = Readonly<Record<string, SystemRules>>;
 
+/** A scenario, or all that is wrong with it. */
 export type Parsed<Settings = unknown> =
   | { readonly ok: true; readonly scenario: Scenario<Settings> }
   | { readonly ok: false; readonly problems: readonly Problem[] };

@@ -2,6 +2,7 @@
 
 export const AIMS = ['rare steps', 'races', 'unsynced writes', 'any node', 'the busiest node'] as const;
 
+/** Faults that strike at steps of the nodes, and not at fixed times. */
 export interface StepRule {
   /** Each injected fault is one of these. */
   readonly disruptions: readonly Disruption[];
@@ -48,4 +49,5 @@ export const DISRUPTIONS = [
   'slow reader',
 ] as const;
 
+/** What a `StepRule` can do to a node or its links. */
 export type Disruption = (typeof DISRUPTIONS)[number];

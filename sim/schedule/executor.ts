@@ -16,6 +16,7 @@ import type {
 import type { WriteNumber } from '../../core/machine/units.js';
 import { afterWrite } from './durable-records.js';
 
+/** A node in the explorer: its state, its timer and its disk. */
 export interface HostedNode<State, Message, Stored> {
   /** Undefined while the node is down. */
   readonly state: State | undefined;

@@ -8,7 +8,7 @@
 import type { Decision, Decisions, NetworkSettings, Scenario } from '../scenario/scenario.js';
 import { attempt, fewer, lower, type Hand, type Pass, type Steps } from './steps.js';
 
-/** What became of every message of a run of this scenario. */
+/** What became of every message of a run of this scenario. @opaque */
 export type Fates<S> = (scenario: Scenario<S>) => readonly Decision[];
 
 /** Gives every message of the best run its fate by name; most of them are then made ordinary. */

@@ -3,7 +3,7 @@
 import type { PlannedOperation, Scenario } from '../scenario/scenario.js';
 import { attempt, type Pass } from './steps.js';
 
-/** The operations that the clients of a scenario begin during the storm, and their final requests. */
+/** The operations that the clients of a scenario begin during the storm, and their final requests. @opaque */
 export type OperationsOf<S> = (scenario: Scenario<S>) => {
   readonly during: readonly PlannedOperation[];
   readonly final: readonly PlannedOperation[];

@@ -22,6 +22,7 @@ import { cutEnd, pullTogether } from './times.js';
 /** Runs a candidate. Gives how it fails; undefined when it does not. */
 export type Fails<S> = (candidate: Scenario<S>) => Found | undefined;
 
+/** The options of `shrinkRun`. */
 export interface ShrinkOptions<S> {
   /** Candidates that are run at most. */
   readonly maxRuns?: number;
@@ -48,6 +49,7 @@ export interface ShrinkOptions<S> {
   readonly drawn?: Drawn<S>;
 }
 
+/** How far shrinking is. */
 export interface ShrinkProgress {
   readonly runs: number;
   /** What is being tried. */
@@ -63,6 +65,7 @@ export interface ShrinkStep {
   readonly size: Size;
 }
 
+/** The smallest failing scenario that `shrinkRun` has found. */
 export interface Shrunk<S> {
   readonly scenario: Scenario<S>;
   readonly failure: Found;

@@ -5,6 +5,7 @@ import { isFault } from '../scenario/schedule.js';
 import { namesOf } from './cluster.js';
 import type { Found } from './steps.js';
 
+/** The measures of a scenario that shrinking reduces. */
 export interface Size {
   /** Operations that are asked for. */
   readonly operations: number;

@@ -23,6 +23,7 @@ import { nodeSubject } from './trace/node-subject.js';
 // So that the declarations of the entry have the store's requests as events of a trace.
 import './trace/request-events.js';
 
+/** How far a replay came, and the states of the nodes there. */
 export interface Replay {
   /** How many lines were replayed. */
   readonly replayed: number;

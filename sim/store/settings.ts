@@ -5,6 +5,7 @@ import type { Scenario } from '../scenario/scenario.js';
 import type { RangeSettings } from './ranges/settings.js';
 import type { ThreadSettings } from './threads/settings.js';
 
+/** @opaque */
 export interface KeyValueSettings {
   readonly partitions: number;
   /** What every node is told; the core documents the fields. */
@@ -91,6 +92,7 @@ export type NodeSettings = Omit<
   | 'clusterVersion'
 >;
 
+/** A scenario of the store. */
 export type KeyValueScenario = Scenario<KeyValueSettings>;
 
 export const FLIPPED_RECORDS = ['value', 'block', 'page', 'snapshot', 'log'] as const;

@@ -28,6 +28,7 @@ import { stormScenario } from './storm.js';
 import { createThreadedNode } from './threads/machine.js';
 import { createRecorder } from './trace/node-notation.js';
 
+/** The store as a system of the simulator. */
 export type KeyValueSystem = System<
   KeyValueSettings,
   NodeState,
@@ -37,6 +38,7 @@ export type KeyValueSystem = System<
   Stored
 >;
 
+/** The options of `run`. */
 export interface KeyValueRunOptions {
   /** Sees everything that happens, in addition to the rules. */
   readonly observer?: (nowUs: () => number) => NodeObserver;

@@ -3,6 +3,7 @@
 /** By the name of the request. Those of a user's own clients have the empty name. */
 export type RequestCounts = Readonly<Record<string, { readonly sent: number; readonly succeeded: number }>>;
 
+/** What a system adds to the report of a run. */
 export interface Outcome {
   /** Of programs: how many requests were made, and how many succeeded. */
   readonly requests?: RequestCounts;

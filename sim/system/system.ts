@@ -102,7 +102,7 @@ export interface System<Settings, State, Message, Request, Answer, Stored> {
 /** A system whose types are not known: only the simulator handles its values. */
 export type AnySystem = System<unknown, unknown, unknown, unknown, unknown, unknown>;
 
-/** What a real host needs of a user's machine. */
+/** What a real host needs of a user's machine. @opaque */
 export interface Deployment<State, Message, Request, Answer, Stored> {
   machine(node: NodeId, nodes: number): Machine<State, Message, Request, Answer, Stored>;
   readonly messageCodec: DataCodec<readonly Message[]>;

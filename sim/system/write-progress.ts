@@ -2,6 +2,7 @@
 
 import type { HostEffect, HostEvent } from '../../core/machine/machine.js';
 
+/** @opaque */
 export interface WriteProgress {
   /** Counts the starts of the node. Write numbers are comparable within one run only. */
   readonly run: number;

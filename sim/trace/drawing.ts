@@ -5,6 +5,7 @@ import { entryAt } from '../../core/raft/log.js';
 import type { Entry } from '../../core/raft/messages.js';
 import { newestOf, type RaftState } from '../../core/raft/state.js';
 
+/** What the page shows of a node's state. */
 export interface Drawing {
   /** One word in the circle of the node. `leader` and `candidate` have colours of their own. */
   readonly role?: string;
@@ -14,6 +15,7 @@ export interface Drawing {
   readonly log?: readonly DrawnEntry[];
 }
 
+/** One entry of a log, as the page draws it. */
 export interface DrawnEntry {
   readonly index: number;
   /** Stands in the cell, and chooses its colour. */

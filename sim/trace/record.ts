@@ -32,6 +32,7 @@ export interface TraceHeader<Tried extends Scenario = Scenario> {
   readonly source?: SystemSource;
 }
 
+/** @opaque */
 export interface SystemSource {
   /** As seen from the folder of the trace. */
   readonly file: string;
@@ -44,6 +45,7 @@ export interface SystemSource {
 /** A header but for what makes it one. */
 export type TraceAbout<Tried extends Scenario = Scenario> = Omit<TraceHeader<Tried>, 'wavetank' | 'format'>;
 
+/** @opaque */
 export type TraceLine = StartLine | TurnLine | CrashLine;
 
 interface LineBase {

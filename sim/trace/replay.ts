@@ -78,6 +78,7 @@ function whatInstead(text: string): string {
     : `this is JSON, but no trace: ${expected}`;
 }
 
+/** The first event at which a replay differs from its trace. */
 export interface Parting {
   readonly n: number;
   readonly node: number;

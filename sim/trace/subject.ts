@@ -85,7 +85,7 @@ export interface TraceSubject {
   describeCluster?(nodes: readonly number[], stateOf: (node: number) => unknown): readonly string[];
 }
 
-/** What a system brings along, so that its runs can be recorded and looked into. */
+/** What a system brings along, so that its runs can be recorded and looked into. @opaque */
 export type SystemSubject = TraceSubject & TraceWriter;
 
 /** What one session of a database does: a statement, a wait or its end. */

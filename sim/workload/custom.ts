@@ -3,6 +3,7 @@
 import type { Operation } from '../check/linearizability/history.js';
 import type { ClientContext, ClientOptions, Judgement, Workload } from './workload.js';
 
+/** What the clients of a workload ask, and how they read the answers. */
 export interface ClientsOf<Settings, Request, Answer> extends ClientOptions<Request, Answer> {
   /** What a client asks as its `number`th operation; `below(n, salt)` draws a whole number from [0, n). */
   ask(

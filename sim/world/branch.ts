@@ -4,6 +4,7 @@ import { draw } from './chance.js';
 import { linkOf } from './network.js';
 import { callAt, type World } from './world.js';
 
+/** @opaque */
 export interface Branch {
   /** The first moment that may differ. */
   readonly atUs: number;

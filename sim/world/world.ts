@@ -73,6 +73,7 @@ export type WorldSettings = Pick<
 > &
   Partial<Pick<Scenario, 'calm'>>;
 
+/** @opaque */
 export interface World<State, Message, Request, Answer, Stored> {
   readonly settings: WorldSettings;
   readonly nodes: readonly SimNode<State, Message, Request, Answer, Stored>[];
@@ -246,7 +247,7 @@ type Happening<Message, Request, Answer, Stored> =
     }
   | { readonly type: 'Call'; readonly call: () => void };
 
-/** Sees everything that can be seen, when it happens. What it throws as `PropertyBroken` ends the run. */
+/** Sees everything that can be seen, when it happens. What it throws as `PropertyBroken` ends the run. @opaque */
 export interface Observer<State, Message, Request, Answer, Stored> {
   /** @param version which version of the machine it is that starts. */
   started(

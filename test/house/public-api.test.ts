@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { publicApi } from '../tools/reference/api/public-names.js';
+import { namedBySignatures } from '../tools/reference/api/signatures.js';
 
 const released = JSON.parse(readFileSync(new URL('release/names.json', import.meta.url), 'utf8')) as Record<
   string,
@@ -36,6 +37,13 @@ it('has a doc comment for each supported name', () => {
   expect(
     supported.filter(({ comment }) => comment === '').map(({ entry, name }) => `${entry} ${name}`),
   ).toEqual([]);
+});
+
+it('supports each type that a supported signature names, unless it is opaque', () => {
+  const named = namedBySignatures();
+
+  expect(named.find(({ name }) => name === 'NodeState')?.kind).toBe('opaque');
+  expect(named.flatMap(({ kind, name }) => (kind === 'missing' ? name : []))).toEqual([]);
 });
 
 it('uses no deprecated name in the manual or the examples', () => {

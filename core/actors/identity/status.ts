@@ -7,6 +7,7 @@ import { nodeOfMember, REJOINING_IDS } from '../../placement/member-id.js';
 import type { NodeOptions } from '../../settings/options.js';
 import { memberOfNode, nameNodes, rosterVoters, type Roster } from '../../placement/roster.js';
 
+/** The cluster and the disk of a node, and whether the node takes part. */
 export interface IdentityStatus {
   /** Empty while the node belongs to none, or to one that is older than these ids. */
   readonly cluster: string;

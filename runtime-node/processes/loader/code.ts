@@ -1,5 +1,6 @@
 /** What identifies the code of a program. It is plain data, so that it can go to another thread. */
 
+/** @opaque */
 export interface Bundle {
   /** The real path of the entry file. */
   readonly file: string;

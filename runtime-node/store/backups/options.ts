@@ -2,6 +2,7 @@
 
 import type { RetentionPolicy } from '../../../core/backup/retention.js';
 
+/** Where backups are kept, and their keys. */
 export interface StoreOptions {
   /** A folder, or `s3://BUCKET/PREFIX`. */
   readonly store: string;
@@ -39,6 +40,7 @@ export interface S3Settings {
   readonly sessionToken?: string | undefined;
 }
 
+/** The settings of an S3 store, with fixed credentials. */
 export interface S3Options extends S3Settings {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;

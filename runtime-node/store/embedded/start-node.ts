@@ -58,7 +58,7 @@ export interface EmbeddedOptions extends CommonOptions {
   readonly onFatal?: (reason: string) => void;
 }
 
-/** A machine that runs, and takes requests. */
+/** A machine that runs, and takes requests. @opaque */
 export interface RunningNode {
   readonly port: ClientPort;
   /** Its calls of entities have this caller. */

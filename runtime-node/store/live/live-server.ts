@@ -19,6 +19,7 @@ import { problemJson, type BadRequest } from '../../support/problem.js';
 import { readPage } from '../../http/page-file.js';
 import { whyForeign } from '../../security/same-origin.js';
 
+/** Where a node serves its live page. */
 export interface PageOptions {
   readonly address: Address;
   /** Another HTML file than the built page. */

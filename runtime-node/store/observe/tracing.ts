@@ -3,6 +3,7 @@
 import type { ServerInterceptor } from '@grpc/grpc-js';
 import type { FastifyInstance } from 'fastify';
 
+/** Where a node sends its OpenTelemetry spans. */
 export interface TracingOptions {
   /** Where spans are posted, such as `http://127.0.0.1:4318/v1/traces`. */
   readonly url: string;

@@ -7,8 +7,10 @@ import { MAX_THREADS } from '../../../core/messages/thread-post.js';
 
 /** `workers` takes every partition with work off the main thread. `random` moves a partition ten times a second, for tests. */
 export const BALANCINGS = ['load', 'workers', 'random'] as const;
+/** How a node spreads its partitions over its threads. */
 export type Balancing = (typeof BALANCINGS)[number];
 
+/** How many threads a node has, and how its partitions are spread over them. */
 export interface ThreadOptions {
   /** The main thread included. */
   readonly count: number;

@@ -10,6 +10,7 @@ interface Placed {
   readonly at: number;
 }
 
+/** A value in a history file. */
 export type Form = Placed &
   (
     | { readonly type: 'nil' }

@@ -32,6 +32,7 @@ import { toTransactions } from './to-transactions.js';
 /** The first three are checked for linearizability, transactions for isolation. */
 export type JudgedModel = 'register' | 'cas-register' | 'kv' | HistoryModel;
 
+/** The options of `judgeHistory`. */
 export interface JudgeOptions {
   readonly model: JudgedModel;
   readonly format: HistoryFormat | 'auto';
@@ -45,6 +46,7 @@ export interface JudgeOptions {
   readonly maxSteps?: number;
 }
 
+/** The verdict of `judgeHistory`, with counts of what it read. */
 export interface Judgement {
   readonly model: JudgedModel;
   readonly format: HistoryFormat;
@@ -66,6 +68,7 @@ export interface Judgement {
   readonly picture: string | undefined;
 }
 
+/** The verdict of `judgeHistory` on one key. */
 export interface JudgedKey {
   readonly key: string;
   readonly verdict: Verdict;

@@ -8,6 +8,7 @@ import { operationOf } from './own-json.js';
 import type { Recording } from './recording.js';
 import { refuseAt } from './unreadable.js';
 
+/** The formats of a history file. */
 export type HistoryFormat = 'edn' | 'json' | 'log';
 
 /**

@@ -4,6 +4,7 @@
  */
 import type { Form } from './form.js';
 
+/** One operation of a history file. */
 export interface RecordedOperation {
   /** Offset of its invocation in the text, for errors. */
   readonly at: number;
@@ -19,6 +20,7 @@ export interface RecordedOperation {
   readonly isOwnForm?: boolean;
 }
 
+/** How an operation of a history file has ended. */
 export type Outcome =
   | {
       readonly type: 'answered';
@@ -32,6 +34,7 @@ export type Outcome =
   /** May have taken effect at any time, or never. */
   | { readonly type: 'unknown' };
 
+/** The operations that `readHistory` has found in a file. */
 export interface Recording {
   readonly text: string;
   /** In the order of invocation as the file gives it. */

@@ -18,6 +18,7 @@ export type IsolationLevel =
   | 'strong-session-serializable'
   | 'strict-serializable';
 
+/** A kind of cycle, by the dependencies in it. */
 export type CycleClass =
   | 'G0'
   | 'G1c'
@@ -28,8 +29,10 @@ export type CycleClass =
   | 'G2-item'
   | 'G2';
 
+/** An anomaly that is a cycle of transactions. */
 export type CycleName = CycleClass | `${CycleClass}-process` | `${CycleClass}-realtime`;
 
+/** An anomaly that needs no cycle of transactions. */
 export type SingleName =
   | 'garbage-read'
   | 'duplicate-elements'
@@ -42,11 +45,13 @@ export type SingleName =
   | 'internal'
   | 'lost-update';
 
+/** The name of an anomaly. */
 export type AnomalyName = SingleName | CycleName;
 
 /** Why one transaction of a cycle comes before the next. */
 export type DependencyKind = 'ww' | 'wr' | 'rw' | 'predicate-rw' | 'session' | 'realtime';
 
+/** One dependency in a cycle of transactions. */
 export interface CycleStep {
   /** Ids of transactions. */
   readonly from: number;
@@ -58,6 +63,7 @@ export interface CycleStep {
   readonly reason: string;
 }
 
+/** A breach of isolation, with the transactions that show it. */
 export interface Anomaly {
   readonly name: AnomalyName;
   /** The name in plain words. */

@@ -28,6 +28,7 @@ import { orderRegisters } from './register-time.js';
 import { observeRegisters } from './rw-register.js';
 import { addSessionEdges, addTimeEdges, findSessions, noteOverlap, type Session } from './time-order.js';
 
+/** The options of `checkIsolation`. */
 export interface IsolationOptions {
   readonly model: HistoryModel;
   readonly level: IsolationLevel;
@@ -38,6 +39,7 @@ export interface IsolationOptions {
   readonly maxSteps?: number;
 }
 
+/** Counts of what `checkIsolation` has looked at. */
 export interface IsolationStatistics {
   readonly transactions: number;
   readonly committed: number;
@@ -62,6 +64,7 @@ export interface IsolationStatistics {
   };
 }
 
+/** The verdict of `checkIsolation`, with the anomalies that it found. */
 export interface IsolationResult {
   readonly verdict: 'valid' | 'invalid' | 'unknown';
   readonly level: IsolationLevel;

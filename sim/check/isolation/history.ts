@@ -13,6 +13,7 @@
 /** Unique among all writes to one key in a history, those of aborted transactions too, so that a read names its writer. */
 export type Element = number | string;
 
+/** One read or write in a transaction. */
 export type MicroOperation =
   | { readonly type: 'append'; readonly key: string; readonly value: Element }
   /** A read of a whole list, with the transaction's own appends; `undefined` when the result is not known. */
@@ -30,6 +31,7 @@ export type MicroOperation =
       readonly found: readonly (readonly [key: string, value: Element])[] | undefined;
     };
 
+/** One transaction of a history. */
 export interface Transaction {
   /** Unique in the history, an integer; it names the transaction in reports. */
   readonly id: number;
@@ -44,6 +46,7 @@ export interface Transaction {
   readonly operations: readonly MicroOperation[];
 }
 
+/** Whether the transactions of a history append to lists or write registers. */
 export type HistoryModel = 'list-append' | 'rw-register';
 
 const modelOf: Readonly<Record<MicroOperation['type'], HistoryModel | undefined>> = {

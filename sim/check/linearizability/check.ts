@@ -12,13 +12,16 @@ import type { Contradiction, Model } from './model.js';
 import { search } from './search.js';
 import { prepareSubhistory, type Subhistory } from './subhistory.js';
 
+/** The options of `checkLinearizable`. */
 export interface CheckOptions {
   /** For each key: how many requests the search may put to the model in one round; at least 1. Default 4,000,000. */
   readonly maxSteps?: number;
 }
 
+/** The result of a check. It is `unknown` if the check could not decide. */
 export type Verdict = 'valid' | 'invalid' | 'unknown';
 
+/** The verdict on the operations of one key. */
 export interface KeyResult<I, O> {
   readonly key: string;
   readonly verdict: Verdict;
@@ -32,6 +35,7 @@ export interface KeyResult<I, O> {
   readonly counterexample: Counterexample<I, O> | undefined;
 }
 
+/** The verdict of `checkLinearizable`, for all keys and for each. */
 export interface CheckResult<I, O> {
   /** `invalid` when any key is; else `unknown` when any key is; else `valid`. */
   readonly verdict: Verdict;

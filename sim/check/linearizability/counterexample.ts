@@ -9,6 +9,7 @@ import type { Subhistory } from './subhistory.js';
 /** How many of the last placed operations are described: as many as fit into a picture. */
 const placedShown = 6;
 
+/** Why the operations of a key have no legal order. */
 export interface Counterexample<I, O> {
   readonly key: string;
   /** The legal beginning with the most answered operations that was found, in order. */
@@ -31,16 +32,19 @@ export interface Counterexample<I, O> {
   readonly contradiction: DescribedContradiction<I, O> | undefined;
 }
 
+/** Operations that no order can explain, with their texts. */
 export interface DescribedContradiction<I, O> {
   readonly operations: readonly DescribedOperation<I, O>[];
   readonly reason: string;
 }
 
+/** An operation with its text. */
 export interface DescribedOperation<I, O> {
   readonly operation: Operation<I, O>;
   readonly description: string;
 }
 
+/** An operation that cannot come next, and the reason. */
 export interface BlockedOperation<I, O> extends DescribedOperation<I, O> {
   /**
    * `illegal`: its answer is wrong in this state. `impossible`: and in every later one. `deadEnd`: it fits, and leads to no

@@ -41,6 +41,7 @@ export interface Model<S extends NonNullable<unknown>, I, O> {
   contradiction?(operations: readonly Operation<I, O>[]): Contradiction<I, O> | undefined;
 }
 
+/** Operations that no order can explain, and the reason. */
 export interface Contradiction<I, O> {
   readonly operations: readonly Operation<I, O>[];
   /** A sentence without its full stop. */

@@ -5,12 +5,15 @@ import type { Operation } from './history.js';
 import type { Hint, Model } from './model.js';
 import { quote } from './picture.js';
 
+/** The state of `registerModel`. */
 export interface RegisterState {
   readonly value: string | null;
 }
 
+/** What a client asks of `registerModel`. */
 export type RegisterInput =
   { readonly type: 'read' } | { readonly type: 'write'; readonly value: string | null };
+/** What `registerModel` answers. */
 export type RegisterOutput =
   { readonly type: 'read'; readonly value: string | null } | { readonly type: 'written' };
 

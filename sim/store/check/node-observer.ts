@@ -6,4 +6,5 @@ import type { NodeState } from '../../../core/node/state.js';
 import type { ClientAnswer, ClientCall } from '../../../core/operations/command.js';
 import type { Observer } from '../../world/world.js';
 
+/** @opaque */
 export type NodeObserver = Observer<NodeState, NodeMessage, ClientCall, ClientAnswer, Stored>;

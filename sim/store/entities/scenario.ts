@@ -16,7 +16,7 @@ import { underStorm } from '../storm-kinds.js';
 import { drawLogarithmic, streamOf } from '../../world/chance.js';
 import { withoutFaults } from '../../system/run.js';
 
-/** `keys` is the number of ids of each entity, and `readPercent` the share of operations that read a state. */
+/** `keys` is the number of ids of each entity, and `readPercent` the share of operations that read a state. @opaque */
 export interface EntitySettings extends KeyValueSettings {
   readonly variety: number;
   readonly speedUp: number;

@@ -236,6 +236,7 @@ const PROFILES = {
   },
 } as const satisfies Readonly<Record<string, Profile>>;
 
+/** The name of a profile of the store. */
 export type ProfileName = keyof typeof PROFILES;
 
 /** All profiles, in the order of their documentation. */

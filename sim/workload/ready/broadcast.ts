@@ -4,8 +4,10 @@ import type { Workload } from '../workload.js';
 import { mappingOf, NUMBERS, uniqueValueOf, updateOf, type Mapping } from './mapping.js';
 import { elementChecks, type Change, type Read } from './set.js';
 
+/** What a client of `workloads.broadcast` does. */
 export type BroadcastOperation = Read | Change<'broadcast'>;
 
+/** The options of `workloads.broadcast`. */
 export interface BroadcastOptions<Request, Answer> extends Mapping<Request, Answer> {
   readonly requests: {
     readonly broadcast: (operation: Change<'broadcast'>) => Request;

@@ -20,8 +20,10 @@ interface Add extends Update {
   /** From 1 to 5, or with `decrements` also from -5 to -1. */
   readonly amount: number;
 }
+/** What a client of `workloads.counter` does. */
 export type CounterOperation = Read | Add;
 
+/** The options of `workloads.counter`. */
 export interface CounterOptions<Request, Answer> extends Mapping<Request, Answer> {
   /** `eventual` by default. */
   readonly consistency?: Consistency;

@@ -21,8 +21,10 @@ interface Release extends Update {
   /** Undefined if the lock has no tokens, or the acquire got no answer. */
   readonly token: number | undefined;
 }
+/** What a client of `workloads.lock` does. */
 export type LockStep = Acquire | Release;
 
+/** The options of `workloads.lock`. */
 export interface LockWorkloadOptions<Settings, Request, Answer> extends Mapping<Request, Answer> {
   /** After this time the lock is free again. Without it, a lock is held until it is released. */
   readonly leaseMs?: number | ((settings: Settings) => number);

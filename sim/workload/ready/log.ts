@@ -31,6 +31,7 @@ interface Append extends Update {
 /** What a client of `workloads.log` does. */
 export type LogOperation = Read | Append;
 
+/** The options of `workloads.log`. */
 export interface LogOptions<Request, Answer> extends Mapping<Request, Answer> {
   /** `strong` by default. With `eventual` a read may show an old beginning of the log, and appends may overtake each other. */
   readonly consistency?: Consistency;

@@ -157,15 +157,18 @@ function checkUntil(
   return checkLinearizable(casRegisterModel, history);
 }
 
+/** A read of a register. */
 export interface Read {
   readonly type: 'read';
   readonly key: string;
 }
+/** A write of a register. */
 export interface Write extends Update {
   readonly type: 'write';
   readonly key: string;
   readonly value: number;
 }
+/** A write of a register that happens only if it has the value `from`. */
 export interface CompareAndSet extends Update {
   readonly type: 'compareAndSet';
   readonly key: string;
@@ -173,4 +176,5 @@ export interface CompareAndSet extends Update {
   readonly from: number | null;
   readonly value: number;
 }
+/** What a client of `workloads.register` does. */
 export type RegisterOperation = Read | Write | CompareAndSet;

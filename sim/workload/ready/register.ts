@@ -12,6 +12,7 @@ import {
   type Write,
 } from './register-check.js';
 
+/** The options of `workloads.register`. */
 export interface RegisterOptions<Request, Answer> extends Mapping<Request, Answer> {
   readonly requests: {
     readonly read: (operation: Read) => Request;

@@ -30,15 +30,19 @@ import {
   type Update,
 } from './mapping.js';
 
+/** A read of all values. */
 export interface Read {
   readonly type: 'read';
 }
+/** An operation of a workload that adds or removes one value. */
 export interface Change<Type> extends Update {
   readonly type: Type;
   readonly value: number;
 }
+/** What a client of `workloads.set` does. */
 export type SetOperation = Read | Change<'add'> | Change<'remove'>;
 
+/** The options of `workloads.set`. */
 export interface SetOptions<Request, Answer> extends Mapping<Request, Answer> {
   /** `eventual` by default. */
   readonly consistency?: Consistency;

@@ -33,6 +33,7 @@ export interface TransactionOperation extends Partial<Update> {
 
 type Lists = readonly (readonly number[])[];
 
+/** The options of `workloads.transactions`. */
 export interface TransactionsOptions<Request, Answer> extends Mapping<Request, Answer> {
   readonly isolation: IsolationLevel;
   /** How many lists there are; 3 by default. */

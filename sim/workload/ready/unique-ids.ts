@@ -7,10 +7,12 @@ import { mappingOf, updateOf, type Call, type Mapping, type Update } from './map
 
 type Id = string | number | bigint;
 
+/** What a client of `workloads.uniqueIds` does. */
 export interface Generate extends Update {
   readonly type: 'generate';
 }
 
+/** The options of `workloads.uniqueIds`. */
 export interface UniqueIdsOptions<Request, Answer> extends Mapping<Request, Answer> {
   readonly requests: { readonly generate: (operation: Generate) => Request };
   readonly results: { readonly generate: (answer: Answer) => Id };

@@ -1,7 +1,8 @@
 /** The reference page of the supported TypeScript API. */
 
 import type ts from 'typescript';
-import { printed, publicApi, type PublicName } from './api/public-names.js';
+import { publicApi, type PublicName } from './api/public-names.js';
+import { described, namedBySignatures } from './api/signatures.js';
 import { code, codeBlock, linkTo, page } from './markdown.js';
 
 export function typescriptPage(): string {
@@ -12,6 +13,18 @@ export function typescriptPage(): string {
   for (const name of supported)
     if ((homes.get(name.declarations[0])?.entry ?? 'wavetank') === 'wavetank')
       homes.set(name.declarations[0], name);
+  const named = namedBySignatures();
+  const opaque = new Set(named.flatMap(({ kind, name }) => (kind === 'opaque' ? name : [])));
+  const textOf = ({ name, declarations }: PublicName): string => {
+    const own = declarations.map(described).join('\n');
+    const parts = named.filter(({ kind, owner }) => kind === 'part' && declarations.includes(owner));
+    return [
+      ...(new RegExp(`^(\\w+ )+${name}\\b`, 'm').test(own) ? [] : [`// Exported as ${name}.`]),
+      own,
+      ...(parts.length === 0 ? [] : ['\n// Its parts, which are not exported:']),
+      ...parts.map(({ node }) => described(node)),
+    ].join('\n');
+  };
   const sections = entries.flatMap((entry) => {
     const names = supported.filter((name) => name.entry === entry);
     const own = names.filter((name) => homes.get(name.declarations[0]) === name);
@@ -21,15 +34,15 @@ export function typescriptPage(): string {
       others.length === 0
         ? ''
         : `Described under another entry: ${others.map(({ name }) => code(name)).join(', ')}.`,
-      ...own.flatMap(({ name, declarations }) => [
-        `### ${name}`,
-        codeBlock('typescript', declarations.map((node) => printed(node, true)).join('\n')),
-      ]),
+      ...own.flatMap((name) => [`### ${name.name}`, codeBlock('typescript', textOf(name))]),
     ];
   });
   return page('TypeScript API', [
-    'These are the supported names of each entry. Other names that a release exported keep working. They are marked `@deprecated` and are not listed here.',
+    'These are the supported names of each entry. Other names that a release exported keep working. They are marked `@deprecated` and are not listed here. Each type in a signature is on this page, or is [opaque](#opaque-types).',
     entries.map((entry) => `- ${linkTo(entry, code(entry))}`).join('\n'),
     ...sections,
+    '## Opaque types',
+    'Signatures also name these types. Pass their values on as you got them. Their members are for Wavetank itself, and are not described.',
+    `${[...opaque].sort().map(code).join(', ')}.`,
   ]);
 }

@@ -34,7 +34,7 @@ function readApi(): PublicApi {
   );
   const program = ts.createProgram(
     entries.map(({ file }) => file),
-    { module: ts.ModuleKind.NodeNext, noLib: true, types: [] },
+    { module: ts.ModuleKind.NodeNext, lib: ['lib.es5.d.ts'], types: [] },
   );
   const checker = program.getTypeChecker();
   const names = entries.flatMap(({ entry, file }) => {
