@@ -321,9 +321,14 @@ describe('wavetank sim', () => {
     expect(JSON.parse(theirs.output)).toMatchObject({ properties: { system: { enum: ['counting'] } } });
   });
 
-  it('says in its help what each profile means', async () => {
-    const { output } = await wavetank('sim', '--help');
+  it("explains the profiles of users' systems in its help, and those of the store with --profiles", async () => {
+    const help = await wavetank('sim', '--help');
+    const { output } = await wavetank('sim', '--profiles');
 
+    expect(help.output).toMatch(
+      /^ {2}pauses {2,}Processes stand still.*^ {2}no-cluster {2,}Only the handlers/ms,
+    );
+    expect(help.output).not.toContain('held-pasts');
     expect(output).toMatch(/^ {2}churn {2,}Nodes restart and change their version all the time\.$/m);
   });
 
