@@ -4,7 +4,7 @@ export type { RetentionPolicy } from '../core/backup/retention.js';
 export type { StoragePort, TransportPort, WriteListener } from './host/host.js';
 export type { ClientLimitName, ClientLimits } from './http/limits.js';
 export type { ProcessOptions } from './machines/process-options.js';
-export type { PageOptions } from './page/live-server.js';
+export type { PageOptions } from './store/live/live-server.js';
 export type { ServerStatus } from './protocol/server-status.js';
 export type { RecordOptions } from './recorder/options.js';
 export type { DataIdentity } from './storage/identity.js';

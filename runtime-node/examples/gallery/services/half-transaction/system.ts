@@ -1,6 +1,6 @@
 /** A transfer must not change the sum of the balances. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineProcesses, httpClients, postgres, program } from 'wavetank/processes';
 
 export const system = defineProcesses({

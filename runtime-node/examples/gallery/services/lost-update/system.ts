@@ -1,6 +1,6 @@
 /** The balance must be the sum of the deposits. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineProcesses, httpClients, postgres, program } from 'wavetank/processes';
 
 export const system = defineProcesses({

@@ -1,6 +1,6 @@
 /** The service must be able to read its settings at each start. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineProcesses, httpClients, program } from 'wavetank/processes';
 
 export const system = defineProcesses({

@@ -1,6 +1,6 @@
 /** At least one doctor must be on call. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineProcesses, httpClients, postgres, program } from 'wavetank/processes';
 
 const body = { doctor: fc.constantFrom('alice', 'bob') };
