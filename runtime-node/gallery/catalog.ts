@@ -4,6 +4,7 @@
  */
 
 import { readdirSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { BugNotes, Excerpt } from '../../sim/page/protocol.js';
 import { importFile } from '../modules/load-module.js';
@@ -29,6 +30,17 @@ export async function readCatalog(): Promise<readonly ListedBug[]> {
     .map(({ name }) => name)
     .sort();
   return (await Promise.all([SERVICES, ...protocols].map(bugsOf))).flat();
+}
+
+/** The services on Postgres import `pg`, which does not come with Wavetank. Without it they would fail, but not by their bug. */
+export function lacksDriver({ notes, systemFile }: ListedBug): boolean {
+  if (notes.needs === undefined) return false;
+  try {
+    createRequire(systemFile).resolve('pg');
+    return false;
+  } catch {
+    return true;
+  }
 }
 
 async function bugsOf(group: string): Promise<readonly ListedBug[]> {

@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import type * as Catalog from '../../runtime-node/gallery/catalog.js';
@@ -11,7 +12,8 @@ import { temporaryFolder } from './support/temporary-folder.js';
 
 const DIST = new URL('../../dist/', import.meta.url);
 const built = (path: string): Promise<unknown> => import(new URL(path, DIST).href);
-const catalog = await ((await built('runtime-node/gallery/catalog.js')) as typeof Catalog).readCatalog();
+const { lacksDriver, readCatalog } = (await built('runtime-node/gallery/catalog.js')) as typeof Catalog;
+const catalog = await readCatalog();
 
 async function gallery(...args: string[]): Promise<{ code: unknown; text: string }> {
   const cwd = await temporaryFolder();
@@ -49,6 +51,20 @@ it('every service has a test', () => {
   const services = catalog.filter(({ reportFile }) => reportFile !== undefined);
 
   expect(services.map(({ variant }) => variant)).toEqual(Object.keys(SWEEPS));
+});
+
+it('only the services on Postgres lack their driver, and only in a project without it', async () => {
+  const systemFile = join(await temporaryFolder(), 'system.ts');
+
+  const lacking = catalog.filter((bug) => lacksDriver({ ...bug, systemFile }));
+
+  expect(catalog.filter(lacksDriver)).toEqual([]);
+  expect(lacking.map(({ variant }) => variant)).toEqual([
+    'lost-update',
+    'write-skew',
+    'retried-commit',
+    'half-transaction',
+  ]);
 });
 
 it('an excerpt is the paragraph that tests for the variant, with the numbers of its lines', () => {

@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { Command, Option } from 'commander';
 import { suggest } from '../../../sim/scenario/shape.js';
 import type { BugNotes } from '../../../sim/page/protocol.js';
-import { readCatalog, type ListedBug } from '../../gallery/catalog.js';
+import { lacksDriver, readCatalog, type ListedBug } from '../../gallery/catalog.js';
 import { recordFailure } from '../../gallery/recording.js';
 import { PAGE_FILE } from '../../http/page-file.js';
 import { loadSystem } from '../../sweep/load-system.js';
@@ -81,6 +81,8 @@ async function gallery(id: string | undefined, flags: GalleryFlags, command: Com
   }
   for (const bug of chosen) {
     if (bug.reportFile !== undefined && flags.json !== true) print(pointToRecording(bug.notes));
+    if (lacksDriver(bug))
+      refuseArguments(command, `the search for ${bug.notes.id} needs the package pg. Run "npm install pg"`);
     const { name, hasFailed } = await find(bug, flags, command);
     if (flags.json === true) return void (process.exitCode = hasFailed ? 0 : NOT_FOUND);
     if (name === undefined) {
