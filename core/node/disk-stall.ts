@@ -12,7 +12,7 @@ import type { NodeEffect } from './host.js';
 import type { DiskWork } from './state.js';
 import type { NodeTurn } from './turn.js';
 
-const IDLE: DiskWork = { writesSince: undefined, reads: 0, readsSince: undefined, background: undefined };
+const IDLE: DiskWork = { writesSince: undefined, reads: 0, readsSince: undefined };
 
 /** For how long the disk has owed an answer; 0 while it has no work. */
 export function diskSilenceMs(work: DiskWork | undefined, now: MonotonicMs): number {
@@ -72,5 +72,6 @@ function setWork(
 ): void {
   const background = turn.diskWork?.background;
   const isIdle = writesSince === undefined && reads === 0 && background === undefined;
-  turn.diskWork = isIdle ? undefined : { writesSince, reads, readsSince, background };
+  const work = { writesSince, reads, readsSince };
+  turn.diskWork = isIdle ? undefined : background === undefined ? work : { ...work, background };
 }

@@ -14,6 +14,7 @@ const WITHOUT_DEFAULTS: Partial<Record<keyof FullNodeOptions, undefined>> = {
   entities: undefined,
   clusterVersion: undefined,
   savesTurns: undefined,
+  usesBackgroundLane: undefined,
 };
 
 /** The same options, with all fields in one order. */

@@ -62,6 +62,8 @@ export interface ThreadedNodeOptions extends NodeOptions {
   readonly threads?: number;
   /** The host follows `Send.after`. The machine then uses it, and has `mayWait`. */
   readonly savesTurns?: boolean;
+  /** The node marks its background work with `inBackground`, and its log does not wait for that. Servers set it. */
+  readonly usesBackgroundLane?: boolean;
 }
 
 /** Options that have every setting. */

@@ -89,6 +89,7 @@ export function nodeOptionsOf(options: ServerOptions, founders: readonly number[
     addresses: voters.map((id) => formatKnown(options.peers.get(id))),
     partitions: options.partitions,
     savesTurns: true,
+    usesBackgroundLane: true,
     ...(threads === 1 ? {} : { threads }),
     ...(options.zone ? { zone: options.zone } : {}),
   };

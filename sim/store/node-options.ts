@@ -27,6 +27,7 @@ export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeI
     partitions: settings.partitions,
     ...settings.node,
     ...(settings.savesTurns === true && { savesTurns: true }),
+    ...(settings.usesBackgroundLane === true && { usesBackgroundLane: true }),
     ...(settings.months === true && { entities: { types: [ALARM] } }),
   };
 }

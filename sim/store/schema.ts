@@ -145,6 +145,10 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     about:
       'Hosts send acknowledgements without a turn, and keep events that change nothing for the next one.',
   },
+  usesBackgroundLane: {
+    type: 'truth',
+    about: 'Checkpoints and separated values go to a second lane of the disk, as on a server.',
+  },
   ranges: RANGES_SHAPE,
   threads: THREADS_SHAPE,
 };
@@ -164,6 +168,7 @@ export const keyValueRules: SystemRules = {
       'bitFlips',
       'months',
       'savesTurns',
+      'usesBackgroundLane',
       'ranges',
       'threads',
     ],

@@ -35,6 +35,8 @@ export interface KeyValueSettings {
   readonly months?: boolean;
   /** Hosts send acknowledgements without a turn, and let events wait; absent for a turn after every event. */
   readonly savesTurns?: boolean;
+  /** See `NodeOptions`. */
+  readonly usesBackgroundLane?: boolean;
   /** Absent for one thread on every node. */
   readonly threads?: ThreadSettings;
 }

@@ -118,6 +118,7 @@ function stormOver(seed: number, nodes: number, spares = 0): KeyValueScenario {
       ...servicesOf(seed),
       ...transactions,
       ...(pick('saves turns', [false, true, true, true]) && { savesTurns: true }),
+      ...(pick('background lane', [false, true, true, true]) && { usesBackgroundLane: true }),
       node: {
         heartbeatIntervalMs,
         electionTimeoutMs,

@@ -38,7 +38,7 @@ const BLOCKS_AT_ONCE = 128;
 
 const NO_BLOCKS: RadixArray<Slots> = emptyRadixArray();
 
-/** The last chunk of a checkpoint of this state is durable. Finds the blocks that have become due since the group's snapshot. */
+/** The last chunk of a checkpoint of this state is written. Finds the blocks that have become due since the group's snapshot. */
 export function planCleaning(
   own: BackgroundWriter,
   view: GroupView,

@@ -176,7 +176,7 @@ const TURN_BYTES = 32 << 10;
 const BYTES_PER_WRITE = 1 << 10;
 
 function writeChunk(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting): void {
-  const { snapshotChunkBytes } = turn.options;
+  const { snapshotChunkBytes, usesBackgroundLane = false } = turn.options;
   const { group, state, number, chunks } = writing;
   const writes = writesApplied(groupView(turn, group).partition);
   const budget = TURN_BYTES + BYTES_PER_WRITE * (writes - (writing.writes ?? writes));
@@ -190,13 +190,17 @@ function writeChunk(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting)
   };
   const { bytes, next } = encodeChunk(state, writing.next, maxBytes, weigh);
   for (const index of unwritten) writeValue(turn, own, group, index);
-  store(turn, { ...putChunk(group, number, chunks, bytes), inBackground: true });
+  const put = putChunk(group, number, chunks, bytes);
+  store(turn, usesBackgroundLane ? { ...put, inBackground: true } : put);
   const digest = mixBytes(writing.digest, bytes);
   const { write } = turn;
-  own.writing = listWith(own.writing, { ...writing, chunks: chunks + 1, digest, next, write, writes });
+  const written = { ...writing, chunks: chunks + 1, digest, next, write, writes };
+  // Without the lane, the last chunk is durable together with the record.
+  if (next.in === 'end' && !usesBackgroundLane) complete(turn, own, written);
+  else own.writing = listWith(own.writing, written);
 }
 
-/** All chunks are durable, and so are the values to which they refer. */
+/** All chunks are durable with this turn's write at the latest, and so are the values to which they refer. */
 function complete(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting): void {
   const { group, state, number, chunks, digest, keepsNoEntries } = writing;
   planCleaning(own, groupView(turn, group), state);

@@ -224,7 +224,7 @@ export function writeValue(turn: Turn, own: BackgroundWriter, group: GroupId, in
   const put = putValue(group, generation, index, bytes);
   // Values stay in memory until they are durable. If the lane is too far behind, the log waits for it, and so do clients.
   const isBehind = openStore(own).heldBytes - bytes.length > 2 * turn.memory.maxValueBytesInMemory;
-  store(turn, isBehind ? put : { ...put, inBackground: true });
+  store(turn, turn.options.usesBackgroundLane === true && !isBehind ? { ...put, inBackground: true } : put);
   own.valuesWritten = added(own.valuesWritten, { group, generation, index });
   openStore(own).unwrittenBytes -= bytes.length;
   changeValues(own, group, (values) => {

@@ -190,7 +190,7 @@ export function closeMain(
     behind = fifoPop(behind);
     postTo(own, joined.thread).background = joined.write;
   }
-  state.backgroundWrites = behind;
+  if (turn.options.usesBackgroundLane === true) state.backgroundWrites = behind;
   const { outbox } = turn;
   if (outbox.replies.some(({ token }) => isOfWorker(token)))
     outbox.replies = passReplies(own, outbox.replies);

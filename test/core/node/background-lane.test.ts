@@ -9,7 +9,8 @@ import { isInBackground } from '../../../core/wal/write-order.js';
 import { ask, newToken } from './kept-apart.js';
 import { effectsOf, set, startReadyNode, type TestNode } from './support.js';
 
-const CHECKPOINTS = { partitions: 1, snapshotEveryEntries: 10, snapshotPercentOfRecords: 0 };
+const LANE = { partitions: 1, usesBackgroundLane: true };
+const CHECKPOINTS = { ...LANE, snapshotEveryEntries: 10, snapshotPercentOfRecords: 0 };
 
 /** Writes so many keys, while the lane stays at a write. Gives the answers' codes, and all that was stored. */
 function writeBehind(node: TestNode, background: WriteNumber, count: number, value = 'v') {
@@ -61,7 +62,7 @@ it('encodes only a small part of a checkpoint in a turn', () => {
   expect(Math.max(...sizes)).toBeLessThan(34_000);
 });
 
-const VALUES = { partitions: 1, separateValuesFrom: 100, maxValueBytesInMemory: 4_000 };
+const VALUES = { ...LANE, separateValuesFrom: 100, maxValueBytesInMemory: 4_000 };
 
 it('keeps values in memory until the lane has written them', () => {
   const node = startReadyNode(VALUES);

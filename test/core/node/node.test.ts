@@ -760,7 +760,6 @@ describe('snapshots', () => {
       node.turn({ type: 'RequestReceived', token: i, request: set(`k${i % 3}`, `${i}`) });
       node.complete();
     }
-    while (node.underWay.length > 0) node.complete();
 
     expect(node.group().snapshotIndex).toBeGreaterThan(185);
     expect(node.stored.length).toBeLessThan(20);

@@ -186,8 +186,6 @@ describe('a block', () => {
     const isSnapshot = (change: StorageChange<Stored>) =>
       change.type === 'Put' && change.value.type === 'Snapshot';
 
-    // The entry, and then the chunk.
-    node.complete();
     node.complete();
     node.answerReads();
 
