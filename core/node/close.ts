@@ -60,6 +60,7 @@ import { leaderBytes } from '../actors/table-bytes.js';
 import { addKeyBytes } from '../actors/consensus/state.js';
 import { writesApplied } from '../partition/write-count.js';
 import { joiningAlarm } from '../actors/gateway/joining.js';
+import { closeEntities } from '../actors/entities/state.js';
 
 /** What the groups of a turn have for the host together. */
 interface Closing {
@@ -278,7 +279,7 @@ function onlyAppends({ options, outbox, threads, before, durableWrite }: NodeTur
 
 function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeState['lastWrite']): NodeState {
   const { gateway, consensus, writer, holds } = turn;
-  const entities = turn.entities ?? turn.before.entities;
+  const entities = turn.entities === undefined ? turn.before.entities : closeEntities(turn.entities);
   const state: NodeState = {
     incarnation: turn.incarnation,
     halted: false,

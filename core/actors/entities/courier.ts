@@ -24,14 +24,13 @@ import {
   changeOutbox,
   enter,
   leavePhase,
-  outboxOf,
   progressOf,
   queueOfDelivery,
   queuesOfDeliveries,
   storeProgress,
 } from './progress.js';
 import { addRunning, queueOf } from './queues.js';
-import { changeCourier, courierOf, type Entities, type EntityPlace } from './state.js';
+import { courierOf, outboxOf, setOutbox, type Entities, type EntityPlace } from './state.js';
 import { cancelWakeUp, wakeAt } from './timers.js';
 
 /** An outbox is written without what was delivered, if the entity gets no message for so long. */
@@ -47,21 +46,20 @@ export function outboxCommitted(
   items: readonly Outgoing[],
   committedAt: Timestamp,
 ): void {
-  const { group, key } = place;
+  const { group } = place;
   const known = outboxOf(own, place);
   if (known === undefined && items.length === 0) return;
   const { added, changed, removed } = outboxChanges(known?.items, items);
   cancelWakeUp(own, group, known?.upkeep);
   const { progress = NOTHING, lines = NOTHING, outdated = NOTHING, rounds = NOTHING } = known ?? {};
   const outbox: Outbox = { items, committedAt, progress, lines, outdated, rounds, upkeep: undefined };
-  changeCourier(own, group, { outboxes: mapSet(courierOf(own, group).outboxes, key, outbox) });
+  setOutbox(own, place, outbox);
   for (const item of removed) remove(own, place, item);
   for (const item of changed) change(turn, own, place, item);
   noteUndelivered(own, group, added, true);
   for (const item of added) add(turn, own, place, item);
   for (const item of [...removed, ...changed]) carryOn(turn, own, place, item);
-  if (items.length === 0)
-    changeCourier(own, group, { outboxes: mapDelete(courierOf(own, group).outboxes, key) });
+  if (items.length === 0) setOutbox(own, place, undefined);
   else planUpkeep(turn, own, place);
 }
 

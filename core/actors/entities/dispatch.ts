@@ -15,13 +15,14 @@ import { send, type Turn } from '../turn.js';
 import { enqueue, ownRequest } from './calls.js';
 import type { Outbox, Progress } from './courier-state.js';
 import { previousOf } from './lines.js';
-import { changeOutbox, enter, outboxOf, progressOf, queueOfItem } from './progress.js';
+import { changeOutbox, enter, progressOf, queueOfItem } from './progress.js';
 import { addRunning, joinQueue, nextInQueue, queueOf } from './queues.js';
 import {
   activationOf,
   changeCourier,
   courierOf,
   ledPartition,
+  outboxOf,
   type Entities,
   type EntityPlace,
 } from './state.js';

@@ -30,6 +30,7 @@ import { runBatch } from './running.js';
 import {
   activationOf,
   changeActivation,
+  closeEntities,
   ledPartition,
   type Entities,
   type EntityPlace,
@@ -77,7 +78,7 @@ export function receive(turn: Turn, own: Entities, message: ToEntities): void {
 /** The ownership ends with the leadership. Callers try again: the retry table of the next owner knows what was committed. */
 function leadershipChanged(turn: Turn, own: Entities, group: GroupId, term: Term | undefined): void {
   const result = tryAgain(groupView(turn, group), 'leadership was lost before the entity had answered');
-  const lost = radixGet(own.partitions, group);
+  const lost = radixGet(closeEntities(own).partitions, group);
   if (lost !== undefined) {
     mapForEach(lost.active, (_key, { calls }) =>
       mapForEach(calls, (_id, call) =>
@@ -85,6 +86,7 @@ function leadershipChanged(turn: Turn, own: Entities, group: GroupId, term: Term
       ),
     );
     const queues = stopCourier(own, group);
+    closeEntities(own);
     own.resting = withoutPartition(own.resting, group);
     own.partitions = radixDelete(own.partitions, group);
     for (const name of queues) serveQueue(turn, own, name);

@@ -1,6 +1,6 @@
 /** Reads the newest record of an entity and then its rows, before its first message. */
 
-import type { Timestamp } from '../../clock/hybrid-clock.js';
+import { compareTimestamps, type Timestamp } from '../../clock/hybrid-clock.js';
 import { emptyFifo, fifoToArray } from '../../collections/fifo.js';
 import { NO_ENTITY_RECORD } from '../../entities/record.js';
 import { entityNamed } from '../../machine/entity.js';
@@ -22,6 +22,7 @@ import {
   type Entities,
   type EntityPlace,
   ifItHasRows,
+  outboxOf,
   type Head,
   type Loading,
 } from './state.js';
@@ -69,7 +70,13 @@ export function rowsLoaded(turn: Turn, own: Entities, place: EntityPlace, result
 
 function complete(turn: Turn, own: Entities, place: EntityPlace, loading: Loading): void {
   const { stored, pages, revision, exists, lastModified } = loading;
-  const { record, layout } = joinRecord(stored, pages.flat());
+  const known = outboxOf(own, place);
+  // With the courier's own items, nothing of the outbox counts as changed.
+  const isKnown =
+    known !== undefined &&
+    stored.rows === undefined &&
+    compareTimestamps(known.committedAt, lastModified) === 0;
+  const { record, layout } = joinRecord(isKnown ? { ...stored, outbox: known.items } : stored, pages.flat());
   const journalBytes = record.journal?.reduce((sum, row) => sum + row.length, 0) ?? 0;
   const head = { record, layout, revision, exists, journalBytes, replayed: 0 };
   activate(turn, own, place, head, lastModified);

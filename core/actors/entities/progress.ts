@@ -6,12 +6,8 @@ import type { Outgoing } from '../../entities/record.js';
 import type { GroupId } from '../../machine/units.js';
 import type { Outbox, Progress } from './courier-state.js';
 import { addRunning, leaveQueue } from './queues.js';
-import { changeCourier, courierOf, type Entities, type EntityPlace } from './state.js';
+import { changeCourier, courierOf, outboxOf, setOutbox, type Entities, type EntityPlace } from './state.js';
 import { cancelWakeUp } from './timers.js';
-
-export function outboxOf(own: Entities, { group, key }: EntityPlace): Outbox | undefined {
-  return mapGet(courierOf(own, group).outboxes, key);
-}
 
 export function progressOf(own: Entities, place: EntityPlace, id: string): Progress | undefined {
   const outbox = outboxOf(own, place);
@@ -34,13 +30,12 @@ export function queueOfItem(group: GroupId, { kind, id, to }: Outgoing): string 
   return kind === 'effect' ? to : queueOfDelivery(group, id);
 }
 
-export function changeOutbox(own: Entities, { group, key }: EntityPlace, change: Partial<Outbox>): void {
-  const { outboxes } = courierOf(own, group);
-  const outbox = mapGet(outboxes, key);
+export function changeOutbox(own: Entities, place: EntityPlace, change: Partial<Outbox>): void {
+  const outbox = outboxOf(own, place);
   if (outbox === undefined) return;
   const { items, committedAt, progress, lines, outdated, rounds, upkeep } = outbox;
   const copy: Outbox = { items, committedAt, progress, lines, outdated, rounds, upkeep };
-  changeCourier(own, group, { outboxes: mapSet(outboxes, key, Object.assign(copy, change)) });
+  setOutbox(own, place, Object.assign(copy, change));
 }
 
 /** Moves an item into another phase. */

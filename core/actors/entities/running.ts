@@ -26,7 +26,7 @@ import { advance, MAX_WRITES } from './calls.js';
 import { conclude, type Job, type JobResult } from './concluding.js';
 import { mayHaveReply } from './kept-replies.js';
 import { observe } from './lines.js';
-import { outboxOf, tidyOutbox } from './progress.js';
+import { tidyOutbox } from './progress.js';
 import {
   activationOf,
   callOf,
@@ -34,6 +34,7 @@ import {
   changePartition,
   headOf,
   ledPartition,
+  outboxOf,
   type Entities,
   type EntityPlace,
   type Head,
@@ -117,7 +118,7 @@ function jobsOf(turn: Turn, own: Entities, places: readonly EntityPlace[]): read
     }
     const earlier = mayHaveReply(turn, place, call)
       ? 'kept'
-      : findStoredRetry(groupView(turn, place.group).partition.retries, requestId);
+      : findStoredRetry(groupView(turn, place.group).partition.retries, requestId, call.basis);
     lines.push({ place, queue: fifoPop(queue), room: room - 1, previous: jobs.length });
     jobs.push({ place, call, previous, earlier, ids: newIds(turn, own, place.group) });
   }

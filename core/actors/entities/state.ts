@@ -24,7 +24,7 @@ import type { Envelope } from '../../operations/entity-command.js';
 import type { PageItem } from '../../operations/key-value-command.js';
 import type { WholeRecord } from '../../wire/records/entity-rows.js';
 import type { ReplyPass } from '../../messages/to-consensus.js';
-import type { Courier, Queue } from './courier-state.js';
+import type { Courier, Outbox, Queue } from './courier-state.js';
 
 /** Each alarm has the number of a group. */
 export interface Entities extends Alarms {
@@ -43,6 +43,8 @@ export interface Entities extends Alarms {
   /** By name; only those that are in use. */
   queues: OrderedMap<Queue>;
   resting: Resting<Head>;
+  /** Undefined between turns. */
+  drafts: Map<GroupId, Draft> | undefined;
 }
 
 export interface EntityPlace {
@@ -152,6 +154,7 @@ export const NO_ENTITIES: Readonly<Entities> = {
   lacking: emptyOrderedMap(),
   queues: emptyOrderedMap(),
   resting: NOBODY_RESTS,
+  drafts: undefined,
 };
 
 export function ledPartition(own: Entities, group: GroupId): LedPartition {
@@ -161,33 +164,72 @@ export function ledPartition(own: Entities, group: GroupId): LedPartition {
   );
 }
 
-// Each message makes dozens of these copies. A literal is four times as fast as a spread.
-export function changePartition(own: Entities, group: GroupId, change: Partial<LedPartition>): void {
-  const { term, active, armed, wakeUps, alarmAt, isSearched, unloaded, epoch, courier, nextPass } =
-    ledPartition(own, group);
-  const copy: LedPartition = {
-    term,
-    active,
-    armed,
-    wakeUps,
-    alarmAt,
-    isSearched,
-    unloaded,
-    epoch,
-    courier,
-    nextPass,
-  };
-  own.partitions = radixSet(own.partitions, group, Object.assign(copy, change));
+/** A partition that this turn changes. A message changes it dozens of times, so its maps are written once, by `closeEntities`. */
+interface Draft {
+  /** A copy that nobody has seen before this turn. */
+  readonly led: Mutable<LedPartition> & { readonly courier: Mutable<Courier> };
+  /** By key; undefined for one that is removed. */
+  readonly active: Map<string, Activation | undefined>;
+  readonly outboxes: Map<string, Outbox | undefined>;
+}
+
+type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
+
+function draftOf(own: Entities, group: GroupId): Draft {
+  let draft = own.drafts?.get(group);
+  if (draft !== undefined) return draft;
+  const known = ledPartition(own, group);
+  draft = { led: { ...known, courier: { ...known.courier } }, active: new Map(), outboxes: new Map() };
+  own.partitions = radixSet(own.partitions, group, draft.led);
+  (own.drafts ??= new Map()).set(group, draft);
+  return draft;
+}
+
+/** Ends the drafts. Must be called before `active` or `outboxes` of a partition is read, and at the end of a turn. */
+export function closeEntities(own: Entities): Entities {
+  own.drafts?.forEach(({ led, active, outboxes }) => {
+    led.active = withAll(led.active, active);
+    led.courier.outboxes = withAll(led.courier.outboxes, outboxes);
+  });
+  own.drafts = undefined;
+  return own;
+}
+
+function withAll<Value>(map: OrderedMap<Value>, changes: Map<string, Value | undefined>): OrderedMap<Value> {
+  let all = map;
+  changes.forEach(
+    (value, key) => (all = value === undefined ? mapDelete(all, key) : mapSet(all, key, value)),
+  );
+  return all;
+}
+
+export function changePartition(
+  own: Entities,
+  group: GroupId,
+  change: Partial<Omit<LedPartition, 'active' | 'courier'>>,
+): void {
+  Object.assign(draftOf(own, group).led, change);
 }
 
 export function courierOf(own: Entities, group: GroupId): Courier {
   return ledPartition(own, group).courier;
 }
 
-export function changeCourier(own: Entities, group: GroupId, change: Partial<Courier>): void {
-  const { outboxes, undelivered, attempts } = courierOf(own, group);
-  const copy: Courier = { outboxes, undelivered, attempts };
-  changePartition(own, group, { courier: Object.assign(copy, change) });
+export function changeCourier(
+  own: Entities,
+  group: GroupId,
+  change: Partial<Omit<Courier, 'outboxes'>>,
+): void {
+  Object.assign(draftOf(own, group).led.courier, change);
+}
+
+export function outboxOf(own: Entities, { group, key }: EntityPlace): Outbox | undefined {
+  const changed = own.drafts?.get(group)?.outboxes;
+  return changed?.has(key) === true ? changed.get(key) : mapGet(courierOf(own, group).outboxes, key);
+}
+
+export function setOutbox(own: Entities, { group, key }: EntityPlace, outbox: Outbox | undefined): void {
+  draftOf(own, group).outboxes.set(key, outbox);
 }
 
 const IDLE: Activation = {
@@ -200,20 +242,20 @@ const IDLE: Activation = {
 };
 
 export function activationOf(own: Entities, { group, key }: EntityPlace): Activation {
+  const changed = own.drafts?.get(group)?.active;
+  if (changed?.has(key) === true) return changed.get(key) ?? IDLE;
   const led = radixGet(own.partitions, group);
   return (led === undefined ? undefined : mapGet(led.active, key)) ?? IDLE;
 }
 
 /** An entity that has nothing left to do is evicted. */
 export function changeActivation(own: Entities, place: EntityPlace, change: Partial<Activation>): void {
-  const { group, key } = place;
-  const { active } = ledPartition(own, group);
   const { head, committed, calls, queue, writing, waits } = activationOf(own, place);
   const changed: Activation = Object.assign({ head, committed, calls, queue, writing, waits }, change);
   const isIdle = changed.calls.size === 0 && changed.waits === undefined;
   const last = isIdle && changed.committed !== undefined ? (changed.head ?? changed.committed) : undefined;
   if (last !== undefined) own.resting = withResting(own.resting, place, last, weigh(last));
-  changePartition(own, group, { active: isIdle ? mapDelete(active, key) : mapSet(active, key, changed) });
+  draftOf(own, place.group).active.set(place.key, isIdle ? undefined : changed);
 }
 
 export function ifItHasRows(head: Head): Head | undefined {

@@ -9,9 +9,10 @@ import { message } from '../schema/message.js';
 import { optional } from '../schema/optional.js';
 import { bytes, readKeptValue, value } from '../schema/values.js';
 import { checkedKey } from '../values.js';
+import { hotMessage } from '../schema/hot-message.js';
 
 /** A message to an entity. The log gets its result, as a Set of the key. */
-export const ASK_ENTITY = message<AskEntityOperation>('AskEntity', {
+export const ASK_ENTITY = hotMessage<AskEntityOperation>('AskEntity', {
   type: 'AskEntity',
   key: text(1, checkedKey), // "__kahuna:entity:", the name, ":" and the id.
   message: bytes(2, readKeptValue),

@@ -25,6 +25,7 @@ import { optional } from '../schema/optional.js';
 import { optionalPart, part, repeated } from '../schema/parts.js';
 import { bytes, timestamp, value } from '../schema/values.js';
 import { readValue } from '../values.js';
+import { hotMessage } from '../schema/hot-message.js';
 
 export function encodeEntityRecord(record: EntityRecord): Uint8Array {
   const plain = encoded(record, ENTITY_RECORD.write);
@@ -70,7 +71,7 @@ const TIMER = message<EntityTimer>('EntityTimer', {
 });
 
 /** Where a message to an entity comes from, if not from a client or a timer. */
-export const ENVELOPE = message<Envelope>('EntityEnvelope', {
+export const ENVELOPE = hotMessage<Envelope>('EntityEnvelope', {
   kind: choice(1, ENVELOPE_KINDS),
   id: text(2), // Of the message, or of the call or the effect that it is about.
   from: text(3), // The key of the sender; empty for none.
@@ -96,7 +97,7 @@ const ROW_COUNTS = message<RowCounts>('EntityRowCounts', {
 });
 
 /** A message or an effect that an entity has committed, and that is not finished. */
-const OUTGOING = message<Outgoing>('EntityOutgoing', {
+const OUTGOING = hotMessage<Outgoing>('EntityOutgoing', {
   kind: choice(1, OUTGOING_KINDS),
   id: text(2),
   to: text(3), // The key of an entity, or the name of an effect.
@@ -111,7 +112,7 @@ const OUTGOING = message<Outgoing>('EntityOutgoing', {
 });
 
 /** The messages of a partition with ids above `after`, up to `last`, are handled. */
-const HANDLED = message<Handled>('EntityHandled', {
+const HANDLED = hotMessage<Handled>('EntityHandled', {
   channel: unsigned(1),
   after: text(2),
   last: text(3),
@@ -121,7 +122,7 @@ const HANDLED = message<Handled>('EntityHandled', {
 const EVENT = message<EntityEvent>('EntityEvent', { bytes: bytes(1, readValue) });
 
 /** The value of an entity's key: its state after one message. The entity's codec makes all bytes in it. */
-export const ENTITY_RECORD = message<Omit<EntityRecord, 'journal'>>('EntityRecord', {
+export const ENTITY_RECORD = hotMessage<Omit<EntityRecord, 'journal'>>('EntityRecord', {
   version: unsigned(1), // Of the code that wrote the state.
   state: value(2), // Absent until a message was handled without an error.
   timers: repeated(3, TIMER),

@@ -173,8 +173,8 @@ export function joinRecord(
   stored: EntityRecord,
   found: Iterable<Pick<PageItem, 'key' | 'value'>>,
 ): WholeRecord {
+  if (stored.rows === undefined) return { record: stored, layout: undefined };
   const { rows: counts, outbox: inline = [], ...rest } = stored;
-  if (counts === undefined) return { record: stored, layout: undefined };
   const { journalSlots, outboxSlots } = counts;
   const journal = Array.from({ length: counts.journal }, (): Uint8Array => NO_BYTES);
   const outbox = [...inline];

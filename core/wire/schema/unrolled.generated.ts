@@ -380,8 +380,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'JoinedPrepare type=Prepare group():16 transaction():26 anchor():32 participants?():42 writes():50 reads():58 since?:72 lockTerm?:120 origin?:130':
-  ({ group, transaction, anchor, participants, writes, reads, since, lockTerm, origin }: Columns<'group' | 'transaction' | 'anchor' | 'participants' | 'writes' | 'reads' | 'since' | 'lockTerm' | 'origin'>, rule) => ({
+  'JoinedPrepare type=Prepare group():16 transaction():26 writes():50 reads():58 since?:72 participants?():42 lockTerm?:120 origin?:130 anchor():32':
+  ({ group, transaction, writes, reads, since, participants, lockTerm, origin, anchor }: Columns<'group' | 'transaction' | 'writes' | 'reads' | 'since' | 'participants' | 'lockTerm' | 'origin' | 'anchor'>, rule) => ({
     write(writer, it) {
       group.write(writer, 16, it.group);
       transaction.write(writer, 26, it.transaction);
@@ -394,33 +394,32 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if (it.origin !== undefined) origin.write(writer, 130, it.origin);
     },
     read(reader) {
-      let $group = group.initial, $transaction = transaction.initial, $anchor = anchor.initial, $participants = participants.initial, $writes = writes.initial, $reads = reads.initial, $since = since.initial, $lockTerm = lockTerm.initial, $origin = origin.initial;
+      let $group = group.initial, $transaction = transaction.initial, $writes = writes.initial, $reads = reads.initial, $since = since.initial, $participants = participants.initial, $lockTerm = lockTerm.initial, $origin = origin.initial, $anchor = anchor.initial;
       while (reader.pos < reader.len) {
         const tag = reader.tag();
         if (tag === 16) $group = group.read(reader, group.what, $group);
         else if (tag === 26) $transaction = transaction.read(reader, transaction.what, $transaction);
-        else if (tag === 32) $anchor = anchor.read(reader, anchor.what, $anchor);
-        else if (tag === 42) $participants = participants.read(reader, participants.what, $participants);
         else if (tag === 50) $writes = writes.read(reader, writes.what, $writes);
         else if (tag === 58) $reads = reads.read(reader, reads.what, $reads);
         else if (tag === 72) $since = since.read(reader, since.what, $since);
+        else if (tag === 42) $participants = participants.read(reader, participants.what, $participants);
         else if (tag === 120) $lockTerm = lockTerm.read(reader, lockTerm.what, $lockTerm);
         else if (tag === 130) $origin = origin.read(reader, origin.what, $origin);
+        else if (tag === 32) $anchor = anchor.read(reader, anchor.what, $anchor);
         else skipField(reader, tag);
       }
-      const made: Record<string, unknown> = { type: 'Prepare', group: group.value(reader, $group, group.what), transaction: transaction.value(reader, $transaction, transaction.what), anchor: anchor.value(reader, $anchor, anchor.what) };
-      if ($participants !== participants.initial) made.participants = participants.value(reader, $participants, participants.what);
-      made.writes = writes.value(reader, $writes, writes.what);
-      made.reads = reads.value(reader, $reads, reads.what);
+      const made: Record<string, unknown> = { type: 'Prepare', group: group.value(reader, $group, group.what), transaction: transaction.value(reader, $transaction, transaction.what), writes: writes.value(reader, $writes, writes.what), reads: reads.value(reader, $reads, reads.what) };
       if ($since !== since.initial) made.since = $since;
+      if ($participants !== participants.initial) made.participants = participants.value(reader, $participants, participants.what);
       if ($lockTerm !== lockTerm.initial) made.lockTerm = $lockTerm;
       if ($origin !== origin.initial) made.origin = $origin;
+      made.anchor = anchor.value(reader, $anchor, anchor.what);
       rule?.(reader, made);
       return made;
     },
   }),
-  'JoinedCommit type=CommitAtOnce group():16 transaction():26 writes():50 reads():58 since?:72 participants?():42 notBefore?:66 finishes?():114 lockTerm?:120 origin?:130 unrecorded?:136':
-  ({ group, transaction, writes, reads, since, participants, notBefore, finishes, lockTerm, origin, unrecorded }: Columns<'group' | 'transaction' | 'writes' | 'reads' | 'since' | 'participants' | 'notBefore' | 'finishes' | 'lockTerm' | 'origin' | 'unrecorded'>, rule) => ({
+  'JoinedCommit type=CommitAtOnce group():16 transaction():26 writes():50 reads():58 since?:72 participants?():42 lockTerm?:120 origin?:130 notBefore?:66 finishes?():114 unrecorded?:136':
+  ({ group, transaction, writes, reads, since, participants, lockTerm, origin, notBefore, finishes, unrecorded }: Columns<'group' | 'transaction' | 'writes' | 'reads' | 'since' | 'participants' | 'lockTerm' | 'origin' | 'notBefore' | 'finishes' | 'unrecorded'>, rule) => ({
     write(writer, it) {
       group.write(writer, 16, it.group);
       transaction.write(writer, 26, it.transaction);
@@ -435,7 +434,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if (it.unrecorded !== undefined) unrecorded.write(writer, 136, it.unrecorded);
     },
     read(reader) {
-      let $group = group.initial, $transaction = transaction.initial, $writes = writes.initial, $reads = reads.initial, $since = since.initial, $participants = participants.initial, $notBefore = notBefore.initial, $finishes = finishes.initial, $lockTerm = lockTerm.initial, $origin = origin.initial, $unrecorded = unrecorded.initial;
+      let $group = group.initial, $transaction = transaction.initial, $writes = writes.initial, $reads = reads.initial, $since = since.initial, $participants = participants.initial, $lockTerm = lockTerm.initial, $origin = origin.initial, $notBefore = notBefore.initial, $finishes = finishes.initial, $unrecorded = unrecorded.initial;
       while (reader.pos < reader.len) {
         const tag = reader.tag();
         if (tag === 16) $group = group.read(reader, group.what, $group);
@@ -444,20 +443,20 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else if (tag === 58) $reads = reads.read(reader, reads.what, $reads);
         else if (tag === 72) $since = since.read(reader, since.what, $since);
         else if (tag === 42) $participants = participants.read(reader, participants.what, $participants);
-        else if (tag === 66) $notBefore = notBefore.read(reader, notBefore.what, $notBefore);
-        else if (tag === 114) $finishes = finishes.read(reader, finishes.what, $finishes);
         else if (tag === 120) $lockTerm = lockTerm.read(reader, lockTerm.what, $lockTerm);
         else if (tag === 130) $origin = origin.read(reader, origin.what, $origin);
+        else if (tag === 66) $notBefore = notBefore.read(reader, notBefore.what, $notBefore);
+        else if (tag === 114) $finishes = finishes.read(reader, finishes.what, $finishes);
         else if (tag === 136) $unrecorded = unrecorded.read(reader, unrecorded.what, $unrecorded);
         else skipField(reader, tag);
       }
       const made: Record<string, unknown> = { type: 'CommitAtOnce', group: group.value(reader, $group, group.what), transaction: transaction.value(reader, $transaction, transaction.what), writes: writes.value(reader, $writes, writes.what), reads: reads.value(reader, $reads, reads.what) };
       if ($since !== since.initial) made.since = $since;
       if ($participants !== participants.initial) made.participants = participants.value(reader, $participants, participants.what);
-      if ($notBefore !== notBefore.initial) made.notBefore = $notBefore;
-      if ($finishes !== finishes.initial) made.finishes = finishes.value(reader, $finishes, finishes.what);
       if ($lockTerm !== lockTerm.initial) made.lockTerm = $lockTerm;
       if ($origin !== origin.initial) made.origin = $origin;
+      if ($notBefore !== notBefore.initial) made.notBefore = $notBefore;
+      if ($finishes !== finishes.initial) made.finishes = finishes.value(reader, $finishes, finishes.what);
       if ($unrecorded !== unrecorded.initial) made.unrecorded = $unrecorded;
       rule?.(reader, made);
       return made;
@@ -499,6 +498,67 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else skipField(reader, tag);
       }
       const made: Record<string, unknown> = { type: 'Finish', group: group.value(reader, $group, group.what), transaction: transaction.value(reader, $transaction, transaction.what) };
+      rule?.(reader, made);
+      return made;
+    },
+  }),
+  'AskEntity type=AskEntity key():10 message:18 envelope?:26 sentDigest?:34 caller?:42 keepsReply?:48':
+  ({ key, message, envelope, sentDigest, caller, keepsReply }: Columns<'key' | 'message' | 'envelope' | 'sentDigest' | 'caller' | 'keepsReply'>, rule) => ({
+    write(writer, it) {
+      key.write(writer, 10, it.key);
+      message.write(writer, 18, it.message);
+      if (it.envelope !== undefined) envelope.write(writer, 26, it.envelope);
+      if (it.sentDigest !== undefined) sentDigest.write(writer, 34, it.sentDigest);
+      if (it.caller !== undefined) caller.write(writer, 42, it.caller);
+      if (it.keepsReply !== undefined) keepsReply.write(writer, 48, it.keepsReply);
+    },
+    read(reader) {
+      let $key = key.initial, $message = message.initial, $envelope = envelope.initial, $sentDigest = sentDigest.initial, $caller = caller.initial, $keepsReply = keepsReply.initial;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 10) $key = key.read(reader, key.what, $key);
+        else if (tag === 18) $message = message.read(reader, message.what, $message);
+        else if (tag === 26) $envelope = envelope.read(reader, envelope.what, $envelope);
+        else if (tag === 34) $sentDigest = sentDigest.read(reader, sentDigest.what, $sentDigest);
+        else if (tag === 42) $caller = caller.read(reader, caller.what, $caller);
+        else if (tag === 48) $keepsReply = keepsReply.read(reader, keepsReply.what, $keepsReply);
+        else skipField(reader, tag);
+      }
+      const made: Record<string, unknown> = { type: 'AskEntity', key: key.value(reader, $key, key.what), message: $message };
+      if ($envelope !== envelope.initial) made.envelope = $envelope;
+      if ($sentDigest !== sentDigest.initial) made.sentDigest = $sentDigest;
+      if ($caller !== caller.initial) made.caller = $caller;
+      if ($keepsReply !== keepsReply.initial) made.keepsReply = $keepsReply;
+      rule?.(reader, made);
+      return made;
+    },
+  }),
+  'EntityEnvelope kind():8 id:18 from:26 channel:32 previous:42 sentAt:50 pauseMs?:56':
+  ({ kind, id, from, channel, previous, sentAt, pauseMs }: Columns<'kind' | 'id' | 'from' | 'channel' | 'previous' | 'sentAt' | 'pauseMs'>, rule) => ({
+    write(writer, it) {
+      kind.write(writer, 8, it.kind);
+      id.write(writer, 18, it.id);
+      from.write(writer, 26, it.from);
+      channel.write(writer, 32, it.channel);
+      previous.write(writer, 42, it.previous);
+      sentAt.write(writer, 50, it.sentAt);
+      if (it.pauseMs !== undefined) pauseMs.write(writer, 56, it.pauseMs);
+    },
+    read(reader) {
+      let $kind = kind.initial, $id = id.initial, $from = from.initial, $channel = channel.initial, $previous = previous.initial, $sentAt = sentAt.initial, $pauseMs = pauseMs.initial;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 8) $kind = kind.read(reader, kind.what, $kind);
+        else if (tag === 18) $id = id.read(reader, id.what, $id);
+        else if (tag === 26) $from = from.read(reader, from.what, $from);
+        else if (tag === 32) $channel = channel.read(reader, channel.what, $channel);
+        else if (tag === 42) $previous = previous.read(reader, previous.what, $previous);
+        else if (tag === 50) $sentAt = sentAt.read(reader, sentAt.what, $sentAt);
+        else if (tag === 56) $pauseMs = pauseMs.read(reader, pauseMs.what, $pauseMs);
+        else skipField(reader, tag);
+      }
+      const made: Record<string, unknown> = { kind: kind.value(reader, $kind, kind.what), id: $id, from: $from, channel: $channel, previous: $previous, sentAt: $sentAt };
+      if ($pauseMs !== pauseMs.initial) made.pauseMs = $pauseMs;
       rule?.(reader, made);
       return made;
     },
@@ -1166,6 +1226,130 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ($versions === versions.initial) malformed(reader, versions.missing);
       if ($since === since.initial) malformed(reader, since.missing);
       const made: Record<string, unknown> = { key: key.value(reader, $key, key.what), oldest: $oldest, newest: $newest, before: $before, since: $since, until: $until, versions: $versions, values: values.value(reader, $values, values.what) };
+      rule?.(reader, made);
+      return made;
+    },
+  }),
+  'EntityRecord version:8 state:18 timers():26 timersSet:32 message:42 now:48 timer:56 reply:66 error:74 envelope?:82 outbox?():90 handled?():98 events?():106 sentDigest?:114 caller?:122 warning?:138 failure?:146 rows?:154':
+  ({ version, state, timers, timersSet, message, now, timer, reply, error, envelope, outbox, handled, events, sentDigest, caller, warning, failure, rows }: Columns<'version' | 'state' | 'timers' | 'timersSet' | 'message' | 'now' | 'timer' | 'reply' | 'error' | 'envelope' | 'outbox' | 'handled' | 'events' | 'sentDigest' | 'caller' | 'warning' | 'failure' | 'rows'>, rule) => ({
+    write(writer, it) {
+      version.write(writer, 8, it.version);
+      state.write(writer, 18, it.state);
+      timers.write(writer, 26, it.timers);
+      timersSet.write(writer, 32, it.timersSet);
+      message.write(writer, 42, it.message);
+      now.write(writer, 48, it.now);
+      timer.write(writer, 56, it.timer);
+      reply.write(writer, 66, it.reply);
+      error.write(writer, 74, it.error);
+      if (it.envelope !== undefined) envelope.write(writer, 82, it.envelope);
+      if (it.outbox !== undefined) outbox.write(writer, 90, it.outbox);
+      if (it.handled !== undefined) handled.write(writer, 98, it.handled);
+      if (it.events !== undefined) events.write(writer, 106, it.events);
+      if (it.sentDigest !== undefined) sentDigest.write(writer, 114, it.sentDigest);
+      if (it.caller !== undefined) caller.write(writer, 122, it.caller);
+      if (it.warning !== undefined) warning.write(writer, 138, it.warning);
+      if (it.failure !== undefined) failure.write(writer, 146, it.failure);
+      if (it.rows !== undefined) rows.write(writer, 154, it.rows);
+    },
+    read(reader) {
+      let $version = version.initial, $state = state.initial, $timers = timers.initial, $timersSet = timersSet.initial, $message = message.initial, $now = now.initial, $timer = timer.initial, $reply = reply.initial, $error = error.initial, $envelope = envelope.initial, $outbox = outbox.initial, $handled = handled.initial, $events = events.initial, $sentDigest = sentDigest.initial, $caller = caller.initial, $warning = warning.initial, $failure = failure.initial, $rows = rows.initial;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 8) $version = version.read(reader, version.what, $version);
+        else if (tag === 18) $state = state.read(reader, state.what, $state);
+        else if (tag === 26) $timers = timers.read(reader, timers.what, $timers);
+        else if (tag === 32) $timersSet = timersSet.read(reader, timersSet.what, $timersSet);
+        else if (tag === 42) $message = message.read(reader, message.what, $message);
+        else if (tag === 48) $now = now.read(reader, now.what, $now);
+        else if (tag === 56) $timer = timer.read(reader, timer.what, $timer);
+        else if (tag === 66) $reply = reply.read(reader, reply.what, $reply);
+        else if (tag === 74) $error = error.read(reader, error.what, $error);
+        else if (tag === 82) $envelope = envelope.read(reader, envelope.what, $envelope);
+        else if (tag === 90) $outbox = outbox.read(reader, outbox.what, $outbox);
+        else if (tag === 98) $handled = handled.read(reader, handled.what, $handled);
+        else if (tag === 106) $events = events.read(reader, events.what, $events);
+        else if (tag === 114) $sentDigest = sentDigest.read(reader, sentDigest.what, $sentDigest);
+        else if (tag === 122) $caller = caller.read(reader, caller.what, $caller);
+        else if (tag === 138) $warning = warning.read(reader, warning.what, $warning);
+        else if (tag === 146) $failure = failure.read(reader, failure.what, $failure);
+        else if (tag === 154) $rows = rows.read(reader, rows.what, $rows);
+        else skipField(reader, tag);
+      }
+      const made: Record<string, unknown> = { version: $version, state: $state, timers: timers.value(reader, $timers, timers.what), timersSet: $timersSet, message: $message, now: $now, timer: $timer, reply: $reply, error: $error };
+      if ($envelope !== envelope.initial) made.envelope = $envelope;
+      if ($outbox !== outbox.initial) made.outbox = outbox.value(reader, $outbox, outbox.what);
+      if ($handled !== handled.initial) made.handled = handled.value(reader, $handled, handled.what);
+      if ($events !== events.initial) made.events = events.value(reader, $events, events.what);
+      if ($sentDigest !== sentDigest.initial) made.sentDigest = $sentDigest;
+      if ($caller !== caller.initial) made.caller = $caller;
+      if ($warning !== warning.initial) made.warning = $warning;
+      if ($failure !== failure.initial) made.failure = $failure;
+      if ($rows !== rows.initial) made.rows = $rows;
+      rule?.(reader, made);
+      return made;
+    },
+  }),
+  'EntityOutgoing kind():8 id:18 to:26 message:34 next:42 call?:50 timeoutMs?:56 deadline?:64 error?:74 key?:82 result?:90':
+  ({ kind, id, to, message, next, call, timeoutMs, deadline, error, key, result }: Columns<'kind' | 'id' | 'to' | 'message' | 'next' | 'call' | 'timeoutMs' | 'deadline' | 'error' | 'key' | 'result'>, rule) => ({
+    write(writer, it) {
+      kind.write(writer, 8, it.kind);
+      id.write(writer, 18, it.id);
+      to.write(writer, 26, it.to);
+      message.write(writer, 34, it.message);
+      next.write(writer, 42, it.next);
+      if (it.call !== undefined) call.write(writer, 50, it.call);
+      if (it.timeoutMs !== undefined) timeoutMs.write(writer, 56, it.timeoutMs);
+      if (it.deadline !== undefined) deadline.write(writer, 64, it.deadline);
+      if (it.error !== undefined) error.write(writer, 74, it.error);
+      if (it.key !== undefined) key.write(writer, 82, it.key);
+      if (it.result !== undefined) result.write(writer, 90, it.result);
+    },
+    read(reader) {
+      let $kind = kind.initial, $id = id.initial, $to = to.initial, $message = message.initial, $next = next.initial, $call = call.initial, $timeoutMs = timeoutMs.initial, $deadline = deadline.initial, $error = error.initial, $key = key.initial, $result = result.initial;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 8) $kind = kind.read(reader, kind.what, $kind);
+        else if (tag === 18) $id = id.read(reader, id.what, $id);
+        else if (tag === 26) $to = to.read(reader, to.what, $to);
+        else if (tag === 34) $message = message.read(reader, message.what, $message);
+        else if (tag === 42) $next = next.read(reader, next.what, $next);
+        else if (tag === 50) $call = call.read(reader, call.what, $call);
+        else if (tag === 56) $timeoutMs = timeoutMs.read(reader, timeoutMs.what, $timeoutMs);
+        else if (tag === 64) $deadline = deadline.read(reader, deadline.what, $deadline);
+        else if (tag === 74) $error = error.read(reader, error.what, $error);
+        else if (tag === 82) $key = key.read(reader, key.what, $key);
+        else if (tag === 90) $result = result.read(reader, result.what, $result);
+        else skipField(reader, tag);
+      }
+      const made: Record<string, unknown> = { kind: kind.value(reader, $kind, kind.what), id: $id, to: $to, message: $message, next: $next };
+      if ($call !== call.initial) made.call = $call;
+      if ($timeoutMs !== timeoutMs.initial) made.timeoutMs = $timeoutMs;
+      if ($deadline !== deadline.initial) made.deadline = $deadline;
+      if ($error !== error.initial) made.error = $error;
+      if ($key !== key.initial) made.key = $key;
+      if ($result !== result.initial) made.result = $result;
+      rule?.(reader, made);
+      return made;
+    },
+  }),
+  'EntityHandled channel:8 after:18 last:26':
+  ({ channel, after, last }: Columns<'channel' | 'after' | 'last'>, rule) => ({
+    write(writer, it) {
+      channel.write(writer, 8, it.channel);
+      after.write(writer, 18, it.after);
+      last.write(writer, 26, it.last);
+    },
+    read(reader) {
+      let $channel = channel.initial, $after = after.initial, $last = last.initial;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 8) $channel = channel.read(reader, channel.what, $channel);
+        else if (tag === 18) $after = after.read(reader, after.what, $after);
+        else if (tag === 26) $last = last.read(reader, last.what, $last);
+        else skipField(reader, tag);
+      }
+      const made: Record<string, unknown> = { channel: $channel, after: $after, last: $last };
       rule?.(reader, made);
       return made;
     },

@@ -43,8 +43,8 @@ export const ENTITIES: readonly Bug[] = [
     'the handler runs again for a repeated request',
     edit(
       'core/actors/entities/running.ts',
-      'partition.retries, requestId)',
-      "partition.retries, requestId + '?')",
+      'partition.retries, requestId,',
+      "partition.retries, requestId + '?',",
     ),
   ),
   bug(

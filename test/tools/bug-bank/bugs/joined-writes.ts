@@ -26,7 +26,7 @@ export const JOINED_WRITES: readonly Bug[] = [
   bug(
     'joined-repetition-executed',
     'a joined write is executed although the retry table has its operation id',
-    edit(APPLYING, 'findRetry(retries, requestId, apart.retryCodec) ??', ''),
+    edit(APPLYING, 'findRetry(retries, requestId, apart.retryCodec, entry.basis) ??', ''),
   ),
   bug(
     'joined-pages-not-loaded',
