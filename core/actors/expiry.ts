@@ -31,12 +31,12 @@ import type { Contents } from '../partition/contents.js';
 import { holdIdOf } from '../partition/mvcc/holds.js';
 import { expiriesIn, type HasEnded } from '../partition/expired.js';
 import { send, type GroupView, type Turn } from './turn.js';
-import { writtenBy } from './written-keys.js';
 import { leadingState, type LeaderActor, type LeaderState } from './leader-state.js';
 import type { Execution } from '../messages/execution.js';
 import { purgedBy } from '../partition/ranges/purge.js';
 import { isKeyWrite } from '../operations/operation-table.js';
 import { namedIn, type LogEntry } from '../operations/log-entry.js';
+import { writtenBy } from '../partition/written-keys.js';
 
 /** Has consensus propose a write, with what has expired of all that it looks at. */
 export function proposeWithExpiries(turn: Turn, own: LeaderActor, execution: Execution<Work>): void {

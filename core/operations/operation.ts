@@ -32,10 +32,13 @@ export function groupOfOperation(operation: Operation, partitions: number): Grou
  */
 export function describeOperation(work: Work): string {
   const operation = storedOperation(work);
-  const { type } = operation;
   const space = 'ephemeral' in operation && operation.ephemeral === true ? 'ephemeral ' : '';
-  return `${space}${type.charAt(0).toLowerCase()}${type.slice(1)} ${nameIn(operation)}`;
+  return space + (VERBS.get(operation.type) as string) + nameIn(operation);
 }
+
+const VERBS = new Map(
+  Object.keys(OPERATIONS).map((type) => [type, `${type.charAt(0).toLowerCase()}${type.slice(1)} `]),
+);
 
 /** Whether an operation concerns the holds of the cluster. Its outcome depends on all of them. */
 export function isAboutHolds(operation: Operation): boolean {

@@ -18,6 +18,7 @@ import { withOwnership } from './ranges/changes.js';
 import type { NamedWrite, RetryRecord } from './retry-blocks.js';
 import { findRetry, type RetryTable } from './retry-table.js';
 import { preparedIn } from './transactions/write-intents.js';
+import { writtenBy } from './written-keys.js';
 
 export interface JoinedChange extends Change {
   /** Those that took effect under an id of their own. */
@@ -46,7 +47,7 @@ export function applyJoined(
       requestId === undefined
         ? undefined
         : (ofThisEntry.get(requestId) ??
-          findRetry(retries, requestId, apart.retryCodec) ??
+          findRetry(retries, requestId, apart.retryCodec, entry.basis) ??
           (before.ownership && mapGet(before.ownership.adopted, requestId)));
     if (operation !== undefined && earlier !== undefined) {
       answers.push(repeated(earlier, requestId as RequestId, operation) as JoinedAnswer);
@@ -93,11 +94,10 @@ export function repeated(earlier: Earlier, requestId: RequestId, operation: Oper
 /** Notes the keys that a write may change. False if an earlier write of the entry has one of them. */
 function claim(keys: Set<string>, contents: Contents, index: LogIndex, operation: Operation): boolean {
   if ('key' in operation) return keys.size < keys.add(operation.key).size;
-  if (operation.type !== 'CommitAtOnce' && operation.type !== 'Settle') return true;
-  const prepared = operation.type === 'Settle' ? preparedIn(contents, operation.transaction) : undefined;
   // The keys of a settlement are looked up in the state before its entry.
-  if (prepared?.index === index) return false;
-  const writes = operation.type === 'Settle' ? (prepared?.writes ?? []) : operation.writes;
+  if (operation.type === 'Settle' && preparedIn(contents, operation.transaction)?.index === index)
+    return false;
+  const writes = writtenBy(contents, operation);
   if (writes.some(({ key }) => keys.has(key))) return false;
   for (const { key } of writes) keys.add(key);
   return true;

@@ -39,18 +39,7 @@ import { beforeExtension } from './earlier-expiries.js';
 import { NEVER_WRITTEN } from './key-entry.js';
 import type { AtHand } from './mvcc/archived-revisions.js';
 import { archiveVersions, closeArchive, openArchive, type NewVersion } from './mvcc/archiving.js';
-import {
-  historyAfter,
-  historyWithout,
-  hotAfter,
-  isLive,
-  pagedAfter,
-  pagedAsPreviousRelease,
-  versionAt,
-  versionOf,
-  wasLive,
-  type Kept,
-} from './mvcc/key-history.js';
+import { isLive, keptVersions, versionAt, versionOf, wasLive } from './mvcc/key-history.js';
 import { mayChange } from './ranges/ownership.js';
 import { readPage } from './scan.js';
 import { intentOn } from './transactions/write-intents.js';
@@ -217,26 +206,6 @@ export function firstVersion(contents: Contents, fresh: Fresh, life: Lifetime, a
   const above = { ...fresh, revisions: first + (fresh.revisions ?? 1) };
   const { entry } = superseding(contents, undefined, false, above, life, apart);
   return { entry: { ...entry, forgotten: revision(first - 1) }, paged: undefined, openPage: undefined };
-}
-
-function keptVersions(
-  { blocks }: Contents,
-  current: KeyEntry | undefined,
-  keepsHistory: boolean,
-  apart: Separated,
-): Kept {
-  if (current === undefined) return NOTHING_KEPT;
-  if (!keepsHistory) return historyWithout(current);
-  if (blocks !== undefined) return hotAfter(current, apart.hotRevisions);
-  if (hasPages(apart) && apart.isPreviousRelease === true) return pagedAsPreviousRelease(current);
-  return hasPages(apart) ? pagedAfter(current, apart.hotRevisions) : historyAfter(current);
-}
-
-const NOTHING_KEPT: Kept = { history: [], forgotten: undefined };
-
-/** Whether versions that do not fit into an entry are archived in pages; otherwise they are dropped. */
-function hasPages({ encodeVersions }: Separated): boolean {
-  return encodeVersions !== undefined;
 }
 
 function withVersion(

@@ -60,7 +60,7 @@ export type CommitEffect =
   | { readonly type: 'Ended'; readonly verdict: Verdict }
   /** All participants of a short commit have settled: its record can be finished at any time. */
   | { readonly type: 'Settled'; readonly anchor: GroupId }
-  /** Nothing is left to do. */
+  /** Nothing is left to do: the node can remove the commit, or its session. */
   | { readonly type: 'Gone' };
 
 export type FinalizingStep =

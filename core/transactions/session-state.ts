@@ -36,7 +36,7 @@ import type {
 } from './calls.js';
 import type { PartitionMap } from '../placement/partition-map.js';
 import type { LockParts } from './lock-parts.js';
-import type { Commit, FinalizingStep, Verdict } from './commit-state.js';
+import type { Commit, CommitEffect, FinalizingStep, Verdict } from './commit-state.js';
 
 /** The highest number of concurrent operations in a session, and of operations in total. */
 export const MAX_PENDING_OPERATIONS = 4_096;
@@ -231,10 +231,7 @@ export type SessionEffect =
   | { readonly type: 'Waits'; readonly on: TransactionId }
   /** The result of the transaction, which the node keeps for repeated requests. */
   | { readonly type: 'Ended'; readonly verdict: Verdict; readonly anchorKey?: string }
-  /** All participants of a short commit have settled: its record can be finished at any time. */
-  | { readonly type: 'Settled'; readonly anchor: GroupId }
-  /** Nothing is left to do: the node can remove the session. */
-  | { readonly type: 'Gone' };
+  | Extract<CommitEffect, { readonly type: 'Settled' | 'Gone' }>;
 
 export interface SessionContext {
   readonly now: Clocks;

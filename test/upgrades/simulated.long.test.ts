@@ -12,22 +12,22 @@ import { runSystem } from '../../sim/index.js';
 import { upgradeSystem } from '../tools/upgrades/system.js';
 import { importRelease, loadRelease } from './release.js';
 
-test.each([
-  { newestVersion: 1, seeds: [3, 15, 16] },
-  { newestVersion: 2, seeds: [3, 9, 14] },
-  { newestVersion: 3, seeds: [4, 9, 14, 15] },
-] as const)(
-  'upgrades from the release of cluster version $newestVersion, downgrades and finalization under faults break nothing',
-  async ({ newestVersion, seeds }) => {
-    const release = await loadRelease(newestVersion);
-    const system = upgradeSystem(release);
+const FEWEST_SEEDS = 4;
+const MOST_SEEDS = 40;
 
-    const reports = seeds.map((seed) => runSystem(system, system.storm(seed)));
+test.each([1, 2, 3] as const)(
+  'upgrades from the release of cluster version %i, downgrades and finalization under faults break nothing',
+  async (newestVersion) => {
+    const system = upgradeSystem(await loadRelease(newestVersion));
+    let unreached = system.sometimes;
 
-    expect(reports.map(({ verdict, failure }) => failure ?? verdict)).toEqual(seeds.map(() => 'valid'));
-    expect(system.sometimes.filter((feature) => !reports.some(({ reached }) => feature in reached))).toEqual(
-      [],
-    );
+    for (let seed = 1; seed <= (unreached.length === 0 ? FEWEST_SEEDS : MOST_SEEDS); seed += 1) {
+      const { verdict, failure, reached } = runSystem(system, system.storm(seed));
+      expect(failure ?? verdict, `seed ${seed}`).toBe('valid');
+      unreached = unreached.filter((feature) => !(feature in reached));
+    }
+
+    expect(unreached).toEqual([]);
   },
 );
 

@@ -40,7 +40,6 @@ import type { Outgoing } from '../../raft/turn.js';
 import { newRecords } from '../../wire/records/history-records.js';
 import { store } from '../outbox.js';
 import type { GroupView, Turn } from '../turn.js';
-import { writtenBy } from '../written-keys.js';
 import type { BackgroundWriter } from './state.js';
 import { putValue, valueKey } from './value-records.js';
 import {
@@ -54,6 +53,7 @@ import {
   presentValues,
   type HeldValue,
 } from './values.js';
+import { writtenBy } from '../../partition/written-keys.js';
 
 /** Takes note of the values and the archived revisions that an operation brought in, and of those that it superseded. */
 export function applied(
@@ -114,17 +114,11 @@ const NO_PAGES: HistoryChange = { written: [], removed: [] };
 
 /** The keys of which an operation may drop a version, instead of keeping it. What a transaction writes is not separated, but what it replaces may be. */
 function keysOf(before: PartitionState, operation: Operation): readonly string[] {
-  switch (operation.type) {
-    case 'Set':
-      return (operation.flags & SetFlag.noRevision) === 0 ? EMPTY_LIST : [operation.key];
-    case 'CommitAtOnce':
-    case 'Settle':
-      return writtenBy(before, operation)
-        .filter((write) => write.type === 'Set' && write.noRevision === true)
-        .map(({ key }) => key);
-    default:
-      return [];
-  }
+  if (operation.type === 'Set')
+    return (operation.flags & SetFlag.noRevision) === 0 ? EMPTY_LIST : [operation.key];
+  return writtenBy(before, operation)
+    .filter((write) => write.type === 'Set' && write.noRevision === true)
+    .map(({ key }) => key);
 }
 
 /** Writes pages of keys at once, with the values to which they refer: a checkpoint does not look into a page. */

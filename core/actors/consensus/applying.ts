@@ -43,7 +43,6 @@ import { isStateLost } from '../damage.js';
 import { actorForAll, isTransactionWrite } from '../operation-kinds.js';
 import { isOfPreviousRelease } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';
-import { writtenBy } from '../written-keys.js';
 import { noteDeaths } from './dead-leaves.js';
 import { loadForLog } from './page-faults.js';
 import { answerApplied } from './proposals.js';
@@ -53,6 +52,7 @@ import { isRead, nameIn } from '../../operations/operation-table.js';
 import { namedIn, soleOperationOf, type LogEntry } from '../../operations/log-entry.js';
 import type { ExecutedWrite } from '../../partition/entity-rows.js';
 import { writesApplied } from '../../partition/write-count.js';
+import { writtenBy } from '../../partition/written-keys.js';
 
 /** Executes the committed entries, up to one whose keys are on the disk, and answers the requests that wait for them. */
 export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): void {
@@ -119,18 +119,11 @@ function addedBy(before: PartitionState, operation: Operation): number {
 
 /** At most so many dead entries are written by an operation. */
 function deathsBy(before: PartitionState, operation: Operation): number {
-  switch (operation.type) {
-    case 'Delete':
-    case 'ReleaseLock':
-      return 1;
-    case 'CommitAtOnce':
-    case 'Settle':
-      return writtenBy(before, operation).filter(({ type }) => type === 'Delete').length;
-    case 'ImportRange':
-      return operation.keys.filter(({ stored }) => !isLive(stored.entry)).length;
-    default:
-      return 0;
-  }
+  if (operation.type === 'Set') return 0;
+  if (operation.type === 'Delete' || operation.type === 'ReleaseLock') return 1;
+  if (operation.type === 'ImportRange')
+    return operation.keys.filter(({ stored }) => !isLive(stored.entry)).length;
+  return writtenBy(before, operation).filter(({ type }) => type === 'Delete').length;
 }
 
 function addedByWrite(write: Operation | StagedWrite): number {

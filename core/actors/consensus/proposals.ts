@@ -196,17 +196,8 @@ function joinWaiters(opened: OpenGroup, index: LogIndex, operation: Work, replyT
     () => `nobody waits for the request at index ${index}`,
   );
   if (describeOperation(waiter.operation) !== describeOperation(operation)) return false;
-  const known = waiter.replyTo.some((other) => sameAddress(other, replyTo));
-  if (!known) {
-    const { term, requestId, replyTo: others } = waiter;
-    const joined: Waiter = {
-      term,
-      requestId,
-      operation: waiter.operation,
-      replyTo: [...others, replyTo],
-    };
-    opened.waiting = radixSet(opened.waiting, index, joined);
-  }
+  if (!waiter.replyTo.some((other) => sameAddress(other, replyTo)))
+    opened.waiting = radixSet(opened.waiting, index, { ...waiter, replyTo: [...waiter.replyTo, replyTo] });
   return true;
 }
 

@@ -14,7 +14,7 @@ import { logIndex, monotonicMs, NO_NODE, type GroupId, type NodeId } from '../..
 import type { Ask } from '../../messages/asking.js';
 import type { Fence, ForwardAnswer, ForwardResult } from '../../messages/node-message.js';
 import type { ToGateway } from '../../messages/to-gateway.js';
-import type { ClientAnswer, ClientCall, Work } from '../../operations/command.js';
+import type { ClientAnswer, ClientCall, Operation, Work } from '../../operations/command.js';
 import { storedOperation } from '../../operations/stored-forms.js';
 import { describeOperation, isAboutHolds, refusalOf, valueBytesIn } from '../../operations/operation.js';
 import { problemWithId, problemWithRequest } from '../../operations/validate.js';
@@ -84,6 +84,8 @@ const NO_META =
 /** How often a request follows the word of nodes that do not lead, before it waits for better knowledge. */
 const MAX_REDIRECTS = 2;
 
+type Accepted = Parameters<typeof newRequest>[1] & { readonly operation: Operation };
+
 function clientRequested(turn: Turn, own: Gateway, token: number, request: ClientCall): void {
   const { operation: given } = request;
   const idProblem = request.requestId === undefined ? undefined : problemWithId(request.requestId);
@@ -120,7 +122,7 @@ function clientRequested(turn: Turn, own: Gateway, token: number, request: Clien
 }
 
 /** Begins a request, or has it wait to be joined with others. */
-function accept(turn: Turn, own: Gateway, accepted: Parameters<typeof newRequest>[1], joins: boolean): void {
+function accept(turn: Turn, own: Gateway, accepted: Accepted, joins: boolean): void {
   const { operation } = accepted;
   if (joins && mayJoin(turn, operation)) return join(own, accepted as Member);
   // A write must not overtake those that came before it.

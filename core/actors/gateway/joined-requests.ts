@@ -1,16 +1,16 @@
 /** The request for joined writes, and what its answer means for each of them. */
 
 import { assert } from '../../machine/assert.js';
-import { monotonicMs, NO_NODE, type MonotonicMs } from '../../machine/units.js';
+import { monotonicMs, type MonotonicMs } from '../../machine/units.js';
 import type { ClientAnswer, Named } from '../../operations/command.js';
 import { answersIn, isUnrecorded, wasPutOff } from '../../operations/joined-writes.js';
 import { refusalOf } from '../../operations/operation.js';
 import { TransactionCode } from '../../operations/transaction-command.js';
 import { isRemoved } from '../../placement/partition-map.js';
 import type { Turn } from '../turn.js';
-import { basisOf, mapOf } from '../views.js';
+import { mapOf } from '../views.js';
 import { answerOfRemoved } from './removed.js';
-import { answerWith, newRequest, ownRequestId } from './requests.js';
+import { answerWith, newRequest } from './requests.js';
 import { newToken, release, type ClientRequest, type Gateway, type Member } from './state.js';
 
 /** The request for the writes of one command. A single write needs none, unless only the log may refuse it. */
@@ -35,20 +35,9 @@ export function requestFor(
     // The steps of transactions need no ids: their records make repetitions harmless.
     return ofMember >= 0 && requestId !== undefined ? { requestId, operation } : { operation };
   });
-  return {
-    token,
-    group,
-    requestId: ownRequestId(turn, token),
-    basis: basisOf(turn, group),
-    operation: { type: 'Batch', group, operations },
-    deadline: monotonicMs(deadline),
-    retryAt: turn.now.monotonic,
-    sentTo: NO_NODE,
-    redirects: 0,
-    wasSent: false,
-    members,
-    countedSince,
-  };
+  const operation = { type: 'Batch', group, operations } as const;
+  const batch = { token, group, requestId: undefined, operation, deadline: monotonicMs(deadline) };
+  return Object.assign(newRequest(turn, batch, countedSince), { members });
 }
 
 /** The request of a write on its own. From now on that counts in its place. */

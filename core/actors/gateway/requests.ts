@@ -5,10 +5,10 @@ import {
   OWN_REQUEST_ID_PREFIX,
   type ClientAnswer,
   type ClientCall,
-  type Operation,
   type Outcome,
   type RequestId,
   type Told,
+  type Work,
 } from '../../operations/command.js';
 import { isRead } from '../../operations/operation-table.js';
 import type { Turn } from '../turn.js';
@@ -25,7 +25,7 @@ export function newRequest(
     deadline,
     within,
     asker,
-  }: Omit<Member, 'operation'> & { readonly operation: Operation },
+  }: Omit<Member, 'operation'> & { readonly operation: Work },
   countedSince?: MonotonicMs,
 ): ClientRequest {
   return {

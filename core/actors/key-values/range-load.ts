@@ -1,15 +1,14 @@
 /** The write load of a range. It is read from the end of the log, so a write pays nothing for it. */
 
 import { logIndex } from '../../machine/units.js';
-import type { Operation } from '../../operations/command.js';
 import type { RangeLoad } from '../../operations/range-command.js';
 import { isInSpan, type KeySpan } from '../../keys/key-span.js';
 import { entryAt } from '../../raft/log.js';
 import { decodeEntry } from '../../wire/operations/command.js';
 import type { GroupView, Turn } from '../turn.js';
-import { isKeyWrite } from '../../operations/operation-table.js';
 import { operationsIn } from '../../operations/joined-writes.js';
 import { namedIn } from '../../operations/log-entry.js';
+import { keysToWrite } from '../../partition/written-keys.js';
 
 /** At most so many entries and bytes are read, and so many keys reported. */
 const MAX_ENTRIES = 512;
@@ -37,7 +36,7 @@ export function loadOf(
     bytes += payload.length;
     coveredMs = Math.min(windowMs, Math.max(1, now.wall - entry.value.stampedAt.wall));
     if (coveredMs === windowMs) break;
-    for (const key of operationsIn(namedIn(entry.value)).flatMap(keysOf))
+    for (const key of operationsIn(namedIn(entry.value)).flatMap(keysToWrite))
       if (isInSpan(span, key)) written.push(key);
   }
   // Before the first entry of a partition there were no writes.
@@ -47,15 +46,4 @@ export function loadOf(
     queue: log.lastIndex - partition.applied,
     written: written.slice(0, MAX_ENTRIES).reverse(),
   };
-}
-
-function keysOf(operation: Operation): readonly string[] {
-  if (isKeyWrite(operation)) return [operation.key];
-  switch (operation.type) {
-    case 'Prepare':
-    case 'CommitAtOnce':
-      return operation.writes.map(({ key }) => key);
-    default:
-      return [];
-  }
 }

@@ -26,7 +26,7 @@ import {
   type LockTable,
 } from './lock-table.js';
 import { acquireLocks, type Acquired } from './transaction-locks.js';
-import { isKeyWrite } from '../../operations/operation-table.js';
+import { keysToWrite } from '../../partition/written-keys.js';
 
 export type Granted =
   Acquired | { readonly type: 'Lost'; readonly table: LockTable; readonly need: LockNeed };
@@ -74,14 +74,6 @@ export function takenOver(table: LockTable, operation: Operation): LockTable {
 }
 
 function claimedBy(operation: Operation): readonly Interval[] {
-  if (isKeyWrite(operation)) return [intervalOfKey(operation.key)];
-  switch (operation.type) {
-    case 'Prepare':
-    case 'CommitAtOnce':
-      return operation.writes.map(({ key }) => intervalOfKey(key));
-    case 'AcquireTransactionLocks':
-      return operation.needs.map(intervalOf);
-    default:
-      return [];
-  }
+  if (operation.type === 'AcquireTransactionLocks') return operation.needs.map(intervalOf);
+  return keysToWrite(operation).map(intervalOfKey);
 }

@@ -3,7 +3,7 @@
 import { compareTimestamps, type Timestamp } from '../../clock/hybrid-clock.js';
 import type { Revision } from '../../machine/units.js';
 import type { KeyEntry, KeyVersion, ValueReference } from '../../operations/entries.js';
-import type { Contents } from '../contents.js';
+import type { Contents, Separated } from '../contents.js';
 import { hasRemovedAfter } from '../dead/removed.js';
 import { MAX_HISTORY, MAX_HISTORY_BYTES, NEVER_WRITTEN } from '../key-entry.js';
 import { isReference, sizeOf } from '../value-reference.js';
@@ -36,13 +36,37 @@ export interface Kept {
   readonly paged?: readonly KeyVersion[];
 }
 
+const NOTHING_KEPT: Kept = { history: [], forgotten: undefined };
+
+/**
+ * History is written in blocks. Pages with records of their own are for a partition that has none: until cluster version 3, whose
+ * replicas must equal those of earlier releases, and with `versionsPerBlock` 0. Without an archive the oldest versions are dropped.
+ *
+ * @param keepsHistory false for a `noRevision` set: the current version is not added, and its revision cannot be found later.
+ */
+export function keptVersions(
+  { blocks }: Contents,
+  current: KeyEntry | undefined,
+  keepsHistory: boolean,
+  apart: Separated,
+): Kept {
+  if (current === undefined) return NOTHING_KEPT;
+  if (!keepsHistory) return { history: current.history, forgotten: current.forgotten };
+  if (blocks !== undefined) return hotAfter(current, apart.hotRevisions);
+  if (apart.encodeVersions === undefined) return historyAfter(current);
+  // Release 0.1.0 keeps `MAX_HISTORY` versions, and always adds up their sizes.
+  return apart.isPreviousRelease
+    ? pagedAfter(current, MAX_HISTORY, -1)
+    : pagedAfter(current, apart.hotRevisions);
+}
+
 /**
  * The history after a new version supersedes `current`.
  *
  * Every put of an existing key calls this, and its result lives long: records of one shape and an array of exact
  * length cost half of what spreading and slicing do.
  */
-export function historyAfter(current: KeyEntry): Kept {
+function historyAfter(current: KeyEntry): Kept {
   const { value, revision, history } = current;
   let bytes = sizeOf(value);
   if (bytes > MAX_HISTORY_BYTES) return { history: [], forgotten: revision };
@@ -82,7 +106,7 @@ export function pagedAfter(
 }
 
 /** The same for a partition with blocks: all but the `hotRevisions` newest versions are archived. */
-export function hotAfter(current: KeyEntry, hotRevisions: number = MAX_HISTORY): Kept {
+function hotAfter(current: KeyEntry, hotRevisions: number = MAX_HISTORY): Kept {
   const { value, history, forgotten } = current;
   const most = Math.min(history.length + 1, hotRevisions);
   let bytes = sizeOf(value);
@@ -91,11 +115,6 @@ export function hotAfter(current: KeyEntry, hotRevisions: number = MAX_HISTORY):
   let hot = 1;
   while (hot < most && (bytes += sizeOf(history[hot - 1]?.value ?? null)) <= MAX_HISTORY_BYTES / 2) hot += 1;
   return { history: firstOf(current, hot), forgotten, paged: hot === 1 ? history : history.slice(hot - 1) };
-}
-
-/** Release 0.1.0 keeps `MAX_HISTORY` versions, and always adds up their sizes. */
-export function pagedAsPreviousRelease(current: KeyEntry): Kept {
-  return pagedAfter(current, MAX_HISTORY, -1);
 }
 
 /** A value up to this size may exceed `MAX_HISTORY_BYTES`: adding up the older versions costs a cache miss for each. */
@@ -126,14 +145,6 @@ function firstOf(
   if (earlierExpiries) versions[0] = { ...versions[0], earlierExpiries };
   for (let i = 1; i < count; i += 1) versions[i] = history[i - 1] as KeyVersion;
   return versions;
-}
-
-/**
- * The history after a `noRevision` set supersedes `current`: the current version is not added, and its revision
- * cannot be found later.
- */
-export function historyWithout({ history, forgotten }: KeyEntry): Kept {
-  return { history, forgotten };
 }
 
 /**

@@ -6,9 +6,9 @@ import type { Expiry, Operation } from '../../operations/command.js';
 import { isInSpan } from '../../keys/key-span.js';
 import type { Contents } from '../contents.js';
 import { pageName, type HistoryChange } from '../mvcc/archived-revisions.js';
-import { preparedIn } from '../transactions/write-intents.js';
 import type { Ownership } from './ownership.js';
 import { isKeyWrite } from '../../operations/operation-table.js';
+import { writtenBy } from '../written-keys.js';
 
 export interface Executed {
   readonly before: Contents;
@@ -40,20 +40,9 @@ function withChanges(ownership: Ownership, { before, index, operation, lapsed, p
     if (isInSpan(ownership.transfer.span, key))
       changed = mapSet(changed, pageName(key, page), { key, page, index });
   };
-  for (const key of operation ? keysWritten(before, operation) : []) note(key, 0);
+  if (operation !== undefined)
+    for (const { key } of isKeyWrite(operation) ? [operation] : writtenBy(before, operation)) note(key, 0);
   for (const { space, name } of lapsed ?? []) if (space === 'key') note(name, 0);
   for (const { page } of pages?.written ?? []) note(page.key, page.oldest + 1);
   return changed === ownership.changed ? ownership : { ...ownership, changed };
-}
-
-function keysWritten(before: Contents, operation: Operation): readonly string[] {
-  if (isKeyWrite(operation)) return [operation.key];
-  switch (operation.type) {
-    case 'CommitAtOnce':
-      return operation.writes.map(({ key }) => key);
-    case 'Settle':
-      return preparedIn(before, operation.transaction)?.writes.map(({ key }) => key) ?? [];
-    default:
-      return [];
-  }
 }

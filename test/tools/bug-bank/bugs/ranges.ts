@@ -36,7 +36,7 @@ const OF_KEYS: readonly Bug[] = [
   bug(
     'change-during-copy-lost',
     'a key that is written during the copy is not copied again',
-    edit(CHANGES, 'return [operation.key];', 'return [];'),
+    edit(CHANGES, '? [operation] :', '? [] :'),
   ),
   bug(
     'expiry-during-copy-lost',
@@ -153,15 +153,19 @@ const OF_TRANSACTIONS: readonly Bug[] = [
   bug(
     'commit-during-copy-lost',
     'a commit during the copy is not copied again',
-    edit(CHANGES, 'return operation.writes.map(({ key }) => key);', 'return [];'),
+    edit(
+      CHANGES,
+      ': writtenBy(before, operation)',
+      ": operation.type === 'CommitAtOnce' ? [] : writtenBy(before, operation)",
+    ),
   ),
   bug(
     'settlement-during-copy-lost',
     'a write intent that is settled during the copy is not copied again',
     edit(
       CHANGES,
-      'return preparedIn(before, operation.transaction)?.writes.map(({ key }) => key) ?? [];',
-      'return [];',
+      ': writtenBy(before, operation)',
+      ": operation.type === 'Settle' ? [] : writtenBy(before, operation)",
     ),
   ),
   bug(

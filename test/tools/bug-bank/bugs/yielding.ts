@@ -11,7 +11,11 @@ export const YIELDING: readonly Bug[] = [
   bug(
     'yielding-blocks-writes',
     'a plain write is refused by a yielding lock',
-    edit(LEADER, 'return [intervalOfKey(operation.key)];', 'return [];'),
+    edit(
+      LEADER,
+      'return keysToWrite(operation)',
+      "return ('key' in operation ? [] : keysToWrite(operation))",
+    ),
   ),
   bug(
     'yielding-blocks-locks',
@@ -21,7 +25,11 @@ export const YIELDING: readonly Bug[] = [
   bug(
     'yielding-blocks-commits',
     'an optimistic commit is refused by a yielding lock',
-    edit(LEADER, 'return operation.writes.map(({ key }) => intervalOfKey(key));', 'return [];'),
+    edit(
+      LEADER,
+      'return keysToWrite(operation)',
+      "return ('writes' in operation ? [] : keysToWrite(operation))",
+    ),
   ),
   bug(
     'yielding-in-line',
