@@ -1,5 +1,6 @@
 /** The rows of entities in a partition (`keys/row-keys.ts`). They are ordinary keys, which change in the same entry as their record. */
 
+import { added } from '../collections/list.js';
 import { mapForEach, mapGet } from '../collections/ordered-map.js';
 import { ROWS_AT_ONCE, rowsOf } from '../keys/row-keys.js';
 import type { Operation, RowWrite } from '../operations/command.js';
@@ -13,7 +14,8 @@ import { isLive } from './mvcc/key-history.js';
 import type { Moment } from './transactions/two-phase-commit.js';
 
 /** A write that an entry has executed: one of its operations, or a row. */
-export interface ExecutedWrite extends Pick<Change, 'outcome' | 'pages'> {
+export interface ExecutedWrite extends Pick<Change, 'outcome'> {
+  readonly pages: Change['pages'];
   readonly command: Stamped;
 }
 
@@ -34,12 +36,12 @@ export function rowsToErase(contents: Contents, operation: Operation): readonly 
   return rows.length === 0 ? undefined : rows;
 }
 
-/** @param executed gets each row. */
+/** @param applying gets each row. */
 export function writeRows(
   before: Contents,
   { index, command: { requestId, basis, stampedAt }, apart: given }: Moment,
   rows: readonly RowWrite[],
-  executed: ExecutedWrite[],
+  applying: { executed: readonly ExecutedWrite[] },
 ): Contents {
   // A separated value is named by the index of its entry, and that name is the record's.
   const apart = { ...given, separateFrom: Number.POSITIVE_INFINITY };
@@ -59,7 +61,7 @@ export function writeRows(
     const command = { requestId, basis, stampedAt, operation };
     const { contents: after, outcome, pages } = writeKey(contents, index, command, operation, apart);
     contents = after;
-    executed.push(pages === undefined ? { command, outcome } : { command, outcome, pages });
+    applying.executed = added(applying.executed, { command, outcome, pages });
   }
   return contents;
 }

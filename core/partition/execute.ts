@@ -1,5 +1,6 @@
 /** What one operation does to the contents of a partition, and what a read answers. */
 
+import { added } from '../collections/list.js';
 import { assert, unreachable } from '../machine/assert.js';
 import type { LogIndex } from '../machine/units.js';
 import { KeyValueCode, type Named, type Outcome, type ReadOperation } from '../operations/command.js';
@@ -29,17 +30,18 @@ export interface Applying {
   readonly index: LogIndex;
   readonly entry: LogEntry;
   readonly window: number;
-  readonly apart: Separated;
+  apart: Separated;
   /** What it has executed so far, without what was put off. */
-  readonly executed: ExecutedWrite[];
+  executed: readonly ExecutedWrite[];
 }
 
 /** Executes an operation of an entry, with its rows. */
 export function executeNamed(
   contents: Contents,
-  { index, entry, window, apart, executed }: Applying,
-  { requestId = entry.requestId, operation, take, rows }: Named,
+  applying: Applying,
+  { requestId = applying.entry.requestId, operation, take, rows }: Named,
 ): Change {
+  const { index, entry, window, apart } = applying;
   assert(operation !== undefined, () => `entry ${index} executes a write that was put off`);
   const { basis, stampedAt, keepsExpiry } = entry;
   const command = { requestId, basis, stampedAt, operation, keepsExpiry, take };
@@ -48,14 +50,14 @@ export function executeNamed(
   if (erased !== undefined) {
     const outcome = refusalOf(operation, 'mustRetry');
     const reason = 'its rows are too many for one command';
-    return { contents: writeRows(contents, moment, erased, executed), outcome, reason };
+    return { contents: writeRows(contents, moment, erased, applying), outcome, reason };
   }
   const change = releasePages(execute(contents, moment));
   const { outcome, pages } = change;
   if (outcome.code === KeyValueCode.mustRetry && pages === undefined) return change;
-  executed.push(pages === undefined ? { command, outcome } : { command, outcome, pages });
+  applying.executed = added(applying.executed, { command, outcome, pages });
   if (rows === undefined || outcome.code !== KeyValueCode.set) return change;
-  return { contents: writeRows(change.contents, moment, rows, executed), outcome };
+  return { contents: writeRows(change.contents, moment, rows, applying), outcome };
 }
 
 function execute(contents: Contents, moment: Moment): Change {

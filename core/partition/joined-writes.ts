@@ -30,12 +30,12 @@ type Earlier = Pick<RetryRecord, 'operation' | 'outcome'>;
 export function applyJoined(
   before: Contents,
   retries: RetryTable,
-  { index, entry, window, apart: given, executed }: Applying,
+  applying: Applying,
   writes: readonly Named[],
 ): JoinedChange {
   // A separated value is named by the index of its entry, so these all stay in the state.
-  const apart = { ...given, separateFrom: Number.POSITIVE_INFINITY };
-  const applying = { index, entry, window, apart, executed };
+  applying.apart = { ...applying.apart, separateFrom: Number.POSITIVE_INFINITY };
+  const { index, entry, apart } = applying;
   const answers: JoinedAnswer[] = [];
   const named: NamedWrite[] = [];
   const ofThisEntry = new Map<RequestId, Earlier>();

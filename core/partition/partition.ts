@@ -148,10 +148,10 @@ export function applyEntry(
   if (earlier !== undefined)
     return { state: applyNothing(state, index, window), ...repeated(earlier, requestId, storedAs) };
 
-  const executed: ExecutedWrite[] = [];
-  const applying = { index, entry, window: kept, apart, executed };
+  const applying: Applying = { index, entry, window: kept, apart, executed: EMPTY_LIST };
   const operation = soleOperationOf(entry);
   const change = changeOf(applyExpiries(withBlocks(state, entry), index, entry), retries, applying);
+  const { executed } = applying;
   const { contents: after, outcome, reason, lacks, fence, pages, named } = change;
   const contents = after.ownership
     ? withOwnership({ before: state, after, index, operation, lapsed, pages })
@@ -209,7 +209,7 @@ function changeOf(
 /** The digest includes the outcome of the read as which upkeep is stored. */
 function ofUpkeep(applying: Applying, done: Pick<Change, 'contents' | 'pages'>): Change {
   const read = { operation: applying.entry.storedAs };
-  const change = executeNamed(done.contents, { ...applying, executed: [] }, read);
+  const change = executeNamed(done.contents, { ...applying }, read);
   return done.pages === undefined ? change : releasePages({ ...change, pages: done.pages });
 }
 

@@ -119,8 +119,7 @@ type OptionalFields = { readonly [Name in keyof Fields]?: Fields[Name] | undefin
 /** Adds the optional fields that have a value to a new request. */
 function withPresent(request: TransactionOperation, fields: OptionalFields): TransactionOperation {
   const made: Record<string, unknown> = request as never;
-  let name: keyof OptionalFields;
-  for (name in fields) if (fields[name] !== undefined) made[name] = fields[name];
+  for (const [name, value] of Object.entries(fields)) if (value !== undefined) made[name] = value;
   return request;
 }
 

@@ -64,19 +64,24 @@ const origin = optional(text(16)); // To prepare and to commit at once: the labe
 const finishes = optional(text<TransactionId>(14, checkedTransaction));
 const anchor = unsigned<GroupId>(4, positive); // The group that holds the record.
 
-const WRITING = { ...common, writes, reads, since, participants, lockTerm, origin };
+const PREPARING = { ...common, anchor, participants, writes, reads, since };
+const COMMITTING = { ...common, writes, reads, since };
 
 const JOINED_PREPARE = hotMessage<Omit<PrepareOperation, 'ephemeral'>>('JoinedPrepare', {
   type: 'Prepare',
-  ...WRITING,
-  anchor,
+  ...PREPARING,
+  lockTerm,
+  origin,
 });
 
 const JOINED_COMMIT = hotMessage<Omit<CommitAtOnceOperation, 'ephemeral' | 'joined'>>('JoinedCommit', {
   type: 'CommitAtOnce',
-  ...WRITING,
+  ...COMMITTING,
+  participants,
   notBefore: optional(COMMIT_TIME),
   finishes,
+  lockTerm,
+  origin,
   unrecorded: optional(bool(17)), // The transaction has no locks and gets no record.
 });
 
@@ -126,17 +131,20 @@ export const TRANSACTION_OPERATION = numbered<Alone>(
     'ReleaseTransactionLocks',
   ],
   {
-    Prepare: { type: 'Prepare', ...WRITING, anchor, ephemeral },
+    Prepare: { type: 'Prepare', ...PREPARING, ephemeral, lockTerm, origin },
     CommitAtOnce: {
       type: 'CommitAtOnce',
-      ...WRITING,
+      ...COMMITTING,
       ephemeral,
+      participants,
       /**
        * The time of the commit. To decide and to settle: absent for an abort. To validate: when it is to be committed. To commit at
        * once: the earliest time.
        */
       notBefore: called('at', optional(COMMIT_TIME)),
       finishes,
+      lockTerm,
+      origin,
       /** Independent writes, in a commit at once that has none of its own. From cluster version 3 on. */
       joined: optional(repeated(19, JOINED_WRITE)),
     },

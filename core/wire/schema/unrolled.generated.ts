@@ -380,8 +380,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'JoinedPrepare type=Prepare group():16 transaction():26 writes():50 reads():58 since?:72 participants?():42 lockTerm?:120 origin?:130 anchor():32':
-  ({ group, transaction, writes, reads, since, participants, lockTerm, origin, anchor }: Columns<'group' | 'transaction' | 'writes' | 'reads' | 'since' | 'participants' | 'lockTerm' | 'origin' | 'anchor'>, rule) => ({
+  'JoinedPrepare type=Prepare group():16 transaction():26 anchor():32 participants?():42 writes():50 reads():58 since?:72 lockTerm?:120 origin?:130':
+  ({ group, transaction, anchor, participants, writes, reads, since, lockTerm, origin }: Columns<'group' | 'transaction' | 'anchor' | 'participants' | 'writes' | 'reads' | 'since' | 'lockTerm' | 'origin'>, rule) => ({
     write(writer, it) {
       group.write(writer, 16, it.group);
       transaction.write(writer, 26, it.transaction);
@@ -394,32 +394,33 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if (it.origin !== undefined) origin.write(writer, 130, it.origin);
     },
     read(reader) {
-      let $group = group.initial, $transaction = transaction.initial, $writes = writes.initial, $reads = reads.initial, $since = since.initial, $participants = participants.initial, $lockTerm = lockTerm.initial, $origin = origin.initial, $anchor = anchor.initial;
+      let $group = group.initial, $transaction = transaction.initial, $anchor = anchor.initial, $participants = participants.initial, $writes = writes.initial, $reads = reads.initial, $since = since.initial, $lockTerm = lockTerm.initial, $origin = origin.initial;
       while (reader.pos < reader.len) {
         const tag = reader.tag();
         if (tag === 16) $group = group.read(reader, group.what, $group);
         else if (tag === 26) $transaction = transaction.read(reader, transaction.what, $transaction);
+        else if (tag === 32) $anchor = anchor.read(reader, anchor.what, $anchor);
+        else if (tag === 42) $participants = participants.read(reader, participants.what, $participants);
         else if (tag === 50) $writes = writes.read(reader, writes.what, $writes);
         else if (tag === 58) $reads = reads.read(reader, reads.what, $reads);
         else if (tag === 72) $since = since.read(reader, since.what, $since);
-        else if (tag === 42) $participants = participants.read(reader, participants.what, $participants);
         else if (tag === 120) $lockTerm = lockTerm.read(reader, lockTerm.what, $lockTerm);
         else if (tag === 130) $origin = origin.read(reader, origin.what, $origin);
-        else if (tag === 32) $anchor = anchor.read(reader, anchor.what, $anchor);
         else skipField(reader, tag);
       }
-      const made: Record<string, unknown> = { type: 'Prepare', group: group.value(reader, $group, group.what), transaction: transaction.value(reader, $transaction, transaction.what), writes: writes.value(reader, $writes, writes.what), reads: reads.value(reader, $reads, reads.what) };
-      if ($since !== since.initial) made.since = $since;
+      const made: Record<string, unknown> = { type: 'Prepare', group: group.value(reader, $group, group.what), transaction: transaction.value(reader, $transaction, transaction.what), anchor: anchor.value(reader, $anchor, anchor.what) };
       if ($participants !== participants.initial) made.participants = participants.value(reader, $participants, participants.what);
+      made.writes = writes.value(reader, $writes, writes.what);
+      made.reads = reads.value(reader, $reads, reads.what);
+      if ($since !== since.initial) made.since = $since;
       if ($lockTerm !== lockTerm.initial) made.lockTerm = $lockTerm;
       if ($origin !== origin.initial) made.origin = $origin;
-      made.anchor = anchor.value(reader, $anchor, anchor.what);
       rule?.(reader, made);
       return made;
     },
   }),
-  'JoinedCommit type=CommitAtOnce group():16 transaction():26 writes():50 reads():58 since?:72 participants?():42 lockTerm?:120 origin?:130 notBefore?:66 finishes?():114 unrecorded?:136':
-  ({ group, transaction, writes, reads, since, participants, lockTerm, origin, notBefore, finishes, unrecorded }: Columns<'group' | 'transaction' | 'writes' | 'reads' | 'since' | 'participants' | 'lockTerm' | 'origin' | 'notBefore' | 'finishes' | 'unrecorded'>, rule) => ({
+  'JoinedCommit type=CommitAtOnce group():16 transaction():26 writes():50 reads():58 since?:72 participants?():42 notBefore?:66 finishes?():114 lockTerm?:120 origin?:130 unrecorded?:136':
+  ({ group, transaction, writes, reads, since, participants, notBefore, finishes, lockTerm, origin, unrecorded }: Columns<'group' | 'transaction' | 'writes' | 'reads' | 'since' | 'participants' | 'notBefore' | 'finishes' | 'lockTerm' | 'origin' | 'unrecorded'>, rule) => ({
     write(writer, it) {
       group.write(writer, 16, it.group);
       transaction.write(writer, 26, it.transaction);
@@ -434,7 +435,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if (it.unrecorded !== undefined) unrecorded.write(writer, 136, it.unrecorded);
     },
     read(reader) {
-      let $group = group.initial, $transaction = transaction.initial, $writes = writes.initial, $reads = reads.initial, $since = since.initial, $participants = participants.initial, $lockTerm = lockTerm.initial, $origin = origin.initial, $notBefore = notBefore.initial, $finishes = finishes.initial, $unrecorded = unrecorded.initial;
+      let $group = group.initial, $transaction = transaction.initial, $writes = writes.initial, $reads = reads.initial, $since = since.initial, $participants = participants.initial, $notBefore = notBefore.initial, $finishes = finishes.initial, $lockTerm = lockTerm.initial, $origin = origin.initial, $unrecorded = unrecorded.initial;
       while (reader.pos < reader.len) {
         const tag = reader.tag();
         if (tag === 16) $group = group.read(reader, group.what, $group);
@@ -443,20 +444,20 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else if (tag === 58) $reads = reads.read(reader, reads.what, $reads);
         else if (tag === 72) $since = since.read(reader, since.what, $since);
         else if (tag === 42) $participants = participants.read(reader, participants.what, $participants);
-        else if (tag === 120) $lockTerm = lockTerm.read(reader, lockTerm.what, $lockTerm);
-        else if (tag === 130) $origin = origin.read(reader, origin.what, $origin);
         else if (tag === 66) $notBefore = notBefore.read(reader, notBefore.what, $notBefore);
         else if (tag === 114) $finishes = finishes.read(reader, finishes.what, $finishes);
+        else if (tag === 120) $lockTerm = lockTerm.read(reader, lockTerm.what, $lockTerm);
+        else if (tag === 130) $origin = origin.read(reader, origin.what, $origin);
         else if (tag === 136) $unrecorded = unrecorded.read(reader, unrecorded.what, $unrecorded);
         else skipField(reader, tag);
       }
       const made: Record<string, unknown> = { type: 'CommitAtOnce', group: group.value(reader, $group, group.what), transaction: transaction.value(reader, $transaction, transaction.what), writes: writes.value(reader, $writes, writes.what), reads: reads.value(reader, $reads, reads.what) };
       if ($since !== since.initial) made.since = $since;
       if ($participants !== participants.initial) made.participants = participants.value(reader, $participants, participants.what);
-      if ($lockTerm !== lockTerm.initial) made.lockTerm = $lockTerm;
-      if ($origin !== origin.initial) made.origin = $origin;
       if ($notBefore !== notBefore.initial) made.notBefore = $notBefore;
       if ($finishes !== finishes.initial) made.finishes = finishes.value(reader, $finishes, finishes.what);
+      if ($lockTerm !== lockTerm.initial) made.lockTerm = $lockTerm;
+      if ($origin !== origin.initial) made.origin = $origin;
       if ($unrecorded !== unrecorded.initial) made.unrecorded = $unrecorded;
       rule?.(reader, made);
       return made;

@@ -142,7 +142,7 @@ export const JOINED_WRITES: readonly Bug[] = [
   bug(
     'joined-put-off-after-effect',
     'a joined write that has taken effect is reported as put off',
-    edit(APPLYING, 'if (wasPutOff(answer)) {', 'if (wasPutOff(answer) || answers.length === 2) {'),
+    edit(APPLYING, 'if (wasPutOff(answer)) {', 'if (wasPutOff(answer) || answers.length === 1) {'),
   ),
   bug(
     'joined-counted-twice',
