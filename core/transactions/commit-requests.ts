@@ -1,5 +1,6 @@
 /** Which participants each step of a commit asks, and what (`commit.ts`). */
 
+import { EMPTY_LIST, listWith } from '../collections/list.js';
 import { assert, present } from '../machine/assert.js';
 import type { GroupId } from '../machine/units.js';
 import type {
@@ -27,10 +28,9 @@ export function mayBeShort(parts: readonly Part[], anchorMayRead: boolean): bool
 /** The jobs with which the present step begins. */
 export function jobsOf(commit: Commit): readonly Job[] {
   const { step, checks, parts } = commit;
-  const jobs: Job[] = [];
-  (step === 'CheckingLocks' ? checks : parts).forEach((_, part) => {
-    if (concerns(commit, part)) jobs.push({ part, state: 'asked', attempt: 0 });
-  });
+  let jobs: readonly Job[] = EMPTY_LIST;
+  for (let part = 0; part < (step === 'CheckingLocks' ? checks : parts).length; part += 1)
+    if (concerns(commit, part)) jobs = listWith(jobs, { part, state: 'asked', attempt: 0 });
   return jobs;
 }
 
@@ -119,7 +119,8 @@ type OptionalFields = { readonly [Name in keyof Fields]?: Fields[Name] | undefin
 /** Adds the optional fields that have a value to a new request. */
 function withPresent(request: TransactionOperation, fields: OptionalFields): TransactionOperation {
   const made: Record<string, unknown> = request as never;
-  for (const [name, value] of Object.entries(fields)) if (value !== undefined) made[name] = value;
+  const given: Readonly<Record<string, unknown>> = fields;
+  for (const name of Object.keys(given)) if (given[name] !== undefined) made[name] = given[name];
   return request;
 }
 
