@@ -2,7 +2,7 @@
 
 import { fromBytes, type Row, type ServerError } from './wire.js';
 
-const ROOM = { statement: 200, value: 40, row: 80 };
+const ROOM = { statement: 200, value: 40, row: 80, inWideRow: 12, columns: 16 };
 /** Of a longer statement only both ends are looked at. */
 const LOOKED_AT = 2_000;
 
@@ -37,6 +37,18 @@ export function withParameters(sql: string, values: Row): string {
 }
 
 export const statementText = (sql: string): string => shorten(sql, ROOM.statement);
-export const rowText = (row: Row): string => `(${shorten(row.map(valueText).join(', '), ROOM.row)})`;
+
+/** In a wide row each text is shortened by itself. Numbers stay whole, because a part of one reads like another number. */
+export function rowText(row: Row): string {
+  const values = row.slice(0, ROOM.columns).map(valueText);
+  const isWide = values.join(', ').length > ROOM.row;
+  const shown = values.map((value) =>
+    isWide && value.length > ROOM.inWideRow && !/^-?[\d.]+$/.test(value)
+      ? `${value.slice(0, ROOM.inWideRow - 1)}…`
+      : value,
+  );
+  return `(${shown.join(', ')}${row.length > ROOM.columns ? ', …' : ''})`;
+}
+
 export const errorText = ({ severity, code, message }: ServerError): string =>
   `${severity} ${code} ${shorten(message, ROOM.statement)}`;
