@@ -65,6 +65,8 @@ export function systemText(guess: Guess): string {
     ...(redis === undefined ? [] : [`    redis: await ${redis}(),`]),
     '    clients: httpClients({',
     `      url: 'http://server:${guess.port}',`,
+    '      // retries: 2, // As your real clients do. A repeated request must not take effect twice.',
+    '      // Only these requests are tested. Add those that change data.',
     '      requests: {',
     `        get: { path: ${literal(guess.path)} },`,
     "        // create: { method: 'POST', path: '/items', body: { name: fc.string() } },",
