@@ -34,7 +34,7 @@ function measured() {
     },
     sumAndCount(stage: string) {
       const samples = stages.family().samples.filter(({ labels }) => labels?.['stage'] === stage);
-      return [Math.round(1_000 * samples.at(-2)!.value), samples.at(-1)!.value];
+      return [Math.round(1_000 * (samples.at(-2)?.value ?? NaN)), samples.at(-1)?.value];
     },
   };
 }
