@@ -169,6 +169,7 @@ describe('the properties in SQL', () => {
     ['select * from later', '', /never "x" fails with 42P01/],
     ['select * from later', 'create table later as select 1 as n', /\[\{"n":1\}\]/],
     ['select paid from o where not paid', 'create table o as select false as paid', /"paid":false/],
+    ['select 1 as id, 2 as id', '', /\[\{"id":1,"id":2\}\]/],
   ])('do not pass with %s', async (x, sql, detail) => {
     expect((await run(`await ask('${sql}');`, { never: { x } })).failure?.detail).toMatch(detail);
   });
@@ -180,6 +181,7 @@ describe('the properties in SQL', () => {
       { 'never x': false },
       { 'never x': true },
     ]);
+    expect((await run('', {})).warnings).toEqual([expect.stringContaining('no program sent a statement')]);
   });
 
   it('report a BEGIN inside a transaction, unless it is allowed', async () => {

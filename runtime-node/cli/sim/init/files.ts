@@ -96,7 +96,8 @@ function postgresLines(
       : [
           `      prepare: await program(${file(prepare.entry)}, { ...options, argv: [${prepare.argv.map(literal).join(', ')}] }),`,
         ]),
-    "      // settings: { idle_in_transaction_session_timeout: '5s' }, // as in production",
+    '      // Use those of your production. Without this one, a lost client breaks "no transaction stays open".',
+    "      // settings: { idle_in_transaction_session_timeout: '5s' },",
     "      // never: { 'a negative balance': 'select * from accounts where balance < 0' },",
     '    }),',
   ];

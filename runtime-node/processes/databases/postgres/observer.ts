@@ -24,6 +24,9 @@ const STATES: Readonly<Record<number, string>> = {
   [WAIT.busy]: 'has its snapshot',
 };
 
+const NO_STATEMENT =
+  'without any fault, no program sent a statement to Postgres. Add requests that read and change data';
+
 export class PostgresObserver implements Observer, Audience {
   readonly #conversations = new Set<PostgresConversation>();
   readonly #properties: Properties;
@@ -82,6 +85,7 @@ export class PostgresObserver implements Observer, Audience {
   }
 
   warnings(): readonly string[] {
+    if (this.#transactions === 0) return [NO_STATEMENT];
     const { queries, wereUnmet } = this.#properties;
     return queries
       .filter(({ kind, name }) => kind === 'eventually' && !wereUnmet.has(name))

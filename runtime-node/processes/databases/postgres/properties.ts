@@ -127,9 +127,11 @@ export class Properties {
     this.#seen.set(query, json);
     if (kind === 'eventually' && json === null) this.wereUnmet.add(name);
     if (kind === 'eventually' || !isNew) return;
-    const rows = JSON.parse(fromBytes(json ?? '[]')) as readonly unknown[];
+    const text = fromBytes(json ?? '[]');
+    const rows = JSON.parse(text) as readonly unknown[];
+    // The server's text has both of two columns with one name, as a self-join gives them.
     if (kind === 'never' && rows.length > 0)
-      this.#fail(`never ${name}`, oneLine(JSON.stringify(rows), ROWS_ROOM));
+      this.#fail(`never ${name}`, oneLine(text.replaceAll(/\},\s+\{/g, '},{'), ROWS_ROOM));
     else if (rows.length > MAX_OBSERVED_ROWS)
       this.#fail(
         VALID_QUERIES,

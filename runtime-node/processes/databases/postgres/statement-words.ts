@@ -38,12 +38,12 @@ export function withParameters(sql: string, values: Row): string {
 
 export const statementText = (sql: string): string => shorten(sql, ROOM.statement);
 
-/** In a wide row each text is shortened by itself. Numbers stay whole, because a part of one reads like another number. */
+/** In a wide row each text is shortened by itself. Numbers and times stay whole, because a part of one reads like another. */
 export function rowText(row: Row): string {
   const values = row.slice(0, ROOM.columns).map(valueText);
   const isWide = values.join(', ').length > ROOM.row;
   const shown = values.map((value) =>
-    isWide && value.length > ROOM.inWideRow && !/^-?[\d.]+$/.test(value)
+    isWide && value.length > ROOM.inWideRow && !/^-?\d[\d.: +-]*$/.test(value)
       ? `${value.slice(0, ROOM.inWideRow - 1)}…`
       : value,
   );
