@@ -11,7 +11,8 @@ import { startThreeProcesses } from './three-processes.js';
 
 const OUTSTANDING = [1, 64, 256];
 const COMPILE_MS = 8_000;
-const WARM_UP_MS = 1_000;
+/** Each row has a new load process, and our client needs this long until its code is compiled. */
+const WARM_UP_MS = 5_000;
 const MEASURED_MS = 5_000;
 
 export function benchCluster(): Promise<Section> {
