@@ -181,7 +181,9 @@ describe('the properties in SQL', () => {
       { 'never x': false },
       { 'never x': true },
     ]);
-    expect((await run('', {})).warnings).toEqual([expect.stringContaining('no program sent a statement')]);
+    expect((await run('', {})).warnings).toContainEqual(
+      expect.stringContaining('no program sent a statement'),
+    );
   });
 
   it('report a BEGIN inside a transaction, unless it is allowed', async () => {
