@@ -66,7 +66,7 @@ export function systemText(guess: Guess): string {
     '    clients: httpClients({',
     `      url: 'http://server:${guess.port}',`,
     '      // retries: 2, // As your real clients do. A repeated request must not take effect twice.',
-    '      // Only these requests are tested. Add those that change data.',
+    '      // `requests` are all that is tested. Add those that change data.',
     '      requests: {',
     `        get: { path: ${literal(guess.path)} },`,
     "        // create: { method: 'POST', path: '/items', body: { name: fc.string() } },",
@@ -96,7 +96,7 @@ function postgresLines(
       : [
           `      prepare: await program(${file(prepare.entry)}, { ...options, argv: [${prepare.argv.map(literal).join(', ')}] }),`,
         ]),
-    '      // Use those of your production. Without this one, a lost client breaks "no transaction stays open".',
+    '      // `settings` should be those of your production. Without this one, a lost client breaks "no transaction stays open".',
     "      // settings: { idle_in_transaction_session_timeout: '5s' },",
     "      // never: { 'a negative balance': 'select * from accounts where balance < 0' },",
     '    }),',
