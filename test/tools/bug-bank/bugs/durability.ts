@@ -152,7 +152,7 @@ export const DURABILITY: readonly Bug[] = [
     edit(
       'core/node/events.ts',
       '      turn.outbox.halt = `write ${event.write} failed: ${event.reason}`;\n',
-      '      writeCompleted(turn, event.write);\n',
+      '      writeCompleted(turn, event.write, event.write);\n',
     ),
   ),
   bug(

@@ -46,7 +46,7 @@ export const READS: readonly Bug[] = [
     edit(
       'core/actors/gateway/gateway.ts',
       "import { problemWithId, problemWithRequest } from '../../operations/validate.js';",
-      "import { executeRead } from '../../partition/partition.js';\nimport { groupBefore } from '../views.js';\nimport { problemWithId, problemWithRequest } from '../../operations/validate.js';",
+      "import { executeRead } from '../../partition/execute.js';\nimport { groupBefore } from '../views.js';\nimport { problemWithId, problemWithRequest } from '../../operations/validate.js';",
     ),
     edit(
       'core/actors/gateway/gateway.ts',
