@@ -140,6 +140,9 @@ function checkLastWords(
     );
   if (message.type === 'AppendAccepted')
     checkLateAcceptance(view, { ...raft, term: Infinity as Term }, message);
+  // It cannot win any more, and its log may have left the disk in the same sync.
+  else if (message.type === 'VoteRequest')
+    checkMessage(history, view, { ...raft, role: 'follower' }, to, message);
   else checkMessage(history, view, raft, to, message);
 }
 

@@ -68,6 +68,11 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'nothing is left of old values',
   },
   {
+    scenario: 'purged-candidate',
+    mistakes: ['check-expects-log-of-purged-candidate'],
+    breaks: 'nothing said before it is durable',
+  },
+  {
     scenario: 'read-before-membership',
     mistakes: ['check-misses-early-read'],
     breaks: 'answers are asked for',

@@ -24,6 +24,11 @@ export const FALSE_ALARMS: readonly Bug[] = [
     ),
   ),
   falseAlarm(
+    'check-expects-log-of-purged-candidate',
+    'a candidate is expected to have its log on the disk, although it was purged while its vote request waited',
+    edit('sim/store/check/effect-rules.ts', "{ ...raft, role: 'follower' }", 'raft'),
+  ),
+  falseAlarm(
     'check-expects-move-to-dead-node',
     'without the rebalancer, a move is expected to end although its target stays down',
     edit('sim/store/ranges/placed.ts', ' && !isAwaited', ''),
