@@ -7,7 +7,16 @@
  */
 
 import { spawn, type ChildProcess } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -20,7 +29,7 @@ const MAIN = join(PROJECT, 'dist/runtime-node/cli/main.js');
 const TSC = join(PROJECT, 'node_modules/@typescript/native/bin/tsc');
 /** What guides write into their folder, what no example needs, and what is linked in parts. */
 const LEFT_OUT =
-  /^(\.git|\.wavetank|certs|access\.json|audit\.log|.*\.token|my-service|wavetank-failure-.*|node_modules)$/;
+  /^(\.git|\.wavetank|certs|access\.json|audit\.log|.*\.token|my-service|wavetank-failure-.*|node_modules|package\.json)$/;
 const FIRST_PORT = 2070;
 const PORTS = 60;
 const STARTS_WITHIN_MS = 60_000;
@@ -57,6 +66,12 @@ export async function openWorkplace({
   for (const name of readdirSync(PROJECT)) {
     if (!LEFT_OUT.test(name)) symlinkSync(join(PROJECT, name), join(folder, name));
   }
+  // `wavetank init` adds a database for each driver among the packages, and our own tests need such drivers.
+  const { devDependencies, ...manifest } = JSON.parse(readFileSync(join(PROJECT, 'package.json'), 'utf8'));
+  writeFileSync(
+    join(folder, 'package.json'),
+    JSON.stringify({ ...manifest, devDependencies: { vitest: devDependencies.vitest } }),
+  );
   // As after `npm install`, for projects below this folder.
   mkdirSync(join(folder, 'node_modules'));
   for (const name of readdirSync(join(PROJECT, 'node_modules'))) {
