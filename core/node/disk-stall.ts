@@ -44,8 +44,7 @@ export function noteBackground(turn: NodeTurn): void {
   if (known?.durable === durable) return;
   const background = durable < durableWrite ? { durable, since: now.monotonic } : undefined;
   if (background === known) return;
-  turn.diskWork = { writesSince, reads, readsSince, background };
-  setWork(turn, writesSince, reads, readsSince);
+  turn.diskWork = workOf(writesSince, reads, readsSince, background);
 }
 
 export function noteReadEnded(turn: NodeTurn): void {
@@ -70,8 +69,16 @@ function setWork(
   reads: number,
   readsSince: MonotonicMs | undefined,
 ): void {
-  const background = turn.diskWork?.background;
+  turn.diskWork = workOf(writesSince, reads, readsSince, turn.diskWork?.background);
+}
+
+function workOf(
+  writesSince: MonotonicMs | undefined,
+  reads: number,
+  readsSince: MonotonicMs | undefined,
+  background: DiskWork['background'],
+): DiskWork | undefined {
   const isIdle = writesSince === undefined && reads === 0 && background === undefined;
   const work = { writesSince, reads, readsSince };
-  turn.diskWork = isIdle ? undefined : background === undefined ? work : { ...work, background };
+  return isIdle ? undefined : background === undefined ? work : { ...work, background };
 }

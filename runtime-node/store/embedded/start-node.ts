@@ -210,6 +210,7 @@ function nodeOptionsOf({
     voters: [nodeId(NODE)],
     addresses: [''],
     partitions,
+    usesBackgroundLane: true,
   });
 }
 
