@@ -88,19 +88,14 @@ export async function createLog(
   await syncFolder(folder);
 }
 
-/**
- * Makes a segment in the log folder. It is there as a whole, or not at all.
- *
- * @param isAwaited whether the log waits for it by now.
- */
+/** Makes a segment in the log folder. It is there as a whole, or not at all. */
 export async function createSegment(
   folder: string,
   id: FolderId,
   segment: number,
   bytes: number,
-  isAwaited?: () => boolean,
 ): Promise<void> {
-  await createFile(segmentFile(folder, segment), (file) => fillSegment(file, id, segment, bytes, isAwaited));
+  await createFile(segmentFile(folder, segment), (file) => fillSegment(file, id, segment, bytes));
 }
 
 /**
@@ -112,15 +107,11 @@ async function fillSegment(
   folder: FolderId,
   segment: number,
   bytes: number,
-  isAwaited: () => boolean = () => true,
 ): Promise<void> {
   await writeWhole(file, encodeSegmentHeader({ folder, segment, bytes }), 0);
   if (bytes > SEGMENT_BYTES) return file.truncate(bytes);
-  for (let at = SEGMENT_HEADER_BYTES; at < bytes; at += ZEROS.length) {
+  for (let at = SEGMENT_HEADER_BYTES; at < bytes; at += ZEROS.length)
     await writeWhole(file, ZEROS.subarray(0, bytes - at), at);
-    // The log's syncs would wait behind one sync of the whole file.
-    if (!isAwaited()) await file.datasync();
-  }
 }
 
 /** Reads the whole log and changes nothing. */

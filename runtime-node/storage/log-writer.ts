@@ -91,7 +91,6 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
   const marks = await open(markFile(folder), 'r+');
   let seed = segmentSeed(id, recovered.segment);
   let spare: Promise<Segment> | undefined;
-  let isGoingOn = false;
   /** What failed in the background; the next record fails with it. */
   let failure: Error | undefined;
   const background = new Set<Promise<void>>();
@@ -123,14 +122,13 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
 
   async function createNext(bytes: number): Promise<Segment> {
     const number = newest().number + 1;
-    await createSegment(folder, id, number, bytes, () => isGoingOn);
+    await createSegment(folder, id, number, bytes);
     return { number, bytes, end: SEGMENT_HEADER_BYTES };
   }
 
   /** Ends the segment in use and goes on in the next one, in which there is room for so many bytes. */
   async function goOn(bytes: number, size: number = segmentBytes): Promise<void> {
     const needed = SEGMENT_HEADER_BYTES + bytes + CONTINUE_BYTES;
-    isGoingOn = true;
     // What could not be made in advance may have room by now; if not, this write fails.
     const prepared = await spare?.catch(() => undefined);
     const next =
@@ -138,7 +136,6 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
         ? await createNext(needed + 2 * roomAfterLarge)
         : (prepared ?? (await createNext(size)));
     spare = undefined;
-    isGoingOn = false;
     const opened = await open(segmentFile(folder, next.number), FOR_RECORDS);
     await put([{ type: 'Continue', segment: next.number }]);
     await file.close();
