@@ -6,6 +6,7 @@ import { isMainThread } from 'node:worker_threads';
 
 import { isLittleMemory, memoryLimit } from '../../support/memory-limit.js';
 import { continueInThread } from '../shared/command-thread.js';
+import { lowerHelperThreads } from './helper-threads.js';
 
 /** The young generation takes twice this of resident memory. */
 const SEMI_SPACE_MB = 16;
@@ -14,19 +15,26 @@ const V8_WITH_LARGE_SEMI_SPACE = 13;
 const FEW_CORES = 2;
 
 export function tuneEngine(memoryBytes: number | undefined): void {
+  const hasFewCores = availableParallelism() <= FEW_CORES;
+  const hasLittleMemory = isLittleMemory(memoryLimit(memoryBytes));
+  // A full collection would take the cores from requests. A slower one lets the heap grow more meanwhile.
+  const marksSlowly = hasFewCores && !hasLittleMemory;
   const flags = [
     // By default the heap may grow to four times its live objects before it is collected.
-    `heap-growing-percent=${isLittleMemory(memoryLimit(memoryBytes)) ? 25 : 70}`,
+    `heap-growing-percent=${hasLittleMemory ? 25 : 70}`,
     // The same few functions make the nodes of all trees. V8 would take them all for long-lived, because some are.
     'no-allocation-site-pretenuring',
     // A step reaches most of the core. With the default, each new kind of request makes V8 compile very large functions again.
     'max-inlined-bytecode-size-cumulative=200',
     // Helper threads that find no free core only wait for each other.
-    ...(availableParallelism() <= FEW_CORES ? ['no-parallel-scavenge'] : []),
+    ...(hasFewCores ? ['no-parallel-scavenge'] : []),
+    // By default the main thread marks the heap in every free moment.
+    ...(marksSlowly ? ['no-incremental-marking-task'] : []),
   ];
   const given = process.execArgv.join(' ').replaceAll('_', '-');
   for (const flag of flags)
     if (!given.includes(flag.replace(/^no-|=.*/g, ''))) setFlagsFromString(`--${flag}`);
+  if (marksSlowly && !/v8[-_]pool/.test(given + (process.env.NODE_OPTIONS ?? ''))) lowerHelperThreads();
 }
 
 /** Limits the young generation. V8 takes its size only when a process or a thread starts. */

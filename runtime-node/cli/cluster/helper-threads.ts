@@ -1,0 +1,33 @@
+/** Gives V8's helper threads, which collect garbage and compile, a lower priority than the threads that serve requests. */
+
+import { opendirSync } from 'node:fs';
+import { getPriority, setPriority } from 'node:os';
+
+/** Node 20 gives its threads no names. It starts the main thread, then one for timers, and then V8's four helpers. */
+const FIRST_HELPER = 2;
+const HELPERS = 4;
+/** Together they then weigh as much as one other thread. With less, a pause waits too long for a helper. */
+const NICER_BY = 6;
+const NICEST = 19;
+
+/** Only Linux has a priority for each thread. Where the system refuses, the threads stay as they are. */
+export function lowerHelperThreads(): void {
+  if (process.platform !== 'linux') return;
+  try {
+    const priority = Math.min(getPriority() + NICER_BY, NICEST);
+    for (const thread of threadsByAge().slice(FIRST_HELPER, FIRST_HELPER + HELPERS))
+      setPriority(thread, priority);
+  } catch {
+    // The node works without it, with longer pauses.
+  }
+}
+
+/** Linux lists them in this order. `readdir` would sort their ids, which wrap around. */
+function threadsByAge(): readonly number[] {
+  const folder = opendirSync('/proc/self/task');
+  const threads: number[] = [];
+  for (let entry = folder.readSync(); entry !== null; entry = folder.readSync())
+    threads.push(Number(entry.name));
+  folder.closeSync();
+  return threads;
+}
