@@ -75,7 +75,8 @@ export default defineConfig(({ mode }) => ({
     include: filesOf(mode),
     setupFiles: ['test/setup.ts'],
     pool: 'forks',
-    maxWorkers: 2,
+    // Many long tests wait for real processes, which would leave a core idle.
+    maxWorkers: mode === 'long' ? 3 : 2,
     // Tests are short, so cheap compilation counts more than fast code.
     execArgv: ['--max-inlined-bytecode-size-cumulative=100'],
     env: {
