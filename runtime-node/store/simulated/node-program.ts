@@ -36,7 +36,7 @@ const platform: Platform = {
         },
         ...(listener.partlyCompleted && {
           partlyCompleted(write, background) {
-            show({ type: 'Synced', node, write });
+            show({ type: 'Synced', node, write, background });
             listener.partlyCompleted?.(write, background);
           },
         }),

@@ -4,14 +4,20 @@ import { isStateKey } from '../../../core/actors/background-writer/journal.js';
 import type { Persist, StoredRecord } from '../../../core/machine/machine.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import { encodeStored } from '../../../core/wire/records/stored.js';
+import { deferBackground, type BackgroundLane } from '../../world/background-lane.js';
 import { PropertyBroken } from '../../world/world.js';
 
 export interface LogModel {
   write(persist: Persist<Stored>): void;
-  /** Gives the writes that have become durable with this one. */
-  sync(write: number): readonly Persist<Stored>[];
+  /**
+   * Gives the writes, or the parts of them, that have become durable with this one.
+   *
+   * @param background up to which write the Puts of the background lane are durable too.
+   */
+  sync(write: number, background?: number): readonly Persist<Stored>[];
   /**
    * Compares the records that a node has read at its start with the model, and gives the unacknowledged writes that are in them.
+   * Their background Puts count as lost: the log does not tell, and nothing may refer to them yet.
    *
    * @throws PropertyBroken
    */
@@ -21,6 +27,7 @@ export interface LogModel {
 export function createLogModel(node: number): LogModel {
   const records = new Map<string, Stored>();
   const pending: Persist<Stored>[] = [];
+  const lane: BackgroundLane<Stored> = { writes: [], syncing: 0, syncs: 0 };
 
   function apply({ changes }: Persist<Stored>): void {
     for (const change of changes) {
@@ -44,14 +51,20 @@ export function createLogModel(node: number): LogModel {
 
   return {
     write: (persist) => void pending.push(persist),
-    sync(write) {
+    sync(write, background = write) {
       const durable = pending.splice(0, pending.findLastIndex((each) => each.write <= write) + 1);
       durable.forEach(apply);
-      return durable;
+      const caughtUp = lane.writes.filter((each) => each.write <= background);
+      lane.writes = lane.writes.slice(caughtUp.length);
+      return [
+        ...caughtUp,
+        ...durable.map((each) => (each.write <= background ? each : deferBackground(lane, each))),
+      ];
     },
     recover(stored) {
       const found = new Map(stored.map(({ key, value }) => [key, value]));
-      const open = pending.splice(0);
+      const open = pending.splice(0).map((each) => deferBackground(lane, each));
+      lane.writes = [];
       const difference = differenceTo(found);
       if (difference === undefined) return [];
       for (const [place, persist] of open.entries()) {

@@ -23,8 +23,8 @@ import { createLogModel, type LogModel } from './log-model.js';
 export type NodeProbe = { readonly node: number } & (
   | { readonly type: 'Started'; readonly options: NodeOptions; readonly boot: Boot<Stored> }
   | { readonly type: 'Stepped'; readonly turn: Turn<NodeEvent> }
-  /** The storage says that this write and all earlier ones are durable. */
-  | { readonly type: 'Synced'; readonly write: number }
+  /** The storage says that this write and all earlier ones are durable; their background Puts only up to `background`. */
+  | { readonly type: 'Synced'; readonly write: number; readonly background?: number }
 );
 
 interface Copy {
@@ -73,7 +73,7 @@ export function monitorNodes(context: RunContext): (probe: unknown) => void {
     if (probe.type === 'Started') return start(probe);
     const copy = copies.get(probe.node) as Copy;
     const node = nodeId(probe.node);
-    if (probe.type === 'Synced') return rules?.synced(node, copy.log.sync(probe.write));
+    if (probe.type === 'Synced') return rules?.synced(node, copy.log.sync(probe.write, probe.background));
     const before = copy.state;
     const step = copy.machine.step(before, probe.turn);
     take(copy, step);

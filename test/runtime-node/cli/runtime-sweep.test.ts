@@ -65,3 +65,17 @@ long.it('a sweep with a time reports the seeds that it ran, without a gap', asyn
   });
   expect(inShards).toEqual({ code: 2, output: expect.stringContaining('need --seeds') });
 });
+
+long.it(
+  'a node may use the number of a snapshot again whose chunk a crash has lost',
+  async ({ onTestFinished }) => {
+    const { run, close } = await openWorkplace();
+    onTestFinished(close);
+
+    const printed = await run(
+      'wavetank sim --system wavetank:runtime --scenario traces/runtime/lost-chunk.json',
+    );
+
+    expect(printed).toEqual({ code: 0, output: expect.stringMatching(/^verdict +valid$/m) });
+  },
+);

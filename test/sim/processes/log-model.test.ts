@@ -42,3 +42,26 @@ it.each([
 ])('fails when %s', (_what, found, words) => {
   expect(() => model().recover(found)).toThrow(words);
 });
+
+const inBackground = (write: number, key: string): Persist<Stored> => ({
+  ...put(write),
+  changes: [{ type: 'Put', ...record(key, write), inBackground: true }],
+});
+const CHUNK = 'group/00000001/snapshot/0000000000000001/00000000';
+
+it('a background Put is durable only when its lane says so', () => {
+  const log = createLogModel(1);
+  for (const write of [inBackground(1, CHUNK), put(2, 'a'), put(3, 'b')]) log.write(write);
+
+  expect(log.sync(2, 0)).toEqual([put(1), put(2, 'a')]);
+  expect(log.sync(3)).toEqual([inBackground(1, CHUNK), put(3, 'b')]);
+});
+
+it('a background Put that was not acknowledged does not outlast a restart', () => {
+  const log = createLogModel(1);
+  for (const write of [inBackground(1, CHUNK), inBackground(2, CHUNK), put(3, 'a')]) log.write(write);
+  log.sync(1, 0);
+
+  expect(log.recover([record('a', 3)])).toEqual([put(2), put(3, 'a')]);
+  expect(log.sync(9)).toEqual([]);
+});

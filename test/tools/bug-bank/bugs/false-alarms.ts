@@ -29,6 +29,11 @@ export const FALSE_ALARMS: readonly Bug[] = [
     edit('sim/store/check/effect-rules.ts', "{ ...raft, role: 'follower' }", 'raft'),
   ),
   falseAlarm(
+    'check-counts-lost-chunk',
+    'for nodes that run as programs, a background Put counts as durable with the log',
+    edit('sim/store/processes/node-monitor.ts', 'probe.write, probe.background', 'probe.write'),
+  ),
+  falseAlarm(
     'check-expects-move-to-dead-node',
     'without the rebalancer, a move is expected to end although its target stays down',
     edit('sim/store/ranges/placed.ts', ' && !isAwaited', ''),
