@@ -218,7 +218,8 @@ describe.each(FACES)('key/values by %s', (face) => {
 
   it('take effect once for one operation id', async () => {
     const key = freshName('key');
-    const id = { operationIdHigh: 7, operationIdLow: 2 ** 50 - 3 };
+    // All faces ask one node, and their keys may share a partition.
+    const id = { operationIdHigh: 7 + FACES.indexOf(face), operationIdLow: 2 ** 50 - 3 };
 
     expect(await set(key, 'a', id)).toMatchObject({ type: 0, revision: 0 });
     expect(await set(key, 'a', id)).toMatchObject({ type: 0, revision: 0 });
