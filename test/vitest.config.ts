@@ -75,8 +75,7 @@ export default defineConfig(({ mode }) => ({
     include: filesOf(mode),
     setupFiles: ['test/setup.ts'],
     pool: 'forks',
-    // Many long tests wait for real processes, which would leave a core idle.
-    maxWorkers: mode === 'long' ? 3 : 2,
+    maxWorkers: 2,
     // Tests are short, so cheap compilation counts more than fast code.
     execArgv: ['--max-inlined-bytecode-size-cumulative=100'],
     env: {
