@@ -71,38 +71,73 @@ export async function checkTable(
   };
 }
 
-async function* isSegmentWhole(folder: string, { number, bytes, end }: Segment): Steps<boolean> {
-  const file = await readFile(join(folder, segmentName(number))).catch(ifUnreadable(Buffer.alloc(0)));
-  const named = decodeSegmentHeader(file);
-  yield file.length;
-  if (named?.segment !== number || file.length !== bytes) return false;
-  const seed = segmentSeed(named.folder, number);
-  for (let offset = SEGMENT_HEADER_BYTES; offset < end;) {
-    const header = headerAt(file, offset, seed);
-    const payload = file.subarray(offset + RECORD_HEADER_BYTES, header?.end);
-    if (header === undefined || (await checksumOf([payload])) !== header.payloadChecksum) return false;
-    offset = header.end;
-    yield ROW_BYTES;
-  }
-  return true;
+/** Verifies the size of a log segment, and the checksums of its records. */
+function isSegmentWhole(folder: string, { number, bytes, end }: Segment): Steps<boolean> {
+  return checkFile(join(folder, segmentName(number)), async function* (read) {
+    const named = decodeSegmentHeader(await read(0, SEGMENT_HEADER_BYTES));
+    const endsAtItsSize = (await read(bytes - 1, 2)).length === 1;
+    if (named?.segment !== number || !endsAtItsSize) return false;
+    const seed = segmentSeed(named.folder, number);
+    /** The bytes from `offset` on that have been read. */
+    let ahead: Buffer = Buffer.alloc(0);
+    const recordBytes = (): number =>
+      RECORD_HEADER_BYTES + (ahead.length < RECORD_HEADER_BYTES ? 0 : ahead.readUInt32LE(4));
+    for (let offset = SEGMENT_HEADER_BYTES; offset < end;) {
+      while (ahead.length < recordBytes()) {
+        const needed = recordBytes();
+        ahead = await read(offset, Math.min(Math.max(needed, STEP_BYTES), end - offset));
+        if (ahead.length < needed) return false;
+        yield ahead.length;
+      }
+      const header = headerAt(ahead, 0, seed, offset);
+      const payload = ahead.subarray(RECORD_HEADER_BYTES, header?.end);
+      if (header === undefined || (await checksumOf([payload])) !== header.payloadChecksum) return false;
+      offset += header.end;
+      ahead = ahead.subarray(header.end);
+      yield ROW_BYTES;
+    }
+    return true;
+  });
 }
 
-/** Verifies the checksum of a record file. It does not use a cached handle, so it notices a file that was deleted or replaced. */
-async function* isFileWhole(path: string, { end, checksum }: FileUse): Steps<boolean> {
-  const file = await open(path, 'r').catch(ifUnreadable(undefined));
-  if (file === undefined) return false;
-  try {
-    const buffer = Buffer.allocUnsafeSlow(Math.min(STEP_BYTES, end));
+/** Verifies the checksum of a record file. */
+function isFileWhole(path: string, { end, checksum }: FileUse): Steps<boolean> {
+  return checkFile(path, async function* (read) {
     let sum = 0;
     for (let offset = 0; offset < end;) {
-      const length = Math.min(buffer.length, end - offset);
-      const { bytesRead } = await file.read(buffer, 0, length, offset).catch(ifUnreadable({ bytesRead: 0 }));
-      if (bytesRead === 0) return false;
-      sum = crc32(buffer.subarray(0, bytesRead), sum);
-      offset += bytesRead;
-      yield bytesRead;
+      const part = await read(offset, Math.min(STEP_BYTES, end - offset));
+      if (part.length === 0) return false;
+      sum = crc32(part, sum);
+      offset += part.length;
+      yield part.length;
     }
     return sum === checksum;
+  });
+}
+
+/** Reads a part of a file. The result is shorter if the file ends or cannot be read. The next call overwrites it. */
+type ReadPart = (offset: number, length: number) => Promise<Buffer>;
+
+/**
+ * Opens a file for `check`; false if the file is missing. It does not use a cached handle, so it notices a file that was deleted or
+ * replaced. The reads share a small buffer, because a buffer for the whole file would stay in memory until a full garbage collection.
+ */
+async function* checkFile(path: string, check: (read: ReadPart) => Steps<boolean>): Steps<boolean> {
+  const file = await open(path, 'r').catch(ifUnreadable(undefined));
+  if (file === undefined) return false;
+  let buffer = Buffer.alloc(0);
+  try {
+    return yield* check(async (offset, length) => {
+      if (buffer.length < length) buffer = Buffer.allocUnsafeSlow(length);
+      let filled = 0;
+      while (filled < length) {
+        const reading = file.read(buffer, filled, length - filled, offset + filled);
+        const { bytesRead } = await reading.catch(ifUnreadable({ bytesRead: 0 }));
+        if (bytesRead === 0) break;
+        filled += bytesRead;
+      }
+      return buffer.subarray(0, filled);
+    });
   } finally {
     await file.close();
   }

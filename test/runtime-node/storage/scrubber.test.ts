@@ -1,10 +1,10 @@
 /** Damage to the files of a folder whose machine repairs records. */
 
-import { open, readdir, readFile, rm } from 'node:fs/promises';
+import { open, readdir, readFile, rm, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { Level } from 'level';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { openDamageList, MAX_DAMAGED_RECORDS } from '../../../runtime-node/storage/damage-list.js';
 import { LEVELDB } from '../../../runtime-node/storage/leveldb.js';
@@ -166,6 +166,50 @@ it.each([/\.wal$/, /identity$/, /\.ldb$/, /\d\.log$/, /^MANIFEST/, /^CURRENT$/])
     }
   },
 );
+
+/** A log of 2 MB. Its records end at uneven offsets, and one is larger than a read of the scrubber. */
+async function withLongLog() {
+  const folder = await temporaryFolder();
+  const node = await started(folder);
+  for (let i = 0; i < 20; i += 1)
+    await node.write(put(`log/${i}`, `${'.'.repeat(i === 10 ? 400_000 : 87_300)}end of ${i};`));
+  return { ...node, folder };
+}
+
+it.each([2, 10, 19])('a pass finds damage at the end of record %i of a long log', async (record) => {
+  const { folder, scrubber } = await withLongLog();
+  await scrubber.pass(Infinity);
+  expect(scrubber.status()).toMatchObject(SOUND);
+
+  const name = await damage(folder, `end of ${record};`);
+  await scrubber.pass(Infinity);
+
+  expect(scrubber.status().damagedFiles).toEqual([name]);
+});
+
+it.each([-1, 1])('a pass finds a segment whose size has changed by %i byte', async (change) => {
+  const folder = await temporaryFolder();
+  const { write, scrubber } = await started(folder);
+  await write(put('log/1', ONE));
+  const [name = ''] = await filesWith(folder, ONE);
+
+  await truncate(join(folder, name), (await stat(join(folder, name))).size + change);
+  await scrubber.pass(Infinity);
+
+  expect(scrubber.status().damagedFiles).toEqual([name]);
+});
+
+it('a pass does not load a whole segment into memory', async () => {
+  const { scrubber } = await withLongLog();
+  const allocate = vi.spyOn(Buffer, 'allocUnsafeSlow');
+  onTestFinished(() => allocate.mockRestore());
+
+  await scrubber.pass(Infinity);
+
+  const largest = Math.max(...allocate.mock.calls.map(([bytes]) => bytes));
+  expect(largest).toBeGreaterThan(400_000);
+  expect(largest).toBeLessThan(401_000);
+});
 
 it('a pass pauses in proportion to the bytes that it reads', async () => {
   const pauses: number[] = [];
