@@ -20,7 +20,7 @@ export type Verdict =
       readonly level: 'fails';
       readonly property: keyof typeof FAILURES;
       readonly tables: readonly string[];
-      /** The rows differ only in which new rows refer to each other. */
+      /** True if the result differs from a serial order only in the references between newly inserted rows. */
       readonly isOfKeys?: boolean;
     }
   | {

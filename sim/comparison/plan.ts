@@ -43,7 +43,7 @@ export interface Plan {
   readonly knowledge: Knowledge;
 }
 
-/** The steps of the `n`th sequence are numbered from `n` times this. */
+/** The range of step numbers for each sequence of requests: those of sequence `n` start at `n * STEPS_PER_SEQUENCE`. */
 export const STEPS_PER_SEQUENCE = 1_000;
 /** A trial in a run of its own costs about as much as this number of trials in a shared run. */
 const FRESH_WORK = 6;

@@ -143,7 +143,7 @@ export function exploredClients<Settings, Request, Answer>(
     after(before, { node, before: state, events, effects }, nowMs) {
       const nowUs = Math.floor(1_000 * nowMs);
       let history = before;
-      // A node that starts again has lost its connections.
+      // When a node restarts, drop the open requests that were sent to it, because their connections are gone.
       const isCut = (where: OpenRequest | undefined): boolean => where?.node === node && where.isSent;
       if (state === undefined && history.open.some(isCut))
         history = { ...history, open: history.open.map((where) => (isCut(where) ? undefined : where)) };

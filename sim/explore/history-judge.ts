@@ -19,7 +19,7 @@ export interface HistoryJudge<Answer> {
 export interface Tally {
   /** The number of histories with answers that were judged valid or invalid. */
   judged: number;
-  /** Why a history with answers had nothing to check. */
+  /** The reason that the checker gave, if it found nothing to check in a history with answers. */
   unchecked: string | undefined;
   /** The number of histories without a verdict. The next field has the reason for one of them. */
   undecided: number;

@@ -56,7 +56,7 @@ function withoutLoss<Settings>(scenario: Scenario<Settings>): Scenario<Settings>
 /** The synchronous model. A bound on message delay is useless without one on processing time, so nodes are never slow either. */
 function withFixedDelay<Settings>(scenario: Scenario<Settings>, linkMs: number): Scenario<Settings> {
   const { network, disk, host } = scenario;
-  // A cut that can neither lose nor delay a message does nothing.
+  // If links never lose messages, drop the faults that cut links. With a fixed delay, they cannot hold messages back either.
   const mayCut = network.neverLoses !== true;
   const faults = scenario.faults.flatMap((fault): readonly Fault[] => {
     if (DELAYS.includes(fault.type) || (!mayCut && kindOf(fault).cuts !== undefined)) return [];

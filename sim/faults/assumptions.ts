@@ -119,7 +119,7 @@ export function keepTo<Settings>(
   const { nodes, clocks, network, calm } = scenario;
   const { clockDriftPercent = 1, maxClockErrorMs, linksKeepOrder = false } = assumes;
   const jumps = assumes.clockJumps ?? (maxClockErrorMs === undefined ? 'wall' : 'none');
-  // Half of a bounded error is there from the start, and drift may add the other half until the run ends.
+  // Split the allowed clock error: one half for the initial offset, and the other for the drift until the run ends.
   const halfMs = maxClockErrorMs === undefined ? Infinity : Math.floor(maxClockErrorMs / 2);
   const mostPpm = Math.floor(
     Math.min(clockDriftPercent * 10_000, (halfMs * 1_000_000) / (calm.atMs + calm.limitMs)),
@@ -201,7 +201,10 @@ export function withDiskSwaps<Settings>(
   return { ...scenario, faults: [...scenario.faults, ...swaps].sort((a, b) => a.atMs - b.atMs) };
 }
 
-/** Whether the nodes that get another disk, or lose theirs, are still a minority. The removal of nodes can change that. */
+/**
+ * Whether at most a minority of the nodes, or a single node, has its disk swapped or destroyed. Shrinking can violate this when
+ * it removes nodes.
+ */
 export function losesMinority({ nodes, faults }: Scenario): boolean {
   const affected = faults.flatMap((fault) => (fault.type === 'SwapDisk' ? [fault.node] : []));
   return new Set([...affected, ...destroyed(faults)]).size <= Math.max(1, minorityOf(nodes));

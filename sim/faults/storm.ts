@@ -293,7 +293,7 @@ function drawClockJump(
   const target = { node: drawOne(stream, affected, nth, 8) };
   const sizeMs = drawOne(stream, [500, HOUR_MS, DAY_MS, YEAR_MS], nth, 21);
   const wallMs = drawBelow(stream, 2, nth, 33) === 0 ? sizeMs : -sizeMs;
-  // The monotonic clocks of most runs keep to their rate, so that leases can be trusted there.
+  // Monotonic clocks may jump in only a third of the runs, so that leases can be trusted in the others.
   const mayLeap = drawBelow(stream, 3, 0, 34) === 0;
   const monotonicMs = mayLeap ? drawOne(stream, [0, 50, paceMs, 10 * paceMs], nth, 22) : 0;
   const jump: Fault = { type: 'ClockJump', atMs, target, wallMs, monotonicMs };

@@ -26,7 +26,7 @@ export interface Branch {
   readonly name: string;
   readonly actions: readonly Action[];
   readonly run: Run;
-  /** The latest time that was shown. */
+  /** The latest virtual time of this branch that the page has shown. */
   seenUs: number;
   probability?: Probability | undefined;
   /** The estimate of the probability of failure, while it is being computed. */

@@ -102,7 +102,7 @@ export function readActions(plan: StoryPlan, timeline: Timeline, facts: RunFacts
 
 function protocolOf({ postgresHosts, background }: StoryPlan, connection: RecordedConnection): Protocol {
   const [asked, answered] = [connection.toServer.data, connection.toClient.data];
-  // An HTTP server answers a connection that stays silent with 408.
+  // If the client sent nothing, ignore an HTTP response too: servers answer an idle connection with 408.
   if (asked === '' && 'HTTP/1.'.startsWith(answered.slice(0, 'HTTP/1.'.length))) return 'none';
   if (postgresHosts.includes(connection.server)) return 'postgres';
   if (background.includes(connection.server) && answered.startsWith('220')) return 'smtp';

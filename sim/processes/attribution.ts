@@ -27,7 +27,8 @@ export function originsOf(
     const write = toServer.writeAt(start);
     if (write === undefined || write.origin.way === 'event') return undefined;
     if (write.origin.way === 'call') return write.origin;
-    // A tick or an immediate may flush the calls of several requests.
+    // A `nextTick` or `setImmediate` callback may flush the calls of several requests. So attribute only the first call of a
+    // batch.
     const before = calls[place - 1];
     const isInBatch = before !== undefined && toServer.sentIn(before.start) === toServer.sentIn(start);
     return isInBatch ? undefined : write.origin;

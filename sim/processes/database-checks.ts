@@ -124,7 +124,7 @@ function add({ looks, defaults, written }: Counts, status: DatabaseStatus | unde
   const { transactions = 0, queries = [], defaults: names = [] } = status?.evidence?.() ?? {};
   for (const name of names) raise(defaults, name, transactions);
   for (const query of queries) {
-    // Before a program sends a statement, there is nothing to judge.
+    // Count the evaluations of a query only if some program has used the database. Otherwise they checked nothing.
     raise(looks, query.name, transactions === 0 ? 0 : query.looks);
     if (query.isWritten !== undefined) raise(written, query.name, Number(query.isWritten));
   }

@@ -95,7 +95,7 @@ export class Lives {
         : this.#end === undefined
           ? 'is running'
           : `has ended (${this.#end})`;
-    // The first lines of a stack trace say the most.
+    // Keep only the first lines of each log entry, because the top of a stack trace is its most useful part.
     const lines = (this.isRunning && (isLooping || this.#log.length === 0) ? this.#logBefore : this.#log)
       .flatMap((text) => text.split('\n', LOG_LINES / 2))
       .slice(-LOG_LINES)

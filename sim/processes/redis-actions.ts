@@ -165,7 +165,7 @@ export function redisActions(
  * on that connection ends the watches of all requests.
  */
 class Watches {
-  /** For each request that watches: the command of another request that has ended its watch. */
+  /** For each request that has sent `WATCH`: the command by which another request has cancelled that watch, if any. */
   readonly #watchers = new Map<Request, string | undefined>();
 
   /** Records a command. For the `EXEC` of a request whose watch has ended early, returns the command that ended it. */

@@ -432,7 +432,7 @@ function drawRules(
           ? { minMs: paceMs, maxMs: OUTAGE_PACES * paceMs }
           : { minMs: 1, maxMs: Math.ceil(paceMs / 4) }),
       });
-    // The user's programs get SIGTERM only with their grace period.
+    // Programs with deployment settings get `deploy` instead of `terminate`, so that SIGTERM comes with their grace period.
     const deployed = nodes.filter(
       (node) => disruption === 'terminate' && plan.deployments?.[node - 1] !== undefined,
     );
@@ -471,7 +471,7 @@ function drawTimedFaults(
         const { node } = fault.target;
         // A database times out by its wall clock. After a long jump back, no correct service would recover within the run.
         const leastMs = plan.databases[node - 1] === undefined ? -Infinity : -OUTAGE_PACES * paceMs;
-        // The nodes of the store are built for any jump.
+        // The store's nodes must tolerate clock jumps of any size, so their offset has no limit.
         const mostMs =
           jumpsFar || plan.monitors[node - 1] !== undefined
             ? Infinity

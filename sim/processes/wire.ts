@@ -50,7 +50,7 @@ export class Wire {
     return asked.length > 0 && !asked.some(({ isOpen }) => isOpen);
   }
 
-  /** For each port that was asked and has never accepted a connection: why, and the remedy. */
+  /** Returns an explanation and a remedy for each port that clients have tried, but that has never accepted a connection. */
   closedPorts(): readonly string[] {
     return [...this.#ports.values()].flatMap(({ node, port, isOpen }) => {
       const listening = this.#listening.get(node);

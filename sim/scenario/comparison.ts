@@ -25,7 +25,7 @@ export interface RequestStep {
    */
   readonly from: number;
   readonly tables?: readonly StepTable[];
-  /** A line of a file of requests. */
+  /** A recorded request, as its line in the request file. */
   readonly recorded?: unknown;
   /** A request of `httpClients`. If its definition gives a list of requests, `part` is the index in that list. */
   readonly drawn?: { readonly name: string; readonly client: number; readonly part: number };
@@ -118,7 +118,7 @@ export type ComparisonJob = { readonly steps: readonly RequestStep[] } & (
     }
 );
 
-/** A request is repeated at most this often in search of its limit. */
+/** The maximum number of times that a request is repeated to find out when the service starts to refuse it. */
 export const MAX_REPEATS = 20;
 
 const text = (about: string): Shape => ({ type: 'text', about });

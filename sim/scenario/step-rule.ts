@@ -18,7 +18,7 @@ export interface StepRule {
   readonly aim: (typeof AIMS)[number];
   /** Only steps of these nodes get faults; those of all nodes when absent. */
   readonly nodes?: readonly number[];
-  /** Kinds of step for which the rule is never on. */
+  /** The kinds of step that never trigger this rule. */
   readonly skips?: readonly string[];
   /** The chance, per million, that the rule is on for a kind of step. The seed decides which kinds. */
   readonly kindChance: number;

@@ -64,7 +64,7 @@ export function firstOperations<S>(): Pass<S> {
         const short = trim({ ...best, workload: { ...workload, operationsPerClient: each } });
         if (yield* attempt(hand, endAt(short, 1 + 2 * each * workload.thinkMs), what)) break;
       }
-      // No client has begun more operations than the run has events.
+      // Cap the operations per client at the number of events in the failing run. No client can have begun more.
       const operationsPerClient = Math.min(
         hand.best.workload.operationsPerClient,
         hand.failure?.events ?? Infinity,

@@ -111,7 +111,7 @@ interface Search<S> {
   readonly hand: Hand<S> & { readonly failure: Found };
   /** Runs a pass, and returns whether any of its candidates was accepted. */
   readonly take: (pass: Pass<S>) => boolean;
-  /** Repeats the passes until none takes a candidate. */
+  /** Repeats the passes until no more candidates are accepted. */
   readonly settle: (passes: readonly Pass<S>[]) => void;
 }
 

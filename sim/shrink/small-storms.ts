@@ -62,7 +62,7 @@ export function fewerTimers<S>(operationsOf: OperationsOf<S>): Pass<S> {
         workload: { seed: best.seed, ...best.workload, skip: [], operations },
       });
       const moved = planned.map((each) => ({ ...each, atUs: each.atUs + failure.atUs - last.atUs }));
-      // Under another seed, one of the operations may be enough.
+      // Also try each planned operation without the others: under another seed, one may be enough to cause the failure.
       const parts = [planned, ...planned.map((each) => [each])];
       const longer = Array.from({ length: FURTHER_SEEDS }, (_, i) => {
         const next = { ...last, number: last.number + 1 + i, atUs: last.atUs + 1 };

@@ -36,7 +36,7 @@ export interface Pass<Settings> {
   steps(hand: Hand<Settings>): Steps<Settings>;
 }
 
-/** Tries one candidate; it becomes the best when it is taken. */
+/** Tries one candidate scenario, and returns whether it was accepted. If so, it becomes `hand.best`. */
 export function* attempt<S>(hand: Hand<S>, scenario: Scenario<S>, what: string): Steps<S, boolean> {
   const taken = yield { scenario, what };
   if (taken) hand.best = scenario;

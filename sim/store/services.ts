@@ -18,7 +18,7 @@ import { toBytes } from './text.js';
 export interface Held {
   /** The locks that the client believes it holds. */
   readonly locks: Set<string>;
-  /** By key: revisions and times that it has seen. */
+  /** By key: a revision that the client has seen, with its timestamp. */
   readonly seen: Map<string, { readonly revision: number; readonly at: Timestamp }>;
   readonly past: HistoryMemory;
 }

@@ -185,7 +185,7 @@ export function createWatchers(seed: number, partitions: number): Watchers {
       },
       stepped(node, before, turn, step, bent) {
         observer.stepped(node, before, turn, step, bent);
-        // The rules do not look at what a node applied in the step in which it halted.
+        // Do not feed watchers from a step in which the node halted, because the checkers ignore what it applied in that step.
         if (step.state.halted) return;
         noteApplied(step);
         followStep(feeds.get(node) as Feed, step);

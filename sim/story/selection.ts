@@ -136,7 +136,7 @@ class Selector {
     for (const task of main) for (const attempt of this.#earlierAttempts(task)) this.#add(attempt, ROWS.most);
     if (this.#hasRace() || this.#isStuck()) return;
     if (identified.some((task) => this.#chosen.has(task) && isTroubled(task))) return;
-    // A wrong answer often comes from the last read, and so from the task that wrote its data.
+    // A wrong answer often stems from the last read, so add the task that wrote the data which was read.
     const [source] = suspects.accesses.length > 0 ? [] : this.#lastWrites(main, isOfFewRows);
     if (source !== undefined && !isCounter(source)) {
       this.#addFor(source, ROWS.most);

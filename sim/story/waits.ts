@@ -83,7 +83,7 @@ function ofHosts({ timeline, facts }: WatchedRun): readonly string[] {
   return names.flatMap((name, place) => {
     // Skip these hosts: the report's rows already show the requests of the built-in clients, and those that a server received.
     if (name === clients || (background.includes(place + 1) && !hasMessages)) return [];
-    // The newest come first: older ones may be those of a process that has ended.
+    // List the unanswered calls newest first, because older ones may belong to a process that has ended.
     const open = history
       .filter(({ client, answeredAt }) => client === name && answeredAt === undefined)
       .map(

@@ -35,7 +35,7 @@ const FAMILIES: readonly (readonly [kinds: RegExp, words: string])[] = [
 /** Lists the gaps in what a sweep has tested. Each is a reason for the verdict `unknown`. */
 export function gapsInEvidence(outcome: Outcome): readonly string[] {
   const all = mainRequestsOf(outcome);
-  // Reports of older versions lack these counts.
+  // Reports of older versions lack the `underFaults` counts, so no gap can be found in them.
   if (all.every(([, { underFaults }]) => underFaults === undefined)) return [];
   if (all.every(([, { underFaults }]) => (underFaults?.succeeded ?? 0) === 0)) {
     // Also show the setup requests that never succeeded. If a login fails, the requests that need it are never sent.
@@ -155,7 +155,7 @@ function shareOf([name, count]: Named): string {
 
 function faultLines(outcome: Outcome & { readonly felt?: object }): readonly string[] {
   const { effects = {}, felt = {}, switchedOff = [] } = outcome;
-  // Reports of older versions have only `felt`.
+  // Print nothing for a report of an older version, which counts faults only in `felt` and has no `effects`.
   if (Object.keys(effects).length === 0 && Object.keys(felt).length > 0) return [];
   const all = Object.entries(effects).toSorted(([, a], [, b]) => b - a);
   const effective = all.filter(([, count]) => count > 0).map(([kind, count]) => `${kind} ${count}`);

@@ -213,7 +213,7 @@ export function createTally(start: SweepReport): {
   };
 }
 
-/** Clients asked, and none got an answer. */
+/** Whether the run tested nothing, because clients sent requests and none got an answer. */
 function isVacuous({ excuse }: Report): boolean {
   return excuse?.startsWith(`${VACUOUS}: `) === true;
 }

@@ -109,7 +109,7 @@ export function guardOutside<T>(run: () => T): T {
       'Date',
       (original) =>
         new Proxy(original as DateConstructor, {
-          // A date that is made of numbers or a text reads no clock.
+          // Refuse only `new Date()` without arguments. With arguments, it does not read the clock.
           construct(target, given, newTarget) {
             if (given.length === 0) refuse('new Date');
             return Reflect.construct(target, given, newTarget) as object;

@@ -50,7 +50,7 @@ function commandNames(): readonly string[] {
 export interface Completion {
   /** The completions of the last word. */
   readonly candidates: readonly string[];
-  /** The last word as it stands. */
+  /** The last word of the input, as typed so far. */
   readonly word: string;
 }
 

@@ -197,7 +197,7 @@ function keysOf(entries: readonly (readonly [PathStep, unknown])[]): string {
   return keys.length > NAMED ? `${named.join(', ')}, … ${keys.length - NAMED} more` : named.join(', ');
 }
 
-/** A queue loses items at its front and gains them at its back. */
+/** Describes the change of a queue as items removed from its front and items added at its back. */
 function diffQueues(walk: Walk, path: string, before: readonly unknown[], after: readonly unknown[]): void {
   const { unfold } = walk;
   const text = (item: unknown): string => show(item, unfold, 1_000);

@@ -234,11 +234,11 @@ export interface SimNode<State, Message, Request, Answer, Stored> {
   crashAtWrite: (() => void) | undefined;
   /** Whether the node's disk has failed, so that it may halt. */
   mayHalt: boolean;
-  /** Why it will never start again; undefined while it may. */
+  /** Why the node can never start again; undefined if it can. */
   refuses: string | undefined;
   /** Whether the node is healed, and gets no more faults. */
   calm: boolean;
-  /** A spare that nobody has started yet. */
+  /** Whether this is a spare node that has not been started yet. */
   idle: boolean;
 }
 
@@ -667,7 +667,7 @@ export function armTimer<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, node: Si
   pushEvent(world.queue, Math.max(world.nowUs, atUs), { type: 'Timer', node: node.id, run, timer });
 }
 
-/** A machine may stop itself when its disk failed it, and is then started again; for any other reason it is a bug. */
+/** Handles a node that halts itself. After a disk fault, the node is restarted. Any other halt fails the run. */
 function halt<S, M, Q, A, D>(
   world: AnyWorld<S, M, Q, A, D>,
   node: SimNode<S, M, Q, A, D>,
@@ -970,7 +970,7 @@ export function rotDisk<S, M, Q, A, D>(
     node.disk.durable.set(record.key, mangle(record.value, node.diskStream, node.run));
 }
 
-/** Switches a spare on: it starts with an empty disk, and again like any node from then on. */
+/** Starts a spare node for the first time, with an empty disk. From then on it restarts like any other node. */
 export function startSpare<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, id: NodeId): void {
   nodeOf(world, id).idle = false;
   startNode(world, id);

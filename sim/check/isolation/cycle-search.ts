@@ -27,7 +27,7 @@ import { createWalker, findWayBack, type Rule, type Walker } from './walk.js';
 export interface SearchResult {
   /** True when the budget did not even suffice to look at every edge once. */
   readonly gaveUp: boolean;
-  /** True when shorter examples, or more of them, may exist. */
+  /** True when the search stopped early, so that shorter cycles, or more of them, may exist. */
   readonly cutShort: boolean;
 }
 

@@ -118,7 +118,7 @@ export function addImpliedOrders(
         if (by === 'writers') return passing;
         for (let place = at(reads.starts, transaction); place < at(reads.starts, transaction + 1); place++) {
           const version = at(observed.seen.items, at(reads.items, place));
-          // A read of the absent key is an anti-dependency on every writer already.
+          // Skip a read that found the key absent: it already has an anti-dependency on every writer of the key.
           if (writerOf(facts, version) === nobody || facts.overwritten.items[version] === 1) continue;
           notes(bits & (ofKey.get(at(facts.keyOf.items, version)) ?? 0), version);
         }

@@ -144,7 +144,7 @@ function readKey(facts: Facts, findings: Findings, pass: Pass, key: number, valu
     return;
   }
   if (version === own) return;
-  // Versions are numbered in the order of the operations that made them.
+  // Versions are numbered in the order of their writes, so a higher one of this transaction is written after this read.
   if (writerOf(facts, version) === transaction && version > own)
     return reportFutureRead(facts, findings, version);
   if (own !== -1) {

@@ -184,7 +184,7 @@ export function stepBack<S extends NonNullable<unknown>, I, O>(run: Search<S, I,
 export function keepIfBest<S extends NonNullable<unknown>, I, O>(run: Search<S, I, O>): void {
   if (run.answeredPlaced <= run.bestAnswered) return;
   let depth = run.depth;
-  // Unanswered operations at the end led nowhere; without them the reader sees the state in which the search was stuck.
+  // Drop unanswered operations from the end of the order, so that the report shows the state in which the search got stuck.
   while (at(run.choices, depth - 1) >= run.history.answered.length) depth--;
   if (depth > run.sharedWithBest) {
     run.best.set(run.choices.subarray(run.sharedWithBest, depth), run.sharedWithBest);

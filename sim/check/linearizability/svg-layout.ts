@@ -10,7 +10,9 @@ export interface Bar {
   readonly text: string;
   /** `placed`: part of the legal prefix. `blocked`: cannot come next. `idle`: would have no effect. */
   readonly kind: 'placed' | 'blocked' | 'idle';
-  /** The number of a placed operation in the legal order, which is also the order of the bars; else a letter. */
+  /**
+   * The bar's label: for a `placed` operation its position in the legal order, by which the bars are sorted; otherwise a letter.
+   */
   readonly mark: string;
 }
 
@@ -68,7 +70,7 @@ export function layOut(bars: readonly Bar[], letterWidth: number): Layout {
 
 interface Ranks {
   start(bar: Bar): number;
-  /** The column that begins where the bar ends; the last one for an open end. */
+  /** The column that begins where the bar ends, or the last column if the operation was never answered. */
   end(bar: Bar): number;
   readonly count: number;
 }

@@ -293,7 +293,7 @@ function wrongKey(
   return entry.expiresMs === leftMs ? undefined : `has ${entry.expiresMs} ms to live, but had ${leftMs}`;
 }
 
-/** Whether the version was dead at that time, and its entry was removed. */
+/** Whether the entry of this version of a key was removed. False if the version expired only after the time `at`. */
 function isRemovedBy(history: History, { revision, lapsedAt }: KeyFact, at: Timestamp): boolean {
   return (
     !isAfter(lapsedAt, at) && history.some(({ state }) => state.revision === revision && state.isRemoved)

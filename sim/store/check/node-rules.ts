@@ -202,7 +202,7 @@ function checkStep(
   const nowMs = turn.now.monotonic;
   const thread = settings.threadTurn?.();
   const isMain = thread === undefined || thread.thread === MAIN_THREAD;
-  // Few groups hear something in one turn, so a list is faster than a map.
+  // Few Raft groups receive a message in one turn, so a list is faster than a map.
   const heard: HeardBy[] = [];
   let timerFired = false;
   for (const event of turn.events) {

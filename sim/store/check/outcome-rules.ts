@@ -48,7 +48,7 @@ export function mustBeLed(operation: Operation, told: Outcome): boolean {
   return isRead(operation) || isEphemeral(operation) || operation.type === 'ReserveSequence';
 }
 
-/** The keys of a space that was ever registered may be in any partition. */
+/** Whether the operation is on a key space that was ever registered for range partitioning. Its keys may be in any partition. */
 export function isOfRanges(context: AnswerContext, operation: Operation): boolean {
   if (context.ranges === undefined || context.ranges.spaces.size === 0 || isEphemeral(operation))
     return false;

@@ -27,7 +27,7 @@ export function createReachRules(reach: (feature: string) => void): ReachRules {
     stepped(node, { now, events }, after, electionTimeoutMs) {
       const silence = silences.get(node);
       if (silence === undefined) return;
-      // A node that was stopped for a while had no chance to hear anybody.
+      // Count at most one election timeout per step, because a node that was paused could not receive messages.
       const passedMs = Math.min(now.monotonic - silence.atMs, electionTimeoutMs);
       const isHeard = events.some((event) => event.type === 'MessageReceived');
       silence.atMs = now.monotonic;

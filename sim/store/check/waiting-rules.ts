@@ -13,7 +13,7 @@ import { PropertyBroken } from '../../world/world.js';
 /** Wraps a machine so that each deferrable event is tried in a turn whose result is discarded. */
 export function checkingWaits(machine: NodeMachine): NodeMachine {
   if (machine.mayWait === undefined) return machine;
-  // The time of the last turn, so that nothing else has become due.
+  // Events are tried at the time of the last turn, so that no timeout can fire in the trial.
   let now: Clocks | undefined;
   return {
     start(boot) {

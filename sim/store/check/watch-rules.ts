@@ -244,7 +244,7 @@ function committedIn({ group: partition, keys, moves, cluster }: Reference): rea
     for (const { index, state: fact } of moments) {
       const arrival = moves.findLast((one) => one.type === 'arrived' && one.index <= index);
       const place = { partition, move: arrival?.move ?? 0, key, index, fact };
-      // The key may have been extended in the partition that it comes from.
+      // For a key that has just moved here, assume that its expiry may have been extended in its previous partition.
       if (arrival?.index === index) wasExtended ||= fact.expiresMs > 0;
       else if (fact.revision !== revision)
         committed.push({

@@ -34,7 +34,7 @@ export interface HandlerRequest {
   readonly action?: 'back up' | 'restore';
   /** The number of restores before the request was made; absent for none. A later restore makes the request void. */
   readonly restores?: number;
-  /** The code has a bug from this time on (`failingAfter`). */
+  /** The time after which the workflow's code throws, to simulate a bug. See `failingAfter`. */
   readonly failsAfter?: number;
 }
 

@@ -195,7 +195,7 @@ function shortStorm(storm: KeyValueScenario, work: Work, nodes: number, spares: 
     },
     disk: { ...storm.disk, maxSyncUs: Math.min(storm.disk.maxSyncUs, 20_000) },
     ...drawFaults(shape, CALM_AT_MS, pick('range faults', [[], [], UNSEATING, undefined, undefined])),
-    // Sessions of clients that are gone take 35 seconds to end.
+    // Allow a long recovery, because the sessions that clients have abandoned take 35 seconds to end.
     calm: { ...calm, atMs: CALM_AT_MS, limitMs: 180_000 },
     minimumMs: CALM_AT_MS,
   };

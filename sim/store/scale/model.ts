@@ -99,7 +99,7 @@ export class ScaleModel {
       const partition = partitions[move.partition - 1] as ModelPartition;
       const { replicas, leader = partition.leader, reason } = move;
       assignments.push({ id: partition.id, replicas, leader, reason });
-      // A new move replaces one whose target was lost.
+      // Cancel the transfer of the partition's previous move. The planner replaces a move whose target node was lost.
       if (partition.move !== undefined)
         this.transfers = this.transfers.filter((old) => old.partition !== partition);
       partition.move = move;

@@ -164,7 +164,7 @@ export function yieldingBase(storm: KeyValueScenario): KeyValueScenario {
   const { seed } = storm;
   const contended = contend(seed % 3 === 1 ? ofKinds(storm, UNSEATING) : faultsAtCommits(ofKinds(storm, [])));
   const { settings, network } = contended;
-  // Registers are written without being read, so only the locks protect them.
+  // Half of the seeds use registers. These are written without being read, so only the locks protect them.
   const transactions = {
     percent: 100,
     keys: 3,

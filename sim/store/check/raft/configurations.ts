@@ -287,7 +287,8 @@ function checkStays(before: Raft, after: Raft, silentSinceMs: number): void {
   const newest = after.configs[after.configs.length - 1];
   if (newest === undefined || after.role === 'leader' || after.term !== before.term) return;
   if (newest.index <= before.log.lastIndex || newest.index <= after.commit) return;
-  // A leader that has lost its majority steps down (CheckQuorum), also in the turn in which it appends a configuration.
+  // Exempt a leader that no longer hears from a majority. It may step down (CheckQuorum) even in the turn in which it appends a
+  // configuration.
   const isHeard = (node: NodeId): boolean =>
     !before.peers.some(({ peer, heardAt }) => peer === node && heardAt <= silentSinceMs);
   if (!isQuorum(after.config, isHeard)) return;

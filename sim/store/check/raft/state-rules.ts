@@ -317,7 +317,7 @@ function checkCommit(context: StateContext, before: Raft | undefined, after: Raf
   if (commit > log.lastIndex) {
     broken('commit within the log', after, `commit ${commit} is beyond the last index ${log.lastIndex}`);
   }
-  // A turn of many events may commit as the leader and end as a follower.
+  // Also look at the role before the turn: a node may commit as the leader and then step down within one turn.
   const leaderTerm =
     after.role === 'leader' ? after.term : before?.role === 'leader' ? before.term : undefined;
   let firstSeen = 0;

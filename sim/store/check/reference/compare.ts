@@ -62,7 +62,7 @@ export function compareAll(reference: Reference, node: number, state: PartitionS
       space: 'sequence',
       facts: sequences.facts,
       size: state.sequences.size,
-      // A sequence that was deleted leaves nothing behind.
+      // A deleted sequence leaves no tombstone in the state.
       isHeld: (name: string) => stateAt(sequences.facts, name, applied)?.record !== undefined,
     },
   ] as const;

@@ -1,7 +1,7 @@
 /** The model of the retry window: how far back a partition remembers requests. It counts writes, and one log entry may have several. */
 
 export interface Window {
-  /** By index: how many writes were applied up to there. An entry without any counts as one. */
+  /** By log index: the total number of writes up to that entry. An entry without writes counts as one. */
   readonly writes: number[];
   /**
    * Log indexes that the partition has marked. Once a whole window of writes has followed a mark, the partition drops the retry

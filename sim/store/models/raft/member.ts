@@ -162,7 +162,7 @@ function say(state: MemberState, said: readonly Outgoing<Image>[], effects: Memb
   const { durable, lastWrite } = state.raft;
   const waiting: Held[] = [];
   for (const { to, message, after } of said) {
-    // A message that depends on an earlier write waits for the newest one, as in a node.
+    // Hold a message that depends on an unsynced write until the newest write is durable, as the real node does.
     if (after > durable.write) waiting.push({ write: lastWrite, to, message });
     else effects.push({ type: 'Send', to, messages: [message] });
   }
