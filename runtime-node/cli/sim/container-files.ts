@@ -17,7 +17,7 @@ export const IN_CONTAINER = `docker compose -f ${COMPOSE} run --rm --build test`
 
 /** The image version used if the running Node's major version is not a tested one. */
 const USUAL_MAJOR = 24;
-/** Later images have no Corepack. */
+/** The last major version of Node whose Docker image includes Corepack. */
 const LAST_WITH_COREPACK = 24;
 const WORKSPACE_DEPTH = 3;
 

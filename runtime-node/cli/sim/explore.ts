@@ -215,7 +215,7 @@ const ONLY_OURS = [
   'symmetry',
 ] as const;
 
-/** The abstraction of an entity has only messages. */
+/** The default bound for the simplified model of an entity, which has messages but no timers. */
 const ABSTRACT_BOUND: typeof DEFAULT_SYSTEM_BOUND = {
   ...DEFAULT_SYSTEM_BOUND,
   requests: 5,

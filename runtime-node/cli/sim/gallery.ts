@@ -95,7 +95,7 @@ async function gallery(id: string | undefined, flags: GalleryFlags, command: Com
       await save(bug, `${name}.json`);
       print([`saved      ${bug.scenarioFile}; \`npm run build\` puts it into the page`]);
     } else if (flags.page) {
-      // The page has the code of the protocols, and the recorded failures of the services.
+      // The page can run a protocol's bug itself. For a service's bug, link to the recorded failure that is built into the page.
       await servePage(
         readViewFiles([`${name}.jsonl`], (note) => print([note])),
         undefined,

@@ -43,7 +43,7 @@ Examples:
 
 async function gradeSolution(solution: string, flags: GradeFlags, command: Command): Promise<void> {
   const { exercise, stage, from, json = false } = flags;
-  // The process of the solution may be in an endless loop, and must not outlive this one.
+  // On a signal, stop the solution's process too. It may be in an endless loop, and must not outlive this process.
   const stop = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'])
     process.once(name, () => {

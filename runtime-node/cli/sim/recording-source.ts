@@ -10,7 +10,7 @@ import { hasChanged, systemFileOf } from '../../modules/trace-source.js';
 export function isRecordingPath(path: string): boolean {
   const stats = statSync(path);
   if (stats.isDirectory() || path.endsWith(EXTENSION)) return true;
-  // A pipe can be read only once.
+  // Do not look for the magic bytes in a pipe, because it can be read only once.
   if (!stats.isFile()) return false;
   const start = new Uint8Array(MAGIC.length);
   const file = openSync(path, 'r');

@@ -7,7 +7,7 @@ import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
 import { RUNTIME_SYSTEM } from '../../modules/trace-source.js';
 import type { SimFlags } from './sim-flags.js';
 
-/** Seed N of the runtime belongs to the sweeps that have seed 50 N of the store. */
+/** A sweep of the store also tests the real client and server: it runs their seed N if it includes the store's seed 50 * N. */
 export const STORE_SEEDS_PER_RUNTIME_SEED = 50;
 
 /** After a sweep with `--seconds`, the sweep of the real client and server runs for this share of that time. */

@@ -68,7 +68,7 @@ function guardAgainstStore(command: Command, isJson: boolean): void {
       command,
       `this folder has ${REQUESTS_FILE}, but no wavetank.system.* file, as after an interrupted init. Run wavetank init again, or give --system FILE`,
     );
-  // The JSON names its system itself.
+  // JSON output needs no note, because it names the simulated system.
   if (!isJson && existsSync('node_modules/wavetank'))
     process.stderr.write(
       "note: this folder has no wavetank.system.* file, so this simulates Wavetank's own store. For your code, run wavetank init or give --system FILE\n",

@@ -126,7 +126,7 @@ Examples:
 
 const DEFAULT_SEEDS = 20;
 
-/** A user's system needs no further flag. */
+/** Fills in the system. A user's system is swept with `DEFAULT_SEEDS` seeds if no flag says what to run. */
 function withDefaults(given: SimFlags, command: Command): SimFlags {
   const flags = { ...given, ...chosenSystem(given.scenario, given, command) };
   const { system, seed, seeds, seconds, scenario, schema } = flags;

@@ -262,7 +262,7 @@ async function replaceRequests(folder: string, system: string, flags: InitFlags)
   printResult(flags, { files: [REQUESTS_FILE], reasons, advice, next }, printable(lines.join('\n')));
 }
 
-/** The project may have needed --entry. */
+/** Extracts the service's entry file from the text of an existing system file, so that the user need not repeat `--entry`. */
 function entryIn(system: string): string | undefined {
   return /\bserver: await program\((?:new URL\(|join\(__dirname, )['"](\.[^'"]+)['"]/.exec(system)?.[1];
 }

@@ -75,7 +75,7 @@ export function systemText(guess: Guess): string {
     `env: ${env.length <= MAX_OPTIONS_CHARS ? env : `{\n${envLines.join('')}  }`}`,
     `expose: [${guess.port.number}]`,
     ...(Object.keys(guess.forward).length === 0 ? [] : [`forward: ${literal(guess.forward)}`]),
-    // In a workspace, a package may be installed above the project.
+    // Set `cwd` if the entry file is outside the project, as when a workspace installs its package in a parent folder.
     ...(guess.entry.startsWith('../') ? [`cwd: ${file('./')}`] : []),
     ...list('envFiles', envFiles.map(literal)),
     ...list('exclude', exclude.map(literal)),

@@ -18,7 +18,7 @@ export interface Choices {
   readonly runner?: Runner;
 }
 
-/** Paths begin with "./" or "../". */
+/** The settings that `init` has inferred for simulating a service. File paths begin with "./" or "../". */
 export interface Guess {
   readonly name: string;
   readonly entry: string;
@@ -36,7 +36,7 @@ export interface Guess {
   /** The path of the single request. */
   readonly path: string;
   readonly services: Services;
-  /** The hosts whose answers the request file has. */
+  /** The outside hosts for which the request file has recorded answers. */
   readonly outside: readonly string[];
   /** This field and the next apply only with Postgres. */
   readonly schema: Schema;

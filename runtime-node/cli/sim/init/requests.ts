@@ -148,7 +148,7 @@ async function record(project: Project, commands: readonly string[], serve?: str
               'the tests sent no HTTP request to a service in Node. Name other tests with --test-command, or give requests with --from FILE',
             ];
   return withinLimits({
-    // A command can begin with a secret.
+    // Strip `NAME=value` assignments from the commands, because they can hold secrets.
     source: commands.join(' and ').replace(/\b[A-Z_][A-Z\d_]*=(?:"[^"]*"|'[^']*'|\S*) */g, ''),
     lines,
     settings,
@@ -212,7 +212,10 @@ export function reasonsOfRequests({
   return [...(requests.length === 0 ? [] : found), ...notes.map((note) => ['note', note] as const)];
 }
 
-/** The trial sends a recorded request that needs no login and no row, because such a one often shows a missing table. */
+/**
+ * Adapts the guess to the recorded requests. For the trial run it picks a GET that needs no login and no existing row, because
+ * such a request often reveals a missing table.
+ */
 export function withRequests(
   guess: Guess,
   { sequences, outside = [] }: RequestFile,
@@ -228,7 +231,7 @@ export function withRequests(
         /^[\w/.-]+$/.test(path) &&
         !('authorization' in headers || 'cookie' in headers),
     );
-  // The recorded tokens need the tests' secrets, also if the start script has others.
+  // Prefer the tests' secrets to those of the start script, because the recorded tokens are valid only with them.
   const env = Object.entries(guess.env).filter(([name]) => !(name in recorded && isSecret(name)));
   const hosts = [...new Set(outside.map((line) => line.outside))];
   const forward = hosts.flatMap(

@@ -140,7 +140,9 @@ function schemaAt(project: Project, place: string, takesPlainSql: boolean): read
   return isSchema ? [{ type: 'sql', path }] : [];
 }
 
-/** Seeds may be rows that the service needs, or only samples. No run of `init` shows which. */
+/**
+ * Returns a note that the project's database seed scripts are not run. `init` cannot tell whether the service needs their rows.
+ */
 export function notesOnSeeds({ manifest }: Project): readonly string[] {
   const names = Object.keys(fieldsOf(manifest['scripts'])).filter((name) => SEEDS.test(name));
   return names.length === 0

@@ -29,7 +29,7 @@ const CLIENTS: Readonly<Record<Kind, RegExp>> = {
 /** Queue libraries whose Lua scripts need more than the Redis model supports. */
 const QUEUES = /^(bull|bullmq|bee-queue)$/;
 const UNMODELLED = /^(mysql2?|mongodb|mongoose|amqplib|kafkajs|nats)$/;
-/** Variables that can mean no other server. */
+/** The names of host variables that identify the kind of server unambiguously. */
 const HOSTS: Readonly<Record<Kind, RegExp>> = {
   postgres: /(^|_)(POSTGRES(QL)?|PG)_?HOST$/,
   redis: /(REDIS|VALKEY)_HOST$/,
@@ -42,7 +42,7 @@ const IMAGES: Readonly<Record<Kind, RegExp>> = {
 };
 const USUAL: Readonly<Record<Kind, Pick<Service, 'maker' | 'host'> & { readonly names: readonly string[] }>> =
   {
-    // The drivers read the last two themselves.
+    // Postgres drivers read `PGHOST` and `PGUSER` themselves.
     postgres: { maker: 'postgres', host: 'db', names: ['DATABASE_URL', 'PGHOST', 'PGUSER'] },
     redis: { maker: 'redis', host: 'redis', names: ['REDIS_URL'] },
     mail: { maker: 'mailServer', host: 'mail', names: ['SMTP_HOST', 'SMTP_PORT'] },
@@ -64,7 +64,7 @@ export function guessServices(project: Project): Services {
         ([name, value]) => SERVERS[kind].scheme.test(value) || (value !== '' && HOSTS[kind].test(name)),
       )?.[0] ?? (IMAGES[kind].test(project.compose) ? 'the compose file' : undefined);
     const why = brought === undefined ? hint : `${brought} of ${through}`;
-    // Many frameworks bring clients of Redis and SMTP that stay unused.
+    // For Redis and SMTP, an indirect dependency alone is not enough: many frameworks include clients that stay unused.
     return why === undefined || (kind !== 'postgres' && hint === undefined)
       ? undefined
       : { ...serviceFor(project, kind, why), isCertain: false };

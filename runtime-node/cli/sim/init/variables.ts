@@ -13,7 +13,7 @@ export type Kind = (typeof KINDS)[number];
 interface Server {
   readonly port: number;
   readonly scheme: RegExp;
-  /** The part of a name that says which server is meant. */
+  /** The pattern that identifies this server in the name of an environment variable. */
   readonly word: string;
   readonly url: (address: string) => string;
 }
@@ -41,7 +41,7 @@ export const SERVERS: Readonly<Record<Kind, Server>> = {
 
 const PARTS =
   'UR[LI]|DSN|CONNECTION_?(?:STRING|UR[LI])|HOST(?:NAME)?|PORT|USER(?:NAME)?|PASS(?:WORD)?|NAME|DATABASE|DB';
-/** `DB` and `DATABASE` also stand in the names of other servers. */
+/** Matches the variables of other databases, whose names may also contain `DB` or `DATABASE`. */
 const NO_POSTGRES = /REDIS|VALKEY|MONGO|MYSQL|MARIA|MSSQL|SQLITE|DYNAMO|INFLUX|COUCH|CLICKHOUSE|GEOIP/;
 const SECRET = /SECRET|PASS(WORD|PHRASE)?(_|$)|TOKEN|KEY(S|_|$)|SALT|PEPPER|CREDENTIAL|DSN/;
 /** A service that can use several databases has a variable that chooses one. */
@@ -50,7 +50,7 @@ const CHOOSES_DATABASE = new RegExp(
 );
 const POSTGRES_NAMES = ['postgres', 'postgresql', 'pg', 'pgsql'];
 const OTHER_DATABASE = /^(better-)?(sqlite|mysql|mariadb|mssql)\d?$/;
-/** Many services want 32 characters. */
+/** The dummy value for secrets. It has 32 characters, which many services require. */
 const PLACEHOLDER = 'only-for-this-test-0123456789abc';
 
 export function namesInText(text: string): readonly string[] {
@@ -90,7 +90,7 @@ export function variablesFor(
     if (scheme.test(saved) || (kind === 'postgres' && ofPrisma.includes(name))) return url(address);
     if (kind === 'postgres' && CHOOSES_DATABASE.test(name)) return postgresNameFor(project, name);
     if (isSwitch(kind, name)) return /^[01]$/.test(saved) ? '1' : 'true';
-    // The URL of something else.
+    // Skip a variable whose name does not refer to this server, or whose value is a URL with another scheme.
     if (part === undefined || /^(\w[\w+]*:\/\/|file:)/.test(saved)) return undefined;
     if (/^(UR|DSN|CONN)/.test(part))
       return /^[\w.-]+:\d+$/.test(saved) ? address : /^[\w.-]+$/.test(saved) ? host : url(address);
@@ -99,7 +99,7 @@ export function variablesFor(
     // The mail server offers a login and takes any, and a client refuses to send an empty one.
     if (kind === 'mail' && part.startsWith('USER')) return 'test@example.com';
     if (kind === 'mail' && part.startsWith('PASS')) return PLACEHOLDER;
-    // Only Postgres has a login and a name that the test must know.
+    // What remains is a user, password or database name. Postgres gets `postgres` for each, and the other servers need none.
     return kind === 'postgres' ? 'postgres' : undefined;
   };
   return Object.fromEntries(
@@ -115,7 +115,7 @@ function isSwitch(kind: Kind, name: string): boolean {
   return new RegExp(`^((?:${word})_ENABLED?|(ENABLE|USE)_(?:${word}))$`).test(name);
 }
 
-/** Whether this variable turns the server on, and the developer does not do that. */
+/** Whether the variable is a flag that enables the use of this server, and the developer's own settings leave it off. */
 export function isSwitchedOff({ own }: Project, kind: Kind, name: string): boolean {
   return isSwitch(kind, name) && !/^(1|true|yes|on)$/i.test(own[name] ?? '');
 }
@@ -127,7 +127,7 @@ export function isSwitchedOff({ own }: Project, kind: Kind, name: string): boole
 function postgresNameFor(project: Project, name: string): string | undefined {
   const { compose, code, settings } = project;
   const saved = savedValue(project, name);
-  // A project may have a compose file for each database.
+  // Collect every value of the variable, because a project may have a compose file for each database.
   const values = [saved, ...compose.split('\n').map((line) => composeVariables(line)[name] ?? '')];
   const known = values.find((value) => POSTGRES_NAMES.includes(value));
   if (known !== undefined || !values.some((value) => OTHER_DATABASE.test(value))) return known;
@@ -157,7 +157,7 @@ export function exampleValue({ examples }: Project, name: string): string | unde
   const example = examples[name] ?? '';
   if (SECRET.test(name) && !/^(\d{1,6}[a-z]{0,7}|true|false)$/.test(example))
     return /_(UR[LI]|DSN|FILE|PATH)$|^DSN$/.test(name) ? undefined : PLACEHOLDER;
-  // A URL can hold a password.
+  // Do not copy an example that is a URL with credentials, or that refers to another variable.
   return example === '' || /\/\/[^/]*@|\$[\w{]/.test(example) ? undefined : example;
 }
 

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 export interface TableDelta {
   readonly key: string;
   readonly columns: readonly string[];
-  /** The earlier rows of this table no longer count. */
+  /** Whether this delta starts from an empty table, so that the rows recorded earlier are discarded. */
   readonly isNew: boolean;
   readonly remove: readonly string[];
   readonly add: readonly string[];
@@ -63,7 +63,7 @@ export type Event =
   | AnswerEvent
   /** The body of a request. `base64` is absent if the body is too large. */
   | { readonly type: 'body'; readonly id: number; readonly base64?: string }
-  /** The tables before these requests. `keys` names all tables that were read. */
+  /** The state of the database tables before the requests in `ids`. `keys` names all tables that were read. */
   | {
       readonly type: 'tables';
       readonly ids: readonly number[];

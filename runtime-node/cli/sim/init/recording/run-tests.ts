@@ -46,7 +46,7 @@ export async function runTests(
     end(service);
     rmSync(place, { recursive: true, force: true, maxRetries: 3 });
   };
-  // The folder can hold the tests' secrets.
+  // Remove the temporary folder before exiting on a signal, because it can hold the tests' secrets.
   const stop = (signal: NodeJS.Signals): void => {
     remove();
     process.kill(process.pid, signal);

@@ -12,7 +12,7 @@ const JWT = /\b(eyJ[\w-]+\.[\w-]+)\.([\w-]{43,86})(?![\w-])/g;
 const COOKIE = /(?<![\w-])((?:3A)?)([\w-]+)\.((?:[\w+/-]|%2[BF]){43})/g;
 const BASIC = /(?<=\bBasic )[\w+/]+=*/g;
 const HASHES: Readonly<Record<number, string>> = { 43: 'sha256', 64: 'sha384', 86: 'sha512' };
-/** A shorter text can stand in the data by chance. */
+/** The minimum length of a secret that is searched for in the recorded data. A shorter string could match by chance. */
 const MIN_LITERAL_LENGTH = 8;
 
 /** A test value for a secret. It has 32 characters, which many services require. Two secrets get different ones. */

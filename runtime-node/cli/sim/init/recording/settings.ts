@@ -86,7 +86,7 @@ export function settle(
     )
       continue;
     const [from] = ofTestFiles.find(([, values]) => values[name] === value) ?? [];
-    // The copy of `.env` in a `.env.test` is still the developer's own.
+    // A value from the developer's `.env` or shell counts as theirs, even if `.env.test` has a copy of it.
     const isOwn = project.own[name] === value || shell[name] === value;
     const isInSource = sources.some(
       (text) => text.includes(value) && (text.includes(name) || value.length >= 16),

@@ -39,7 +39,8 @@ export function outcomeOf({ guess, evidence }: Round): readonly string[] {
   if (works(evidence))
     return [
       ...(replay === undefined ? [`GET ${guess.path} gets HTTP ${status}.`] : replayLines(replay)),
-      // The one request of the calm run need not use the database.
+      // Drop the advice to add requests if recorded ones exist. It stems from the trial's single request, which may not use the
+      // database.
       ...warnings
         .filter((text) => replay === undefined || !text.includes('Add requests'))
         .slice(0, MAX_WARNINGS)

@@ -33,7 +33,7 @@ class SchemaError extends Error {}
 export async function runCalm(folder: string, guess: Guess): Promise<Evidence> {
   const evidence = await runOnce(folder, guess);
   if (evidence.isOfSchema !== true || guess.schema.type !== 'program') return evidence;
-  // The migrations may lack the same variables as the service, which only a run of the service shows.
+  // The migrations failed, perhaps for lack of an environment variable. Run the service without them to see which ones it reads.
   const { variables, connects, sqlErrors } = await runOnce(folder, { ...guess, schema: NO_SCHEMA });
   return { ...evidence, variables, connects, sqlErrors: sqlErrors.filter(isOfLogin) };
 }

@@ -29,7 +29,7 @@ const STAGE = /^(?:NODE_(?:CONFIG_)?ENV|(?:APP_)?ENV(?:IRONMENT)?|STAGE)$/;
  */
 const START_PACES = 4;
 
-/** The likeliest comes first. */
+/** Returns the corrections of the guess that are worth trying after a trial run, the likeliest first. */
 export function correctionsOf(round: Round): readonly Correction[] {
   const rules: readonly Rule[] =
     round.evidence.obstacle === undefined
@@ -93,7 +93,8 @@ function* makeTables({ project, guess, evidence }: Round): Iterable<Correction> 
     yield {
       guess: { ...guess, schema: NO_SCHEMA },
       text: `left out the schema, because ${problem}`,
-      // Otherwise a request that needs no table would hide the broken schema.
+      // Keep this only if the service creates tables itself. Otherwise a request that needs no table would hide the broken
+      // schema.
       holds: (next) => works(next) && next.makesTables === true,
     };
 }
@@ -126,7 +127,10 @@ function* giveVariables(round: Round): Iterable<Correction> {
   }
 }
 
-/** The settings of a stage can hold the secret of the recorded tokens. But many services do not listen in the stage of their tests. */
+/**
+ * Proposes to set `NODE_ENV` and the like as in the tests, whose configuration may hold the secret of the recorded tokens. This
+ * is not the default, because many services do not listen in test mode.
+ */
 function* takeStageOfTests({ project, guess, evidence }: Round): Iterable<Correction> {
   if (!missesRequests(evidence)) return;
   const scripts = fieldsOf(project.manifest['scripts']);
@@ -175,7 +179,9 @@ function* findPort({ guess, evidence }: Round): Iterable<Correction> {
     };
 }
 
-/** Otherwise the faults are over before the service has started, and a sweep tests nothing. */
+/**
+ * Proposes corrections for a service that starts slowly. Without them the faults end before it is up, and a sweep tests nothing.
+ */
 function* allowSlowStart({ guess, evidence }: Round): Iterable<Correction> {
   const { readyMs = 0 } = evidence;
   if (!works(evidence) || readyMs <= START_PACES * (guess.paceMs ?? 1_000)) return;

@@ -49,9 +49,9 @@ export interface Evidence {
   readonly statuses: Readonly<Record<string, number>>;
   /** The body of the last answer with a status from 500. */
   readonly errorBody?: string;
-  /** When the first status below 500 came. */
+  /** The simulated time at which the service first answered with an HTTP status below 500. */
   readonly readyMs?: number;
-  /** The last lines of the service. */
+  /** The last log lines of the service. */
   readonly log: readonly string[];
   readonly warnings: readonly string[];
 }

@@ -21,9 +21,9 @@ const MAX_EXITS = 3;
 const TIMEOUT_MS = 60_000;
 const LOG_LINES = 60;
 const MAX_SIGHTINGS = 100;
-/** An ErrorResponse of Postgres, from its severity on. */
+/** Matches a Postgres ErrorResponse, and captures its SQLSTATE and its message. */
 const SQL_ERROR = /\0V(?:ERROR|FATAL)\0C([\dA-Z]{5})\0M([^\0]*)\0/g;
-/** A CommandComplete. */
+/** The CommandComplete message that Postgres sends after `CREATE TABLE`. */
 const TABLE_CREATED = 'C\0\0\0\x11CREATE TABLE\0';
 
 export class Recorder {
@@ -52,7 +52,7 @@ export class Recorder {
     else if (verdict === 'unknown') this.#add({ obstacle: `the run has no verdict: ${excuse}` });
   }
 
-  /** Comes after `follow`, if the service works. */
+  /** Replays recorded requests, and adds the result to the evidence. It is called after `follow`, if the service works. */
   replay(system: ProcessSystem): void {
     const scenario = scenarioOfReplay(system, chooseProfile(system, 'calm').storm(1));
     [this.#isReplaying, this.#isTryingOthers, this.#isOver] = [true, false, false];
@@ -145,7 +145,7 @@ export class Recorder {
   }
 
   #ended(how: string): void {
-    // A broken property ends the run by itself, and says more.
+    // Ignore 'it has failed': the violated property already ends the run, with a more detailed message.
     if (how === 'it has failed' || this.#isTryingOthers || this.#isReplaying) return;
     this.#exits += 1;
     if (this.#exits < MAX_EXITS && how !== 'exit code 0') return;

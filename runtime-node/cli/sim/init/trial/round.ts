@@ -39,7 +39,7 @@ export function listensOn(kind: Kind, port: number): boolean {
   return kind === 'mail' ? PORTS.mail.includes(port) : port === SERVERS[kind].port;
 }
 
-/** The addresses at which the service finds nothing. */
+/** The addresses that the service has tried to connect to, but at which no simulated server listens. */
 export function strayAddresses({ guess, evidence }: Pick<Round, 'guess' | 'evidence'>): readonly Address[] {
   const isHost = ({ host, port }: Address): boolean =>
     guess.outside.includes(host) ||

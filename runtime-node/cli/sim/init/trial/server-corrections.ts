@@ -70,7 +70,7 @@ export function* reachServers(round: Round): Iterable<Correction> {
   }
 }
 
-/** The settings name a host, such as that of a compose file. The server takes this name. */
+/** Proposes to rename a simulated server to the host name that the service connects to, such as one from a compose file. */
 export function* renameHosts(round: Round): Iterable<Correction> {
   const { project, guess, evidence } = round;
   const taken = ['server', 'clients', ...Object.values(guess.services).map((service) => service?.host)];
@@ -95,7 +95,7 @@ export function* renameHosts(round: Round): Iterable<Correction> {
   }
 }
 
-/** The code has a fixed address on this computer. A port that is not a usual one may still be that of Postgres. */
+/** Proposes to forward a hard-coded localhost port to a simulated server. An unknown port is assumed to be that of Postgres. */
 export function* forwardPorts(round: Round): Iterable<Correction> {
   const { guess, evidence } = round;
   for (const address of strayAddresses(round).filter(({ host }) => isLocal(host))) {

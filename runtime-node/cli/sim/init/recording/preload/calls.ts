@@ -70,7 +70,7 @@ function followClient(journal: Journal, request: ClientRequest, response: Incomi
   });
 }
 
-/** A proxy keeps the properties of a mock function. */
+/** Wraps the global `fetch` to record its calls. The wrapper is a proxy, so that a mock function keeps its properties. */
 function wrapFetch(journal: Journal, globals: object): void {
   const given: unknown = Reflect.get(globals, 'fetch');
   if (typeof given !== 'function' || wrapped.has(given)) return;
@@ -98,7 +98,7 @@ function followFetch(journal: Journal, [input, init]: Parameters<typeof fetch>, 
     const headers = { 'content-type': [type], location: [response.headers.get('location') ?? ''] };
     return { ...call, answer: { status: response.status, headers, base64: new Bytes().add(bytes).base64() } };
   }
-  // A mock may also give an object that is no `Response`.
+  // If the answer cannot be read, as when a mock returns something other than a `Response`, record the call without it.
   void follow(sent)
     .catch(() => sent)
     .then(journal.write);

@@ -28,7 +28,7 @@ export function watchConnections(journal: Journal, reader: TableReader): void {
   const seen = new WeakSet<Socket>();
   const inherited = Object.getPrototypeOf(Socket.prototype) as { write: Method };
   Reflect.set(Socket.prototype, 'write', function (this: Socket, ...args: unknown[]) {
-    // With TLS, the startup message is the first on a new socket. Otherwise it may follow the request for TLS, which has 8 bytes.
+    // Detect a Postgres connection by the startup message in its first write. Skip an 8-byte SSLRequest, which may precede it.
     const [data] = args;
     if (!seen.has(this) && !(ArrayBuffer.isView(data) && data.byteLength === 8)) {
       seen.add(this);
@@ -104,7 +104,7 @@ export class Gate {
     journal.sawStatement();
     if (!journal.wantsTables || !connection.canAsk(text)) return;
     const ids = journal.takeWithoutTables();
-    // A socket of the file system has no address. Nor has TLS over a stream of the program, which can lead anywhere.
+    // A Unix socket has no address, and counts as local. TLS over a custom stream has none either, but may lead to any host.
     const { remoteAddress = 'encrypted' in connection.socket ? 'an unknown address' : '::1' } =
       connection.socket;
     if (!LOOPBACK.test(remoteAddress)) return journal.problem('remote', remoteAddress);
@@ -150,14 +150,15 @@ class Connection {
     return this.#status !== 'I';
   }
 
-  /** Query, Parse or Bind. */
+  /** Whether the driver's data starts a new statement, with a Query, Parse or Bind message. */
   beginsStatement(text: string): boolean {
     return !this.#isUnsynced && /^[QPB]/.test(text);
   }
 
   /** @param next the data that the driver is about to send. */
   canAsk(next: string): boolean {
-    // A simple query destroys the unnamed statement, and SET TRANSACTION must be the first query of its transaction.
+    // Do not insert a query before a Bind of the unnamed statement, which a simple query destroys, or before SET TRANSACTION,
+    // which must come first in its transaction.
     const isHarmed =
       (next.startsWith('B') && next[next.indexOf('\0', 5) + 1] === '\0') ||
       /set\s+transaction/i.test(next.slice(0, Math.min(200, int32(next, 1))));
@@ -195,7 +196,7 @@ class Connection {
     for (let next; (next = this.#fromServer.next()) !== undefined;) {
       const { type, body } = next;
       const question = this.#question;
-      // A notification belongs to the driver at any time.
+      // Pass a notification (type `A`) to the driver even while the recorder's own query is running.
       if (question === undefined || type === 'A') {
         passed += message(type, body);
         if (type === 'Z') [this.#expected, this.#status] = [this.#expected - 1, body];

@@ -54,7 +54,7 @@ export function watchHandlers(journal: Journal): void {
   });
 }
 
-/** Node loads these classes at their first use, and most processes of a test run never use them. */
+/** Wraps a global class lazily. Node loads such classes at their first use, and most processes of a test run never use them. */
 function wrapGlobal<Class>(name: string, wrap: (original: Class) => Class): void {
   const before = Object.getOwnPropertyDescriptor(globalThis, name);
   if (before === undefined) return;
@@ -93,7 +93,8 @@ function begin(journal: Journal, made: Request): void {
 function answer(journal: Journal, made: Response, body: unknown): void {
   const call = calls.getStore();
   if (call === undefined || call.request.isDropped === true) return;
-  // A middleware makes an empty response early to hold its headers, or wraps the stream of the real one.
+  // An empty 200 response does not count as the answer yet: middleware may create one early to hold headers. The earlier body is
+  // kept if middleware only wraps its stream in a new response.
   call.isAnswered ||= (body ?? null) !== null || made.status !== 200;
   call.base64 = new Bytes().add(body).base64() || call.base64;
   const tell = (): void => {
@@ -106,6 +107,6 @@ function answer(journal: Journal, made: Response, body: unknown): void {
     journal.answer(call.request, { status: made.status, headers, base64: call.base64 });
   };
   tell();
-  // A middleware can still add headers, but the process may also end before this runs.
+  // Record the answer again later, because middleware can still add headers. The call above covers a process that exits first.
   setImmediate(() => journal.guarded(tell));
 }

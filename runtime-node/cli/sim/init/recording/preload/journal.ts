@@ -20,7 +20,7 @@ export interface OpenRequest {
   isDropped?: true;
 }
 
-/** Stands for all handlers that take a `Request`. */
+/** The placeholder `app` of all requests that go to a handler which takes a Fetch API `Request`. */
 export const HANDLER = {};
 /** The maximum number of open requests. A request that is never answered stays open until newer requests push it out. */
 const MAX_OPEN = 64;
@@ -71,7 +71,8 @@ export class Journal {
       id: (this.#count += 1),
       label: `${head.method} ${head.path}`,
       app,
-      // A `Request` that no handler gets stays open.
+      // Leave out Fetch API `Request` objects: one that never reaches a handler stays open, and would seem to enclose this
+      // request.
       inside: this.open.filter((each) => each.app !== HANDLER),
       isAnswered,
       usesDatabase: false,

@@ -37,7 +37,9 @@ watchCalls(journal);
 reachChildren();
 reportListening();
 
-/** The tests must wait for a service that `init` has started. */
+/**
+ * Creates a marker file when a server starts to listen. If `init` has started the service, it waits for that before the tests.
+ */
 function reportListening(): void {
   const emit = Reflect.get(Server.prototype, 'emit') as (...args: unknown[]) => boolean;
   Server.prototype.emit = function (...args: unknown[]) {

@@ -18,7 +18,7 @@ interface Fastify {
   addHook(name: 'onRequest', hook: (request: FastifyRequest, reply: unknown, done: () => void) => void): void;
 }
 
-/** Stands for an application that gets injected requests and does not make itself known. */
+/** The placeholder `app` of a request that is injected without a server, if its application cannot be identified. */
 const INJECTED = {};
 
 const requests = new WeakMap<IncomingMessage, OpenRequest>();
@@ -30,7 +30,7 @@ export function watchServers(journal: Journal): void {
   prototype.assignSocket = function (this: ServerResponse, socket) {
     assignSocket.call(this, socket);
     const server = Reflect.get(socket, 'server') as Server | undefined;
-    // supertest makes a new server for each request, with the same listener.
+    // Identify the application by its request listener, because supertest creates a new server for each request.
     journal.guarded(() => follow(journal, this, server?.listeners('request')[0] ?? server ?? INJECTED));
   };
   subscribe('fastify.initialization', (message) => {
@@ -46,7 +46,7 @@ export function watchServers(journal: Journal): void {
 
 function follow(journal: Journal, response: ServerResponse, app: object): void {
   const { req: message } = response as Partial<ServerResponse>;
-  // A library that fakes answers makes a response without a real request.
+  // Skip a response without a real request, such as one that a mocking library creates.
   if (typeof message?.method !== 'string' || !message.url || requests.has(message)) return;
   const { method, url: path } = message;
   const headers = Object.fromEntries(
@@ -64,7 +64,7 @@ function follow(journal: Journal, response: ServerResponse, app: object): void {
     data === null ? journal.body(request, sent) : void sent.add(data, encoding),
   );
   let isEnding = false;
-  // An injected response passes the data of `end` to its own `write`.
+  // Ignore writes during `end`. An injected response passes the data of `end` to `write`, which would record it twice.
   after(journal, response, 'write', (data, encoding) => void (isEnding || answered.add(data, encoding)));
   const end = Reflect.get(response, 'end') as Method;
   Reflect.set(response, 'end', function (this: unknown, ...args: unknown[]) {

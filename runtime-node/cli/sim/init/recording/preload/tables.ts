@@ -60,7 +60,7 @@ export class TableReader {
     const [begin, end] = isInTransaction
       ? ['savepoint wavetank', 'rollback to savepoint wavetank; release savepoint wavetank']
       : ['begin read only', 'rollback'];
-    // A parallel test file can drop or lock a table between the two queries.
+    // Retry, because a parallel test can drop or lock a table between the catalog query and the query for the rows.
     for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1)
       try {
         return await this.#read(ids, await ask(`${begin}; ${SETTINGS}; ${CATALOG}`), ask);
