@@ -29,7 +29,7 @@ export function defineExercise<Settings, Request, Answer, Input = Request>(
   if (problem !== undefined) throw new TypeError(`defineExercise: ${problem}`);
   const { name, exports = ['machine'], stages: own, ...shared } = definition;
   const stages = own.map((stage) => {
-    // A stage may have `clients` where the exercise has a `workload`, and the reverse.
+    // `clients` and `workload` are alternatives, so a stage that sets either inherits neither from the exercise.
     const replaced = (stage.clients ?? stage.workload) && { clients: undefined, workload: undefined };
     return { ...shared, ...replaced, ...stage } as AnyStage;
   });

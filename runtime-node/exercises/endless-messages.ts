@@ -29,7 +29,7 @@ interface Origin {
 /** The chain of messages that led to a step. */
 interface Chain {
   readonly origin: Origin;
-  /** The last nodes on the way from the origin. */
+  /** The last nodes that the chain has passed through, oldest first; at most `HOPS_SHOWN`. */
   readonly hops: readonly number[];
 }
 
@@ -83,7 +83,10 @@ class Chains {
     }
   }
 
-  /** A step with several causes counts for the one with the fewest messages. So steady traffic never adds up. */
+  /**
+   * Returns the chain of messages that caused a step. Among several, it picks the one with the fewest messages, so that steady
+   * traffic never reaches the limit.
+   */
   #chainOf(node: number, events: readonly HostEvent<unknown, unknown, unknown>[]): Chain {
     const own = (what: string): Chain => ({
       origin: { what: `${what} node ${node}`, messages: 0 },

@@ -49,7 +49,7 @@ async function gradeStages(exercise: Exercise, stages: readonly ExerciseStage[])
   }
 }
 
-/** A student may also want to look at a stage that passes. */
+/** Writes the system file of a stage, so that a student can inspect the stage even if it passes. */
 function offerStage(stage: string): void {
   try {
     writeStageFile(stage, job);
@@ -66,5 +66,5 @@ try {
 } catch (error) {
   await say({ type: 'error', message: reasonOf(error) });
 }
-// The solution may have left a timer or a socket.
+// Flush the output and exit explicitly, because a timer or socket of the solution could keep the process alive.
 process.stdout.write('', () => process.exit(0));

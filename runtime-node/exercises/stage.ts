@@ -136,7 +136,10 @@ class AnswerCounts {
     return this.#byType.size > 0 && [...this.#byType.values()].every(({ answered }) => answered === 0);
   }
 
-  /** `seed` is the first in which such an operation got no answer. */
+  /**
+   * Returns a failure if some type of operation got no answers, or fewer than `percent` percent. Its `seed` is the first in which
+   * an operation of that type got none.
+   */
   below(percent: number): Omit<StageFailure, 'property'> | undefined {
     for (const [name, { asked, answered, seed }] of this.#byType) {
       if (seed === undefined || (answered > 0 && 100 * answered >= percent * asked)) continue;

@@ -37,7 +37,9 @@ export function studentReport(report: FailureReport, run: WatchedRun): FailureRe
   };
 }
 
-/** The steps do not name clients. So a row of the check's timeline names the node that was asked. */
+/**
+ * Replaces the client in a row of the checker's timeline by the node that was asked, because the report's steps name only nodes.
+ */
 function withNode(line: string, history: History): string {
   return line.replace(/(?<=^ +(?:x )?)client (?:final \d+|\d+\.\d+) #(\d+)/, (label, id: string) => {
     const node = history[Number(id)]?.node;
@@ -59,7 +61,7 @@ function stepOf(operation: History[number], history: History, { timeline }: Watc
   const requests = timeline.moments
     .filter(({ line }) => line.node === node && line.at >= invokedAt)
     .flatMap((moment) => requestsOf(moment).map(() => moment));
-  // A step of a shrunk run hands a request over at once.
+  // In a shrunk run, a request reaches its node at the very time of its invocation, so match by time first.
   const atOnce = requests.filter(({ line }) => line.at === invokedAt);
   const together = history.filter((other) => other.node === node && other.invokedAt === invokedAt);
   const meanwhile = requests.filter(({ line }) => line.at <= answeredAt);
