@@ -17,7 +17,7 @@ export function BranchBar({
 }): VNode {
   const step = controls?.schedule?.step;
   const choose = (type: 'Switch' | 'Compare' | 'Remove', name: string): void => {
-    // Events have other numbers in another branch, so the time is kept.
+    // Keep the position as a time, because event numbers differ between branches.
     look({ position: { atUs } });
     void send({ type, branch: name });
   };

@@ -30,7 +30,7 @@ export interface Shown {
 
 /** @throws Error with the node's reason, and its `status`. */
 export async function request<Answer>(path: string, init: RequestInit = {}): Promise<Answer> {
-  // `fetch` refuses a relative address on a page whose own one has a password.
+  // Use an absolute URL, because `fetch` rejects a relative one if the page's own URL contains a password.
   const response = await fetch(location.origin + path, { ...init, signal: AbortSignal.timeout(TIMEOUT_MS) });
   const body = (await response.json()) as { readonly message?: string; readonly reason?: string };
   if (response.ok) return body as Answer;

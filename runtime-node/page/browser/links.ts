@@ -10,7 +10,7 @@ const OF_THE_MOMENT = ['event', 'us', 'group', 'node', 'actions'];
 
 /** The part of the address that names what is open; undefined while something else is being opened. */
 let opened: URLSearchParams | undefined;
-/** The last files from the user's disk. A link can only name them. */
+/** The local files that the user opened last. They are kept here because a link holds only their names. */
 let chosen: readonly File[] = [];
 let openings = 0;
 
@@ -124,7 +124,7 @@ export function currentLink(): string | undefined {
 
 let timer: number | undefined;
 
-/** Browsers limit how often a page may change its address. */
+/** Updates the address bar after a delay, because browsers limit how often a page may call `replaceState`. */
 export function updateAddressSoon(): void {
   timer ??= setTimeout(
     () => {

@@ -11,7 +11,7 @@ export interface Player {
   readonly isPlaying: boolean;
   /** Virtual time for each unit of real time. */
   readonly speed: number;
-  /** The frame does not show the last input yet. */
+  /** True while the displayed frame does not reflect the user's last input yet. */
   readonly isBehind: boolean;
   readonly isOpening: boolean;
   readonly error: string | undefined;
@@ -73,7 +73,7 @@ export function step(events: number): void {
   const { frame, view } = player;
   if (frame === undefined) return;
   const from = Math.min(view.position.n ?? frame.n, frame.count);
-  // A cluster may be idle for longer than the simulator has looked ahead.
+  // From the last known event, jump to the end of the simulated time. An idle cluster may have no next event yet.
   if (from === frame.count && events > 0) goToEnd();
   else goTo({ n: Math.max(0, Math.min(frame.count, from + events)) });
 }

@@ -220,7 +220,7 @@ function OneRun({
   );
 }
 
-/** The text itself is sent, so that no number is rounded. */
+/** Only validates the text. The caller sends it unparsed, so that no number is rounded. */
 function isJson(text: string): boolean {
   try {
     JSON.parse(text);
