@@ -69,7 +69,7 @@ function importsOf(file: string): readonly { readonly path: string; readonly tex
   try {
     return localFilesOf(file).map(({ path, bytes }) => ({ path, text: sourceText(path, bytes) }));
   } catch {
-    // The test runner can import files that the command cannot.
+    // Ignore a file whose imports cannot be read. The test runner may load files that the `wavetank` command cannot.
     return [];
   }
 }

@@ -59,7 +59,7 @@ export class Traffic {
     const sends = effects.flatMap((effect) =>
       effect.type === 'Send' ? effect.messages.map((segment) => ({ to: effect.to, segment })) : [],
     );
-    // A client may write before its connection is open.
+    // Register new connections before handling the notices of writes, because a client may write before its connection is open.
     for (const { to, segment } of sends)
       if (segment.type === 'Connect' && node !== this.hosts.clients) this.#open(to, segment);
     for (const notice of state.notices) {

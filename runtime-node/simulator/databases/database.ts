@@ -51,7 +51,7 @@ export interface Life {
 export interface Observer extends DatabaseStatus {
   /** Called when a client has connected. */
   follow(client: Client): Conversation;
-  /** @param hasSynced the process has waited for the log before this turn. */
+  /** Called after a turn of a server process. @param hasSynced whether it had waited for a disk sync or a semaphore. */
   stepped?(process: ServerProcess, hasSynced: boolean): void;
   /** Runs SQL of the comparison, without the triggers and foreign keys of the schema. */
   inspect?(sql: string, done: (answer: Omit<Inspected, 'question'>) => void): void;

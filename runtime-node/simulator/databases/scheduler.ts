@@ -285,7 +285,7 @@ export class Scheduler {
       this.#setIn(process.timeout, 1_000 << this.#below(1 + this.#below(PAUSE.doublings + 1)));
     else if (us >= 0 && this.#listener !== undefined) this.#setIn(process.timeout, us);
     else if (us >= 0) {
-      // Valkey sleeps at its start, to measure the processor. The programs of a run need not wait for that.
+      // Until the server listens, skip its sleeps by advancing its clock. Valkey sleeps at startup to measure the processor.
       this.#aheadUs += us;
       process.isReady = true;
     }

@@ -19,7 +19,7 @@ import { MAIN } from './scheduler.js';
 
 export interface Prepared {
   readonly image: Image;
-  /** The real files on which it depends, apart from those in its key. */
+  /** The real files on which the image depends, apart from those that its cache key covers. */
   readonly reads?: readonly RealRead[];
 }
 
@@ -70,7 +70,7 @@ export interface Stage {
   readonly launch: Launch;
   /** The name under which programs reach the server. */
   readonly host: string;
-  /** Work of the simulator's own sessions. */
+  /** Prepares the data through the simulator's own database sessions, and then calls `done`. */
   readonly work?: (life: Life, done: (problem?: string) => void) => void;
   /** A program to run instead of `work`. It must exit with code 0. */
   readonly program?: Program;

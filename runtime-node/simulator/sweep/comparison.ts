@@ -52,7 +52,7 @@ export interface PhaseOptions {
   readonly onProgress: (report: SweepReport) => void;
 }
 
-/** Tokens expire, so a run of the tour has about this number of steps. */
+/** About how many requests one run sends in the tour, where each is tried alone. In a longer run, login tokens would expire. */
 const TOUR_STEPS = 100;
 const QUICK_TOUR_STEPS = 10;
 /**
@@ -225,7 +225,7 @@ class Comparison {
       else parts.push([...steps]);
     }
     const count = sequences.flat().length;
-    // The first line of progress comes only after a batch.
+    // Announce a long first phase, because no progress is printed until the first batch of experiments is done.
     if (!quiet && count > QUICK_TOUR_STEPS)
       process.stderr.write(
         `comparing: at first, ${count} requests are sent one at a time, which can take minutes\n`,
@@ -367,7 +367,7 @@ class Comparison {
   }
 }
 
-/** The scenario of a finding begins with the trial that has failed. */
+/** Changes the scenario of a failed experiment so that a rerun begins with the trial that failed. */
 function pinned({ scenario, report }: Ran, { suspect }: Examined): Ran {
   const { comparison } = scenario;
   if (comparison?.type !== 'experiment' || comparison.first !== undefined || suspect === undefined)

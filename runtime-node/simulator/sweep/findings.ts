@@ -41,7 +41,10 @@ export function createFindings(system: AnySystem, sweep: FindingsOptions): Findi
   const again = (failure: SweepFailure): string => commands.get(failure) ?? againBySeed(failure, sweep);
   const names = new Map<string, number>();
 
-  /** A seed may have two failures, and the run before the seeds has the number of the first. */
+  /**
+   * Returns a unique name for a failure's files. The seed alone is not unique: it may have two failures, and the sweep's initial
+   * run without faults also uses the first seed.
+   */
   function nameFor({ finding, place }: Placed): string {
     const plain = guided ? `wavetank-failure-guided-${sweep.from}-${place}` : nameOf(finding.scenario);
     const count = (names.get(plain) ?? 0) + 1;

@@ -25,7 +25,7 @@ export function describeReport(
     return names.length === 0 ? [] : [`${label} ${names.join('; ')}`];
   };
   const lines = [
-    // The report of the failure has the seed.
+    // Leave out the seed of an invalid run, because its failure report already prints it.
     ...(verdict === 'invalid' ? [] : [`seed       ${seed}`]),
     ...(profile === undefined ? [] : [`profile    ${profile}`]),
     `verdict    ${colour(verdict)}`,

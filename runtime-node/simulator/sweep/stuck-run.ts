@@ -11,7 +11,7 @@ export const TURNS_END = 'every turn ends';
 /** The progress of a sweep. */
 export interface Standing {
   readonly report: SweepReport;
-  /** Set while the run before the seeds lasts. */
+  /** The profile of the sweep's initial run without faults. It is set only during that run. */
   readonly firstProfile?: string | undefined;
 }
 

@@ -109,7 +109,7 @@ export async function runSweep(system: AnySystem, given: SweepOptions): Promise<
 async function runPhases(system: AnySystem, options: SweepOptions, start: SweepReport): Promise<SweepReport> {
   const { seconds = Infinity, jobs = 1, keepGoing = false, report: file } = options;
   if (options.isRepeat === true || !(COMPARISON_OPTIONS in system)) return runSeeds(system, options, start);
-  // Other sweeps need not load the simulator of programs.
+  // Import lazily, so that sweeps without the comparison do not load the simulator of programs.
   const { runComparison } = await import('./comparison.js');
   const startedAt = performance.now();
   const compared = await runComparison(system, start, {

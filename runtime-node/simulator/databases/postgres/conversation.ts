@@ -180,7 +180,7 @@ export class PostgresConversation implements Conversation {
     else if (type === 'A') this.#notified(fromBytes(body.slice(4).split('\0')[0] ?? ''));
     else if (type === 'C') {
       const tag = body.slice(0, -1);
-      // The setting client_min_messages can hide the warning.
+      // Detect a nested BEGIN by its command tag, because client_min_messages can hide Postgres's warning about it.
       this.#beginsTwice ||= this.#isOpen && this.#results.length === 0 && BEGINS.test(tag);
       this.#sawCommit ||= tag === 'COMMIT';
       this.#hasChanged ||= !CHANGES_NOTHING.test(tag);

@@ -92,7 +92,7 @@ export function fitDump(scripts: readonly Script[], login: Login): Dump {
     return [{ ...step, sql: fitted, ...(tolerates && { tolerates }) }];
   }
 
-  // An earlier part of the schema may have made a role.
+  // Tolerate duplicate_object (42710), because an earlier part of the schema may have created the role.
   const roles = made.map((role): Step => ({
     file: steps[0]?.file ?? '',
     line: 0,

@@ -21,7 +21,7 @@ const BUILT_IN_SINCE = 17;
 export function isLocale(value: unknown): boolean {
   if (typeof value !== 'string') return false;
   try {
-    // ICU takes any name, and sorts an unknown one by its general rules.
+    // Validate the name here, because ICU accepts any name and silently uses its root collation for an unknown one.
     return (
       OF_LIBC.test(value) || /^und(-|$)/.test(value) || Intl.Collator.supportedLocalesOf(value).length > 0
     );

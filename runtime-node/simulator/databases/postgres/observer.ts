@@ -97,7 +97,8 @@ export class PostgresObserver implements Observer, Audience {
     const waiting = [...(waits ? this.#conversations : [])].filter(
       (each) => each.client.link.process === process && each.isRunning && each.isReady,
     );
-    // A procedure may commit, without a sync, before it sleeps or waits for a lock.
+    // Treat a waiting statement as a possible write: a procedure may commit, without a sync, before it sleeps or waits for a
+    // lock.
     if (waiting.length > 0) this.mayHaveWritten();
     if (hasSynced || this.#needsLook) this.#properties.look();
     this.#needsLook = false;

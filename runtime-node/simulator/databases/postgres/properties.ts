@@ -41,7 +41,7 @@ interface Watched extends Query {
 }
 
 export class Properties {
-  /** False while the queries have yet to run at the end. */
+  /** Whether the final evaluation of the queries, at the end of the run, has been started. Always true without queries. */
   hasLookedLast: boolean;
   /** The names of the prepared transactions, by id. */
   prepared: ReadonlyMap<number, string> = new Map();

@@ -6,7 +6,7 @@ import { message, toBytes, type Row, type ServerError } from './wire.js';
 
 export interface Statement {
   readonly sql: string;
-  /** With a name, the session parses it only once. */
+  /** If set, the statement is prepared under this name, and so parsed only once. */
   readonly name?: string;
   done?(rows: readonly Row[]): void;
   failed?(error: ServerError): void;

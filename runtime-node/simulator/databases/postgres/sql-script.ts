@@ -84,7 +84,7 @@ export function* partsOf(script: string, variables: Variables): Generator<Script
     const statement = { sql: sql + text.slice(copied, from), line: lineAt(start) };
     if (words.startsWith('copy ') && /\bfrom\s+stdin\b/i.test(statement.sql)) {
       const first = endOfLine(text, at);
-      // An editor may have left a space after the mark.
+      // Find the line `\.` that ends the data of COPY. Allow trailing blanks, which an editor may have left.
       const mark = Object.assign(/\n\\\.[ \t]*(?=\n|$)/g, { lastIndex: first }).exec(text);
       yield { ...statement, rows: text.slice(first + 1, (mark?.index ?? text.length) + 1) };
       at = mark === null ? text.length : mark.index + mark[0].length;

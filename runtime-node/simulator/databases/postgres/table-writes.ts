@@ -9,7 +9,10 @@ import { fromBytes } from './wire.js';
  */
 const LOCKED_TABLES = `select string_agg(format('select xmin from %s', oid::regclass), ' union all ' order by oid) from pg_class
   where relkind in ('r', 'p', 'm') and oid >= 16384 and oid in (select relation from pg_locks where pid = pg_backend_pid())`;
-/** The server starts from a checkpoint. So a row from a later transaction was written in this run. */
+/**
+ * The age of the next transaction id at the checkpoint from which the server started. A row that is no older was written in this
+ * run.
+ */
 const CHECKPOINT = `select age(split_part(next_xid, ':', 2)::xid) from pg_control_checkpoint()`;
 /** Tables with more rows are read again only at the end. */
 const MANY_ROWS = 10_000;
@@ -52,7 +55,7 @@ export class TableWrites {
         this.#firstCount ??= Number(count);
         this.isWritten = isNew === 't' || Number(count) !== this.#firstCount;
       },
-      // A migration may have replaced a table.
+      // On an error, look up the query's tables again, because a migration may have replaced one.
       failed: () => (this.#rows = undefined),
     };
   }

@@ -35,7 +35,7 @@ export function cacheFolder(): string {
   throw new Error(`cannot write to ${folders.join(' or ')}. Set XDG_CACHE_HOME to a folder for the cache`);
 }
 
-/** The user of a container may have no home. */
+/** The user's cache folder, or an empty list if the user has no home directory, as in some containers. */
 function usersCache(): readonly string[] {
   try {
     const folder = process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache');

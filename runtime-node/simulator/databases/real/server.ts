@@ -80,7 +80,7 @@ export class Server {
     return this.#steps.size + this.#olderSteps.size;
   }
 
-  /** A step of process 0 is a start. @throws Error with the server's log. */
+  /** Gives the process `id` one turn from the state `from`. The id 0 starts the server. @throws Error with the server's log. */
   step(from: string, id: number, records: readonly ServerRecord[]): ServerAnswer {
     if (from === FIRST_STATE && this.#bytes > this.keptBytes)
       [this.#olderSteps, this.#steps, this.#bytes] = [this.#steps, new Map(), 0];

@@ -32,7 +32,7 @@ export class NotLoadable extends Error {}
 /** The maximum total size of the cache of recently used images. */
 export const MAX_IMAGE_BYTES = 2 ** 28;
 const images = new Map<string, Image>();
-/** The handle of every library that an addon opens. */
+/** The single handle that the simulated `dlopen` returns for every library. */
 const ALL_OBJECTS = 1;
 
 interface Loaded {

@@ -29,7 +29,7 @@ export type Answer =
   | number
   | void
   | { readonly type: 'Failure'; readonly code: Errno }
-  /** The result is 0, and the handle of the value is put at an address. */
+  /** The call returns 0, and a handle for `value` is written to the address `at`. */
   | { readonly type: 'Value'; readonly at: number; readonly value: unknown }
   /** The call is forwarded to the real function, with some arguments replaced. */
   | { readonly type: 'Forward'; readonly to: number; readonly changes: ReadonlyMap<number, number> };
@@ -159,7 +159,7 @@ export class Space {
     } catch (error) {
       native('space_stop', this.address);
       if (this.process.end !== undefined) throw error;
-      // The stack is full, or the addon has given an impossible size.
+      // A RangeError is no bug of the simulator: the stack has overflowed, or the addon has passed an impossible size.
       if (error instanceof RangeError) this.refuse(`a call that ends in "${error.message}"`);
       return ownFault(`It has failed to answer a call of ${this.settings.name}`, error);
     }

@@ -81,7 +81,7 @@ const RATE_LIMIT_WARNING =
 export class Driver implements RunningClients {
   readonly #clients = new Map<number, Client>();
   readonly #successes = new Map<string, HttpExchange[]>();
-  /** A request that never had a connection leaves a gap. */
+  /** The operations of all clients. The entry of a request that never got a connection is undefined. */
   readonly #history: (Omit<Operation<unknown, unknown>, 'id'> | undefined)[] = [];
   #unanswered: ReturnType<RunningClients['waitsFor']>;
   #isDone = false;

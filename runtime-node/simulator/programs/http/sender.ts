@@ -90,5 +90,5 @@ process.on('message', (message) => {
     inspect(given.inspection, (answer) => probe({ question: given.question, ...answer }));
   else send(given);
 });
-// Waiting for orders does not keep a process alive.
+// This timer keeps the process alive, which the `message` listener alone does not.
 setInterval(() => undefined, DAY_MS);

@@ -6,7 +6,7 @@ export interface Binding {
   readonly port: number;
   /** If not set, `::` also accepts IPv4. */
   readonly isIpv6Only?: boolean;
-  /** Other such sockets may have the same port. */
+  /** Whether other sockets with this flag may bind the same port. */
   readonly isShared?: boolean;
 }
 

@@ -94,7 +94,8 @@ export class Sources {
       this.#namesOf(path);
       return source;
     };
-    // A compiler is loaded when it is first needed, and looks at the globals then.
+    // A file that needs compiling takes the slower `outside`, because the compiler is loaded lazily and must see the real
+    // globals.
     return aside(() => (NEEDS_COMPILING.test(path) ? undefined : load())) ?? outside(load);
   }
 

@@ -20,7 +20,7 @@ export interface Translation extends Edited {
 
 const COMMONJS_NAMES: readonly string[] = ['exports', 'require', 'module', '__filename', '__dirname'];
 
-/** V8 compiles a function in parentheses at once. Otherwise it would parse each file twice. */
+/** The start of a module's wrapper. The parentheses make V8 compile it eagerly; otherwise it would parse each file twice. */
 const headWith = (names: readonly string[]): string =>
   `return (function(__wavetank){return (function(${names.join()}){`;
 const TAIL = '})})';
@@ -135,7 +135,7 @@ class Walker {
     if (last === undefined || last.type === 'SpreadElement') return;
     if (callee.type === 'MemberExpression' && isNamed(callee.property, 'then'))
       this.#wraps.set(last, `(${STEP},`);
-    // Packages hide an `import()` from compilers in this way.
+    // Intercept code that is passed to `Function` or `eval`, because packages use them to hide an `import()` from compilers.
     else if (isNamed(callee, 'Function') || isNamed(callee, 'eval'))
       this.#wraps.set(last, '__wavetank.code(');
   }
@@ -144,7 +144,7 @@ class Walker {
     if (target?.type === 'Identifier') {
       const isGlobal =
         value !== undefined && !COMMONJS_NAMES.includes(target.name) && !this.scopes.declares(target.name);
-      // A function must still get the name of the variable.
+      // Pass the variable's name along, because an anonymous function inside the wrapper call would no longer be named after it.
       if (isGlobal)
         this.#wraps.set(value, `__wavetankGlobal(${isAnonymous(value) ? `'${target.name}'` : 0},`);
     } else if (target?.type === 'MemberExpression') {

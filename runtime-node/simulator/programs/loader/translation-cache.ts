@@ -44,7 +44,7 @@ export class TranslationCache {
   /** @throws SyntaxError as `translate` does. */
   translate(text: string, format: Format, mayStop: boolean): Translation {
     if (text.length < MIN_CHARACTERS) return translate(text, format, mayStop);
-    // UTF-8 has no form for half of a surrogate pair.
+    // Hash the text as UTF-16, because UTF-8 cannot represent a lone surrogate.
     const name = createHash('sha256')
       .update(`${this.translator} ${format} ${mayStop} `)
       .update(text, 'utf16le')

@@ -37,7 +37,7 @@ export function evaluate(id: string, { loaded, require, binding, emitWarning }: 
       code(module.exports, require, module, process, binding, primordials);
     } catch (cause) {
       loaded.delete(id);
-      // A process may end at any time, such as in a polyfill that never returns.
+      // It is no bug of the simulator if the process was ended during the load, for instance in a polyfill that never returns.
       if (currentIfAny()?.end !== undefined) throw cause;
       ownFault(`It cannot load the module ${id} of Node`, cause);
     }

@@ -45,7 +45,7 @@ export function imitation(name: string, real: Module, members: Module, pure?: Re
   ]);
   const own = Object.entries(fitting(name, real, members)).map(([key, member]): [string, unknown] => [
     key,
-    // Only classes and constructors have a prototype.
+    // A function with a prototype and a capitalized name is treated as a class.
     typeof member !== 'function'
       ? member
       : Object.hasOwn(member, 'prototype') && /^[A-Z]/.test(key)
@@ -67,7 +67,7 @@ function completed(name: string, Own: object, Native: unknown): object {
   const own = Reflect.get(Own, 'prototype') as Module;
   let native = Reflect.get(Object(Native), 'prototype') as object | null | undefined;
   const seen = new Set(['constructor']);
-  // The methods for async ids are optional.
+  // Walk the native prototype chain only up to `AsyncWrap`, whose methods for async ids are optional.
   for (
     ;
     native && !/^(AsyncWrap|Object)$/.test(native.constructor.name);

@@ -35,7 +35,7 @@ export function sourceOf(id: string): string | undefined {
 function findInternals(): Internals {
   const session = new Session();
   const found: Module = { anchor: ANCHOR };
-  // Within a thread, the inspector answers at once.
+  // An inspector session on the same thread calls back synchronously, so the answer can be returned.
   function ask(method: string, parameters: object): unknown {
     let answer: unknown;
     session.post(`Runtime.${method}`, parameters, (_, result) => (answer = result));

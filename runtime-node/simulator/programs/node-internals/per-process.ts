@@ -8,7 +8,7 @@ import { current, currentIfAny } from '../node/process.js';
 import type { Module } from '../node/refusing.js';
 import { assume } from './imitation.js';
 
-/** Filled in when the process starts. */
+/** Creates the per-process slot for `require`, which is filled in when the process starts. */
 export const scopeOf = (): { require?: (name: string) => unknown } => ({});
 
 /** A built-in module as the running program sees it, with its patches. */

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 
 export type ReadCallback = (size: number, buffer: Uint8Array) => unknown;
 
-/** Does nothing to a socket without that option. */
+/** Wraps the `onread` callback of a socket, if it has one. */
 export function wrapReadCallback(socket: Socket, wrap: (original: ReadCallback) => ReadCallback): void {
   const key = Object.getOwnPropertySymbols(socket).find(({ description }) => description === 'kBufferCb');
   const original = key && (Reflect.get(socket, key) as ReadCallback | null);

@@ -9,7 +9,7 @@ import { callNow } from '../node-internals/fs/requests.js';
 import { current } from './process.js';
 import type { Module, Modules } from './refusing.js';
 
-/** Node's own functions ask `process.cwd`, which a guard answers. */
+/** A copy of Node's `path` module. It needs no changes, because its calls of `process.cwd` are intercepted. */
 function paths(): Module {
   const both = { posix: { ...path.posix }, win32: { ...path.win32 } };
   Object.assign(both.win32, both);

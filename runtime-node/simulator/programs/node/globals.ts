@@ -75,7 +75,7 @@ const REPLACED: Members = {
   Reflect: PLAIN_REFLECT,
   ...PERFORMANCE_CLASSES,
   ...(HAS_NAVIGATOR && { Navigator }),
-  // The real functions finish on another thread.
+  // Replace the asynchronous functions, because the real ones finish on another thread, outside simulated time.
   WebAssembly: Object.assign(Object.create(wasm) as object, {
     compile,
     instantiate,
@@ -93,7 +93,9 @@ const anySignal = AbortSignal.any.bind(AbortSignal);
 /** The guards' replacements for the members of `AbortSignal`. */
 export const SIGNALS = {
   timeout: timeoutSignal,
-  /** Node holds the combined signal weakly. */
+  /**
+   * Keeps the combined signal alive as long as its sources. Node holds it weakly, so a run would depend on garbage collection.
+   */
   any(signals: AbortSignal[]): AbortSignal {
     const combined = anySignal(signals);
     for (const signal of signals) kept.set(signal, [combined, kept.get(signal)]);

@@ -108,7 +108,7 @@ const examined = new Set<string>();
 function withSharedParts(name: string, module: unknown): unknown {
   if (examined.has(name)) return module;
   examined.add(name);
-  // Loading one of these would change the real process, or fail in a thread.
+  // Do not load the real `domain`, `repl` or `trace_events`: that would change the real process, or fail in a worker thread.
   const original = /(domain|repl|trace_events)$/.test(name) ? {} : outside(() => real(`node:${name}`));
   if (module === original) share(module);
   for (const [key, { value }] of Object.entries(Object.getOwnPropertyDescriptors(module)))

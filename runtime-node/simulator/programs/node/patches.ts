@@ -26,7 +26,7 @@ const GLOBAL: object = globalThis;
 type Properties = Record<PropertyKey, PropertyDescriptor | undefined>;
 type Members = Record<PropertyKey, unknown>;
 
-/** Stands for the prototype in `Properties`. */
+/** The key under which `Properties` stores the prototype of an object. */
 const PROTOTYPE = Symbol('prototype');
 const shared = new WeakSet<object>([globalThis]);
 
@@ -169,7 +169,7 @@ export class Patches {
     forEach(this.#touched, ({ owner }) => this.announce(owner));
   }
 
-  /** Writes a property that exists, without the cost of a search for changes. */
+  /** Patches existing properties with known values, which avoids comparing all properties of the object to find the changes. */
   set(owner: object, values: ReadonlyMap<PropertyKey, unknown>): void {
     const patches = [...values].map(([key, value]): Patch => {
       const plain = getOwnPropertyDescriptor(owner, key);
@@ -237,11 +237,11 @@ export class Patches {
   }
 }
 
-/** Whether only code that asks for the member can notice the patch. */
+/** Whether the patch only adds a new member, and so cannot affect code that does not access that member by name. */
 function isMereAddition(owner: object, { key, plain, patched }: Patch): boolean {
   if (plain !== undefined || owner === OBJECT_PROTOTYPE || key in (getPrototypeOf(owner) ?? {})) return false;
   if (owner === GLOBAL || owner === PLAIN_REFLECT) return true;
-  // The language itself looks for symbols and for `toJSON`.
+  // Symbol keys and `toJSON` can affect any code, because the JavaScript engine looks them up implicitly.
   if (typeof key !== 'string' || key === 'toJSON') return false;
   return typeof owner === 'function' || typeof patched?.value === 'function';
 }

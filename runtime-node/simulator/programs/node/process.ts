@@ -198,10 +198,10 @@ export class Process {
       if (this.#isIdle())
         yield* this.#task(() => this.emitter.emit('beforeExit', this.emitter.exitCode ?? 0));
       if (this.#isIdle()) yield* this.#task(() => this.#runOut());
-      // The promise jobs of the listeners for `exit` have run.
+      // Finish an exit only now, after the promise jobs of the `exit` listeners have run.
       if (this.isExiting) this.#finish();
     } catch (error) {
-      // The event loop has called a polyfill of the program, such as one of `Array.prototype.push`.
+      // `Stop` can be thrown outside a task, if the event loop calls a program's polyfill, such as one of `Array.prototype.push`.
       if (!(error instanceof Stop)) throw error;
     } finally {
       running = undefined;

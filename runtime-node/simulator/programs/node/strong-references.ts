@@ -7,7 +7,7 @@ export const STRONG_REFERENCES: Readonly<Record<string, unknown>> = {
   WeakRef: class {
     readonly #target: unknown;
     constructor(target: unknown) {
-      // A weak set checks the target as the real class does.
+      // Validate the target: `WeakSet.add` throws for the same values as the real `WeakRef`.
       new WeakSet().add(target as object);
       this.#target = target;
     }

@@ -26,7 +26,7 @@ class Referenced {
   }
 }
 
-/** The timers that the program has turned into numbers. */
+/** The timers that the program has coerced to numeric ids, as with `+timeout`, by id. */
 const numbered = (): { last: number; timers: Map<number, Timeout> } => ({ last: 0, timers: new Map() });
 
 const MAX_DELAY_MS = 2 ** 31 - 1;
@@ -44,7 +44,7 @@ function delayOf(given: unknown = 1): number {
   return 1;
 }
 
-/** Packages read the fields that begin with an underscore. */
+/** The simulated `Timeout`. It has Node's private fields, such as `_idleTimeout`, because packages read them. */
 export class Timeout extends Referenced {
   at: number | undefined;
   readonly fire: () => void;

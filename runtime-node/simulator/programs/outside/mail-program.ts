@@ -45,7 +45,7 @@ function accept(socket: Socket): void {
   socket
     .setEncoding('latin1')
     .on('data', (text: string) => (session.push(text), advance()))
-    // A client may vanish at any time.
+    // Ignore socket errors, because a client may disconnect at any time.
     .on('error', () => undefined);
   say(GREETING);
 }

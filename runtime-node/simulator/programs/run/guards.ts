@@ -61,7 +61,7 @@ function redirected(owner: object, calls: Readonly<Record<string, Call>>): Guard
   }));
 }
 
-/** Node opens files itself, to load modules and source maps. */
+/** Guards a real `fs` function so that it opens files only for reading, which Node itself needs for modules and source maps. */
 function readOnly(owner: object, key: string): Guard {
   return {
     owner: owner as Guard['owner'],
@@ -79,7 +79,7 @@ function wrapped(owner: object, keys: string, instead: Guard['instead']): Guard[
   return keys.split(' ').map((key) => ({ owner: owner as Guard['owner'], key, instead }));
 }
 
-/** A patch must stay removable. */
+/** Adjusts a descriptor so that the patch can be undone: the property stays configurable, or else keeps its `writable` flag. */
 function removable(owner: object, key: PropertyKey, property: PropertyDescriptor): PropertyDescriptor {
   return Reflect.getOwnPropertyDescriptor(owner, key)?.configurable === false
     ? { ...property, writable: Reflect.getOwnPropertyDescriptor(owner, key)?.writable === true }
@@ -180,7 +180,7 @@ function wrapperOf(guard: Guard, real: Call): Call {
 
 /** Installs the guards, and returns a function that removes them. */
 export function installGuards(): () => void {
-  // Some packages remove Node's function.
+  // Supply a default `Error.prepareStackTrace`, because some packages remove Node's own.
   (Error as { prepareStackTrace?: unknown }).prepareStackTrace ??= plainStack;
   const restoreMembers = overrideSharedMembers();
   const restoreGlobals = forwardGlobals();

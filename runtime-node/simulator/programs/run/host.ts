@@ -320,7 +320,9 @@ export class Host implements Kernel {
     process.post(() => startProgram(process, this.#code, this.#settings));
   }
 
-  /** A program that exits with code 0 by itself has finished. */
+  /**
+   * Cleans up after the main process has ended, and schedules its restart. A program that exits with code 0 by itself stays down.
+   */
   #reap(): void {
     const { end, startedAt = 0 } = this.#process ?? {};
     if (end === undefined) return;

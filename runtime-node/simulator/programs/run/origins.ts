@@ -142,7 +142,7 @@ export class Origins implements SocketListener {
   #within(context: Context, handle: () => void): void {
     const before = this.#input;
     this.#input = context;
-    // An exception is reported after `handle` has ended.
+    // Also store the context on the async resource, because an uncaught exception is reported only after `handle` has ended.
     this.#contexts.set(executionAsyncResource(), context);
     try {
       handle();

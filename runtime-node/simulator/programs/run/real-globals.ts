@@ -16,7 +16,7 @@ const { defineProperty, deleteProperty, getOwnPropertyDescriptor, ownKeys } = Re
 const UNCHANGED = new Set<Key>(['globalThis', 'global', 'undefined', Symbol.toStringTag]);
 /** The names that each process defines for itself. */
 const ownNames = new Set<Key>();
-/** The real properties of the names that are forwarded now. */
+/** The original descriptors of the globals that are currently forwarded to the running simulated process. */
 const saved = new Map<Key, PropertyDescriptor | undefined>();
 /** The globals that cannot become accessors, so that a process has to patch them. */
 const fixed = new Set<Key>();

@@ -76,7 +76,7 @@ export function openInThread(
     turn(turn) {
       Atomics.store(signal, 0, 0);
       order({ type: 'Turn', host, turn });
-      // The notification for the turn before may come late.
+      // Wait in a loop, because a late `Atomics.notify` for the previous turn can wake this thread too early.
       while (Atomics.load(signal, 0) === 0) {
         const before = Atomics.load(loads, 0);
         if (Atomics.wait(signal, 0, 0, TURN_LIMIT_MS) !== 'timed-out') continue;

@@ -32,7 +32,7 @@ export function rememberPass(key: string): void {
   try {
     addCached(FILE, (path) => writeFileSync(path, kept.join('\n')));
   } catch {
-    // The next process runs the self-test again.
+    // A failed write is harmless: the next process just runs the self-test again.
   }
 }
 

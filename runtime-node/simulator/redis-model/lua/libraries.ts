@@ -4,7 +4,7 @@ import { Refusal } from '../protocol.js';
 import { numberOf, stringOf } from './numbers.js';
 import { fieldTable, listTable, type Native, type Value } from './values.js';
 
-/** A longer array must be at least half full. */
+/** `cjson` refuses to encode an array longer than this if more than half of its elements are missing. */
 const MAX_SPARSE = 10;
 
 function encode(value: Value): string {

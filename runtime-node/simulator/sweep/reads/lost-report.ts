@@ -6,7 +6,7 @@
 import type { AnyNode, Function as FunctionNode } from 'acorn';
 import { isFunction, nameOf, nodesIn, textOf } from './syntax.js';
 
-/** The cause and the remedy, or undefined. */
+/** Detects a check that cannot report a failure, because it lacks a `return` or catches its own assertion. Returns the advice. */
 export function lostReportOf({ body }: FunctionNode): string | undefined {
   if (body.type !== 'BlockStatement') return undefined;
   const own = nodesIn(body, isFunction);

@@ -11,7 +11,7 @@ import { childrenOf, isFunction, nameOf, nodesIn, textOf } from './syntax.js';
 export type Path = readonly string[];
 /** The items that `for … of` yields. */
 export const ITEMS = '*';
-/** The values of a collection or an object. */
+/** The path segment that stands for all values of a collection or an object. */
 export const VALUES = '+';
 
 export interface SourceRead {
@@ -22,7 +22,7 @@ export interface SourceRead {
   readonly texts: Set<string>;
 }
 
-/** The function returns true whenever this field is falsy, or is not this text. */
+/** A precondition of a check: the check passes trivially whenever the field at `path` is falsy, or differs from `text`. */
 export interface Premise {
   readonly path: Path;
   readonly text?: string;

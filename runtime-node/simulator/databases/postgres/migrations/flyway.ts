@@ -37,7 +37,7 @@ const byDescription = (a: string, b: string): number => compare(descriptionOf(a)
 export const flyway: Tool = {
   name: 'Flyway',
   evidence: (folder) =>
-    // Flyway would take such a pair for two migrations of one version.
+    // A `V*.down.sql` file rules out Flyway, which would take it and its up file for two migrations of one version.
     named(folder, /(^|\/)V\d[^/]*\.down\.sql$/).length > 0
       ? undefined
       : folder.files.find((file) => (VERSIONED.test(file) && file.includes('__')) || REPEATABLE.test(file)),

@@ -72,7 +72,7 @@ function upPart(name: string, text: string): Step {
   return up < 0 ? part(name, text) : part(name, text, up, down > up ? down : undefined);
 }
 
-/** 17 digits are a time in UTC, and compare with milliseconds. */
+/** The number at the start of a file name. One of 17 digits is a UTC date and time, and is converted to Unix milliseconds. */
 function numberOf(file: string): number {
   const time = file.replace(/^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)(\d{3})\D.*/s, '$1-$2-$3T$4:$5:$6.$7Z');
   return time === file ? parseInt(file, 10) : Date.parse(time);

@@ -41,7 +41,7 @@ function checkUndoFiles(folder: Folder, forward: readonly string[]): void {
     forward.some((other) => other !== file && numberOf(other) === numberOf(file));
   const unclear =
     forward.find((file) => MAY_UNDO.test(file) || isRollback(file)) ??
-    // Such as 003_scale_down.sql.
+    // A "down" file without a forward migration of the same number may be a forward one itself, such as 003_scale_down.sql.
     named(folder, /(^|\/)\d[^/]*[_-](down|undo)\.sql$/i).find((file) => !numbers.has(numberOf(file)));
   if (unclear !== undefined)
     throw new Error(

@@ -32,7 +32,7 @@ export const postgrator: Tool = {
       throw new Error(
         `only Postgrator's migrationPattern says whether ${below} runs. Run Postgrator in \`prepare\``,
       );
-    // An empty database has version 0.
+    // Skip version 0: Postgrator treats an empty database as being at that version already.
     const ran = named(folder, MIGRATION)
       .filter((file) => versionOf(file) > 0)
       .toSorted((a, b) => versionOf(a) - versionOf(b));

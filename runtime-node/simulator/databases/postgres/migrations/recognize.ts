@@ -111,7 +111,7 @@ function toolOf(folder: Folder): Tool | undefined {
     );
   const code = codeIn(folder);
   if (code !== undefined) throw new NeedsProgram(code);
-  // The markers of node-pg-migrate are also ordinary comments.
+  // Try node-pg-migrate last, because its markers can also occur as ordinary SQL comments in the files of other tools.
   return claims([prisma, dbmate, flyway, postgrator]) ?? claims([nodePgMigrate]);
 }
 

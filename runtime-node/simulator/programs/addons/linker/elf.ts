@@ -246,7 +246,7 @@ function symbolsOf(
   for (const entry of tags(DT.VERNEED) === undefined ? [] : chain(at(tags(DT.VERNEED)), 12))
     for (const need of chain(entry.subarray(entry.readUInt32LE(8)), 12))
       versions.set(need.readUInt16LE(6), text(need.readUInt32LE(8)));
-  // The first version is the name of the file.
+  // Index 1 is the base definition, which holds the file's name and is not a symbol version.
   versions.delete(1);
   const numbers = tags(DT.VERSYM) === undefined ? undefined : at(tags(DT.VERSYM));
   return records(table, SYMBOL_BYTES, (at, index) => {
@@ -264,7 +264,10 @@ function symbolsOf(
   });
 }
 
-/** An even word is a slot. An odd one has a bit for each of the next 63. */
+/**
+ * Decodes packed relative relocations (RELR). An even word is an address to relocate, and an odd one a bitmap of the next 63
+ * words.
+ */
 function unpack(table: Buffer): number[] {
   let next = 0;
   return records(table, 8, (at) => {

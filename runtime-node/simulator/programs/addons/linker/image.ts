@@ -68,7 +68,7 @@ export class Image {
   readonly objects: readonly Placed[];
   readonly size: number;
   readonly locals: { readonly size: number; readonly alignment: number };
-  /** The slots that get the base added. */
+  /** The offsets of relative relocations: the words to which the image's load address is added. */
   readonly relative: Float64Array;
   /** The slots of indirect functions. Each holds a resolver function at first, and is then overwritten with the resolver's result. */
   readonly indirect: number[] = [];

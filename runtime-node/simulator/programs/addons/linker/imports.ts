@@ -29,7 +29,7 @@ const ALIASES: readonly (readonly [RegExp, string])[] = [
   [/^napi_open_escapable_handle_scope$/, 'napi_open_handle_scope'],
   [/^_ZNSt13random_device\d+_M_(init|fini).*/, 'zero'],
   [/^_ZNSt13random_device16_M_getval_pretr1Ev$/, '_ZNSt13random_device9_M_getvalEv'],
-  // As with Node-API, no handle is weak, and no cleanup hook runs.
+  // V8's calls for weak handles and Node's for cleanup hooks do nothing, like their counterparts in Node-API.
   [
     /^_ZN2v812api_internal(8MakeWeak|9ClearWeak).*|^_ZN4node\d+(Add|Remove)EnvironmentCleanupHookEP.*/,
     'zero',

@@ -76,7 +76,7 @@ function hitsOfArm64(bytes: Buffer): (readonly [number, string])[] {
   return hits;
 }
 
-/** Version 1, with the encodings that every linker uses: 32 bits, counted from the table. */
+/** The usual start of `.eh_frame_hdr` in hex: version 1, and table entries that are 32-bit offsets from the section. */
 const FRAME_TABLE = '011b033b';
 
 /** Returns a look-up from an address to its function, or to the gap after the preceding function. */

@@ -7,7 +7,9 @@ type FileFault = HostFaultOf<'FullDisk' | 'SlowDisk' | 'KillAtFileChange'>;
 /** An active fault, with what is left of its amount. */
 interface Active {
   readonly type: FileFault['type'];
-  /** The free bytes, the longest delay in milliseconds, or the number of the change. */
+  /**
+   * `FullDisk`: the free bytes. `SlowDisk`: the longest delay in milliseconds. `KillAtFileChange`: which change kills, from 1.
+   */
   readonly amount: number;
   left: number;
 }

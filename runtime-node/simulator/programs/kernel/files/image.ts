@@ -32,7 +32,7 @@ export class Image {
         isPlain: inProject === undefined,
       };
     });
-    // Programs that were written for the working directory "/" use "a" and "/a" for one file.
+    // Hard-link each given file so that both "a" and "/a" reach it, for programs that assume the working directory "/".
     for (const { path, second, isPlain } of places) {
       if (!isPlain || second.startsWith(`${project.cwd}/app/`) || !this.#isFree(second)) continue;
       this.#folder(posix.dirname(second)).set(posix.basename(second), path);

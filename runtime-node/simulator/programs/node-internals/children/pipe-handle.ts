@@ -18,7 +18,7 @@ export class ChildPipe extends StreamHandle {
   pendingHandle: object | null = null;
   end: PipeEnd | undefined;
   readonly #process = current();
-  /** The writes that wait for the reader, and a shutdown. */
+  /** The callbacks of the writes that wait for the reader, and of a shutdown that is queued behind them. */
   readonly #waiting: Done[] = [];
   #isChannel = false;
   #isReading = false;
@@ -27,7 +27,9 @@ export class ChildPipe extends StreamHandle {
   #passing: unknown;
   readonly #poll = this.#process.bind(() => this.#update());
 
-  /** Node's code also tests with this class whether it can pass a Unix socket. */
+  /**
+   * Makes Unix socket handles count as instances too. Node uses `instanceof` on this class to decide whether it can pass one on.
+   */
   static override [Symbol.hasInstance](value: unknown): boolean {
     return value instanceof PipeHandle || (Object(value) === value && #process in (value as object));
   }
@@ -78,7 +80,7 @@ export class ChildPipe extends StreamHandle {
     this.#passing = undefined;
     if (end === undefined) return status('EBADF');
     if (process.end !== undefined) return LATER;
-    // The end of a channel shows as `disconnect`. Node's `cluster` does not expect an error before that.
+    // A closed IPC channel gives no EPIPE. It is reported by `disconnect`, and Node's `cluster` expects no error before that.
     if (end.peer.isClosed && !this.#isChannel) return status('EPIPE');
     const passed = this.#passed(passing);
     const isLate = this.#waiting.length > 0 || end.peer.unreadBytes + data.length > BUFFER_BYTES;

@@ -27,7 +27,7 @@ const STATELESS = [
 ];
 const CHUNK_BYTES = 2 ** 16;
 
-/** Node 20 makes this stream in native code. */
+/** A web stream that reads from a file handle. It replaces the one that Node 20 creates in native code. */
 function streamOfHandle(
   { fd }: { fd: number },
   _strategy: unknown,

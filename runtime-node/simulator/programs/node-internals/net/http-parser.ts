@@ -117,7 +117,8 @@ export function parserClass(binding: Readonly<Record<string, unknown>>): new () 
         this.#complete = () => onEnd?.call(this);
         if (this.#list === undefined || !this.#hasBody || this.incoming?.upgrade === true)
           return this.#finishMessage();
-        // A real server runs ticks and promise jobs between the body of a request and its end.
+        // Defer the end of the request, because a real server runs `nextTick` callbacks and promise jobs between the body and the
+        // end.
         const process = current();
         void Promise.resolve().then(() => process.nextTick(() => this.#finishMessage()));
       };

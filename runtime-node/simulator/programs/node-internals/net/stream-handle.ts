@@ -35,7 +35,7 @@ export function textOf(data: string | ArrayBufferView, encoding?: BufferEncoding
   return bytes.toString('latin1');
 }
 
-/** A buffer outside Node's pool, whose state depends on earlier runs. */
+/** Converts Latin-1 text to a buffer. It avoids Node's shared buffer pool, because the pool's state depends on earlier runs. */
 export function bufferOf(text: string): Buffer {
   const buffer = Buffer.allocUnsafeSlow(text.length);
   buffer.write(text, 'latin1');

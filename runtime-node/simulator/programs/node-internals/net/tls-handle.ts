@@ -304,7 +304,7 @@ function protocolsIn(list: string): string[] {
   return list === '' ? [] : [list.slice(1, end), ...protocolsIn(list.slice(end))];
 }
 
-/** A model of a service needs no real certificate. */
+/** Returns undefined for a missing or invalid certificate, because the stand-in for a service needs no real one. */
 function parse(certificate: string | undefined): X509Certificate | undefined {
   try {
     return certificate === undefined ? undefined : new X509Certificate(bufferOf(certificate));

@@ -99,7 +99,7 @@ class AsyncResource extends RealResource {
 }
 
 function createHook(callbacks: hooks.HookCallbacks): hooks.AsyncHook {
-  // The real function checks the callbacks.
+  // Call the real function only to validate the callbacks.
   hooks.createHook(callbacks);
   hasHooks.add(current());
   const hook: hooks.AsyncHook = {

@@ -79,7 +79,7 @@ function getActiveResourcesInfo(): string[] {
   ];
 }
 
-/** Constants and functions, which all processes can share. */
+/** The constants and functions of `process` that are the same for all simulated processes. */
 export const processFacts = (): Module => ({
   platform: 'linux',
   arch: 'x64',

@@ -39,14 +39,14 @@ export const SimulatedFile = new Proxy(File, {
 });
 const datedFiles = new WeakSet<File>();
 
-/** `FormData` makes files with the real class. */
+/** Gives `lastModified` a simulated time, also for the files that `FormData` creates with the real `File` class. */
 function timeOfFile(real: () => unknown, file: File): unknown {
   if (datedFiles.has(file)) return real();
   if (!times.has(file)) times.set(file, wallClock());
   return times.get(file);
 }
 
-/** Newer versions of Node wait for a real immediate between the pieces. */
+/** Replaces `Blob.prototype.stream`, which in newer versions of Node waits for a real `setImmediate` between chunks. */
 function streamOf(blob: Blob): ReadableStream {
   return new ReadableStream({
     type: 'bytes',

@@ -21,7 +21,7 @@ export function deliverSignal(process: Process, signal: string): void {
   else if (!IGNORED.test(signal)) process.stop(signal, false);
 }
 
-/** A listener for `newListener`. */
+/** A `newListener` handler that throws, as Node does, when a program listens for a signal that cannot be caught. */
 export function checkCatchable(event: unknown): void {
   if (event === 'SIGKILL' || event === 'SIGSTOP') throw networkError('EINVAL', 'uv_signal_start');
 }

@@ -115,7 +115,9 @@ function traceEvents(): Module {
   };
 }
 
-/** Packages ask the prototype about colours. */
+/**
+ * A `tty` stream class that cannot be constructed. Its prototype has the colour queries, which packages call without an instance.
+ */
 function terminalClass(name: string): unknown {
   const Class = refusal(`tty.${name}`, 'A host has no terminal. Use process.stdin and process.stdout.');
   Object.assign(Class.prototype as object, answering({ hasColors: false, getColorDepth: 1 }));

@@ -175,7 +175,7 @@ export class Child extends Process implements Member {
       this.#hasParentHeard = true;
       this.#onExit(exit);
     };
-    // The caller of a synchronous child waits for nothing else.
+    // A synchronous child, as of `spawnSync`, has its own kernel object. Its parent is blocked, so report the exit at once.
     if (parent.kernel !== this.kernel) return fire();
     // Delay the exit event, so that the parent first reads the data in the pipes.
     parent.timers.set({ at: undefined, fire, hasRef: () => false }, this.kernel.now.monotonic + 1);

@@ -39,7 +39,7 @@ export function sendSignal(sender: Process, target: Process, signal: string): vo
   else if (sender.end === undefined) tableOf(sender).inTime(sender, deliver);
 }
 
-/** 0 and a negative number mean a group. The sender comes last. */
+/** The processes that `kill(pid)` signals, with the sender last. A pid of 0 or below means a process group. */
 function targetsOf(sender: Process, pid: number): readonly Process[] {
   const table = tableOf(sender);
   const own = sender.mainThread;

@@ -20,7 +20,7 @@ function masked(hash: string, seed: Buffer, data: Buffer): Buffer {
 /** Replaces the salt of a PSS signature (section 9.1.1) by a seeded one of the same length. */
 export function saltAgain(signature: Buffer, given: KeyObject, hash: string, digest: Buffer): Buffer {
   const { modulusLength = 0, mgf1HashAlgorithm = hash } = given.asymmetricKeyDetails ?? {};
-  // A key of the type rsa-pss allows no raw operation.
+  // Convert an rsa-pss key to a plain RSA key, because it allows no operation without padding.
   const key =
     given.asymmetricKeyType === 'rsa'
       ? given

@@ -10,7 +10,10 @@
 import { createRandom, type KernelBasics } from '../../kernel/basics.js';
 
 const US_PER_MS = 1_000;
-/** The most by which a sleep moves the fraction. The wall clock ticks that much before the monotonic one. */
+/**
+ * The maximum by which a sleep advances the sub-millisecond part of the clock. The wall clock reaches each new millisecond this
+ * much earlier than the monotonic clock.
+ */
 const OVERSLEEP_US = 50;
 /**
  * After this many clock readings without a sleep, each reading takes `SLOW_READING_US`. A busy loop of a minute then stays below

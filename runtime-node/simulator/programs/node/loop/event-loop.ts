@@ -85,7 +85,7 @@ export class EventLoop {
     return this.alarms.next() <= this.#clock.loopMs;
   }
 
-  /** Whether the millisecond ends now. That matters only if a timer is due in the next one. */
+  /** Draws whether the clock advances to the next millisecond now. Always false unless a timer is due in that millisecond. */
   #ticks(chance: number, round: number): boolean {
     const now = this.#clock.loopMs;
     return this.alarms.next() === now + 1 && this.#clock.drawAt(now, 3 + round) < chance;

@@ -59,7 +59,7 @@ export class Link<Stream extends Producer = Producer> {
     this.flushLater();
   }
 
-  /** Node writes before the immediates of the program. */
+  /** Schedules a flush ahead of the program's `setImmediate` callbacks, which is when real Node writes. */
   flushLater(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;

@@ -190,7 +190,7 @@ export class Http2Session {
     return true;
   }
 
-  /** Ticks and promise jobs run between two callbacks. */
+  /** Runs `task` as a separate event loop callback, so that `nextTick` callbacks and promise jobs run before it. */
   #later(task: () => void): void {
     current().post(current().bind(() => this.#isDestroyed || task()));
   }
