@@ -28,7 +28,7 @@ import type { Turn } from './turn.js';
 
 /** The admission state of an actor. An `Entrant` is a session or a script that waits for a slot to start. */
 export interface Admissions<Entrant> extends Alarms {
-  /** How many are admitted, and in which order the others wait. */
+  /** The number of running sessions or scripts, and the queue of those that wait. */
   admission: AdmissionState;
   waiting: RadixArray<Entrant>;
 }

@@ -4,7 +4,7 @@ import { addDeadline, dropEarliest, type DeadlineHeap } from '../collections/dea
 import { monotonicMs, type MonotonicMs } from '../machine/units.js';
 
 export interface Alarms {
-  /** The next number for something that can have an alarm. No number is given twice. */
+  /** The next id for an item that can have an alarm. Ids are never reused. */
   nextNumber: number;
   /** The deadlines, each with the number of its item. A replaced alarm stays in the heap, and its actor ignores it when it is due. */
   alarms: DeadlineHeap | undefined;

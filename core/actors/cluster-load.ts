@@ -53,7 +53,7 @@ export function wantedVoters(turn: Turn, { replicas }: PartitionRecord): readonl
   return replicas.length === 0 ? rosterVoters(roster) : currentMembers(roster, replicas);
 }
 
-/** Whether the partition is known to have other voters than it should. */
+/** Whether the partition's last load report shows voters other than the wanted ones, or a change that is not committed yet. */
 export function isMoving(turn: Turn, record: PartitionRecord): boolean {
   const load = loadOf(turn, record.id);
   return load !== undefined && !(load.isCommitted && sameNodes(load.voters, wantedVoters(turn, record)));

@@ -49,7 +49,7 @@ function hasTooManyDead(state: PartitionState): boolean {
   );
 }
 
-/** How long a dead entry stays; undefined for ever. */
+/** How many milliseconds a dead ephemeral entry is kept; undefined for no limit. `isSurplus`: there are too many dead entries. */
 function keptFor(turn: Turn, isSurplus: boolean): number | undefined {
   if (!isEnabled(turn, 'deadEntries')) return undefined;
   const { removeDeadEntriesAfterMs: afterMs, persistentRevisionCleanupMs: cleanupMs } = turn.options;

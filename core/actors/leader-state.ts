@@ -22,7 +22,7 @@ export interface LeaderState {
   readonly term: Term;
   /** The end time of each lease. The leases that earlier leaders granted are added as the scan (`unseen`) finds them. */
   readonly leases: Leases;
-  /** Where to continue to look for leases of earlier leaders; undefined once they are all among `leases`. */
+  /** The position of the scan for leases that earlier leaders granted; undefined once all of them are in `leases`. */
   readonly unseen: Unseen | undefined;
   /** The time of the next sweep, for expired or undiscovered leases; undefined while there are none. */
   readonly sweepAt: MonotonicMs | undefined;

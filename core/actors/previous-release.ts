@@ -76,7 +76,8 @@ function needsRows({ options }: Turn, operation: Operation): boolean {
 export function whyCallMustWait(turn: Turn, call: StartTransaction | SessionCall): string | undefined {
   if (call.type === 'StartTransaction' && call.options.conflictPolicy === 'yield')
     return whyDisabled(turn, 'yieldingTransactions', 'yielding transactions');
-  // The session may be on a node of the first release, which would ignore the flag.
+  // Refuse statement snapshots until the upgrade. The session may be on a node of the first release, which would ignore
+  // `statement`.
   const isStatement =
     call.type === 'OperateInTransaction' &&
     'statement' in call.operation &&

@@ -43,7 +43,7 @@ import {
 import { forEachLoaded } from '../collections/paged-map.js';
 import type { Page } from '../collections/tree-node.js';
 
-/** Entries that a leader looks at in one turn for leases of earlier leaders. */
+/** How many entries a new leader scans in one turn when it searches for the leases that earlier leaders granted. */
 const LOOKED_AT_ONCE = 1_024;
 
 /** No more expiries are proposed while this number of them wait to be applied. */
@@ -193,7 +193,7 @@ function lookFrom(
     }
     stoppedAt = first > from ? first : from;
     if (lookedAt < budget) {
-      // The search continues when the pages have come.
+      // Pause the search and load the pages. `FindLeases` resumes it when they are in memory.
       pauseMs = expirySweepMs;
       const search = { type: space === 'lock' ? 'TimedLocks' : 'TimedKeys', from: stoppedAt } as const;
       const then = { to: space === 'lock' ? 'locks' : 'key-values', type: 'FindLeases', group } as const;

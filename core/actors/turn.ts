@@ -176,7 +176,7 @@ export interface MembershipView {
 export interface IdentityView {
   readonly phase: 'seeking' | 'checking' | 'running' | 'refused';
   readonly cluster: string;
-  /** The version of the roster in which this storage began to take part. */
+  /** The roster version in which this node joined the cluster with its present data folder. */
   readonly since: number;
 }
 

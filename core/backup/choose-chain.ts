@@ -36,7 +36,7 @@ export function chooseChain(
       timeMs !== undefined &&
       (end === timeMs || (end > timeMs && parent !== null && timeOf(parent.id) <= timeMs)),
   );
-  // A backup that cannot be read matters only if it may be the one that is wanted.
+  // Fail on an unreadable backup only if it could be the requested one.
   const newestMs = timeMs === undefined && newest !== undefined ? writtenMsOf(catalog.get(newest.id)) : 0;
   for (const { problem, writtenMs } of covering === undefined ? unreadableIn(catalog) : [])
     if (writtenMs >= newestMs) throw new BackupError(problem.outcome, `${problem.message}. ${REMEDY}`);

@@ -224,7 +224,8 @@ function advance(cut: Cut): void {
     return advance(cut);
   }
   const { at, before, early, late } = cut.chosen;
-  // A range may have left and returned while this node's map was behind.
+  // Check that each partition owns the same ranges in both states. A range may have moved away and back before this node's
+  // partition map showed it.
   const isSame = groups.every((group) =>
     hasSameRanges(partitionOf(before, group), partitionOf(state, group)),
   );

@@ -60,7 +60,7 @@ export function agreesWithMap(
     return !owned.isEmpty && owned.start === start && owned.end === end;
   });
   if (!hasWanted || ownership === undefined) return hasWanted;
-  // The map may not know yet that a space was registered and split.
+  // The replica must own the whole of each key space that the map does not list. Otherwise the map has missed a split.
   let hasOthersWhole = true;
   mapForEach(ownership.ranges, (keySpace, { start, end, isEmpty }) => {
     hasOthersWhole = layout.spaces.has(keySpace) || (!isEmpty && start === '' && end === '');

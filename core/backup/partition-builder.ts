@@ -41,7 +41,7 @@ const WRITE_BYTES = 4 << 20;
 
 export interface PartitionBuilder {
   readonly group: GroupId;
-  /** The time of the state. */
+  /** The point in time that the restored partition represents. */
   readonly at: Timestamp;
   /** The key whose versions are being added. */
   entry: KeyEntry | undefined;
@@ -66,7 +66,7 @@ export interface Unwritten {
   bytes: number;
 }
 
-/** Entries in ascending order: pages, and then a leaf that is not full yet. */
+/** A map that is being built in key order: its finished pages, and the entries of the leaf that is not full yet. */
 interface Run<V> {
   readonly pages: Page[];
   readonly keys: string[];

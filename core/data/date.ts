@@ -10,7 +10,7 @@ const ISO =
 /** The calendar repeats after 400 years. */
 const CYCLE = { years: 400, ms: 146_097 * 86_400_000 };
 
-/** Also for a date of another realm, and under fake timers. */
+/** Whether the value is a `Date`. Unlike `instanceof`, this also works across realms and under fake timers. */
 export function isDate(value: unknown): value is Date {
   return typeof value === 'object' && Object.prototype.toString.call(value) === '[object Date]';
 }
@@ -29,7 +29,7 @@ export function dateOfText(text: string): Date | undefined {
   const parts = ISO.exec(text);
   if (parts === null) return undefined;
   const part = (place: number): number => Number(parts[place] ?? 0);
-  // `Date.UTC` takes the years 0 to 99 for 1900 to 1999.
+  // Shift the year by whole 400-year cycles, because `Date.UTC` interprets the years 0 to 99 as 1900 to 1999.
   const cycles = Math.floor(part(1) / CYCLE.years) - 1;
   const day = dateAt(Date.UTC(part(1) - cycles * CYCLE.years, part(2) - 1, part(3)));
   if (day.getUTCMonth() !== part(2) - 1 || day.getUTCDate() !== part(3)) return undefined;

@@ -1,4 +1,4 @@
-/** immer, as the handlers of users get it. */
+/** The immer instance that makes the drafts for users' handlers. */
 
 import { current, enableMapSet, Immer } from 'immer';
 

@@ -10,7 +10,7 @@ import { dateOfText, isDate, textOfDate } from './date.js';
 
 const DEEPEST = 500;
 const LONGEST_PATH = 12;
-/** The time to read a big integer grows faster than its length. */
+/** The text of a big integer. Its length is limited, because parsing takes more than linear time. */
 const BIG_INTEGER = /^-?\d{1,10000}$/;
 
 /** @throws Error for what is not data, such as a function or an instance of a class. It says where that is in `name`. */

@@ -127,7 +127,8 @@ function handleEnvelope(
   const result = kind === 'kept' ? open.result : open.result ? undefined : resultIn(envelope, input.message);
   if (result === undefined) return upkeep(before, input);
   const message = messageForResult(entity, open.next, result, input.types);
-  // Clients of release 0.2.0 read records, and know neither `kept` nor `erase`.
+  // Store the result's own kind instead of `kept`. Clients of release 0.2.0 read these records, and know neither the kind `kept`
+  // nor `erase`.
   const ended = kind === 'kept' ? plainEnvelope(result.kind, id) : envelope;
   return runHandler(entity, closed, { ...input, message, envelope: ended }, rest);
 }

@@ -110,7 +110,7 @@ export interface EntityTimer {
   readonly number: number;
   /** The delay, which the leader counts on its monotonic clock. */
   readonly delayMs: number;
-  /** The least `now` that its handler sees. */
+  /** When the timer is due. Its handler never sees a `now` before this time. */
   readonly dueAt: number;
   readonly message: Uint8Array;
   /** The reading of the partition's lease clock when the timer was set; absent for 0. A later leader counts the delay from there. */

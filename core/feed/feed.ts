@@ -154,7 +154,7 @@ export function startFeed(start: NodeStep, own: FeedNode, limits: FeedLimits): F
 export function followStep(feed: Feed, { state, notices }: NodeStep): void {
   const before = feed.state;
   if (state.identity?.member !== before.identity?.member) {
-    // A node that becomes a new member begins with empty partitions.
+    // The node has a new member id, so its partitions start empty. Reset the histories, and end all watches.
     feed.replicas = replicasIn(state);
     endAll(feed, LagReason.stateReplaced);
   }
@@ -226,7 +226,7 @@ function tryToOpen(feed: Feed, watcher: Watcher, request: WatchRequest, ticksLef
   if (plan.type === 'Wait' && ticksLeft > 0) return;
   feed.opening.delete(watcher);
   feed.urgent.add(watcher);
-  // While the watch waited, all its keys may have left the partitions that it names.
+  // Validate the request again. While the watch waited, its keys may have moved out of the partitions that it names.
   const problem = problemWithWatch(request, feed.layout, feed.limits.watchMaxCapacity);
   if (problem !== undefined) watcher.ending = watchRefused('invalidInput', problem);
   else if (plan.type === 'Wait') watcher.ending = watchRefused('mustRetry', `${plan.reason}; retry`);
@@ -373,7 +373,7 @@ function overflow(feed: Feed, watcher: Watcher): void {
 function queued(feed: Feed, watcher: Watcher): void {
   const length = watcher.queue.length - watcher.replayed;
   const fill = Math.max(length / watcher.capacity, watcher.bytes / feed.limits.watchMaxBufferedBytes);
-  // One change always fits, whatever its size.
+  // A queue with a single change never overflows, however large that change is.
   if (fill > 1 && length > 1) overflow(feed, watcher);
   else if (fill >= URGENT_FILL) feed.urgent.add(watcher);
   else if (length === 1) feed.ready.add(watcher);

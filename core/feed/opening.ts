@@ -23,7 +23,7 @@ export interface Start {
   readonly source: Source;
   /** The cursor after which the watch reads this source; absent to begin at the present. */
   readonly from: WatchCursor | undefined;
-  /** The partition has keys of the scope now, or may have them by a later map. */
+  /** True if the partition owns watched keys now, or may own them in a newer partition map. */
   readonly isOwner: boolean;
 }
 

@@ -21,7 +21,7 @@ export function refill(asker: Asker, replica: Source, held: readonly Timestamp[]
   const { partition, history, misses = 0 } = replica;
   const cursorAt = (timestamp: Timestamp): WatchCursor => ({ partition, timestamp, index: 0 });
   const missing = held.filter((time) => !reachesBackTo(history, cursorAt(time)));
-  // When no node has the changes of one hold, a later hold may still be served.
+  // After a failed fetch, try the next later hold. Its changes may still exist although no node has those of the earlier hold.
   const { missed } = replica;
   const time =
     missing.find((one) => missed !== undefined && compareTimestamps(one, missed) > 0) ?? missing[0];

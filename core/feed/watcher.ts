@@ -66,7 +66,7 @@ export interface Place {
   readonly source: Source;
   /** False for a partition that has handed over all its keys of the watch's scope. */
   readonly isOwner: boolean;
-  /** Where the watch began, or the newest progress. */
+  /** The position last reported in a `Progress` frame; at first, the position where the watch began. */
   cursor: WatchCursor;
   isLive: boolean;
   hasProgress: boolean;
@@ -279,7 +279,9 @@ function takeProgress(
   }
 }
 
-/** An entry with joined writes may have several transactions. */
+/**
+ * Whether two changes belong to one transaction. The log index does not suffice, because a batch may hold several transactions.
+ */
 function isSameTransaction(change: KeyChange, other: KeyChange | undefined): boolean {
   return (
     other !== undefined &&

@@ -11,7 +11,7 @@ import type { FinalizingStep } from '../transactions/commit-state.js';
 export type Asker =
   /** A session of the coordinator, with the number of its step. */
   | { readonly type: 'Session'; readonly session: string; readonly step: number }
-  /** A script without a session, at the place where it asked. */
+  /** A script without a session. `site` identifies the effect of the script that waits for the answer. */
   | { readonly type: 'Script'; readonly site: CallSite }
   /** The commit of a script without a session: the commit's number, its step, and the number of the request within that step. */
   | { readonly type: 'Commit'; readonly commit: number; readonly step: FinalizingStep; readonly job: number }
@@ -27,7 +27,7 @@ export type Asker =
       readonly key: string;
       readonly id: string;
     }
-  /** The ranges actor, under a number that it gave. */
+  /** The ranges actor, with its own number for the request. */
   | { readonly type: 'Ranges'; readonly number: number }
   /** The gateway itself, for one range of the scan that has this token. */
   | { readonly type: 'RangeScan'; readonly token: number; readonly scan: RangeScan };

@@ -252,7 +252,7 @@ export interface RosterNews {
 /** Asks for the status of the groups that the receiver leads. */
 export interface SurveyAsk {
   readonly type: 'SurveyAsk';
-  /** The asker's name for the request. */
+  /** The id of the request, chosen by the sender. */
   readonly survey: string;
   /** Set if the asker's cluster has been or is being upgraded. The answer must then include the cluster versions. */
   readonly asksVersions?: true;

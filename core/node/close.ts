@@ -247,7 +247,7 @@ function finish({ turn, groups, writing }: Closing): Step<NodeState, NodeEffect>
     const held: Held = { write: lastWrite, groups: writing, messages: EMPTY_LIST, onlyAppends: true };
     turn.held = fifoPush(turn.held, held);
   } else if (writing.length > 0 || outbox.heldMessages.length > 0) {
-    // A message that depends on an earlier write waits for the newest one: later than needed, never too early.
+    // Hold the messages until the newest write is durable. Some need only an earlier write, but waiting longer is safe.
     turn.held = fifoPush(turn.held, { write: lastWrite, groups: writing, messages: outbox.heldMessages });
   }
   for (const read of outbox.reads) effects = added(effects, read);

@@ -86,7 +86,7 @@ function withoutIdentity(options: FullNodeOptions): NodeMachine {
 }
 
 function withIdentity(options: FullNodeOptions): NodeMachine {
-  // The options of a member depend on its identity alone, which seldom changes.
+  // Cache the member's options. They depend only on the node's identity, which seldom changes.
   let known:
     { readonly member: NodeId; readonly founders: object; readonly options: FullNodeOptions } | undefined;
   const optionsOf = (identity: Identity): FullNodeOptions => {

@@ -141,7 +141,7 @@ export interface GroupState extends ConsensusGroup {
   readonly away?: Away;
 }
 
-/** Messages that may leave when a write is durable, and the groups that wait to hear of it. */
+/** The messages to send, and the groups to notify, once `write` is durable. */
 export interface Held {
   readonly write: WriteNumber;
   readonly groups: readonly GroupId[];

@@ -96,7 +96,7 @@ export interface RemovalTime {
   readonly prefix: string;
   /** The latest deletion or expiry among the removed keys for which this is the longest matching prefix, or a later time; zero for none. */
   readonly until: Timestamp;
-  /** The prefix is the empty one, or has had a retention policy. */
+  /** Set if the prefix is empty, or is the prefix of a present or former retention policy. */
   readonly isPolicy?: true;
 }
 

@@ -276,7 +276,7 @@ export interface AcquireTransactionLocks extends UnderLocks {
   readonly needs: readonly LockNeed[];
   /** How long the locks are held, by the leader's clock, unless they are released or renewed. */
   readonly leaseMs: number;
-  /** The sender will not ask again, so it gets no place in the queue, where it would only delay others. */
+  /** The sender will not retry. After a conflict it is not queued for the lock, where it would only delay others. */
   readonly once?: true;
   /** Other writers may take the locks over. Only for locks of single keys. */
   readonly yields?: true;

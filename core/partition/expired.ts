@@ -80,7 +80,7 @@ function expiryOf(
   return [{ space, name, armedAt: entry.armedAt }];
 }
 
-/** Every hold affects the floor and the number of holds. */
+/** Finds all expired holds. All are checked, because each one affects the earliest held time and the number of holds. */
 function expiredHolds(contents: Contents, hasEnded: HasEnded): readonly Expiry[] {
   const expired: Expiry[] = [];
   mapForEach(liveHolds(contents), (id, entry) => {

@@ -51,7 +51,7 @@ export function firstPart<T extends Bounded & InSpace>(
   return { partition, part, rest: { ...whole, from: { key: end, inclusive: true } } };
 }
 
-/** The partition in which a persistent lock begins. */
+/** The partition for a lock on persistent keys. For a lock that spans several ranges, it is the partition of the first range. */
 export function routeLock(map: PartitionMap, need: LockNeed): GroupId {
   if (need.type === 'KeyLock') return routeKey(map, need.key);
   return firstPart(map, need)?.partition ?? partitionOfKeySpace(bucketNamed(need.prefix), map.pool);

@@ -32,7 +32,7 @@ export class Draft {
     this.usage = new ClusterUsage(cluster, limits);
     for (const partition of cluster.partitions) {
       const { move } = partition;
-      // A move that cannot go on must not keep other partitions from being repaired.
+      // Count a move towards the limits only if it can progress. A stuck move must not block the repair of other partitions.
       if (move !== undefined && !this.hasLostTarget(partition) && this.hasMajority(votersOf(partition))) {
         this.occupy(partition, move);
       }
@@ -140,7 +140,7 @@ export class Draft {
   }
 }
 
-/** The voters until the move under way has ended. */
+/** The partition's voters as they were before its unfinished move, if it has one. */
 export function votersOf({ replicas, move }: PlannerPartition): readonly NodeId[] {
   if (move === undefined) return replicas;
   const others = replicas.filter((node) => node !== move.add);

@@ -49,7 +49,7 @@ export class ClusterUsage {
   readonly receivers: readonly NodeUsage[];
   /** The highest priority of an active node. */
   readonly topPriority: number;
-  /** The mean of each measure per active node, but at least its lower limit. */
+  /** The value by which each measure is normalized: its mean per active node, with a minimum such as `limits.minLoad`. */
   readonly scale: Readonly<Amounts>;
   /** A difference in load that may be an error of measurement. */
   private readonly loadNoise: number;

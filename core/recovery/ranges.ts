@@ -72,7 +72,8 @@ export function* settleRanges(map: PartitionMap, given: readonly Replayed[]): Re
         owner = { ...(claim?.partition ?? home), group: groupId(nextGroup++), state };
         byGroup.set(owner.group, owner);
       }
-      // New versions must be later than those that came from another partition.
+      // Advance the owner's time to the newest of all partitions, so that its new versions are later than those from another
+      // partition.
       if (claim?.kind !== 'owned') owner.state = withRemoved(datedAt(owner.state, newest), removed);
       ranges.push({ ...span, start: last?.start ?? span.start, partition: owner.group });
       placed.add(owner.group);

@@ -58,7 +58,7 @@ export function judgeTransactions(partitions: readonly Replayed[]): readonly Tra
     .sort((a, b) => (a.transaction < b.transaction ? -1 : 1));
 }
 
-/** About the wall time from which a partition still has the record of every transaction. */
+/** Estimates the wall time since which the partition has discarded no transaction record; 0 if it has never discarded any. */
 function recordsSince(partition: Replayed): number {
   const { retries, transactions, lastModified } = snapshotOf(partition);
   if (retries.forgotten === 0) return 0;

@@ -14,7 +14,7 @@ export interface CallContext {
   readonly wallMs: number;
   /** The reading of the hybrid logical clock, in milliseconds since 1970. It is the same for the whole run of a script. */
   readonly hlcMs: number;
-  /** The counter of that reading. */
+  /** The logical counter of the hybrid clock reading in `hlcMs`. */
   readonly hlcCounter: number;
 }
 

@@ -49,7 +49,7 @@ export interface Asked {
   readonly operation: StoreOperation;
 }
 
-/** A loop that is under way, and the ones around it. */
+/** A running loop of a script. `outer` is the enclosing loop. */
 export interface Loop {
   readonly items: ArrayValue;
   readonly next: number;

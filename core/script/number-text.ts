@@ -49,7 +49,7 @@ export function readFloat(text: string): number | undefined {
   return Number.isFinite(value) ? value : undefined;
 }
 
-/** Without space, tab, line feed, vertical tab, form feed and carriage return around it. */
+/** Removes ASCII white space from both ends: space, tab, line feed, vertical tab, form feed and carriage return. */
 function trimmed(text: string): string {
   let from = 0;
   let to = text.length;
@@ -72,7 +72,7 @@ const USUAL_DIGITS = 15;
 /** The shortest text that reads back as the same double: `7.5`, `12`, `1E+15`, `1E-05`, `-0`. */
 export function formatFloat(value: number): string {
   const sign = value < 0 || Object.is(value, -0) ? '-' : '';
-  // The engine's shortest digits, which the language standard prescribes.
+  // Without an argument, `toExponential` gives the fewest digits that identify the number, as ECMAScript requires.
   const [mantissa = '', power = ''] = Math.abs(value).toExponential().split('e');
   const digits = mantissa.replace('.', '');
   const exponent = Number(power);

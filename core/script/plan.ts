@@ -19,7 +19,7 @@ export interface Plan {
    * transaction takes for it.
    */
   readonly keys: readonly PlannedKey[];
-  /** Whether it may call `hlc()` or `hlc_counter()`. */
+  /** Whether the script may call `hlc()` or `hlc_counter()`. */
   readonly mayReadClock?: true;
 }
 
@@ -29,7 +29,7 @@ export type Mode =
   | {
       readonly type: 'Transaction';
       readonly options: TransactionOptions;
-      /** Whether it commits by itself at its end and at a RETURN. */
+      /** Whether the transaction commits automatically at the end of the script and at a RETURN. */
       readonly autoCommit: boolean;
     }
   /** Cannot run, whatever the parameters. */

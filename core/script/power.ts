@@ -49,7 +49,7 @@ function isOdd(y: number): boolean {
   return Number.isInteger(y) && Math.abs(y) <= Number.MAX_SAFE_INTEGER && y % 2 !== 0;
 }
 
-/** For finite x above 0 other than 1, and finite y other than 0. */
+/** Computes x^y for a finite x above 0 other than 1, and a finite y other than 0. */
 function positivePower(x: number, y: number): number {
   const { mantissa, exponent } = taken(x);
   // log2 x = exponent + log2 mantissa, with the mantissa near 1.
@@ -86,7 +86,7 @@ function taken(x: number): { mantissa: number; exponent: number } {
     : { mantissa, exponent };
 }
 
-/** For |exponent| up to 1022. */
+/** Computes 2^exponent exactly, for |exponent| up to 1022. */
 function powerOfTwo(exponent: number): number {
   let result = 1;
   let base = exponent < 0 ? 0.5 : 2;

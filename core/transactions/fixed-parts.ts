@@ -25,7 +25,7 @@ export function fixedPartsOf(
   const parts: OpenPart[] = [];
   const onlyRead: OpenPart[] = [];
   let anchor: OpenPart | undefined;
-  // Watchers get the writes in the order of their keys.
+  // Sort by key, so that watchers receive the transaction's writes in key order.
   for (const view of views.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {
     const staged = commits ? view.staged : undefined;
     if (staged === undefined && !view.observed) continue;

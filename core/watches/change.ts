@@ -65,7 +65,7 @@ export interface RangeMoved {
   readonly phase: 'ceded' | 'active';
   /** The other partition of the move: the target for `ceded`, the source for `active`. */
   readonly other: GroupId;
-  /** No change of the range at the source is later than this, and all at the target are. */
+  /** The time of the handover. The source's changes of the range are at or before it, and the target's are after it. */
   readonly cededAt: Timestamp;
 }
 

@@ -32,7 +32,7 @@ export type HistoryHoldRequest =
       readonly leaseMs: number;
     }
   | { readonly type: 'Release'; readonly ids: readonly string[] }
-  /** An empty holder stands for all. */
+  /** Lists the holds of one holder, or all holds if `holder` is empty. */
   | { readonly type: 'List'; readonly holder: string };
 
 /** A holder has one hold for each partition. If it has one already, that is renewed and moves forward. */

@@ -7,7 +7,7 @@ import type { KeySpan } from '../keys/key-span.js';
 /** The interval that a partition serves of a key space in which it has handed over or received a range. */
 export interface OwnedSpan extends KeySpan {
   readonly isEmpty: boolean;
-  /** The newest move that changed it. */
+  /** The number of the last range move that changed this interval. */
   readonly move: number;
 }
 

@@ -36,7 +36,7 @@ interface LargeField {
 
 /** The `Writer` of protobufjs, changed to record large byte fields instead of copying them. The lengths of messages still include them. */
 class FieldWriter extends Writer {
-  /** In the order of their places. */
+  /** The fields that were not copied, in the order of their offsets. */
   readonly large: LargeField[] = [];
 
   override bytes(value: Uint8Array): this {
@@ -289,7 +289,7 @@ function readVarint(reader: Reader, what: string, dropped: number): number {
   return malformed(reader, `${what} is a number of more than ten bytes`);
 }
 
-/** The number, unless it is 0: for fields that have no meaningful default. */
+/** Returns the value of a required number field. Rejects 0, which is also what a missing field decodes to. */
 export function positive(reader: Reader, value: number, what: string): number {
   if (value === 0) malformed(reader, `${what} is missing or 0, but must be 1 or more`);
   return value;

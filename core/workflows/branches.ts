@@ -72,7 +72,7 @@ export interface Branch {
    * twice, so the steps of its `finally` blocks run undisturbed.
    */
   cancellation: 'due' | 'thrown' | undefined;
-  /** How many steps it had taken when a cancellation or the error of a branch was last thrown in it. */
+  /** The branch's number of steps when a cancellation, or the error of another branch, was last thrown into it. */
   unwindsFrom: number | undefined;
   isOver: boolean;
   value: unknown;
@@ -90,7 +90,7 @@ interface Group {
   isBroken: boolean;
 }
 
-/** A value, an error, or the cancellation. */
+/** What a branch's generator is resumed with: a value, an error, or a cancellation. */
 type Given = { readonly value: unknown } | Failure | 'cancelled';
 
 interface Resumption {
@@ -144,7 +144,7 @@ export function cancelMain(all: Branches, at: number, cause: 'cancel' | 'again')
   }
 }
 
-/** Whether every open step will end with the run's cancellation, because none of their branches has got one yet. */
+/** Whether the cancellation has yet to reach every open step: none was thrown in a step's branch, or in a branch around it. */
 export function isCancellationAhead({ open }: Branches): boolean {
   for (const step of open.values())
     for (let branch: Branch | undefined = step.branch; branch !== undefined; branch = branch.group?.owner)

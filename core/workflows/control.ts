@@ -96,7 +96,8 @@ function explainCancelling(handling: Handling): void {
   handling.host.remember(replay);
   if (replay.branches.outcome === 'cancelled') return refuseForLoser(handling);
   const steps = [...replay.branches.open.values()];
-  // The code of a child may have caught the cancellation too.
+  // Choose the step to name in the refusal. If the cancellation has not reached this run's code yet, look for a cancelled child
+  // run, whose code may have caught it.
   const step = isCancellationAhead(replay.branches)
     ? steps.find(({ wanted, stoppedBy }) => wanted.step === 'child' && stoppedBy !== undefined)
     : steps[0];
@@ -217,7 +218,7 @@ function nothingToAccept(which: string, [first]: readonly ChangedInput[]): strin
   return `no step ${asked} has another input. The first that has one is step ${first.place}, "${first.what}"`;
 }
 
-/** Whether `accept` was refused because the run fits its code, or has ended. */
+/** Whether `accept` was refused as unnecessary: the run's recorded steps match the current code, or the run has ended. */
 export function needsNoAcceptance(error: string): boolean {
   return [FITS, IS_DONE, IS_CANCELLED].some((reason) => error.endsWith(refusedByRun(reason)));
 }

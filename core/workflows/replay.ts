@@ -39,7 +39,7 @@ export interface Replay {
   /** How many rows of the journal were replayed, and whether the newer steps in the run's state were replayed too. */
   rows: number;
   isCurrent: boolean;
-  /** The places of all steps that the code has reached. */
+  /** The positions in the code (such as `2.1.0`) of all steps that the replay has reached. */
   readonly reached: Set<string>;
   /**
    * Recorded steps that the code has not reached yet. `hasEnded` if the replay has already passed their result, so that they end

@@ -56,7 +56,7 @@ export interface Run {
   lingering?: string[];
   /** True if results of steps were recorded while the run was failed or its code did not fit, and the code has not got them yet. */
   hasUnseenEnds?: true;
-  /** How many cancellations it has recorded, if more than one. */
+  /** How many cancellations the run has recorded, if more than one. */
   cancels?: number;
   /** True if the run has failed with an error that has passed all its `catch` and `finally` blocks. */
   isUnwound?: true;
@@ -97,7 +97,7 @@ export interface Parent {
 /** A cancellation is recorded like a step, under this place, so that it has its order among the results of the steps. */
 export const CANCEL = 'cancel';
 
-/** Later cancellations have the places `cancel.2`, `cancel.3` and so on. */
+/** Whether a recorded step is a cancellation. Those after the first are stored under `cancel.2`, `cancel.3` and so on. */
 export function isCancel(place: string): boolean {
   return place.startsWith(CANCEL);
 }

@@ -79,7 +79,7 @@ export function* readSteps({ state, journal = [] }: EntityRecord): Generator<voi
   const merged = new Map<string, Recorded>();
   const merge = (steps: Steps): void => {
     for (const [place, recorded] of Object.entries(steps))
-      // A step that begins again forgets its earlier end.
+      // A record with `what` starts the step anew, and replaces its earlier records. Other records add to them.
       merged.set(place, { ...(recorded.what === undefined && merged.get(place)), ...recorded });
   };
   for (const row of journal) yield merge(stepsInRow(row));

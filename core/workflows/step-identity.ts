@@ -9,7 +9,7 @@ import type { EntityAtId } from '../machine/entity.js';
 import type { SingleStep } from './flow.js';
 import { leastBytes, quickDigest } from './inputs.js';
 
-/** A value in bounded form. Values that are equal as data have the same one, whatever the order of their fields. */
+/** A summary of a value, of limited size. Equal values have equal fingerprints, whatever the order of their fields. */
 export interface Fingerprint {
   /** The value as JSON. A long one is cut; for a very long one, this only states its size. */
   readonly input: string;
@@ -48,7 +48,7 @@ export function measureInput(wanted: SingleStep): Measured {
     return { fingerprint: { input: `at least ${size} bytes`, digest: quickDigest(wanted.input) }, size };
   } catch {
     try {
-      // The codec of an entity may take instances of classes.
+      // The input is not plain data. Try the target entity's own codec, which may accept class instances.
       const bytes = (wanted as unknown as { readonly to: EntityAtId }).to.entity.codec.encode(wanted.input);
       return { fingerprint: { input: `${bytes.length} bytes`, digest: digestOf(bytes) }, size: bytes.length };
     } catch {

@@ -128,7 +128,7 @@ function progressOf(turn: Turn, { group, peer }: SnapshotSending): Progress | un
   return groupView(turn, group).raft.peers.find((known) => known.peer === peer);
 }
 
-/** Whether the receiver is no follower any more, or silent. */
+/** Whether the receiver of a snapshot is no longer a follower of this node, or has stopped answering. */
 function isLost({ now, options }: Turn, progress: Progress | undefined): boolean {
   return progress === undefined || isSilent(progress, now.monotonic, options);
 }

@@ -64,7 +64,7 @@ export interface SnapshotWriting {
 export interface SnapshotSending {
   readonly group: GroupId;
   readonly peer: NodeId;
-  /** The leader's term, with which the transfer ends. */
+  /** The term of the sending leader. The transfer is abandoned when this term ends. */
   readonly term: Term;
   readonly snapshot: Snapshot<PartitionState>;
   /** By chunk number: where in the state each chunk begins. Covers the chunks that were encoded so far, and the next chunk. */
@@ -76,7 +76,7 @@ export interface SnapshotSending {
   readonly sent: number;
   /** How many chunks may be on their way; grows with every answer. */
   readonly window: number;
-  /** When to ask what has arrived, if no answer comes before. */
+  /** When to ask the follower how many chunks it has received, unless it answers sooner. */
   readonly askAt: MonotonicMs;
   /** The follower cannot take another snapshot now. It is asked again, but gets no chunks. */
   readonly busy: boolean;

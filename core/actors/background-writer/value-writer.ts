@@ -56,7 +56,7 @@ import {
 } from './values.js';
 import { writtenBy } from '../../partition/written-keys.js';
 
-/** Takes note of the values and the archived revisions that an operation brought in, and of those that it superseded. */
+/** Records which separated values and archived revisions an applied operation has added, and which it has superseded. */
 export function applied(
   turn: Turn,
   own: BackgroundWriter,

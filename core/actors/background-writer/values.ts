@@ -51,7 +51,7 @@ export interface ValueStore {
 
 export interface GroupValues {
   readonly generation: number;
-  /** The records of this generation may be read when this write is durable. */
+  /** The write that must be durable before this generation's values can be read from the disk. */
   readonly readableFrom: WriteNumber;
   /** The values in memory, by the entry that wrote them. */
   readonly held: RadixArray<HeldValue>;
@@ -101,7 +101,7 @@ export interface Probe extends ValuePlace {
   readonly isCancelled?: true;
 }
 
-/** The request of a peer for a record. */
+/** A peer's request for a copy of a record that is damaged on the peer's disk. */
 export interface Supply {
   readonly peer: NodeId;
   readonly ask: RecordAsk;
@@ -178,7 +178,7 @@ export interface ReadWait extends Wait {
   readonly image: PartitionState;
 }
 
-/** A snapshot on its way to a follower, whose next chunk comes with values. */
+/** A snapshot transfer that waits until the values of its next chunk are read from the disk. */
 export interface SendingWait extends Wait {
   readonly type: 'Sending';
   readonly peer: NodeId;

@@ -137,7 +137,8 @@ export function receive(turn: Turn, own: Consensus, message: ToConsensus): void 
     case 'SnapshotReceived': {
       const { group, from, term, snapshot } = message;
       if (term === COPY_TERM) return copyReceived(openGroup(turn, own, group), snapshot);
-      // The term may have ended since the last chunk came.
+      // Pass the snapshot to Raft as a message, so that Raft checks its term. The term may have ended since the last chunk
+      // arrived.
       return raftReceive(openGroup(turn, own, group).raftTurn, from, {
         type: 'InstallSnapshot',
         term,

@@ -89,7 +89,10 @@ function evict(turn: Turn, own: Consensus, mostBytes: number): void {
   }
 }
 
-/** The previous release has no pages of locks and sequences. */
+/**
+ * The maps whose leaves may be evicted. Locks and sequences need the feature `deadEntries`, because older releases cannot read
+ * their pages.
+ */
 function mapsInUse(turn: Turn): typeof STORED_MAPS {
   return isEnabled(turn, 'deadEntries') ? STORED_MAPS : STORED_MAPS.slice(0, LOCKS.number);
 }

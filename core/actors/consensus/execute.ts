@@ -84,7 +84,7 @@ function withRulesInUse(turn: Turn, execution: Execution<Work>): Execution<Work>
   return { ...execution, operation: { ...operation, countsDead: true } };
 }
 
-/** Whether an operation needs keys that are on the disk. Then it is submitted again when they are in memory. */
+/** If the operation needs keys that are on the disk, queues it until they are loaded, and returns true. */
 function waitsForPages(
   turn: Turn,
   own: Consensus,
@@ -236,10 +236,11 @@ export function proposeRead(
   if (isRepetition(turn, opened, execution)) return;
   const { group, requestId, operation, replyTo } = execution;
   if (lapsed !== undefined && isInBacklog(opened, operation)) {
-    // Retries of reads have new ids. If each added the same expiry, a log that is behind would never catch up.
+    // Do not propose the expiry again. Each retry of a read has a new request id, so it would add another entry, and a log with a
+    // backlog would never catch up.
     return answer(turn, execution, tryAgain(opened, 'the expiry that the read has found is not applied yet'));
   }
-  // A read may be executed twice, so it does not matter whether it was applied before.
+  // Use the current index as the basis for detecting duplicates. That ignores earlier attempts, which is harmless for a read.
   const basis = opened.partition.applied;
   proposeOperation(turn, opened, { group, requestId, basis, operation, replyTo }, lapsed && { lapsed });
 }

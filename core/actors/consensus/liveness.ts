@@ -74,7 +74,7 @@ export function setBeatAlarm(own: Consensus): void {
   else if (own.beatAt === undefined || own.beatIsDue) own.beatAt = own.raftContext.heartbeatAt;
 }
 
-/** Wakes the groups that were quiescent in reliance on a node that has been silent for too long. */
+/** Finds the peers that have been silent for an election timeout, and wakes the quiescent groups that depend on them. */
 export function checkLinks(turn: Turn, own: Consensus): void {
   const { electionTimeoutMs } = turn.options;
   const now = turn.now.monotonic;
@@ -100,7 +100,7 @@ function leadersLost(turn: Turn, own: Consensus, leader: NodeId): void {
     const turnOf = (finish(mixNumber(0, id)) + place) % Math.max(1, others.length);
     const turnMs = Math.floor((turnOf * electionTimeoutMs) / Math.max(1, others.length - 1));
     const spread = finish(mixNumber(mixNumber(entropy, id), node)) % electionTimeoutMs;
-    // The other followers should have missed the leader too before one of them asks for their votes.
+    // Wait one more heartbeat interval, so that the other followers have also timed out when this one asks for their votes.
     leaderLost(opened.raftTurn, heartbeatIntervalMs + spread + turnMs);
     countQuiescence(turn, own, opened);
   });

@@ -59,7 +59,7 @@ export function isRepetition(turn: Turn, opened: OpenGroup, execution: Execution
   return isInFlight(opened, execution);
 }
 
-/** Whether a request is proposed and not yet applied: then it waits for that entry too. */
+/** Whether the same request is already proposed and not yet applied. If so, this duplicate waits for that log entry too. */
 export function isInFlight(opened: OpenGroup, { requestId, operation, replyTo }: Execution<Work>): boolean {
   const inFlight = mapGet(opened.proposed, requestId);
   return inFlight !== undefined && joinWaiters(opened, inFlight, operation, replyTo);

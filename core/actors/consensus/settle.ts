@@ -40,7 +40,8 @@ export function settle(turn: Turn, own: Consensus): void {
     settleGroup(turn, own, opened);
   }
   if (turn.mail.length > sent) return;
-  // A lease, or a group of one voter, confirms reads at once. All reads of the turn share one round of heartbeats, so this comes last.
+  // Confirm reads last, so that all reads of the turn share one round of heartbeats. A leader with a lease, or a sole voter,
+  // needs no round, and serves them here.
   for (const opened of own.open) {
     if (opened.stage !== Stage.settled) continue;
     opened.stage = Stage.confirmed;
@@ -110,7 +111,7 @@ function remindActors(turn: Turn, { raft: { group }, before, ledIn, timing }: Op
   }
 }
 
-/** Other actors learn of a new leader, and of a group that must be reconciled with the roster. */
+/** Notifies other actors when the group's leader changes, or when the group must be reconciled with the roster. */
 function announceLeader(turn: Turn, opened: OpenGroup): void {
   const { raft, before, announced } = opened;
   const { group, leader, term, role } = raft;
@@ -125,7 +126,7 @@ function announceLeader(turn: Turn, opened: OpenGroup): void {
   }
 }
 
-/** The meta partition may have applied a new roster. */
+/** Notifies the membership actor when keys of the meta partition have changed, because one of them holds the roster. */
 function notifyOfRoster(turn: Turn, { partition, before }: OpenGroup): void {
   if (partition.keys !== before.partition.keys) send(turn, { to: 'membership', type: 'MetaApplied' });
 }

@@ -63,7 +63,7 @@ export interface ConsensusGroup {
   readonly waiting: RadixArray<Waiter>;
   /** The log index of every request that is proposed here and not yet applied. A repeated request waits for the same entry. */
   readonly proposed: OrderedMap<LogIndex>;
-  /** The term in which the other actors of this partition know that this node leads; undefined for none. */
+  /** The term for which the partition's other actors were told that this node leads; undefined for none. */
   readonly ledIn: Term | undefined;
   /** The alarm that is set for the group; undefined for none. */
   readonly alarmAt: MonotonicMs | undefined;
@@ -88,7 +88,7 @@ export interface Paging {
   readonly prefetch: { readonly through: LogIndex; readonly since: MonotonicMs } | undefined;
   /** When the last checkpoint was complete. */
   readonly checkpointAt: MonotonicMs | undefined;
-  /** Dirty leaves that have not changed since this time are still to become pages. */
+  /** During a write-back: dirty leaves that have not changed since this time must be written to the disk as pages. */
   readonly writeBackTo: MonotonicMs | undefined;
   /**
    * For the eviction of leaves with mostly dead entries (`dead-leaves.ts`): the next round, the entries that have died since the
@@ -103,7 +103,7 @@ export interface DeadLeaves {
   readonly at: MonotonicMs;
   /** The round evicts leaves that were last used by this time. */
   readonly usedBy: number;
-  /** How far the log was applied at the round before. */
+  /** The applied log index at the previous round of eviction. */
   readonly applied: LogIndex;
 }
 
@@ -135,7 +135,7 @@ export interface OpenGroup {
   readonly before: ConsensusGroup & StoredView;
   /** The stage of the group in this turn. Every message for it resets the stage. */
   stage: Stage;
-  /** The leader and the term of which the gateway knows. */
+  /** The leader and the term that were last announced to other actors (`announceLeader`). */
   announced: Pick<RaftState<PartitionState>, 'leader' | 'term'>;
   /** For the meta partition: the version of the partition map that this turn has announced. */
   announcedMap: number | undefined;

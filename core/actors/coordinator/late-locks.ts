@@ -68,7 +68,7 @@ export function lateAnswer(
   release(turn, blocker, { group, ephemeral: true });
 }
 
-/** The step of a request whose answer no session waits for. */
+/** The placeholder step number for a request whose answer no session waits for. */
 const NO_STEP = -1;
 
 function release(turn: Turn, transaction: TransactionId, participant: Participant): void {

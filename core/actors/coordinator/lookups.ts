@@ -1,4 +1,4 @@
-/** The results of transactions whose sessions are gone: the records of the transactions still have them. */
+/** Looks up the result of a transaction in its replicated record, when its session no longer exists. */
 
 import { radixDelete, radixGet, radixSet } from '../../collections/radix-array.js';
 import type { AskerAnswer } from '../../messages/asking.js';

@@ -44,7 +44,7 @@ import { freePlace } from './starting.js';
 import { MAX_RETAINED, RETAINED_MS, type CallerPlace, type Coordinator } from './state.js';
 import { mapVersion } from '../../placement/partition-map.js';
 
-/** A call for a session that began on this node, and may have ended long ago. */
+/** Handles a call for a session that began on this node. The session may already have ended. */
 export function called(turn: Turn, own: Coordinator, place: CallerPlace, call: SessionCall): void {
   const id = transactionIdOf(call.handle.id, turn.incarnation);
   const number = mapGet(own.numbers, id);

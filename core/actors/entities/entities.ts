@@ -232,7 +232,7 @@ function wake(turn: Turn, own: Entities, group: GroupId, wakeUp: WakeUp): void {
       return void outgoingDue(turn, own, place, wakeUp.id, false);
     case 'Upkeep':
       upkeepDue(turn, own, place);
-      // An entity that is busy writes its outbox anyway.
+      // Skip the extra write if the entity has pending messages, because handling them rewrites its outbox anyway.
       if (activationOf(own, place).calls.size > 0) return;
       return enqueue(turn, own, place, { ...ownRequest(turn, own, place), ...UPKEEP });
     case 'Unpause':

@@ -68,7 +68,7 @@ export function leavePhase(own: Entities, group: GroupId, { item, phase, wakeUp,
   changeCourier(own, group, { attempts: mapDelete(courierOf(own, group).attempts, item.id) });
 }
 
-/** The outbox for the entity's next record: without what is delivered, and with the reasons why messages are stuck. */
+/** Returns the outbox items for the entity's next record. It drops delivered messages, and adds the last error to stuck ones. */
 export function tidyOutbox(outbox: Outbox | undefined, items: readonly Outgoing[]): readonly Outgoing[] {
   if (outbox === undefined || outbox.outdated.size === 0) return items;
   const outdated = new Map<string, Progress | undefined>();

@@ -31,7 +31,7 @@ import type { Courier, Outbox, Queue } from './courier-state.js';
 export interface Entities extends Alarms {
   /** The partitions that this node leads. */
   partitions: RadixArray<LedPartition>;
-  /** Entities that have a message to handle, in the order of their turns. */
+  /** The queue of entities that have a message to handle. */
   ready: Fifo<EntityPlace>;
   /**
    * How the next batch of handlers will be started: by a `Run` message that is already sent, or by an alarm. Undefined while no
@@ -86,7 +86,7 @@ export interface ArmedTimer {
 export type WakeUp =
   /** A timer of an entity is due. Number 0 is not a real timer: it only causes the entity to be loaded, which starts its timers. */
   | { readonly type: 'Timer'; readonly key: string; readonly number: number }
-  /** Look at the wall clock for a timer with a date. */
+  /** Checks whether the wall clock has reached the date for which a timer is set. */
   | { readonly type: 'Date'; readonly key: string; readonly number: number; readonly dueAt: number }
   /** An outbox item is due for its timeout or retry; `Upkeep` rewrites an outbox without its delivered items (`courier.ts`). */
   | { readonly type: 'Outgoing'; readonly key: string; readonly id: string }

@@ -69,7 +69,7 @@ export function takeWakeUps({ now }: Turn, own: Entities, group: GroupId): reado
   return due;
 }
 
-/** Starts those timers of a committed record that do not run yet, and stops those that it no longer has. */
+/** Brings an entity's running timers in line with its committed record: starts the new timers, and stops the removed ones. */
 export function armTimers(
   turn: Turn,
   own: Entities,

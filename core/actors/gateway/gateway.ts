@@ -281,7 +281,10 @@ function refusedFor(operation: Work, reason: string): ClientAnswer {
   return { ...refusalOf(operation, 'invalidInput'), reason };
 }
 
-/** Whether a request under way has the same id, in the same partition, and means something else. */
+/**
+ * Whether the pending request `token`, which has the same request id as `request`, is a different operation on the same
+ * partition.
+ */
 function contradicts(own: Gateway, token: number, request: ClientRequest): boolean {
   const other = requestUnder(own, token);
   if (other === undefined || other.group !== request.group) return false;
@@ -361,7 +364,7 @@ function keep(
   sending: Pick<ClientRequest, 'sentTo' | 'redirects' | 'wasSent' | 'isRepeated'>,
 ): void {
   const { sentTo, redirects, wasSent, isRepeated } = sending;
-  // To send a large value again while it is still on its way would only delay it.
+  // Wait longer before retrying a request with large values. A second copy would only delay the one that is still in transit.
   const timeout =
     sentTo === NO_NODE ? options.heartbeatIntervalMs : options.forwardTimeoutMs + movingMs(operation);
   const retryAt = monotonicMs(Math.min(now.monotonic + timeout, deadline));
@@ -460,7 +463,8 @@ function settle(
 ): void {
   const request = requestUnder(own, token);
   if (request === undefined) {
-    // An actor's request that was repeated on this node may be executed once more after its answer.
+    // A retried internal request (negative token) may execute again after it was answered. Tell the coordinator, which releases
+    // any lock that was granted too late.
     if (token < 0) send(turn, { to: 'coordinator', type: 'LateAnswer', answer: { group, result } });
     return;
   }
@@ -517,7 +521,7 @@ function forAllAttempts({ isRepeated, operation }: ClientRequest, answer: Client
   return { ...answer, reason: withUnknownOutcome(answer.reason ?? '') };
 }
 
-/** One attempt was refused for want of disk space, but an earlier one may still take effect. */
+/** The `mustRetry` answer for a retry that was refused for lack of disk space. An earlier attempt may still take effect. */
 function lateRefusal(request: ClientRequest): ClientAnswer {
   const reason = `the disk of the partition's leader has little free space (minFreeDiskBytes); ${whatIsKnown(request)}`;
   return { ...refusalOf(request.operation, 'mustRetry'), reason };

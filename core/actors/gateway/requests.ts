@@ -65,7 +65,7 @@ export function answerWith(
   servedAt: NonNullable<Told['servedAt']>,
 ): ClientAnswer {
   if (reason === undefined && outcome.family === undefined && outcome.expires === undefined) {
-    // The answer to most requests. A literal is many times faster than a spread that adds a field.
+    // Fast path for the most common outcome. An object literal is many times faster than a spread that adds a field.
     const { code, revision, value, lastModified } = outcome;
     return { code, revision, value, lastModified, servedAt };
   }

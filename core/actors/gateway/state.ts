@@ -51,7 +51,7 @@ export interface Joining {
   /** `unanswered` counts the writes that were sent since this time and have no answer yet. */
   readonly since: MonotonicMs;
   readonly unanswered: number;
-  /** Writes wait no longer than this. */
+  /** The latest time at which the waiting writes are sent. */
   readonly until: MonotonicMs;
   /** When writes were last sent, and the peak number of concurrent writes since then. */
   readonly sentAt: MonotonicMs;

@@ -206,7 +206,7 @@ function answerAcquired(turn: Turn, own: Holds): void {
   for (const { replyTo, result } of acquired) answer(turn, { group: META_GROUP, replyTo }, result);
 }
 
-/** A new floor for all partitions; it is sent when the timer is due. */
+/** Starts to distribute a new hold floor (the earliest held time) to all partitions. The timer that is set here sends it. */
 function begin(turn: Turn, own: Holds, timestamp: Timestamp, position: LogIndex): void {
   const { now } = turn;
   const groups = partitionsOf(mapOf(turn));

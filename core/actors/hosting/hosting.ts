@@ -112,7 +112,8 @@ function lookAt(turn: Turn, own: HostingActor, group: GroupId): void {
 
 function notePlacement({ options }: Turn, own: HostingActor, { id, replicas }: PartitionRecord): void {
   const { placed } = own.state ?? NO_HOSTING;
-  // A member that has lost its storage inherits the replicas of its node.
+  // Compare node ids, not member ids. A node that lost its storage rejoins under a new member id, and must host the same
+  // replicas.
   const isHere = replicas.some((member) => nodeOfMember(member) === nodeOfMember(options.node));
   if (radixGet(placed, id) === (replicas.length === 0 ? undefined : isHere)) return;
   change(own, { placed: replicas.length === 0 ? radixDelete(placed, id) : radixSet(placed, id, isHere) });

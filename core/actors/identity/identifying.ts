@@ -142,7 +142,7 @@ function askOthers(turn: Turn, own: IdentityActor): void {
   if (isDone) return;
   const ask: IdentityAsk = { type: 'IdentityAsk', storage, cluster, member, progress, address };
   for (const other of othersOf(turn, state)) sendWhenDurable(turn, other, ask);
-  // The leader of the meta partition may be this node.
+  // Handle the request locally too, because this node may be the leader of the meta partition.
   if (!turn.isMuted) enrol(turn, state.node, ask);
 }
 

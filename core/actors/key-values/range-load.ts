@@ -40,7 +40,7 @@ export function loadOf(
     for (const key of operationsIn(namedIn(entry.value)).flatMap(keysToWrite))
       if (isInSpan(span, key)) written.push(key);
   }
-  // Before the first entry of a partition there were no writes.
+  // If the scan reached the start of the log, it has seen every write in the window, so divide by the whole window.
   const writesPerSecond = Math.floor((1_000 * written.length) / (index === 0 ? windowMs : coveredMs));
   return {
     writesPerSecond,

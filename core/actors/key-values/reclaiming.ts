@@ -94,7 +94,7 @@ function advance(turn: Turn, own: KeyValues, search: DeadSearch): Reclaiming | u
       : { keys: [], locks: names };
   const upkeep = { type: 'Reclaim', reclaim: { ...named, stripBeforeMs, removeBeforeMs } } as const;
   send(turn, { to: 'consensus', type: 'ProposeOwn', from: 'key-values', group, upkeep });
-  // A key with a long history needs several commands, so the search continues with the same names.
+  // Resume the search at the names just proposed, because reclaiming a key with a long history takes several commands.
   const from = page !== undefined && page.first < first ? laterOf(search.from, page.first) : first;
   return { type: 'Proposed', index: ASKED, search: { ...search, from } };
 }

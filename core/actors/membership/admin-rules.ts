@@ -315,7 +315,7 @@ export function membersReport(
   membersOf: (group: GroupId) => Roster = () => roster,
 ): MembersReport {
   const led = newestReports(surveys);
-  // A node may still lead a partition that has left the map.
+  // Report only the given groups as unsettled. A node may still lead a partition that was removed from the partition map.
   const known = new Set(groups);
   return {
     roster: rosterOfNodes(roster),

@@ -13,7 +13,7 @@ import type { MemberSurvey } from './state.js';
 import { refusedAnswer } from './tasks.js';
 import { isRemoved } from '../../placement/partition-map.js';
 
-/** The reports on the groups that have a replica on every member. Only those change with the roster. */
+/** Reduces the reports to the groups that have a replica on every member. A change of the roster affects only those groups. */
 export function withoutPlaced(turn: Turn, reports: readonly MemberSurvey[]): readonly MemberSurvey[] {
   return reports.map((report) => ({
     ...report,

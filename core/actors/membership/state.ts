@@ -77,7 +77,7 @@ export type AdminOrigin =
   | { readonly type: 'Node'; readonly node: NodeId; readonly id: string };
 
 export type AdminStage =
-  /** Not begun, or begun again: the leader of the group is asked when it is known. */
+  /** The request is new or is being retried. It goes to the group's leader as soon as one is known. */
   | { readonly type: 'Seek' }
   /** Forwarded to the leader, whose answer is awaited until `retryAt`. */
   | { readonly type: 'Forwarded'; readonly to: NodeId; readonly retryAt: MonotonicMs }

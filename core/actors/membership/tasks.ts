@@ -29,7 +29,7 @@ export function takeNumber(own: MembershipActor): number {
   return number;
 }
 
-/** Notes the stage of a request, which is looked at again soon. */
+/** Saves the stage of an administrative request, and schedules its next check within a heartbeat interval. */
 export function keep(turn: Turn, own: MembershipActor, task: AdminTask, stage: AdminStage): void {
   saveTask(own, { ...task, stage });
   const soon = turn.now.monotonic + turn.options.heartbeatIntervalMs;
@@ -61,7 +61,7 @@ export function mayBeDone({ wrote, isInDoubt }: AdminTask): boolean {
 }
 
 export function finish(turn: Turn, own: MembershipActor, task: AdminTask, last: AdminAnswer): void {
-  // `Unavailable` promises that nothing was done.
+  // `Unavailable` guarantees that nothing was changed. So answer `Unknown` if an earlier attempt may have made the change.
   const given: AdminAnswer =
     last.outcome === 'Unavailable' && mayBeDone(task)
       ? {

@@ -144,7 +144,7 @@ export function finalizeSurveyed(
   isCovered: boolean,
 ): void {
   if (own.state.upgrade?.phase !== 'pending') return confirm(turn, own, task, surveys);
-  // A busy member may miss one survey.
+  // If a member has not answered, repeat the survey while there is time. The member may only have been busy.
   const hasTime = task.deadline - turn.now.monotonic > turn.options.requestTimeoutMs / 2;
   if (hasTime && membersWith(turn, surveys, undefined).length > 0)
     return keep(turn, own, task, { type: 'Seek' });

@@ -82,7 +82,8 @@ function judgeMove(
     return refused('DrainInProgress', `node ${to} is leaving the cluster; choose another node`);
   if (liveness !== 'alive')
     return { outcome: 'Unavailable', reason: `node ${to} does not answer; nothing was done` };
-  // A move whose target never catches up can be redirected.
+  // Allow the command during a move if its source is not a voter yet. So an operator can redirect a new replica that never
+  // catches up.
   const isRedirected = loadOf(turn, partition)?.voters.includes(source) === false;
   if (isMoving(turn, record) && !isRedirected)
     return refused(

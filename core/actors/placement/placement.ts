@@ -93,7 +93,7 @@ function wakeIn({ now }: Turn, own: PlacementActor, ms: number): void {
   changePlacement(own, { wakeAt: monotonicMs(Math.min(own.state?.wakeAt ?? Infinity, now.monotonic + ms)) });
 }
 
-/** A partition whose record has changed is not balanced again at once. */
+/** Records when each partition's record in the map has changed, so that the balancer leaves that partition alone for a while. */
 function noteMapChanges(turn: Turn, own: PlacementActor): void {
   const survey = own.state?.survey;
   const map = mapOf(turn);

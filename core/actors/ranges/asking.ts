@@ -12,7 +12,7 @@ export function wakeAt(own: Ranges, at: MonotonicMs): void {
   if (own.wakeAt === undefined || at < own.wakeAt) own.wakeAt = at;
 }
 
-/** Whether the time has come. If not, the actor is woken then. */
+/** Whether the time `at` has been reached. If not, sets the actor's alarm for it. */
 export function isDue({ now }: Turn, own: Ranges, at: MonotonicMs): boolean {
   if (at > now.monotonic) wakeAt(own, at);
   return at <= now.monotonic;

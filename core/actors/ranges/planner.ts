@@ -65,7 +65,9 @@ function settling(
   return { ...planner, moving: undefined, notes };
 }
 
-/** Whether the ranges are still as they were, and the command that asked still waits. */
+/**
+ * Whether a planned split or merge still applies: its ranges are unchanged, and the command that requested a split still waits.
+ */
 function isValid(own: Ranges, map: PartitionMap, plan: Plan | undefined): boolean {
   if (plan === undefined) return false;
   const isSame = ({ keySpace, start, generation, partition }: RangeDescriptor): boolean => {

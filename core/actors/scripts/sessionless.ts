@@ -89,7 +89,7 @@ function evaluate(
   const site = { run: number, round: before.round + 1, place: 0 };
   const run: ScriptRun = { ...before, evaluation, waits: [{ effect }], round: site.round };
   const [first] = parts;
-  // A single read is serializable by itself.
+  // Skip the commit if there is nothing to commit, or if the script only read one key. A single read needs no validation.
   if (first === undefined || (views.length === 1 && first.writes.length === 0)) {
     saveRun(own, number, { ...run, sessionless: undefined });
     answered(turn, own, site, { type: 'Done' });

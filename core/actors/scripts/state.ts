@@ -135,7 +135,7 @@ export interface Wait {
   readonly effect: Effect;
   readonly answer?: Answer;
   readonly call?: StoreCall;
-  /** Locks that are still to be taken before the transaction has begun. */
+  /** The locks that must still be acquired before the script's transaction counts as begun. */
   readonly locks?: readonly LockInTransaction[];
   /** The answer of a single command that is being committed. */
   readonly single?: Answer;

@@ -93,7 +93,7 @@ export function directAnswered(
   );
 }
 
-/** Hands on the requests that have waited as long as the gateway would before it tries again. */
+/** Passes the direct requests that have timed out on this worker to the main thread's gateway, which retries them. */
 export function directDue(turn: Turn, own: OpenThreads): void {
   const { state } = own;
   const now = turn.now.monotonic;

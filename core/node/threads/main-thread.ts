@@ -164,7 +164,7 @@ export function moveAsked(turn: NodeTurn, own: OpenThreads, order: MoveOrder): v
   // Keep a damaged group on the main thread. A worker's summary would not show that its state is lost, and workers cannot see
   // damage of the meta partition.
   if (cannotLead(turn, known)) return;
-  // Workers do not have the options of the first cluster version.
+  // Keep all groups on the main thread at the first cluster version, because workers lack that version's options.
   if (versionInUse(turn.before.membership) === FIRST_CLUSTER_VERSION) return;
   if (!own.leaving.some((one) => one.group === group)) own.leaving = added(own.leaving, order);
 }

@@ -74,7 +74,7 @@ export function withArrived(state: NodeState, transfer: GroupTransfer): NodeStat
     keyBytes: state.keyBytes + keyBytes,
     openReads: state.openReads + pageWaitsOf(group),
   });
-  // The main thread keeps the records of all replicas.
+  // Only a worker needs a copy of the replica's record. The main thread already has the records of all replicas.
   if (replica === undefined || state.threads?.own === MAIN_THREAD) return next;
   const { replicas } = state.hosting ?? NO_HOSTING;
   return { ...next, hosting: { ...NO_HOSTING, replicas: radixSet(replicas, raft.group, replica) } };

@@ -40,7 +40,7 @@ export function createWorkerThread(given: NodeOptions, thread: number): NodeMach
     Number.isInteger(thread) && thread > MAIN_THREAD && thread < MAX_THREADS,
     () => `a worker thread has a number from 1 to ${MAX_THREADS - 1}, not ${thread}`,
   );
-  // Only the main thread has quiescent groups.
+  // Turn quiescence off: groups may become quiescent only on the main thread.
   let options = inFixedOrder(withDefaultTuning({ ...given, quiesceAfterMs: 0 }));
   const optionsOf = ({ threads }: NodeState): FullNodeOptions => {
     const node = threads?.shared?.member ?? given.node;

@@ -30,7 +30,7 @@ export function isTrimmed(
   isPreviousRelease: boolean = false,
 ): boolean {
   const floor = floorOf(contents);
-  // A version on the page is visible at a held time.
+  // Keep the page if a hold protects it: one of its versions was still current after the earliest held time.
   if (floor !== undefined && compareTimestamps(page.until, floor) > 0) return false;
   const entry = mapGet(contents.keys, page.key);
   const newest = entry?.revision ?? NEVER_WRITTEN;

@@ -51,7 +51,7 @@ import {
 export interface Moment {
   readonly index: LogIndex;
   readonly command: Stamped;
-  /** The highest age of a request, in entries (`partition/retry-table.ts`). */
+  /** The retry window: a request that is older than this many log entries is refused (`partition/retry-table.ts`). */
   readonly window: number;
   readonly apart: Separated;
 }

@@ -84,7 +84,7 @@ export const STORED_SEQUENCES: StoredMap<SequenceEntry> = {
   isTimed: () => false,
 };
 
-/** By their numbers, like `PAGED_MAPS`. */
+/** The maps that can be stored as pages, indexed by map number like `PAGED_MAPS`. */
 export const STORED_MAPS = [
   STORED_KEYS,
   STORED_HISTORY,

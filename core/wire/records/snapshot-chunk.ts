@@ -98,7 +98,7 @@ export const FIRST_CHUNK: ChunkPlace = { in: 'keys', after: '' };
 
 export interface Chunk {
   readonly bytes: Uint8Array;
-  /** Where the next one begins; `end` when this was the last. */
+  /** Where the next chunk begins; `end` if this is the last chunk. */
   readonly next: ChunkPlace;
 }
 
@@ -182,7 +182,7 @@ function named<T, Name extends string>({ write }: Codec<Named<T, Name>>): WriteR
   return (writer, name, record) => write(writer, { name: name as Name, record });
 }
 
-/** For records that hold their names themselves. */
+/** Makes a record writer that ignores the map key, for records that already contain their name. */
 function unnamed<T>({ write }: Codec<T>): WriteRecord<T> {
   return (writer, _, record) => write(writer, record);
 }

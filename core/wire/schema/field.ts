@@ -35,7 +35,7 @@ export interface Enumeration {
   readonly codes: Readonly<Record<string, number>>;
 }
 
-/** Reads what follows one tag. */
+/** The decoder for the value that follows one Protocol Buffers tag. */
 export interface Reading extends Declaration {
   readonly tag: number;
   /** `what` names the field in errors. `found` is the result of the property's previous reading, or its initial value. */
@@ -106,7 +106,7 @@ export interface Layout {
   readonly readings: (PlacedReading | undefined)[];
   /** The initial value of each column, by its `place`. A read starts from a copy of this array. */
   readonly initial: unknown[];
-  /** One for each type that uses the message. */
+  /** One shape for each TypeScript type that is encoded as this message. */
   readonly shapes: Shape[];
   /** The message is frequent, and has generated code (`hotMessage`). */
   readonly isHot?: true;

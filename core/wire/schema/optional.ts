@@ -60,7 +60,7 @@ export function orElse<V, A>(of: Optional<V>, absent: A): Field<V | A> {
   };
 }
 
-/** The writings of a field, for only those values that pass a test. */
+/** Wraps the encoders of a field, so that they write only values that pass `test`. */
 export function writtenIf<W, V extends W>(
   test: (value: W) => boolean,
   { writings }: Field<V> | Optional<V>,
