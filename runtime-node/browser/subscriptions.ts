@@ -35,7 +35,7 @@ interface Subscription extends Omit<Wanted, 'after'> {
 /** A subscription leaves the stream while its reader has this much unread text, or has read nothing for `IDLE_MS`. */
 export const MAX_UNREAD_LENGTH: number = 1 << 20;
 const IDLE_MS = 10_000;
-/** Changes within this time share a new stream. */
+/** The delay before a stream is opened, so that several changes of the subscriptions need only one new stream. */
 const GATHER_MS = 20;
 /** How long a stream stays open after a subscription has left it, or after its node could not serve one of the subscriptions. */
 const LEAVE_MS = 1_000;

@@ -135,7 +135,7 @@ function hashedPartitionOf(ask: ClientRequest, partitions: number): number | und
     case 'GetMany':
     case 'ExistsMany':
     case 'ScanAll':
-    // A session stays with the node that began it, and a script may name any keys.
+    // These have no single partition either: a session stays on the node that began it, and a script may use any keys.
     case 'Begin':
     case 'InSession':
     case 'LockInTransaction':

@@ -19,7 +19,7 @@ export interface HostEnvironment {
 /** Random words are fetched in batches of this size, because one call costs much more than one word. */
 const WORDS = 256;
 
-/** When this thread's monotonic clock showed 0, by a clock of the whole process. */
+/** The `process.hrtime` in milliseconds at which this thread's `performance.now()` was 0. */
 export function monotonicOrigin(): number {
   // The thread may be interrupted between two readings, so the smallest of several differences is the best.
   const differences = Array.from({ length: 8 }, () => {

@@ -41,7 +41,7 @@ export const DATA_ROUTE: { readonly config: { readonly isData: true } } = { conf
 const MANY = /-many\/?(?:\?|$)/;
 /** A body of up to this size is not tracked as a transfer. */
 const SMALL_BODY_BYTES = 64 << 10;
-/** The elements of a shorter body need not be counted. */
+/** A body up to this size is parsed without estimating and reserving memory for its JSON elements. */
 const FEW_ELEMENTS_BYTES = 2 << 10;
 /** In a body of this size or more, values are decoded as they arrive. */
 const LARGE_BODY_BYTES = 256 << 10;

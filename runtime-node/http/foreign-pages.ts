@@ -33,7 +33,7 @@ function isForeign(method: string, headers: IncomingHttpHeaders, names: readonly
   }
   if (originOf(origin) === undefined) return true;
   const page = new URL(origin);
-  // A proxy may have changed `Host`.
+  // Compare `Origin` with `Host` only if the browser does not report `same-origin`, because a proxy may have rewritten `Host`.
   if (site !== 'same-origin' && page.host !== host?.toLowerCase()) return true;
   return page.protocol === 'http:' && !isOwnName(page.hostname, names);
 }

@@ -32,7 +32,7 @@ class Response extends Http2ServerResponse {
     Object.defineProperty(this, 'destroyed', { get: () => stream.destroyed || stream.closed });
   }
 
-  /** HTTP/2 has no header for the connection. */
+  /** Drops the `Connection` header, which HTTP/2 forbids. */
   override writeHead(status: number, headers?: unknown): this {
     const { connection: _connection, ...rest } = (headers ?? {}) as OutgoingHttpHeaders;
     return super.writeHead(status, rest);

@@ -25,7 +25,7 @@ import { problemJson } from '../support/problem.js';
 import { MAX_TOKEN_LENGTH } from '../support/token-text.js';
 
 export interface SharedPort {
-  /** A server that serves HTTP/1.1 by itself. */
+  /** Creates the port's server. It passes HTTP/1.1 requests to `handler`, and hands HTTP/2 connections off. */
   readonly createServer: (handler: RequestListener) => Server;
   /** Closes the connections that have not sent anything yet. */
   close(): void;
@@ -53,7 +53,7 @@ const SILENCE_MS = 60_000;
  * close is lost, and the client cannot know whether it was executed.
  */
 const KEEP_ALIVE_MS = 130_000;
-/** The longest token fits beside the other headers. */
+/** The options of the HTTP/1.1 server. The header limit leaves room for the longest access token and the other headers. */
 const HTTP_1 = {
   keepAliveTimeout: KEEP_ALIVE_MS,
   maxHeaderSize: Math.max(maxHeaderSize, MAX_TOKEN_LENGTH + 8_192),

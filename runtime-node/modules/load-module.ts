@@ -16,7 +16,10 @@ interface NewerModule {
   readonly registerHooks?: (hooks: Pick<typeof typeHooks, 'resolve' | 'load'>) => void;
 }
 
-/** With source maps, a frame has the path of the source in place of a URL. */
+/**
+ * Matches Wavetank's own stack frames. It accepts both kinds of slash, because with source maps a frame has a path instead of a
+ * URL.
+ */
 const OURS = /runtime-node[\\/](?:cli|modules|store|sweep)[\\/]/;
 
 let takesTypes = false;

@@ -13,7 +13,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { compileTypes, mapComment } from './compile-types.js';
 import { isInPackage, localFileOf, sourceText, TYPESCRIPT } from './local-imports.js';
 
-/** Wavetank's own compiled code needs no help. */
+/** The URL of Wavetank's own `dist` folder. The hooks leave the compiled code in it alone. */
 const OURS = /^file:.*\/dist\//.exec(import.meta.url)?.[0];
 
 interface Context {
@@ -22,7 +22,7 @@ interface Context {
   readonly importAttributes?: Readonly<Record<string, string | undefined>> | undefined;
 }
 
-/** The path, if this is a file of the user's or TypeScript. */
+/** The file path of a module that the hooks handle: a user's file, or any TypeScript file. Undefined for other modules. */
 function userFileOf(url: string | undefined): string | undefined {
   if (url?.startsWith('file:') !== true) return undefined;
   const file = fileURLToPath(url);

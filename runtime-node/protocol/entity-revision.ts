@@ -30,7 +30,7 @@ export function revisionOf(
   const record = decodeEntityRecord(value ?? new Uint8Array(0));
   if (!record.ok) throw new Error(record.reason);
   const { version, now, reply, error } = record.value;
-  // A message may have failed because it cannot be decoded.
+  // Tolerate a message that cannot be decoded. The record may be that of a message which failed for just this reason.
   const message = type.codec.decode(record.value.message);
   return {
     revision,

@@ -40,7 +40,7 @@ export interface RecordedServer {
 }
 
 const FLUSH_EVERY_MS = 250;
-/** A starting state is written in slices of this length, with pauses of the same. */
+/** The initial state of a segment is encoded for this many milliseconds at a time, with equally long pauses in between. */
 const SLICE_MS = 2;
 const STATE_WAITS_ABOVE_BYTES = 8 << 20;
 const SEGMENTS_PER_AGE = 4;

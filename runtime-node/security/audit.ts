@@ -61,7 +61,7 @@ export function openAudit(file: string | undefined, node: number, log: Log): Aud
     log.info({ event: 'audit', type, ...fields }, `audit: ${message}`);
     const failure = append(`${JSON.stringify({ time: new Date().toISOString(), node, type, ...fields })}\n`);
     if (failure === undefined) return;
-    // The change goes on: a full disk must not prevent the repair of a cluster.
+    // Report the failure, but do not fail the audited request. A full disk must not prevent the repair of a cluster.
     failures += 1;
     complaints.about('write', () =>
       log.error({ event: 'audit-failed' }, `${failure}. The entries are only in this log`),

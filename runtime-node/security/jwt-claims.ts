@@ -4,7 +4,10 @@ import type { JwtEntry, RequiredClaims } from './jwt-entry.js';
 
 type Claims = Readonly<Record<string, unknown>>;
 
-/** Logout tokens and other security events have the issuer, the audience and the key of a login. */
+/**
+ * The `typ` of logout and security event tokens. They need this check, because their issuer, audience and key are those of a
+ * valid login.
+ */
 const EVENT_TYPE = /^(application\/)?(logout|secevent)\+jwt$/i;
 const LOGOUT_EVENT = 'http://schemas.openid.net/event/backchannel-logout';
 
@@ -14,7 +17,7 @@ const LOGOUT_EVENT = 'http://schemas.openid.net/event/backchannel-logout';
  * @param type the token's header `typ`.
  */
 export function problemWithClaims(entry: JwtEntry, type: unknown, claims: Claims): string | undefined {
-  // Not every issuer gives its logout tokens a type.
+  // Check the `events` claim too, because some issuers do not mark their logout tokens in `typ`.
   if (EVENT_TYPE.test(String(type)) || claimOf(claims['events'], LOGOUT_EVENT) !== undefined)
     return 'it is a logout token or another security event: send an access token';
   return (

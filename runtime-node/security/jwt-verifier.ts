@@ -139,7 +139,10 @@ async function verifyWithAny(
   throw failure;
 }
 
-/** If a token names no key, a new key shows only as a wrong signature. */
+/**
+ * Whether verification may have failed because the issuer has a new key. For a token without `kid`, the only sign is a bad
+ * signature.
+ */
 function mayHaveNewKey(
   { errors, decodeProtectedHeader }: typeof Jose,
   token: string,

@@ -12,7 +12,7 @@ export interface Layout {
   readonly progress: StateProgress;
   /** The keys whose removal from LevelDB the log has recorded, but which a crash may have undone. The start removes them again. */
   readonly removedAgain: readonly string[];
-  /** Whether the folder's format has files of records by now. */
+  /** Whether the data folder's current format supports record files. */
   readonly hasRecordFiles: () => boolean;
   /** Raises the folder's format. The new format is durable no later than the next write. */
   raiseFormat(format: number): Promise<void>;

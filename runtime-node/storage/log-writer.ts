@@ -59,7 +59,7 @@ export interface LogWriterOptions {
   readonly recovered: RecoveredLog;
   /** Awaited before a segment is removed: the changes that its records made to the state store must be durable there. */
   readonly settle: () => Promise<void>;
-  /** Whether the folder's format has the second checksum of records by now. */
+  /** Whether the data folder's current format stores a second checksum in each log record. */
   readonly hasSums?: () => boolean;
   /** Set if the machine rewrites damaged records. Otherwise the log fails when it meets one. */
   readonly keepsUnreadable?: boolean;

@@ -50,7 +50,7 @@ function isComment(line: string): boolean {
   return COMMENT.test(line) && !isBase64;
 }
 
-/** `Keys of 2026`, or `production-backup-keys`. */
+/** Whether a line looks like a title rather than a secret, such as `Keys of 2026` or `production-backup-keys`. */
 function isWords(line: string): boolean {
   const parts = line.split(/[-_.]/);
   const words = parts.filter((part) => /^(\p{Lu}?\p{Ll}+|\p{Lu}+)$/u.test(part) && /[^a-f]/i.test(part));

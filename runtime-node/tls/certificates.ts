@@ -66,7 +66,7 @@ export interface Shown {
   readonly serial: string;
   readonly commonName: string | undefined;
   readonly nodes: readonly number[];
-  /** The end of a sentence about the certificate; undefined for a valid one. */
+  /** Why the certificate is invalid, as a phrase that completes an error message; undefined if it is valid. */
   whyInvalid(authorities: readonly X509Certificate[], now: number): string | undefined;
 }
 
@@ -94,7 +94,7 @@ function readShown(socket: TLSSocket): Shown | null {
   const { validFrom, validTo, serialNumber } = certificate;
   const [from, to] = [Date.parse(validFrom), Date.parse(validTo)];
   const fault = socket.authorized ? undefined : String(socket.authorizationError);
-  /** The authorities may change while the connection is open. */
+  /** The authorities for which `isSigned` was computed. They may be reloaded while the connection is open. */
   let checked: readonly X509Certificate[] | undefined;
   let isSigned = false;
   return {

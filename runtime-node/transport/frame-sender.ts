@@ -6,7 +6,7 @@ import type { TransportOptions } from './options.js';
 import type { Outgoing } from './outgoing.js';
 import { LARGE_BYTES } from './sending.js';
 
-/** The series of large messages that need no order. */
+/** The series number for large messages that may be delivered in any order. */
 const NO_SERIES = -1;
 
 export function createFrameSender<Message>(

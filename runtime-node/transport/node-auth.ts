@@ -99,7 +99,7 @@ function byAuthority(tls: PortTls): Handshake {
     for (const [socket, openedAt] of open) if (whyNoNode(socket, openedAt) !== undefined) socket.destroy();
   });
   return {
-    // The id of the node replaces the host name.
+    // Skip the check of the host name. A peer is identified by the node id in its certificate.
     get client() {
       return { ...options(), checkServerIdentity: () => undefined };
     },
@@ -126,7 +126,7 @@ function byCertificates(identity: TlsIdentity, thumbprints: readonly string[]): 
       'each node needs a thumbprint of 64 hexadecimal digits: `openssl x509 -in node.crt -noout -fingerprint -sha256` prints it after the "="',
     );
   }
-  // The pins replace authorities and host names.
+  // Turn off the checks of authority and host name. `distrust` compares the certificate with the pinned thumbprints instead.
   const options = { ...identity, minVersion: 'TLSv1.3', rejectUnauthorized: false } as const;
   return {
     client: options,

@@ -192,5 +192,5 @@ export function openSending({ socket, reader }: Greeted, options: SendingOptions
   };
 }
 
-/** Frames beyond this size leave in parts. */
+/** Frames above this size are sent in several parts. */
 export const LARGE_BYTES = PART_BYTES;

@@ -99,7 +99,7 @@ export async function openTransport<Message>(
     return undefined;
   }
 
-  /** Messages of this node to itself go through the same bytes, without a socket. */
+  /** Delivers this node's messages to itself without a socket. They are encoded and decoded like all others. */
   function deliverToItself(messages: readonly Message[]): void {
     if (!isStarted) return;
     const problem = deliver(node, codec.encode(messages));

@@ -68,7 +68,7 @@ export async function askNode<Answer>(flags: NodeFlags, path: string, body?: obj
       retry: 'eachOnce',
       attemptMs: () => timeoutMs,
       judge({ status, body: text, fields }): Judgement<Answer> {
-        // The answer may be an array.
+        // Wrap the body in an object, so that `parseObject` parses any JSON value. Some answers are arrays.
         const answer = parseObject(`{"answer":${text}}`)?.['answer'] as Answer | undefined;
         if (status === 200 && answer !== undefined) return { answer };
         const outcome = fields?.['error'];

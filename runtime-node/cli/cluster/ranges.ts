@@ -72,7 +72,10 @@ async function plan(client: WavetankClient, keySpace: string): Promise<CommandRe
   return resultOf(shown, text.trimEnd());
 }
 
-/** The report needs a leader of the meta partition and a permission, and the ranges need neither. */
+/**
+ * Fetches the placement report; undefined if the request fails. Unlike the list of ranges, the report needs a permission and a
+ * leader of the meta partition.
+ */
 export function reportIfAny(
   client: WavetankClient,
   timeoutMs: number = REPORT_TIMEOUT_MS,

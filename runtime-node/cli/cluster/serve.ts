@@ -63,7 +63,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
   const listening = listeningOf(flags, command);
   const memoryBytes = flags.memory === undefined ? undefined : flags.memory * 1_000_000;
   const effectBytes = flags.effectMemory === undefined ? undefined : flags.effectMemory * 1_000_000;
-  // A user's module may need the main thread.
+  // This may restart the command in a worker thread. Skip it with `--system`, because the user's module may need the main thread.
   if (flags.system === undefined) await limitYoungGeneration(memoryBytes);
   tuneV8ForServer(memoryBytes);
   const service = await serviceOf(flags.system, command);

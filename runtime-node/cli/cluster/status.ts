@@ -61,7 +61,7 @@ async function status({ endpoints, timeout, json, ...flags }: StatusFlags): Prom
       ? `${JSON.stringify({ ...describe(reports, partitions), placement })}\n`
       : render(reports, partitions) + more,
   );
-  // The nodes that were asked may have no replica of a partition.
+  // Check the placement report too. It covers the partitions of which the queried nodes have no replica.
   const isLeaderless = placement?.partitions.some(({ leader }) => leader === null) === true;
   process.exitCode = isLeaderless ? ExitCode.no : exitCodeOf(reports, partitions);
 }

@@ -4,7 +4,7 @@ import type { NodeReport } from '../../client/status-client.js';
 import { formatAddress } from '../../support/address.js';
 import type { PlannedNode } from './up-plan.js';
 
-/** Empty when there is nothing to say. */
+/** Describes the nodes for which `up` still waits; empty if all are ready. */
 export function describeWait(plan: readonly PlannedNode[], reports: readonly NodeReport[]): string {
   const lines: string[] = [];
   const missing = new Set<number>();
@@ -24,7 +24,7 @@ export function describeWait(plan: readonly PlannedNode[], reports: readonly Nod
   return [`Still waiting for the cluster:`, ...lines, ...howToStart(plan, [...missing])].join('\n');
 }
 
-/** Members that came later are not among the nodes that `up` starts. */
+/** Tells the user how to start the voters that joined the cluster later, because `up` does not start them. */
 function howToStart(plan: readonly PlannedNode[], missing: readonly number[]): readonly string[] {
   const [first] = plan;
   if (missing.length === 0 || first === undefined) return [];

@@ -48,7 +48,7 @@ const MAX_NODES = 7;
 const ASK_EVERY_MS = 100;
 /** A start seldom takes longer than this; after it, the command reports what is missing. */
 const REPORT_AFTER_MS = 5_000;
-/** Longer than a node gives itself to stop. */
+/** How long `up` waits for its nodes to stop before it kills them. It exceeds a node's own timeout for stopping. */
 const STOP_TIMEOUT_MS = 15_000;
 /** This command has started the nodes itself, on this computer, so it does not check their certificates. */
 const OWN_NODES = { insecure: true };
@@ -113,7 +113,7 @@ async function up(flags: UpFlags, command: Command): Promise<void> {
   await refuseBadSecurity(flags, flags.nodes, command);
   const data = command.getOptionValueSource('data') === 'default' ? dataFolderFor(service) : flags.data;
   const count = threadCountOf(flags, { service, record, nodes: flags.nodes }, command);
-  // Left out where a node alone would choose the same, to keep the printed commands short.
+  // Omit `--threads` if it equals the node's default, to keep the printed commands short.
   const threads = count === threadCountOf({}, { service, record }, command) ? undefined : count;
   const set = machineIn(service) === undefined ? settingsOfStore(flags) : flags.set;
   const plan = planCluster({ ...flags, set, threads, data });

@@ -186,7 +186,7 @@ function serve(
   return runService(PROCESS_IO, flags, (client) => work(client as ApplicationClient).catch(refusal));
 }
 
-/** A run that refuses a message has not changed. */
+/** Converts an error to the command's result. A message that the run has rejected is reported as refused: it changed nothing. */
 function refusal(error: unknown, explain?: (reason: string) => string): CommandResult {
   if (!isWavetankError(error) || error.code !== 'handlerFailed' || error.isOutcomeUnknown)
     return failure(error);
@@ -204,7 +204,7 @@ function runAt(client: ApplicationClient, { name, id }: EntityAddress): Run {
   return client.workflow(typeNamed(name), id);
 }
 
-/** A line break in the text of a user must not look like a row. */
+/** Formats a table with escaped cells, so that a line break in user data cannot look like a new row. */
 function tableOf({ head, rows }: Cells): string {
   return table(
     head,
@@ -239,7 +239,7 @@ async function show(handle: Run, { last, open }: ShowFlags): Promise<CommandResu
       before: earlierSteps,
       open,
     });
-    // The run may have gone on meanwhile.
+    // Skip steps that are already listed. Pages may overlap if the run has advanced between the requests.
     const known = new Set(steps.map(({ place }) => place));
     steps = [...(page?.steps.filter(({ place }) => !known.has(place)) ?? []), ...steps];
     earlierSteps = page?.earlierSteps ?? 0;
@@ -266,7 +266,8 @@ async function change(
   act: (run: Run) => Promise<Acceptance | void>,
 ): Promise<CommandResult> {
   const run = runAt(client, address);
-  // A message to a mistyped name or id would be stored. A user who may only write is not stopped by this check.
+  // Check that the run exists, because a message to a mistyped name or id would be stored. A user without read permission skips
+  // the check.
   const before = await run.describe({ steps: 0 }).catch((error: unknown) => {
     if (!isWavetankError(error) || error.code !== 'permissionDenied') throw error;
     return { status: 'not allowed' };

@@ -83,7 +83,7 @@ export function createShell({ client, out, complain }: ShellOptions): Shell {
   }
 
   function complainOf(text: string): void {
-    // Commander ends a failure with an empty line of its own.
+    // Skip the empty line that Commander writes after an error.
     if (text.trim() !== '') complain(text.trimEnd());
   }
 
@@ -195,7 +195,7 @@ export function createShell({ client, out, complain }: ShellOptions): Shell {
         complain(`could not unlock ${JSON.stringify(resource)}: ${reason}. It is free when its lease ends.`);
       }
     });
-    // A session that is not rolled back ends by itself.
+    // Ignore a failed rollback, because the session then times out on the node.
     const [wasOpen] = await Promise.all([transactions.end().catch(() => true), ...giveBack]);
     if (wasOpen) complain('the transaction that was not committed is rolled back');
   }

@@ -12,7 +12,7 @@ export function endProcess(trouble: Trouble): never {
   try {
     writeSync(LAST_WORDS_FD, `${JSON.stringify(trouble)}\n`);
   } catch {
-    // The node is gone.
+    // The parent node has exited, so nobody can read the report.
   }
   process.kill(process.platform === 'win32' ? process.pid : -process.pid, 'SIGKILL');
   throw new Error('the process is being killed');

@@ -64,7 +64,7 @@ try {
   // When the computer or the container runs out of memory, Linux should kill this process and not the node.
   writeFileSync('/proc/self/oom_score_adj', '1000');
 } catch {
-  // Other systems have no such file.
+  // The file exists only on Linux.
 }
 parentPort?.postMessage('watches');
 endProcess(await watch());

@@ -42,7 +42,7 @@ export function decodedBytes(type: protobuf.Type, bytes: Uint8Array, most: numbe
         inner = { type: field.resolvedType, end: reader.pos + length };
         continue;
       }
-      // Packed numbers may have one byte each.
+      // For a packed list of numbers, assume the worst case: one element for each byte.
       if (field?.repeated === true && field.type !== 'string' && field.type !== 'bytes')
         size += length * ELEMENT_BYTES;
       reader.skip(length);

@@ -230,7 +230,7 @@ function interned(text: string): string {
  * literals in `core`. Adding the fields one by one would give them another class, and slow the core's code.
  */
 function compileShape(names: readonly string[]): Shape {
-  // Names enter the code only as JSON strings. Without brackets, `__proto__` would set the prototype.
+  // Quote the names, so that they cannot inject code. `__proto__` needs a computed key, or it would set the prototype.
   const fields = names.map(
     (name, i) => `${name === '__proto__' ? '["__proto__"]' : JSON.stringify(name)}: stack[at + ${i}]`,
   );

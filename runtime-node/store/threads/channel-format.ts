@@ -20,7 +20,7 @@ export const Op = {
   bytes: 9,
   /** Pushes a short string that was defined earlier. Followed by its position in the table of words. */
   word: 10,
-  /** Puts the string on top of the stack into the table of words, at the position that follows. */
+  /** Stores the top string of the stack in the table of words. Followed by its position in that table. */
   defineWord: 11,
   /** Converts the decimal string on top of the stack to a bigint. */
   bigint: 12,
@@ -35,7 +35,7 @@ export const Op = {
   object: 15,
   /** Pops an array of field names, and stores it in the table of shapes at the position that follows. */
   defineShape: 16,
-  /** An object with too many fields for a shape. Takes its values, and then an array of their names. */
+  /** Builds an object that has too many fields for a shape. Pops an array of field names, and the values below it. */
   wideObject: 17,
   /** Gives the object on top of the stack the next number, by which `fromMessage` can refer to it until the message ends. */
   keepInMessage: 18,
