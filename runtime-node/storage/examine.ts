@@ -29,7 +29,7 @@ export type Found =
 
 /** The files that LevelDB creates before `CURRENT`. */
 const FIRST_FILES = /^(LOCK|LOG|LOG\.old|MANIFEST-000001|000001\.dbtmp)$/;
-const DATABASE_FILES = /^(records|LOCK|LOG|LOG\.old|CURRENT|MANIFEST-\d+|\d+\.(log|ldb|sst|dbtmp))$/;
+const DATABASE_FILES = /^(records|LOCK|LOG|LOG\.old|CURRENT(\.tmp)?|MANIFEST-\d+|\d+\.(log|ldb|sst|dbtmp))$/;
 
 /**
  * Examines the folder. If it does not exist, it is created durably.

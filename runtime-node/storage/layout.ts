@@ -1,11 +1,14 @@
 /** Where the records of an open data folder are: the log in its own files, or everything in LevelDB (`previous-format.ts`). */
 
+import type { CachedFile } from './cached-file.js';
 import type { DataIdentity } from './identity.js';
 import type { LogWriter } from './log-writer.js';
 import type { BatchStore, StateProgress } from './state-store.js';
 
 export interface Layout {
   readonly identity: DataIdentity;
+  /** The file `wal/identity`, if the log has its own files. */
+  readonly identityFile?: CachedFile;
   /** Whether a key is stored in LevelDB, and not in the log. */
   readonly isState: (key: string) => boolean;
   readonly store: BatchStore;

@@ -213,13 +213,16 @@ function fragmentBehind(file: Buffer, from: number): number | undefined {
 interface Version {
   /** The size of each table, by its number. */
   readonly tables: ReadonlyMap<number, number>;
+  /** The numbers of all tables that an edit has added, including those that a later one has removed. */
+  readonly everAdded: ReadonlySet<number>;
   /** The number of the first journal in use; 0 if the manifest names none. */
   readonly firstJournal: number;
 }
 
 /** Applies the edits of a manifest in order, and returns the resulting tables and first journal; undefined if the edits are invalid. */
-function versionOf(edits: readonly Buffer[]): Version | undefined {
+export function versionOf(edits: readonly Buffer[]): Version | undefined {
   const tables = new Map<number, number>();
+  const everAdded = new Set<number>();
   let firstJournal = 0;
   // The first edit of a valid manifest always has the next file number.
   let hasNextNumber = false;
@@ -262,9 +265,12 @@ function versionOf(edits: readonly Buffer[]): Version | undefined {
     }
     if (!read.isWhole()) return undefined;
     // An edit that moves a table to another level removes it and adds it.
-    for (const [number, bytes] of added) tables.set(number, bytes);
+    for (const [number, bytes] of added) {
+      tables.set(number, bytes);
+      everAdded.add(number);
+    }
   }
-  return hasNextNumber ? { tables, firstJournal } : undefined;
+  return hasNextNumber ? { tables, everAdded, firstJournal } : undefined;
 }
 
 /**

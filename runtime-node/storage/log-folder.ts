@@ -20,6 +20,7 @@ import {
   SEGMENT_HEADER_BYTES,
   type FolderId,
 } from '../../core/wal/segment.js';
+import { cachedFile, type CachedFile } from './cached-file.js';
 import { createFile, readIfThere, syncFolder, writeFileDurably, writeWhole } from './files.js';
 
 const LOG_FOLDER = 'wal';
@@ -58,8 +59,10 @@ export async function readLogIdentity(folder: string): Promise<Uint8Array | unde
   return (await readIfThere(join(folder, LOG_FOLDER, IDENTITY_FILE))) ?? new Uint8Array();
 }
 
-export function replaceLogIdentity(folder: string, identity: Uint8Array): Promise<void> {
-  return createFile(join(logFolder(folder), IDENTITY_FILE), (file) => writeWhole(file, identity, 0));
+/** Keeps the file `identity` in memory. The start must have verified or written it. */
+export async function cacheLogIdentity(folder: string): Promise<CachedFile> {
+  const name = `${LOG_FOLDER}/${IDENTITY_FILE}`;
+  return cachedFile(folder, name, await readFile(join(folder, name)));
 }
 
 /** Creates an empty log atomically. */

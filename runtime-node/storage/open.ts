@@ -43,7 +43,9 @@ import {
   type DataIdentity,
 } from './identity.js';
 import type { Layout } from './layout.js';
+import { levelFilesOf, type LevelFiles } from './leveldb-files.js';
 import { LEVELDB } from './leveldb.js';
+import { cacheLogIdentity } from './log-folder.js';
 import { createLogWriter } from './log-writer.js';
 import { firstLayout, versionToOpen, type PreviousFormatOptions } from './previous-format.js';
 import { RECORDS_FOLDER } from './record-files.js';
@@ -58,7 +60,6 @@ import {
   unsealRecord,
   WARM_RANGES,
 } from './record.js';
-import { checkTable } from './scrub-pass.js';
 import { createScrubber, type Scrubber } from './scrubber.js';
 import { startShrinking, type Shrinking } from './shrinking.js';
 import { queueState } from './state-queue.js';
@@ -178,6 +179,7 @@ async function openFolder<Stored>(
   const database = await openDatabase(engine, folder, options.savesMemory === true);
   let opened: FiledRecords | undefined;
   try {
+    const level = engine === LEVELDB ? await levelFilesOf(folder, database) : undefined;
     const layout =
       clusterVersion === FIRST_CLUSTER_VERSION
         ? await firstLayout(database, found, options.identity)
@@ -186,7 +188,7 @@ async function openFolder<Stored>(
     const isConverted = found.type !== 'New' && found.identity.format < format;
     const hasPeers = repairs === 'from peers' && format >= FORMAT_WITH_REPAIR;
     const damage = await openDamageList(database);
-    if (hasPeers) await refuseDamagedTables(folder, damage);
+    if (hasPeers && level !== undefined) await refuseDamagedTables(folder, level, damage);
     const filed = await openFiledRecords({
       database,
       store: layout.store,
@@ -273,7 +275,7 @@ async function openFolder<Stored>(
           isPinned: () => pins > 0,
         });
         scrubber = createScrubber(
-          { folder, records: filed, log, damage, hasTables: engine === LEVELDB },
+          { folder, records: filed, log, damage, identityFile: layout.identityFile, level },
           shrinking,
         );
         if (failedEarly !== undefined) queue.fail(failedEarly);
@@ -320,9 +322,9 @@ async function openFolder<Stored>(
 }
 
 /** Checks the LevelDB tables that the scrubber has listed as damaged, because the check at the start reads only some of the tables. */
-async function refuseDamagedTables(folder: string, { files }: DamageList): Promise<void> {
+async function refuseDamagedTables(folder: string, level: LevelFiles, { files }: DamageList): Promise<void> {
   for (const name of files) {
-    if (name.endsWith('.ldb') && (await checkTable(folder, Number.parseInt(name, 10))).isDamaged)
+    if (name.endsWith('.ldb') && (await level.checkTable(Number.parseInt(name, 10))).isDamaged)
       throw damagedFolder(folder, `its table ${name} is damaged`);
   }
 }
@@ -363,9 +365,11 @@ async function currentLayout<Stored>(
     log: recovered,
   } = await claimFolder(database, folder, options.identity, found, format, isState);
   const progress = await readProgress(database, folder, recovered);
+  const identityFile = await cacheLogIdentity(folder);
   let formatNow = format;
   return {
     identity,
+    identityFile,
     isState,
     store: database,
     progress,
@@ -375,7 +379,12 @@ async function currentLayout<Stored>(
     hasRecordFiles: () => formatNow >= FORMAT_WITH_RECORD_FILES,
     async raiseFormat(raised) {
       if (raised <= formatNow) return;
-      await raiseFormat(database, folder, { ...identity, folder: id, format: raised, raisedFrom: format });
+      await raiseFormat(database, identityFile, {
+        ...identity,
+        folder: id,
+        format: raised,
+        raisedFrom: format,
+      });
       formatNow = raised;
     },
     takeLogged(visit) {
@@ -435,7 +444,8 @@ async function claimFolder(
   }
   if (ofDatabase.folder !== id)
     throw damagedFolder(folder, 'its database and its log are of different folders');
-  if (identity.format < format) await raiseFormat(database, folder, { ...identity, format });
+  if (identity.format < format)
+    await raiseFormat(database, await cacheLogIdentity(folder), { ...identity, format });
   return { identity, id, log };
 }
 

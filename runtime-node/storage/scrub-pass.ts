@@ -1,4 +1,4 @@
-/** One pass of the scrubber over an open data folder: the log, the tables of LevelDB, the records in them, and the files of records. */
+/** One pass of the scrubber over an open data folder: the log, the files of LevelDB, the records in them, and the files of records. */
 
 import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -6,11 +6,12 @@ import { crc32 } from 'node:zlib';
 
 import { headerAt, RECORD_HEADER_BYTES } from '../../core/wal/record.js';
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES, segmentSeed } from '../../core/wal/segment.js';
+import type { CachedFile } from './cached-file.js';
 import type { DamageList } from './damage-list.js';
 import { PLACE_PREFIX, rangeUnder, type FileUse } from './file-index.js';
 import type { FiledRecords } from './filed-records.js';
-import { liveTables, tableName } from './leveldb-check.js';
-import { damageOfTable } from './leveldb-table.js';
+import { tableName } from './leveldb-check.js';
+import type { LevelFiles } from './leveldb-files.js';
 import { segmentName } from './log-folder.js';
 import type { Segment } from './log-tidying.js';
 import type { LogWriter } from './log-writer.js';
@@ -24,8 +25,10 @@ export interface Scrubbed {
   readonly records: FiledRecords;
   readonly log: Pick<LogWriter, 'segments' | 'unreadable'>;
   readonly damage: DamageList;
-  /** False for a database other than LevelDB. */
-  readonly hasTables: boolean;
+  /** Undefined for a folder without log files. */
+  readonly identityFile: CachedFile | undefined;
+  /** Undefined for a database other than LevelDB. */
+  readonly level: LevelFiles | undefined;
 }
 
 /** Each step yields the number of bytes that it has read, so that the caller can pause. */
@@ -35,18 +38,16 @@ const STEP_BYTES = 1 << 18;
 /** For the scrubber's rate limit, checking a LevelDB row or a log record counts as this many extra bytes. */
 const ROW_BYTES = 256;
 
-export async function* scrubPass({ folder, records, log, damage, hasTables }: Scrubbed): Steps {
+export async function* scrubPass({ folder, records, log, damage, identityFile, level }: Scrubbed): Steps {
+  for (const file of [identityFile, level?.current])
+    if (file !== undefined && !(await file.isWhole())) damage.files.add(file.name);
   for (const { number } of log.segments()) {
     const find = (): Segment | undefined => log.segments().find((one) => one.number === number);
     const segment = find();
     if (segment !== undefined && !(yield* isSegmentWhole(folder, segment)) && find() !== undefined)
       damage.files.add(segmentName(number));
   }
-  for (const number of hasTables ? await liveTables(folder) : []) {
-    const { bytes, isDamaged } = await checkTable(folder, number);
-    if (isDamaged) damage.files.add(tableName(number));
-    yield bytes;
-  }
+  if (level !== undefined) yield* scrubLevelFiles(level, damage);
   for (const file of [...records.uses.keys()].sort()) {
     const use = records.uses.get(file);
     if (use === undefined || file <= damage.position) continue;
@@ -59,16 +60,13 @@ export async function* scrubPass({ folder, records, log, damage, hasTables }: Sc
   for (const prefix of [DATA_PREFIX, PLACE_PREFIX]) yield* scrubRows(records, damage, prefix);
 }
 
-/** Verifies the checksums of a LevelDB table. A table that LevelDB has stopped using meanwhile does not count as damaged. */
-export async function checkTable(
-  folder: string,
-  number: number,
-): Promise<{ bytes: number; isDamaged: boolean }> {
-  const file = await readFile(join(folder, tableName(number))).catch(ifUnreadable(Buffer.alloc(0)));
-  return {
-    bytes: file.length,
-    isDamaged: damageOfTable(file) !== undefined && (await liveTables(folder)).has(number),
-  };
+async function* scrubLevelFiles(level: LevelFiles, damage: DamageList): Steps {
+  if (!(await level.isManifestWhole())) damage.files.add(level.manifest);
+  for (const number of level.tables()) {
+    const { bytes, isDamaged } = await level.checkTable(number);
+    if (isDamaged) damage.files.add(tableName(number));
+    yield bytes;
+  }
 }
 
 /** Verifies the size of a log segment, and the checksums of its records. */

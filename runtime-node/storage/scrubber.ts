@@ -13,7 +13,7 @@ import { liveRecordsIn } from './file-cleaning.js';
 import { segmentName } from './log-folder.js';
 import { RECORDS_FOLDER } from './record-files.js';
 import { machineKey, unsealRecord } from './record.js';
-import { checkTable, scrubPass, type Scrubbed } from './scrub-pass.js';
+import { scrubPass, type Scrubbed } from './scrub-pass.js';
 import type { Shrinking } from './shrinking.js';
 
 export interface Scrubber {
@@ -50,7 +50,7 @@ export function createScrubber(
   scrubbed: Scrubbed,
   shrinking: Pick<Shrinking, 'replaceFile' | 'replaceLog'>,
 ): Scrubber {
-  const { folder, records, log, damage } = scrubbed;
+  const { folder, records, log, damage, identityFile, level } = scrubbed;
   const closing = new AbortController();
   const { signal } = closing;
   const counts = { repaired: 0, checkedBytes: 0, passes: 0 };
@@ -107,8 +107,13 @@ export function createScrubber(
   async function healFile(name: string): Promise<boolean> {
     if (name.startsWith(RECORDS_FOLDER)) return healRecordFile(name.slice(RECORDS_FOLDER.length + 1));
     if (name.endsWith('.wal')) return healSegment(name);
+    const cached = [identityFile, level?.current].find((file) => file?.name === name);
+    if (cached !== undefined) return cached.restore().then(() => cached.isWhole());
+    if (level === undefined) return true;
     await correctFile(folder, name);
-    return !(await checkTable(folder, Number.parseInt(name, 10))).isDamaged;
+    // A manifest from before the last start is no longer used.
+    if (name.startsWith('MANIFEST')) return name !== level.manifest || level.isManifestWhole();
+    return !(await level.checkTable(Number.parseInt(name, 10))).isDamaged;
   }
 
   async function healSegment(name: string): Promise<boolean> {

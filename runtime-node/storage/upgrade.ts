@@ -9,9 +9,10 @@ import { randomBytes } from 'node:crypto';
 import type { LogChange } from '../../core/wal/record.js';
 import type { RecoveredLog } from '../../core/wal/recovery.js';
 import type { FolderId } from '../../core/wal/segment.js';
+import type { CachedFile } from './cached-file.js';
 import { damagedFolder } from './damage.js';
 import { encodeIdentity, type DataIdentity, type FolderIdentity } from './identity.js';
-import { createLog, recoverLog, replaceLogIdentity } from './log-folder.js';
+import { createLog, recoverLog } from './log-folder.js';
 import { createLogWriter } from './log-writer.js';
 import type { Database } from './database.js';
 import { IDENTITY_KEY, machineKey, sealRecord, unsealRecord, WARM_RANGES } from './record.js';
@@ -44,12 +45,12 @@ export async function giveLog(
  */
 export async function raiseFormat(
   database: Database,
-  folder: string,
+  identityFile: CachedFile,
   identity: FolderIdentity,
 ): Promise<void> {
   const encoded = encodeIdentity(identity, identity.folder, identity.format, identity.raisedFrom);
   await database.batch().put(IDENTITY_KEY, encoded).write({ sync: true });
-  await replaceLogIdentity(folder, sealRecord(IDENTITY_KEY, encoded));
+  await identityFile.replace(sealRecord(IDENTITY_KEY, encoded));
 }
 
 /** @returns the keys in LevelDB that are obsolete once the new log is in use. */

@@ -16,11 +16,11 @@ export const FILED: Omit<StorageOptions<string>, 'folder'> = {
 };
 
 /** Returns a function that writes, one call at a time. */
-export function startWriting(storage: Storage<string>) {
+export function startWriting<Stored>(storage: Storage<Stored>) {
   let writes = 0;
   let settle: { completed(): void; failed(reason: Error): void };
   storage.start({ completed: () => settle.completed(), failed: (_, why) => settle.failed(new Error(why)) });
-  return (...changes: StorageChange<string>[]): Promise<void> =>
+  return (...changes: StorageChange<Stored>[]): Promise<void> =>
     new Promise((completed, failed) => {
       settle = { completed, failed };
       storage.write({ type: 'Persist', write: writeNumber((writes += 1)), changes });

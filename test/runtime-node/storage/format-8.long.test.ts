@@ -11,7 +11,7 @@ import { Level } from 'level';
 import { expect, it } from 'vitest';
 
 import { startEmbedded } from '../../../runtime-node/embedded/index.js';
-import { readLogIdentity, replaceLogIdentity } from '../../../runtime-node/storage/log-folder.js';
+import { cacheLogIdentity, readLogIdentity } from '../../../runtime-node/storage/log-folder.js';
 import { encodeIdentity, readIdentity } from '../../../runtime-node/storage/identity.js';
 import { openStorage } from '../../../runtime-node/storage/open.js';
 import { recordFilesIn } from '../../../runtime-node/storage/record-files.js';
@@ -52,7 +52,8 @@ it('opens completely, and its state moves from LevelDB to files', async () => {
 it('gets format 10 where a finalization has given it format 8', async () => {
   const folder = await copyOfFormat8();
   const identity = await identityOf(folder);
-  await replaceLogIdentity(folder, sealRecord(IDENTITY_KEY, encodeIdentity(identity, identity.folder, 8, 7)));
+  const identityFile = await cacheLogIdentity(folder);
+  await identityFile.replace(sealRecord(IDENTITY_KEY, encodeIdentity(identity, identity.folder, 8, 7)));
 
   await (await openStorage({ folder, identity, codec: textCodec, keepsOldFormat: true })).close();
 

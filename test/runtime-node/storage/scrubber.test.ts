@@ -1,15 +1,18 @@
 /** Damage to the files of a folder whose machine repairs records. */
 
-import { open, readdir, readFile, rm, stat, truncate } from 'node:fs/promises';
+import { appendFile, open, readdir, readFile, rm, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { Level } from 'level';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
+import { CLUSTER_VERSION_RECORD } from '../../../core/versions/cluster-version.js';
+import { decodeStored, encodeStored } from '../../../core/index.js';
+import { cachedFile } from '../../../runtime-node/storage/cached-file.js';
 import { openDamageList, MAX_DAMAGED_RECORDS } from '../../../runtime-node/storage/damage-list.js';
 import { LEVELDB } from '../../../runtime-node/storage/leveldb.js';
 import { openScrubbedData } from '../../../runtime-node/storage/open-data.js';
-import type { Repairs } from '../../../runtime-node/storage/open.js';
+import { openScrubbedStorage, type Repairs } from '../../../runtime-node/storage/open.js';
 import { paced } from '../../../runtime-node/storage/scrubber.js';
 import { SILENT_LOG } from '../../../runtime-node/support/log.js';
 import { defined } from '../../defined.js';
@@ -146,6 +149,151 @@ it('a flipped bit in a table of LevelDB is corrected while it is open', async ()
 
   expect(await readFile(join(folder, name))).toEqual(good);
   expect(scrubber.status()).toMatchObject(SOUND);
+});
+
+const sizeOf = async (folder: string, name: string) => (await stat(join(folder, name))).size;
+const DAMAGES = {
+  changed: async (folder: string, name: string) => flip(folder, name, (await sizeOf(folder, name)) - 2, 0xff),
+  cut: async (folder: string, name: string) => truncate(join(folder, name), (await sizeOf(folder, name)) - 1),
+  missing: (folder: string, name: string) => rm(join(folder, name)),
+};
+
+async function fileLike(folder: string, pattern: RegExp) {
+  return defined((await readdir(folder)).find((name) => pattern.test(name)));
+}
+
+/** An open folder in which the last edit of the manifest adds a table. */
+async function startedWithTable() {
+  const folder = await temporaryFolder();
+  const running = await started(folder);
+  await running.write(put('cold/1', ONE));
+  await running.storage.compact?.();
+  return { ...running, folder, manifest: await fileLike(folder, /^MANIFEST/) };
+}
+
+describe.each(Object.entries(DAMAGES))('a %s file', (_, spoil) => {
+  it.each(['wal/identity', 'CURRENT'])('%s is reported, and written again from memory', async (name) => {
+    const { folder, scrubber, close } = await startedWithTable();
+    await spoil(folder, name);
+
+    await scrubber.pass(Infinity);
+    expect(scrubber.status().damagedFiles).toEqual([name]);
+    await scrubber.heal();
+    await close();
+
+    expect(scrubber.status()).toMatchObject({ ...SOUND, repaired: 1 });
+    expect(await (await started(folder)).storage.read('cold/1')).toBe(ONE);
+  });
+
+  it.each([/^CURRENT/, /^MANIFEST/])('%s does not hide a damaged table', async (pattern) => {
+    const { folder, scrubber } = await startedWithTable();
+    const names = [await fileLike(folder, pattern), await fileLike(folder, /\.ldb$/)] as const;
+    await spoil(folder, names[0]);
+    await DAMAGES.changed(folder, names[1]);
+
+    await scrubber.pass(Infinity);
+
+    expect(scrubber.status().damagedFiles).toEqual(names);
+  });
+
+  it('MANIFEST stays reported until a restart', async () => {
+    const { folder, manifest, scrub, scrubber, close } = await startedWithTable();
+    await spoil(folder, manifest);
+
+    await scrub();
+    await close();
+    const next = await started(folder, 'from peers');
+    await next.scrub();
+
+    expect(scrubber.status().damagedFiles).toEqual([manifest]);
+    expect(next.scrubber.status()).toMatchObject(SOUND);
+  });
+});
+
+it('a flipped bit in the manifest is corrected in place, so that later edits reach it', async () => {
+  const { folder, manifest, scrub, scrubber, write, storage, close } = await startedWithTable();
+  await flip(folder, manifest, 20);
+
+  await scrub();
+  await write(put('cold/2', TWO));
+  await storage.compact?.();
+  await close();
+
+  expect(scrubber.status()).toMatchObject({ ...SOUND, repaired: 1 });
+  expect(await (await started(folder)).storage.read('cold/2')).toBe(TWO);
+});
+
+it('an incomplete edit at the end of the manifest is damage only if it was complete before', async () => {
+  const { folder, manifest, scrub, scrubber } = await startedWithTable();
+  const bytes = await readFile(join(folder, manifest));
+  // The first edit only names the comparator, so a copy of it changes nothing.
+  for (const byte of bytes.subarray(0, 7 + bytes.readUInt16LE(4))) {
+    await appendFile(join(folder, manifest), Uint8Array.of(byte));
+    await scrub();
+  }
+  expect(scrubber.status()).toMatchObject({ ...SOUND, repaired: 0 });
+
+  await DAMAGES.cut(folder, manifest);
+  await scrub();
+
+  expect(scrubber.status().damagedFiles).toEqual([manifest]);
+});
+
+it('passes during compactions find no damage', async () => {
+  const { write, storage, scrubber } = await startedWithTable();
+  const done = new AbortController();
+  const passes = (async () => {
+    while (!done.signal.aborted) await scrubber.pass(Infinity);
+  })();
+
+  for (let round = 0; round < 10; round += 1) {
+    await write(put(`state/${round}`, ONE));
+    await storage.compact?.();
+  }
+  done.abort();
+  await passes;
+
+  expect(scrubber.status()).toMatchObject(SOUND);
+});
+
+it('a raised format is no damage, and a repair keeps it', async () => {
+  const folder = await temporaryFolder();
+  const storage = await openScrubbedStorage(
+    {
+      folder,
+      identity: FILED.identity,
+      codec: { encode: encodeStored, decode: decodeStored },
+      beginsInOldFormat: () => Promise.resolve(2),
+    },
+    'from memory',
+  );
+  onTestFinished(() => storage.close());
+  const write = startWriting(storage);
+  const scrubber = defined(storage.scrubber());
+
+  await write({ type: 'Put', key: CLUSTER_VERSION_RECORD, value: { type: 'ClusterVersion', version: 3 } });
+  await scrubber.pass(Infinity);
+  expect(scrubber.status()).toMatchObject(SOUND);
+  await rm(join(folder, 'wal/identity'));
+  await scrubber.pass(Infinity);
+  await scrubber.heal();
+
+  expect(await readFile(join(folder, 'wal/identity'), 'latin1')).toContain('"format":10');
+});
+
+it('a check and a repair do not overlap with the replacement of their file', async () => {
+  const folder = await temporaryFolder();
+  const file = cachedFile(folder, 'identity', Buffer.from('old'));
+  await file.restore();
+
+  const [before, , , after] = await Promise.all([
+    file.isWhole(),
+    file.restore(),
+    file.replace(Buffer.from('new')),
+    file.isWhole(),
+  ]);
+
+  expect([before, after, await readFile(join(folder, 'identity'), 'utf8')]).toEqual([true, true, 'new']);
 });
 
 it.each([/\.wal$/, /identity$/, /\.ldb$/, /\d\.log$/, /^MANIFEST/, /^CURRENT$/])(

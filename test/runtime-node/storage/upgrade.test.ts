@@ -21,7 +21,7 @@ import {
 import { openStorage } from '../../../runtime-node/storage/open.js';
 import { startEmbedded } from '../../../runtime-node/embedded/index.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
-import { replaceLogIdentity } from '../../../runtime-node/storage/log-folder.js';
+import { cacheLogIdentity } from '../../../runtime-node/storage/log-folder.js';
 import { IDENTITY_KEY, sealRecord } from '../../../runtime-node/storage/record.js';
 
 const WRITTEN = fileURLToPath(new URL('format-2', import.meta.url));
@@ -106,8 +106,8 @@ it.each([
     const identity = await database.get(IDENTITY_KEY);
     await database.put(IDENTITY_KEY, identity.replace('"format":12', `"format":${format}`));
     await database.close();
-    await replaceLogIdentity(
-      folder,
+    const identityFile = await cacheLogIdentity(folder);
+    await identityFile.replace(
       sealRecord(IDENTITY_KEY, Buffer.from(identity.replace('"format":12', `"format":${ofLog}`))),
     );
 
