@@ -32,7 +32,7 @@ export interface WorkflowHost {
   recall(): unknown;
   remember(replay: unknown): void;
   /** Whether one more step of any size fits into the outbox and the events. */
-  hasRoom(): boolean;
+  hasOutboxSpace(): boolean;
   /** Gives the newest call of an effect its idempotency key. */
   setKeyOfCall(key: string): void;
   /**
@@ -107,7 +107,7 @@ export function workflowHostOf(
     clearJournal: () => void (asked.journal = undefined),
     recall: () => takeReplay(state),
     remember: (replay) => void (asked.replay = replay),
-    hasRoom() {
+    hasOutboxSpace() {
       for (; counted < outbox.length; counted += 1) bytes += bytesOfItem(outbox[counted] as Outgoing);
       const published = events.reduce((sum, event) => sum + event.bytes.length, 0);
       return outbox.length < MAX_OUTBOX - SPARE_ITEMS && bytes < MAX_OUTBOX_BYTES / 2 && published < maxBytes;

@@ -5,7 +5,7 @@ import { MAX_HOLDER_LENGTH, type HoldOperation, type SetFloorOperation } from '.
 import { MAX_SHORT_LEASE_MS } from './key-value-command.js';
 import { problemWithName } from './validate-name.js';
 
-/** What is wrong with the operation, as text for its sender; undefined for a valid one. */
+/** Returns the problem with the operation, as text for its sender; undefined for a valid one. */
 export function problemWithHold(operation: HoldOperation | SetFloorOperation): string | undefined {
   switch (operation.type) {
     case 'AcquireHold':

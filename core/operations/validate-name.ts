@@ -2,7 +2,7 @@
 
 import { RESERVED_KEY_PREFIX } from './key-value-command.js';
 
-/** What is wrong with a name; undefined for a valid one. */
+/** Returns the problem with a name; undefined for a valid one. */
 export function problemWithName(what: string, name: string): string | undefined {
   if (name.length === 0) return `the ${what} is empty`;
   return name.isWellFormed() ? undefined : brokenText(`the ${what}`);

@@ -23,7 +23,7 @@ export const MAX_PARTICIPANTS = 4_096;
 /** The longest id of a transaction, in UTF-16 units. */
 export const MAX_TRANSACTION_ID_LENGTH = 256;
 
-/** What is wrong with the operation, as text for its sender; undefined for a valid one. */
+/** Returns the problem with the operation, as text for its sender; undefined for a valid one. */
 export function problemWithTransaction(operation: TransactionOperation): string | undefined {
   const { transaction, group } = operation;
   const problem = problemWithName('name of a transaction', transaction) ?? problemWithGroup(group);

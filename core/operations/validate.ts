@@ -29,7 +29,7 @@ export const MAX_REQUEST_ID_LENGTH = 128;
 
 export { MAX_EXPIRES_MS, MAX_VALUE_BYTES };
 
-/** What is wrong with a client's request id, as text for its sender; undefined for a valid one. */
+/** Returns the problem with a client's request id, as text for its sender; undefined for a valid one. */
 export function problemWithId(requestId: RequestId): string | undefined {
   if (requestId.length === 0 || requestId.length > MAX_REQUEST_ID_LENGTH) {
     return `a request id has 1 to ${MAX_REQUEST_ID_LENGTH} characters, but this one has ${requestId.length}`;
@@ -40,7 +40,7 @@ export function problemWithId(requestId: RequestId): string | undefined {
   return undefined;
 }
 
-/** What is wrong with the operation, as text for its sender; undefined for a valid one. */
+/** Returns the problem with the operation, as text for its sender; undefined for a valid one. */
 export function problemWith(operation: Operation): string | undefined {
   if (isRangeOperation(operation)) return 'only nodes may move ranges and change the partition map';
   if (operation.type === 'AskEntity') return problemWithEntityKey(operation.key);

@@ -90,7 +90,7 @@ export function rosterLearners({ members }: Roster): readonly NodeId[] {
   return members.filter(({ role }) => role === 'learner').map(({ node }) => node);
 }
 
-/** What is wrong with a roster as a value, in words; undefined when nothing is. */
+/** Returns the problem with a roster, as text; undefined for a valid one. */
 export function problemWithRoster({ members }: Roster): string | undefined {
   if (members.length > MAX_MEMBERS)
     return `it has ${members.length} members; at most ${MAX_MEMBERS} are allowed`;

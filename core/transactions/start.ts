@@ -9,7 +9,7 @@ export const DEFAULT_ADMISSION_WAIT_MS = 5_000;
 export const MAX_ADMISSION_WAIT_MS = 30_000;
 export const MAX_ORIGIN_LENGTH = 64;
 
-/** What is wrong with a request to start a session, as text; undefined for a valid one. */
+/** Returns the problem with a request to start a session, as text; undefined for a valid one. */
 export function problemWithStart({ coordinatorKey, options }: StartTransaction): string | undefined {
   if (coordinatorKey === '') return 'the coordinator key is empty';
   if (options.onlySets !== undefined) return 'onlySets is for the transactions of scripts: leave it out';

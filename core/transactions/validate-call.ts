@@ -8,7 +8,7 @@ import type { LockNeed } from '../operations/transaction-command.js';
 import type { SessionOperation } from './calls.js';
 import type { SessionCall } from './session-state.js';
 
-/** What is wrong with a call, as text for its sender; undefined for a valid one. */
+/** Returns the problem with a call, as text for its sender; undefined for a valid one. */
 export function problemWithCall(call: SessionCall): string | undefined {
   const { id, coordinatorKey } = call.handle;
   if (coordinatorKey === '') return 'the coordinator key is empty';

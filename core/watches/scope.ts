@@ -100,7 +100,7 @@ function partitionsOfScope(scope: WatchScope, layout: Layout): readonly number[]
   return [...new Set([...hashed, ...ranged])];
 }
 
-/** What is wrong with a request, as text for its sender; undefined for a valid one. */
+/** Returns the problem with a request, as text for its sender; undefined for a valid one. */
 export function problemWithWatch(
   request: WatchRequest,
   layout: Layout,

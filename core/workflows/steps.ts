@@ -100,10 +100,10 @@ export function takeSteps(handling: Handling, replay: Replay): { readonly input:
         throw new Error('continueAsNew cannot be inside `all`, `race` or `uncancellable`');
       return step.wanted;
     }
-    if (host.hasRows && (begun >= most || bytes >= BYTES_AT_ONCE || !host.hasRoom())) {
+    if (host.hasRows && (begun >= most || bytes >= BYTES_AT_ONCE || !host.hasOutboxSpace())) {
       // A signal does not need capacity in the outbox.
       if (begun < most && giveSignal(handling, replay)) continue;
-      goOnLater(handling, host.hasRoom() ? 0 : FULL_OUTBOX_MS);
+      goOnLater(handling, host.hasOutboxSpace() ? 0 : FULL_OUTBOX_MS);
       return undefined;
     }
     begin(handling, replay, step);

@@ -110,7 +110,7 @@ export function acceptJsonBodies(
       const reservation = parsing.take(
         parsedJsonBytes(text, isData ? OBJECT_BYTES : ROW_BYTES, parsing.maxBytes),
       );
-      if (reservation.type !== 'Room')
+      if (reservation.type !== 'Reserved')
         throw new BadRequest(reservation.reason, reservation.type === 'Full' ? 503 : 413);
       reservations.set(payload, reservation);
       return text;

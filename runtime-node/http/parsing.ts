@@ -12,7 +12,7 @@ export interface Parsing {
 }
 
 export interface Reservation {
-  readonly type: 'Room';
+  readonly type: 'Reserved';
   /** Frees the reserved memory. Calling it again is safe. */
   release(): void;
   isHeld(): boolean;
@@ -35,7 +35,7 @@ export const ELEMENT_BYTES = 64;
 /** Smaller requests are always admitted, so that large ones cannot shut them out. Other limits bound their number. */
 export const FREE_BYTES = 1 << 20;
 
-const FREE: Reservation = { type: 'Room', release: () => undefined, isHeld: () => false };
+const FREE: Reservation = { type: 'Reserved', release: () => undefined, isHeld: () => false };
 
 export function createParsing(maxBytes: number): Parsing {
   let held = 0;
@@ -59,7 +59,7 @@ export function createParsing(maxBytes: number): Parsing {
       let own = bytes;
       held += own;
       return {
-        type: 'Room',
+        type: 'Reserved',
         isHeld: () => own > 0,
         release() {
           held -= own;

@@ -268,7 +268,7 @@ class NoticeReader {
       return;
     const origin = notice.type === 'MailReceived' ? this.#senderOf(given) : given;
     const cause = run.requestOf(origin, place);
-    if (notice.type === 'ServiceFaultStruck') {
+    if (notice.type === 'ServiceFaultInjected') {
       const request = this.http.actions.findLast(
         (each) =>
           each.kind === 'request' && each.peer === host && placeOf(each) < place && each.cause === cause,

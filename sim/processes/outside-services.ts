@@ -45,7 +45,7 @@ export type ServiceNotice =
   | { readonly type: 'MailReceived'; readonly mail: Mail }
   | { readonly type: 'ServiceRequestReceived'; readonly request: ServiceRequest }
   /** A fault has affected a request. */
-  | { readonly type: 'ServiceFaultStruck'; readonly kind: ServiceFaultKind };
+  | { readonly type: 'ServiceFaultInjected'; readonly kind: ServiceFaultKind };
 
 interface Storm {
   readonly seed: number;

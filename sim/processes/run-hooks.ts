@@ -131,7 +131,7 @@ export function createProcessHooks(
       case 'File':
       case 'Session':
         return;
-      case 'ServiceFaultStruck':
+      case 'ServiceFaultInjected':
         return countEffect(faultEffects, nameOf({ type: 'ServiceFault', kind: notice.kind }));
       case 'MailReceived':
         hasMails = true;

@@ -216,7 +216,7 @@ export function describeNotice(notice: RunNotice): string {
       return `accepts a mail to ${notice.mail.to.join(', ')}: ${showData(notice.mail.subject, 160)}`;
     case 'ServiceRequestReceived':
       return `carries out ${notice.request.method} ${notice.request.path}`;
-    case 'ServiceFaultStruck':
+    case 'ServiceFaultInjected':
       return FAULT_PHRASES[notice.kind];
     case 'Reached':
       return `reaches "${notice.goal}"`;

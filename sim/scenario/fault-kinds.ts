@@ -26,7 +26,7 @@ interface Kind<One> {
   /** If a step triggers the fault, the fault begins before that step's effects, so that it hits the messages which the step sends. */
   readonly meetsMessages?: true;
   /** The meaning of the time up to `untilMs`, if it is not simply the fault's duration. */
-  readonly window?: 'is down' | 'ends with a start' | 'strikes once';
+  readonly window?: 'is down' | 'ends with a start' | 'acts once';
   readonly words: (fault: One, who: string) => string;
   /** Weaker faults of the same kind, the simplest first. */
   readonly simpler?: (fault: One) => readonly Fault[];
@@ -154,7 +154,7 @@ const KINDS: { readonly [Type in Fault['type']]: Kind<FaultOf<Type>> } = {
   },
   KillChild: { actsOn: NODE_PROGRAMS, words: (_, who) => `a child process of ${who} gets SIGKILL` },
   SlowReader: { actsOn: PROCESSES, words: (_, who) => `${who} does not read its sockets` },
-  BreakConnection: { actsOn: PROCESSES, meetsMessages: true, window: 'strikes once', words: describeBreak },
+  BreakConnection: { actsOn: PROCESSES, meetsMessages: true, window: 'acts once', words: describeBreak },
   FailLookups: {
     actsOn: NODE_PROGRAMS,
     meetsMessages: true,
@@ -163,7 +163,7 @@ const KINDS: { readonly [Type in Fault['type']]: Kind<FaultOf<Type>> } = {
   SessionFault: {
     actsOn: DATABASES,
     meetsMessages: true,
-    window: 'strikes once',
+    window: 'acts once',
     words: describeSessionFault,
   },
   Failover: {

@@ -14,7 +14,7 @@ export function describeFault(fault: Fault): string {
 export function formatFault(fault: Fault, hitNode?: number): string {
   const { words, window } = kindOf(fault);
   const length =
-    'untilMs' in fault && window !== 'strikes once'
+    'untilMs' in fault && window !== 'acts once'
       ? `${window === 'is down' ? ' and is down' : ','} for ${fault.untilMs - fault.atMs} ms`
       : '';
   const step = fault.atStep === undefined ? '' : `, ${describeTrigger(fault.atStep)}`;

@@ -275,12 +275,12 @@ function faultsOf(
       : 0;
   });
   return injected
-    .map((fault, place) => ({ strike: fault, rank: ranks[place] ?? 0 }))
+    .map((fault, place) => ({ fault, rank: ranks[place] ?? 0 }))
     .filter(({ rank }) => rank > 0)
     .reverse()
     .sort((a, b) => b.rank - a.rank)
     .slice(0, MAX_FAULTS)
-    .map(({ strike }) => strike);
+    .map(({ fault }) => fault);
 }
 
 function repeatsFault(action: Action, faults: readonly Entry[]): boolean {

@@ -80,7 +80,7 @@ export function decodingWithin<Decoded extends object>(
     if (bytes.length <= harmless) return decode(bytes);
     const size = decodedBytes(type, bytes, parsing.maxBytes);
     const reservation = parsing.take(size);
-    if (reservation.type !== 'Room') return new RefusedMessage(reservation);
+    if (reservation.type !== 'Reserved') return new RefusedMessage(reservation);
     try {
       const message = decode(bytes);
       if (size > FREE_BYTES) reservations.set(message, reservation);

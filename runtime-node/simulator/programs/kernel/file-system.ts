@@ -114,8 +114,8 @@ export class FileSystem {
     if (data.length === 0) return 0;
     const name = this.#shown(file.path);
     const start = Math.max(position, file.size);
-    let end = Math.min(position + data.length, start + this.faults.room, MAX_FILE_BYTES);
-    if (start + this.faults.room < position + data.length) this.faults.faultEffects.push('FullDisk');
+    let end = Math.min(position + data.length, start + this.faults.freeBytes, MAX_FILE_BYTES);
+    if (start + this.faults.freeBytes < position + data.length) this.faults.faultEffects.push('FullDisk');
     if (end <= position) {
       this.#report(`cannot write to ${name}: the disk is full`);
       throw new FileFailure('ENOSPC');
@@ -154,7 +154,7 @@ export class FileSystem {
   create(place: Place, original: Original): Inode {
     const inode = new Inode(String(this.#lastNumber + 1), { ...original, links: 0 }, this.#wallMs());
     this.#checkFree(place, inode);
-    if (inode.kind === FOLDER && this.faults.room === 0) {
+    if (inode.kind === FOLDER && this.faults.freeBytes === 0) {
       this.faults.faultEffects.push('FullDisk');
       throw new FileFailure('ENOSPC');
     }

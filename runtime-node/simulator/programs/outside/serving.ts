@@ -48,7 +48,7 @@ export function createServing(): (work: Work) => Promise<void> {
   });
 
   function isInjected(kind: ServiceFaultKind): boolean {
-    if (active.includes(kind)) notify({ type: 'ServiceFaultStruck', kind });
+    if (active.includes(kind)) notify({ type: 'ServiceFaultInjected', kind });
     return active.includes(kind);
   }
 

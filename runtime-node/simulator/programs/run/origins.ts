@@ -43,7 +43,7 @@ const WITH_CAUSE = new Set([
   'Returned',
   'MailReceived',
   'ServiceRequestReceived',
-  'ServiceFaultStruck',
+  'ServiceFaultInjected',
 ]);
 /** Files that are not the user's code. Wavetank's `note` is listed too, because a linked Wavetank is outside `node_modules`. */
 const NOT_OF_USER = /\/node_modules\/|\/runtime-node\/facts\/[\w-]+\.[jt]s$/;

@@ -81,9 +81,9 @@ describe('the memory for parsed requests', () => {
     const first = parsing.take(10 * MIB);
 
     const types = [11 * MIB, 2 * MIB, MIB].map((bytes) => parsing.take(bytes).type);
-    if (first.type === 'Room') for (let times = 0; times < 2; times += 1) first.release();
+    if (first.type === 'Reserved') for (let times = 0; times < 2; times += 1) first.release();
 
-    expect(types).toEqual(['TooLarge', 'Full', 'Room']);
+    expect(types).toEqual(['TooLarge', 'Full', 'Reserved']);
     expect(parsing.held()).toBe(0);
   });
 

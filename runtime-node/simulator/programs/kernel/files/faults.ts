@@ -32,7 +32,7 @@ export class FileFaults {
   }
 
   /** The number of bytes by which files can still grow. */
-  get room(): number {
+  get freeBytes(): number {
     return Math.min(...this.#all('FullDisk').map(({ left }) => left));
   }
 

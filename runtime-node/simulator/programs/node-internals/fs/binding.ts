@@ -238,7 +238,7 @@ export const fileBinding = {
     onPath(how, 'statfs', path, (files, text) => {
       files.find(text);
       hasFragmentSize ??= outside(() => 'frsize' in statfsSync(process.execPath));
-      const free = Math.min(DISK_PAGES / 2, Math.floor(files.system.faults.room / PAGE));
+      const free = Math.min(DISK_PAGES / 2, Math.floor(files.system.faults.freeBytes / PAGE));
       return numbersAs(isBig, [
         EXT4,
         PAGE,

@@ -32,7 +32,7 @@ export function startTestCluster(protocol: Protocol): Promise<TestCluster> {
 }
 
 async function startAlone(protocol: Protocol): Promise<TestCluster> {
-  const folder = mkdtempSync(join(tmpdir(), 'wavetank-ensemble-'));
+  const folder = mkdtempSync(join(tmpdir(), 'wavetank-cluster-'));
   const start = (): Promise<Driver> => driverOf(protocol, '', { folder, partitions: PARTITIONS });
   let driver = await start();
   const restart = async (): Promise<void> => {
@@ -58,7 +58,7 @@ interface Member extends Service {
 
 async function startThree(protocol: Protocol): Promise<TestCluster> {
   const ports = await freePorts(3);
-  const folders = ports.map(() => mkdtempSync(join(tmpdir(), 'wavetank-ensemble-')));
+  const folders = ports.map(() => mkdtempSync(join(tmpdir(), 'wavetank-cluster-')));
   const peers = new Map(ports.map((port, index) => [index + 1, { host: HOST, port }]));
   let members: readonly Member[] = [];
 
