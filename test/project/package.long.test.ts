@@ -65,10 +65,16 @@ it('an install takes at most 80 MB of a disk with blocks of 4 KiB', () => {
       const stats = lstatSync(join(place, name));
       sizes.set(`${stats.dev} ${stats.ino}`, stats.isFile() ? Math.ceil(stats.size / 4096) * 4096 : 4096);
     }
-  const megabytes = [...sizes.values()].reduce((sum, size) => sum + size) / 2 ** 20;
+  const megabytes = [...sizes.values()].reduce((sum, size) => sum + size) / 1_000_000;
 
   expect(megabytes).toBeGreaterThan(30);
   expect(megabytes).toBeLessThanOrEqual(80);
+});
+
+it('the installed command sweeps the store in workers', () => {
+  const { output } = node(folder, join(installed, MAIN), 'sim', '--seeds', '2', '--jobs', '2');
+
+  expect(output).toContain('valid: 2 seeds, 0 failed');
 });
 
 it('a new project passes its own tests', () => {
