@@ -223,6 +223,18 @@ it('a flipped bit in the manifest is corrected in place, so that later edits rea
   expect(await (await started(folder)).storage.read('cold/2')).toBe(TWO);
 });
 
+it('a damaged manifest is no longer reported when a start has replaced it', async () => {
+  const first = await startedWithTable();
+  await flip(first.folder, first.manifest, 20);
+  await first.scrubber.pass(Infinity);
+  await first.close();
+  const { scrubber } = await started(first.folder);
+
+  await scrubber.heal();
+
+  expect(scrubber.status()).toMatchObject({ ...SOUND, repaired: 1 });
+});
+
 it('an incomplete edit at the end of the manifest is damage only if it was complete before', async () => {
   const { folder, manifest, scrub, scrubber } = await startedWithTable();
   const bytes = await readFile(join(folder, manifest));
