@@ -1,4 +1,4 @@
-/** Reads a file as `psql` does: with its variables, the files that it includes, and its changes of the database. */
+/** Reads a file as `psql` does: with its variables, the files that it includes, and its `\connect` commands. */
 
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
