@@ -50,13 +50,15 @@ interface Contest {
 /** By the name of the system; undefined for one that is not installed. */
 type Starts = Readonly<Record<string, () => Promise<ThreeProcesses | undefined>>>;
 
-export async function benchEtcd(): Promise<Section> {
-  const clusters = await contest(OFFERS, {
+/** @param names the loads to measure; all by default. */
+export async function benchEtcd(names?: readonly string[]): Promise<Section> {
+  const offers = names?.map(offerNamed) ?? OFFERS;
+  const clusters = await contest(offers, {
     etcd: () => startThreeEtcds(),
     'Wavetank, leaders spread': () => startThreeProcesses(),
     'Wavetank, leaders together': () => startThreeProcesses(['--set', 'leadersTogether=1'], SECOND_PORT),
   });
-  const alone = await contestAlone();
+  const alone = await contestAlone(offers.filter(isSteady));
   return {
     title: 'Beside etcd, on this machine',
     columns: [
@@ -81,14 +83,25 @@ export async function benchEtcd(): Promise<Section> {
   };
 }
 
+function nameOf({ work, perSecond, outstanding }: Offer): string {
+  return `${work}, ${perSecond === undefined ? `${outstanding} outstanding` : `${perSecond} a second`}`;
+}
+
+function offerNamed(name: string): Offer {
+  const offer = OFFERS.find((each) => nameOf(each) === name);
+  if (offer !== undefined) return offer;
+  throw new Error(`there is no row "${name}"; the rows are "${OFFERS.map(nameOf).join('", "')}"`);
+}
+
 /** One node of each system has a core to itself, and the load has the others. */
-async function contestAlone(): Promise<Contest> {
+async function contestAlone(offers: readonly Offer[]): Promise<Contest> {
+  if (offers.length === 0) return { rows: [], notes: [] };
   const [aloneOn, ...others] = allowedCores();
   if (aloneOn === undefined || others.length === 0)
     return { rows: [], notes: ['Single nodes were not measured: that needs `taskset` and two cores.'] };
   runOn(others);
   try {
-    return await contest(OFFERS.filter(isSteady), {
+    return await contest(offers, {
       'etcd, one node on a core': () => startThreeEtcds(aloneOn),
       'Wavetank, one node on a core': () => startThreeProcesses([], SECOND_PORT, { aloneOn }),
     });
@@ -168,12 +181,10 @@ async function compare(systems: readonly System[], offer: Offer): Promise<readon
     }
   }
   const seconds = rounds * (offer.seconds ?? 0);
-  const load =
-    offer.perSecond === undefined ? `${offer.outstanding} outstanding` : `${offer.perSecond} a second`;
   return [...totals].map(([{ name }, { windows, failed, serverSeconds, loadSeconds }]) => {
     const sorted = Float64Array.from(windows.flat()).sort();
     return [
-      `${offer.work}, ${load}`,
+      nameOf(offer),
       name,
       seconds,
       Math.round(sorted.length / seconds),

@@ -9,6 +9,7 @@
  *     npm run bench -- --json          one JSON object
  *     npm run bench -- counts          also takes --row "put (64)" (repeatable), --seconds 3, --warm-up 2, --port 23070,
  *                                      --flags "FLAGS OF THE NODES" and --checkout FOLDER, to measure another built checkout
+ *     npm run bench -- etcd            also takes --row "put, 1500 a second" (repeatable)
  *     npm run bench -- instructions    also takes --row "put (15)" (repeatable), --functions 40 and --port; needs valgrind
  *     npm run bench -- workflows       also takes --row "100 in sequence" (repeatable), --port and --checkout; Linux only
  *
@@ -87,7 +88,7 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   recorder: benchRecorder,
   services: benchServices,
   transactions: benchTransactions,
-  etcd: benchEtcd,
+  etcd: () => benchEtcd(options.row),
   'many-keys': benchManyKeys,
   'many-locks': benchManyLocks,
   queue: benchQueue,
