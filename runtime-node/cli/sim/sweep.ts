@@ -7,7 +7,7 @@ import type { Verdict } from '../../../sim/system/system.js';
 import { withLastWords, type LastWords, type StuckTurn } from '../../simulator/programs/run/watchdog.js';
 import { sweepFileText } from '../../simulator/sweep/report-file.js';
 import { withStuckRun, type Standing } from '../../simulator/sweep/stuck-run.js';
-import { STORE_WORKER, USER_WORKER } from '../../store/simulated/workers.js';
+import { SWEEP_WORKER } from '../../store/simulated/workers.js';
 import { inOwnTask } from '../../support/own-task.js';
 import { BadFile } from '../../simulator/sweep/bad-file.js';
 import { concludeSweep } from '../../simulator/sweep/conclusion.js';
@@ -71,7 +71,6 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
   const system = await systemOf(flags, command);
   const isJson = flags.json === true;
   tuneV8ForSweep((flags.seeds ?? Infinity) / (flags.shard?.of ?? 1) / flags.jobs);
-  const worker = flags.system === undefined ? STORE_WORKER : USER_WORKER;
   const options = {
     ...(isJson
       ? { shrinkSeconds: 0 }
@@ -79,7 +78,7 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
     ...flags,
     keepGoing: flags.keepGoing ?? system.keepGoing ?? false,
     quiet: isJson,
-    worker,
+    worker: SWEEP_WORKER,
   };
   const findings = createFindings(system, options);
   let standing: (() => Standing) | undefined;

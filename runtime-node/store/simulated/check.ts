@@ -12,7 +12,7 @@ import { callingFiles } from '../../simulator/check/system-source.js';
 import { withStepLimit } from '../../simulator/sweep/step-limit.js';
 import { isSystem } from '../service-file.js';
 import { entitySystem } from '../systems.js';
-import { USER_WORKER } from './workers.js';
+import { SWEEP_WORKER } from './workers.js';
 
 /**
  * Runs the seeds of `wavetank sim` until one fails. Then it shrinks that run, writes its files, and rejects with its report; `error.report`
@@ -37,7 +37,7 @@ async function checkSubject(
   callers: readonly string[],
 ): Promise<void> {
   validateOptions(options);
-  const source = { callers, worker: USER_WORKER };
+  const source = { callers, worker: SWEEP_WORKER };
   return runTest({ system: narrowSystem(withStepLimit(systemOf(subject)), options), options, source });
 }
 
