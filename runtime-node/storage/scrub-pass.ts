@@ -1,6 +1,6 @@
 /** One pass of the scrubber over an open data folder: the log, the files of LevelDB, the records in them, and the files of records. */
 
-import { open, readFile } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 
