@@ -238,7 +238,7 @@ export const NODE_TUNING = {
     least: 0,
     most: 1_000,
     about:
-      'While many writes of a node are unanswered, new ones wait so long for those, and are then sent together. Answers extend the wait, up to four times this. With few, or on a node with processor time to spare, none waits. With 0, only writes that arrive together are joined.',
+      'The longest time that new writes wait for the answers to many earlier writes of the node, so that they can be sent together. They may wait as long again for the answered clients to write. No write waits behind only a few others, or on a node with processor time to spare. With 0, only writes that arrive together are joined.',
   },
   retryWindow: {
     default: RETRY_WINDOW,

@@ -3,9 +3,7 @@
  *
  * The writes of a turn are sent when no message between actors waits, as one request for each partition. While many earlier
  * writes are unanswered, new writes wait for those answers. Then all partitions share their turns, disk syncs and network frames.
- * A single write never waits. The wait ends after `joinWaitMs`, so a partition without a leader cannot stop the others. On a busy
- * cluster answers take longer, and batches matter most. So while too few writes wait for a large batch, each answer extends the
- * wait, up to a bound.
+ * A single write never waits. The wait ends after `joinWaitMs`, so a partition without a leader cannot stop the others.
  *
  * A _round_ lasts from when writes are sent until they are answered.
  *
@@ -31,9 +29,6 @@ const MANY_WRITES = 4;
 
 /** Waiting writes are sent when fewer than this number are unanswered, so a single blocked write holds up no others. */
 const FEW_WRITES = 2;
-
-/** Answers extend a wait to at most this multiple of `joinWaitMs`. */
-const MAX_WAITS = 4;
 
 /**
  * After a round, writes wait for the answered clients (linger) only if the node had at least this number of concurrent writes. A
@@ -102,7 +97,7 @@ type Wait = Pick<Joining, 'until' | 'expected'>;
 
 /**
  * The new end of the wait after an answer. The answer that leaves almost no write unanswered starts a short wait for the answered
- * clients to write again (lingering). Earlier answers extend the wait, and later answers change nothing.
+ * clients to write again (lingering). Other answers change nothing.
  */
 function waitAfterAnswer(turn: Turn, joining: Joining, unanswered: number, peak: number): Wait {
   if (joining.expected > 0) return joining;
@@ -110,18 +105,9 @@ function waitAfterAnswer(turn: Turn, joining: Joining, unanswered: number, peak:
   const { joinWaitMs, maxJoinedWrites } = turn.options;
   const isRoundOver = unanswered < Math.min(FEW_WRITES, maxJoinedWrites / 4);
   const expected = isRoundOver && waiting.length > 0 ? expectedWrites(peak, maxJoinedWrites) : 0;
-  if (expected > 0) {
-    const lingerMs = Math.min(Math.floor((turn.now.monotonic - sentAt) / 2), joinWaitMs);
-    return { until: endOfWait(turn, joining, lingerMs), expected };
-  }
-  return waiting.length < maxJoinedWrites / 4
-    ? { until: endOfWait(turn, joining, joinWaitMs), expected }
-    : joining;
-}
-
-function endOfWait({ now, options }: Turn, { sentAt }: Joining, waitMs: number): MonotonicMs {
-  const atLatest = sentAt + MAX_WAITS * options.joinWaitMs;
-  return monotonicMs(Math.min(now.monotonic + waitMs, atLatest));
+  if (expected === 0) return joining;
+  const lingerMs = Math.min(Math.floor((turn.now.monotonic - sentAt) / 2), joinWaitMs);
+  return { until: monotonicMs(turn.now.monotonic + lingerMs), expected };
 }
 
 /**

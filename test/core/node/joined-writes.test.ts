@@ -297,7 +297,7 @@ describe('new writes', () => {
     expect(entries).toEqual([1, 2, 3, 3, 3]);
   });
 
-  it('wait on while answers come, but no longer than four times joinWaitMs', () => {
+  it('wait no longer than joinWaitMs, although some answers come', () => {
     const { cluster, follower } = started({ joinWaitMs: 30 });
     // Each set of one key needs its own command, and has its own answer.
     together(cluster, follower, ...Array.from({ length: 12 }, () => set('a', 'v')));
@@ -305,14 +305,14 @@ describe('new writes', () => {
     const answers: InFlight[] = [];
     cluster.settle((one) => one.message.type !== 'ForwardAnswer' || answers.push(one) === 0);
 
-    const entries = answers.slice(0, 6).map((answer) => {
+    const entries = answers.slice(0, 2).map((answer) => {
       cluster.pass(20, ({ message }) => message.type !== 'ForwardAnswer');
       cluster.network.push(answer);
       cluster.settle();
       return entriesOf(cluster).length;
     });
 
-    expect(entries).toEqual([12, 12, 12, 12, 12, 13]);
+    expect(entries).toEqual([12, 13]);
   });
 
   it('are given up if their time has passed during a pause of the node, and later ones are not', () => {
