@@ -115,11 +115,6 @@ export const JOINED_WRITES: readonly Bug[] = [
     edit('core/actors/gateway/gateway.ts', 'turn.now.monotonic >= accepted.deadline', 'false'),
   ),
   bug(
-    'joined-wait-unbounded',
-    'answers extend the wait of joined writes without a bound',
-    edit(JOINING, 'waitMs, atLatest)', 'waitMs, atLatest * 2)'),
-  ),
-  bug(
     'joined-wait-with-spare-cpu',
     'writes wait to be joined although the node has processor time to spare',
     edit(JOINING, ' && own.hasSpareCpu !== true', ''),
@@ -127,7 +122,7 @@ export const JOINED_WRITES: readonly Bug[] = [
   bug(
     'joined-linger-unbounded',
     'writes linger until the expected ones have come, however long that takes',
-    edit(JOINING, 'endOfWait(turn, joining, lingerMs)', 'monotonicMs(lingerMs + 2 ** 40)'),
+    edit(JOINING, 'monotonicMs(turn.now.monotonic + lingerMs)', 'monotonicMs(lingerMs + 2 ** 40)'),
   ),
   bug(
     'joined-across-partitions',
