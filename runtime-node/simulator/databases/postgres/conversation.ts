@@ -1,4 +1,4 @@
-/** Observes one client of Postgres. It adds a row to the story for each statement, and tracks whether a transaction is open. */
+/** Observes one client of Postgres. It records each statement for the failure report, and tracks whether a transaction is open. */
 
 import type { Notice } from '../../../../sim/processes/protocol.js';
 import type { Client, Conversation } from '../database.js';

@@ -1,8 +1,8 @@
 /**
  * The address space of one addon and its libraries in one simulated process. Its memory and its threads end with the process.
  *
- * Each call of the addon is answered by a handler. If the handler ends the process, the call does not return, and none of the
- * addon's code runs again.
+ * When the addon calls a simulated function of the C library or of Node, a `Handler` runs in its place. If the handler ends the
+ * process, the call does not return, and none of the addon's code runs again.
  */
 
 import { constants } from 'node:os';
