@@ -213,8 +213,8 @@ function fragmentBehind(file: Buffer, from: number): number | undefined {
 interface Version {
   /** The size of each table, by its number. */
   readonly tables: ReadonlyMap<number, number>;
-  /** The numbers of all tables that an edit has added, including those that a later one has removed. */
-  readonly everAdded: ReadonlySet<number>;
+  /** The sizes of all tables that an edit has added, including those that a later one has removed. */
+  readonly everAdded: ReadonlyMap<number, number>;
   /** The number of the first journal in use; 0 if the manifest names none. */
   readonly firstJournal: number;
 }
@@ -222,7 +222,7 @@ interface Version {
 /** Applies the edits of a manifest in order, and returns the resulting tables and first journal; undefined if the edits are invalid. */
 export function versionOf(edits: readonly Buffer[]): Version | undefined {
   const tables = new Map<number, number>();
-  const everAdded = new Set<number>();
+  const everAdded = new Map<number, number>();
   let firstJournal = 0;
   // The first edit of a valid manifest always has the next file number.
   let hasNextNumber = false;
@@ -267,7 +267,7 @@ export function versionOf(edits: readonly Buffer[]): Version | undefined {
     // An edit that moves a table to another level removes it and adds it.
     for (const [number, bytes] of added) {
       tables.set(number, bytes);
-      everAdded.add(number);
+      everAdded.set(number, bytes);
     }
   }
   return hasNextNumber ? { tables, everAdded, firstJournal } : undefined;

@@ -4,7 +4,7 @@
  * LevelDB writes `CURRENT` and begins a manifest only when it opens. From then on it only appends to that manifest.
  */
 
-import { readFile } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { cachedFile, type CachedFile } from './cached-file.js';
@@ -30,10 +30,17 @@ export async function levelFilesOf(folder: string, database: Database): Promise<
   const read = (name: string): Promise<Buffer> =>
     readFile(join(folder, name)).catch(ifUnreadable(Buffer.alloc(0)));
   // Each table has a line " number:size[keys]", in which the keys are escaped.
-  const tables = (): readonly number[] =>
-    (level.getProperty('leveldb.sstables').match(/^ \d+(?=:)/gm) ?? []).map(Number);
+  const sizes = (): readonly (readonly [number, number])[] =>
+    [...level.getProperty('leveldb.sstables').matchAll(/^ (\d+):(\d+)/gm)].map(([, number, bytes]) => [
+      Number(number),
+      Number(bytes),
+    ]);
+  const tables = (): readonly number[] => sizes().map(([number]) => number);
   const current = await readFile(join(folder, 'CURRENT'));
   const manifest = current.toString('latin1').trimEnd();
+  const inode = (): Promise<bigint | undefined> =>
+    stat(join(folder, manifest), { bigint: true }).then(({ ino }) => ino, ifUnreadable(undefined));
+  const openedInode = await inode();
   let editsSeen = 0;
 
   /**
@@ -41,12 +48,13 @@ export async function levelFilesOf(folder: string, database: Database): Promise<
    * one that an earlier check has seen, or one that added a table which LevelDB uses.
    */
   async function isManifestWhole(): Promise<boolean> {
-    const [used, leastEdits] = [tables(), editsSeen];
+    if ((await inode()) !== openedInode) return false;
+    const [used, leastEdits] = [sizes(), editsSeen];
     const { records, damage } = readJournal(await read(manifest));
     const version = versionOf(records);
     if (damage !== undefined || version === undefined || records.length < leastEdits) return false;
     editsSeen = Math.max(editsSeen, records.length);
-    return used.every((number) => version.everAdded.has(number));
+    return used.every(([number, bytes]) => version.everAdded.get(number) === bytes);
   }
 
   return {

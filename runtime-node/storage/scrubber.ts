@@ -143,6 +143,17 @@ export function createScrubber(
     return !records.uses.has(file);
   }
 
+  /** Restores the files that the next start needs, while their contents are still in memory. That start reports the damage. */
+  async function restoreCachedFiles(): Promise<void> {
+    for (const file of [identityFile, level?.current]) {
+      if (file === undefined || (await file.isWhole())) continue;
+      // If the manifest differs too, another folder may be at this path now.
+      if ((await level?.isManifestWhole()) !== true) return;
+      damage.files.add(file.name);
+      await file.restore();
+    }
+  }
+
   function track<Result>(work: Promise<Result>): Promise<Result> {
     running.add(work);
     return work.finally(() => running.delete(work));
@@ -159,7 +170,8 @@ export function createScrubber(
     async close() {
       closing.abort();
       await Promise.allSettled(running);
-      // An error is ignored, so that a failed disk cannot keep the folder open. The next pass finds the unsaved damage again.
+      // Errors are ignored, so that a failed disk cannot keep the folder open. The next start or pass finds the damage again.
+      await restoreCachedFiles().catch(() => undefined);
       await damage.save().catch(() => undefined);
     },
   };

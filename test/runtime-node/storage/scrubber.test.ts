@@ -1,6 +1,6 @@
 /** Damage to the files of a folder whose machine repairs records. */
 
-import { appendFile, open, readdir, readFile, rm, stat, truncate } from 'node:fs/promises';
+import { appendFile, copyFile, open, readdir, readFile, rename, rm, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { Level } from 'level';
@@ -163,10 +163,10 @@ async function fileLike(folder: string, pattern: RegExp) {
 }
 
 /** An open folder in which the last edit of the manifest adds a table. */
-async function startedWithTable() {
+async function startedWithTable(key = 'cold/1') {
   const folder = await temporaryFolder();
   const running = await started(folder);
-  await running.write(put('cold/1', ONE));
+  await running.write(put(key, ONE));
   await running.storage.compact?.();
   return { ...running, folder, manifest: await fileLike(folder, /^MANIFEST/) };
 }
@@ -184,6 +184,20 @@ describe.each(Object.entries(DAMAGES))('a %s file', (_, spoil) => {
     expect(scrubber.status()).toMatchObject({ ...SOUND, repaired: 1 });
     expect(await (await started(folder)).storage.read('cold/1')).toBe(ONE);
   });
+
+  it.each(['wal/identity', 'CURRENT'])(
+    '%s is written again at a stop, and the next start reports it',
+    async (name) => {
+      const { folder, close } = await startedWithTable();
+      await spoil(folder, name);
+
+      await close();
+      const next = await started(folder);
+
+      expect(await next.storage.read('cold/1')).toBe(ONE);
+      expect(next.scrubber.status().damagedFiles).toEqual([name]);
+    },
+  );
 
   it.each([/^CURRENT/, /^MANIFEST/])('%s does not hide a damaged table', async (pattern) => {
     const { folder, scrubber } = await startedWithTable();
@@ -208,6 +222,40 @@ describe.each(Object.entries(DAMAGES))('a %s file', (_, spoil) => {
     expect(scrubber.status().damagedFiles).toEqual([manifest]);
     expect(next.scrubber.status()).toMatchObject(SOUND);
   });
+});
+
+it('the manifest of another folder is damage, although its tables have the same numbers', async () => {
+  const { folder, manifest, scrub, scrubber } = await startedWithTable();
+  const other = await startedWithTable('cold/a-longer-key');
+  await copyFile(join(other.folder, other.manifest), join(folder, manifest));
+
+  await scrub();
+
+  expect(await fileLike(other.folder, /\.ldb$/)).toBe(await fileLike(folder, /\.ldb$/));
+  expect(scrubber.status().damagedFiles).toEqual([manifest]);
+});
+
+it('a manifest that is replaced by its copy is damage, because later edits do not reach the copy', async () => {
+  const { folder, manifest, scrub, scrubber } = await startedWithTable();
+  await copyFile(join(folder, manifest), join(folder, 'copy'));
+  await rename(join(folder, 'copy'), join(folder, manifest));
+
+  await scrub();
+
+  expect(scrubber.status().damagedFiles).toEqual([manifest]);
+});
+
+it('a stop writes nothing into another folder that has taken the place of its own', async () => {
+  const { folder, close } = await startedWithTable();
+  const other = await startedWithTable('cold/2');
+  await other.close();
+  await (await started(other.folder)).close();
+  await rename(folder, join(await temporaryFolder(), 'moved'));
+  await rename(other.folder, folder);
+
+  await close();
+
+  expect(await (await started(folder)).storage.read('cold/2')).toBe(ONE);
 });
 
 it('a flipped bit in the manifest is corrected in place, so that later edits reach it', async () => {
