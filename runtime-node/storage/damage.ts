@@ -10,9 +10,9 @@ export class FolderDamaged extends StartRefused {
     readonly damage: string,
   ) {
     super(
-      `the data folder ${folder} is damaged: ${damage}. Bring back the folder as it was when the node stopped. An empty ` +
-        'or an older one is no way out by itself: the node would have forgotten votes and entries that it ' +
-        'acknowledged, and with one more failure the cluster could lose writes.',
+      `the data folder ${folder} is damaged: ${damage}. Bring back an intact copy of the folder as it was when the node stopped. ` +
+        'If there is none, restore a backup of the store (`wavetank restore`). On an empty or older folder, the node would lack ' +
+        'writes and votes that it has acknowledged.',
     );
   }
 }

@@ -15,12 +15,13 @@ import { mapVersion } from '../../core/placement/partition-map.js';
 import { memberOfNode, rosterOfNodes, rosterVoters } from '../../core/placement/roster.js';
 import type { NodeOptions } from '../../core/settings/options.js';
 import type { TransactionAnswer } from '../../core/transactions/calls.js';
+import { hasFeature } from '../../core/versions/cluster-version.js';
 import { HostStopped } from '../host/host.js';
 import type { HealthStatus, LocalRole, ServerStatus } from '../protocol/server-status.js';
 import { SILENT_LOG, type Log } from '../support/log.js';
 import { metricsPage } from './metrics.js';
 import type { NodeHost } from './node-host.js';
-import { describeDamage } from './observe/damage-watch.js';
+import { describeDamage } from './observe/damage-text.js';
 import type { DiskWatch } from './observe/disk-watch.js';
 import { lackingOn } from './observe/lacking-code.js';
 import { isOut } from './observe/member-watch.js';
@@ -209,11 +210,14 @@ export function createNodeService(
       const notReady = whyNotReady();
       const around = surroundings();
       const lacking = host === undefined ? [] : lackingOn(host);
-      const damage = host?.damage === undefined ? '' : describeDamage(host.damage());
+      const damage =
+        host?.damage === undefined
+          ? ''
+          : describeDamage(host.damage(), hasFeature(host.state().membership, 'repair'));
       const warnings = [
         ...(around.warnings ?? []),
         ...lacking.map(({ reason }) => reason),
-        ...(damage === '' ? [] : [`damaged in the data folder: ${damage}. Check the disk`]),
+        ...(damage === '' ? [] : [damage]),
       ];
       return {
         node: options.node,

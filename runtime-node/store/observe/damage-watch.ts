@@ -11,6 +11,7 @@ import type { Scrubber } from '../../storage/scrubber.js';
 import { reasonOf } from '../../storage/trouble.js';
 import type { Log } from '../../support/log.js';
 import type { DamageStatus, NodeHost } from '../node-host.js';
+import { describeDamage } from './damage-text.js';
 
 export interface DamageWatch {
   status(): DamageStatus;
@@ -65,19 +66,12 @@ export function watchDamage(
   }
 
   function tell(): void {
-    const words = describeDamage(status());
+    const words = describeDamage(status(), hasFeature(host.state().membership, 'repair'));
     if (words === told) return;
     [told, changedAt] = [words, performance.now()];
     if (words === '')
       return log.info({ event: 'damage-repaired' }, 'all known damage in the data folder is repaired');
-    const when = hasFeature(host.state().membership, 'repair')
-      ? ''
-      : ', once the upgrade is finalized (`wavetank upgrade finalize`)';
-    log.error(
-      { event: 'damage-found' },
-      `damaged in the data folder: ${words}. The node repairs what other replicas have${when}. Until then, requests that need it fail. ` +
-        'Check the disk',
-    );
+    log.error({ event: 'damage-found' }, words);
   }
 
   tell();
@@ -97,18 +91,4 @@ function damagedPartitionsOf({ groups, values }: NodeState): readonly number[] {
       damaged.push(group);
   });
   return damaged;
-}
-
-/** Returns an empty string if there is no damage. */
-export function describeDamage({ damagedRecords, damagedFiles, damagedPartitions }: DamageStatus): string {
-  const some = (names: readonly unknown[]): string =>
-    names.slice(0, 5).join(', ') + (names.length > 5 ? ` and ${names.length - 5} more` : '');
-  return [
-    damagedRecords > 0 && `${damagedRecords} ${damagedRecords === 1 ? 'record' : 'records'}`,
-    damagedFiles.length > 0 && some(damagedFiles.toSorted()),
-    damagedPartitions.length > 0 &&
-      `${damagedPartitions.length === 1 ? 'partition' : 'partitions'} ${some(damagedPartitions)}`,
-  ]
-    .filter((part) => part !== false)
-    .join('; ');
 }
