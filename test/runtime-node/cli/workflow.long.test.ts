@@ -197,10 +197,17 @@ it('large results make a page of steps shorter', async () => {
 
 it('a large outbox is counted and cut, and its stuck items are shown first', async () => {
   const { url, client, wavetank, workflow } = await started();
+  const read = async () =>
+    (await (await fetch(`${url}/v1/entities/fan/a`)).json()) as {
+      outbox: { id: string }[];
+      outboxCount?: number;
+    };
   await client.workflow(fan, 'a').start({ calls: 1_500 });
-
+  // The calls start in batches, so the first may fail before or after the last has started.
+  await expect.poll(async () => (await read()).outboxCount, LONG_TIMEOUT).toBe(1_500);
   await expect.poll(async () => (await workflow('show', 'fan/a')).text, LONG_TIMEOUT).toContain('it is down');
-  const shown = (await (await fetch(`${url}/v1/entities/fan/a`)).json()) as { outbox: { id: string }[] };
+
+  const shown = await read();
   expect(shown).toMatchObject({ outbox: { length: 1_000 }, outboxCount: 1_500 });
   expect((await wavetank('entity', 'show', 'fan/a')).text).toMatch(/it is down[^]*500 more are not shown/);
   expect(await wavetank('entity', 'drop', 'fan/a', shown.outbox[900]?.id ?? '')).toEqual(
