@@ -437,9 +437,11 @@ function trim(feed: Feed): void {
   feed.bytesSinceTrim = 0;
   const earliest = new Map<number, Timestamp>();
   for (const [partition, [first]] of heldByPartition(feed)) earliest.set(partition, first as Timestamp);
+  // Leave room for the changes that arrive before the next trim.
+  const watchHistoryBytes = feed.limits.watchHistoryBytes * (1 - TRIM_EVERY);
   trimHistories(
     sourcesOf(feed).map(({ history }) => history),
     earliest,
-    feed.limits,
+    { ...feed.limits, watchHistoryBytes },
   );
 }

@@ -35,7 +35,7 @@ export const WATCH_SETTINGS = {
     default: 16 << 20,
     least: 0,
     about:
-      'Memory for the recent changes from which watches resume, relayed ones included. A change counts as its key, its value and 200 bytes. The oldest are dropped in batches, so the changes can take a sixteenth more. At most 1/64 of the memory limit.',
+      'Memory for the recent changes from which watches resume, relayed ones included. A change counts as its key, its value and 200 bytes. The oldest are dropped. At most 1/64 of the memory limit.',
   },
   watchHeldHistoryBytes: {
     default: 256 << 20,
