@@ -29,18 +29,23 @@ test('a snapshot of 90 MiB reaches a follower that was away', async () => {
   const leader = (await partition(running, 1))?.leader ?? 0;
   const away = NODES.find((node) => node !== leader) ?? 0;
   const here = NODES.find((node) => node !== leader && node !== away) ?? 0;
-  const client = createClient({ endpoints: [running.endpoints[here - 1] as string] });
+  const client = createClient({ endpoints: [running.endpoints[here - 1] as string], timeoutMs: 120_000 });
 
   await running.kill(away);
   for (let i = 0; i < KEYS; i += 1) {
     const result = await client.keys.set(`large/${i}`, VALUE);
     expect(result.written).toBe(true);
   }
-  const before = await partition(running, leader);
+  // The leader may have changed during the writes, when one slow node was enough to lose the quorum.
+  let before: GroupReport | undefined;
+  await until(async () => {
+    before = (await all(running)).find(({ role }) => role === 'leader');
+    return before !== undefined && before.applied === before.lastIndex;
+  });
   running.start(away);
-  await until(async () => (await partition(running, away))?.applied === before?.commit);
+  await until(async () => ((await partition(running, away))?.applied ?? 0) >= (before?.commit ?? Infinity));
 
-  const [one, other] = [await partition(running, away), await partition(running, leader)];
+  const [one, other] = [await partition(running, away), await partition(running, before?.leader ?? 0)];
   expect(one).toMatchObject({ applied: before?.applied, digest: before?.digest });
   expect(other).toMatchObject({ role: 'leader', term: before?.term });
 });

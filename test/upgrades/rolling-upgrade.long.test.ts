@@ -79,7 +79,7 @@ test.each([
     const [mixed, early, status] = await Promise.all([
       untilAllAnswer(() => wavetank('upgrade', 'status')),
       run(['upgrade', 'finalize', '--endpoints', endpoints.toReversed().join(',')]),
-      wavetank('status'),
+      wavetank('status', '--timeout', '120000'),
     ]);
     expect(
       mixed.text

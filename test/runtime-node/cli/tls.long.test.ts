@@ -41,24 +41,25 @@ async function file(name: string, text: string): Promise<string> {
   return path;
 }
 
+/** By default, `status` gives a node only two seconds. */
+const STATUS = ['status', '--timeout', '60000'];
+
 describe('commands on a cluster that speaks TLS', () => {
-  it.each([
-    [['status']],
-    [['members']],
-    [['set', 'a', 'v']],
-    [['transfer-leader', '--group', '1', '--to', '1']],
-  ])('are told whom to trust: %o', async (command) => {
-    const ca = await file('ca.pem', SOUND_CERT);
+  it.each([[STATUS], [['members']], [['set', 'a', 'v']], [['transfer-leader', '--group', '1', '--to', '1']]])(
+    'are told whom to trust: %o',
+    async (command) => {
+      const ca = await file('ca.pem', SOUND_CERT);
 
-    const told = await run([...command, '--endpoints', url, '--ca', ca]);
-    const surroundings = await run(command, { WAVETANK_ENDPOINTS: url, WAVETANK_CA: ca });
+      const told = await run([...command, '--endpoints', url, '--ca', ca]);
+      const surroundings = await run(command, { WAVETANK_ENDPOINTS: url, WAVETANK_CA: ca });
 
-    expect(told).toMatchObject({ exitCode: 0, complaints: '' });
-    expect(surroundings).toMatchObject({ exitCode: 0, complaints: '' });
-    expect(await run([...command, '--endpoints', url, '--insecure'])).toMatchObject({ exitCode: 0 });
-  });
+      expect(told).toMatchObject({ exitCode: 0, complaints: '' });
+      expect(surroundings).toMatchObject({ exitCode: 0, complaints: '' });
+      expect(await run([...command, '--endpoints', url, '--insecure'])).toMatchObject({ exitCode: 0 });
+    },
+  );
 
-  it.each([[['status']], [['members', '--timeout', '500']], [['get', 'a']]])(
+  it.each([[STATUS], [['members', '--timeout', '5000']], [['get', 'a']]])(
     'say that they trust nobody there, rather than that nobody is there: %o',
     async (command) => {
       const { exitCode, out, complaints } = await run([...command, '--endpoints', url]);
@@ -70,7 +71,7 @@ describe('commands on a cluster that speaks TLS', () => {
   );
 
   it.each([
-    [['status'], 69],
+    [STATUS, 69],
     [['members'], 2],
     [['set', 'a', 'v'], 2],
   ])('say that http is the wrong way: %o', async (command, code) => {

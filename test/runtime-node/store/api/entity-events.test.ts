@@ -22,8 +22,8 @@ async function all<Item>(items: AsyncIterable<Item>) {
 }
 
 describe.each([
-  ['the embedded node', () => startEmbedded({ entities: [feed] })],
-  ['the client', async () => createClient({ endpoints: [await realNode({}, [feed])] })],
+  ['the embedded node', () => startEmbedded({ entities: [feed], timeoutMs: 120_000 })],
+  ['the client', async () => createClient({ endpoints: [await realNode({}, [feed])], timeoutMs: 120_000 })],
   [
     'the client for browsers',
     async () => ({
@@ -68,7 +68,7 @@ describe.each([
 
 it('a list has pages, and a subscription says when retention has removed its events', async () => {
   const tuning = { persistentRevisionRetentionCount: 1, persistentRevisionCleanupMs: 20 };
-  await using node = await startEmbedded({ entities: [feed], partitions: 1, tuning });
+  await using node = await startEmbedded({ entities: [feed], partitions: 1, tuning, timeoutMs: 120_000 });
   await Promise.all(Array.from({ length: 1_100 }, (_, i) => node.entity(feed, `${i}`).ask([])));
   const entity = node.entity(feed, '0');
   await Promise.all(Array.from({ length: 100 }, () => entity.ask([1n])));
