@@ -34,7 +34,7 @@ async function serve(inWorker: string, awaited: string, ...args: readonly string
     ...args,
   ]);
   const ended = once(child, 'close');
-  onTestFinished(() => void child.kill('SIGKILL'));
+  onTestFinished(async () => void (child.kill('SIGKILL'), await ended));
   let log = '';
   await new Promise((resolve) => {
     child.on('close', resolve);

@@ -91,7 +91,10 @@ async function served({ folder, upNodes }: { folder?: string; upNodes?: 1 | 3 } 
     for (const output of [child.stdout, child.stderr])
       output.on('data', (chunk: Buffer) => (log += chunk.toString()));
     const ended = once(child, 'exit');
-    onTestFinished(async () => void (child.kill('SIGKILL'), await ended));
+    // The nodes of `up` and the processes of effects end later than their parent, and write to the folder until then. They share
+    // its output, so `close` waits for them too.
+    const closed = once(child, 'close');
+    onTestFinished(async () => void (child.kill('SIGKILL'), await closed));
     return { pid: child.pid as number, ended };
   };
   const node = start();
