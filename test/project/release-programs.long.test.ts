@@ -11,7 +11,9 @@ const OUTPUTS = {
   '8f834b8c': '5 18 7 1,2 holds',
   d1c15009: 'got 2 a double',
   '4477d979': '42 v1',
+  '3f171621': '/charges ch_1 EUR 12',
 };
+const WAVETANK = resolve('dist/runtime-node/cli/main.js');
 const FLAGS = '--strict --skipLibCheck --target esnext --module nodenext --types node'.split(' ');
 
 /** A project with the files of a folder of `release`. It gives a function that runs Node there. */
@@ -46,24 +48,27 @@ test.each(['@typescript/native', 'typescript'])('released programs compile with 
   for (const [name, output] of Object.entries(OUTPUTS)) expect(node(0, `${name}.mjs`)).toBe(output);
 });
 
-test('the failure of a service that 4477d979 saved fails again, and its trace replays', () => {
-  const node = projectOf('service');
-  const wavetank = resolve('dist/runtime-node/cli/main.js');
+test.each([
+  { release: '4477d979', scenario: 'failure.json', trace: 'failure.jsonl' },
+  { release: '3f171621', scenario: 'failure-3f171621.jsonl', trace: 'failure-3f171621.jsonl' },
+])(
+  'the failure of a service that $release saved fails again, and its trace replays',
+  ({ scenario, trace }) => {
+    const node = projectOf('service');
 
-  const again = node(1, wavetank, 'sim', '--scenario', 'failure.json', '--system', 'system.mjs');
-  const replayed = node(0, wavetank, 'replay', 'failure.jsonl');
+    const again = node(1, WAVETANK, 'sim', '--scenario', scenario, '--system', 'system.mjs');
+    const replayed = node(0, WAVETANK, 'replay', trace);
 
-  expect(again).toContain('no number comes twice');
-  expect(replayed).toContain('no number comes twice');
-});
+    expect(again).toContain('no number comes twice');
+    expect(replayed).toContain('no number comes twice');
+  },
+);
 
-test('a trace of 4477d979 with the answers of Postgres to its queries replays', () => {
-  const replayed = projectOf('database')(
-    0,
-    resolve('dist/runtime-node/cli/main.js'),
-    'replay',
-    'failure.jsonl',
-  );
+test.each([
+  { release: '4477d979', trace: 'failure.jsonl', events: 30 },
+  { release: '3f171621', trace: 'failure-3f171621.jsonl', events: 29 },
+])('a trace of $release with the answers of Postgres to its queries replays', ({ trace, events }) => {
+  const replayed = projectOf('database')(0, WAVETANK, 'replay', trace);
 
-  expect(replayed).toContain('30 of 30 events replayed, bit for bit');
+  expect(replayed).toContain(`${events} of ${events} events replayed, bit for bit`);
 });

@@ -1,9 +1,13 @@
-/** Programs and files that were written for release 0.1.0. `release/` has its exported names, and a scenario that it saved, with fewer faults. */
+/**
+ * Programs and files that were written for earlier releases. `release/` has the exported names of 0.1.0, a scenario that it saved, with
+ * fewer faults, and the requests that 0.4.0 recorded.
+ */
 
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { checkNodeOptions, createNode, nodeId } from '../../core/index.js';
+import { recordedEnv } from '../../runtime-node/processes/index.js';
 import { parseScenario, run, type KeyValueScenario } from '../../sim/index.js';
 
 const read = (name: string): unknown =>
@@ -26,6 +30,12 @@ test.each(Object.entries(read('exports.json') as Record<string, string>))(
 
 test('a scenario file of the release is accepted', () => {
   expect(parseScenario(scenario)).toMatchObject({ ok: true });
+});
+
+test('a file of requests of release 0.4.0 gives its variables, also those that it reads from another file', () => {
+  const env = recordedEnv(new URL('release/requests/wavetank.requests.jsonl', import.meta.url));
+
+  expect(env).toEqual({ PRICES_URL: 'http://prices-api', CURRENCY: 'EUR', SHOP_REGION: 'north-7' });
 });
 
 test('nodes serve clients with only the settings that the release had', () => {

@@ -77,7 +77,7 @@ async function post(cluster: RealCluster, path: string): Promise<void> {
   expect(answer.status, await answer.text()).toBe(200);
 }
 
-test.each([1, 2, 3, 4] as const)(
+test.each([1, 2, 3, 4, 5] as const)(
   'a folder of the release with cluster version %d opens completely: embedded, pending and finalized',
   async (release: ReleaseNumber) => {
     const { cluster, client } = await oneNode([]);
@@ -111,6 +111,7 @@ test.each([
   { version: 2, format: 1 },
   { version: 3, format: 3 },
   { version: 4, format: 4 },
+  { version: 5, format: 5 },
 ] as const)(
   'the release with cluster version $version reads the backups of a pending upgrade, and we read one chain of both formats',
   async ({ version, format }) => {
@@ -137,7 +138,9 @@ test.each([
     await client.keys.set('finalized', 'yes');
     await post(cluster, '/v1/backups/incremental');
     expect(formats()).toEqual([format, format, 5]);
-    expect((await verify(release)).text).toContain('has format 5');
+    expect(await verify(release)).toMatchObject(
+      format === 5 ? { code: 0 } : { text: expect.stringContaining('has format 5') },
+    );
 
     const target = join(restored, 'new');
     expect(

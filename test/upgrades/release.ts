@@ -9,7 +9,13 @@ import type { Release } from '../tools/upgrades/release.js';
 import { ROOT } from '../tools/bug-bank/mutant.js';
 
 /** The commit of each release, by the newest cluster version that it knows. */
-export const RELEASE_COMMITS = { 1: 'd69ba8f', 2: '8f834b8c', 3: 'd1c15009', 4: '4477d979' } as const;
+export const RELEASE_COMMITS = {
+  1: 'd69ba8f',
+  2: '8f834b8c',
+  3: 'd1c15009',
+  4: '4477d979',
+  5: '3f171621',
+} as const;
 export type ReleaseNumber = keyof typeof RELEASE_COMMITS;
 const BUILDS = join(ROOT, 'dist', 'previous-release');
 

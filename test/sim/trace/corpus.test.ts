@@ -20,7 +20,7 @@ import { long, runs } from '../../tiers.js';
 
 const TRACES = join(SCENARIO_FOLDER, '..');
 const MISTAKES = new Map([...BUGS, ...FALSE_ALARMS].map((bug) => [bug.id, bug]));
-const RELEASED_FORMATS = [2, 3, 4, 6];
+const RELEASED_FORMATS = [2, 3, 4, 6, 7];
 
 /** Scenarios that once showed a bug, and no longer reach it. */
 const FORMER = join(import.meta.dirname, 'former-findings');
@@ -46,7 +46,7 @@ describe('the folder of traces', () => {
 });
 
 // The state of a node has changed since format 3. `cli/replay.long.test.ts` opens that trace.
-it.each([2, 4, 6])('the trace of format %i replays to its end', (format) => {
+it.each([2, 4, 6, 7])('the trace of format %i replays to its end', (format) => {
   const trace = parseTrace(readFileSync(join(TRACES, `format-${format}.jsonl`), 'utf8'));
 
   const { parted, replayed } = replayTrace(trace);
