@@ -1,6 +1,6 @@
 /**
- * A real follower that was down receives a snapshot larger than the maximum message, chunk by chunk. The cluster keeps serving
- * meanwhile, and no leader changes.
+ * A real follower that was down receives a snapshot larger than the maximum message, chunk by chunk. Whether the leader
+ * stays meanwhile depends on time, so `test/sim/store/large-snapshot.test.ts` tests that.
  */
 
 import { afterEach, expect, test } from 'vitest';
@@ -25,8 +25,12 @@ test('a snapshot of 90 MiB reaches a follower that was away', async () => {
   const running = await createRealCluster(3, 3, ['--partitions', '1', '--set', SETTINGS]);
   cluster = running;
   for (const node of NODES) running.start(node);
-  await until(async () => (await partition(running, 1))?.leader !== 0 && (await all(running)).length === 3);
-  const leader = (await partition(running, 1))?.leader ?? 0;
+  let leader = 0;
+  await until(async () => {
+    const reports = await all(running);
+    leader = reports[0]?.leader ?? 0;
+    return reports.length === NODES.length;
+  });
   const away = NODES.find((node) => node !== leader) ?? 0;
   const here = NODES.find((node) => node !== leader && node !== away) ?? 0;
   const client = createClient({ endpoints: [running.endpoints[here - 1] as string], timeoutMs: 120_000 });
@@ -43,11 +47,19 @@ test('a snapshot of 90 MiB reaches a follower that was away', async () => {
     return before !== undefined && before.applied === before.lastIndex;
   });
   running.start(away);
-  await until(async () => ((await partition(running, away))?.applied ?? 0) >= (before?.commit ?? Infinity));
+  // Each new leader appends an entry, so the replicas are compared when they are at the same index.
+  let after: readonly GroupReport[] = [];
+  await until(async () => {
+    after = await all(running);
+    const applied = after[0]?.applied ?? 0;
+    return (
+      after.length === NODES.length &&
+      applied >= (before?.commit ?? Infinity) &&
+      after.every((report) => report.applied === applied)
+    );
+  });
 
-  const [one, other] = [await partition(running, away), await partition(running, before?.leader ?? 0)];
-  expect(one).toMatchObject({ applied: before?.applied, digest: before?.digest });
-  expect(other).toMatchObject({ role: 'leader', term: before?.term });
+  expect(after.map(({ digest }) => digest)).toEqual(NODES.map(() => after[0]?.digest));
 });
 
 async function partition(running: RealCluster, node: number): Promise<GroupReport | undefined> {
