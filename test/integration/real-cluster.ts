@@ -13,6 +13,12 @@ import { createLinks, type Links } from './links.js';
 const PACKAGE = dirname(createRequire(import.meta.url).resolve('wavetank/package.json'));
 export const MAIN = join(PACKAGE, 'dist/runtime-node/cli/main.js');
 
+/** With these flags of `serve`, a cluster keeps its leaders and serves requests although its processes often stand still for a second. */
+export const UNHURRIED_FLAGS: readonly string[] = [
+  '--set',
+  'electionTimeoutMs=4000,requestTimeoutMs=30000,intentGraceMs=60000',
+];
+
 export interface RealCluster {
   /** Base URLs by node, in the order of their ids: 1, 2, 3 … */
   readonly endpoints: readonly string[];

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { createClient, type WavetankClient } from '../../runtime-node/client/index.js';
+import { createClient, type BeginOptions, type WavetankClient } from '../../runtime-node/client/index.js';
 
 export interface Load {
   /** Resolves when each client has finished `count` more rounds. */
@@ -33,7 +33,8 @@ const POLL_MS = 100;
 /** A session whose node has stopped keeps its locks until their lease ends. */
 const TIMEOUT_MS = 60_000;
 
-export async function startLoad(endpoints: readonly string[]): Promise<Load> {
+/** @param sessions further options of the transactions. */
+export async function startLoad(endpoints: readonly string[], sessions: BeginOptions = {}): Promise<Load> {
   const failures: string[] = [];
   const keys = new Map<string, string>();
   const fencingTokens: number[] = [];
@@ -63,7 +64,7 @@ export async function startLoad(endpoints: readonly string[]): Promise<Load> {
         async (tx) => {
           for (const key of COUNTERS) await tx.set(key, `${Number((await tx.getText(key)) ?? 0) + 1}`);
         },
-        { locking: 'optimistic' },
+        { locking: 'optimistic', ...sessions },
       );
       transactions += 1;
     },

@@ -7,13 +7,15 @@ import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { releaseOf } from '../../core/versions/cluster-version.js';
 import { createClient } from '../../runtime-node/client/index.js';
 import type { MembersAnswer } from '../../runtime-node/protocol/member-answers.js';
-import { createRealCluster, type RealCluster } from '../integration/real-cluster.js';
+import { createRealCluster, UNHURRIED_FLAGS, type RealCluster } from '../integration/real-cluster.js';
+import { long } from '../tiers.js';
 import { upgradedEntities } from './entities.js';
 import { untilLevel } from './level.js';
-import { COUNTERS, pause, startLoad } from './load.js';
+import { COUNTERS, pause, startLoad, type Load } from './load.js';
 import { CURRENT, run } from './program.js';
-import { releaseProgram } from './release.js';
+import { releaseProgram, type ReleaseNumber } from './release.js';
 
+const NEWEST_RELEASE: ReleaseNumber = 5;
 const NODES = [1, 2, 3];
 /** A node that was away gets a snapshot. Leaders move only when their node stops, because the release refuses a new member during an election. */
 const SETTINGS = [
@@ -24,7 +26,27 @@ const SETTINGS = [
   ),
 ];
 
-test.each([
+test('a cluster of the newest release is upgraded, and a node goes back, without a failed request', async () => {
+  const release = releaseProgram(NEWEST_RELEASE);
+  const cluster = await createRealCluster(3, 3, [...SETTINGS, ...UNHURRIED_FLAGS]);
+  onTestFinished(() => cluster.destroy());
+  onTestFailed(() => void process.stderr.write(cluster.logs()));
+  for (const node of NODES) {
+    cluster.setProgram(node, release);
+    cluster.start(node);
+  }
+  await untilLevel(cluster, NODES);
+  const load = await startLoad(cluster.endpoints, { lifetimeMs: 60_000 });
+  onTestFinished(async () => void (await load.stop()));
+  await load.rounds(4);
+
+  for (const node of NODES) await restartUnderLoad(cluster, load, node, CURRENT);
+  await restartUnderLoad(cluster, load, 2, release);
+
+  await expectNothingLost(cluster, load);
+});
+
+long.it.each([
   { beganAt: 1, from: 1 },
   { beganAt: 2, from: 2 },
   { beganAt: 1, from: 2 },
@@ -59,17 +81,8 @@ test.each([
     }
     const load = await startLoad(endpoints);
     onTestFinished(async () => void (await load.stop()));
-    const stop = async (node: number): Promise<void> => {
-      // A node waits only a fixed time for its sessions, and the releases miss one that has just begun.
-      await load.drain(endpoints[node - 1]);
-      expect(await load.fullWhile(() => cluster.stop(node))).toBe(0);
-    };
     const restart = async (node: number, program: string): Promise<void> => {
-      await stop(node);
-      start(node, program);
-      await untilLevel(cluster, NODES);
-      await load.drain(undefined);
-      await load.rounds(2);
+      await restartUnderLoad(cluster, load, node, program);
       await entities?.expectWorking(endpoints[node - 1] as string);
     };
     await load.rounds(10);
@@ -95,10 +108,10 @@ test.each([
     expect(await metricsOf(cluster, 1)).toContain('wavetank_upgrade_pending 1');
     for (const node of [2, 3]) await restart(node, CURRENT);
     // The newest release also runs at the earlier versions.
-    for (const node of NODES) await restart(node, node === 2 ? releaseProgram(4) : release);
+    for (const node of NODES) await restart(node, node === 2 ? releaseProgram(NEWEST_RELEASE) : release);
     if (from > 1) {
       // A node that has lost its folder takes the version of the others, and can go back too.
-      await stop(3);
+      await stopUnderLoad(cluster, load, 3);
       rmSync(cluster.folderOf(3), { recursive: true });
       start(3, CURRENT);
       await untilReplaced(cluster, 3);
@@ -141,19 +154,48 @@ test.each([
     await restart(1, CURRENT);
     expect(existsSync(join(cluster.folderOf(1), 'wal'))).toBe(true);
 
-    const { failures, keys, fencingTokens, sequenceValues, transactions } = await load.stop();
-    expect(failures).toEqual([]);
-    expect(cluster.logs()).not.toMatch(/malformed|"level":"fatal"/);
-    for (const numbers of [fencingTokens, sequenceValues])
-      expect(numbers).toEqual([...new Set(numbers)].sort((a, b) => a - b));
-    await using client = createClient({ endpoints: endpoints.slice(0, 1), routed: false });
-    const onNode1 = (key: string) => client.keys.getText(key, { read: 'follower' });
-    expect(await Promise.all([...keys.keys()].map(onNode1))).toEqual([...keys.values()]);
-    expect(await Promise.all(COUNTERS.map(onNode1))).toEqual(COUNTERS.map(() => `${transactions}`));
-    expect(await client.keys.getText('often', { revision: 0 })).toBe('value 1');
-    while (!(await isSameEverywhere(cluster))) await pause();
+    await expectNothingLost(cluster, load);
   },
 );
+
+async function stopUnderLoad(cluster: RealCluster, load: Load, node: number): Promise<void> {
+  // A node waits only a fixed time for its sessions, and the releases miss one that has just begun.
+  await load.drain(cluster.endpoints[node - 1]);
+  expect(await load.fullWhile(() => cluster.stop(node))).toBe(0);
+}
+
+async function restartUnderLoad(
+  cluster: RealCluster,
+  load: Load,
+  node: number,
+  program: string,
+): Promise<void> {
+  await stopUnderLoad(cluster, load, node);
+  cluster.setProgram(node, program);
+  cluster.start(node);
+  await untilLevel(cluster, NODES);
+  await load.drain(undefined);
+  await load.rounds(2);
+}
+
+/** Stops the load. No request has failed, all that was acknowledged is there, and the replicas are equal. */
+async function expectNothingLost(cluster: RealCluster, load: Load): Promise<void> {
+  const { failures, keys, fencingTokens, sequenceValues, transactions } = await load.stop();
+  expect(failures).toEqual([]);
+  expect(cluster.logs()).not.toMatch(/malformed|"level":"fatal"/);
+  for (const numbers of [fencingTokens, sequenceValues])
+    expect(numbers).toEqual([...new Set(numbers)].sort((a, b) => a - b));
+  await using client = createClient({
+    endpoints: cluster.endpoints.slice(0, 1),
+    timeoutMs: 60_000,
+    routed: false,
+  });
+  const onNode1 = (key: string) => client.keys.getText(key, { read: 'follower' });
+  expect(await Promise.all([...keys.keys()].map(onNode1))).toEqual([...keys.values()]);
+  expect(await Promise.all(COUNTERS.map(onNode1))).toEqual(COUNTERS.map(() => `${transactions}`));
+  expect(await client.keys.getText('often', { revision: 0 })).toBe('value 1');
+  while (!(await isSameEverywhere(cluster))) await pause();
+}
 
 /** Until the new member of a node has replaced the old one in every group. */
 async function untilReplaced(cluster: RealCluster, node: number): Promise<void> {
