@@ -2,9 +2,9 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { differsInLongTier } from './long-tier.js';
+import { LONG_IN_GATE, SLOW } from './gate-files.js';
 
-export const TIERS = ['quick', 'standard', 'long'] as const;
+export const TIERS = ['quick', 'standard', 'gate', 'long'] as const;
 export type Tier = (typeof TIERS)[number];
 
 /** The folders of `test` whose tests need more than Node. Each has its own command, and is in no tier. */
@@ -28,8 +28,16 @@ export function testFiles(root: string): readonly string[] {
 
 export function filesOfTier(root: string, tier: Tier): readonly string[] {
   return testFiles(root).filter((file) => {
-    if (file.endsWith('.long.test.ts')) return tier === 'long';
-    if (tier === 'long') return differsInLongTier(readFileSync(join(root, file), 'utf8'));
-    return tier === 'standard' || QUICK.some((pattern) => pattern.test(file));
+    const isLong = file.endsWith('.long.test.ts');
+    switch (tier) {
+      case 'quick':
+        return !isLong && QUICK.some((pattern) => pattern.test(file));
+      case 'standard':
+        return !isLong && !SLOW.includes(file);
+      case 'gate':
+        return SLOW.includes(file) || LONG_IN_GATE.includes(file);
+      case 'long':
+        return isLong || readFileSync(join(root, file), 'utf8').includes("/tiers.js'");
+    }
   });
 }

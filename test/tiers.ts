@@ -1,7 +1,7 @@
 /**
  * The tier in which the tests run, and the means to make a test file cheaper in the shorter tiers.
  *
- * `long-tier.ts` finds the uses of these names in a test file. So only test files may import them, and not under other names.
+ * The long tier runs each test file that imports this module. So only test files may import it.
  */
 
 import { describe, it, type TestFunction } from 'vitest';
@@ -17,10 +17,10 @@ export const IS_FULL = TIER === 'long';
  * The number of runs of a property, or of seeds of a loop.
  *
  * @param full the number in the long tier.
- * @param standard the number in `npm test`. The quick tier takes at most 10 of these.
+ * @param standard the number in `npm test` and the gate tier. The quick tier takes at most 10 of these.
  */
 export function runs(full: number, standard = Math.min(full, 100)): number {
-  return { quick: Math.min(standard, 10), standard, long: full }[TIER];
+  return { quick: Math.min(standard, 10), standard, gate: standard, long: full }[TIER];
 }
 
 type Definer<Api extends typeof it | typeof describe> = Pick<Api, 'each'> &
@@ -40,5 +40,5 @@ function from(first: Tier): Definers {
 /** `standard.it(…)` and `standard.describe(…)` define tests that are too slow for the quick tier. */
 export const standard = from('standard');
 
-/** `long.it(…)` and `long.describe(…)` define tests that are too slow for `npm test`. */
+/** `long.it(…)` and `long.describe(…)` define tests that are too slow for `npm test` and the gate tier. */
 export const long = from('long');

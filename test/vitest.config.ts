@@ -1,5 +1,5 @@
 /**
- * The mode selects the tests: `quick`, `standard` or `long` for a tier, and `browser` or `outside` for that folder. With `built` or
+ * The mode selects the tests: `quick`, `standard`, `gate` or `long` for a tier, and `browser` or `outside` for that folder. With `built` or
  * without a mode, every file that needs only Node runs in full.
  */
 
@@ -7,11 +7,10 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { defineConfig, type Plugin } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { rankOf, shuffledRankOf } from './file-order.js';
-import { withoutRepeatedTests } from './long-tier.js';
 import { filesOfTier, NEED_MORE, testFiles, TIERS } from './tier-files.js';
 
 const ROOT = dirname(import.meta.dirname);
-const BUILT_MODES = ['standard', 'long', 'built', ...NEED_MORE];
+const BUILT_MODES = ['standard', 'gate', 'long', 'built', ...NEED_MORE];
 
 /**
  * In these modes, tests import the product from `dist/`, and Node loads it itself. Vitest's own loader turns every
@@ -47,14 +46,6 @@ const machinesFromSources: Plugin = {
 
 const pathOf = (id: string): string => relative(ROOT, id).replaceAll('\\', '/');
 
-const noRepeats: Plugin = {
-  name: 'no-repeats',
-  enforce: 'pre',
-  apply: (_config, { mode }) => mode === 'long',
-  transform: (source, id) =>
-    /(?<!\.long)\.test\.ts$/.test(id) ? { code: withoutRepeatedTests(source), map: null } : undefined,
-};
-
 function wholeNumberIn(variable: string): number | undefined {
   const text = process.env[variable];
   if (text === undefined) return undefined;
@@ -89,11 +80,13 @@ const PRELOAD = ['short-process.cjs', ...(wholeNumberIn('TEST_PAUSES') === undef
  */
 export default defineConfig(({ mode }) => ({
   root: ROOT,
-  plugins: [built, machinesFromSources, noRepeats],
+  plugins: [built, machinesFromSources],
   test: {
     server: { deps: { external: [/\/dist\/(core|sim|runtime-node)\//] } },
     include: filesOf(mode),
     setupFiles: ['test/setup.ts'],
+    // Runs from the sources keep the transformed modules in `node_modules`, for the next run.
+    experimental: { fsModuleCache: !BUILT_MODES.includes(mode) },
     pool: 'forks',
     // Tests of real time often wait. A third worker keeps two cores busy.
     maxWorkers: 3,

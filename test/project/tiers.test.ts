@@ -3,17 +3,33 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { LONGEST, rankOf, shuffledRankOf } from '../file-order.js';
-import { differsInLongTier, withoutRepeatedTests } from '../long-tier.js';
+import { LONG_IN_GATE, SLOW } from '../gate-files.js';
 import { filesOfTier, testFiles } from '../tier-files.js';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const textOf = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 
 describe('the tiers', () => {
-  it('leave no test file out of both `npm test` and the long tier', () => {
-    const chosen = new Set([...filesOfTier(ROOT, 'standard'), ...filesOfTier(ROOT, 'long')]);
+  it('leave no test file out', () => {
+    const chosen = new Set(
+      (['standard', 'gate', 'long'] as const).flatMap((tier) => filesOfTier(ROOT, tier)),
+    );
 
     expect([...chosen].sort()).toEqual([...testFiles(ROOT)].sort());
+  });
+
+  it('have each listed file in the gate tier once, and none of them in `npm test`', () => {
+    const gate = filesOfTier(ROOT, 'gate');
+
+    expect(gate.toSorted()).toEqual([...SLOW, ...LONG_IN_GATE].sort());
+    expect(filesOfTier(ROOT, 'standard').filter((file) => gate.includes(file))).toEqual([]);
+  });
+
+  it('run a file again in the long tier only if it asks for its tier', () => {
+    const long = filesOfTier(ROOT, 'long');
+
+    expect(long).toContain('test/sim/trace/corpus.test.ts');
+    expect(long).not.toContain('test/project/imports.test.ts');
   });
 
   it('are not used in a helper, whose tests the long tier would not run in full', () => {
@@ -40,57 +56,6 @@ describe('the tiers', () => {
     );
 
     expect(impure).toEqual([]);
-  });
-});
-
-describe('the long tier', () => {
-  it.each([
-    ['a plain test', "it('ü→😀', () => {}); long.it('b', () => {});", ['b']],
-    [
-      'a test with more runs',
-      "it('a', () => runs(101)); it('b', () => runs(100)); it('c', () => runs(9, 2));",
-      ['a', 'c'],
-    ],
-    ['an assertion of the full run', "standard.it('a', () => IS_FULL); standard.it('b', () => {});", ['a']],
-    [
-      'suites',
-      "describe('a', () => { it('b', f); long.it('c', f); }); describe('d', () => { it('e', f); });",
-      ['a', 'c'],
-    ],
-    [
-      'a long suite',
-      "long.describe('a', () => { it('b', () => runs(500)); it('c', f); }); it('d', f);",
-      ['a', 'b', 'c'],
-    ],
-    ['runs in a helper', "const count = () => runs(500); it('a', count); it('b', f);", ['a', 'b']],
-    [
-      'runs in a hook',
-      "describe('a', () => { beforeAll(() => runs(500)); it('b', f); }); it('c', f);",
-      ['a', 'b'],
-    ],
-    [
-      'runs in the rows of a suite',
-      "describe.each(rows(runs(500)))('a', () => { it('b', f); });",
-      ['a', 'b'],
-    ],
-  ])('repeats only what may differ from `npm test`: %s', (_case, source, kept) => {
-    const rest = withoutRepeatedTests(source);
-
-    expect([...rest.matchAll(/'(.*?)'/g)].map(([, name]) => name)).toEqual(kept);
-    expect(rest).toHaveLength(source.length);
-  });
-
-  it('finds every use of `tiers.ts`, because no file renames what it imports', () => {
-    const hiding = testFiles(ROOT).filter((file) => /^import .* as .*\/tiers\.js';$/m.test(textOf(file)));
-
-    expect(hiding).toEqual([]);
-  });
-
-  it('leaves out a file whose properties have all their runs in `npm test`', () => {
-    const fileWith = (count: number): string =>
-      `import { runs } from '../tiers.js'; it('a', () => runs(${count}));`;
-
-    expect([100, 101].map(fileWith).map(differsInLongTier)).toEqual([false, true]);
   });
 });
 
