@@ -8,6 +8,8 @@ export interface Compiled {
   readonly code: string;
   /** A source map, whose one source is the path of the file. */
   readonly map: string;
+  /** Whether `tsc` would compile `import * as x` to a bare `require`, whose result can be called. */
+  readonly lacksInterop?: boolean;
 }
 
 /** The module format of the compiled code. With `either`, imports and exports stay as they are written. */
@@ -22,7 +24,7 @@ export function compileTypes(text: string, file: string, format: Format): Compil
   // esbuild is loaded lazily, because loading takes time.
   const { transformSync } = createRequire(import.meta.url)('esbuild') as typeof Esbuild;
   try {
-    return transformSync(text, {
+    const { code, map } = transformSync(text, {
       loader: /(?:tsx?|jsx?|json)$/.exec(file)?.[0] as Esbuild.Loader,
       ...(format !== 'either' && { format: format === 'module' ? 'esm' : 'cjs' }),
       target: `node${process.versions.node}`,
@@ -32,12 +34,29 @@ export function compileTypes(text: string, file: string, format: Format): Compil
       sourcesContent: false,
       tsconfigRaw: { compilerOptions } as Esbuild.TsconfigRaw,
     });
+    const { module = 'commonjs', esModuleInterop } = compilerOptions;
+    return { code, map, lacksInterop: /^commonjs$/i.test(module) && esModuleInterop !== true };
   } catch (error) {
     const [first] = (error as Partial<Esbuild.TransformFailure>).errors ?? [];
     if (!first?.location) throw error;
     const { line, column, lineText } = first.location;
     throw new SyntaxError(`${first.text}\n${file}:${line}\n${lineText}\n${' '.repeat(column)}^`);
   }
+}
+
+/**
+ * Whether compiled code only passes an imported name on: in a list of exports, or as decorator metadata. Such a name may be a
+ * type. `tsc` drops its import, but a compiler that sees one file at a time cannot.
+ */
+export function mayBeType(name: string, code: string): boolean {
+  return !code
+    .replace(
+      /^(?:import|export) [^{;\n=(]*?(?<=port |, )\{[^}]*\}|typeof ([\w$]+) !== "undefined" && \1/gm,
+      '',
+    )
+    .replace(/\/\*[^]*?\*\/|\/\/.*|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'/g, '')
+    .split(/[^\w$]+/)
+    .includes(name);
 }
 
 export function mapComment(map: object): string {
@@ -74,9 +93,26 @@ function withMetadata(text: string, file: string, format: Format, options: objec
       `${problem.messageText}\n${file}:${text.slice(0, problem.start).split('\n').length}`,
     );
   return {
-    code: outputText.replace(/\/\/# sourceMappingURL=\S+$/, ''),
+    code: withEnumTypes(outputText.replace(/\/\/# sourceMappingURL=\S+$/, '')),
     map: JSON.stringify({ ...(JSON.parse(sourceMapText) as object), sourceRoot: '', sources: [file] }),
   };
+}
+
+const TYPE_OF_ENUM = `
+function __typeOfEnum(members) {
+  const kinds = Object.keys(members || {}).filter((name) => String(+name) !== name).map((name) => typeof members[name]);
+  const are = (kind) => kinds.length > 0 && kinds.every((each) => each === kind);
+  return are('string') ? String : are('number') ? Number : Object;
+}
+`;
+
+/**
+ * `tsc` gives an enum the metadata `String` or `Number`, from which an ORM takes a column's type. For an enum of another file,
+ * `transpileModule` emits `Object`, so its members decide at run time.
+ */
+function withEnumTypes(code: string): string {
+  const changed = code.replace(/(\) === "function" \? (_\w+) : )Object\b/g, '$1__typeOfEnum($2)');
+  return changed === code ? code : changed + TYPE_OF_ENUM;
 }
 
 function compilerFor(file: string): Transpile {
@@ -88,8 +124,10 @@ function compilerFor(file: string): Transpile {
       // This compiler is not installed.
     }
   }
-  throw new Error(
+  const error = new Error(
     `${file} needs a TypeScript compiler up to version 6, because its tsconfig.json has emitDecoratorMetadata. ` +
       'Run `npm install --save-dev @typescript/typescript6`, or build the project and name the built file',
   );
+  // The frames are all Wavetank's, and say nothing about the cause.
+  throw Object.assign(error, { stack: String(error) });
 }

@@ -1,6 +1,6 @@
 /** Resolves imports of a user's own files, by the rules of TypeScript and `tsx`. Packages are left to Node. */
 
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 
@@ -28,6 +28,16 @@ export function localFileOf(specifier: string, parent: string): string | undefin
   return placesOf(specifier, parent)
     .flatMap((place) => candidatesOf(place, isTyped))
     .find((file) => statSync(file, { throwIfNoEntry: false })?.isFile() === true);
+}
+
+/**
+ * The real path of the user's TypeScript file that a path names, whoever imports it. A framework loads the project's settings
+ * and entities by the names that they have after the build.
+ */
+export function sourceInProject(path: string, parent: string): string | undefined {
+  const file = path.startsWith('.') || isAbsolute(path) ? localFileOf(path, parent) : undefined;
+  const real = file === undefined ? '' : realpathSync.native(file);
+  return TYPESCRIPT.test(real) && !isInPackage(real) ? real : undefined;
 }
 
 function placesOf(specifier: string, parent: string): readonly string[] {

@@ -4,7 +4,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
 import { resolveExports, resolveImports, type PathConditionsMap } from 'resolve-pkg-maps';
-import { isInPackage, localFileOf, TYPESCRIPT } from './local-imports.js';
+import { isInPackage, localFileOf, sourceInProject, TYPESCRIPT } from './local-imports.js';
 import { foldersFrom, manifestIn, packageOf } from './manifest.js';
 
 export type Condition = 'import' | 'require';
@@ -21,6 +21,16 @@ export function resolveModule(specifier: string, parent: string, condition: Cond
     isTyped || (!isInPackage(parent) && !(specifier.startsWith('#') && condition === 'require'));
   const local = isLocal ? localFileOf(specifier, parent) : undefined;
   if (local !== undefined) return realpathSync.native(local);
+  try {
+    return resolveAsNode(specifier, parent, condition);
+  } catch (error) {
+    const source = sourceInProject(specifier, parent);
+    if (source === undefined) throw error;
+    return source;
+  }
+}
+
+function resolveAsNode(specifier: string, parent: string, condition: Condition): string {
   if (condition === 'require' && !specifier.startsWith('#')) return createRequire(parent).resolve(specifier);
   // Node cannot resolve an `import` on behalf of another file. Unless package.json maps the specifier, use the result of
   // `require.resolve`.

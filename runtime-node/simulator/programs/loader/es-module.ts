@@ -2,7 +2,7 @@
 
 import { argumentsFor, makeMain, moduleAt } from './commonjs.js';
 import type { Binding, Context } from './context.js';
-import { ForeignModule, namespaceOf, type Importable } from './importable.js';
+import { addExports, ForeignModule, openNamespaceOf, type Importable } from './importable.js';
 import type { Imported, ModuleShape } from './module-syntax.js';
 import type { CommonModule } from './registry.js';
 import type { Source } from './sources.js';
@@ -16,6 +16,8 @@ export class EsModule implements Importable {
   readonly #body: Generator | AsyncGenerator;
   #outcome: (() => Promise<unknown> | undefined) | undefined;
   #namespace: object | undefined;
+  /** The namespaces that still lack names of `export *` from CommonJS. Undefined once the dependencies have run. */
+  #incomplete: object[] | undefined = [];
   #stars: readonly Importable[] | undefined;
 
   constructor(
@@ -37,9 +39,9 @@ export class EsModule implements Importable {
 
   link(): void {
     const bindings: Binding[] = [];
-    for (const imported of this.shape.imports.values()) {
+    for (const [local, imported] of this.shape.imports) {
       const binding = this.#imported(imported);
-      if (binding === undefined && !this.source.importsByRequire) {
+      if (binding === undefined && !this.source.importsByRequire && !this.source.mayBeType(local)) {
         const request = this.shape.requests[imported.request];
         throw new SyntaxError(
           `The requested module '${request}' does not provide an export named '${imported.name}'\n    at ${this.path}`,
@@ -72,7 +74,18 @@ export class EsModule implements Importable {
   }
 
   namespace(): object {
-    return (this.#namespace ??= namespaceOf(this));
+    return (this.#namespace ??= this.namespaceWith({}));
+  }
+
+  namespaceWith(more: PropertyDescriptorMap): object {
+    const namespace = openNamespaceOf(this, more);
+    if (this.#incomplete === undefined || !this.hasForeignStars()) return Object.preventExtensions(namespace);
+    this.#incomplete.push(namespace);
+    return namespace;
+  }
+
+  hasForeignStars(): boolean {
+    return this.#starred().some((each) => each instanceof ForeignModule);
   }
 
   isAsync(seen: Set<Importable>): boolean {
@@ -93,7 +106,7 @@ export class EsModule implements Importable {
       return this.source.unit.hasTopLevelAwait ? (step as Promise<unknown>) : undefined;
     };
     try {
-      const waits = this.dependencies.map((each) => each.evaluate()).filter((wait) => wait !== undefined);
+      const waits = this.#evaluateDependencies();
       return (pending = waits.length === 0 ? run() : Promise.all(waits).then(run));
     } catch (error) {
       this.#outcome = () => {
@@ -103,6 +116,32 @@ export class EsModule implements Importable {
     }
   }
 
+  #evaluateDependencies(): readonly Promise<unknown>[] {
+    const waits: Promise<unknown>[] = [];
+    for (const dependency of this.dependencies) {
+      const wait = dependency.evaluate();
+      if (wait !== undefined) waits.push(wait);
+      // In a cycle, the next dependency reads the exports of this one from the namespace.
+      for (const namespace of this.#incomplete ?? []) addExports(namespace, this);
+    }
+    for (const namespace of this.#incomplete ?? []) Object.preventExtensions(namespace);
+    this.#incomplete = undefined;
+    return waits;
+  }
+
+  /** After `tsc`, an export that a cycle reads too early is undefined. Decorator metadata reads exports in this way. */
+  #own(index: number): Binding | undefined {
+    const binding = this.context.bindings[index];
+    if (binding === undefined || !this.source.importsByRequire) return binding;
+    return () => {
+      try {
+        return binding();
+      } catch {
+        return undefined;
+      }
+    };
+  }
+
   #imported({ request, name }: Imported): Binding | undefined {
     const module = this.dependencies[request] as Importable;
     return name === undefined ? () => module.namespace() : module.binding(name);
@@ -110,7 +149,7 @@ export class EsModule implements Importable {
 
   #declared(name: string): Binding | undefined {
     const own = this.shape.exports.get(name);
-    if (own !== undefined) return typeof own === 'number' ? this.context.bindings[own] : this.#imported(own);
+    if (own !== undefined) return typeof own === 'number' ? this.#own(own) : this.#imported(own);
     if (name === 'default') return undefined;
     const owner = this.#starred().find((each) => each instanceof EsModule && each.shape.exports.has(name));
     return owner?.binding(name);

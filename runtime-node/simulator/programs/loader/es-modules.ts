@@ -2,7 +2,7 @@
 
 import { Context } from './context.js';
 import { EsModule } from './es-module.js';
-import { ForeignModule, namespaceOf, type Importable } from './importable.js';
+import { ForeignModule, type Importable } from './importable.js';
 import type { CommonModule, Registry } from './registry.js';
 import { codedError, pathOf } from './names.js';
 import type { Source } from './sources.js';
@@ -45,11 +45,12 @@ export class EsModules {
         'ERR_REQUIRE_ASYNC_MODULE',
         `require() cannot be used on an ESM graph with top-level await. Use import() for ${path}`,
       );
-    const hasOwnExports = module.common !== undefined && module.names().length === 0;
+    const hasOwnExports =
+      module.common !== undefined && module.names().length === 0 && !module.hasForeignStars();
     const isMarked = source.importsByRequire || module.binding('default') !== undefined;
     if (!hasOwnExports)
       into.exports = isMarked
-        ? namespaceOf(module, { __esModule: { value: true, enumerable: !source.importsByRequire } })
+        ? module.namespaceWith({ __esModule: { value: true, enumerable: !source.importsByRequire } })
         : module.namespace();
     void module.evaluate();
     into.exports = hasOwnExports
@@ -86,7 +87,7 @@ export class EsModules {
     const found = loader.find(specifier, path, 'require');
     if (typeof found === 'string' && loader.isEsModule(found)) return this.#at(found, '');
     if (typeof found !== 'string' && found.code !== 'MODULE_NOT_FOUND') return this.#request(specifier, path);
-    return new ForeignModule(() => common?.require(specifier), 'compiled');
+    return new ForeignModule(() => common?.require(specifier), 'compiled', source.lacksInterop);
   }
 
   #request(specifier: string, parent: string): Importable {

@@ -10,16 +10,20 @@ export interface Importable {
   evaluate(): Promise<unknown> | undefined;
 }
 
-export function namespaceOf(
-  module: Pick<Importable, 'names' | 'binding'>,
-  more: PropertyDescriptorMap = {},
-): object {
+type Exporter = Pick<Importable, 'names' | 'binding'>;
+
+/** A namespace that can still get more names. */
+export function openNamespaceOf(module: Exporter, more: PropertyDescriptorMap = {}): object {
   const namespace = Object.create(null, { ...more, [Symbol.toStringTag]: { value: 'Module' } }) as object;
+  addExports(namespace, module);
+  return namespace;
+}
+
+export function addExports(namespace: object, module: Exporter): void {
   for (const name of module.names().toSorted()) {
-    const get = module.binding(name);
+    const get = name in namespace ? undefined : module.binding(name);
     if (get !== undefined) Reflect.defineProperty(namespace, name, { get, enumerable: true });
   }
-  return Object.preventExtensions(namespace);
 }
 
 /** From Node 23 on, the namespace of CommonJS has this second name for `default`. */
@@ -40,6 +44,7 @@ export class ForeignModule implements Importable {
   constructor(
     readonly load: () => unknown,
     readonly rules: 'node' | 'builtin' | 'compiled' | 'json',
+    readonly lacksInterop = false,
   ) {}
 
   binding(name: string): Binding {
@@ -55,6 +60,7 @@ export class ForeignModule implements Importable {
   names(): readonly string[] {
     const exports = this.#exports;
     if (this.rules === 'json' || Object(exports) !== exports) return ['default'];
+    if (this.rules === 'compiled' && exports?.['__esModule'] === true) return Object.keys(exports);
     const hidden = this.rules === 'node' && exports?.['__esModule'] === true ? ['__esModule'] : [];
     return [
       ...new Set([
@@ -66,13 +72,21 @@ export class ForeignModule implements Importable {
     ];
   }
 
-  /** The namespace reads each export lazily, because a getter may load more modules. */
   namespace(): object {
-    const binding = (name: string): Binding =>
-      name === 'default' || name === WHOLE[0] ? this.binding(name) : () => this.#exports?.[name];
-    const namespace = this.#namespace ?? namespaceOf({ names: () => this.names(), binding });
+    const namespace = this.#namespace ?? this.#newNamespace();
     if (this.#isLoaded) this.#namespace = namespace;
     return namespace;
+  }
+
+  /** The namespace reads each export lazily, because a getter may load more modules. */
+  #newNamespace(): object {
+    const exports: unknown = this.#exports;
+    const isWhole =
+      typeof exports === 'function' ? this.lacksInterop : this.rules === 'compiled' && isInstance(exports);
+    if (isWhole) return withDefault(exports as object, this.binding('default'));
+    const binding = (name: string): Binding =>
+      name === 'default' || name === WHOLE[0] ? this.binding(name) : () => this.#exports?.[name];
+    return Object.preventExtensions(openNamespaceOf({ names: () => this.names(), binding }));
   }
 
   evaluate(): undefined {
@@ -85,4 +99,30 @@ export class ForeignModule implements Importable {
   refresh(): void {
     for (const [name, copy] of this.#copies) copy.value = this.#exports?.[name];
   }
+}
+
+function isInstance(value: unknown): boolean {
+  const prototype = typeof value === 'object' && value !== null ? Reflect.getPrototypeOf(value) : null;
+  return prototype !== null && Reflect.getPrototypeOf(prototype) !== null;
+}
+
+/**
+ * The exported function or instance itself, as `tsc` imports it, with the member `default` that `tsx` adds. A project's settings
+ * do not tell which of the two runs it.
+ */
+function withDefault(exports: object, getDefault: Binding): object {
+  return new Proxy(exports, {
+    has: (_, name) => name === 'default' || name in exports,
+    get(_, name, receiver: object) {
+      if (name === 'default' && !Object.hasOwn(exports, name)) return getDefault();
+      if (typeof exports === 'function') return Reflect.get(exports, name, receiver) as unknown;
+      const value: unknown = Reflect.get(exports, name);
+      if (typeof value !== 'function' || name === 'constructor' || Object.hasOwn(exports, name)) return value;
+      // A method cannot reach private fields through a proxy.
+      return new Proxy(value, {
+        apply: (method, self: unknown, args): unknown =>
+          Reflect.apply(method, self === receiver ? exports : self, args),
+      });
+    },
+  });
 }

@@ -11,7 +11,7 @@ import inspector from 'node:inspector';
 import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join, posix } from 'node:path';
 import { compileFunction } from 'node:vm';
-import { compileTypes, type Format } from '../../../modules/compile-types.js';
+import { compileTypes, mayBeType, type Format } from '../../../modules/compile-types.js';
 import { isInPackage, sourceText, TYPESCRIPT } from '../../../modules/local-imports.js';
 import { packageOf } from '../../../modules/manifest.js';
 import { resolveModule, type Condition } from '../../../modules/resolve-module.js';
@@ -28,6 +28,10 @@ export interface Source {
   readonly format: Format;
   /** Set for TypeScript outside a package of type `module`. As under `tsx`, its imports work like `require`. */
   readonly importsByRequire: boolean;
+  /** Whether `import * as x` gives a function that CommonJS exports, as after `tsc` without `esModuleInterop`. */
+  readonly lacksInterop: boolean;
+  /** Whether the import with this local name may be a type, which no module exports at run time. */
+  readonly mayBeType: (name: string) => boolean;
   /** Returns the source map from the JavaScript to its original, with real paths. */
   readonly map: () => string | undefined;
 }
@@ -192,7 +196,14 @@ export class Sources {
       format,
       comment: isInspected ? debuggerMap(real, text, map()) : undefined,
     });
-    return { unit, format, importsByRequire: isTyped && format === 'either', map };
+    return {
+      unit,
+      format,
+      importsByRequire: isTyped && format === 'either',
+      lacksInterop: typed?.lacksInterop === true,
+      mayBeType: (name) => isTyped && mayBeType(name, typed?.code ?? ''),
+      map,
+    };
   }
 
   #formatOf(path: string, real: string): Format {
