@@ -1,7 +1,7 @@
 /** The start of a process: its globals, its loader, the user's stubs, and the entry file. */
 
 import type * as Fs from 'node:fs';
-import { parseEnv } from 'node:util';
+import { parseEnvFile } from '../../../support/env-file.js';
 import { sourceText } from '../../../modules/local-imports.js';
 import { showRealArchitecture } from '../loader/architecture.js';
 import type { Code } from '../loader/code.js';
@@ -45,7 +45,7 @@ export function startProgram(
   for (const file of settings.envFiles?.toReversed() ?? []) {
     const { env } = require('process') as NodeJS.Process;
     const text = sourceText(file, (require('fs') as typeof Fs).readFileSync(file), true);
-    for (const [name, value] of Object.entries(parseEnv(text))) env[name] ??= value as string;
+    for (const [name, value] of Object.entries(parseEnvFile(text))) env[name] ??= value;
   }
   showRealArchitecture(loader);
   settings.prepare?.(require);
