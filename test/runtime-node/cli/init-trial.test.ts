@@ -73,7 +73,7 @@ it.each([
   [{}, false],
   [{ DATABASE_URL: true }, true],
 ])('with only a hint of Postgres and the reads %j, it stays: %s', async (variables, stays) => {
-  const { guess } = await trial({ 'compose.yml': '  image: postgres' }, () => ({ ...WORKS, variables }));
+  const { guess } = await trial({ 'compose.yml': 'db: {image: postgres}' }, () => ({ ...WORKS, variables }));
 
   expect(guess.services.postgres !== undefined).toBe(stays);
 });
@@ -114,7 +114,7 @@ it.each([
 it('a service that copies all variables does not keep a server for a hint', async () => {
   const variables = { DATABASE_URL: true, WAVETANK: true };
 
-  const { guess } = await trial({ 'compose.yml': '  image: postgres' }, () => ({ ...WORKS, variables }));
+  const { guess } = await trial({ 'compose.yml': 'db: {image: postgres}' }, () => ({ ...WORKS, variables }));
 
   expect(guess.services.postgres).toBeUndefined();
 });

@@ -3,7 +3,6 @@ import { expect, it } from 'vitest';
 import { systemText } from '../../../runtime-node/cli/sim/init/files.js';
 import { envOf, guessProject } from '../../../runtime-node/cli/sim/init/guess.js';
 import { readProject } from '../../../runtime-node/cli/sim/init/project.js';
-import { composeVariables } from '../../../runtime-node/cli/sim/init/saved-variables.js';
 import { readStart } from '../../../runtime-node/cli/sim/init/start-script.js';
 import { writeProject, type Files } from '../simulator/programs/projects.js';
 
@@ -207,8 +206,8 @@ it.each<[string, object, Files, object]>([
     {
       '.env.example':
         'DB_TYPE=sqlite\nDEV_DB_DIALECT=mysql\nDB_CLIENT=mysql2\nREDIS_ENABLED=false\nUSE_SMTP=0',
-      'compose.mariadb.yml': 'DB_TYPE: mariadb',
-      'compose.postgres.yml': 'DB_TYPE: pgsql',
+      'compose.mariadb.yml': 'services: { app: { environment: { DB_TYPE: mariadb } } }',
+      'compose.postgres.yml': 'services: { app: { environment: { DB_TYPE: pgsql } } }',
     },
     {
       env: {
@@ -258,18 +257,6 @@ it.each([
   const project = readProject(writeProject({ 'package.json': JSON.stringify(manifest) }));
 
   expect(guessProject(project, {}).entry).toBe(entry);
-});
-
-it('any compose file gives only variables that a shell could set', () => {
-  const piece = fc.oneof(
-    fc.constantFrom('\n', '- ', 'A', 'B_1', '=', ': ', '"', "'", '${', ':-', '}', ' #'),
-    fc.string(),
-  );
-  const property = fc.property(fc.array(piece, { size: 'medium' }), (pieces) => {
-    for (const [name, value] of Object.entries(composeVariables(pieces.join(''))))
-      expect(`${name}=${value}`).toMatch(/^[A-Z]\w*=(?!.*\$\{).*$/);
-  });
-  fc.assert(property, { numRuns: 500 });
 });
 
 it('init takes node:test where Jest would not find the test', () => {

@@ -84,6 +84,7 @@ export function guessProject(project: Project, choices: Choices): Guess {
     ...(problem === undefined
       ? []
       : [`TypeScript files cannot run until tsconfig.json can be read: ${problem}`]),
+    ...project.compose.notes,
     ...start.leftOut
       .filter(
         (command) =>

@@ -7,7 +7,8 @@ import { manifestIn } from '../../../modules/manifest.js';
 import { packageManagerOf, type PackageManager } from '../package-manager.js';
 import { findEntry, type Entry } from './entry.js';
 import { notInstalled, type Fields } from './packages.js';
-import { composeVariables, envVariables, type Variables } from './saved-variables.js';
+import { readCompose, type Compose } from './compose.js';
+import { envVariables, type Variables } from './saved-variables.js';
 
 export interface Project {
   readonly folder: string;
@@ -19,7 +20,8 @@ export interface Project {
   /** The text of the project's configuration files, including Prisma schemas. */
   readonly settings: string;
   /** The text of the compose files. */
-  readonly compose: string;
+  readonly composeText: string;
+  readonly compose: Compose;
   /**
    * The variables from `.env` and the like. These may be secret, so no value but a port or a word for Postgres gets into a file
    * that `init` writes.
@@ -48,7 +50,8 @@ export function readProject(folder: string, givenEntry?: string): Project {
     places.flatMap((place) =>
       namesIn(resolve(folder, place), names).map((name) => textIn(resolve(folder, place), name)),
     );
-  const compose = texts(COMPOSE, '.', 'docker', '.devcontainer').join('\n');
+  const composeTexts = texts(COMPOSE, '.', 'docker', '.devcontainer');
+  const compose = readCompose(composeTexts);
   const ofStages = namesIn(folder, /^\.env\.|.\.env$/).filter((name) => !EXAMPLE.test(name));
   const ownFiles = ['.env', '.env.local', ...entry.start.envFiles];
   const ownTexts = ownFiles.map((name) => textIn(folder, name));
@@ -64,10 +67,11 @@ export function readProject(folder: string, givenEntry?: string): Project {
       ...texts(SETTINGS, '.', 'prisma', 'prisma/schema', 'src/prisma'),
       ...texts(IN_CONFIG, 'config'),
     ].join('\n'),
+    composeText: composeTexts.join('\n'),
     compose,
     own: envVariables(ownTexts),
     ownText: [...ownTexts, ...ofStages.map((name) => textIn(folder, name))].join('\n'),
-    examples: { ...composeVariables(compose), ...envVariables(texts(EXAMPLE, '.')) },
+    examples: { ...compose.variables, ...envVariables(texts(EXAMPLE, '.')) },
     uninstalled: notInstalled(folder, manifest),
   };
 }

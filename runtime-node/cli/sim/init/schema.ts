@@ -91,8 +91,9 @@ export function schemasOf(project: Project): readonly Schema[] {
     });
   const named = [
     ...settings.matchAll(/\b(?:out|path|directory) *: *['"]([\w./-]*(?:drizzle|migration)[\w./-]*)['"]/g),
-    ...compose.matchAll(/(\.\/[\w./-]+):\/docker-entrypoint-initdb\.d/g),
-  ].map(([, path = '']) => path);
+  ]
+    .map(([, path = '']) => path)
+    .concat(compose.initPaths);
   return [
     ...programs([
       ...Object.keys(scripts)

@@ -36,9 +36,9 @@ const HOSTS: Readonly<Record<Kind, RegExp>> = {
   mail: /(SMTP|MAIL)_HOST$/,
 };
 const IMAGES: Readonly<Record<Kind, RegExp>> = {
-  postgres: /^ *image:.*(postgres|postgis|pgvector|timescale)/m,
-  redis: /^ *image:.*(redis|valkey)/m,
-  mail: /^ *image:.*(mailhog|mailpit|maildev|mailcatcher|smtp)/m,
+  postgres: /postgres|postgis|pgvector|timescale/,
+  redis: /redis|valkey/,
+  mail: /mailhog|mailpit|maildev|mailcatcher|smtp/,
 };
 const USUAL: Readonly<Record<Kind, Pick<Service, 'maker' | 'host'> & { readonly names: readonly string[] }>> =
   {
@@ -62,7 +62,7 @@ export function guessServices(project: Project): Services {
     const hint =
       saved.find(
         ([name, value]) => SERVERS[kind].scheme.test(value) || (value !== '' && HOSTS[kind].test(name)),
-      )?.[0] ?? (IMAGES[kind].test(project.compose) ? 'the compose file' : undefined);
+      )?.[0] ?? (IMAGES[kind].test(project.compose.images.join()) ? 'the compose file' : undefined);
     const why = brought === undefined ? hint : `${brought} of ${through}`;
     // For Redis and SMTP, an indirect dependency alone is not enough: many frameworks include clients that stay unused.
     return why === undefined || (kind !== 'postgres' && hint === undefined)

@@ -4,7 +4,7 @@
  */
 
 import type { Project } from './project.js';
-import { composeVariables, type Variables } from './saved-variables.js';
+import type { Variables } from './saved-variables.js';
 
 /** The servers that `init` can add. */
 export const KINDS = ['postgres', 'redis', 'mail'] as const;
@@ -128,7 +128,7 @@ function postgresNameFor(project: Project, name: string): string | undefined {
   const { compose, code, settings } = project;
   const saved = savedValue(project, name);
   // Collect every value of the variable, because a project may have a compose file for each database.
-  const values = [saved, ...compose.split('\n').map((line) => composeVariables(line)[name] ?? '')];
+  const values = [saved, ...compose.environments.map((each) => each[name] ?? '')];
   const known = values.find((value) => POSTGRES_NAMES.includes(value));
   if (known !== undefined || !values.some((value) => OTHER_DATABASE.test(value))) return known;
   // A variable such as `DB_CLIENT` usually holds the name of the driver's package, so `pg` is tried first.
@@ -162,9 +162,12 @@ export function exampleValue({ examples }: Project, name: string): string | unde
 }
 
 /** Whether this text occurs only in a private file such as `.env`, so that it must not be written to a file that is committed. */
-export function isPrivate({ ownText, code, settings, compose, examples }: Project, text: string): boolean {
+export function isPrivate(
+  { ownText, code, settings, composeText, examples }: Project,
+  text: string,
+): boolean {
   const has = (all: string): boolean => all.toLowerCase().includes(text.toLowerCase());
-  return has(ownText) && ![code, settings, compose, ...Object.values(examples)].some(has);
+  return has(ownText) && ![code, settings, composeText, ...Object.values(examples)].some(has);
 }
 
 export function isSecret(name: string): boolean {

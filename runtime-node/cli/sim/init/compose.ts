@@ -1,0 +1,89 @@
+/** Reads what the services of a project's compose files say about its settings and servers. */
+
+import { parseDocument } from '../../../libraries/yaml.js';
+import { isRecord } from '../../../simulator/requests/text.js';
+import { reasonOf } from '../../../support/reason.js';
+import type { Variables } from './saved-variables.js';
+
+export interface Compose {
+  /** The variables of each service. A value that Compose takes from the shell gets its default, or is empty. */
+  readonly environments: readonly Variables[];
+  /** The first value of each variable. */
+  readonly variables: Variables;
+  readonly images: readonly string[];
+  /** The files and folders that a database runs at its first start, as they are written. */
+  readonly initPaths: readonly string[];
+  /** A note for each file that cannot be read. */
+  readonly notes: readonly string[];
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+export function readCompose(texts: readonly string[]): Compose {
+  const notes: string[] = [];
+  const services = texts.flatMap((text) => {
+    try {
+      return servicesOf(text);
+    } catch (error) {
+      const cause = reasonOf(error).replace(/:?\n.*/s, '');
+      notes.push(`a compose file is left out: ${cause}. Check it with \`docker compose config\``);
+      return [];
+    }
+  });
+  const environments = services.map(({ environment }) => variablesOf(environment));
+  const variables: Record<string, string> = {};
+  for (const [name, value] of environments.flatMap((each) => Object.entries(each))) variables[name] ??= value;
+  return {
+    environments,
+    variables,
+    images: services.map(({ image }) => withDefaults(image)).filter((image) => image !== ''),
+    initPaths: services.flatMap(({ volumes }) => [volumes].flat().flatMap(initPathsOf)),
+    notes,
+  };
+}
+
+function servicesOf(text: string): readonly Fields[] {
+  // The failsafe schema keeps a value such as 007 as it is written.
+  const document = parseDocument(text, {
+    schema: 'failsafe',
+    customTags: ['null'],
+    merge: true,
+    uniqueKeys: false,
+    logLevel: 'error',
+  });
+  const [error] = document.errors;
+  if (error !== undefined) throw error;
+  const top = fieldsOf(document.toJS());
+  // The first version of the format has its services at the top.
+  return Object.values(fieldsOf(top['services'] ?? top)).map(fieldsOf);
+}
+
+function variablesOf(environment: unknown): Variables {
+  const pairs = Array.isArray(environment)
+    ? environment.flatMap((each: unknown) => (typeof each === 'string' ? [each.split(/=(.*)/s)] : []))
+    : Object.entries(fieldsOf(environment));
+  return Object.fromEntries(
+    pairs.flatMap(([name = '', given]) => {
+      const pieces = withDefaults(given).split('$$');
+      const value = pieces.some((piece) => /\$[\w{]/.test(piece)) ? '' : pieces.join('$');
+      return /^[A-Z][A-Z\d_]*$/.test(name) ? [[name, value]] : [];
+    }),
+  );
+}
+
+function initPathsOf(volume: unknown): readonly string[] {
+  const [source = '', target = ''] = isRecord(volume)
+    ? [volume['source'], volume['target']].map(withDefaults)
+    : withDefaults(volume).split(':');
+  return source.startsWith('.') && target.startsWith('/docker-entrypoint-initdb.d') ? [source] : [];
+}
+
+function withDefaults(value: unknown): string {
+  return typeof value === 'string'
+    ? value.replace(/\$\$|\$\{\w+:?-([^${}]*)\}/g, (whole, fallback?: string) => fallback ?? whole)
+    : '';
+}
+
+function fieldsOf(value: unknown): Fields {
+  return isRecord(value) ? value : {};
+}
