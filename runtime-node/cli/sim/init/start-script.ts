@@ -1,5 +1,7 @@
 /** Reads a script of package.json as far as the program that it starts. Nothing is run. */
 
+import { textOf, tokensOf } from '../../../simulator/programs/node/children/shell-syntax.js';
+
 export interface Start {
   /** A file, or with `isCommand` the command of a package. Undefined where the tool has a default. */
   readonly entry: string | undefined;
@@ -14,7 +16,6 @@ export interface Start {
 
 type Scripts = Readonly<Record<string, unknown>>;
 
-const WORD = /&&|\|\||\d?>&\d|[;|&]|(?:"(?:\\.|[^"\\])*"|'[^']*'|[^\s;|&])+/g;
 const RUNNER =
   /^(node|nodejs|tsx|ts-node(-dev|-esm)?|tsnd|node-dev|nodemon|babel-node|esno|vite-node|pm2(-runtime)?|forever)$/;
 const WRAPPER = /^(cross-env|env|export|set|exec|npx|--|-y|--yes)$/;
@@ -46,6 +47,7 @@ export function readStart(
   depth = 0,
 ): Start {
   const commands = commandsOf(script);
+  if (commands === undefined) return { ...before, leftOut: [...before.leftOut, script] };
   let start = before;
   for (const words of commands.slice(0, -1))
     start = /^(set|export)$/.test(words[0] ?? '')
@@ -56,24 +58,20 @@ export function readStart(
 
 /**
  * The commands of a script, without the part after a pipe, a redirection or `||`. A variable gets its default, or stays as it is
- * written.
+ * written. Undefined if a quote is not closed.
  */
-function commandsOf(script: string): readonly (readonly string[])[] {
+function commandsOf(script: string): readonly (readonly string[])[] | undefined {
+  const tokens = tokensOf(script.replace(/\$\{\w+:?[-=]([^}]*)\}/g, '$1'), true);
+  if ('type' in tokens) return undefined;
   const commands: string[][] = [[]];
   let isSkipped = false;
-  for (const word of script.replace(/\$\{\w+:?[-=]([^}]*)\}/g, '$1').match(WORD) ?? []) {
-    if (/^(&&?|;)$/.test(word)) {
+  for (const token of tokens) {
+    if (typeof token !== 'string') {
+      if (!isSkipped) commands.at(-1)?.push(textOf(token, () => ''));
+    } else if (/^(&&?|;|\n)$/.test(token)) {
       commands.push([]);
       isSkipped = false;
-    } else if (!(isSkipped ||= /^(\||\d?[<>])/.test(word)))
-      commands
-        .at(-1)
-        ?.push(
-          word.replace(
-            /"((?:\\.|[^"\\])*)"|'([^']*)'/g,
-            (_, double?: string, single?: string) => single ?? double?.replaceAll('\\"', '"') ?? '',
-          ),
-        );
+    } else isSkipped ||= token !== '(';
   }
   return commands.filter((words) => words.length > 0);
 }
@@ -88,7 +86,7 @@ function readCommand(
   const goOn = (words: readonly string[], now = start): Start => readCommand(words, scripts, now, depth);
   const [, variable, value = ''] = /^(\w+)=(.*)$/s.exec(first) ?? [];
   if (variable === 'NODE_OPTIONS')
-    return goOn(rest, readFlags('node', commandsOf(value).flat(), start, depth));
+    return goOn(rest, readFlags('node', commandsOf(value)?.flat() ?? [], start, depth));
   if (variable !== undefined) return goOn(rest, { ...start, env: { ...start.env, [variable]: value } });
   const tool = first.replace(/^(\.\/)?node_modules\/\.bin\//, '');
   if (WRAPPER.test(tool)) return goOn(rest);

@@ -38,6 +38,7 @@ const OTHER_OPERATOR = /\d*(?:<<|<&|<>|>&|>\|)|\d+[<>]|[&()]/y;
 const BLANK = /(?:[ \t]|\\\n)+|#[^\n]*/y;
 const VARIABLE = /\$(?:([A-Za-z_]\w*|\?)|\{([A-Za-z_]\w*)\})/y;
 const OTHER_EXPANSION = /`|\$[({\d@*#$!'-]/y;
+const AS_WRITTEN = /\$\((?:[^()]|\([^()]*\))*\)|\$\{[^}]*\}|`[^`]*`|[$`]|\\(?=[\w.@])/y;
 const KEYWORDS = /^(if|then|else|elif|fi|for|while|until|do|done|case|esac|function|time|[{}!]|\[\[)$/;
 
 export function parseShell(line: string): Parsed {
@@ -97,7 +98,13 @@ function commandOf(tokens: readonly Token[], separator: string | undefined): Sim
   return { assignments, words, redirections };
 }
 
-function tokensOf(line: string): Token[] | Problem {
+/**
+ * Splits a line into operators and words.
+ *
+ * @param isLenient for a script that is only inspected. Every operator is a token, and expansions and the backslashes of Windows
+ * paths stay as they are written.
+ */
+export function tokensOf(line: string, isLenient = false): Token[] | Problem {
   const tokens: Token[] = [];
   let at = 0;
   function take(pattern: RegExp): RegExpExecArray | undefined {
@@ -117,6 +124,11 @@ function tokensOf(line: string): Token[] | Problem {
       else parts.push({ type: 'Text', text, isQuoted: isLiteral });
     }
     while (at < line.length && (isQuoted || !/[ \t\n;&|<>()]/.test(line.charAt(at)))) {
+      const written = isLenient ? take(AS_WRITTEN) : undefined;
+      if (written !== undefined) {
+        add(written[0], isQuoted);
+        continue;
+      }
       const variable = take(VARIABLE);
       if (variable !== undefined) {
         parts.push({ type: 'Variable', name: variable[1] ?? variable[2] ?? '', isQuoted });
@@ -147,8 +159,8 @@ function tokensOf(line: string): Token[] | Problem {
     if (take(BLANK) !== undefined) continue;
     const operator = take(OPERATOR)?.[0];
     const other = operator === undefined ? take(OTHER_OPERATOR)?.[0] : undefined;
-    if (other !== undefined) return { type: 'Unsupported', syntax: other };
-    const token = operator ?? word();
+    if (other !== undefined && !isLenient) return { type: 'Unsupported', syntax: other };
+    const token = operator ?? other ?? word();
     if (typeof token === 'object' && 'type' in token) return token;
     tokens.push(token);
   }
