@@ -5,7 +5,9 @@
 
 import { isUtf8 } from 'node:buffer';
 import { brotliDecompressSync, unzipSync } from 'node:zlib';
+import { embeddedValues, unescaped } from './embedded-values.js';
 import { MAX_BODY_BYTES, MAX_DEPTH, type RequestLine } from './format.js';
+import { kindOf, kindsAt, kindsInPath } from './id-kinds.js';
 import { parsed, valuesOf, withoutLinks } from './links.js';
 import { isWithinDepth } from './read.js';
 import { isRecord } from './text.js';
@@ -30,11 +32,8 @@ export interface Exchange {
 interface Source {
   readonly exchange: number;
   readonly place: string;
-  /**
-   * The value's place in the answer and the path of the request, in lower case. It is searched for a name, to choose among
-   * answers that have the same value.
-   */
-  readonly context: string;
+  /** The kinds of thing that the value can be the id of. */
+  readonly kinds: readonly string[];
   readonly isWrite: boolean;
 }
 
@@ -43,7 +42,7 @@ const OF_CONNECTION =
   /^(?::.*|host|connection|keep-alive|content-length|transfer-encoding|accept-encoding|expect|te|upgrade|proxy-.*)$/;
 const NEVER_LINKED = /^(?:content-type|accept.*|user-agent|origin|referer|sec-.*|cache-control|pragma)$/;
 const LINKED_PLACE =
-  /^(?:body|cookies|headers(?=\.(?:etag|location|authorization|.*(?:token|csrf|xsrf|session|id))$))(?:\.[^\s.|{}"]+)*$/;
+  /^(?:body|cookies|headers(?=\.(?:etag|location(?:\..+)?|authorization|.*(?:token|csrf|xsrf|session|id))$))(?:\.[^\s.|{}"]+)*$/;
 const ID = /(?:^|[._-])(?:ids?|slug|key|code|number)$|[a-z](?:Ids?|ID|Slug|Key|Code|Number)$/;
 const TIME = /^\d{4}-\d\d-\d\d/;
 /**
@@ -51,6 +50,10 @@ const TIME = /^\d{4}-\d\d-\d\d/;
  * an id or a cookie.
  */
 const MIN_LENGTH = 8;
+/** Ids that many kinds of things have at once. */
+const SMALL = /^(?:\d{1,3}|..?)$/;
+/** Tells an id in a path from a fixed word, such as `dashboard` or `v1`. */
+const GENERATED = /^(?!v\d+$).*\d|[A-Z].*[A-Z]/;
 const MAX_SOURCES = 20;
 
 /** Converts the requests and answers of one sequence, given in order, into lines of a request file. */
@@ -73,8 +76,11 @@ class Linker {
   readonly #sources = new Map<string, readonly Source[]>();
   /** The values that the client sent before any answer had them. An answer that echoes such a value is not its source. */
   readonly #sent = new Set<string>();
+  /** The kinds of thing that the path of the current request names. */
+  #subjects: readonly string[] = [];
 
   request({ method, path, route, headers, body, atMs, answer }: Exchange): RequestLine {
+    this.#subjects = kindsInPath(path);
     const kept = Object.entries(headers)
       .filter(([name]) => !OF_CONNECTION.test(name))
       .map(
@@ -95,18 +101,24 @@ class Linker {
 
   learn({ method, path, answer }: Exchange, exchange: number): void {
     if (answer === undefined || answer.status >= 400) return;
-    for (const [place, value] of valuesOf({ headers: answer.headers, text: decoded(answer) })) {
+    const values = valuesOf({ headers: answer.headers, text: decoded(answer) });
+    const embedded = embeddedValues(values);
+    for (const [place, value] of [...values, ...embedded]) {
       const text = String(value);
       if (typeof value === 'boolean' || text === '' || TIME.test(text) || !LINKED_PLACE.test(place)) continue;
-      const isLong = text.length >= MIN_LENGTH;
-      if (isLong ? this.#sent.has(text) : !ID.test(place) && !place.startsWith('cookies.')) continue;
+      const [isLong, isCookie] = [text.length >= MIN_LENGTH, place.startsWith('cookies.')];
+      const segment = /^headers\.location\.(\d+)$/.exec(place)?.[1];
+      if (segment !== undefined && !GENERATED.test(text)) continue;
+      if (isLong ? this.#sent.has(text) : !ID.test(place) && !isCookie && segment === undefined) continue;
+      if (isCookie && !values.has(place) && values.get(place.replace(/\.decoded$/, '')) === value) continue;
       const known = this.#sources.get(text) ?? [];
-      const source = {
-        exchange,
-        place,
-        context: `${place} ${path}`.toLowerCase(),
-        isWrite: method !== 'GET',
-      };
+      const kinds =
+        segment === undefined
+          ? kindsAt(place, path, values)
+          : kindsInPath(
+              `${path.replace(/\?.*/s, '')}/${embedded.get(`headers.location.${Number(segment) - 1}`) ?? ''}`,
+            ).slice(-1);
+      const source = { exchange, place, kinds, isWrite: method !== 'GET' };
       // A long value is linked to the first answer that has it. A short value, such as `1`, can be the id of many things, so
       // several answers are kept.
       if (!isLong || known.length === 0)
@@ -124,11 +136,23 @@ class Linker {
   #link(value: string | number, hint: string | undefined): string | undefined {
     const text = String(value);
     const sources = text.length >= MIN_LENGTH || hint !== undefined ? (this.#sources.get(text) ?? []) : [];
-    const stem = (hint ?? '').toLowerCase().replace(/[_-]?ids?$|(?:ie)?s$/, '');
-    const source = sources.find(({ context }) => context.includes(stem)) ?? sources[0];
+    const source = this.#sourceOfKind(sources, hint ?? '') ?? (SMALL.test(text) ? undefined : sources[0]);
     if (source === undefined) return void this.#sent.add(text);
     this.used.add(source.exchange);
     return `{{${nameOf(source.exchange)}.${source.place}|${JSON.stringify(value)}}}`;
+  }
+
+  #sourceOfKind(sources: readonly Source[], hint: string): Source | undefined {
+    const named = kindOf(hint);
+    const wanted = named === undefined ? this.#subjects : [named];
+    const fitting = sources.find(
+      ({ kinds, place }) => kinds.some((kind) => wanted.includes(kind)) || place === `cookies.${hint}`,
+    );
+    if (fitting !== undefined || named !== undefined) return fitting;
+    // A bare `id` belongs to the subject of the request. A field such as `from` means the first thing that was made with this id.
+    return /^_?ids?$/i.test(hint) && wanted.length > 0
+      ? undefined
+      : sources.findLast(({ isWrite }) => isWrite);
   }
 
   #header(name: string, value: string): string {
@@ -162,10 +186,14 @@ class Linker {
         // A link's value is URL-encoded again when the request is sent. A word with `+` is not linked, because it would then
         // change its meaning.
         const canLink = value !== undefined && value !== '' && !word.includes('+');
-        return (
-          (canLink ? this.#link(value, mark === '/' || ID.test(before) ? before : undefined) : undefined) ??
-          withoutLinks(word)
-        );
+        // In `/orders/edit/1`, the kind is not in the word before the id.
+        const hint =
+          mark === '/'
+            ? words.slice(Math.max(0, place - 4), place).join('')
+            : ID.test(before)
+              ? before
+              : undefined;
+        return (canLink ? this.#link(value, hint) : undefined) ?? withoutLinks(word);
       })
       .join('');
   }
@@ -185,8 +213,14 @@ class Linker {
       JSON.stringify(data) === text
     )
       return { body: this.#json(data, '') };
+    // A token in base64 is linked as a whole. Otherwise its signs separate words.
+    const inWords = (run: string): string =>
+      run.replace(/[\w.~-]{8,}/g, (word) => this.#link(word, undefined) ?? word);
     return {
-      body: withoutLinks(text).replace(/[\w.~-]{8,}/g, (word) => this.#link(word, undefined) ?? word),
+      body: withoutLinks(text).replace(
+        /[\w.~+/=-]{8,}/g,
+        (run) => this.#link(run, undefined) ?? inWords(run),
+      ),
     };
   }
 
@@ -214,14 +248,6 @@ export function decoded({ headers, body }: NonNullable<Exchange['answer']>): str
     );
   } catch {
     // No links are made to this body, so later requests keep their observed values.
-    return undefined;
-  }
-}
-
-function unescaped(text: string): string | undefined {
-  try {
-    return decodeURIComponent(text);
-  } catch {
     return undefined;
   }
 }

@@ -2,11 +2,14 @@
  * Links put values of earlier answers into a request. A link is `{{…}}` with alternatives, separated by `|`. The first that has a value wins:
  *
  * - `login.body.user.token`, `login.headers.location`, `login.cookies.sid`: a value in the answer to the request named `login`;
+ * - `page.body._csrf`, `page.headers.location.2`, `page.cookies.sid.decoded`: a part of such a value (`embedded-values.ts`);
  * - `articleSlug`: the newest value whose field has this name, or whose last two fields have it (`article.slug`);
  * - `$cookies`: all cookies that the earlier answers have set;
  * - `"text"` or `7`: this value. So `{{"{{"}}` stands for two braces.
  */
 
+import { cookieOf, keepCookies } from '../programs/http/answers.js';
+import { embeddedValues } from './embedded-values.js';
 import type { Part, RequestLine } from './format.js';
 import { isRecord, shown } from './text.js';
 
@@ -93,10 +96,8 @@ export function valuesOf(answer: Answer): ReadonlyMap<string, Value> {
   for (const [name, value = []] of Object.entries(answer.headers ?? {}))
     if (name !== 'set-cookie') values.set(`headers.${name}`, [value].flat().join(', '));
     else
-      for (const line of [value].flat()) {
-        const [, cookie, content = ''] = /^([^=;]+)=([^;]*)/.exec(line) ?? [];
-        if (cookie !== undefined) values.set(`cookies.${cookie.trim()}`, content);
-      }
+      for (const [cookie, content] of [value].flat().map(cookieOf))
+        if (cookie !== '') values.set(`cookies.${cookie}`, content);
   // The walk is breadth first, so that `MAX_VALUES` drops the most deeply nested values.
   const queue: [string, unknown][] = [['body', parsed(answer.text)]];
   for (const [place, value] of queue) {
@@ -125,10 +126,15 @@ function find(alternative: string, answers: readonly Answer[]): Value | undefine
   const [name = '', ...fields] = alternative.split('.');
   for (const answer of answers.toReversed()) {
     if (fields.length > 0 ? answer.name !== name : (answer.status ?? 200) >= 400) continue;
-    const value = fields.length > 0 ? valuesOf(answer).get(fields.join('.')) : named(name, valuesOf(answer));
+    const value =
+      fields.length > 0 ? valueAt(fields.join('.'), valuesOf(answer)) : named(name, valuesOf(answer));
     if (value !== undefined) return value;
   }
   return undefined;
+}
+
+function valueAt(place: string, values: ReadonlyMap<string, Value>): Value | undefined {
+  return values.get(place) ?? embeddedValues(values).get(place);
 }
 
 /** Finds the least nested value with this name. Case, punctuation, list indexes and a plural do not matter. */
@@ -148,11 +154,9 @@ function named(name: string, values: ReadonlyMap<string, Value>): Value | undefi
 }
 
 function cookiesOf(answers: readonly Answer[]): string {
-  const jar = new Map<string, Value>();
-  for (const answer of answers)
-    for (const [field, value] of valuesOf(answer))
-      if (field.startsWith('cookies.')) jar.set(field.slice('cookies.'.length), value);
-  return [...jar].flatMap(([name, value]) => (value === '' ? [] : `${name}=${value}`)).join('; ');
+  const jar = new Map<string, string>();
+  for (const { headers } of answers) keepCookies(jar, [headers?.['set-cookie'] ?? []].flat());
+  return [...jar.values()].join('; ');
 }
 
 function encode(request: Request, valueOf: (link: string) => Value): Omit<FilledRequest, 'missing'> {

@@ -23,8 +23,14 @@ export function describeAttempt(
 /** An empty value removes a cookie. Paths and expiry are ignored. */
 export function keepCookies(cookies: Map<string, string>, lines: readonly string[]): void {
   for (const line of lines) {
-    const [pair = '', name = '', value = ''] = /^([^=;]+)=([^;]*)/.exec(line) ?? [];
+    const [name, value] = cookieOf(line);
     cookies.delete(name);
-    if (value !== '' && cookies.size < MAX_COOKIES) cookies.set(name, pair);
+    if (value !== '' && cookies.size < MAX_COOKIES) cookies.set(name, `${name}=${value}`);
   }
+}
+
+/** The cookie of a `Set-Cookie` line. Both texts are empty if it has none. */
+export function cookieOf(line: string): readonly [name: string, value: string] {
+  const [, name = '', value = ''] = /^([^=;]+)=([^;]*)/.exec(line) ?? [];
+  return [name.trim(), value];
 }

@@ -9,6 +9,8 @@ import { SAMPLE_FILE } from './samples.js';
 
 const ASSET_TYPE = /^(?:image|font|audio|video)\/|css|javascript|wasm|font-|manifest/;
 const ASSET_PATH = /\.(?:m?js|css|map|png|jpe?g|gif|svg|ico|webp|avif|woff2?|ttf|otf|eot|wasm)$/i;
+/** A header or a field with a CSRF token that is no link, in the JSON of a request. */
+const FIXED_TOKEN = /[cx]srf[\w-]{0,20}(?:":"|=)[^{"&]{8}/i;
 
 export function readHar(document: Item, host: string | undefined, notes: Notes): Converted {
   const entries = document
@@ -71,6 +73,12 @@ export function readHar(document: Item, host: string | undefined, notes: Notes):
       document.origin.file,
     );
   const lines = linkedRequests(kept.map(({ exchange }) => exchange));
+  for (const { method, path, headers, body } of lines)
+    if (FIXED_TOKEN.test(JSON.stringify([{ ...headers, cookie: '' }, body])))
+      notes.add(
+        'no earlier answer has the CSRF token of these requests, so they keep the old one. Export the visit from its first page on, with content',
+        `${method} ${path}`,
+      );
   return {
     requests: lines.map((line, place) => ({
       // A browser's export can lack the cookies, so the request gets those that the service sets.
