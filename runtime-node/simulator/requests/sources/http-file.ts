@@ -2,12 +2,14 @@
 
 import { isUtf8 } from 'node:buffer';
 import { readFileSync, statSync } from 'node:fs';
+import { basename } from 'node:path';
 import { reasonOf } from '../../../support/reason.js';
 import { MAX_BODY_BYTES, type RequestLine } from '../format.js';
 import { withoutLinks } from '../links.js';
 import { BadFile, shown } from '../text.js';
 import type { Converted } from './document.js';
 import { ofService } from './hosts.js';
+import { withoutHttpyac } from './httpyac.js';
 import { neighbour } from './neighbours.js';
 import { SAMPLE_FILE } from './samples.js';
 import { readScript } from './scripts.js';
@@ -30,6 +32,12 @@ const DEFINITION = /^\s*@([^\s=]+)\s*=(.*)$/;
 const REQUEST = /^(?:([A-Za-z]+)\s+)?((?:https?:|wss?:|\/|\{\{|localhost|[\w-]+[.:]\w).*)$/;
 const HEADER = /^\s*([\w!#$%&'*+.^`|~{}-]+)\s*:(.*)$/;
 const NOT_HTTP = /^\s*(?:(?:WEBSOCKET|GRPC|curl|run|import)\s|[A-Z]+ \*)/;
+const NEXT_REQUEST = /^(?:GET|POST|PUT|PATCH|DELETE) +(?:https?:|\/|\{\{)/;
+/** The start of JSON or of a form. */
+const BODY = /^\s*(?:\{(?!\{)|\[|[\w.%-]+=)/;
+
+/** A mistake that concerns only one request. */
+class BadRequest extends Error {}
 
 export function readHttpFile(text: string, host: string | undefined, context: Context): Converted {
   const { file, variables } = context;
@@ -43,7 +51,7 @@ export function readHttpFile(text: string, host: string | undefined, context: Co
     .reverse())
     variables.defined.set(name, value.trim());
   const requests = blocks.flatMap((block, place) => {
-    const cursor = new Cursor(block);
+    const cursor = new Cursor({ ...block, lines: withoutHttpyac(block.lines, block.first, variables.notes) });
     try {
       const found = requestOf(cursor, `r${place + 1}`, context);
       const line = cursor.requestLine;
@@ -52,7 +60,12 @@ export function readHttpFile(text: string, host: string | undefined, context: Co
       };
       return found === undefined ? [] : { ...found, method: found.request.method ?? '', fail };
     } catch (error) {
-      throw new BadFile(file, cursor.number, reasonOf(error));
+      if (!(error instanceof BadRequest)) throw new BadFile(file, cursor.number, reasonOf(error));
+      variables.notes.add(
+        `left out a request, because ${error.message}`,
+        `${basename(file)}:${cursor.number}`,
+      );
+      return [];
     }
   });
   return { requests: ofService(requests, host, variables.notes) };
@@ -84,7 +97,7 @@ class Cursor {
     const lines = [first.slice(first.indexOf('{%') + 2)];
     while (lines.at(-1)?.trimEnd().endsWith('%}') !== true) {
       const line = this.take();
-      if (line === undefined) throw new Error('a script begins with {% but has no %}');
+      if (line === undefined) throw new BadRequest('a script begins with {% but has no %}');
       lines.push(line);
     }
     return lines.join('\n').trimEnd().slice(0, -2);
@@ -112,7 +125,7 @@ function requestOf(
     return void variables.notes.add('left out what is not a plain HTTP request', label);
   const [, given = 'GET', start] = REQUEST.exec(line.trim()) ?? [];
   if (start === undefined)
-    throw new Error(`${shown(line)} is no request. One begins like "POST http://localhost:3000/items"`);
+    throw new BadRequest(`${shown(line)} is no request. One begins like "POST http://localhost:3000/items"`);
   let url = start;
   while (/^\s*[?&]|^\s+\//.test(cursor.peek() ?? '')) url += cursor.take()?.trim();
   const headers = headersOf(cursor, variables);
@@ -125,6 +138,11 @@ function requestOf(
   // Comments and variable definitions just before the next `###` are not part of the body.
   while (content.length > 0 && /^\s*$|^(?:#|\/\/)|^@[^\s=]+\s*=/.test(content.at(-1) ?? '')) content.pop();
   while (content[0]?.trim() === '') content.shift();
+  if (content.some((each) => NEXT_REQUEST.test(each)))
+    variables.notes.add(
+      'the bodies of these requests seem to hold another request. Put ### before it',
+      label,
+    );
   if (isGraphQl) headers.set('content-type', 'application/json').delete('x-request-type');
   const body = isGraphQl
     ? graphQlOf(content.join('\n'), variables)
@@ -143,11 +161,18 @@ function requestOf(
 function headersOf(cursor: Cursor, variables: Variables): Map<string, string> {
   const headers = new Map([['cookie', '{{$cookies}}']]);
   while (!/^\s*$|^[<>]/.test(cursor.peek() ?? '')) {
+    if (BODY.test(cursor.peek() ?? '')) {
+      variables.notes.add(
+        'took these lines as the start of a body, although no empty line is before them',
+        `line ${cursor.number + 1}`,
+      );
+      break;
+    }
     const line = cursor.take() ?? '';
     if (COMMENT.test(line)) continue;
     const [, name, value = ''] = HEADER.exec(line) ?? [];
     if (name === undefined)
-      throw new Error(
+      throw new BadRequest(
         `${shown(line)} is no header. Put an empty line before a body, and ### before the next request`,
       );
     // The REST Client and JetBrains both accept `Basic user password` in plain text, and encode it in base64 when they send it.

@@ -39,6 +39,8 @@ const RANK = { login: 1, last: 500 };
  */
 const MOST = { requests: 200, optionalFields: 10 };
 const TOKEN = '{{accessToken|token|jwt}}';
+/** Generators list these as parameters, often as optional ones, in place of a security scheme. */
+const LOGIN_HEADER = /^(?:authorization|(?:x-)?(?:access-|auth-)?token)$/i;
 
 export function readOpenApi(document: Item, follow: Follow, variables: Variables): Converted {
   const { notes } = variables;
@@ -190,7 +192,6 @@ function requestOf(
     );
     return maker === undefined || !/id$/i.test(piece) ? link : link.replace('{{', `{{${maker}.body.id|`);
   });
-  const label = `${method} ${pattern}`;
   const auth = authOf(item.at('security').exists ? item : document, document, follow);
   const query = [...required('query'), ...auth.query].map(
     ([name, value]) =>
@@ -211,9 +212,12 @@ function requestOf(
             : FORM,
           fields,
         )
-      : bodyOf(operation, follow, () =>
-          notes.add('these requests take neither JSON nor a form, and get a sample text', label),
-        );
+      : bodyOf(operation, follow, notes);
+  const logins = [...within('header')].flatMap(([name, each]): [string, string][] => {
+    if (!LOGIN_HEADER.test(name)) return [];
+    const example = valueOf(each, '');
+    return [[name, loginHeader(name, textOf(example))]];
+  });
   return {
     method,
     path: path.join('') + (query.length === 0 ? '' : `?${query.join('&')}`),
@@ -221,12 +225,31 @@ function requestOf(
     headers: {
       cookie: '{{$cookies}}',
       ...Object.fromEntries(
-        [...required('header'), ...auth.headers].map(([name, value]) => [name.toLowerCase(), value]),
+        [
+          ...required('header').filter(([name, value]) => !isMadeUp(name, value)),
+          ...logins,
+          ...auth.headers,
+        ].map(([name, value]) => [name.toLowerCase(), value]),
       ),
       ...(type !== undefined && { 'content-type': type }),
     },
     ...body,
   };
+}
+
+/** The token of the login, with the scheme of the sample. Without a login, the header has the sample's token. */
+function loginHeader(name: string, sample: string): string {
+  const [, scheme, token = ''] = /^(\w+ )?(.*)$/s.exec(sample) ?? [];
+  if (/^basic /i.test(sample)) return sample;
+  return (
+    (scheme ?? (/^authorization$/i.test(name) ? 'Bearer ' : '')) +
+    linkTo(['accessToken', 'token', 'jwt'], token)
+  );
+}
+
+/** Whether a sample is no valid value of a standard header, which the request has anyway or does not need. */
+function isMadeUp(header: string, sample: string): boolean {
+  return /^(?:accept|content-type|cookie)$/i.test(header) && !/[/=]/.test(sample);
 }
 
 function exampleOf(owner: Item, name: string, follow: Follow): unknown {
@@ -297,16 +320,27 @@ function contentOf(
   };
 }
 
-function bodyOf(operation: Operation, follow: Follow, noteSample: () => void): Body {
+function bodyOf(operation: Operation, follow: Follow, notes: Notes): Body {
   const { type, schema, plain } = contentOf(operation, follow);
   if (type === undefined || schema === undefined) return {};
   const { field, mark } = operation.extra ?? {};
+  const label = `${operation.method} ${operation.pattern}`;
+  const onGuess = (name: string): void =>
+    notes.add(
+      'these fields have no type and an example such as "any", so their values are guessed (--variable sets one)',
+      `${name} of ${label}`,
+    );
   const value =
     field === undefined || mark === undefined
-      ? plain({})
+      ? plain({ onGuess })
       : withField(plain({ mark }), sampleOf(schema, '', follow, { mark, isFull: true }), field);
+  if (isRecord(value) && Object.keys(value).length === 0)
+    notes.add(
+      'the document names no field of these bodies, so they are empty. Add the fields to their lines',
+      label,
+    );
   if (/json|form|\*\/\*/.test(type)) return encoded(type.includes('*') ? 'application/json' : type, value);
-  noteSample();
+  notes.add('these requests take neither JSON nor a form, and get a sample text', label);
   return { type, body: typeof value === 'string' && value !== FILE ? value : SAMPLE_FILE.value };
 }
 

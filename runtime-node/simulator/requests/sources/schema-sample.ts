@@ -25,6 +25,15 @@ const FORMATS: Readonly<Record<string, string>> = {
 /** Matches the name of a field that holds an id or a token, which an earlier request has probably created. */
 const REFERS = /[a-z](?:Ids?|ID|Token)$|_(?:ids?|token)$|^token$/;
 const URL_FIELD = /(?:^|_)(?:url|uri)$|[a-z](?:Url|URL|Uri)$|^(?:href|homepage|website)$/;
+/** The types of fields without one, by their names in snake case. */
+const TYPES_BY_NAME: readonly (readonly [RegExp, string])[] = [
+  [
+    /(?:^|_)(?:id|quantity|qty|amount|price|count|total|stock|age|year|rating|score|limit|page|balance)$/,
+    'integer',
+  ],
+  [/^(?:is|has)_|^(?:active|enabled|completed|done|published)$/, 'boolean'],
+  [/(?:^|_)(?:ids|tags)$/, 'array'],
+];
 const FULL_DEPTH = 2;
 const MAX_DEPTH = 8;
 const MAX_VALUES = 2_000;
@@ -65,13 +74,15 @@ export interface SampleOptions {
   readonly mark?: number;
   /** Whether the sample also has the optional fields of the two outermost levels of objects. */
   readonly isFull?: boolean;
+  /** Gets each field of which the document gives only the name. */
+  readonly onGuess?: (field: string) => void;
 }
 
 export function sampleOf(
   schema: Item,
   name: string,
   follow: Follow,
-  { mark, isFull = false }: SampleOptions = {},
+  { mark, isFull = false, onGuess }: SampleOptions = {},
 ): unknown {
   let left = MAX_VALUES;
 
@@ -88,6 +99,12 @@ export function sampleOf(
     return [own, ...[...own.at('allOf').list(), ...choice].flatMap((each) => partsOf(each, depth + 1))];
   }
 
+  function guessType(field: string): string {
+    onGuess?.(field);
+    const words = field.replace(/([a-z])([A-Z])/g, '$1_$2').toLowerCase();
+    return TYPES_BY_NAME.find(([pattern]) => pattern.test(words))?.[1] ?? 'string';
+  }
+
   function sample(item: Item, field: string, depth: number): unknown {
     const parts = partsOf(item, depth);
     const get = (keyword: string): Item =>
@@ -98,14 +115,23 @@ export function sampleOf(
     const firstOf = (keyword: string): unknown => [get(keyword).value].filter(Array.isArray)[0]?.[0];
     const fixed = get('const').value ?? firstOf('enum');
     if (fixed !== undefined) return fromExample(fixed, '');
-    const example = get('example').value ?? firstOf('examples') ?? get('default').value;
+    const given = get('example').value ?? firstOf('examples');
+    // Generators write these words where they know no example.
+    const isPlaceholder = given === 'string' || (given === 'any' && get('type').value !== 'string');
+    const example = (isPlaceholder ? undefined : given) ?? get('default').value;
     const isOpened = isFull && depth < FULL_DEPTH && get('properties').exists;
     // Sends the opposite of a boolean's default, because sending the default has the same effect as omitting the field.
     if (isFull && typeof get('default').value === 'boolean') return get('default').value === false;
     if (example !== undefined && !isOpened) return fromExample(example, field);
     const type =
       [get('type').value].flat().find((each) => each !== 'null') ??
-      (get('properties').exists ? 'object' : get('items').exists ? 'array' : 'string');
+      (get('properties').exists
+        ? 'object'
+        : get('items').exists
+          ? 'array'
+          : isPlaceholder
+            ? guessType(field)
+            : 'string');
     if (type === 'object') {
       const required = new Set(parts.flatMap((part) => [part.at('required').value].flat()));
       const all = parts.flatMap((part) => part.at('properties').fields());

@@ -64,7 +64,7 @@ export class Variables {
       this.assigned.get(name) ?? (known === undefined ? undefined : this.expand(known, depth + 1));
     if (assigned !== undefined) return assigned;
     if (name.startsWith('$')) return this.#generated(name);
-    const [, request = '', part, path = ''] = OF_ANSWER.exec(name) ?? [];
+    const [, request = '', part, path = ''] = OF_ANSWER.exec(this.#inFull(name)) ?? [];
     const fields = (part === 'headers' ? path.toLowerCase() : path.replace(/^[$*]/, ''))
       .split(/[.[\]'"]+/)
       .filter((field) => field !== '');
@@ -82,6 +82,13 @@ export class Variables {
       name,
     );
     return this.byName(fields.at(-1) ?? name);
+  }
+
+  /** httpyac writes `login.token` for `login.response.body.token`. */
+  #inFull(name: string): string {
+    const [request = ''] = name.split('.');
+    const isShort = name !== request && this.requests.has(request) && !OF_ANSWER.test(name);
+    return isShort ? name.replace('.', '.response.body.') : name;
   }
 
   byName(name: string): string {

@@ -355,7 +355,7 @@ it.each([
   ['a.yaml', "openapi: 3.0.0\npaths:\n  /a:\n    $ref: '#/b'", 'a.yaml:4: the $ref "#/b" leads to nothing'],
   ['a.yaml', "openapi: 3.0.0\npaths:\n  /a: { $ref: '#/paths/~1a' }", 'a.yaml:3: the $ref leads in a circle'],
   ['a.yaml', 'openapi: 3.0.0\npaths: &a { b: *a }', 'contains itself'],
-  ['a.http', 'POST /a\nAccept: */*\n{"a":1}', 'a.http:3: "{\\"a\\":1}" is no header. Put an empty line'],
+  ['a.http', 'POST /a\nAccept: */*\nsome text', '"some text" is no header. Put an empty line'],
   ['a.http', '@a = {{a}}\nGET /{{a}}', 'a.http:2: the variables refer to each other in a circle'],
   ['a.http', Buffer.from('GET /a\n\ncaf\xe9', 'latin1'), 'a.http:3: the text is neither UTF-8 nor UTF-16'],
 ])('a bad %s gets its line and cause (%#)', async (name, text, message) => {
@@ -383,4 +383,64 @@ it.each(
     }),
     { numRuns: runs(300, 60) },
   );
+});
+
+it('a generated OpenAPI document gives requests with the token of the login, and no placeholders', async () => {
+  const body = (properties: object) => ({ content: { 'application/json': { schema: { properties } } } });
+  const any = { example: 'any' };
+  const order = {
+    parameters: [
+      { name: 'Authorization', in: 'header' },
+      { name: 'x-access-token', in: 'header' },
+      { name: 'cookie', in: 'header', required: true },
+    ],
+    requestBody: body({ unitPrice: any, isGift: any, color: { ...any, type: 'string' } }),
+  };
+  const paths = { '/login': { post: { requestBody: body({}) } }, '/orders': { post: order } };
+
+  const { requests, notes } = await convert({ 'a.json': json({ openapi: '3.0.0', paths }) });
+
+  expect(requests[1]).toMatchObject({
+    headers: { authorization: 'Bearer T', 'x-access-token': 'T', cookie: 'sid=new' },
+    body: '{"unitPrice":1,"isGift":true,"color":"any"}',
+  });
+  expect(notes).toMatch(/names no field.*POST \/login\n.*guessed.*unitPrice of POST \/orders/);
+});
+
+it('a mistake in a .http file gives a note for its request, and the others stay', async () => {
+  const { requests, notes } = await convert({
+    'a.http': 'POST /a\n{"a":1}\n###\nPOST /b\nsome text\n###\nPOST /c\n\nGET /d',
+  });
+
+  expect(requests).toMatchObject([{ path: '/a', body: '{"a":1}' }, { path: '/c' }]);
+  expect(notes).toMatch(/no empty line.*line 2\n.*is no header.*a.http:5\n.*another request.*line 7/);
+});
+
+const HTTPYAC =
+  '# @name made\nPOST /a\n\n{"a":1}\n?? status == 200\n{{\n  test();\n}}\n###\nGET /b/{{made.order.id}}\n?? status == 200\n\nHTTP/1.1 200 OK\n\n{}';
+
+it('the assertions, scripts and saved answers of httpyac are not sent', async () => {
+  const { requests, notes } = await convert({ 'a.http': HTTPYAC });
+
+  expect(requests).toMatchObject([{ body: '{"a":1}' }, { path: '/b/9', body: '' }]);
+  expect(notes).toMatch(/httpyac: line 5, line 6, line 11, line 13$/);
+});
+
+it('no order of the lines of httpyac sends an assertion', async () => {
+  const property = fc.asyncProperty(fc.shuffledSubarray(HTTPYAC.split('\n')), async (lines) => {
+    const { requests } = await convert({ 'a.http': ['GET /', '###', ...lines].join('\n') });
+
+    expect(json(requests)).not.toContain('??');
+  });
+  await fc.assert(property, { seed: 1, numRuns: 50 });
+});
+
+it('a CSRF token that no answer of a HAR file has gets a note', async () => {
+  const headers = pairs({ 'x-csrf-token': 'old-token' });
+  const entries = [
+    entry('POST', 'http://localhost/a', { headers }, { content: { text: '{"csrf":"next-token"}' } }),
+    entry('POST', 'http://localhost/b', { headers: pairs({ 'x-csrf-token': 'next-token' }) }),
+  ];
+
+  expect((await convert({ 'a.har': json({ log: { entries } }) })).notes).toMatch(/CSRF token.*: POST \/a$/);
 });
