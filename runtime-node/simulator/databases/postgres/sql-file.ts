@@ -2,6 +2,7 @@
 
 import { dirname } from 'node:path';
 import { dumpedVersion, fitDump, isDump } from './dump.js';
+import { withoutUndoParts } from './migrations/undo-parts.js';
 import { inFile, readPsql, readSql, shownPath, type PsqlFile, type Target } from './psql.js';
 import type { Script } from './script.js';
 
@@ -16,16 +17,13 @@ export interface SqlFile extends Schema {
   readonly included: readonly string[];
 }
 
-const marker = (way: string): string =>
-  String.raw`^--[ \t-]*(?:migrate:${way}|\+goose ${way}|\+migrate ${way}|${way} migration)\b`;
-/** The down migration in a file, which tools keep beside the up migration. */
-const UNDO_PART = new RegExp(String.raw`${marker('down')}[^]*?(?=${marker('up')}|(?![^]))`, 'gim');
-
 /** @throws Error that names the file. */
 export function readSqlFile(path: string, target: Target): SqlFile {
   const text = readSql(path);
-  const forward = isDump(text) ? text : text.replace(UNDO_PART, (part) => part.replace(/[^\n]+/g, ''));
-  return readSqlText({ name: shownPath(path), text: forward, folder: dirname(path) }, target);
+  const name = shownPath(path);
+  const forward = isDump(text) ? { text, notes: [] } : withoutUndoParts(name, text);
+  const read = readSqlText({ name, text: forward.text, folder: dirname(path) }, target);
+  return { ...read, notes: [...forward.notes, ...read.notes] };
 }
 
 /** @throws Error that names the file. */

@@ -316,3 +316,25 @@ it('a plan of Sqitch gives each change, or an error', () => {
   });
   fc.assert(property, OFTEN);
 });
+
+describe('a comment that begins with "Down migration"', () => {
+  it.each([
+    ['-- Down migration: not needed, drop it by hand\nx a;', 'a', false],
+    ['-- Up migration: an index\n-- Down migration: none\nx a;', 'a', false],
+    ['-- Down migration: see below\nx a;\n-- +goose Down\nx no;\n-- Down migration ends\nx no;', 'a', false],
+    ['x a;\n-- Down Migration --\r\nx no;', 'a', true],
+    ['x a;\n-- Down migration (by hand)\ndrop x no;', 'a', true],
+  ])('in %j runs %s', (text, course, hasNote) => {
+    const schema = read({ '1_a.sql': text });
+
+    expect(courseOf(schema)).toBe(course);
+    expect(schema.notes.join().includes('1_a.sql:2: the statements below')).toBe(hasNote);
+  });
+
+  it.each(['x a;\n-- Down migration: none\nx b;', '\n-- Down migration: impossible\ndrop x a;'])(
+    'is unclear in %j',
+    (text) => {
+      expect(() => read({ '1_a.sql': text })).toThrow('1_a.sql:2 may begin a down migration');
+    },
+  );
+});

@@ -17,6 +17,7 @@ import {
   type Tool,
 } from './folder.js';
 import { inOneTransaction, refusesTransaction } from './transactions.js';
+import { statementsOf } from './undo-parts.js';
 
 const MIGRATION = /^\d[^/]*\.sql$/i;
 const [UP, DOWN] = [/^[ \t]*--[\s-]*up\s+migration/im, /^[ \t]*--[\s-]*down\s+migration/im];
@@ -38,6 +39,8 @@ export const nodePgMigrate: Tool = {
     if (files.some((file) => /[._-]up\.sql$|\.down\.sql$/i.test(file))) return undefined;
     const timed = files.find((file) => /^(\d{13}|\d{17})\D/.test(file));
     if (timed !== undefined && usesNodePgMigrate(folder)) return timed;
+    if (!usesNodePgMigrate(folder) && files.some((file) => hasOnlyRemarks(textOf(folder, file))))
+      return undefined;
     const marked = files.find((file) => UP.test(textOf(folder, file)));
     const cannotRun = (file: string): boolean =>
       [...partsOf(upPart(file, textOf(folder, file)).sql, new Map())].some(
@@ -65,6 +68,15 @@ export const nodePgMigrate: Tool = {
     };
   },
 };
+
+/** Whether the markers are sentences of a heading, above all statements of the file. */
+function hasOnlyRemarks(text: string): boolean {
+  return (
+    /down\s+migration.*\w/i.test(text) &&
+    statementsOf(upPart('', text).sql) === '' &&
+    statementsOf(text) !== ''
+  );
+}
 
 /** Without the "up" marker, the whole file is the up migration. */
 function upPart(name: string, text: string): Step {
