@@ -17,10 +17,10 @@ interface NewerModule {
 }
 
 /**
- * Matches Wavetank's own stack frames. It accepts both kinds of slash, because with source maps a frame has a path instead of a
- * URL.
+ * Matches Wavetank's own stack frames, but not those of its examples. It accepts both kinds of slash, because with source maps a
+ * frame has a path instead of a URL.
  */
-const OURS = /runtime-node[\\/](?:cli|modules|store|sweep)[\\/]/;
+const OURS = /(?<!\btest)[\\/]runtime-node[\\/](?!examples[\\/])/;
 
 let takesTypes = false;
 
