@@ -257,7 +257,8 @@ npx wavetank init   # records the tests
 npx wavetank sim    # finds the race
 \`\`\`
 
-The tests empty the tables \`events\` and \`tickets\` of that database. The simulator needs Linux, an installed Postgres 15 or later,
+The tests create the tables \`events\` and \`tickets\`, and empty them. They stop if the database has other tables of those names.
+The simulator needs Linux, an installed Postgres 15 or later,
 and a C compiler. Set \`PLANTED_BUG\` in \`app.ts\` to \`false\` to fix the race.
 [The guide](node_modules/wavetank/sim/docs/two-commands.md) explains each step.
 `;

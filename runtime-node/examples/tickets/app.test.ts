@@ -1,12 +1,28 @@
 /** Ordinary tests, which send one request at a time. They pass with the race and without it. */
 
 import { readFileSync } from 'node:fs';
-import { afterAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { app, db } from './app.js';
 
 const post = (url: string, payload: object) => app.inject({ method: 'POST', url, payload });
 
-beforeEach(() => db.query(`${readFileSync('schema.sql', 'utf8')} truncate events, tickets`));
+/** The tests empty only tables with this comment, because DATABASE_URL may lead to data that someone needs. */
+const MARK = 'made by the tests of the ticket service';
+
+beforeAll(async () => {
+  const { rows } = await db.query<{ name: string }>(
+    `select name from unnest(array['events', 'tickets']) name
+     where to_regclass(name) is not null and obj_description(to_regclass(name), 'pg_class') is distinct from $1`,
+    [MARK],
+  );
+  if (rows[0] !== undefined)
+    throw new Error(
+      `These tests did not make the table "${rows[0].name}", so they do not empty it. Set DATABASE_URL to an empty database.`,
+    );
+  await db.query(`${readFileSync('schema.sql', 'utf8')}
+    comment on table events is '${MARK}'; comment on table tickets is '${MARK}'`);
+});
+beforeEach(() => db.query('truncate events, tickets'));
 afterAll(() => db.end());
 
 test('a new event is listed', async () => {
