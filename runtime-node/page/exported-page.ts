@@ -5,19 +5,24 @@ import { openSession } from '../../sim/page/open-session.js';
 import type { GivenFile } from '../../sim/page/protocol.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { readPage } from '../http/page-file.js';
+import { warningsOfExport } from '../simulator/sweep/private-data.js';
 import { decodeText } from '../support/decode-text.js';
 
 const ROOT = '<div id="app"></div>';
 
 /** @throws Error with the cause and the remedy. */
-export function exportedPage(given: readonly GivenFile[], system: AnySystem | undefined): string {
+export function exportedPage(
+  given: readonly GivenFile[],
+  system: AnySystem | undefined,
+  warn?: (text: string) => void,
+): string {
   const files = given.map(({ name, bytes }) => ({ name: basename(name), bytes }));
-  const json = openSession(
-    { type: 'Open', source: { type: 'Files', files } },
-    decodeText,
-    system,
-  ).exported?.();
+  const session = openSession({ type: 'Open', source: { type: 'Files', files } }, decodeText, system);
+  const json = session.exported?.();
   if (json === undefined) throw new Error('this file holds no run to export');
+  const scenario = session.scenario();
+  if (scenario !== undefined && system !== undefined)
+    for (const text of warningsOfExport(scenario, system)) warn?.(text);
   // Escape "<", which could end the script element. In JSON it occurs only inside strings, where the escape is valid.
   const block = `<script type="application/json" id="run">${json.replaceAll('<', '\\u003c')}</script>`;
   return readPage('export').replace(ROOT, () => ROOT + block);

@@ -81,7 +81,8 @@ async function view(paths: readonly string[], flags: ViewFlags, command: Command
         );
   const { export: file } = flags;
   if (file === undefined) return servePage(files, system, flags.port, command);
-  await orRefuse(async () => writeFileSync(file, await inOwnTask(() => exportedPage(files, system))));
+  const warn = (text: string): void => void process.stderr.write(`warning: ${text}\n`);
+  await orRefuse(async () => writeFileSync(file, await inOwnTask(() => exportedPage(files, system, warn))));
   process.stdout.write(`Wrote ${file}. It opens in a browser, and needs no network and none of your code.\n`);
 }
 

@@ -23,6 +23,7 @@ import type { AnySystem } from '../../../sim/system/system.js';
 import { quoted } from '../../support/quoted.js';
 import { isNotWorthShrinking } from './calm-run.js';
 import { writeScenario, writeTrace, type Finding, type WrittenTrace } from './failure-files.js';
+import { cautionAboutGit } from './private-data.js';
 import { createShrinkProgress } from './shrink-progress.js';
 import { againByFile, shrinkOf, type Tried } from './reproduce.js';
 
@@ -96,6 +97,7 @@ export function explainFailure(
     ...(canShrink && shrunk?.unfinished !== false
       ? [{ label: 'shrink', command: shrinkOf(`${told}.json`, options) }]
       : []),
+    ...cautionAboutGit(trace.file, system),
   ];
   const shrinking = shrunk && { shrinking: shrinkingOf(shrunk) };
   return { name: told, report: { ...report, ...shrinking, commands }, run: trace.run };

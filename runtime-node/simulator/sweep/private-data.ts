@@ -1,0 +1,36 @@
+/** Warns about files with a run of programs. Such a run has the rows, tokens and log lines of the user's service. */
+
+import { spawnSync } from 'node:child_process';
+import { basename, dirname } from 'node:path';
+import type { Scenario } from '../../../sim/scenario/scenario.js';
+import type { ReportCommand } from '../../../sim/story/report.js';
+import { runSystem } from '../../../sim/system/run.js';
+import type { AnySystem } from '../../../sim/system/system.js';
+
+/** The exit code of `git check-ignore`. Outside a repository it is 128. */
+const NOT_IGNORED = 1;
+
+/** A line for the report of a failure, if git would commit its file. */
+export function cautionAboutGit(file: string, system: AnySystem): readonly ReportCommand[] {
+  if (!hasPrograms(system)) return [];
+  const { status } = spawnSync('git', ['check-ignore', '--quiet', '--', basename(file)], {
+    cwd: dirname(file),
+    stdio: 'ignore',
+    timeout: 10_000,
+  });
+  const command = 'these files can hold rows and tokens. Add wavetank-failure-* to .gitignore';
+  return status === NOT_IGNORED ? [{ label: 'caution', command }] : [];
+}
+
+/** A trace has no warnings, such as that a program has read `.env`. So the scenario runs again. */
+export function warningsOfExport(scenario: Scenario, system: AnySystem): readonly string[] {
+  if (!hasPrograms(system) || scenario.system !== system.name) return [];
+  return [
+    ...(runSystem(system, scenario).warnings ?? []),
+    'the file holds the requests, rows and log lines of the run, with any tokens and secrets in them. Read it before you share it.',
+  ];
+}
+
+function hasPrograms({ subject }: AnySystem): boolean {
+  return subject !== undefined && 'readActions' in subject;
+}
