@@ -8,6 +8,7 @@ import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
 import { reasonOf } from '../support/reason.js';
+import { userFrameOf } from '../support/user-frame.js';
 import { localFilesOf, newerSourceOf, TYPESCRIPT, type LocalFile } from './local-imports.js';
 import * as typeHooks from './type-hooks.js';
 
@@ -15,12 +16,6 @@ import * as typeHooks from './type-hooks.js';
 interface NewerModule {
   readonly registerHooks?: (hooks: Pick<typeof typeHooks, 'resolve' | 'load'>) => void;
 }
-
-/**
- * Matches Wavetank's own stack frames, but not those of its examples. It accepts both kinds of slash, because with source maps a
- * frame has a path instead of a URL.
- */
-const OURS = /(?<!\btest)[\\/]runtime-node[\\/](?!examples[\\/])/;
 
 let takesTypes = false;
 
@@ -76,10 +71,8 @@ function placeOf(error: unknown, path: string): string {
     const mark = lines.findIndex((line) => /^\s*\^+\s*$/.test(line));
     return `\n${lines.slice(0, Math.max(1, mark + 1)).join('\n')}`;
   }
-  const at = lines.find(
-    (line) => /^\s*at .*[\\/].*:\d+/.test(line) && !/\(?node:/.test(line) && !OURS.test(line),
-  );
-  if (at !== undefined) return `\n  ${at.trim()}`;
+  const frame = error instanceof Error ? userFrameOf(error) : '';
+  if (frame !== '') return frame;
   if (!(error instanceof SyntaxError) || TYPESCRIPT.test(path)) return '';
   // Node reports the line of a syntax error only with `--check`.
   const { stderr } = spawnSync(process.execPath, ['--check', path], { encoding: 'utf8' });

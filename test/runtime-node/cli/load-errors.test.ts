@@ -1,5 +1,7 @@
 import { join } from 'node:path';
+import { Command } from 'commander';
 import { expect, it } from 'vitest';
+import { trySystem } from '../../../runtime-node/cli/sim/system-file.js';
 import { importFile } from '../../../runtime-node/modules/load-module.js';
 import { writeProject } from '../simulator/programs/projects.js';
 
@@ -14,4 +16,12 @@ it("an error of Wavetank in a system file has the user's frame, and none of ours
   });
 
   await expect(importFile(join(folder, 'system.mjs'))).rejects.toThrow(/fails\n.*shop\/system.mjs:3:4$/);
+});
+
+it('a migration that fails in the first run is reported without a frame', async () => {
+  const command = new Command().exitOverride().configureOutput({ writeErr: () => undefined });
+  const error = new Error('a migration fails', { cause: 'wrong syntax' });
+  error.stack = 'Error\n    at a (/w/dist/runtime-node/simulator/a.js:1:2)\n    at b (/w/dist/sim/b.js:1:2)';
+
+  await expect(trySystem('s.mjs', command, () => Promise.reject(error))).rejects.toThrow(/migration fails$/);
 });
