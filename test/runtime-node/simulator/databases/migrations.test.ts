@@ -319,9 +319,7 @@ it('a plan of Sqitch gives each change, or an error', () => {
 
 describe('a comment that begins with "Down migration"', () => {
   it.each([
-    ['-- Down migration: not needed, drop it by hand\nx a;', 'a', false],
-    ['-- Up migration: an index\n-- Down migration: none\nx a;', 'a', false],
-    ['-- Down migration: see below\nx a;\n-- +goose Down\nx no;\n-- Down migration ends\nx no;', 'a', false],
+    ['x a;\n-- Down migration: see below\n-- +goose Down\nx no;\n-- Down migration ends\nx no;', 'a', false],
     ['x a;\n-- Down Migration --\r\nx no;', 'a', true],
     ['x a;\n-- Down migration (by hand)\ndrop x no;', 'a', true],
   ])('in %j runs %s', (text, course, hasNote) => {
@@ -331,10 +329,12 @@ describe('a comment that begins with "Down migration"', () => {
     expect(schema.notes.join().includes('1_a.sql:2: the statements below')).toBe(hasNote);
   });
 
-  it.each(['x a;\n-- Down migration: none\nx b;', '\n-- Down migration: impossible\ndrop x a;'])(
-    'is unclear in %j',
-    (text) => {
-      expect(() => read({ '1_a.sql': text })).toThrow('1_a.sql:2 may begin a down migration');
-    },
-  );
+  it.each([
+    '\n-- Down migration: not needed\nx a;',
+    '-- Up migration: an index\n-- Down migration: none\nx a;',
+    'x a;\n-- Down migration: none\nx b;',
+    '\n-- Down migration: impossible\ndrop x a;',
+  ])('is unclear in %j', (text) => {
+    expect(() => read({ '1_a.sql': text })).toThrow('1_a.sql:2 may begin a down migration');
+  });
 });

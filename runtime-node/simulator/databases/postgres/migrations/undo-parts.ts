@@ -29,7 +29,6 @@ export function withoutUndoParts(
     if (statementsOf(part) === '') return isBare;
     const isAll = statementsOf(text.slice(0, at)) === '' && !UP.test(text.slice(at));
     const undoes = UNDOES.test(statementsOf(part));
-    if (isAll && !undoes && !isBare) return false;
     const place = `${name}:${text.slice(0, at).split('\n').length}`;
     if (!isBare && (isAll || !(undoes || UP.test(text))))
       throw new Error(
