@@ -1,11 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { BUGS, FALSE_ALARMS, LEGAL } from './bugs.js';
+import { PROJECT_FILES } from './bugs/project-files.js';
 import { applyEdits, hunt, transpile } from './mutant.js';
 import { sweep } from './sweep.js';
 import { readSample } from './sample.js';
 import { long } from '../../tiers.js';
 
+const ALL = [...BUGS, ...LEGAL, ...FALSE_ALARMS, ...Object.values(PROJECT_FILES).flat()];
 const MOST_SEEDS = 60;
 const upTo = (count: number): readonly number[] => Array.from({ length: count }, (_, i) => i + 1);
 
@@ -47,22 +49,19 @@ describe('the bank', () => {
   );
 
   // Also those without a recorded seed, which nothing else here would miss.
-  it.each([...BUGS, ...LEGAL, ...FALSE_ALARMS].map((bug) => [bug.id, bug] as const))(
-    'can plant %s',
-    (_id, { edits }) => {
-      for (const file of new Set(edits.map((edit) => edit.file))) {
-        const source = readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8');
+  it.each(ALL.map((bug) => [bug.id, bug] as const))('can plant %s', (_id, { edits }) => {
+    for (const file of new Set(edits.map((edit) => edit.file))) {
+      const source = readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8');
 
-        const planted = applyEdits(file, source, edits);
+      const planted = applyEdits(file, source, edits);
 
-        expect(planted).not.toBe(source);
-        expect(() => transpile(planted)).not.toThrow();
-      }
-    },
-  );
+      expect(planted).not.toBe(source);
+      expect(() => transpile(planted)).not.toThrow();
+    }
+  });
 
   it('names every bug once', () => {
-    const ids = [...BUGS, ...LEGAL, ...FALSE_ALARMS].map(({ id }) => id);
+    const ids = ALL.map(({ id }) => id);
 
     expect(new Set(ids).size).toBe(ids.length);
   });
