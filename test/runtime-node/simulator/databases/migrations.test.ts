@@ -321,6 +321,7 @@ describe('a comment that begins with "Down migration"', () => {
   it.each([
     ['x a;\n-- Down migration: see below\n-- +goose Down\nx no;\n-- Down migration ends\nx no;', 'a', false],
     ['x a;\n-- Down Migration --\r\nx no;', 'a', true],
+    ['x a;\n-- Down migration: make it again\nx no;', 'a', true],
     ['x a;\n-- Down migration (by hand)\ndrop x no;', 'a', true],
   ])('in %j runs %s', (text, course, hasNote) => {
     const schema = read({ '1_a.sql': text });
@@ -332,8 +333,6 @@ describe('a comment that begins with "Down migration"', () => {
   it.each([
     '\n-- Down migration: not needed\nx a;',
     '-- Up migration: an index\n-- Down migration: none\nx a;',
-    'x a;\n-- Down migration: none\nx b;',
-    '\n-- Down migration: impossible\ndrop x a;',
   ])('is unclear in %j', (text) => {
     expect(() => read({ '1_a.sql': text })).toThrow('1_a.sql:2 may begin a down migration');
   });

@@ -30,7 +30,8 @@ export function withoutUndoParts(
     const isAll = statementsOf(text.slice(0, at)) === '' && !UP.test(text.slice(at));
     const undoes = UNDOES.test(statementsOf(part));
     const place = `${name}:${text.slice(0, at).split('\n').length}`;
-    if (!isBare && (isAll || !(undoes || UP.test(text))))
+    // Only this is refused: leaving it out would lose a whole migration that undoes nothing.
+    if (!isBare && isAll && !undoes)
       throw new Error(
         `${place} may begin a down migration, or be a comment. Write only "-- Down migration" there to leave out the statements below it, or begin it with other words to run them`,
       );
