@@ -168,6 +168,7 @@ export const TOOL_MODULES: Modules = {
     REPL_MODE_SLOPPY: Symbol('repl-sloppy'),
     REPL_MODE_STRICT: Symbol('repl-strict'),
     builtinModules: builtinModules.filter((name) => !name.startsWith('_')),
+    _builtinLibs: builtinModules.filter((name) => !name.startsWith('_')),
   }),
   wasi: () => ({
     WASI: refusal('wasi.WASI', 'It uses real files and clocks. Use a WASI that is written in JavaScript.'),
