@@ -193,9 +193,18 @@ class Linker {
             : ID.test(before)
               ? before
               : undefined;
-        return (canLink ? this.#link(value, hint) : undefined) ?? withoutLinks(word);
+        // A plain word in a path is usually a part of the route, even if an answer has it too.
+        const isOfRoute = mark === '/' && /^[a-z]+$/.test(word) && !this.#wasMade(word, before);
+        return (canLink && !isOfRoute ? this.#link(value, hint) : undefined) ?? withoutLinks(word);
       })
       .join('');
+  }
+
+  /** Whether a write has answered with this value, as a thing of the kind that the word before it names. */
+  #wasMade(value: string, before: string): boolean {
+    return (this.#sources.get(value) ?? []).some(
+      ({ isWrite, kinds }) => isWrite && kinds.includes(kindOf(before) ?? ''),
+    );
   }
 
   #body(bytes: Buffer, type: string): Pick<RequestLine, 'body' | 'base64'> {

@@ -89,3 +89,10 @@ it('with the same answer, whatever its page and headers, a request stays the sam
   });
   fc.assert(property, { seed: 1, numRuns: 300 });
 });
+
+it('a plain word in a path is linked only as a thing of the kind before it', () => {
+  const again = (path: string): string =>
+    replayed(answered('/groups', '{"key":"roles"}'), post(path), { text: '{"key":"new"}' });
+
+  expect([again('/roles'), again('/groups/roles')]).toEqual(['/roles', '/groups/new']);
+});
