@@ -4,7 +4,11 @@
  */
 
 export const REQUESTS_FILE = 'wavetank.requests.jsonl';
-export const VERSION = 1;
+export const SCHEMA_FILE = 'wavetank.schema.sql';
+/** Version 2 has added `private`, `tested` and `digest` to the first line, and `wrote`, `refused` and `redirect` to a request. */
+export const VERSION = 2;
+/** In `envFrom` and `private`, this stands for the environment of the process. */
+export const FROM_SHELL = '$';
 
 export const MAX_FILE_BYTES = 64 << 20;
 export const MAX_REQUESTS = 20_000;
@@ -12,11 +16,35 @@ export const MAX_BODY_BYTES = 1 << 20;
 /** The maximum nesting of a JSON body. */
 export const MAX_DEPTH = 100;
 
+export interface TestedDatabase {
+  readonly user: string;
+  readonly name: string;
+  readonly port?: number;
+  /** Whether it has row-level security, so that no other role may stand in for `user`. */
+  readonly hasPolicies?: true;
+}
+
+/** What the test run has shown. Only `wavetank init` reads it. */
+export interface Tested {
+  readonly database?: TestedDatabase;
+  /** The variables that led to servers. The values show only their form. */
+  readonly addresses?: Readonly<Record<string, string>>;
+  /** `NODE_ENV` and the like. */
+  readonly stage?: Readonly<Record<string, string>>;
+  /** Set if `SCHEMA_FILE` has the schema: the tables whose rows it holds because the service reads them beside its requests. */
+  readonly startTables?: readonly string[];
+}
+
 /** The environment variables that the service had when its tests were recorded. */
 export interface Settings {
   readonly env?: Readonly<Record<string, string>>;
   /** For a value that must stay out of this file, the name of the `.env` file that has it. */
   readonly envFrom?: Readonly<Record<string, string>>;
+  /** The same for the marks in the other lines; see `private-values.ts`. */
+  readonly private?: Readonly<Record<string, string>>;
+  readonly tested?: Tested;
+  /** By this, `wavetank init` knows whether the file was edited. */
+  readonly digest?: string;
 }
 
 /** The first line of a request file. */
@@ -84,6 +112,12 @@ export interface RequestLine {
   readonly base64?: string;
   /** The recorded status. */
   readonly status?: number;
+  /** Whether it changed rows in Postgres. Absent if that is not known. */
+  readonly wrote?: boolean;
+  /** Whether the body of its answer had an error, although its status is below 400. */
+  readonly refused?: boolean;
+  /** The route to which its answer redirected. */
+  readonly redirect?: string;
   /** The time of the request on the service's clock, in ISO 8601. */
   readonly at?: string;
 }
@@ -143,6 +177,8 @@ export interface Sequence {
 
 export interface RequestFile extends Settings {
   readonly source?: string;
+  /** The values that have replaced the marks. */
+  readonly privateValues?: ReadonlyMap<string, string>;
   readonly sequences: readonly Sequence[];
   readonly outside?: readonly OutsideLine[];
 }

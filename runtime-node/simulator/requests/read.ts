@@ -20,6 +20,8 @@ import {
   type TableChange,
 } from './format.js';
 import { fillLinks, namesInLinks, REQUEST_NAME } from './links.js';
+import { readOrigins } from './origins.js';
+import { mapTexts, revealed, type PrivateValues } from './private-values.js';
 import { TableHistory } from './table-history.js';
 import { BadFile, isRecord, readText, shown } from './text.js';
 
@@ -27,8 +29,12 @@ type Fields = Readonly<Record<string, unknown>>;
 type Rule = readonly [isRight: (value: unknown) => boolean, expected: string];
 
 const HEADER = `{"wavetank":"requests","version":${VERSION}}`;
+const COMMENT = /^\s*(?:$|\/\/|#)/;
 const BODIES = ['body', 'form', 'parts', 'base64'];
 const TEXT: Rule = [(value) => typeof value === 'string', 'a text'];
+const BOOLEAN: Rule = [(value) => typeof value === 'boolean', 'true or false'];
+const RECORD: Rule = [isRecord, 'an object'];
+const PORT: Rule = [(value) => Number.isInteger(value) && Number(value) > 0 && Number(value) < 65_536, 'a port'];
 const BASE64 = matching(/^[A-Za-z0-9+/]*={0,2}$/, 'bytes in base64');
 const ROWS: Rule = [
   (value) => Array.isArray(value) && value.every(isRecord),
@@ -55,6 +61,9 @@ const REQUEST: Readonly<Record<keyof RequestLine, Rule>> = {
     (value) => Number.isInteger(value) && Number(value) >= 100 && Number(value) < 600,
     'a number from 100 to 599',
   ],
+  wrote: BOOLEAN,
+  refused: BOOLEAN,
+  redirect: matching(/^\//, 'a path such as "/orders/:id"'),
   at: [
     (value) =>
       typeof value === 'string' &&
@@ -69,21 +78,36 @@ export function readRequestFile(file: string): RequestFile {
   return parseRequestFile(readText(file, MAX_FILE_BYTES), file);
 }
 
-/** `file` is the name in messages. Empty lines, and lines that begin with `//` or `#`, are comments. @throws BadFile */
+/** Reads only the first line, which needs no private value. @throws BadFile */
+export function readHeader(file: string): Partial<HeaderLine> {
+  const first = readText(file, MAX_FILE_BYTES).split('\n').find((line) => !COMMENT.test(line));
+  try {
+    return checkedHeader(objectOf(first ?? '', true));
+  } catch (error) {
+    throw new BadFile(file, 1, reasonOf(error));
+  }
+}
+
+/** `file` is the name in messages, and private values are read from its folder. Empty lines, and lines that begin with `//` or `#`, are comments. @throws BadFile */
 export function parseRequestFile(text: string, file: string): RequestFile {
   const history = new TableHistory();
   const sequences = [{ name: 'requests', requests: [] as RecordedRequest[] }];
   const names = new Set<string>();
   const outside: OutsideLine[] = [];
-  let header: Fields | undefined;
+  let header: Partial<HeaderLine> | undefined;
+  let values: PrivateValues = new Map();
+  const reveal = (marked: string): string => revealed(marked, values);
   let tables: RecordedTables | undefined;
   let count = 0;
   for (const [index, content] of text.split('\n').entries()) {
-    if (/^\s*(?:$|\/\/|#)/.test(content)) continue;
+    if (COMMENT.test(content)) continue;
     try {
-      const fields = objectOf(content, header === undefined);
-      if (header === undefined) header = checkedHeader(fields);
-      else if ('sequence' in fields) {
+      const given = objectOf(content, header === undefined);
+      const fields = values.size > 0 && isWithinDepth(given, MAX_DEPTH + 1) ? mapTexts(given, reveal) : given;
+      if (header === undefined) {
+        header = checkedHeader(fields);
+        values = readOrigins(header.private ?? {}, file, 'run `wavetank init --record`');
+      } else if ('sequence' in fields) {
         check(fields, 'the start of a sequence', { sequence: TEXT });
         sequences.push({ name: String(fields['sequence']), requests: [] });
         names.clear();
@@ -99,15 +123,17 @@ export function parseRequestFile(text: string, file: string): RequestFile {
         tables = undefined;
       }
     } catch (error) {
-      throw new BadFile(file, index + 1, reasonOf(error));
+      throw error instanceof BadFile ? error : new BadFile(file, index + 1, reasonOf(error));
     }
   }
   if (count === 0)
     throw new BadFile(file, undefined, 'the file has no request. Write one, or run `wavetank init --record`');
-  const { source, env, envFrom } = header as Partial<HeaderLine>;
+  const { source, env, envFrom, tested } = header ?? {};
   return {
     ...(source !== undefined && { source }),
-    ...(env && { env }),
+    ...(env && { env: mapTexts(env, reveal) }),
+    ...(tested && { tested }),
+    ...(values.size > 0 && { privateValues: values }),
     ...(envFrom && { envFrom }),
     ...(outside.length > 0 && { outside }),
     sequences: sequences.filter(({ requests }) => requests.length > 0),
@@ -126,14 +152,14 @@ function objectOf(content: string, isFirst: boolean): Fields {
   throw new Error(`each line must be one JSON object, but this one is ${shown(value)}`);
 }
 
-function checkedHeader(fields: Fields): Fields {
+function checkedHeader(fields: Fields): Partial<HeaderLine> {
   if (fields['wavetank'] !== 'requests')
     throw new Error(
       `the first line must be ${HEADER}. \`wavetank init --from FILE\` converts HAR, Postman, .http and OpenAPI files`,
     );
-  if (fields['version'] !== VERSION)
+  if (fields['version'] !== 1 && fields['version'] !== VERSION)
     throw new Error(
-      `the version is ${shown(fields['version'])}, but this Wavetank reads version ${VERSION}. Upgrade Wavetank, or record again`,
+      `the version is ${shown(fields['version'])}, but this Wavetank reads versions 1 and ${VERSION}. Upgrade Wavetank, or record again`,
     );
   check(fields, 'the first line', {
     wavetank: TEXT,
@@ -141,7 +167,21 @@ function checkedHeader(fields: Fields): Fields {
     source: TEXT,
     env: TEXTS,
     envFrom: TEXTS,
+    private: TEXTS,
+    tested: RECORD,
+    digest: TEXT,
   });
+  const { tested = {} } = fields as Partial<HeaderLine>;
+  check({ ...tested }, '"tested"', {
+    database: RECORD,
+    addresses: TEXTS,
+    stage: TEXTS,
+    startTables: [(value) => Array.isArray(value) && value.every(TEXT[0]), 'a list of tables'],
+  });
+  if (tested.database !== undefined) {
+    const { user, name } = tested.database;
+    check({ ...tested.database, user, name }, '"database"', { user: TEXT, name: TEXT, port: PORT, hasPolicies: BOOLEAN });
+  }
   return fields;
 }
 
@@ -165,7 +205,7 @@ function changesOf(fields: Fields): (readonly [string, TableChange])[] {
 function outsideOf(fields: Fields): OutsideLine {
   check(fields, 'an answer of an outside service', {
     outside: matching(/^[a-z][a-z\d.-]*$/, 'the name of a host'),
-    port: [(value) => Number.isInteger(value) && Number(value) > 0 && Number(value) < 65_536, 'a port'],
+    port: PORT,
     route: TEXT,
     status: REQUEST.status,
     headers: TEXTS,

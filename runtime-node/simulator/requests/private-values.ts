@@ -1,0 +1,121 @@
+/**
+ * Keeps private values out of a request file. A mark stands in place of each, and the reader puts the value back:
+ *
+ * - `<private:NAME>` is the value, and `<private:NAME:url>` one of its encoded forms;
+ * - `<private:NAME:sha256-base64url>` is the signature of the JWT or the cookie before it, which would be valid wherever the value is in use;
+ * - `<private-base64:…>` is encoded text that has marks itself, such as a Basic login or the payload of a JWT.
+ */
+
+import { createHmac } from 'node:crypto';
+import { withoutLinks } from './links.js';
+import { isRecord } from './text.js';
+
+/** The values by their names in the marks. */
+export type PrivateValues = ReadonlyMap<string, string>;
+
+const json = (value: string): string => JSON.stringify(value).slice(1, -1);
+const FORMS = new Map<string, (value: string) => string>([
+  ['', String],
+  [':json', json],
+  [':text', withoutLinks],
+  [':url', (value) => encodeURIComponent(value.toWellFormed())],
+  [':form', (value) => new URLSearchParams({ v: value }).toString().slice('v='.length)],
+  [':bytes', (value) => Buffer.from(value).toString('latin1')],
+  [':hex', (value) => Buffer.from(value).toString('hex')],
+]);
+const SIGNATURES = ['sha256-base64url', 'sha384-base64url', 'sha512-base64url', 'sha256-base64', 'sha256-url'];
+/** The signed part of a JWT, or of a cookie after its `s:`. */
+const SIGNED = String.raw`(?<![\w-])((?:(?<=%)3A)?)(eyJ[\w-]+\.[\w-]+|[\w-]+)\.`;
+const SIGNATURE = new RegExp(String.raw`${SIGNED}((?:[\w+/-]|%2[BF]){43,86})`, 'g');
+const SIGNATURE_MARK = new RegExp(String.raw`${SIGNED}<private:([\w~]+):(${SIGNATURES.join('|')})>`, 'g');
+const VALUE_MARK = /<private:([\w~]+)(:[a-z]+)?>/g;
+const ENCODED_MARK = /<private-(base64(?:url)?):([\w-]*)>/g;
+const ANY_MARK = /(<private[:-][\w~:-]*>)/;
+const ENCODED = { base64: /[A-Za-z\d+/]{8,}={0,2}/g, base64url: /[\w-]{8,}/g } as const;
+/** A value shorter than `word` is not searched for. One shorter than `anywhere` could be a part of another word by chance. */
+const MIN_LENGTH = { word: 4, anywhere: 12 };
+
+function signed(data: string, key: string, kind: string): string {
+  const [hash = '', encoding] = kind.split('-');
+  const text = createHmac(hash, key).update(data).digest(encoding === 'base64url' ? encoding : 'base64').replace(/=+$/, '');
+  return encoding === 'url' ? encodeURIComponent(text) : text;
+}
+
+/** Returns a function that puts marks into a text. It adds the names of their values to `found`. Of a common value it hides only the signatures. */
+export function hider(values: PrivateValues, isCommon: (value: string) => boolean, found: Set<string> = new Set()): (text: string) => string {
+  if (values.size === 0) return String;
+  const forms = new Map<string, readonly [name: string, form: string]>();
+  for (const [name, value] of values)
+    for (const [form, encode] of value.length < MIN_LENGTH.word || isCommon(value) ? [] : FORMS)
+      if (!forms.has(encode(value))) forms.set(encode(value), [name, form]);
+  const sources = [...forms.keys()].sort((a, b) => b.length - a.length).map(patternOf);
+  const literal = new RegExp(sources.join('|') || '(?!)', 'g');
+  const mark = (name: string, form: string): string => {
+    found.add(name);
+    return `<private:${name}${form}>`;
+  };
+  const hideValues = (text: string): string => text.replace(literal, (match) => mark(...(forms.get(match) as [string, string])));
+  const hideSignature = (token: string, start: string, data: string, rest: string): string => {
+    for (const [name, value] of values)
+      for (const kind of SIGNATURES) {
+        const signature = signed(data, value, kind);
+        if (rest.startsWith(signature)) return `${start}${data}.${mark(name, `:${kind}`)}${rest.slice(signature.length)}`;
+      }
+    return token;
+  };
+  const hideEncoded = (encoding: keyof typeof ENCODED) => (text: string): string =>
+    text.replace(ENCODED[encoding], (word) => {
+      const bytes = Buffer.from(word, encoding);
+      const plain = bytes.toString('latin1');
+      const hidden = bytes.toString(encoding) === word ? hideValues(plain) : plain;
+      return hidden === plain ? word : `<private-${encoding}:${Buffer.from(hidden, 'latin1').toString('base64url')}>`;
+    });
+  const steps = [hideValues, hideEncoded('base64'), hideEncoded('base64url')];
+  // A value that is itself a token keeps its signature, so that it is found as a whole.
+  const tokens = [...values.values()].join('\n');
+  return (text) =>
+    steps.reduce(
+      (before, step) => before.split(ANY_MARK).map((part, place) => (place % 2 === 0 ? step(part) : part)).join(''),
+      text.replace(SIGNATURE, (token, ...[start, data, rest]: [string, string, string]) => (tokens.includes(token) ? token : hideSignature(token, start, data, rest))),
+    );
+}
+
+function patternOf(text: string): string {
+  const source = text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  if (text.length >= MIN_LENGTH.anywhere) return source;
+  // A short number can also be a part of a time or of a UUID.
+  const neighbour = /^\d+$/.test(text) ? String.raw`[\w.:+-]` : String.raw`[A-Za-z\d]`;
+  return `(?<!${neighbour})${source}(?!${neighbour})`;
+}
+
+export const hasMarks = (text: string): boolean => ANY_MARK.test(text);
+
+/** Replaces the marks of these values. Others stay. */
+export function revealed(text: string, values: PrivateValues): string {
+  if (!hasMarks(text)) return text;
+  const revealValues = (marked: string): string =>
+    marked.replace(VALUE_MARK, (mark, name: string, form: string | undefined) => {
+      const value = values.get(name);
+      return (value === undefined ? undefined : FORMS.get(form ?? '')?.(value)) ?? mark;
+    });
+  return revealValues(text)
+    .replace(ENCODED_MARK, (_, encoding: BufferEncoding, data: string) =>
+      Buffer.from(revealValues(Buffer.from(data, 'base64url').toString('latin1')), 'latin1').toString(encoding),
+    )
+    .replace(SIGNATURE_MARK, (mark, start: string, data: string, name: string, kind: string) => {
+      const key = values.get(name);
+      return key === undefined ? mark : `${start}${data}.${signed(data, key, kind)}`;
+    });
+}
+
+/** Changes each text in JSON data. A field's name is changed only if it is long enough to be a value. */
+export function mapTexts<Data>(data: Data, change: (text: string) => string): Data {
+  const within = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(within);
+    if (!isRecord(value)) return typeof value === 'string' ? change(value) : value;
+    return Object.fromEntries(
+      Object.entries(value).map(([name, each]) => [name.length >= MIN_LENGTH.anywhere || hasMarks(name) ? change(name) : name, within(each)]),
+    );
+  };
+  return within(data) as Data;
+}
