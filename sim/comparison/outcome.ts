@@ -45,6 +45,8 @@ export interface Answer {
   readonly status: number;
   readonly isSuccess: boolean;
   readonly body: unknown;
+  /** The route to which it redirects. */
+  readonly redirect?: string;
 }
 
 export interface Outcome {
@@ -69,8 +71,9 @@ export interface Outcome {
   readonly isReached: boolean;
   /** An uncaught exception that has ended the service. */
   readonly exception?: string;
-  /** The first error that Postgres gave to a statement. */
+  /** The first error that Postgres gave to a statement, and its SQLSTATE. */
   readonly sqlError?: string;
+  readonly sqlState?: string;
   /** Why the trial could not be made. */
   readonly problem?: string;
 }

@@ -31,6 +31,23 @@ export interface BatchSummary {
   readonly hasFinding?: true;
 }
 
+/** How much of the recording works in the simulator. */
+export interface ReplaySummary {
+  /** The number of recorded routes that write, and of those that do so again, with their recorded answer. */
+  readonly writing: number;
+  readonly replayed: number;
+  /** The routes that write, were sent, and do not replay. */
+  readonly missing: readonly string[];
+  /** Whether so many are missing that the others give no verdict. */
+  readonly isTooFew: boolean;
+  /** Whether the system has the option `notReplayed`. */
+  readonly hasList: boolean;
+  /** The routes that do not replay and are not in that list, with their reasons. */
+  readonly unlisted: Readonly<Record<string, string>>;
+  /** The entries of that list that replay, or name no recorded route. */
+  readonly needless: readonly string[];
+}
+
 /** @opaque */
 export interface ComparisonSummary {
   /** The routes with a request that succeeded and wrote. */
@@ -39,6 +56,7 @@ export interface ComparisonSummary {
   readonly isUseless?: true;
   /** The routes whose requests never succeeded, each with an example of its answer. */
   readonly neverSucceeded: Readonly<Record<string, string>>;
+  readonly replay?: ReplaySummary;
   /** The routes that were never sent, because the comparison limits the number of requests. */
   readonly notSent: readonly string[];
   /**
@@ -64,6 +82,8 @@ export interface ComparisonSummary {
 }
 
 const MOST = { routes: 8, perAnswer: 3, warnings: 10 };
+
+const list = (names: readonly string[]): string => atMost(names, MOST.routes, 'in --json').join(', ');
 
 export function mergeComparisons(all: readonly (ComparisonSummary | undefined)[]): {
   readonly comparison?: ComparisonSummary;
@@ -96,6 +116,12 @@ export function gapsOfComparison(summary: ComparisonSummary | undefined): readon
     return [
       'the recorded requests do not succeed, so nothing was compared and no seed has run. Correct the schema, the variables or the file',
     ];
+  const { replay } = summary;
+  if (replay?.isTooFew === true)
+    return [
+      `too few of the recorded routes that write replay. These do not: ${list(replay.missing)}. Make them work, or record only the tests of the others. If the tests mock the login, give httpClients \`login\``,
+    ];
+  if (replay?.hasList === true && Object.keys(replay.unlisted).length > 0) return unlistedLines(replay);
   if (summary.writing.length === 0)
     return [
       'no request of the comparison succeeded and changed stored data, so nothing was compared. Give it requests that write',
@@ -104,6 +130,26 @@ export function gapsOfComparison(summary: ComparisonSummary | undefined): readon
   return isWhole && sum(summary, 'overlaps') + sum(summary, 'faults') === 0
     ? ['no request that writes succeeded a second time from the same tables, so nothing was compared']
     : [];
+}
+
+export function describeReplay({ replayed, writing }: Pick<ReplaySummary, 'replayed' | 'writing'>): string {
+  return `replayed ${replayed} of ${writing} routes that write`;
+}
+
+function unlistedLines({ unlisted }: ReplaySummary): readonly string[] {
+  const entries = Object.entries(unlisted).map((entry) => entry.map((text) => JSON.stringify(text)).join(': '));
+  return entries.length === 0
+    ? []
+    : [`some recorded routes do not replay. Make them work, run \`wavetank init --record\`, or give httpClients notReplayed: { ${list(entries)} }`];
+}
+
+function warningsOfReplay(replay: ReplaySummary | undefined): readonly string[] {
+  if (replay === undefined) return [];
+  const { hasList, needless } = replay;
+  return [
+    ...(hasList ? [] : unlistedLines(replay)),
+    ...(needless.length === 0 ? [] : [`remove these from \`notReplayed\`, because they replay or were not recorded: ${list(needless)}`]),
+  ];
 }
 
 /** How much a sweep has left untried, for the line with its verdict. Undefined if it has tried all. */
@@ -133,7 +179,6 @@ export function failingLines(answers: Readonly<Record<string, string>>): readonl
 export function comparisonLines(summary: ComparisonSummary | undefined): readonly string[] {
   if (summary === undefined) return [];
   const { writing, neverSucceeded, notSent, outOfTime, planned, overBudget } = summary;
-  const list = (names: readonly string[]): string => atMost(names, MOST.routes, 'in --json').join(', ');
   const left = planned - sum(summary, 'experiments');
   const [reason = 'of the time, the shard, or a failure without --keep-going'] = textsOf(summary, 'problems');
   return [
@@ -155,7 +200,7 @@ export function comparisonLines(summary: ComparisonSummary | undefined): readonl
           `not compared, because of the budget: ${many(overBudget.count, 'experiment')}, such as ${overBudget.examples.join(', ')}. ` +
             `For all, give httpClients compare: { trials: ${overBudget.trials} }`,
         ]),
-    ...atMost(textsOf(summary, 'warnings'), MOST.warnings, 'of the comparison in --json').map(
+    ...atMost([...warningsOfReplay(summary.replay), ...textsOf(summary, 'warnings')], MOST.warnings, 'of the comparison in --json').map(
       (text) => `warning: ${text}`,
     ),
   ];

@@ -2,7 +2,7 @@
 
 import type { Statement } from '../../../sim/comparison/outcome.js';
 import { fingerprint } from '../../../sim/system/fingerprint.js';
-import { errorOf, fromBytes, MessageReader } from '../databases/postgres/wire.js';
+import { errorOf, fromBytes, MessageReader, type ServerError } from '../databases/postgres/wire.js';
 import { readResp } from '../programs/http/resp.js';
 import { tableOfKey } from './keys.js';
 import { withoutIds } from './routes.js';
@@ -26,8 +26,8 @@ export interface Sent {
   commits: boolean;
   /** Whether a transaction is open after the statement. */
   isInTransaction: boolean;
-  /** The error message, if Postgres has refused the statement. */
-  error?: string;
+  /** The error, if Postgres has refused the statement. */
+  error?: ServerError;
 }
 
 /**
@@ -123,7 +123,7 @@ export function postgresDialect(): Dialect {
         if (type === 'C') {
           statement.writes ||= CHANGES_ROWS.test(body) || WRITES_INSIDE.test(statement.subject);
           statement.commits ||= body === 'COMMIT\0';
-        } else if (type === 'E') [statement.writes, statement.error] = [false, errorOf(body).message];
+        } else if (type === 'E') [statement.writes, statement.error] = [false, errorOf(body)];
         else if (type === 'Z') {
           statement.isInTransaction = body !== 'I';
           statement.commits ||= statement.writes && !statement.isInTransaction;

@@ -10,9 +10,10 @@ import type { Prepared } from '../programs/http/requests.js';
 import type { Result } from '../programs/http/sender.js';
 import type { RecordedRequest, RequestFile } from '../requests/format.js';
 import { fillLinks, type Answer } from '../requests/links.js';
-import { isReading } from './dialects.js';
 import { structureOf } from './json.js';
+import { headersAfter, loggedIn, type Headers, type Login } from './login.js';
 import { Questions, StateError } from './questions.js';
+import { shouldWrite, wasAccepted } from './replay.js';
 import { runScript, type Script } from './script.js';
 import { LOGIN, withOtherKey } from './steps.js';
 import { Tables } from './tables.js';
@@ -27,20 +28,38 @@ const UNIQUE_FIELDS = /("(?:e-?mail|user_?name|slug|sku)"\s*:\s*")([^"\\]+)/gi;
 
 type Wire = Prepared['wire'];
 
-const isAccepted = ({ status = 200 }: RecordedRequest): boolean => status < 400;
+interface Client {
+  sent: number;
+  readonly answers: Answer[];
+  /** The answers of the login that is in progress, and the headers of one that has ended. */
+  loginAnswers: readonly Answer[];
+  login: Headers | undefined;
+}
 
 /** Picks the recorded requests that a seed sends. Only the recorded tables of the first request are loaded. */
 export function requestsOfSeed({ sequences }: RequestFile, seed: number): readonly RecordedRequest[] {
-  const writes = (request: RecordedRequest): boolean => isAccepted(request) && !isReading(request.method);
-  const writing = sequences.filter(({ requests }) => requests.some(writes));
+  const writing = sequences.filter(({ requests }) => requests.some(shouldWrite));
   const stream = streamOf(seed, 'recorded sequence');
   const { requests } = drawOne(stream, writing.length > 0 ? writing : sequences, 0);
   const starts = requests.flatMap((request, place) =>
-    request.tables !== undefined && writes(request) ? place : [],
+    request.tables !== undefined && shouldWrite(request) ? place : [],
   );
   // Half of the seeds begin with the first request, because later requests may need a login session that is not stored in any
   // table.
   return requests.slice(drawOne(stream, [0, drawOne(stream, starts.length > 0 ? starts : [0], 1)], 2));
+}
+
+/** The recorded GET requests without a login or an id. They work whatever rows the tables have. */
+export function plainRequests({ sequences }: RequestFile): readonly RecordedRequest[] {
+  return sequences
+    .flatMap(({ requests }) => requests)
+    .filter(
+      (each) =>
+        each.method === 'GET' &&
+        wasAccepted(each) &&
+        !Object.keys(each.headers).some((name) => LOGIN.test(name)) &&
+        !/\{\{|\/[^/]*\d[^/]*$/.test(each.path),
+    );
 }
 
 export class RecordedLoad {
@@ -48,7 +67,7 @@ export class RecordedLoad {
   hasAnswered = false;
   readonly #requests: readonly RecordedRequest[];
   readonly #questions: Questions;
-  readonly #clients = new Map<number, { sent: number; readonly answers: Answer[] }>();
+  readonly #clients = new Map<number, Client>();
   readonly #unloaded: Set<number>;
   #isLoading = false;
   #loadedValues: ReadonlySet<unknown> | undefined;
@@ -59,6 +78,8 @@ export class RecordedLoad {
     readonly world: HostWorld,
     postgres: readonly number[],
     readonly warn: (text: string) => void,
+    readonly login?: Login,
+    readonly healthPath?: string,
   ) {
     this.#requests = requestsOfSeed(file, seed);
     this.#questions = new Questions(world);
@@ -81,14 +102,18 @@ export class RecordedLoad {
 
   /** The next request of a client. If the previous request got no answer, it is returned again. */
   next(client: number): Prepared {
-    const own = this.#clients.get(client) ?? { sent: 0, answers: [] };
+    const own = this.#clients.get(client) ?? { sent: 0, answers: [], loginAnswers: [], login: undefined };
     this.#clients.set(client, own);
+    const ofLogin = this.#nextOfLogin(own);
+    if (ofLogin !== undefined) return ofLogin;
     const { sent } = own;
     const request = this.#requests[sent % this.#requests.length] as RecordedRequest;
     const round = Math.floor(sent / this.#requests.length);
     const hear = (result: Result): void => {
       if (result.status === undefined || own.sent !== sent) return;
       own.sent += 1;
+      // A restart or a recorded logout may have ended the session.
+      if (own.sent % this.#requests.length === 0 && result.status !== request.status) own.login = undefined;
       if (result.status < 400 && own.answers.push({ ...result, name: request.name }) > MAX_ANSWERS)
         own.answers.shift();
     };
@@ -100,23 +125,38 @@ export class RecordedLoad {
         { wire: this.#withNewNames(wire, `c${client}r${round}`), expected: undefined },
         1 + ((client * 31 + round) % 255),
       ).wire;
-    return { ...preparedOf(request, own.answers, isVaried ? vary : undefined), hear };
+    const adapt = (wire: Wire): Wire => {
+      const varied = isVaried ? vary(wire) : wire;
+      return { ...varied, headers: loggedIn(varied.headers, request.status, own.login) };
+    };
+    return { ...preparedOf(request, own.answers, adapt), hear };
+  }
+
+  /** Undefined once the client has logged in. A login that has failed begins again. */
+  #nextOfLogin(own: Client): Prepared | undefined {
+    const { login } = this;
+    if (login === undefined || own.login !== undefined) return undefined;
+    if (own.loginAnswers.length === login.requests.length) {
+      const headers = headersAfter(login, own.loginAnswers);
+      own.loginAnswers = [];
+      if (typeof headers !== 'string') return void (own.login = headers);
+    }
+    const before = own.loginAnswers;
+    const request = login.requests[before.length];
+    if (request === undefined) return undefined;
+    const hear = (result: Result): void => {
+      if (own.loginAnswers === before) own.loginAnswers = [...before, { ...result, name: request.name }];
+    };
+    return { ...preparedOf(request, before), hear };
   }
 
   /**
    * A request that checks whether the service answers. An arbitrary recorded request could always get the status 500, if other
-   * requests have changed the rows that it needs. So this picks a recorded GET without a login or an id, or else `GET /`.
+   * requests have changed the rows that it needs. So without `healthPath` this picks a plain request, or else `GET /`.
    */
   check(): Prepared {
-    const all = this.file.sequences.flatMap(({ requests }) => requests);
-    const plain = all.find(
-      (each) =>
-        each.method === 'GET' &&
-        isAccepted(each) &&
-        !Object.keys(each.headers).some((name) => LOGIN.test(name)) &&
-        !/\{\{|\/[^/]*\d[^/]*$/.test(each.path),
-    );
-    const request = plain ?? { line: 0, method: 'GET', path: '/', headers: {} };
+    const [plain] = this.healthPath === undefined ? plainRequests(this.file) : [];
+    const request = plain ?? { method: 'GET', path: this.healthPath ?? '/', headers: {} };
     return {
       ...preparedOf(request, []),
       hear: ({ status }) => void (this.hasAnswered ||= status !== undefined),
@@ -150,7 +190,7 @@ export class RecordedLoad {
 }
 
 function preparedOf(
-  recorded: RecordedRequest,
+  recorded: Omit<RecordedRequest, 'line'>,
   answers: readonly Answer[],
   vary = (wire: Wire): Wire => wire,
 ): Prepared {

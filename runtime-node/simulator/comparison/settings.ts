@@ -2,6 +2,7 @@
 
 import type { RequestSource } from '../programs/http/requests.js';
 import type { RequestFile } from '../requests/format.js';
+import type { Login } from './login.js';
 
 export type NamedRequest = readonly [name: string, source: RequestSource];
 
@@ -28,6 +29,8 @@ export interface ComparisonOptions {
   readonly setup: readonly NamedRequest[];
   readonly requests: readonly NamedRequest[];
   readonly recording: RequestFile | undefined;
+  readonly login?: Login | undefined;
+  readonly notReplayed?: Readonly<Record<string, string>> | undefined;
   /**
    * Which kinds of requests a sweep compares. If the list is empty, sweeps skip the comparison, but saved comparison scenarios
    * still run.

@@ -16,6 +16,7 @@ import type { Result } from '../programs/http/sender.js';
 import type { RecordedRequest, RequestLine, Sequence } from '../requests/format.js';
 import { fillLinks } from '../requests/links.js';
 import { structureOf } from './json.js';
+import { isRefusal, redirectOf, wasAccepted } from './replay.js';
 import { routeOf } from './routes.js';
 import type { ComparisonOptions } from './settings.js';
 
@@ -56,12 +57,12 @@ export function chooseSteps({ recording, sources, setup, requests }: ComparisonO
   const all = sources.includes('recorded') ? (recording?.sequences ?? []) : [];
   const examples = new Map<string, number>();
   const chosen = new Map<Sequence, readonly RecordedRequest[]>();
-  const kindOf = (request: RecordedRequest): string => `${routeOf(request)} ${(request.status ?? 0) < 400}`;
+  const kindOf = (request: RecordedRequest): string => `${routeOf(request)} ${wasAccepted(request)} ${request.wrote === true}`;
   let count = 0;
   for (let wanted = 1; wanted <= MOST.examples; wanted += 1)
     for (const sequence of all) {
       const isNew = (request: RecordedRequest): boolean =>
-        (examples.get(kindOf(request)) ?? 0) < ((request.status ?? 0) < 400 ? wanted : 1);
+        (examples.get(kindOf(request)) ?? 0) < (wasAccepted(request) ? wanted : 1);
       if (chosen.has(sequence) || !sequence.requests.some(isNew)) continue;
       const taken = shortened(sequence.requests, kindOf);
       if (count + taken.length > MOST.steps) continue;
@@ -225,16 +226,14 @@ function exchangeOf({ step, ready, result }: Passed): HttpExchange {
   };
 }
 
-/** Some APIs, such as those of GraphQL, refuse a request with the status 200. */
-export function answerOf({ expected }: Ready, { status = 0, text = '' }: Result): Answer {
+export function answerOf({ expected }: Ready, { status = 0, text = '', headers }: Result): Answer {
   const body = text.length > MAX_BODY ? '' : structureOf(text);
-  const { errors, error, ok, success } = Object(body) as Readonly<Record<string, unknown>>;
-  const isRefusal =
-    (Array.isArray(errors) && errors.length > 0) || Boolean(error) || ok === false || success === false;
+  const redirect = redirectOf(status, headers?.location);
   return {
     status,
-    isSuccess: status > 0 && status < 400 && !isRefusal && (expected?.includes(status) ?? true),
+    isSuccess: status > 0 && status < 400 && !isRefusal(body) && (expected?.includes(status) ?? true),
     body,
+    ...(redirect !== undefined && { redirect }),
   };
 }
 

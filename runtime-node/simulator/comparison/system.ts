@@ -12,6 +12,7 @@ import type { AnySystem } from '../../../sim/system/system.js';
 import { reasonOf } from '../../support/reason.js';
 import { withOwnHosts } from '../programs/run/machine.js';
 import { namesInLinks } from '../requests/links.js';
+import { hasMarks, hider, mapTexts, revealed } from '../requests/private-values.js';
 import { requestOf } from '../requests/read.js';
 import { isRecord } from '../requests/text.js';
 import { beginComparison, type Decision } from './runs.js';
@@ -37,7 +38,7 @@ export function withComparison(
       rules: {
         ...rules,
         compares: true,
-        check: (scenario) => [...rules.check(scenario), ...problemsOfSteps(scenario.comparison)],
+        check: (scenario) => [...rules.check(scenario), ...problemsOfSteps(scenario.comparison && withPrivateValues(scenario.comparison, options))],
       },
     }),
     // The tour (the comparison's first phase) uses the reporting machine, which notes the source line that sends each statement.
@@ -54,7 +55,7 @@ export function withComparison(
       return beginComparison(
         { hosts, options, decided, run, ...(accept && { accept }) },
         scenario,
-        scenario.comparison,
+        withPrivateValues(scenario.comparison, options),
       );
     },
   };
@@ -93,6 +94,21 @@ export function scenarioOfJob(calm: Scenario, comparison: ComparisonJob): Scenar
     budgets: { ...calm.budgets, maxEvents: LIMIT.events },
     comparison,
   };
+}
+
+/** A scenario may be committed as a test, so it has the marks of the request file in place of private values. */
+export function withoutPrivateValues(scenario: Scenario, { recording }: ComparisonOptions): Scenario {
+  const { comparison } = scenario;
+  if (comparison === undefined || recording?.privateValues === undefined) return scenario;
+  const steps = mapTexts(comparison.steps, hider(recording.privateValues, () => false));
+  return { ...scenario, comparison: { ...comparison, steps } };
+}
+
+/** A job without marks is not copied, because its steps share their rows. */
+function withPrivateValues(job: ComparisonJob, { recording }: ComparisonOptions): ComparisonJob {
+  const values = recording?.privateValues;
+  if (values === undefined || !job.steps.some((step) => hasMarks(JSON.stringify(step)))) return job;
+  return { ...job, steps: mapTexts(job.steps, (text) => revealed(text, values)) };
 }
 
 function problemsOfSteps(job: ComparisonJob | undefined): readonly Problem[] {

@@ -8,6 +8,8 @@ import { footprintOf, succeeds } from '../../../sim/comparison/outcome.js';
 import { STEPS_PER_SEQUENCE, type Visit } from '../../../sim/comparison/plan.js';
 import type { RequestStep, StepTable } from '../../../sim/scenario/comparison.js';
 import { oneLine } from '../../../sim/story/rows.js';
+import { SCHEMA_FILE } from '../requests/format.js';
+import { replays, shouldSucceed } from './replay.js';
 import type { Script } from './script.js';
 import { MOST, type StepRequest } from './steps.js';
 import { TOO_MANY_REQUESTS, type Trials } from './trials.js';
@@ -32,8 +34,22 @@ export interface Tour {
 
 /** The number of successful requests of each route that are sent a second time, to detect state in the service's memory. */
 const REPEATED = 2;
+/** The SQLSTATEs of a missing table, column, function or type. */
+const UNDEFINED_OBJECT = /^42(?:P01|703|883|704)$/;
 const MANY_ROWS = 100;
-const MAX_CHARS = { answer: 60, error: 100, names: 200 };
+const MAX_NAMES_CHARS = 200;
+/** About how many requests one run sends. In a longer run, login tokens would expire. */
+const RUN_STEPS = 100;
+
+/** Divides the sequences among the runs of a tour. @param growth limits the first runs to this many steps more than the one before. */
+export function partsOfTour(sequences: readonly (readonly RequestStep[])[], growth: number = RUN_STEPS): RequestStep[][] {
+  const parts: RequestStep[][] = [];
+  for (const steps of sequences) {
+    if ((parts.at(-1)?.length ?? Infinity) + steps.length <= Math.min(RUN_STEPS, growth * parts.length)) parts.at(-1)?.push(...steps);
+    else parts.push([...steps]);
+  }
+  return parts;
+}
 
 export function* makeTour(trials: Trials, steps: readonly RequestStep[]): Script<Tour> {
   const { stores, traffic } = trials.service;
@@ -78,7 +94,7 @@ export function* makeTour(trials: Trials, steps: readonly RequestStep[]): Script
  */
 function* walkBestWay(trials: Trials, steps: readonly RequestStep[]): Script<readonly Visit[]> {
   const misses = (visits: readonly Visit[]): number =>
-    visits.filter(({ step, outcome }) => !succeeds(outcome) && shouldSucceed(step)).length;
+    visits.filter((visit) => !replays(visit) && shouldSucceed(visit.step)).length;
   const direct = yield* walk(trials, steps);
   const from = steps[0]?.number ?? 0;
   if (misses(direct) === 0 || steps.every((step) => step.from === from)) return direct;
@@ -143,47 +159,17 @@ export function visitsOf(tours: readonly Tour[], steps: readonly RequestStep[]):
     }));
 }
 
-/**
- * The routes that never succeeded, each with an example of its answer. A route that was also always refused in the recording is
- * included, unless it is a GET.
- */
-export function neverSucceeded(visits: readonly Visit[]): Readonly<Record<string, string>> {
-  const working = new Set(visits.filter(({ outcome }) => succeeds(outcome)).map(({ step }) => step.route));
-  const examples = new Map<string, string>();
-  for (const { step, outcome } of visits.toSorted(
-    (a, b) => Number(shouldSucceed(b.step)) - Number(shouldSucceed(a.step)),
-  )) {
-    const { status = 0, body = '' } = outcome.answers[0] ?? {};
-    const { sqlError } = outcome;
-    const text =
-      sqlError === undefined
-        ? oneLine(
-            `${status} ${typeof body === 'string' ? body : JSON.stringify(body)}`.trim(),
-            MAX_CHARS.answer,
-          )
-        : `${status}, after Postgres said: ${oneLine(sqlError, MAX_CHARS.error)}`;
-    const example =
-      outcome.problem ??
-      (status === 0 ? 'no answer' : shouldSucceed(step) ? text : `${status}, refused in the recording too`);
-    const matters = shouldSucceed(step) || !step.route.startsWith('GET ');
-    if (matters && !working.has(step.route) && !examples.has(step.route)) examples.set(step.route, example);
-  }
-  return Object.fromEntries(examples);
-}
-
-/** Whether the request succeeded in the recording. True if no status was recorded. */
-export function shouldSucceed({ recorded }: RequestStep): boolean {
-  return ((recorded as StepRequest | undefined)?.status ?? 0) < 400;
-}
-
 /** Describes, for the summary, the tables that were not compared because the service created them after its start. */
 export function untriedOfTours(tours: readonly Tour[]): readonly string[] {
-  const names = oneLine([...new Set(tours.flatMap((tour) => tour.unfollowed))].join(', '), MAX_CHARS.names);
+  const names = oneLine([...new Set(tours.flatMap((tour) => tour.unfollowed))].join(', '), MAX_NAMES_CHARS);
   return names === '' ? [] : [`the tables ${names}, because the service makes them after its start`];
 }
 
 export function warningsOfTours(tours: readonly Tour[]): readonly string[] {
   const lacked = [...new Set(tours.flatMap((tour) => tour.lacked))];
+  const aged = tours
+    .flatMap(({ visits }) => visits)
+    .find((visit) => visit.step.recorded !== undefined && shouldSucceed(visit.step) && !replays(visit) && UNDEFINED_OBJECT.test(visit.outcome.sqlState ?? ''))?.outcome.sqlError;
   const unmatched = Object.entries(tours[0]?.unmatched ?? {}).filter(([entry]) =>
     tours.every((tour) => Object.hasOwn(tour.unmatched, entry)),
   );
@@ -194,7 +180,10 @@ export function warningsOfTours(tours: readonly Tour[]): readonly string[] {
     ...(lacked.length === 0
       ? []
       : [
-          `the recording has rows for ${oneLine(lacked.join(', '), MAX_CHARS.names)}, which the database lacks. Check the schema, or record again`,
+          `the recording has rows for ${oneLine(lacked.join(', '), MAX_NAMES_CHARS)}, which the database lacks. Check the schema, or record again`,
         ]),
+    ...(aged === undefined
+      ? []
+      : [`the schema may be older than the code, because Postgres says: ${oneLine(aged, MAX_NAMES_CHARS)}. \`wavetank init --record\` renews ${SCHEMA_FILE}`]),
   ];
 }

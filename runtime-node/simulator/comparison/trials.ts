@@ -20,6 +20,8 @@ import {
   type Trial,
 } from '../../../sim/scenario/comparison.js';
 import { callAt } from '../../../sim/world/world.js';
+import { fillLinks, type Answer as LinkedAnswer } from '../requests/links.js';
+import { headersAfter, loggedIn, type Headers, type Login } from './login.js';
 import { StateError } from './questions.js';
 import { sleep, type Script } from './script.js';
 import type { Pending, Service } from './service.js';
@@ -32,6 +34,7 @@ import {
   withOtherKey,
   type Passed,
   type Ready,
+  type StepRequest,
 } from './steps.js';
 import type { State } from './stores.js';
 import type { Seen } from './traffic.js';
@@ -40,7 +43,15 @@ import type { Seen } from './traffic.js';
 export interface Position {
   readonly state: State;
   readonly way: readonly Passed[];
+  /** The headers that the option `login` has given. */
+  readonly login?: Headers;
 }
+
+/** A start state cannot be reached. The message is the whole reason. */
+class StartError extends StateError {}
+
+const problemOf = (error: StateError): string =>
+  error instanceof StartError ? error.message : `its tables cannot be loaded: ${error.message}`;
 
 /**
  * A statement that the service sends after its answer still belongs to the request, unless the service has paused longer than
@@ -69,6 +80,8 @@ export class Trials {
   #first: State | undefined;
   /** The state before each step, by the step's number. All entries belong to one sequence of requests. */
   readonly #positions = new Map<number, Position>();
+  /** The state after the login, for each step that begins with its own tables. */
+  readonly #logins = new Map<number, Position>();
   #repeated: { readonly name: string; readonly position: Position } | undefined;
   #pendings: (readonly [Ready, Pending])[] = [];
 
@@ -93,6 +106,7 @@ export class Trials {
    */
   forgetStates(): void {
     this.#positions.clear();
+    this.#logins.clear();
     this.#repeated = undefined;
   }
 
@@ -122,7 +136,7 @@ export class Trials {
     } catch (error) {
       if (!(error instanceof StateError)) throw error;
       yield* service.awaitStart();
-      return this.#notMade(`its tables cannot be loaded: ${error.message}`);
+      return this.#notMade(problemOf(error));
     } finally {
       service.traffic.onSent = service.traffic.onAnswered = undefined;
     }
@@ -144,21 +158,27 @@ export class Trials {
       const outcome = yield* this.#observe(position, [ready], () => this.#serial([ready], true));
       const result = this.#pendings[0]?.[1].result as Passed['result'];
       this.#positions.set(step.number + 1, {
+        ...position,
         state: this.service.stores.state,
         way: [...position.way, { step, ready, result }],
       });
       return { outcome, ready };
     } catch (error) {
       if (!(error instanceof StateError)) throw error;
-      return { outcome: this.#notMade(`its tables cannot be loaded: ${error.message}`) };
+      return { outcome: this.#notMade(problemOf(error)) };
     }
   }
 
   *#reach({ step: number, repeats = 0 }: StartState): Script<Position> {
-    const { stores } = this.service;
-    const { from, tables } = this.#step(number);
+    const { stores, options } = this.service;
+    const { from, tables, recorded } = this.#step(number);
     if (repeats > 0) return yield* this.#repeat(number, repeats);
-    if (from === number) return { state: stores.withTables(this.#first as State, tables), way: [] };
+    if (from === number) {
+      const state = stores.withTables(this.#first as State, tables);
+      if (options.login === undefined || recorded === undefined) return { state, way: [] };
+      if (!this.#logins.has(number)) this.#logins.set(number, yield* this.#logIn(options.login, state));
+      return this.#logins.get(number) as Position;
+    }
     if (!this.#positions.has(number)) {
       let next = number - 1;
       while (next > from && !this.#positions.has(next)) next -= 1;
@@ -166,11 +186,30 @@ export class Trials {
       this.hasLabels = false;
       for (; next < number; next += 1) {
         const { problem } = (yield* this.pass(this.#step(next))).outcome;
-        if (!this.#positions.has(next + 1)) throw new StateError(problem?.replace(/^.*?: /, ''));
+        if (!this.#positions.has(next + 1)) throw new StartError(problem);
       }
       this.hasLabels = hasLabels;
     }
     return this.#positions.get(number) as Position;
+  }
+
+  *#logIn(login: Login, state: State, mayRestart = true): Script<Position> {
+    const { service } = this;
+    const answers: LinkedAnswer[] = [];
+    yield* this.#restore(state, 'usual');
+    for (const request of login.requests) {
+      const { missing: _, ...wire } = fillLinks(request, answers);
+      answers.push({ ...(yield* service.answer(service.send({ wire, expected: undefined }, 1))), name: request.name });
+      yield* service.settle();
+    }
+    if (mayRestart && answers.some(({ status }) => status === TOO_MANY_REQUESTS)) {
+      yield* service.restart();
+      return yield* this.#logIn(login, state, false);
+    }
+    const headers = headersAfter(login, answers);
+    if (typeof headers === 'string') throw new StartError(headers);
+    yield* service.stores.look();
+    return { state: service.stores.state, way: [], login: headers };
   }
 
   *#repeat(step: number, repeats: number): Script<Position> {
@@ -205,10 +244,13 @@ export class Trials {
     return this.steps.get(number) as RequestStep;
   }
 
-  #prepare({ step, loginOf, otherKey }: Call, { way }: Position): Ready | undefined {
-    const [own, other] = [step, loginOf ?? step].map((number) =>
-      prepare(this.#step(number), way, this.service.options, this.seed),
-    );
+  #prepare({ step, loginOf, otherKey }: Call, { way, login }: Position): Ready | undefined {
+    const [own, other] = [step, loginOf ?? step].map((number) => {
+      const plain = prepare(this.#step(number), way, this.service.options, this.seed);
+      const recorded = this.#step(number).recorded as StepRequest | undefined;
+      if (plain === undefined || recorded === undefined) return plain;
+      return { ...plain, wire: { ...plain.wire, headers: loggedIn(plain.wire.headers, recorded.status, login) } };
+    });
     const ready = own && other && withLoginOf(own, other);
     this.lastRoute = this.#step(step).route;
     return ready && otherKey !== undefined ? withOtherKey(ready, otherKey) : ready;
@@ -236,7 +278,7 @@ export class Trials {
       untilMs: this.#wallMs(),
       isReached: true,
       ...(exception !== undefined && { exception }),
-      ...(sqlError !== undefined && { sqlError }),
+      ...(sqlError !== undefined && { sqlError: sqlError.message, sqlState: sqlError.code }),
       ...more,
     };
   }

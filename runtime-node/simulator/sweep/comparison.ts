@@ -20,6 +20,7 @@ import {
   type RequestStep,
 } from '../../../sim/scenario/comparison.js';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
+import { many } from '../../../sim/story/rows.js';
 import { failureOfSeed, type SweepReport } from '../../../sim/sweep/report.js';
 import { keyOf } from '../../../sim/system/accept.js';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
@@ -29,14 +30,15 @@ import type { AnySystem } from '../../../sim/system/system.js';
 import { inOwnTask } from '../../support/own-task.js';
 import { succeeds } from '../../../sim/comparison/outcome.js';
 import { RECORDED } from '../comparison/recorded-load.js';
+import { neverSucceeded, summarizeReplay } from '../comparison/replay.js';
 import { placeOf, resultOf, type Examined } from '../comparison/runs.js';
 import type { ComparisonOptions } from '../comparison/settings.js';
 import { chooseSteps } from '../comparison/steps.js';
-import { comparisonOf, scenarioOfJob } from '../comparison/system.js';
-import { neverSucceeded, untriedOfTours, visitsOf, warningsOfTours } from '../comparison/tour.js';
+import { comparisonOf, scenarioOfJob, withoutPrivateValues } from '../comparison/system.js';
+import { partsOfTour, untriedOfTours, visitsOf, warningsOfTours } from '../comparison/tour.js';
 import type { Finding } from './failure-files.js';
 import type { Pool } from './pool.js';
-import { createProgress } from './progress.js';
+import { createProgress, type Progress } from './progress.js';
 
 export interface PhaseOptions {
   readonly jobs: number;
@@ -52,8 +54,6 @@ export interface PhaseOptions {
   readonly onProgress: (report: SweepReport) => void;
 }
 
-/** About how many requests one run sends in the tour, where each is tried alone. In a longer run, login tokens would expire. */
-const TOUR_STEPS = 100;
 const QUICK_TOUR_STEPS = 10;
 /**
  * An experiment that cannot be made in a run shared with others is repeated in runs of its own. At most this many experiments of
@@ -132,6 +132,7 @@ class Comparison {
       quiet,
     );
     publish();
+    if (open.length > 0) this.#announce(`${many(open.flatMap(([, batch]) => batch).length, 'experiment')} with overlaps and faults`);
     while (open.length > 0 && !this.#isOver()) {
       const wave = open.splice(0, jobs);
       const runs = await this.#runAll(wave.map(([, batch]) => this.#jobOf(batch)));
@@ -166,6 +167,7 @@ class Comparison {
     };
     const { overBudget, batches } = plan;
     const writing = [...new Set(visits.filter(writes).map(({ step }) => step.route))];
+    const isRecorded = this.options.sources.includes('recorded');
     const reached = new Set(
       batches.flat().map(({ experiment }) => this.#visits.get(experiment.start.step)?.step.route),
     );
@@ -184,6 +186,7 @@ class Comparison {
         writing,
         ...(isUseless && { isUseless }),
         neverSucceeded: neverSucceeded(visits),
+        ...(isRecorded && { replay: summarizeReplay(visits, this.options) }),
         notSent: leftOut,
         ...(unsent.length > 0 && { outOfTime: { requests: unsent.length, routes } }),
         planned: batches.flat().length,
@@ -218,24 +221,21 @@ class Comparison {
   ): Promise<{ readonly runs: readonly Ran[]; readonly unsent: readonly RequestStep[] }> {
     const { seconds, isResumable, quiet, jobs } = this.phase;
     const isLimited = seconds < Infinity && !isResumable && this.report.shard.of === 1;
-    const parts: RequestStep[][] = [];
-    for (const steps of sequences) {
-      const maxSteps = Math.min(TOUR_STEPS, isLimited ? QUICK_TOUR_STEPS * parts.length : Infinity);
-      if ((parts.at(-1)?.length ?? Infinity) + steps.length <= maxSteps) parts.at(-1)?.push(...steps);
-      else parts.push([...steps]);
-    }
-    const count = sequences.flat().length;
-    // Announce a long first phase, because no progress is printed until the first batch of experiments is done.
-    if (!quiet && count > QUICK_TOUR_STEPS)
-      process.stderr.write(
-        `comparing: at first, ${count} requests are sent one at a time, which can take minutes\n`,
-      );
+    const parts = partsOfTour(sequences, isLimited ? QUICK_TOUR_STEPS : undefined);
+    this.#announce(`at first, ${many(sequences.flat().length, 'request')} one at a time, which can take minutes`);
+    const progress = createProgress({ name: `${this.report.system} (requests)`, seeds: parts.length, seconds, unit: 'runs' }, quiet);
     const runs: Ran[] = [];
     do {
       const wave = parts.splice(0, isLimited ? jobs : parts.length);
-      runs.push(...(await this.#runAll(wave.map((steps) => ({ type: 'tour', steps })))));
+      runs.push(...(await this.#runAll(wave.map((steps) => ({ type: 'tour', steps })), progress)));
     } while (parts.length > 0 && performance.now() < this.#deadline - (seconds * 1_000) / 2);
+    progress.finish();
     return { runs, unsent: parts.flat() };
+  }
+
+  /** Names a phase at its start, because no progress is printed until its first run is done. */
+  #announce(text: string): void {
+    if (!this.phase.quiet) process.stderr.write(`comparing: ${text}\n`);
   }
 
   #jobOf(batch: readonly Planned[]): ComparisonJob {
@@ -347,7 +347,7 @@ class Comparison {
     if (this.#found.size < this.#found.add(keyOf(found)).size) {
       const failure = { ...found, profile: COMPARISON };
       this.report = { ...this.report, failures: [...this.report.failures, failure] };
-      this.phase.onFinding({ failure, report, scenario });
+      this.phase.onFinding({ failure, report, scenario: withoutPrivateValues(scenario, this.options) });
     }
     return true;
   }
@@ -356,12 +356,15 @@ class Comparison {
     return placeOf(experiment, (number) => this.#visits.get(number)?.step.route);
   }
 
-  async #runAll(jobs: readonly ComparisonJob[]): Promise<readonly Ran[]> {
+  async #runAll(jobs: readonly ComparisonJob[], progress?: Progress): Promise<readonly Ran[]> {
     const tasks = jobs.map((job, place) => ({ scenario: scenarioOfJob(this.base, job), place }));
     const [left, reports] = [[...tasks], new Map<number, Report>()];
     await this.pool.run(
       () => left.shift(),
-      ({ report }, place) => void reports.set(place, report),
+      ({ report }, place) => {
+        reports.set(place, report);
+        progress?.advance();
+      },
     );
     return tasks.map(({ scenario, place }) => ({ scenario, report: reports.get(place) as Report }));
   }

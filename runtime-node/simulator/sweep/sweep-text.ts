@@ -1,6 +1,6 @@
 /** Formats a sweep's report as text and as JSON. */
 
-import { COMPARISON, comparisonLines, remainderOfComparison } from '../../../sim/comparison/summary.js';
+import { COMPARISON, comparisonLines, describeReplay, remainderOfComparison } from '../../../sim/comparison/summary.js';
 import { many } from '../../../sim/story/rows.js';
 import { evidenceLines, warningsOf } from '../../../sim/sweep/evidence.js';
 import { acceptedLines, groupNameOf, groupsOf } from '../../../sim/sweep/groups.js';
@@ -105,7 +105,8 @@ function verdictLine(report: SweepReport): string {
   const verdict = verdictOf(report);
   const remainder = verdict === 'invalid' ? undefined : remainderOfComparison(report.comparison);
   const counts = `${many(valid + invalid + unknown, 'seed')}, ${invalid} failed, ${unknown} unknown`;
-  return `${verdict}: ${counts}${calm}${remainder === undefined ? '' : `; ${remainder}`}`;
+  const replay = report.comparison?.replay;
+  return [`${verdict}: ${counts}${calm}`, replay && describeReplay(replay), remainder].filter(Boolean).join('; ');
 }
 
 function checksOf({ checked = {}, judged = {} }: SweepReport): readonly string[] {

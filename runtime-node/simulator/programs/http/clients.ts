@@ -6,13 +6,14 @@ import { inspect } from 'node:util';
 import type { ClientsPlan } from '../../../../sim/processes/clients.js';
 import { suggest } from '../../../../sim/scenario/shape.js';
 import { reasonOf } from '../../../support/reason.js';
+import { readLogin } from '../../comparison/login.js';
+import { isPrefix, withPrefix } from '../../comparison/prefix.js';
 import { RECORDED, requestsOfSeed } from '../../comparison/recorded-load.js';
 import { DEFAULT_TRIALS, MAX_KEYS, type ComparisonOptions, type Target } from '../../comparison/settings.js';
-import type { RequestFile } from '../../requests/format.js';
 import { readRequestFile } from '../../requests/read.js';
 import { realPathOf } from '../loading-options.js';
 import { codeAt, type Bundle } from '../loader/code.js';
-import { isListOf } from '../option-rules.js';
+import { isListOf, isRecordOf } from '../option-rules.js';
 import { programOf, type Program } from '../program.js';
 import { Driver } from './driver.js';
 import { drawRequests, type RequestSource } from './requests.js';
@@ -33,6 +34,20 @@ export interface HttpClientsOptions {
    * request are compared with and without a fault. Without `requests`, the seeds send the recorded requests too.
    */
   readonly recorded?: string | URL;
+  /** Is put before each recorded path that lacks it, such as `/api`. Or one for each recorded route, where `*` stands for all others. */
+  readonly prefix?: string | Readonly<Record<string, string>>;
+  /**
+   * A login for all recorded requests, if the tests had a mock. `requests` are written like lines of the request file, and are sent
+   * first. The recorded requests then get their cookies, and the `headers`, which can have links such as `Bearer {{token}}`.
+   */
+  readonly login?: {
+    readonly requests?: readonly Readonly<Record<string, unknown>>[];
+    readonly headers?: Readonly<Record<string, string>>;
+  };
+  /** With only recorded requests, the service counts as up if this path gets a status below 500. Default: a recorded GET, or else `/`. */
+  readonly healthPath?: string;
+  /** The recorded routes that are known not to replay, each with its reason. If this is given, any other makes the verdict `unknown`. */
+  readonly notReplayed?: Readonly<Record<string, string>>;
   /**
    * Whether to compare the effects of each request with and without a fault, before the seeds run. If it is given, `setup` and
    * `requests` are compared too. `trials` limits the comparison, by default to 2,000.
@@ -64,10 +79,12 @@ export interface HttpClientsOptions {
 const HERE = fileURLToPath(import.meta.url);
 const RANGES = { clients: [1, 64], retries: [0, 20], timeoutMs: [1, 3_600_000] } as const;
 const SERVER_ERRORS = ['fail', 'warn', 'allow'];
+const OF_RECORDED = ['prefix', 'login', 'healthPath', 'notReplayed'] as const;
 const OPTIONS = [
   'url',
   'requests',
   'recorded',
+  ...OF_RECORDED,
   'compare',
   'ignore',
   'setup',
@@ -80,8 +97,9 @@ const OPTIONS = [
 
 const MAX_TRIALS = 10_000_000;
 
-type Settled = HttpClientsOptions &
-  Pick<ClientsPlan, 'waitsForStart'> & { readonly recording: RequestFile | undefined };
+type Settled = Omit<HttpClientsOptions, 'login'> &
+  Pick<ClientsPlan, 'waitsForStart'> &
+  Pick<ComparisonOptions, 'recording' | 'login'>;
 
 const optionsOf = new WeakMap<Bundle, Settled>();
 
@@ -108,8 +126,11 @@ function clientsHost(options: HttpClientsOptions, waitsForStart: boolean): Progr
   if (problem !== undefined) throw new TypeError(`httpClients: ${problem}`);
   const code = codeAt(join(HERE, '..', `sender${extname(HERE)}`));
   const recording =
-    options.recorded === undefined ? undefined : readRequestFile(realPathOf(options.recorded));
-  optionsOf.set(code, { ...options, waitsForStart, recording });
+    options.recorded === undefined
+      ? undefined
+      : withPrefix(readRequestFile(realPathOf(options.recorded)), options.prefix);
+  const login = options.login === undefined ? undefined : readLogin(options.login);
+  optionsOf.set(code, { ...options, waitsForStart, recording, login });
   return programOf(code, { faults: options.faults ?? ['network'] });
 }
 
@@ -138,7 +159,7 @@ export function clientsAmong(
     return { node: names.indexOf(hostname) + 1, origin, prefix: pathname.replace(/\/$/, '') };
   });
   const { clients = 3, retries = 0, timeoutMs = 2 * paceMs, setup = {}, requests, final = {} } = options;
-  const { recording, compare, ignore = [] } = options;
+  const { recording, login, notReplayed, compare, ignore = [] } = options;
   const replayed = requests === undefined ? recording : undefined;
   const named = {
     setup: Object.entries(setup),
@@ -152,7 +173,7 @@ export function clientsAmong(
     retries,
     timeoutMs,
     isOverlapChosen: options.overlap === true,
-    recorded: replayed && { file: replayed, postgres },
+    recorded: replayed && { file: replayed, postgres, login, healthPath: options.healthPath },
     ...named,
   };
   const groups = new Map<string, 'setup' | 'requests' | 'final'>();
@@ -176,6 +197,8 @@ export function clientsAmong(
       setup: named.setup,
       requests: named.requests,
       recording,
+      login,
+      notReplayed,
       sources: [
         ...(recording !== undefined && compare !== false ? (['recorded'] as const) : []),
         ...(requests !== undefined && (compare ?? false) !== false ? (['requests'] as const) : []),
@@ -223,7 +246,23 @@ function problemWith(options: HttpClientsOptions): string | undefined {
       }
     }
   }
-  return problemWithComparison(options);
+  return problemWithRecorded(options) ?? problemWithComparison(options);
+}
+
+function problemWithRecorded(options: HttpClientsOptions): string | undefined {
+  const { recorded, prefix = '', healthPath, notReplayed = {} } = options;
+  const idle = OF_RECORDED.find((name) => options[name] !== undefined);
+  if (recorded === undefined && idle !== undefined)
+    return `${idle} applies to recorded requests. Add \`recorded\`, or leave it out`;
+  if (healthPath !== undefined && (typeof healthPath !== 'string' || !/^\/[^\s{}]*$/.test(healthPath)))
+    return `healthPath is ${inspect(healthPath)}, but must be like '/health'`;
+  if (healthPath !== undefined && options.requests !== undefined)
+    return 'healthPath has no effect, because `requests` show whether the service is up. Leave it out';
+  if (!isPrefix(prefix) && !isRecordOf(isPrefix)(prefix))
+    return `prefix is ${inspect(prefix)}, but must be like '/api' or { '*': '/api', 'GET /health': '' }, without a slash at the end`;
+  return isRecordOf((reason) => typeof reason === 'string' && reason.trim() !== '')(notReplayed)
+    ? undefined
+    : `notReplayed is ${inspect(notReplayed)}, but must have a reason for each route, such as { 'POST /photos': 'it needs S3' }`;
 }
 
 function problemWithComparison({ recorded, compare, ignore }: HttpClientsOptions): string | undefined {

@@ -17,6 +17,7 @@ import { isInBursts, scheduleOperations } from '../../../../sim/workload/clients
 import { callAuthored } from '../../../../sim/world/authored.js';
 import { draw, streamOf } from '../../../../sim/world/chance.js';
 import { callAt, nodeOf, PropertyBroken, receiveRequest } from '../../../../sim/world/world.js';
+import type { Login } from '../../comparison/login.js';
 import { RecordedLoad } from '../../comparison/recorded-load.js';
 import type { Target } from '../../comparison/settings.js';
 import type { RequestFile } from '../../requests/format.js';
@@ -35,7 +36,14 @@ export interface DriverSettings extends Readonly<Record<'setup' | 'requests' | '
   /** The user has explicitly enabled `overlap`, so the properties are expected to allow for it. */
   readonly isOverlapChosen: boolean;
   /** The recorded requests, if the user gave no `requests`. The single entry of `requests` then stands for them. */
-  readonly recorded: { readonly file: RequestFile; readonly postgres: readonly number[] } | undefined;
+  readonly recorded:
+    | {
+        readonly file: RequestFile;
+        readonly postgres: readonly number[];
+        readonly login: Login | undefined;
+        readonly healthPath: string | undefined;
+      }
+    | undefined;
 }
 
 /**
@@ -99,7 +107,15 @@ export class Driver implements RunningClients {
     const seed = scenario.workload.seed ?? scenario.seed;
     this.#recorded =
       recorded &&
-      new RecordedLoad(recorded.file, seed, world, recorded.postgres, (text) => listener.warn(text));
+      new RecordedLoad(
+        recorded.file,
+        seed,
+        world,
+        recorded.postgres,
+        (text) => listener.warn(text),
+        recorded.login,
+        recorded.healthPath,
+      );
   }
 
   /**

@@ -185,7 +185,7 @@ describe('a sweep', () => {
     const { report } = await compare(chooseVariant(system, 'fixed'), { seeds: 1 });
 
     expect(describeVerdict(report, {} as never, [])).toMatch(
-      /^valid: 1 seed, 0 failed, 0 unknown; the comparison left out 1 route and 7 of 8 experiments$/m,
+      /^valid: 1 seed, 0 failed, 0 unknown; replayed 2 of 3 routes that write; the comparison left out 1 route and 7 of 8 experiments$/m,
     );
   });
 

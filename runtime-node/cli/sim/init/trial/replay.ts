@@ -10,7 +10,7 @@ import { succeeds } from '../../../../../sim/comparison/outcome.js';
 import { resultOf } from '../../../../simulator/comparison/runs.js';
 import { chooseSteps } from '../../../../simulator/comparison/steps.js';
 import { comparisonOf, scenarioOfJob } from '../../../../simulator/comparison/system.js';
-import { neverSucceeded, shouldSucceed } from '../../../../simulator/comparison/tour.js';
+import { neverSucceeded, shouldSucceed } from '../../../../simulator/comparison/replay.js';
 import type { Replay } from './evidence.js';
 
 const STEPS = { inAll: 40, perSequence: 8 };

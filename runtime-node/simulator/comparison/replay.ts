@@ -1,0 +1,139 @@
+/** Judges the replay of recorded requests by the recording. A request counts if it gets its recorded answer, and writes if it wrote then. */
+
+import { ANY_TABLE, succeeds, writtenBy } from '../../../sim/comparison/outcome.js';
+import { writes, type Visit } from '../../../sim/comparison/plan.js';
+import type { ReplaySummary } from '../../../sim/comparison/summary.js';
+import type { RequestStep } from '../../../sim/scenario/comparison.js';
+import { oneLine } from '../../../sim/story/rows.js';
+import type { RequestLine } from '../requests/format.js';
+import { isReading } from './dialects.js';
+import { routeOf, withoutIds } from './routes.js';
+import type { ComparisonOptions } from './settings.js';
+
+type Expected = Pick<RequestLine, 'method' | 'status' | 'wrote' | 'refused' | 'redirect'>;
+
+const MAX_CHARS = { answer: 60, error: 100 };
+/** The base of a relative `location`. */
+const ORIGIN = 'http://server';
+
+const expectedOf = ({ recorded }: RequestStep): Expected => (recorded as Expected | undefined) ?? {};
+
+/** Some APIs, such as those of GraphQL, refuse a request with the status 200. */
+export function isRefusal(body: unknown): boolean {
+  const { errors, error, ok, success } = Object(body) as Readonly<Record<string, unknown>>;
+  return (Array.isArray(errors) && errors.length > 0) || Boolean(error) || ok === false || success === false;
+}
+
+/** The route to which an answer redirects. */
+export function redirectOf(status: number, location: string | undefined): string | undefined {
+  const isRedirect = status >= 300 && status < 400 && location !== undefined && URL.canParse(location, ORIGIN);
+  return isRedirect ? withoutIds(new URL(location, ORIGIN).pathname).replace(/\/$/, '').replace(/^(?!\/)/, '/') : undefined;
+}
+
+/** Whether the request succeeded in the recording. True if no status was recorded. */
+export function wasAccepted({ status = 0, refused = false }: Expected): boolean {
+  return status < 400 && !refused;
+}
+
+export const shouldSucceed = (step: RequestStep): boolean => wasAccepted(expectedOf(step));
+
+/** Without `wrote`, the method decides. */
+export function shouldWrite(request: Expected): boolean {
+  return wasAccepted(request) && (request.wrote ?? !isReading(request.method ?? 'GET'));
+}
+
+export function replays(visit: Visit): boolean {
+  return succeeds(visit.outcome) && hasRecordedAnswer(visit) && (expectedOf(visit.step).wrote !== true || hasWritten(visit));
+}
+
+function hasRecordedAnswer({ step, outcome }: Visit): boolean {
+  const { status: got, redirect: target = '' } = outcome.answers[0] ?? {};
+  const { status = got, redirect = target } = expectedOf(step);
+  // A prefix may precede the target, and its last part may be a new name that does not look like an id.
+  const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
+  const isSibling = parentOf(redirect) !== '' && parentOf(target) === parentOf(redirect) && /[\dA-Z:]/.test(target.slice(parentOf(target).length));
+  return status === got && (target.endsWith(redirect) || isSibling);
+}
+
+/** An update that leaves its row as it was counts, as it does in the recorder. */
+function hasWritten({ outcome }: Visit): boolean {
+  return writtenBy(outcome).length > 0 || outcome.statements.some((each) => each.writes && !each.tables.includes(ANY_TABLE));
+}
+
+/** For each route that does not replay, a visit that shows why. If a request of a route wrote, such a request must replay. */
+export function missedRoutes(visits: readonly Visit[]): ReadonlyMap<string, Visit> {
+  const rankOf = ({ step }: Visit): number => (shouldSucceed(step) ? 1 + Number(expectedOf(step).wrote === true) : 0);
+  const missed = new Map<string, Visit>();
+  for (const visit of visits.toSorted((a, b) => rankOf(b) - rankOf(a)))
+    if (!missed.has(visit.step.route)) missed.set(visit.step.route, visit);
+  for (const visit of visits) {
+    const example = missed.get(visit.step.route) ?? visit;
+    const counts = shouldSucceed(example.step) ? replays(visit) : succeeds(visit.outcome);
+    if (counts && (rankOf(visit) === rankOf(example) || writes(visit))) missed.delete(visit.step.route);
+  }
+  return missed;
+}
+
+/** Why a request does not replay. The text has no value of the user, so it can be committed. */
+export function reasonOfMiss(visit: Visit): string {
+  const { status = 0, redirect } = visit.outcome.answers[0] ?? {};
+  const expected = expectedOf(visit.step);
+  const answer = (code: number, target?: string): string => `${code}${target === undefined ? '' : ` to ${target}`}`;
+  if (visit.outcome.problem !== undefined) return 'it cannot be sent';
+  if (status === 0) return 'no answer';
+  if (!hasRecordedAnswer(visit))
+    return `${answer(status, redirect)}, but ${answer(expected.status ?? status, expected.redirect)} in the recording`;
+  if (succeeds(visit.outcome)) return `${status} without a write, but it wrote in the recording`;
+  return status < 400 ? `${status} with an error in its body` : String(status);
+}
+
+/**
+ * The routes that never succeeded, each with an example of its answer. A route that was also always refused in the recording is
+ * included, unless it is a GET.
+ */
+export function neverSucceeded(visits: readonly Visit[]): Readonly<Record<string, string>> {
+  return Object.fromEntries(
+    [...missedRoutes(visits)]
+      .filter(([route, { step }]) => shouldSucceed(step) || !route.startsWith('GET '))
+      .map(([route, visit]) => [route, exampleOf(visit)]),
+  );
+}
+
+function exampleOf(visit: Visit): string {
+  const { problem, sqlError, answers } = visit.outcome;
+  const { status = 0, body = '' } = answers[0] ?? {};
+  if (problem !== undefined) return problem;
+  if (status === 0 || succeeds(visit.outcome)) return reasonOfMiss(visit);
+  if (!shouldSucceed(visit.step)) return `${status}, refused in the recording too`;
+  return sqlError === undefined
+    ? oneLine(`${status} ${typeof body === 'string' ? body : JSON.stringify(body)}`.trim(), MAX_CHARS.answer)
+    : `${status}, after Postgres said: ${oneLine(sqlError, MAX_CHARS.error)}`;
+}
+
+export function summarizeReplay(all: readonly Visit[], { recording, notReplayed }: ComparisonOptions): ReplaySummary {
+  const visits = all.filter(({ step }) => step.recorded !== undefined);
+  const requests = recording?.sequences.flatMap((sequence) => sequence.requests) ?? [];
+  const missed = new Map([...missedRoutes(visits)].filter(([, { step }]) => shouldSucceed(step)));
+  const sent = new Set(visits.map(({ step }) => step.route));
+  const replayed = new Set(visits.filter((visit) => replays(visit) && writes(visit)).map(({ step }) => step.route));
+  const writing = [...new Set(requests.filter(shouldWrite).map(routeOf))];
+  const missing = writing.filter((route) => missed.has(route));
+  // A request without a recorded status may never have worked. It counts only in a system that lists its exceptions.
+  const hasWorked = (route: string): boolean =>
+    notReplayed !== undefined || expectedOf((missed.get(route) as Visit).step).status !== undefined;
+  const lost = missing.filter(hasWorked).length;
+  const known = new Set(requests.map(routeOf));
+  return {
+    replayed: replayed.size,
+    writing: replayed.size + missing.length + writing.filter((route) => !sent.has(route)).length,
+    missing,
+    isTooFew: lost > 0 && (notReplayed === undefined ? lost > replayed.size : lost >= replayed.size),
+    hasList: notReplayed !== undefined,
+    unlisted: Object.fromEntries(
+      [...missed]
+        .filter(([route]) => hasWorked(route) && !Object.hasOwn(notReplayed ?? {}, route))
+        .map(([route, visit]) => [route, reasonOfMiss(visit)]),
+    ),
+    needless: Object.keys(notReplayed ?? {}).filter((route) => !missed.has(route) && (sent.has(route) || !known.has(route))),
+  };
+}
