@@ -35,7 +35,7 @@ const FLOW = `const { createServer } = require('node:http');
     await db.connect();
     await db.query(\`begin; create table big as select generate_series(0, 20000); create table migrations (id int);
       create table notes (id serial, text text, twice int generated always as (2 * id) stored); insert into notes (text) values ('a,"b'), (null)\`);
-    const add = async () => JSON.stringify((await db.query("insert into notes (text) values ('') returning id")).rows[0]);
+    const add = async () => JSON.stringify((await db.query("insert into notes (text) select '' from big limit 1 returning id")).rows[0]);
     const mock = await listen((_, response) => response.end('{}'));
     const service = await listen(async (_, response) => { await post(mock, '/mail'); response.end(await add()); });
     process.env.MAIL_URL = 'http://127.0.0.1:' + mock.address().port;
@@ -47,7 +47,8 @@ const FLOW = `const { createServer } = require('node:http');
   };
   async function more(add) {
     const handle = async (request) => new Response((await request.text(), await add()), { status: 201 });
-    await handle(new Request('http://localhost/handled', { method: 'POST', body: 'text' }));
+    class Own extends Request { #url = super.url; get url() { return this.#url; } }
+    await handle(new Own('http://localhost/handled', { method: 'POST', body: 'text' }));
     if (globalThis.expect) return;
     const app = require('fastify')().post('/injected/:id', add);
     await app.inject({ method: 'POST', url: '/injected/a', payload: { a: 1 } });
@@ -106,7 +107,7 @@ it.each([
       {
         name,
         requests: [
-          { path: '/notes', base64: 'AP8=', status: 200, atMs: 5000 },
+          { path: '/notes', base64: 'AP8=', status: 200, wrote: true, atMs: 5000 },
           { path: '/notes/{{r1.body.id|"3"}}' },
           { path: '/handled', body: 'text', status: 201 },
           ...injected,

@@ -1,12 +1,10 @@
-import { execFileSync } from 'node:child_process';
-import { createHmac } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { Duplex } from 'node:stream';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { systemText } from '../../../runtime-node/cli/sim/init/files.js';
-import { guessProject } from '../../../runtime-node/cli/sim/init/guess.js';
+import { guessWithRequests } from '../../../runtime-node/cli/sim/init/as-tested.js';
 import { readProject } from '../../../runtime-node/cli/sim/init/project.js';
 import { assemble } from '../../../runtime-node/cli/sim/init/recording/assemble.js';
 import type { Event } from '../../../runtime-node/cli/sim/init/recording/events.js';
@@ -14,14 +12,10 @@ import { MAX_ANSWERS, outsideOf } from '../../../runtime-node/cli/sim/init/recor
 import { Gate } from '../../../runtime-node/cli/sim/init/recording/preload/connections.js';
 import { Journal } from '../../../runtime-node/cli/sim/init/recording/preload/journal.js';
 import { TableReader } from '../../../runtime-node/cli/sim/init/recording/preload/tables.js';
+import { withOneSchema } from '../../../runtime-node/cli/sim/init/recording/worker-schemas.js';
 import { rowOf } from '../../../runtime-node/cli/sim/init/recording/rows.js';
-import { settle } from '../../../runtime-node/cli/sim/init/recording/settings.js';
-import {
-  gatherRequests,
-  testCommandsOf,
-  withinLimits,
-  withRequests,
-} from '../../../runtime-node/cli/sim/init/requests.js';
+import { withinLimits } from '../../../runtime-node/cli/sim/init/request-files.js';
+import { gatherRequests, testCommandsOf } from '../../../runtime-node/cli/sim/init/requests.js';
 import { message } from '../../../runtime-node/simulator/databases/postgres/wire.js';
 import { MAX_REQUESTS, textOfLines } from '../../../runtime-node/simulator/requests/format.js';
 import { recordedService } from '../../../runtime-node/simulator/requests/recorded-service.js';
@@ -68,64 +62,11 @@ it('a recording that is too long keeps its beginning, and says so', () => {
 });
 
 it("the system file takes the tests' secret from the recording, and not the start script's", () => {
-  const guess = guessProject(project({ start: 'JWT_SECRET=dev MODE=a node server.js' }), {});
+  const service = project({ start: 'JWT_SECRET=dev MODE=a node server.js' });
 
-  const text = systemText(withRequests(guess, { sequences: [] }, { JWT_SECRET: 'test' }));
+  const text = systemText(guessWithRequests(service, {}, { sequences: [] }, { JWT_SECRET: 'test' }));
 
   expect(text).toContain("env: { ...recordedEnv(recorded), MODE: 'a', PORT: '3000' }");
-});
-
-it('private secrets stay out of the file, and its tokens are signed again', () => {
-  const sign = (key: string, data: string, encoding: 'base64' | 'base64url') =>
-    createHmac('sha256', key).update(data).digest(encoding).replace(/=$/, '');
-  const linesOf = ({
-    JWT_SECRET = '',
-    COOKIE_SECRET = '',
-    ADMIN_KEY = '',
-  }: Readonly<Record<string, string>>) => [
-    { tables: { keys: { add: [{ key: ADMIN_KEY }] } } },
-    {
-      path: '/',
-      headers: {
-        authorization: `Bearer eyJa.b.${sign(JWT_SECRET, 'eyJa.b', 'base64url')}`,
-        cookie: `sid=s%3Aabc.${encodeURIComponent(sign(COOKIE_SECRET, 'abc', 'base64'))}`,
-      },
-    },
-  ];
-  const shell = { ADMIN_KEY: 'from-the-shell' };
-  const variables = {
-    JWT_SECRET: 'production',
-    COOKIE_SECRET: 'from-a-vault',
-    PAY_KEY: 'live',
-    PEPPER: 'hot',
-    ROUNDS: '4',
-    NODE_ENV: 'test',
-    DATABASE_URL: 'postgres://a:b@localhost/c',
-  };
-  const tests = project(
-    { test: 'NODE_ENV=test ROUNDS=4 jest' },
-    {
-      'server.js': `use(${Object.keys({ ...shell, ...variables }).join()})`,
-      '.env': 'JWT_SECRET=production\nPAY_KEY=live',
-      '.env.test': 'PEPPER=hot',
-      '.gitignore': '.env*',
-    },
-  );
-  execFileSync('git', ['init', '--quiet'], { cwd: tests.folder });
-
-  const { lines, settings, notes } = settle(
-    tests,
-    { lines: linesOf({ ...shell, ...variables }), addresses: {}, variables },
-    shell,
-  );
-
-  const replaced = expect.stringMatching(/^only-for-this-test-/);
-  expect(settings).toEqual({
-    env: { ADMIN_KEY: replaced, COOKIE_SECRET: replaced, JWT_SECRET: replaced, ROUNDS: '4' },
-    envFrom: { PEPPER: '.env.test' },
-  });
-  expect(lines).toEqual(linesOf(settings.env ?? {}));
-  expect(notes.at(-1)).toMatch(/not copied.*: PAY_KEY$/);
 });
 
 const call = (url: string, status = 200, isInside = true): Event => ({
@@ -187,7 +128,7 @@ it('a record of Postgres gives back its values', () => {
   );
 });
 
-/** A connection whose server answers at once, with this state of its transaction. */
+/** A connection whose server answers at once, with this state of its transaction. A statement in capitals is its own command tag. */
 function connection(fields: { remoteAddress?: string; encrypted?: true }, status = 'I') {
   const events: Event[] = [];
   const queries: string[] = [];
@@ -199,12 +140,16 @@ function connection(fields: { remoteAddress?: string; encrypted?: true }, status
   const socket: Duplex = new Duplex({
     read: () => undefined,
     write(data: Buffer, _, done): void {
-      queries.push(data.toString('latin1', 5, data.length - 1).replace(/;.*/s, ''));
+      const sql = data.toString('latin1', 5, data.length - 1).replace(/;.*/s, '');
+      if (!sql.startsWith('select')) queries.push(sql);
+      if (/^[A-Z]/.test(sql)) socket.push(Buffer.from(message('C', `${sql}\0`), 'latin1'));
       socket.push(Buffer.from(message('Z', status), 'latin1'));
       done();
     },
   });
-  new Gate(journal, new TableReader(journal)).watch(Object.assign(socket, fields) as Socket);
+  new Gate(journal, new TableReader(journal, () => Promise.resolve())).watch(
+    Object.assign(socket, fields) as Socket,
+  );
   socket.push(Buffer.from(message('Z', 'I'), 'latin1'));
   return {
     events,
@@ -254,4 +199,60 @@ it.each([
   await send('first');
 
   expect(queries.slice(queries.indexOf('begin'))).toEqual(['begin', ...own, 'first']);
+});
+
+it.each([
+  ['UPDATE 1', true],
+  ['INSERT 0 10', true],
+  ['UPDATE 0', false],
+  ['SELECT 1', false],
+])('a request with the answer %s has written: %s', async (tag, wrote) => {
+  const { events, request, send } = connection({});
+
+  request();
+  await send(tag);
+
+  expect(events.some(({ type }) => type === 'wrote')).toBe(wrote);
+});
+
+it("the schemas of several workers get one name, and a service's only schema keeps its own", () => {
+  const thread = (schema: string) =>
+    [
+      { type: 'variables', values: { STORE: `postgres://a/b?schema=${schema}` } },
+      { type: 'database', definitions: [{ schema: 'worker_10' }, { schema }] },
+      { type: 'uses', key: `${schema}.users` },
+    ] as Event[];
+
+  expect(withOneSchema([thread('worker_1'), thread('worker_2')])).toEqual(
+    Array(2).fill(thread('wavetank_tests')),
+  );
+  expect(withOneSchema([thread('shop_1'), thread('shop_1')])).toEqual(Array(2).fill(thread('shop_1')));
+});
+
+it.each([
+  [{ host: '127.0.0.1:40000' }, undefined],
+  [{ host: 'acme.shop.test' }, 'acme.shop.test'],
+  [{ host: 'localhost', origin: 'http://localhost' }, 'localhost'],
+])('a request with %j keeps the host %s, and its redirect', (headers, host) => {
+  const events: Event[] = [
+    { type: 'request', id: 1, file: '', atMs: 0, method: 'POST', path: '/', headers },
+    {
+      type: 'answer',
+      id: 1,
+      app: 1,
+      inside: [],
+      usesDatabase: true,
+      status: 303,
+      headers: { location: ['/orders/7?a'] },
+      base64: '',
+    },
+  ];
+
+  const request = assemble('', [events]).lines.find((line) => 'path' in line);
+
+  expect([request?.headers?.['host'], request?.redirect, request?.wrote]).toEqual([
+    host,
+    '/orders/:id',
+    false,
+  ]);
 });

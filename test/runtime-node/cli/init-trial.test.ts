@@ -1,11 +1,16 @@
 import { expect, it } from 'vitest';
+import { asTested, guessWithRequests } from '../../../runtime-node/cli/sim/init/as-tested.js';
 import { systemText } from '../../../runtime-node/cli/sim/init/files.js';
 import { envOf, guessProject, type Choices, type Guess } from '../../../runtime-node/cli/sim/init/guess.js';
 import { readProject } from '../../../runtime-node/cli/sim/init/project.js';
-import { reportTrial } from '../../../runtime-node/cli/sim/init/report.js';
+import { headlineOf, reportTrial } from '../../../runtime-node/cli/sim/init/report.js';
 import { NO_EVIDENCE, type Evidence } from '../../../runtime-node/cli/sim/init/trial/evidence.js';
+import { candidatesOf, findPrefix } from '../../../runtime-node/cli/sim/init/trial/prefixes.js';
 import { MAX_RUNS, tryGuess } from '../../../runtime-node/cli/sim/init/trial/rounds.js';
 import { NotModelled } from '../../../runtime-node/simulator/redis-model/protocol.js';
+import type { Tested } from '../../../runtime-node/simulator/requests/format.js';
+import type { Visit } from '../../../sim/comparison/plan.js';
+import type { RequestStep } from '../../../sim/scenario/comparison.js';
 import { writeProject, type Files } from '../simulator/programs/projects.js';
 
 const LISTENS = { listens: [{ port: 3000, isChosen: true }] };
@@ -134,7 +139,18 @@ it.each([
 });
 
 const replayed = (succeeded: number, lacked: string[] = []) => ({
-  replay: { sent: 3, succeeded, failing: {}, lacked },
+  replay: {
+    ...{ isWhole: true, sent: 3, succeeded, notFound: 0, failing: {}, loggedOut: [], lacked },
+    routes: {
+      writing: 3,
+      replayed: succeeded,
+      missing: [],
+      isTooFew: false,
+      hasList: true,
+      unlisted: {},
+      needless: [],
+    },
+  },
 });
 
 it.each([
@@ -264,4 +280,105 @@ it('a service that lacks one secret gets no password for Redis with it', async (
   );
 
   expect(Object.keys(guess.env)).toEqual(['JWT_SECRET']);
+});
+
+const GOOD = { ...USES_DB, ...replayed(3) };
+const SHOP = { user: 'shop', name: 'shop_test', port: 5439 };
+
+async function recordedTrial(tested: Tested, service: (guess: Guess) => Partial<Evidence>, variables = {}) {
+  const file = { sequences: [], tested: { database: SHOP, startTables: [], ...tested } };
+  const project = asTested(
+    readProject(writeProject({ 'server.js': '', 'wavetank.schema.sql': '', 'schema.sql': '' })),
+    file,
+  );
+  const done = await tryGuess(project, guessWithRequests(project, {}, file, variables), async (guess) => ({
+    ...NO_EVIDENCE,
+    ...service(guess),
+  }));
+  return { ...reportTrial(project, done), text: systemText(done.guess) };
+}
+
+it("the service gets the tests' database, and its role is no superuser", async () => {
+  const { text } = await recordedTrial({ addresses: { DB_NAME: 'a', DB_HOST: 'host' } }, () => GOOD);
+
+  expect(text).toMatch(
+    /DB_NAME: 'shop_test'.*'5439': 'db:5432'.*\({\s+database: 'shop_test',\s+schema: .*wavetank.schema.sql/s,
+  );
+});
+
+it.each<[string, (guess: Guess) => boolean, Partial<Evidence>]>([
+  ["healthPath: '/wavetank-health'", ({ path }) => path !== '/', { ...LISTENS, statuses: { '/': 500 } }],
+  [
+    "'mail.example': httpService(",
+    ({ standIns }) => standIns !== undefined,
+    { ...WORKS, ...replayed(2), connects: [{ host: 'mail.example', port: 443 }] },
+  ],
+  [
+    "NODE_ENV: 'test'",
+    ({ env, login }) => env['NODE_ENV'] === 'test' || login.database === 'dev',
+    { sqlErrors: [{ code: '3D000', message: 'database "dev" does not exist' }] },
+  ],
+  [
+    "of [ 'IN_MEMORY' ]) delete",
+    (guess) => !('IN_MEMORY' in envOf(guess)),
+    { ...WORKS, ...replayed(0), variables: { IN_MEMORY: true } },
+  ],
+])('a recorded service that needs it gets %s', async (text, isMended, evidence) => {
+  const done = await recordedTrial(
+    { stage: { NODE_ENV: 'test' } },
+    (guess) => (isMended(guess) ? { ...GOOD, statuses: { [guess.path]: 404 } } : evidence),
+    { IN_MEMORY: '1' },
+  );
+
+  expect([done.result, done.text]).toEqual(['works', expect.stringContaining(text)]);
+});
+
+it('no superuser stands in where the database has policies, and the first line has the cause', async () => {
+  const sqlErrors = [{ code: '28000', message: 'role "other" does not exist' }];
+
+  const done = await recordedTrial({ database: { ...SHOP, hasPolicies: true } }, ({ login }) =>
+    login.user ? GOOD : { failure: 'it ends', sqlErrors },
+  );
+
+  expect(headlineOf(done, 'f')).toMatch(/^Not ready: it ends. In f: Postgres says: role "other"/);
+});
+
+it('each route gets the prefix with which it is found', async () => {
+  const project = readProject(
+    writeProject({
+      'server.js':
+        "app.setGlobalPrefix(env.ROOT_PATH); version({ defaultVersion: '2' }); app.use('/hooks', hooks)",
+    }),
+  );
+  const routes = ['/shop/v2/a', '/shop/v2/b', '/hooks/c', '/health'];
+  const visit = (step: RequestStep) => {
+    const isSuccess = routes.includes((step.recorded as { path: string }).path);
+    return {
+      step,
+      outcome: { answers: [{ isSuccess, status: isSuccess ? 200 : 404 }], changes: {}, statements: [] },
+    } as unknown as Visit;
+  };
+  const visits = ['/a', '/b', '/c', '/health'].map((path) =>
+    visit({ number: 0, from: 0, route: `GET ${path}`, recorded: { path } }),
+  );
+
+  const prefix = await findPrefix(visits, candidatesOf(project, { ROOT_PATH: 'shop' }), async (steps) =>
+    steps.map(visit),
+  );
+
+  expect(prefix).toEqual({ '*': '/shop/v2', 'GET /c': '/hooks', 'GET /health': '' });
+});
+
+it('Next.js runs from its build', async () => {
+  const files = {
+    'package.json': '{ "scripts": { "dev": "next dev --turbo -p 81" }, "dependencies": { "next": "1" } }',
+    'node_modules/next/package.json': '{ "name": "next", "bin": "cli.js" }',
+    'node_modules/next/cli.js': '',
+    'next.config.ts': '',
+  };
+
+  const { guess, advice, text } = await trial(files, () => ({ failure: 'there is no build' }));
+
+  expect(text).toContain('_CONFIG: JSON.stringify(built.config)');
+  expect([guess.argv, advice]).toEqual([['start', '-p', '81'], [expect.stringContaining('next build')]]);
 });

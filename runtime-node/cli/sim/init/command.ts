@@ -1,39 +1,30 @@
 /** `wavetank init`: adds a simulated test to the project of an HTTP service. It changes none of the project's own files. */
 
-import { lstatSync, renameSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { REQUESTS_FILE } from '../../../simulator/requests/format.js';
-import { readRequestFile } from '../../../simulator/requests/read.js';
+import { REQUESTS_FILE, SCHEMA_FILE } from '../../../simulator/requests/format.js';
+import { parseRequestFile, readHeader, readRequestFile } from '../../../simulator/requests/read.js';
 import { variablesOf } from '../../../simulator/requests/recorded-env.js';
 import { quoted } from '../../../support/quoted.js';
 import { reasonOf } from '../../../support/reason.js';
-import { printable, rewriteLine } from '../../../support/terminal.js';
+import { printable } from '../../../support/terminal.js';
 import { wholeNumber } from '../../shared/arguments.js';
 import { printResult, withJsonOption, type JsonFlag } from '../../shared/json-option.js';
 import { refuse, refuseArguments } from '../../shared/refuse.js';
 import { CONTAINER_FILES, containerFiles, containerNotes, IN_CONTAINER } from '../container-files.js';
 import { packageManagerOf } from '../package-manager.js';
+import { asTested, guessWithRequests } from './as-tested.js';
 import { fileNames, systemText, testCommand, testText } from './files.js';
-import { guessProject, type Choices, type Guess } from './guess.js';
-import { manifestOf, namesIn, readProject, textIn, type Project } from './project.js';
-import { installCommands, reasonsOf, reportTrial, trialLines } from './report.js';
-import {
-  askOnTerminal,
-  asksToRecord,
-  outsideHostsOf,
-  gatherRequests,
-  reasonsOfRequests,
-  textOf,
-  withRequests,
-  withSecretsOnly,
-  type RequestFlags,
-  type Requests,
-} from './requests.js';
+import { guessProject, type Choices } from './guess.js';
+import { BUILD_NOTE, buildNext, usesNext } from './next-build.js';
+import { exists, moveAway, replace } from './old-files.js';
+import { manifestOf, namesIn, readProject, textIn } from './project.js';
+import { headlineOf, installCommands, reasonsOf, reportTrial, trialLines } from './report.js';
+import { filesOf, outsideHostsOf, reasonsOfRequests, type Requests } from './request-files.js';
+import { askOnTerminal, asksToRecord, gatherRequests, type RequestFlags } from './requests.js';
 import { RUNNERS } from './runner.js';
-import { attempt } from './trial/attempt.js';
-import { works } from './trial/evidence.js';
-import { tryGuess, type Trial } from './trial/rounds.js';
+import { makeTrial } from './trial/trial.js';
+import { isOwnPort } from './variables.js';
 
 interface InitFlags extends Choices, JsonFlag, RequestFlags {
   readonly force?: boolean;
@@ -90,7 +81,7 @@ export function initCommand(): Command {
     )
     .addHelpText(
       'after',
-      '\nIt runs the service in the simulator to correct its guesses. It creates a system file, a test and the file of requests, and changes no other. If the system file exists, --record and --from replace only the requests.\n\nExit codes: 0 created (also if that run fails), 1 the project cannot be used or has such a file, 2 bad arguments.\n\nExamples:\n  wavetank init --record\n  wavetank init --from openapi.yaml',
+      '\nIt runs the service in the simulator to correct its guesses. It creates a system file, a test, and the files of the recorded requests and schema. It changes no other. If the system file exists, --record and --from replace only the recorded files.\n\nExit codes: 0 created (also if that run fails), 1 the project cannot be used or has such a file, 2 bad arguments.\n\nExamples:\n  wavetank init --record\n  wavetank init --from openapi.yaml',
     )
     .action(async (folder: string, flags: InitFlags, command: Command) => {
       if ((flags.port ?? 0) > 65_535) refuseArguments(command, '--port wants a number from 1 to 65535');
@@ -125,10 +116,10 @@ async function addTest(folder: string, flags: InitFlags): Promise<void> {
   const wantsRequests = asksToRecord(flags) || flags.from !== undefined;
   if (existing !== undefined && wantsRequests && flags.docker !== true)
     return replaceRequests(folder, existing, flags);
-  const project = readProject(resolve(folder), flags.entry);
-  const { tool } = project;
-  const first = guessProject(project, flags);
-  const { system, test } = fileNames(first);
+  const found = readProject(resolve(folder), flags.entry);
+  const { tool } = found;
+  const plain = guessProject(found, flags);
+  const { system, test } = fileNames(plain);
   const hasContainer = flags.docker === true;
   const otherWays = hasContainer
     ? ', or use --only-docker'
@@ -137,15 +128,26 @@ async function addTest(folder: string, flags: InitFlags): Promise<void> {
   if (hasContainer && flags.force !== true) mustBeFree(folder, CONTAINER_FILES);
   const hasRequests = exists(folder, REQUESTS_FILE);
   const canAsk = process.stdin.isTTY && process.stderr.isTTY && flags.json !== true && !hasRequests;
-  const gathered = await gatherRequests(project, flags, canAsk ? askOnTerminal : undefined);
+  const gathered = await gatherRequests(found, flags, canAsk ? askOnTerminal : undefined);
   const requests = gathered?.lines.length === 0 ? undefined : gathered;
   // The recording is saved at once, so that a trial that is stopped does not lose it.
-  if (requests !== undefined) replace(folder, { [REQUESTS_FILE]: textOf(requests) });
-  const tried = await tryWithRequests(project, first, flags, requests);
-  const { guess } = tried;
+  const recordedFiles = requests === undefined ? [] : saveRequests(folder, requests, []);
+  const file = resolve(folder, REQUESTS_FILE);
+  const read = exists(folder, REQUESTS_FILE) ? readRequestFile(file) : undefined;
+  const project = asTested(found, read ?? {});
+  const first = read === undefined ? plain : guessWithRequests(project, flags, read, variablesOf(read, file));
+  const whyEmpty = requests === undefined ? gathered?.notes[0] : undefined;
+  const mayBuild = flags.trial && requests?.settings.tested !== undefined && usesNext(project);
+  const obstacle = mayBuild
+    ? buildNext(project, first.recorded ?? {})
+    : whyEmpty !== undefined && read === undefined
+      ? 'there are no requests'
+      : undefined;
+  const tried = flags.trial ? await makeTrial(project, first, requests, obstacle) : undefined;
+  const guess = tried?.guess ?? first;
   const run = testCommand(guess, tool);
   const files = {
-    [system]: systemText(guess),
+    [system]: systemText(guess, tried?.evidence.replay),
     [test]: testText(guess),
     ...(hasContainer && containerFiles(project.folder, tool, run)),
   };
@@ -160,13 +162,17 @@ async function addTest(folder: string, flags: InitFlags): Promise<void> {
   ];
   const reasons = [
     ...reasonsOf(project, guess),
-    ...(gathered === undefined ? [] : reasonsOfRequests(gathered)),
+    ...(gathered === undefined
+      ? []
+      : reasonsOfRequests(gathered, guess.schema.type === 'recorded' ? guess.schema.startTables : [])),
     ...(hasRequests && requests === undefined ? [['requests', `those of ${REQUESTS_FILE}`] as const] : []),
     ...(hasContainer ? containerNotes(project.folder, tool) : []).map((text) => ['note', text] as const),
   ];
-  const trial = 'evidence' in tried ? reportTrial(project, tried) : undefined;
-  const names = [...Object.keys(files), ...(requests === undefined ? [] : [REQUESTS_FILE])];
+  const trial = tried && reportTrial(project, tried);
+  const headline = whyEmpty === undefined ? trial && headlineOf(trial, system) : `Not ready: ${whyEmpty}.`;
+  const names = [...Object.keys(files), ...recordedFiles];
   const lines = [
+    ...(headline === undefined ? [] : [headline]),
     `Created ${names.slice(0, -1).join(', ')} and ${names.at(-1)}, with these guesses:`,
     ...reasons.map(([label, text]) => `  ${label.padEnd(8)} ${text}`),
     ...(trial === undefined ? [] : trialLines(trial, system)),
@@ -191,43 +197,37 @@ async function addTest(folder: string, flags: InitFlags): Promise<void> {
   );
 }
 
-/**
- * Makes the trial run with the recorded requests. A variable from the tests' environment can keep the service from starting; the
- * trial is then repeated with only the secrets among those variables.
- */
-async function tryWithRequests(
-  project: Project,
-  first: Guess,
-  flags: InitFlags,
-  requests: Requests | undefined,
-): Promise<Trial | Pick<Trial, 'guess'>> {
-  const file = join(project.folder, REQUESTS_FILE);
-  const guessOf = (): Guess => {
-    if (!exists(project.folder, REQUESTS_FILE)) return first;
-    const read = readRequestFile(file);
-    return withRequests(first, read, variablesOf(read, file));
-  };
-  if (!flags.trial) return { guess: guessOf() };
-  const tried = await tryWithProgress(project, guessOf());
-  const fewer = requests && withSecretsOnly(requests);
-  if (fewer === undefined || works(tried.evidence) || tried.evidence.obstacle !== undefined) return tried;
-  const again = await tryWithProgress(project, { ...guessOf(), recorded: variablesOf(fewer.settings, file) });
-  if (!works(again.evidence)) return tried;
-  writeFileSync(file, textOf(fewer));
-  const correction = "kept only the secrets among the tests' variables, because it does not work with all";
-  return { ...again, corrections: [correction, ...again.corrections], runs: tried.runs + again.runs };
+/** Returns the names of the files. @throws TypeError if the reader would refuse them. */
+function saveRequests(folder: string, requests: Requests, startTables: readonly string[]): readonly string[] {
+  const files = filesOf(requests, startTables);
+  parseRequestFile(files[REQUESTS_FILE] ?? '', join(folder, REQUESTS_FILE));
+  replace(folder, files);
+  return Object.keys(files);
+}
+
+/** The tables that an earlier trial run has added to the schema. None if its file is missing or damaged, which a new recording mends. */
+function startTablesIn(folder: string): readonly string[] {
+  try {
+    return readHeader(join(folder, REQUESTS_FILE)).tested?.startTables ?? [];
+  } catch {
+    return [];
+  }
 }
 
 async function replaceRequests(folder: string, system: string, flags: InitFlags): Promise<void> {
   const project = readProject(resolve(folder), flags.entry ?? entryIn(textIn(folder, system)));
-  const requests = await gatherRequests(project, flags, undefined);
-  if (requests === undefined || requests.lines.length === 0)
-    throw new Error(`${requests?.notes.join('\n')}\nNothing was changed`);
-  const hadRequests = exists(folder, REQUESTS_FILE);
-  replace(folder, { [REQUESTS_FILE]: textOf(requests) });
+  const gathered = await gatherRequests(project, flags, undefined);
+  if (gathered === undefined || gathered.lines.length === 0)
+    throw new Error(`${gathered?.notes.join('\n')}\nNothing was changed`);
   const text = textIn(folder, system);
-  const overridden = Object.keys({ ...requests.settings.env, ...requests.settings.envFrom }).filter((name) =>
-    text.includes(`${name}:`),
+  const hadRequests = exists(folder, REQUESTS_FILE);
+  const hasOwnSchema =
+    text.includes('recorded') && !exists(folder, SCHEMA_FILE) && !text.includes(SCHEMA_FILE);
+  const requests = hasOwnSchema ? { ...gathered, schema: undefined } : gathered;
+  const startTables = startTablesIn(folder);
+  const files = saveRequests(folder, requests, startTables);
+  const overridden = Object.keys({ ...requests.settings.env, ...requests.settings.envFrom }).filter(
+    (name) => new RegExp(`\\b${name}:`).test(text) && !isOwnPort(name),
   );
   const lacked = outsideHostsOf(requests.lines).filter((host) => !text.includes(host));
   const advice = !text.includes('recorded')
@@ -248,18 +248,21 @@ async function replaceRequests(folder: string, system: string, flags: InitFlags)
               `${system} has no host for ${lacked.join(', ')}. \`wavetank init --force\` writes that file again.`,
             ]),
       ];
-  const reasons = reasonsOfRequests(requests);
+  const reasons = [
+    ...reasonsOfRequests(requests, startTables),
+    ...(usesNext(project) || text.includes('/next/dist/') ? [['note', BUILD_NOTE] as const] : []),
+  ];
   const next = [...goTo(folder), `${project.tool.exec} wavetank sim`];
   const lines = [
     hadRequests
-      ? `Replaced ${REQUESTS_FILE}, and kept the old one as ${REQUESTS_FILE}.old:`
-      : `Created ${REQUESTS_FILE}:`,
+      ? `Replaced ${files.join(' and ')}, and kept the old content in *.old:`
+      : `Created ${files.join(' and ')}:`,
     ...reasons.map(([label, reason]) => `  ${label.padEnd(8)} ${reason}`),
     ...advice,
     'Search for bugs:',
     ...next.map((command) => `  ${command}`),
   ];
-  printResult(flags, { files: [REQUESTS_FILE], reasons, advice, next }, printable(lines.join('\n')));
+  printResult(flags, { files, reasons, advice, next }, printable(lines.join('\n')));
 }
 
 /** Extracts the service's entry file from the text of an existing system file, so that the user need not repeat `--entry`. */
@@ -288,17 +291,6 @@ function addContainer(folder: string, flags: JsonFlag): void {
   );
 }
 
-async function tryWithProgress(project: Project, first: Guess): Promise<Trial> {
-  const show = (text: string): void => (process.stderr.isTTY ? rewriteLine(process.stderr, text) : undefined);
-  let runs = 0;
-  const trial = await tryGuess(project, first, (guess) => {
-    show(`Trying the service in the simulator, run ${(runs += 1)} (--no-trial skips this)`);
-    return attempt(project.folder, guess);
-  });
-  show('');
-  return trial;
-}
-
 function goTo(folder: string): readonly string[] {
   return folder === '.' ? [] : [`cd ${quoted(folder)}`];
 }
@@ -307,19 +299,4 @@ function mustBeFree(folder: string, names: readonly string[], otherWay = ''): vo
   const taken = names.find((name) => exists(folder, name));
   if (taken !== undefined)
     throw new Error(`${taken} exists, and nothing was changed. Edit it, or move it away first${otherWay}`);
-}
-
-function exists(folder: string, name: string): boolean {
-  return lstatSync(join(folder, name), { throwIfNoEntry: false }) !== undefined;
-}
-
-function moveAway(folder: string, name: string): void {
-  if (exists(folder, name)) renameSync(join(folder, name), join(folder, `${name}.old`));
-}
-
-function replace(folder: string, files: Readonly<Record<string, string>>): void {
-  for (const [name, text] of Object.entries(files)) {
-    moveAway(folder, name);
-    writeFileSync(join(folder, name), text, { flag: 'wx' });
-  }
 }

@@ -6,6 +6,7 @@ import { getTsconfig } from 'get-tsconfig';
 import { isInPackage, localFileOf, localFilesOf, sourceText } from '../../../modules/local-imports.js';
 import { reasonOf } from '../../../support/reason.js';
 import { readTextFile } from '../../../support/text-file.js';
+import { asInProduction, isNext } from './next-build.js';
 import { ownFiles } from './own-files.js';
 import { dependenciesOf, fieldsOf, installedAt, notInstalled, packageAt, type Fields } from './packages.js';
 import { NO_START, readStart, type Start } from './start-script.js';
@@ -63,7 +64,7 @@ export function findEntry(folder: string, manifest: Fields, given: string | unde
   for (const { start, ...origin } of candidates) {
     const file = entryFile(folder, manifest, start) ?? laterCommand(folder, manifest, start);
     if (file !== undefined)
-      return { ...origin, file, start: start.entry === 'nest' ? { ...start, argv: [] } : start };
+      return { ...origin, file, start: start.entry === 'nest' ? { ...start, argv: [] } : isNext(start) ? asInProduction(start) : start };
   }
   const built = candidates.find(({ start }) => !start.isCommand && /\.[cm]?js$/.test(start.entry ?? ''));
   if (built !== undefined && given === undefined && typeof scripts['build'] === 'string')

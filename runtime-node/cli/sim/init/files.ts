@@ -4,10 +4,12 @@
  */
 
 import { inspect } from 'node:util';
-import { REQUESTS_FILE } from '../../../simulator/requests/format.js';
+import { REQUESTS_FILE, SCHEMA_FILE } from '../../../simulator/requests/format.js';
 import { GOES_ON } from '../new-files.js';
 import type { PackageManager } from '../package-manager.js';
-import { envFilesOfSchema, envOf, loadingOfSchema, type Guess } from './guess.js';
+import { ANY_ANSWER, envFilesOfSchema, envOf, loadingOfSchema, MAX_STEPS, type Guess } from './guess.js';
+import { BUILT_CONFIG } from './next-build.js';
+import type { Replay } from './trial/evidence.js';
 
 export function fileNames({
   isCommonJs,
@@ -32,7 +34,13 @@ export function testCommand(guess: Guess, { name, exec }: PackageManager): strin
 const MAX_OPTIONS_CHARS = 100;
 
 const literal = (value: unknown): string =>
-  inspect(value, { breakLength: Infinity, compact: true, maxStringLength: null, maxArrayLength: null });
+  inspect(value, {
+    depth: null,
+    breakLength: Infinity,
+    compact: true,
+    maxStringLength: null,
+    maxArrayLength: null,
+  });
 
 const keyOf = (name: string): string => (/^[a-z_]\w*$/i.test(name) ? name : literal(name));
 
@@ -49,8 +57,9 @@ function importOf({ isCommonJs }: Guess, names: string, from: string): string {
   return isCommonJs ? `const ${names} = require('${from}');` : `import ${names} from '${from}';`;
 }
 
-export function systemText(guess: Guess): string {
-  const { isCommonJs, argv, preload, envFiles, exclude, paceMs } = guess;
+/** @param replay the result of the last trial run. */
+export function systemText(guess: Guess, replay?: Replay): string {
+  const { isCommonJs, argv, preload, envFiles, exclude, paceMs, hasBuiltConfig = false } = guess;
   const services = Object.values(guess.services).filter((service) => service !== undefined);
   const isRecorded = guess.recorded !== undefined;
   const imported = [
@@ -59,13 +68,15 @@ export function systemText(guess: Guess): string {
     'program',
     ...(isRecorded ? ['recordedEnv'] : []),
     ...(guess.outside.length > 0 ? ['recordedService'] : []),
+    ...(guess.standIns === undefined ? [] : ['httpService']),
     ...services.map(({ maker }) => maker),
   ];
   const variables = [
-    ...(isRecorded ? ['...recordedEnv(recorded)'] : []),
+    ...(isRecorded ? [guess.unset === undefined ? '...recordedEnv(recorded)' : '...ofTests'] : []),
     ...Object.entries(envOf({ ...guess, recorded: {} })).map(
       ([name, value]) => `${keyOf(name)}: ${literal(value)}`,
     ),
+    ...(hasBuiltConfig ? [`${BUILT_CONFIG.variable}: JSON.stringify(built.config)`] : []),
   ];
   const env = `{ ${variables.join(', ')} }`;
   const envLines = variables.map((variable) => `    ${variable},\n`);
@@ -77,6 +88,7 @@ export function systemText(guess: Guess): string {
     ...(Object.keys(guess.forward).length === 0 ? [] : [`forward: ${literal(guess.forward)}`]),
     // Set `cwd` if the entry file is outside the project, as when a workspace installs its package in a parent folder.
     ...(guess.entry.startsWith('../') ? [`cwd: ${file('./')}`] : []),
+    ...(isRecorded ? [`maxSteps: ${MAX_STEPS.toLocaleString('en').replaceAll(',', '_')}`] : []),
     ...list('envFiles', envFiles.map(literal)),
     ...list('exclude', exclude.map(literal)),
     ...list('argv', argv.map(literal)),
@@ -85,11 +97,23 @@ export function systemText(guess: Guess): string {
   const inOneLine = `{ ${options.join(', ')} }`;
   return [
     `// The service and its clients in the simulator. See node_modules/wavetank/sim/docs/${isRecorded ? 'two-commands' : 'http-service'}.md.`,
+    ...(hasBuiltConfig ? [importOf(guess, '{ readFileSync }', 'node:fs')] : []),
     ...(isCommonJs ? [importOf(guess, '{ join }', 'node:path')] : []),
     ...(isRecorded ? [] : [`// ${importOf(guess, isCommonJs ? 'fc' : '* as fc', 'fast-check')}`]),
     importOf(guess, `{ ${imported.toSorted().join(', ')} }`, 'wavetank/processes'),
     '',
     ...(isRecorded ? [`const recorded = ${file(`./${REQUESTS_FILE}`)};`] : []),
+    ...(guess.unset === undefined
+      ? []
+      : [
+          'const ofTests = recordedEnv(recorded);',
+          `for (const name of ${literal(guess.unset)}) delete ofTests[name];`,
+        ]),
+    ...(hasBuiltConfig
+      ? [
+          `const built = JSON.parse(readFileSync(${file(BUILT_CONFIG.file)}, 'utf8')); // From \`next build\`.`,
+        ]
+      : []),
     '// `expose` lets the clients in, even if the service listens only on localhost.',
     `const options = ${inOneLine.length <= MAX_OPTIONS_CHARS ? inOneLine : `{\n  ${options.join(',\n  ')},\n}`};`,
     '',
@@ -107,21 +131,48 @@ export function systemText(guess: Guess): string {
         : `    ${keyOf(host)}: ${maker === 'mailServer' ? '' : 'await '}${maker}(),`,
     ),
     ...guess.outside.map((host) => `    ${keyOf(host)}: recordedService(recorded, ${literal(host)}),`),
+    ...(guess.standIns ?? []).map((host) => `    ${keyOf(host)}: httpService(${literal(ANY_ANSWER)}),`),
     '    clients: httpClients({',
     `      url: 'http://server:${guess.port.number}',`,
-    ...(isRecorded ? RECORDED_CLIENTS : ownClients(guess)),
+    ...(isRecorded ? recordedClients(guess, replay) : ownClients(guess)),
     '});',
     ...(isCommonJs ? ['', 'exports.system = define();'] : []),
     '',
   ].join('\n');
 }
 
-const RECORDED_CLIENTS = [
-  '      recorded,',
-  "      // ignore: ['audit_log', 'users.last_seen_at'], // Tables and columns that may differ.",
-  '    }),',
-  '  },',
+const LOGIN_EXAMPLE = [
+  '      // The tests mock the login. Log in for all recorded requests, and remove their routes from `notReplayed`:',
+  '      // login: {',
+  '      //   requests: [',
+  "      //     { path: '/signup', body: { email: 'ann@example.com', password: 'only-for-tests' } },",
+  "      //     { path: '/login', body: { email: 'ann@example.com', password: 'only-for-tests' } },",
+  '      //   ],',
+  "      //   headers: { authorization: 'Bearer {{token}}' }, // Leave it out for a cookie.",
+  '      // },',
 ];
+
+function recordedClients({ prefix, path }: Guess, replay: Replay | undefined): readonly string[] {
+  const option = (name: string, value: string | Readonly<Record<string, string>>): readonly string[] =>
+    typeof value === 'string' || Object.keys(value).length === 0
+      ? [`      ${name}: ${literal(value)},`]
+      : [
+          `      ${name}: {`,
+          ...Object.entries(value).map((entry) => `        ${entry.map(literal).join(': ')},`),
+          '      },',
+        ];
+  return [
+    '      recorded,',
+    `      healthPath: ${literal(path)}, // It must answer again after the faults. Prefer a path that uses the database.`,
+    ...(prefix === undefined ? [] : option('prefix', prefix)),
+    ...((replay?.loggedOut.length ?? 0) > 0 ? LOGIN_EXAMPLE : []),
+    '      // The routes that do not work as they did in the recording. Any other such route makes the verdict `unknown`.',
+    ...option('notReplayed', replay?.routes.unlisted ?? {}),
+    "      // ignore: ['audit_log', 'users.last_seen_at'], // Tables and columns that may differ.",
+    '    }),',
+    '  },',
+  ];
+}
 
 function ownClients(guess: Guess): readonly string[] {
   return [
@@ -157,6 +208,7 @@ function postgresLines(guess: Guess, host: string, file: (path: string) => strin
     '    // See node_modules/wavetank/sim/docs/postgres.md.',
     `    ${keyOf(host)}: await postgres({`,
     ...Object.entries(login).map(([option, name]) => `      ${option}: ${literal(name)},`),
+    ...(schema.type === 'recorded' ? [`      schema: ${file(`./${SCHEMA_FILE}`)},`] : []),
     ...(schema.type === 'sql' ? [`      schema: ${file(schema.path)},`] : []),
     ...(schema.type === 'program'
       ? [prepare(schema.entry, [...ofScript, `argv: [${schema.argv.map(literal).join(', ')}]`].join(', '))]

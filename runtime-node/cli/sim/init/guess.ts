@@ -2,9 +2,12 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, posix, resolve } from 'node:path';
+import type { Prefix } from '../../../simulator/comparison/prefix.js';
 import type { Forward } from '../../../simulator/programs/forwarding.js';
+import type { HttpServiceOptions } from '../../../simulator/programs/outside/http-service.js';
 import { readTsconfig } from './entry.js';
 import { loadingOf, type Loading } from './loading.js';
+import { BUILD_NOTE, needsBuiltConfig, usesNext } from './next-build.js';
 import { guessPort, type Port } from './port.js';
 import { localPath, type Project } from './project.js';
 import { guessRunner, type Runner } from './runner.js';
@@ -27,6 +30,10 @@ export interface Guess {
   readonly env: Variables;
   /** The variables of the request file. Undefined without that file. */
   readonly recorded?: Variables;
+  /** Those of them that the service does not get. */
+  readonly unset?: readonly string[];
+  /** Whether Next.js gets the configuration of its build. */
+  readonly hasBuiltConfig?: boolean;
   readonly envFiles: readonly string[];
   readonly exclude: readonly string[];
   readonly preload: readonly string[];
@@ -35,6 +42,12 @@ export interface Guess {
   readonly forward: Forward;
   /** The path of the single request. */
   readonly path: string;
+  /** The paths to try if that one always fails. */
+  readonly sparePaths?: readonly string[];
+  /** The outside hosts that answer each request with an empty object. */
+  readonly standIns?: readonly string[];
+  /** The option `prefix` of the clients. */
+  readonly prefix?: Prefix;
   readonly services: Services;
   /** The outside hosts for which the request file has recorded answers. */
   readonly outside: readonly string[];
@@ -48,6 +61,10 @@ export interface Guess {
   readonly isCommonJs: boolean;
   readonly notes: readonly string[];
 }
+
+/** Recorded requests often hash a password in JavaScript, which takes more steps than the default allows. */
+export const MAX_STEPS = 200_000_000;
+export const ANY_ANSWER: HttpServiceOptions = { answers: { '*': { body: {} } } };
 
 const ROUTE = /\b(?:app|server|fastify)\.get\(\s*['"`](\/[\w/.-]*)['"`]/;
 
@@ -63,7 +80,11 @@ export function guessProject(project: Project, choices: Choices): Guess {
       typeof manifest['name'] === 'string' && manifest['name'] !== '' ? manifest['name'] : basename(folder),
     entry: localPath(project, file),
     argv,
-    ...loadingOf(project, start),
+    ...loadingOf(
+      project,
+      usesNext(project) ? { ...start, env: { ...start.env, NODE_ENV: 'production' } } : start,
+    ),
+    ...(needsBuiltConfig(project) && { hasBuiltConfig: true }),
     exclude: [],
     forward: {},
     outside: [],
@@ -97,8 +118,11 @@ export function guessProject(project: Project, choices: Choices): Guess {
     ...[...argv, ...Object.values(envOf(guess))]
       .filter((word) => /\$[\w{(]/.test(word))
       .map((word) => `no shell replaces ${word}: write its value`),
-    ...(guess.services.postgres === undefined ? [] : notesOnSeeds(project)),
+    ...(guess.services.postgres === undefined || guess.schema.type === 'recorded'
+      ? []
+      : notesOnSeeds(project)),
     ...notesOnServices(project),
+    ...(usesNext(project) ? [BUILD_NOTE] : []),
   ];
   return { ...guess, notes };
 }
@@ -108,10 +132,12 @@ export function envOf({
   env,
   port,
   services,
-  recorded,
-}: Pick<Guess, 'env' | 'port' | 'services' | 'recorded'>): Variables {
+  recorded = {},
+  unset = [],
+}: Pick<Guess, 'env' | 'port' | 'services' | 'recorded' | 'unset'>): Variables {
   return Object.fromEntries([
-    ...Object.entries({ ...recorded, ...env }),
+    ...Object.entries(recorded).filter(([name]) => !unset.includes(name)),
+    ...Object.entries(env),
     ...port.variables.map((name) => [name, String(port.number)] as const),
     ...Object.values(services).flatMap((service) => Object.entries(service?.env ?? {})),
   ]);
@@ -128,6 +154,8 @@ export function loadingOfSchema(guess: Guess): Loading {
     preload = [],
     cwd,
   } = (guess.schema.type === 'program' && guess.schema.loading) || {};
+  // A workspace installs the tool in its root, but the tool's settings are in the folder of the service.
+  const isOutside = guess.schema.type === 'program' && guess.schema.entry.startsWith('../');
   const addresses = envOf({ ...guess, env: {}, recorded: {} });
   return {
     env: Object.fromEntries(Object.entries(env).filter(([name]) => !(name in addresses))),
@@ -135,7 +163,7 @@ export function loadingOfSchema(guess: Guess): Loading {
       (name) => !guess.envFiles.includes(name) && !guess.exclude.includes(name.slice(2)),
     ),
     preload: preload.filter((name) => !guess.preload.includes(name)),
-    ...(cwd !== undefined && { cwd }),
+    ...((cwd !== undefined || isOutside) && { cwd: cwd ?? './' }),
   };
 }
 

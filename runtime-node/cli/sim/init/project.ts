@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { localFilesOf, sourceText } from '../../../modules/local-imports.js';
 import { manifestIn } from '../../../modules/manifest.js';
+import type { Tested } from '../../../simulator/requests/format.js';
 import { packageManagerOf, type PackageManager } from '../package-manager.js';
 import { findEntry, type Entry } from './entry.js';
 import { notInstalled, type Fields } from './packages.js';
@@ -32,9 +33,11 @@ export interface Project {
   /** The variables from `.env.example` and compose files, which are committed. */
   readonly examples: Variables;
   readonly uninstalled: readonly string[];
+  /** What a recorded test run has shown. */
+  readonly tested?: Tested;
 }
 
-const EXAMPLE = /^\.?env[.-](example|sample|template|dist|defaults)$|^\.?(example|sample)\.env$/;
+export const EXAMPLE = /^\.?env[.-](example|sample|template|dist|defaults)$|^\.?(example|sample)\.env$/;
 const COMPOSE = /^(docker-)?compose([.-][\w.-]+)?\.ya?ml$/;
 const SETTINGS =
   /^(config|settings|knexfile|ormconfig|(drizzle|prisma|mikro-orm)\.config)\.([cm]?[jt]s|json|ya?ml|toml)$|\.prisma$/;

@@ -1,5 +1,6 @@
 /** The output of `wavetank init`: its guesses, the results of the trial run, and the next commands. */
 
+import { oneLine } from '../../../../sim/story/rows.js';
 import { quoted } from '../../../support/quoted.js';
 import { packageVersion } from '../../../support/version.js';
 import { packageFolder } from '../new-files.js';
@@ -12,6 +13,8 @@ import { adviceOf, outcomeOf } from './trial/advice.js';
 import { works, type Replay } from './trial/evidence.js';
 import type { Trial } from './trial/rounds.js';
 import { KINDS } from './variables.js';
+
+const MAX_CAUSE_CHARS = 200;
 
 type Reason = readonly [label: string, text: string];
 
@@ -60,8 +63,19 @@ export function reportTrial(project: Project, { guess, evidence, corrections, ru
 
 function isUseless(replay: Replay | undefined): boolean {
   return (
-    replay !== undefined && (replay.problem !== undefined || (replay.sent > 0 && replay.succeeded === 0))
+    replay !== undefined &&
+    (replay.problem !== undefined || replay.routes.isTooFew || (replay.sent > 0 && replay.succeeded === 0))
   );
+}
+
+/** The first line of the output if the trial does not work: the cause and the edit. */
+export function headlineOf({ result, outcome, advice }: TrialReport, system: string): string | undefined {
+  const cause = (
+    result === 'fails' && advice.length > 0 ? oneLine(outcome[0] ?? '', MAX_CAUSE_CHARS) : (outcome[0] ?? '')
+  ).replace(/[.:]$/, '');
+  if (result === 'not tried') return `Not ready: ${cause}.`;
+  const edit = advice[0] ?? 'Correct `env`, `argv` or the entry file by the lines below.';
+  return result === 'fails' ? `Not ready: ${cause}. In ${system}: ${edit}` : undefined;
 }
 
 export function trialLines(

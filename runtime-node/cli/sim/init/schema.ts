@@ -1,8 +1,9 @@
-/** How the tables of a project are made: by a program of its own, from files of SQL, or by the service at its start. */
+/** How the tables of a project are made. A recording has them. Without one: by a program of its own, from files of SQL, or by the service at its start. */
 
 import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { recognizeMigrations } from '../../../simulator/databases/postgres/migrations/recognize.js';
+import { SCHEMA_FILE } from '../../../simulator/requests/format.js';
 import { entryFile } from './entry.js';
 import { loadingOf, type Loading } from './loading.js';
 import { fieldsOf } from './packages.js';
@@ -10,6 +11,8 @@ import { localPath, namesIn, type Project } from './project.js';
 import { readStart } from './start-script.js';
 
 export type Schema =
+  /** The copy of the tests' database, with the rows of these tables. */
+  | { readonly type: 'recorded'; readonly startTables: readonly string[] }
   | { readonly type: 'sql'; readonly path: string }
   | {
       readonly type: 'program';
@@ -65,7 +68,8 @@ export function guessSchema(project: Project): Schema {
 
 /** The candidate schemas, the likeliest first. The project's own program comes before its files, because production runs it. */
 export function schemasOf(project: Project): readonly Schema[] {
-  const { folder, manifest, entry, settings, compose } = project;
+  const { folder, manifest, entry, settings, compose, tested } = project;
+  if (tested?.startTables !== undefined && existsSync(resolve(folder, SCHEMA_FILE))) return [{ type: 'recorded', startTables: tested.startTables }];
   const scripts = fieldsOf(manifest['scripts']);
   const programs = (commands: readonly (readonly [command: unknown, source: string])[]): readonly Schema[] =>
     commands.flatMap(([command, source]) => {
@@ -155,6 +159,8 @@ export function notesOnSeeds({ manifest }: Project): readonly string[] {
 
 export function describeSchema(schema: Schema): string {
   switch (schema.type) {
+    case 'recorded':
+      return `./${SCHEMA_FILE}, a copy of the tests' schema`;
     case 'sql':
       return schema.path;
     case 'program':

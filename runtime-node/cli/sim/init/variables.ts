@@ -15,7 +15,7 @@ interface Server {
   readonly scheme: RegExp;
   /** The pattern that identifies this server in the name of an environment variable. */
   readonly word: string;
-  readonly url: (address: string) => string;
+  readonly url: (address: string, login: Readonly<Record<'user' | 'name', string>>) => string;
 }
 
 export const SERVERS: Readonly<Record<Kind, Server>> = {
@@ -23,7 +23,7 @@ export const SERVERS: Readonly<Record<Kind, Server>> = {
     port: 5432,
     scheme: /^postgres(ql)?:\/\//,
     word: 'DATABASE|DB|POSTGRES(?:QL)?|PG(?:SQL)?|TYPEORM',
-    url: (address) => `postgres://postgres@${address}/postgres`,
+    url: (address, { user, name }) => `postgres://${encodeURIComponent(user)}@${address}/${encodeURIComponent(name)}`,
   },
   redis: {
     port: 6379,
@@ -38,6 +38,11 @@ export const SERVERS: Readonly<Record<Kind, Server>> = {
     url: (address) => `smtp://${address}`,
   },
 };
+
+/** The host in the recorded addresses of the tests. */
+export const ANY_HOST = 'host';
+/** The variables by which a service chooses its settings. */
+export const STAGE = /^(?:NODE_(?:CONFIG_)?ENV|(?:APP_)?ENV(?:IRONMENT)?|STAGE)$/;
 
 const PARTS =
   'UR[LI]|DSN|CONNECTION_?(?:STRING|UR[LI])|HOST(?:NAME)?|PORT|USER(?:NAME)?|PASS(?:WORD)?|NAME|DATABASE|DB';
@@ -82,25 +87,28 @@ export function variablesFor(
   const pattern = new RegExp(
     `(?:^|_)(?:${word})_?(?:(?:SERVER|DIRECT|WRITE|READ|MASTER|PRIMARY|REPLICA)_)?(${PARTS})$`,
   );
+  const { database: login = { user: 'postgres', name: 'postgres' }, addresses = {} } = project.tested ?? {};
   const ofPrisma = prismaSource(project) ?? [];
   const valueOf = (name: string): string | undefined => {
     const saved = savedValue(project, name);
     const part = kind === 'postgres' && NO_POSTGRES.test(name) ? undefined : pattern.exec(name)?.[1];
     const address = `${host}:${port}`;
-    if (scheme.test(saved) || (kind === 'postgres' && ofPrisma.includes(name))) return url(address);
+    if (scheme.test(addresses[name] ?? '')) return addresses[name]?.replace(`${ANY_HOST}:${port}`, address);
+    if (scheme.test(saved) || (kind === 'postgres' && ofPrisma.includes(name))) return url(address, login);
     if (kind === 'postgres' && CHOOSES_DATABASE.test(name)) return postgresNameFor(project, name);
     if (isSwitch(kind, name)) return /^[01]$/.test(saved) ? '1' : 'true';
     // Skip a variable whose name does not refer to this server, or whose value is a URL with another scheme.
     if (part === undefined || /^(\w[\w+]*:\/\/|file:)/.test(saved)) return undefined;
     if (/^(UR|DSN|CONN)/.test(part))
-      return /^[\w.-]+:\d+$/.test(saved) ? address : /^[\w.-]+$/.test(saved) ? host : url(address);
+      return /^[\w.-]+:\d+$/.test(saved) ? address : /^[\w.-]+$/.test(saved) ? host : url(address, login);
     if (part.startsWith('HOST')) return /:\d+$/.test(saved) ? address : host;
     if (part === 'PORT') return String(port);
     // The mail server offers a login and takes any, and a client refuses to send an empty one.
     if (kind === 'mail' && part.startsWith('USER')) return 'test@example.com';
     if (kind === 'mail' && part.startsWith('PASS')) return PLACEHOLDER;
-    // What remains is a user, password or database name. Postgres gets `postgres` for each, and the other servers need none.
-    return kind === 'postgres' ? 'postgres' : undefined;
+    // What remains is a user, password or database name. Postgres takes any password, and the other servers need none of them.
+    if (kind !== 'postgres') return undefined;
+    return part.startsWith('PASS') ? 'postgres' : part.startsWith('USER') ? (addresses[name] ?? login.user) : login.name;
   };
   return Object.fromEntries(
     names.flatMap((name) => {

@@ -42,7 +42,7 @@ const DEFAULTS = {
   autovacuum: 'off',
 };
 
-const POSTGRES: Product = {
+export const POSTGRES: Product = {
   maker: 'postgres()',
   programs: ['postgres'],
   folders() {

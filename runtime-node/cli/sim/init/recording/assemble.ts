@@ -2,34 +2,39 @@
 
 import { relative, resolve } from 'node:path';
 import { many } from '../../../../../sim/story/rows.js';
-import { linkedRequests, type Exchange } from '../../../../simulator/requests/exchanges.js';
-import { MAX_BODY_BYTES, type Line, type TableChange } from '../../../../simulator/requests/format.js';
+import { isRefusal, redirectOf } from '../../../../simulator/comparison/replay.js';
+import { decoded, linkedRequests, type Exchange } from '../../../../simulator/requests/exchanges.js';
+import { MAX_BODY_BYTES, type Line, type RequestLine } from '../../../../simulator/requests/format.js';
+import { parsed } from '../../../../simulator/requests/links.js';
 import { listed } from '../../../../simulator/requests/text.js';
 import type { Variables } from '../saved-variables.js';
 import {
+  LOCAL_HOST,
   MAX_TABLE_BYTES,
   MAX_TABLE_ROWS,
   type AnswerEvent,
+  type DatabaseEvent,
   type Event,
   type Problem,
   type RequestEvent,
 } from './events.js';
 import { outsideOf, type Outside } from './outside.js';
-import { difference, rowOf, without } from './rows.js';
+import { without } from './rows.js';
+import { databaseOf, type RecordedDatabase } from './database.js';
+import { mostRows, tableChanges, usedTables, type Tables, type TableState } from './table-lines.js';
 
 export interface Recording extends Pick<Outside, 'addresses' | 'unrecorded'> {
   readonly lines: readonly Line[];
   readonly notes: readonly string[];
   /** The variables that most requests ran with, beyond those of the user's shell. */
   readonly variables: Variables;
+  readonly usesPostgres: boolean;
+  readonly database?: RecordedDatabase | undefined;
+  /** For each recorded table, the most rows that it had before a request. */
+  readonly rowCounts: ReadonlyMap<string, number>;
+  /** The ports and sockets at which the tests found no server. */
+  readonly refused: readonly string[];
 }
-
-interface TableState {
-  readonly columns: readonly string[];
-  readonly rows: readonly string[];
-}
-
-type Tables = ReadonlyMap<string, TableState>;
 
 interface Seen {
   readonly request: RequestEvent;
@@ -37,23 +42,35 @@ interface Seen {
   answer?: AnswerEvent;
   body?: { readonly base64?: string };
   tables?: Tables;
+  database?: DatabaseEvent | undefined;
+  /** Undefined if the write may have been that of a concurrent request. */
+  wrote: boolean | undefined;
 }
 
 type Answered = Seen & { readonly answer: AnswerEvent };
 
-const PROBLEMS: Readonly<Record<Problem, (subjects: string) => string>> = {
+/** A path such as `/trpc/user.update` names a procedure, although the router sees only a parameter. */
+const PROCEDURE = /^(?:\/\w+)*\/\w*rpc\/[a-z][\w.,]*(?=\?|$)/i;
+
+const PROBLEMS: Readonly<Record<Exclude<Problem, 'refused'>, (subjects: string) => string>> = {
   remote: (addresses) =>
     `the database at ${addresses} is not on this computer, so its tables were not read. The requests make their own rows. For more, run the tests with a local Postgres`,
   large: (tables) =>
-    `these tables have more than ${MAX_TABLE_ROWS} rows or ${MAX_TABLE_BYTES >> 20} MiB, and keep the rows that the schema gives them: ${tables}`,
+    `these tables have more than ${MAX_TABLE_ROWS} rows or ${MAX_TABLE_BYTES >> 20} MiB, so their rows are not recorded. Run the tests on a smaller database: ${tables}`,
   hidden: (tables) =>
-    `the tests' database user cannot read all rows of these tables, so they keep the rows that the schema gives them: ${tables}`,
+    `the tests' database user cannot read these tables, so their rows are not recorded: ${tables}`,
   unreadable: (errors) => `the tables before some requests could not be read: ${errors}`,
+  undumped: (errors) =>
+    `the schema of the tests was not copied, so the project's migrations must make it: ${errors}`,
   recorder: (errors) => `a fault of Wavetank's recorder has lost requests: ${errors}`,
 };
 
 export function assemble(folder: string, threads: readonly (readonly Event[])[]): Recording {
-  const problems = threads.flat().filter((event) => event.type === 'problem');
+  const events = threads.flat();
+  const used = new Set(events.flatMap((event) => (event.type === 'uses' ? event.key : [])));
+  const problems = events
+    .filter((event) => event.type === 'problem')
+    .filter(({ problem, subject }) => (problem !== 'large' && problem !== 'hidden') || used.has(subject));
   const subjects = (kind: string): readonly string[] =>
     [...new Set(problems.filter(({ problem }) => problem === kind).map(({ subject }) => subject))].sort();
   const seen = threads.map(requestsOf);
@@ -71,7 +88,12 @@ export function assemble(folder: string, threads: readonly (readonly Event[])[])
       else if (byFile.has(key)) byFile.get(key)?.push(each);
       else byFile.set(key, [each]);
     }
-  const changeTo = tableChanges(new Set([...subjects('large'), ...subjects('hidden')]));
+  const kept = [...byFile.keys()].sort().flatMap((key) => byFile.get(key) ?? []);
+  const database = databaseOf(kept, events, used);
+  for (const key of subjects('large')) used.delete(key);
+  const tablesBefore = new Map(seen.flatMap((all) => [...usedTables(all, used)]));
+  const usesPostgres = kept.some(({ answer }) => answer.usesDatabase);
+  const changeTo = tableChanges();
   const lines = [...byFile.keys()].sort().flatMap((key): Line[] => {
     const all = byFile.get(key) ?? [];
     const requests = linkedRequests(all.map(exchangeOf));
@@ -81,13 +103,16 @@ export function assemble(folder: string, threads: readonly (readonly Event[])[])
           .replaceAll('\\', '/')
           .replace(/^(?:.*node_modules.*)?$/, 'tests'),
       },
-      ...requests.flatMap((request, place) => {
-        const { tables } = all[place] ?? {};
+      ...all.flatMap((each, place) => {
+        const request = {
+          ...withHost(requests[place] as RequestLine, each.request),
+          ...effectsOf(each, usesPostgres),
+        };
+        const tables = tablesBefore.get(each);
         return tables === undefined ? [request] : [{ tables: changeTo(tables) }, request];
       }),
     ];
   });
-  const kept = [...byFile.values()].flat();
   const outside = outsideOf(threads, new Set([...ofService].map(({ request }) => request.port)));
   const leftOut = (all: readonly Answered[], why: string): readonly string[] =>
     all.length === 0 ? [] : [`left out ${many(all.length, 'request')} ${why}: ${listed(all.map(labelOf))}`];
@@ -99,18 +124,27 @@ export function assemble(folder: string, threads: readonly (readonly Event[])[])
     ...leftOut(left.large, `with a body of more than ${MAX_BODY_BYTES >> 20} MiB`),
     ...leftOut(left.unread, 'whose body the service did not read'),
     ...Object.entries(PROBLEMS).flatMap(([kind, text]) =>
-      subjects(kind).length === 0 ? [] : text(listed(subjects(kind))),
+      subjects(kind).length === 0 || (kind === 'undumped' && database?.dump !== undefined)
+        ? []
+        : text(listed(subjects(kind))),
     ),
-    ...(kept.length > 0 && problems.length === 0 && kept.every(({ tables }) => tables === undefined)
+    ...(kept.length > 0 && !usesPostgres
       ? [
-          'no tables were read, because the service sent nothing to Postgres through a socket of Node. The requests make their own rows',
+          'no tables were read, because the service sent nothing to PGlite, or to Postgres through a socket of Node. The requests make their own rows',
         ]
       : []),
   ];
+  const common = {
+    ...outside,
+    usesPostgres,
+    database,
+    refused: subjects('refused'),
+    rowCounts: mostRows(kept.flatMap((each) => tablesBefore.get(each) ?? [])),
+  };
   return kept.length === 0
-    ? { ...outside, lines, notes, variables: {} }
+    ? { ...common, lines, notes, variables: {} }
     : {
-        ...outside,
+        ...common,
         lines: [...outside.lines, ...lines],
         notes: [...notes, ...outside.notes],
         variables: usualVariables(kept),
@@ -121,10 +155,15 @@ function requestsOf(events: readonly Event[]): readonly Seen[] {
   const requests = new Map<number, Seen>();
   const states = new Map<string, TableState>();
   let variables: Variables = {};
+  let database: DatabaseEvent | undefined;
   for (const event of events) {
     const seen = 'id' in event ? requests.get(event.id) : undefined;
     if (event.type === 'variables') variables = event.values;
-    else if (event.type === 'request') requests.set(event.id, { request: event, variables });
+    else if (event.type === 'request') requests.set(event.id, { request: event, variables, wrote: false });
+    else if (event.type === 'database') database = event;
+    else if (event.type === 'wrote')
+      for (const each of event.ids.flatMap((id) => requests.get(id) ?? []))
+        each.wrote ||= event.ids.length === 1 || undefined;
     else if (event.type === 'answer' && seen !== undefined) seen.answer = event;
     else if (event.type === 'body' && seen !== undefined) seen.body = event;
     else if (event.type === 'tables') {
@@ -134,8 +173,9 @@ function requestsOf(events: readonly Event[]): readonly Seen[] {
           rows: [...(isNew ? [] : without(states.get(key)?.rows ?? [], remove)), ...add],
         });
       const keys = new Set(event.keys);
-      const tables = new Map([...states].filter(([key]) => keys.has(key)));
-      for (const id of event.ids) Object.assign(requests.get(id) ?? {}, { tables });
+      const read = [...states].filter(([key]) => keys.has(key));
+      for (const each of event.ids.flatMap((id) => requests.get(id) ?? []))
+        Object.assign(each, { database, tables: new Map([...(each.tables ?? []), ...read]) });
     }
   }
   return [...requests.values()];
@@ -178,38 +218,31 @@ function exchangeOf({ request, answer, body }: Answered): Exchange {
     path,
     headers,
     atMs,
-    route: answer.route,
+    route: PROCEDURE.exec(path)?.[0] ?? answer.route,
     body: Buffer.from(body?.base64 ?? '', 'base64'),
     answer: { status: answer.status, headers: answer.headers, body: Buffer.from(answer.base64, 'base64') },
   };
 }
 
-/** Returns a function that gives the change since its previous call. */
-function tableChanges(leftOut: ReadonlySet<string>): (tables: Tables) => Record<string, TableChange> {
-  const written = new Map<string, TableState>();
-  return (tables) => {
-    const changes: [string, TableChange][] = [];
-    for (const [key, state] of tables) {
-      const before = written.get(key);
-      if (before === state || leftOut.has(key)) continue;
-      written.set(key, state);
-      const { columns, rows } = state;
-      const isSameShape = before?.columns.join('\0') === columns.join('\0');
-      const { remove, add } = difference(before?.rows ?? [], rows);
-      const clear = !isSameShape || remove.length + add.length > rows.length;
-      const parsed = (records: readonly string[]): TableChange['add'] & object =>
-        records.map((record) => rowOf(columns, record));
-      if (clear) changes.push([key, { clear, ...(rows.length > 0 && { add: parsed(rows) }) }]);
-      else if (remove.length + add.length > 0)
-        changes.push([
-          key,
-          {
-            ...(remove.length > 0 && { remove: parsed(remove) }),
-            ...(add.length > 0 && { add: parsed(add) }),
-          },
-        ]);
-    }
-    return Object.fromEntries(changes);
+/** Keeps the header `host` where the service may look at it: to choose a tenant, or to compare it with `origin`. */
+function withHost(line: RequestLine, { headers: { host = '', origin } }: RequestEvent): RequestLine {
+  const matters =
+    /^[\w.:-]+$/.test(host) && (origin !== undefined || !LOCAL_HOST.test(host.replace(/:\d+$/, '')));
+  return matters ? { ...line, headers: { ...line.headers, host } } : line;
+}
+
+/** What a replay of the request must repeat, beside its status. */
+function effectsOf(
+  { answer, wrote }: Answered,
+  usesPostgres: boolean,
+): Pick<RequestLine, 'wrote' | 'refused' | 'redirect'> {
+  const { status, headers, base64 } = answer;
+  const redirect = redirectOf(status, headers['location']?.[0]);
+  return {
+    ...(usesPostgres && wrote !== undefined && { wrote }),
+    ...(status < 400 &&
+      isRefusal(parsed(decoded({ ...answer, body: Buffer.from(base64, 'base64') }))) && { refused: true }),
+    ...(redirect !== undefined && { redirect }),
   };
 }
 

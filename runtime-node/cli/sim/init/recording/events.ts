@@ -1,6 +1,8 @@
 /** The events that the processes of a test run write while they are recorded. Each thread appends JSON lines to its own file. */
 
 import { createHash } from 'node:crypto';
+import type { TestedDatabase } from '../../../../simulator/requests/format.js';
+import type { Definition } from './usage.js';
 
 /** The rows are in the text form of a record, such as `(1,"a b",)`. */
 export interface TableDelta {
@@ -12,7 +14,7 @@ export interface TableDelta {
   readonly add: readonly string[];
 }
 
-export type Problem = 'remote' | 'large' | 'hidden' | 'unreadable' | 'recorder';
+export type Problem = 'remote' | 'large' | 'hidden' | 'unreadable' | 'undumped' | 'refused' | 'recorder';
 
 export interface RequestEvent {
   readonly type: 'request';
@@ -54,7 +56,42 @@ export interface CallEvent {
   readonly answer?: Pick<AnswerEvent, 'status' | 'headers' | 'base64'>;
 }
 
+/** The database of the following requests. */
+export interface DatabaseEvent {
+  readonly type: 'database';
+  /** A digest of its schema. */
+  readonly schema: string;
+  readonly database: TestedDatabase;
+  readonly definitions: readonly Definition[];
+}
+
+/** What a database needs beside the output of `pg_dump`. */
+export interface Surroundings {
+  readonly owner: string;
+  /** Whether the tests' role may create schemas. */
+  readonly mayCreate: boolean;
+  readonly roles: readonly { readonly name: string; readonly rights: string; readonly memberOf: readonly string[] }[];
+  /** The settings of the database and the role, as `name=value`. A later one takes precedence. */
+  readonly settings: readonly string[];
+  /** The materialized views that have data, as names for SQL. */
+  readonly materialized: readonly string[];
+}
+
+export interface DumpEvent extends Surroundings {
+  readonly type: 'dump';
+  readonly schema: string;
+  readonly sql: string;
+  /** The version of the tests' Postgres. */
+  readonly major: number;
+}
+
 export type Event =
+  | DatabaseEvent
+  | DumpEvent
+  /** A statement of a request needs this table. */
+  | { readonly type: 'uses'; readonly key: string }
+  /** One of these requests has changed rows. */
+  | { readonly type: 'wrote'; readonly ids: readonly number[] }
   | RequestEvent
   | CallEvent
   /** A DNS lookup of this host has succeeded, so its calls were answered by a real server and not by a mock. */
@@ -63,7 +100,7 @@ export type Event =
   | AnswerEvent
   /** The body of a request. `base64` is absent if the body is too large. */
   | { readonly type: 'body'; readonly id: number; readonly base64?: string }
-  /** The state of the database tables before the requests in `ids`. `keys` names all tables that were read. */
+  /** The state of the database tables before the requests in `ids`. `keys` names the tables that were read. A later event can add others. */
   | {
       readonly type: 'tables';
       readonly ids: readonly number[];
@@ -74,16 +111,32 @@ export type Event =
   | { readonly type: 'variables'; readonly values: Readonly<Record<string, string>> }
   | { readonly type: 'problem'; readonly problem: Problem; readonly subject: string };
 
-/**
- * The file with the `digestOf` each environment variable of the user's shell. The recorder uses it to leave those variables out,
- * without any of the shell's secrets being written to disk.
- */
-export const SHELL_FILE = 'shell.json';
+export interface DumpTool {
+  readonly file: string;
+  readonly major: number;
+}
+
+/** The content of `SETUP_FILE`, which the recorder reads at its start. */
+export interface Setup {
+  /** The `digestOf` each variable of the user's shell. So the recorder can leave those out, and no secret of the shell is written to disk. */
+  readonly shell: readonly string[];
+  readonly dumpTool?: DumpTool | undefined;
+  readonly hasPglite: boolean;
+}
+
+export const SETUP_FILE = 'setup.json';
 /** The folder with a `node` that loads the recorder, for scripts that replace `NODE_OPTIONS`. */
 export const BIN_FOLDER = 'bin';
 /** This file is created when a server in a recorded process starts listening. */
 export const LISTENING_FILE = 'listening';
 export const LOCAL_HOST = /^(?:localhost|127\.[\d.]+|0\.0\.0\.0|\[::1?\])$/;
+/**
+ * The tables in which tools list their applied migrations. Their rows belong to the schema, so that a service that migrates at its
+ * start finds nothing to do. The trial run finds such a table under any other name.
+ */
+export const MIGRATIONS =
+  /(?:^|\.)(?:_*(?:(?:knex|prisma|drizzle|kysely|schema|mikro_orm|pg)_?)?migrations?(?:_lock)?|sequelize_?meta|typeorm_metadata|schemaversion|flyway_schema_history)$/i;
+export const MAX_SCHEMAS = 20;
 export const MAX_TABLE_ROWS = 20_000;
 export const MAX_TABLE_BYTES = 8 << 20;
 

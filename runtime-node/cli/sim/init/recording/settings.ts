@@ -1,131 +1,122 @@
 /**
- * Decides which variables of the tests the simulated service gets. Recorded tokens work only with the secret that signed them, but a
- * developer's own secrets must not reach a file that is committed. So the origin of a value decides:
+ * Gives the simulated service the variables of the tests, without a private value in a file that is committed:
  *
  * - A value that stands in the project's shared files is copied.
- * - A private secret that signed tokens, or stands in a request, is replaced by a test value, and the tokens are signed again.
- * - Another value of a private `.env.test` is read from there at each run.
- * - Any other private value stays out.
+ * - A value of another `.env` file or of the shell is read from there at each run. In requests and rows, a mark stands for it.
+ * - A value that the tests have computed or fetched cannot be read again. A test value replaces it, and signs its tokens.
  */
 
-import { basename, join } from 'node:path';
-import type { Line, Settings } from '../../../../simulator/requests/format.js';
+import { createHash } from 'node:crypto';
+import { wasAccepted } from '../../../../simulator/comparison/replay.js';
+import { FROM_SHELL, type Line, type Settings } from '../../../../simulator/requests/format.js';
+import {
+  hider,
+  mapTexts,
+  revealed,
+  type PrivateValues,
+} from '../../../../simulator/requests/private-values.js';
 import { listed } from '../../../../simulator/requests/text.js';
-import { ownFiles } from '../own-files.js';
-import { namesIn, textIn, type Project } from '../project.js';
-import { envVariables, type Variables } from '../saved-variables.js';
-import { isOwnPort, isRedisLogin, isSecret, KINDS, namesInText, variablesFor } from '../variables.js';
+import type { Project } from '../project.js';
+import type { Variables } from '../saved-variables.js';
+import { isOwnPort, isRedisLogin, STAGE } from '../variables.js';
+import { addressesOf } from './addresses.js';
 import type { Recording } from './assemble.js';
-import { replaceSecret, testValueFor } from './secrets.js';
+import { Origins } from './origins.js';
+import { WORKER_SCHEMA } from './worker-schemas.js';
 
 export interface Settled {
   readonly lines: readonly Line[];
   readonly settings: Settings;
   readonly notes: readonly string[];
+  /** The values that no committed file may have. */
+  readonly privateValues: PrivateValues;
 }
 
-/**
- * Matches the variables that describe the test run or this computer, and are not passed on to the simulated service. For example,
- * a service often does not listen if `NODE_ENV` is `test`.
- */
+/** The variables that describe the test runner or this computer. */
 const OF_RUN =
-  /^(?:NODE(?:_.*)?|(?:APP_)?ENV(?:IRONMENT)?|npm_.*|(?:VITEST|JEST|MOCHA|TS_|TSX|BABEL|WAVETANK|YARN|PNPM|DOTENV|PG).*|TEST(?:ING)?|CI|MODE|DEV|PROD|SSR|PATH|HOME|USER|(?:OLD)?PWD|INIT_CWD|SHLVL|EDITOR|(?:.*_)?(?:COLOR|HOST(?:NAME)?))$/;
-const ENV_FILE = /^\.env(?:[.-]|$)|\.env$/;
-const FOR_TESTS = /(?:^|[.\-_/])(?:test(?:s|ing)?|e2e|ci|integration)(?:[.\-_/]|$)/;
-const SOURCE = /\.(?:[cm]?[jt]sx?|ya?ml|sh)$|(?:^|\/)(?:package|\.mocharc)\.json$/;
+  /^(?:NODE(?:_(?:OPTIONS|PATH|TEST_\w+|V8_\w+|EXTRA_CA_CERTS|CHANNEL_\w+|VERSION))?|(?:npm|VITEST|JEST|MOCHA|TS_NODE|TS_JEST|TSX|BABEL|WAVETANK|YARN|PNPM|DOTENV_CONFIG|XDG|LC)(?:_.*)?|_*NEXT_(?:RUNTIME|PRIVATE_\w+|DEPLOYMENT_ID)|TURBOPACK|TEST(?:ING)?|CI|MODE|DEV|PROD|SSR|PATH|HOME|USER|SHELL|TERM|LANG|TMPDIR|(?:OLD)?PWD|INIT_CWD|SHLVL|EDITOR|HOSTNAME|(?:HTTPS?|NO)_PROXY|(?:FORCE_|NO_)?COLOR)$/;
 const LOCAL_SERVER = /\/\/(?:localhost|127\.0\.0\.1|\[::1\]):\d{5}\b/;
+/** A computed value of this form may be a key. It is neither a path nor a URL. */
+const KEY = /^(?![./]+\w+\/|\w+:\/\/)\S{8,}$/;
 
 export function settle(
   project: Project,
-  { lines: recorded, variables, addresses: ofMocks }: Pick<Recording, 'lines' | 'variables' | 'addresses'>,
+  recording: Pick<Recording, 'lines' | 'variables' | 'addresses' | 'database'>,
   shell: NodeJS.ProcessEnv,
 ): Settled {
-  const { folder, code, settings, examples } = project;
-  const files = ownFiles(folder);
-  const testFiles = ['.', 'test', 'tests', 'config', 'env']
-    .flatMap((place) =>
-      namesIn(join(folder, place), ENV_FILE).map((name) => (place === '.' ? name : `${place}/${name}`)),
-    )
-    .filter((name) => FOR_TESTS.test(name));
-  const ofTestFiles = testFiles.map((name) => [name, envVariables([textIn(folder, name)])] as const);
-  const sources = files
-    .filter((name) => SOURCE.test(name) && !basename(name).startsWith('wavetank.'))
-    .map((name) => textIn(folder, name));
-  const named = new Set(
-    namesInText(
-      [
-        code,
-        settings,
-        project.ownText,
-        ...sources,
-        ...Object.keys(examples),
-        ...testFiles.map((name) => textIn(folder, name)),
-      ].join('\n'),
-    ),
+  const origins = new Origins(project, shell);
+  const { database } = recording.database ?? {};
+  const isSaved = (name: string, value: string): boolean =>
+    (origins.originOf(name, value) ?? FROM_SHELL) !== FROM_SHELL;
+  const given = Object.entries(
+    withSigningValues({ ...shell, ...recording.variables } as Variables, origins, recording.lines),
+  ).sort(([a], [b]) => (a < b ? -1 : 1));
+  const stage = given.filter(([name, value]) => STAGE.test(name) && /^[a-z][a-z\d_-]{0,15}$/i.test(value));
+  const all = given.filter(
+    ([name, value]) =>
+      origins.isNamed(name) &&
+      !stage.some(([each]) => each === name) &&
+      !(name in recording.addresses) &&
+      (!OF_RUN.test(name) || (isSaved(name, value) && !name.startsWith('NODE'))) &&
+      // Vitest sets this.
+      !(name === 'BASE_URL' && value === '/'),
   );
-  const all: Variables = {
-    ...Object.fromEntries(Object.entries(shell).filter(([name]) => named.has(name) && isSecret(name))),
-    ...variables,
-  } as Variables;
-  const addresses = KINDS.flatMap((kind) =>
-    Object.keys(variablesFor(project, kind, 'host', Object.keys(all))),
-  );
-  const [env, envFrom]: [Record<string, string>, Record<string, string>] = [{ ...ofMocks }, {}];
-  const left = { replaced: [] as string[], private: [] as string[], mocks: [] as string[] };
-  let lines = recorded;
-  for (const [name, value] of Object.entries(all).sort(([a], [b]) => (a < b ? -1 : 1))) {
-    const isNoise =
-      OF_RUN.test(name) || !named.has(name) || value === '' || (name === 'BASE_URL' && value === '/');
-    if (
-      isNoise ||
-      name in ofMocks ||
-      addresses.includes(name) ||
-      isOwnPort(name) ||
-      isRedisLogin(name) ||
-      /^(?:postgres(?:ql)?|rediss?):/.test(value)
-    )
-      continue;
-    const [from] = ofTestFiles.find(([, values]) => values[name] === value) ?? [];
-    // A value from the developer's `.env` or shell counts as theirs, even if `.env.test` has a copy of it.
-    const isOwn = project.own[name] === value || shell[name] === value;
-    const isInSource = sources.some(
-      (text) => text.includes(value) && (text.includes(name) || value.length >= 16),
-    );
-    const isShared =
-      examples[name] === value ||
-      isInSource ||
-      (from !== undefined && files.includes(from) && !(isOwn && isSecret(name)));
-    if (isShared) {
-      env[name] = value;
-      continue;
-    }
-    const replaced = isSecret(name) ? replaceSecret(lines, value, testValueFor(name)) : undefined;
-    if (replaced !== undefined) {
-      [lines, env[name]] = [replaced, testValueFor(name)];
-      left.replaced.push(name);
-    } else if (from !== undefined) envFrom[name] = from;
-    else (LOCAL_SERVER.test(value) ? left.mocks : left.private).push(name);
+  const addresses = addressesOf(project, Object.fromEntries(all), recording.database);
+  const isPublic = (name: string, value: string): boolean =>
+    origins.isShared(name, value) ||
+    [database?.name, database?.user, WORKER_SCHEMA].includes(value) ||
+    (isOwnPort(name) && /^\d{1,5}$/.test(value));
+
+  const env: Record<string, string> = { ...recording.addresses };
+  const envFrom: Record<string, string> = {};
+  const computed = new Map<string, string>();
+  const left = { unknown: [] as string[], mocks: [] as string[] };
+  for (const [name, value] of all.filter(([each]) => !(each in addresses) && !isRedisLogin(each))) {
+    const origin = origins.originOf(name, value);
+    if (isPublic(name, value)) env[name] = value;
+    else if (origin !== undefined) envFrom[name] = origin;
+    else if (KEY.test(value)) computed.set(name, value);
+    else (LOCAL_SERVER.test(value) ? left.mocks : left.unknown).push(name);
   }
+
+  const saved = savedValues(origins, all, (name, value) => !isPublic(name, value) && !STAGE.test(name));
+  const values = new Map([...saved].map(([key, { value }]) => [key, value]));
+  const standIns = new Map([...computed].map(([name, value]) => [name, testValueFor(name, value)]));
+  const found = new Set<string>();
+  // A word that the shared code has, such as `password`, is no secret where a request has it. But it can still sign tokens.
+  const isCommon = (value: string): boolean => origins.isInSharedFiles(value);
+  const hideComputed = hider(computed, isCommon);
+  const hide = hider(values, isCommon, found);
+  const lines = mapTexts(recording.lines, (text) => hide(revealed(hideComputed(text), standIns)));
+  const copied = { ...mapTexts(env, hide), ...Object.fromEntries(standIns) };
+  const marked = Object.fromEntries(
+    [...saved].filter(([key]) => found.has(key)).map(([key, { origin }]) => [key, origin]),
+  );
+
+  const read = Object.entries({ ...envFrom, ...marked });
   const note = (names: readonly string[], text: string): readonly string[] =>
     names.length === 0 ? [] : [`${text}: ${listed(names)}`];
   return {
     lines,
     settings: {
-      ...(Object.keys(env).length > 0 && { env }),
+      ...(Object.keys(copied).length > 0 && { env: copied }),
       ...(Object.keys(envFrom).length > 0 && { envFrom }),
+      ...(found.size > 0 && { private: marked }),
+      tested: { ...(database && { database }), addresses, stage: Object.fromEntries(stage) },
     },
+    privateValues: new Map([...values, ...computed].filter(([, value]) => !isCommon(value))),
     notes: [
       ...note(
-        left.replaced,
-        'these secrets stay private. The file has test values for them, and its tokens are signed with those',
+        read.map(([key]) => key.replace(/~.*/, '')),
+        `these values stay private. Each run reads them from ${listed(read.map(([, from]) => (from === FROM_SHELL ? 'the shell' : from)))}, so they can get into traces`,
       ),
       ...note(
-        Object.keys(envFrom),
-        `these values are read from ${listed(Object.values(envFrom))} at each run, and can get into traces`,
+        [...computed.keys()],
+        'no file has the values of these variables. Test values replace them, and sign the recorded tokens',
       ),
       ...note(
-        left.private,
-        'these variables of the tests may be private, and are not copied. If the service needs one and does not load it itself, set it in `env`',
+        left.unknown,
+        'no file has the values of these variables. If the service needs one, set it in `env`',
       ),
       ...note(
         left.mocks,
@@ -133,4 +124,47 @@ export function settle(
       ),
     ],
   };
+}
+
+/** A test can set a secret after the service has read it from a file. The recorded tokens show which of the values was in use. */
+function withSigningValues(variables: Variables, origins: Origins, lines: readonly Line[]): Variables {
+  const headers = [
+    ...new Set(
+      lines.flatMap((line) => ('path' in line && wasAccepted(line) ? Object.values(line.headers ?? {}) : [])),
+    ),
+  ].join('\n');
+  const signs = (value: string): boolean => hider(new Map([['key', value]]), () => true)(headers) !== headers;
+  const replaced = origins.files
+    .flatMap(([, values]) => Object.entries(values))
+    .filter(
+      ([name, saved]) =>
+        (variables[name] ?? saved) !== saved && signs(saved) && !signs(variables[name] ?? ''),
+    );
+  return { ...variables, ...Object.fromEntries(replaced) };
+}
+
+/** The private values that can be read again, by their names in marks. Rows can also hold values of files that the tests did not load. */
+function savedValues(
+  origins: Origins,
+  ofTests: readonly (readonly [name: string, value: string])[],
+  isPrivate: (name: string, value: string) => boolean,
+): ReadonlyMap<string, { readonly value: string; readonly origin: string }> {
+  const saved = new Map<string, { value: string; origin: string }>();
+  const seen = new Set<string>();
+  for (const [name, value] of [
+    ...ofTests,
+    ...origins.files.flatMap(([, values]) => Object.entries(values)),
+  ]) {
+    const origin = origins.originOf(name, value);
+    if (origin === undefined || seen.has(value) || !isPrivate(name, value)) continue;
+    seen.add(value);
+    saved.set(saved.has(name) ? `${name}~${saved.size}` : name, { value, origin });
+  }
+  return saved;
+}
+
+/** It has the length of the real value, and is valid as hex and as base64, because a cipher checks its key. */
+function testValueFor(name: string, value: string): string {
+  const digits = createHash('sha256').update(name).digest('hex');
+  return value.replace(/[^=@.-]/g, (_, place: number) => digits.charAt(place % digits.length));
 }

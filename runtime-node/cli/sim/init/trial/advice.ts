@@ -1,8 +1,9 @@
 /** Describes the corrections that the user has to make after the last trial run. */
 
-import { failingLines } from '../../../../../sim/comparison/summary.js';
+import { describeReplay, failingLines } from '../../../../../sim/comparison/summary.js';
 import { readableLog } from '../../../../../sim/processes/log-line.js';
-import { many, oneLine } from '../../../../../sim/story/rows.js';
+import { oneLine } from '../../../../../sim/story/rows.js';
+import { usesNext } from '../next-build.js';
 import { fieldsOf } from '../packages.js';
 import { KINDS, SERVERS } from '../variables.js';
 import { complaintsOf, isOfLogin, works, type Address, type Evidence, type Replay } from './evidence.js';
@@ -25,7 +26,8 @@ const OTHER_SERVERS: Readonly<Record<number, string>> = {
   9092: 'Kafka',
   27017: 'MongoDB',
 };
-const NEEDS_BUILD = /\bbuild\b|(Cannot find|ENOENT|no such file).*\b(dist|out|generated|\.next|\.output)\//i;
+const NEEDS_BUILD =
+  /(?<![/\w])build\b(?!\/)|(Cannot find|ENOENT|no such file).*\b(dist|out|generated|\.next|\.output)\//i;
 const MAX_ADDRESSES = 5;
 const MAX_WARNINGS = 5;
 const MAX_NAMES = 12;
@@ -64,11 +66,11 @@ export function outcomeOf({ guess, evidence }: Round): readonly string[] {
   ].map((line) => oneLine(line, MAX_LINE_CHARS));
 }
 
-function replayLines({ sent, succeeded, failing, problem }: Replay): readonly string[] {
+function replayLines({ sent, succeeded, routes, failing, problem }: Replay): readonly string[] {
   if (problem !== undefined)
     return [`the recorded requests could not be sent: ${oneLine(problem, MAX_LINE_CHARS)}`];
   return [
-    `${succeeded} of the first ${many(sent, 'recorded request')} succeed.`,
+    `${succeeded} of ${sent} recorded requests succeed. It ${describeReplay(routes)}.`,
     ...failingLines(failing).map((text) => `never: ${text}`),
   ];
 }
@@ -110,12 +112,14 @@ export function adviceOf(round: Round): readonly string[] {
   ];
 }
 
-function* causesOfMisses({ evidence }: Round): Iterable<string> {
-  const { lacked = [], failing = {} } = evidence.replay ?? {};
+function* causesOfMisses({ project, evidence }: Round): Iterable<string> {
+  const { lacked = [], loggedOut = [], notFound = 0, sent = 0 } = evidence.replay ?? {};
   if (lacked.length > 0)
     yield `The database lacks the recorded ${listed(lacked)}. Give postgres() your SQL as \`schema\`, or your migration program as \`prepare\`.`;
-  else if (Object.values(failing).some((answer) => /^40[13]/.test(answer)))
-    yield 'If a recorded token is refused, set the secret that has signed it in `env`.';
+  else if (loggedOut.length > 0)
+    yield `The service wants a login for ${listed(loggedOut)}. ${project.tested === undefined ? 'The file has none that works' : 'The tests seem to mock the login, or to put a session into memory'}. Give httpClients \`login\`.`;
+  if (2 * notFound > sent)
+    yield "Most recorded paths are not found. If the service has a prefix, give it to httpClients, as in prefix: '/api'.";
   yield* loginCauses(evidence);
 }
 
@@ -134,13 +138,17 @@ function* causesOf(round: Round): Iterable<string> {
   const missed = missedVariables(round);
   const table = missingTable(evidence);
   const scripts = fieldsOf(manifest['scripts']);
-  if (evidence.isOfSchema === true)
+  if (evidence.isOfSchema === true && guess.schema.type === 'recorded')
+    yield 'Install the version of Postgres and the extensions that the tests have, or give postgres() your own `schema`.';
+  else if (evidence.isOfSchema === true)
     yield 'Correct `schema` or `prepare` of postgres(). Leave it out if the service makes its own tables.';
   if (missed.length > 0) yield `Set ${listed(missed)} in \`env\`.`;
   if (table !== undefined)
     yield `Postgres says: ${table}. Give postgres() your SQL as \`schema\`, or your migration program as \`prepare\`.`;
   yield* loginCauses(evidence);
-  if ('build' in scripts && NEEDS_BUILD.test(complaints))
+  if (usesNext(project) && NEEDS_BUILD.test(complaints))
+    yield `The service needs its build. Run \`${tool.exec} next build\`.`;
+  else if ('build' in scripts && NEEDS_BUILD.test(complaints))
     yield `The service may need its build. Run \`${tool.name} run build\`.`;
   else if (/Cannot find (module|package)/i.test(complaints))
     yield `A module is missing. Run \`${tool.name} install\`, and what generates code.`;

@@ -4,11 +4,12 @@ import { fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { Guess } from '../guess.js';
 import { NO_EVIDENCE, type Evidence } from './evidence.js';
+import type { ReplayPlan } from './replay.js';
 
 const LIMIT_MINUTES = 10;
 const MAX_ERROR_CHARS = 600;
 
-export function attempt(folder: string, guess: Guess): Promise<Evidence> {
+export function attempt(folder: string, guess: Guess, plan: ReplayPlan): Promise<Evidence> {
   const child = fork(fileURLToPath(new URL('./child.js', import.meta.url)), {
     cwd: folder,
     execArgv: [],
@@ -30,6 +31,6 @@ export function attempt(folder: string, guess: Guess): Promise<Evidence> {
       clearTimeout(limit);
       giveUp(`the simulator has ended with ${signal ?? `exit code ${code}`}`);
     });
-    child.send(guess);
+    child.send([guess, plan]);
   });
 }

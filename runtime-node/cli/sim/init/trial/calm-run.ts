@@ -5,22 +5,26 @@ import { realpathSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { HttpExchange } from '../../../../../sim/processes/clients.js';
 import type { ProcessSystem } from '../../../../../sim/processes/system.js';
+import { comparisonOf } from '../../../../simulator/comparison/system.js';
 import { postgres, type PostgresOptions } from '../../../../simulator/databases/postgres/program.js';
 import { valkey } from '../../../../simulator/databases/valkey/program.js';
 import { defineProcesses } from '../../../../simulator/programs/define.js';
 import { clientsWithShortTimeout } from '../../../../simulator/programs/http/clients.js';
+import { httpService } from '../../../../simulator/programs/outside/http-service.js';
 import { mailServer } from '../../../../simulator/programs/outside/mail-server.js';
 import { program, programOf, type Program } from '../../../../simulator/programs/program.js';
 import { redis } from '../../../../simulator/redis-model/program.js';
 import { surround } from '../../../../simulator/programs/run/machine.js';
-import { REQUESTS_FILE } from '../../../../simulator/requests/format.js';
+import { REQUESTS_FILE, SCHEMA_FILE } from '../../../../simulator/requests/format.js';
 import { recordedService } from '../../../../simulator/requests/recorded-service.js';
 import { inOwnTask } from '../../../../support/own-task.js';
 import { reasonOf } from '../../../../support/reason.js';
-import { envFilesOfSchema, envOf, loadingOfSchema, type Guess } from '../guess.js';
+import { ANY_ANSWER, envFilesOfSchema, envOf, loadingOfSchema, MAX_STEPS, type Guess } from '../guess.js';
+import { builtConfigIn } from '../next-build.js';
 import { NO_SCHEMA } from '../schema.js';
 import { isOfLogin, NO_EVIDENCE, works, type Evidence } from './evidence.js';
 import { Recorder } from './recorder.js';
+import { replay, type ReplayPlan } from './replay.js';
 
 const HERE = fileURLToPath(import.meta.url);
 const PROBE = join(HERE, '..', `probe${extname(HERE)}`);
@@ -30,15 +34,19 @@ const NO_SERVER = /needs Linux|finds no \w+|needs a small library/;
 
 class SchemaError extends Error {}
 
-export async function runCalm(folder: string, guess: Guess): Promise<Evidence> {
-  const evidence = await runOnce(folder, guess);
+export async function runCalm(folder: string, guess: Guess, plan: ReplayPlan): Promise<Evidence> {
+  const evidence = await runOnce(folder, guess, plan);
   if (evidence.isOfSchema !== true || guess.schema.type !== 'program') return evidence;
   // The migrations failed, perhaps for lack of an environment variable. Run the service without them to see which ones it reads.
-  const { variables, connects, sqlErrors } = await runOnce(folder, { ...guess, schema: NO_SCHEMA });
+  const { variables, connects, sqlErrors } = await runOnce(
+    folder,
+    { ...guess, schema: NO_SCHEMA },
+    { isWhole: false, prefixes: [] },
+  );
   return { ...evidence, variables, connects, sqlErrors: sqlErrors.filter(isOfLogin) };
 }
 
-async function runOnce(folder: string, guess: Guess): Promise<Evidence> {
+async function runOnce(folder: string, guess: Guess, plan: ReplayPlan): Promise<Evidence> {
   const record = new Recorder(realpathSync(folder), guess);
   let system: ProcessSystem;
   try {
@@ -48,8 +56,12 @@ async function runOnce(folder: string, guess: Guess): Promise<Evidence> {
   }
   try {
     await inOwnTask(() => surround(() => record.follow(system)));
-    if (works(record.evidence)) await inOwnTask(() => surround(() => record.replay(system)));
-    return record.evidence;
+    const options = comparisonOf(system);
+    if (!works(record.evidence) || options === undefined) return record.evidence;
+    const replayed = await replay(options, plan, (steps) =>
+      inOwnTask(() => surround(() => record.tour(system, steps))),
+    );
+    return { ...record.evidence, replay: replayed };
   } catch (error) {
     const [text, cause] = [reasonOf(error), /cannot be prepared: (.*)/s.exec(reasonOf(error))?.[1]];
     if (NO_SERVER.test(text)) return { ...NO_EVIDENCE, obstacle: cause ?? text, lacksServer: true };
@@ -71,9 +83,10 @@ async function systemOf(
   const moduleOf = (name: string): string => (name.startsWith('.') ? file(name) : name);
   const preload = guess.preload.map(moduleOf);
   const options = {
-    env: envOf(guess),
+    env: { ...envOf(guess), ...(guess.hasBuiltConfig === true && builtConfigIn(folder)) },
     expose: [port.number],
     forward: guess.forward,
+    ...(guess.recorded && { maxSteps: MAX_STEPS }),
     ...(guess.entry.startsWith('../') && { cwd: folder }),
     envFiles,
     exclude,
@@ -83,6 +96,7 @@ async function systemOf(
   const server = await program(file(guess.entry), options);
 
   async function tables(): Promise<PostgresOptions> {
+    if (schema.type === 'recorded') return { schema: file(SCHEMA_FILE) };
     if (schema.type === 'sql') return { schema: file(schema.path) };
     if (schema.type === 'program') {
       const more = loadingOfSchema(guess);
@@ -120,10 +134,12 @@ async function systemOf(
   for (const service of Object.values(guess.services))
     if (service !== undefined) processes[service.host] = await makers[service.maker]();
   for (const host of guess.outside) processes[host] = recordedService(file(REQUESTS_FILE), host);
+  for (const host of guess.standIns ?? []) processes[host] = httpService(ANY_ANSWER);
   const others = OTHER_PATHS.filter((path) => path !== guess.path).map((path) => ({ path }));
   processes['clients'] = clientsWithShortTimeout({
     url: `http://server:${port.number}`,
     ...(guess.recorded && { recorded: file(REQUESTS_FILE) }),
+    ...(guess.prefix !== undefined && { prefix: guess.prefix }),
     requests: { get: { path: guess.path } },
     final: { other: ({ all }) => (all('get').length > 0 ? [] : others) },
   });

@@ -1,13 +1,15 @@
 /** The rules that change a guess after a calm run. Each looks for one kind of evidence. */
 
+import { prefixed } from '../../../../simulator/comparison/prefix.js';
 import { envOf, type Guess } from '../guess.js';
 import { fieldsOf } from '../packages.js';
 import { describeSchema, MIGRATES_ITSELF, NO_SCHEMA, schemasOf, type Schema } from '../schema.js';
 import { readStart } from '../start-script.js';
-import { exampleValue, isOwnPort, isRedisLogin } from '../variables.js';
-import { isBetter, progressOf, works, type Evidence } from './evidence.js';
+import { exampleValue, isOwnPort, isRedisLogin, isSecret, STAGE } from '../variables.js';
+import { isBetter, isOfLogin, progressOf, works, type Evidence } from './evidence.js';
 import { missedVariables, missesRequests, missingTable, type Correction, type Round } from './round.js';
 import {
+  answerOutsideCalls,
   dropUnused,
   forwardPorts,
   hideOwnVariables,
@@ -21,8 +23,6 @@ type Rule = (round: Round) => Iterable<Correction>;
 
 /** The SQLSTATEs of a database, schema, table, column, type or function that exists already. */
 const EXISTS = /^(42P0[467]|42701|42710|42723)$/;
-/** The variables by which a service chooses its settings. */
-const STAGE = /^(?:NODE_(?:CONFIG_)?ENV|(?:APP_)?ENV(?:IRONMENT)?|STAGE)$/;
 /**
  * The longest start of the service that the test should allow, in multiples of `paceMs`. The phase with faults lasts at least 12
  * of these, and a longer start would leave little of it to the running service.
@@ -31,19 +31,27 @@ const START_PACES = 4;
 
 /** Returns the corrections of the guess that are worth trying after a trial run, the likeliest first. */
 export function correctionsOf(round: Round): readonly Correction[] {
+  // No setting of the service mends a copy of the schema that Postgres refuses.
+  if (round.evidence.isOfSchema === true && round.guess.schema.type === 'recorded') return [];
   const rules: readonly Rule[] =
     round.evidence.obstacle === undefined
       ? [
+          takePrefix,
           reachServers,
           renameHosts,
+          takeStageForLogin,
           logIn,
           useRealRedis,
+          addStartRows,
           makeTables,
           giveVariables,
           hideOwnVariables,
           forwardPorts,
-          takeStageOfTests,
           findPort,
+          answerOutsideCalls,
+          takeStageOfTests,
+          takeSparePath,
+          takeOwnVariables,
           dropUnused,
           allowSlowStart,
         ]
@@ -61,17 +69,73 @@ export function settled(guess: Guess, { statuses, makesTables }: Evidence): Gues
   return { ...guess, schema, path: path ?? guess.path };
 }
 
+function* takePrefix({ guess, evidence }: Round): Iterable<Correction> {
+  const { prefix, notFound = 0 } = evidence.replay ?? {};
+  if (prefix === undefined) return;
+  const all = typeof prefix === 'string' ? [prefix] : [...new Set(Object.values(prefix))].filter(Boolean);
+  yield {
+    guess: {
+      ...guess,
+      prefix,
+      path:
+        evidence.statuses[guess.path] === 404
+          ? prefixed({ path: guess.path }, all[0] ?? '').path
+          : guess.path,
+    },
+    text: `put ${all.join(' or ')} before the recorded paths, because they are not found without it`,
+    holds: (next) =>
+      isBetter(next, evidence) ||
+      (evidence.replay?.routes.replayed === 0 && (next.replay?.notFound ?? notFound) < notFound),
+  };
+}
+
+/** One page can fail although the API works, for example without the build of a front end. */
+function* takeSparePath({ guess, evidence }: Round): Iterable<Correction> {
+  if (works(evidence) || (evidence.statuses[guess.path] ?? 0) < 500) return;
+  for (const path of guess.sparePaths ?? [])
+    yield {
+      guess: { ...guess, path },
+      text: `took ${path} to see whether it is up, because ${guess.path} fails`,
+      holds: works,
+    };
+}
+
+/** The recording has only the rows that requests need. A service may need others at its start, or for its background work. */
+function* addStartRows({ guess, evidence }: Round): Iterable<Correction> {
+  const { schema } = guess;
+  if (schema.type !== 'recorded' || (works(evidence) && !missesRequests(evidence))) return;
+  const more = (run: Evidence, known: readonly string[]): readonly string[] =>
+    (run.startTables ?? []).filter((key) => !known.includes(key));
+  const added = more(evidence, schema.startTables);
+  const startTables = [...schema.startTables, ...added];
+  if (added.length > 0)
+    yield {
+      guess: { ...guess, schema: { ...schema, startTables } },
+      text: `copied the rows of ${added.join(', ')} with the schema, because it reads them beside its requests`,
+      holds: (next) => isBetter(next, evidence) || (!works(evidence) && more(next, startTables).length > 0),
+    };
+}
+
 function* makeTables({ project, guess, evidence }: Round): Iterable<Correction> {
   if (guess.services.postgres === undefined) return;
   const { schema } = guess;
-  const others = schemasOf(project).filter((each) => JSON.stringify(each) !== JSON.stringify(schema));
+  const { database } = project.tested ?? {};
+  // Without the recorded schema the service would be a superuser, for whom no policy holds.
+  if (schema.type === 'recorded' && database?.hasPolicies === true) return;
+  const others = schemasOf(project).filter(
+    (each) => each.type !== 'recorded' && JSON.stringify(each) !== JSON.stringify(schema),
+  );
   const isRead = (each: Schema): boolean =>
     each.type === 'sql' &&
     evidence.sqlFiles.some((file) => `${file}/`.startsWith(each.path.replace(/\/?$/, '/')));
   const isMadeTwice = !works(evidence) && evidence.sqlErrors.some(({ code }) => EXISTS.test(code));
   if (isRead(schema) || (isMadeTwice && schema.type !== 'none'))
     yield {
-      guess: { ...guess, schema: MIGRATES_ITSELF },
+      guess: {
+        ...guess,
+        schema: MIGRATES_ITSELF,
+        login: { ...(database && { user: database.user }), ...guess.login },
+      },
       text: `left out ${describeSchema(schema)}, because it makes its tables at its start`,
       holds: (next) =>
         works(next) || (progressOf(next) >= progressOf(evidence) && missingTable(next) === undefined),
@@ -82,7 +146,7 @@ function* makeTables({ project, guess, evidence }: Round): Iterable<Correction> 
       : works(evidence) && !missesRequests(evidence)
         ? undefined
         : missingTable(evidence);
-  if (problem === undefined) return;
+  if (problem === undefined || schema.type === 'recorded') return;
   for (const other of others)
     yield {
       guess: { ...guess, schema: other },
@@ -132,17 +196,47 @@ function* giveVariables(round: Round): Iterable<Correction> {
  * is not the default, because many services do not listen in test mode.
  */
 function* takeStageOfTests({ project, guess, evidence }: Round): Iterable<Correction> {
-  if (!missesRequests(evidence)) return;
+  if (works(evidence) ? !missesRequests(evidence) : project.tested === undefined) return;
   const scripts = fieldsOf(project.manifest['scripts']);
   const { env } = readStart(typeof scripts['test'] === 'string' ? scripts['test'] : '', scripts);
-  const names = Object.keys(evidence.variables)
-    .filter((name) => STAGE.test(name))
-    .sort();
-  const stage = Object.fromEntries(names.map((name) => [name, env[name] ?? 'test']));
+  const read = Object.keys(evidence.variables).filter((name) => STAGE.test(name));
+  const stage =
+    project.tested?.stage ?? Object.fromEntries(read.sort().map((name) => [name, env[name] ?? 'test']));
+  const names = Object.keys(stage);
   if (names.some((name) => guess.env[name] !== stage[name]))
     yield {
       guess: { ...guess, env: { ...guess.env, ...stage } },
       text: `set ${names.join(' and ')} as in the tests, because more recorded requests succeed then`,
+      holds: (next) => isBetter(next, evidence),
+    };
+  // The service may demand a stage, but not listen in that of the tests.
+  const isDemanded = !works(evidence) && names.some((name) => evidence.variables[name] !== true);
+  for (const other of isDemanded ? ['development', 'production'] : [])
+    yield {
+      guess: { ...guess, env: { ...guess.env, ...Object.fromEntries(names.map((name) => [name, other])) } },
+      text: `set ${names.join(' and ')} to ${other}, because it does not work without that`,
+      holds: (next) => isBetter(next, evidence),
+    };
+}
+
+/** A service that asks for another database than its tests may have one for each stage. */
+function takeStageForLogin(round: Round): Iterable<Correction> {
+  return round.evidence.sqlErrors.some(isOfLogin) ? [...takeStageOfTests(round)].slice(0, 1) : [];
+}
+
+/** A variable of the tests can keep the service from starting, or lead it to a database in its memory. */
+function* takeOwnVariables({ guess, evidence }: Round): Iterable<Correction> {
+  if (works(evidence) && evidence.replay?.routes.replayed !== 0) return;
+  const names = Object.keys(guess.recorded ?? {}).filter(
+    (name) => !isSecret(name) && name in evidence.variables,
+  );
+  const switches = names.filter((name) =>
+    /^(?:1|true|test|pglite.*|.*memory.*)$/i.test(guess.recorded?.[name] ?? ''),
+  );
+  for (const unset of [switches, names].filter(({ length }) => length > 0))
+    yield {
+      guess: { ...guess, unset },
+      text: `left out ${unset.join(', ')} of the tests, because it works better without`,
       holds: (next) => isBetter(next, evidence),
     };
 }

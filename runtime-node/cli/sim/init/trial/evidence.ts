@@ -1,5 +1,8 @@
 /** The evidence from one fault-free run of a guess, as plain data. */
 
+import type { ReplaySummary } from '../../../../../sim/comparison/summary.js';
+import type { Prefix } from '../../../../simulator/comparison/prefix.js';
+
 export interface Address {
   readonly host: string;
   readonly port: number;
@@ -12,10 +15,18 @@ export type Sighting =
   /** The service listens on a port. If `isChosen` is false, the kernel has picked the port. */
   | { readonly type: 'listens'; readonly port: number; readonly isChosen: boolean };
 
-/** The result of the first recorded requests that should succeed. */
+/** The result of the recorded requests that should succeed. */
 export interface Replay {
+  /** False if only a sample was sent. */
+  readonly isWhole: boolean;
   readonly sent: number;
   readonly succeeded: number;
+  readonly notFound: number;
+  readonly routes: ReplaySummary;
+  /** The routes that are refused for lack of a login. */
+  readonly loggedOut: readonly string[];
+  /** With this, routes are found that were not. */
+  readonly prefix?: Prefix;
   /** For each route that never succeeded, an example of its answer. */
   readonly failing: Readonly<Record<string, string>>;
   /** The recorded tables and columns that the database lacks. */
@@ -41,6 +52,10 @@ export interface Evidence {
   readonly connects: readonly Address[];
   /** The files of SQL that the service has read, from the project's folder. */
   readonly sqlFiles: readonly string[];
+  /** The distinct queries that the service has sent before its first recorded request, and afterwards. */
+  readonly queries?: Readonly<Record<'atStart' | 'later', readonly string[]>>;
+  /** The tables that had rows in the tests, and that these queries found empty. */
+  readonly startTables?: readonly string[];
   /** The service has created a table. */
   readonly makesTables?: boolean;
   /** The error messages of Postgres, with their SQLSTATEs. */
@@ -92,6 +107,8 @@ export function progressOf(evidence: Evidence): number {
 export function isBetter(next: Evidence, before: Evidence): boolean {
   const marks = ({ replay, ...rest }: Evidence): readonly number[] => [
     progressOf(rest),
+    // A service that answers from a database of its own, such as PGlite, gives nothing to compare.
+    replay?.routes.replayed ?? 0,
     replay?.succeeded ?? 0,
     -(replay?.lacked.length ?? 0),
   ];

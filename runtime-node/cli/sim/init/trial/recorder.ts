@@ -4,15 +4,18 @@ import type { HttpExchange } from '../../../../../sim/processes/clients.js';
 import { readableLog } from '../../../../../sim/processes/log-line.js';
 import type { Environment, HostStep } from '../../../../../sim/processes/protocol.js';
 import type { ProcessSystem } from '../../../../../sim/processes/system.js';
+import type { RequestStep } from '../../../../../sim/scenario/comparison.js';
 import type { Scenario } from '../../../../../sim/scenario/scenario.js';
 import { chooseProfile } from '../../../../../sim/system/choose-profile.js';
 import { beginRun, type Report } from '../../../../../sim/system/run.js';
+import { withoutValues } from '../../../../simulator/comparison/dialects.js';
+import { scenarioOfJob } from '../../../../simulator/comparison/system.js';
 import { forwardsOf } from '../../../../simulator/programs/forwarding.js';
 import { addressOf } from '../../../../simulator/programs/kernel/addresses.js';
 import type { Guess } from '../guess.js';
 import { localPath } from '../project.js';
+import { SERVERS } from '../variables.js';
 import { NO_EVIDENCE, type Evidence, type Sighting } from './evidence.js';
-import { replayOf, scenarioOfReplay } from './replay.js';
 import { isLocal } from './round.js';
 
 /** The trial stops after the service has exited this often, because each restart takes the time to load it again. */
@@ -21,6 +24,9 @@ const MAX_EXITS = 3;
 const TIMEOUT_MS = 60_000;
 const LOG_LINES = 60;
 const MAX_SIGHTINGS = 100;
+const MAX_QUERIES = 2_000;
+/** Matches the text of a query within the messages of a client. */
+const QUERY = /select\b[^\0]*/gi;
 /** Matches a Postgres ErrorResponse, and captures its SQLSTATE and its message. */
 const SQL_ERROR = /\0V(?:ERROR|FATAL)\0C([\dA-Z]{5})\0M([^\0]*)\0/g;
 /** The CommandComplete message that Postgres sends after `CREATE TABLE`. */
@@ -52,12 +58,11 @@ export class Recorder {
     else if (verdict === 'unknown') this.#add({ obstacle: `the run has no verdict: ${excuse}` });
   }
 
-  /** Replays recorded requests, and adds the result to the evidence. It is called after `follow`, if the service works. */
-  replay(system: ProcessSystem): void {
-    const scenario = scenarioOfReplay(system, chooseProfile(system, 'calm').storm(1));
+  /** Sends recorded requests. It is called after `follow`, if the service works. */
+  tour(system: ProcessSystem, steps: readonly RequestStep[]): Report | undefined {
+    const scenario = scenarioOfJob(chooseProfile(system, 'calm').storm(1), { type: 'tour', steps });
     [this.#isReplaying, this.#isTryingOthers, this.#isOver] = [true, false, false];
-    const report = scenario && this.#run(system, scenario as Scenario<Environment>);
-    if (report !== undefined) this.#add({ replay: replayOf(report) });
+    return this.#run(system, scenario as Scenario<Environment>);
   }
 
   exchanged({ name, request, status, body, atMs }: HttpExchange): void {
@@ -97,6 +102,7 @@ export class Recorder {
     if (state.name === this.guess.services.postgres?.host && !this.#isTryingOthers)
       for (const { data } of sent) this.#hearPostgres(data);
     if (state.name !== 'server') return;
+    for (const { toPort, data } of sent) if (toPort === SERVERS.postgres.port) this.#hearQueries(data);
     for (const [question, path] of realReads)
       if (question === 'read' && /\.sql$/i.test(path))
         this.#add({ sqlFiles: withNew(this.evidence.sqlFiles, localPath(this, path)) });
@@ -105,6 +111,15 @@ export class Recorder {
         this.#sight(notice.fact['sighting'] as Sighting, nowMs);
       else if (notice.type === 'Log') this.#log(notice.text);
       else if (notice.type === 'Ended') this.#ended(notice.how);
+    }
+  }
+
+  #hearQueries(data: string): void {
+    const when = this.#isReplaying ? 'later' : 'atStart';
+    for (const [sql] of data.matchAll(QUERY)) {
+      const { queries = { atStart: [], later: [] } } = this.evidence;
+      const shape = withoutValues(sql);
+      if (queries[when].length < MAX_QUERIES && !queries[when].includes(shape)) this.#add({ queries: { ...queries, [when]: [...queries[when], shape] } });
     }
   }
 

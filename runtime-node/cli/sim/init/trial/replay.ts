@@ -1,38 +1,62 @@
-/**
- * Sends the first recorded requests to the guessed service, one at a time and without faults. Failures reveal a wrong schema,
- * secret or address.
- */
+/** Sends the recorded requests to the guessed service, one at a time and without faults. Failures reveal a wrong secret, path or address. */
 
-import type { ProcessSystem } from '../../../../../sim/processes/system.js';
-import type { Scenario } from '../../../../../sim/scenario/scenario.js';
+import type { Visit } from '../../../../../sim/comparison/plan.js';
+import type { RequestStep } from '../../../../../sim/scenario/comparison.js';
 import type { Report } from '../../../../../sim/system/run.js';
-import { succeeds } from '../../../../../sim/comparison/outcome.js';
+import { missedRoutes, neverSucceeded, replays, shouldSucceed, summarizeReplay } from '../../../../simulator/comparison/replay.js';
 import { resultOf } from '../../../../simulator/comparison/runs.js';
-import { chooseSteps } from '../../../../simulator/comparison/steps.js';
-import { comparisonOf, scenarioOfJob } from '../../../../simulator/comparison/system.js';
-import { neverSucceeded, shouldSucceed } from '../../../../simulator/comparison/replay.js';
+import type { ComparisonOptions } from '../../../../simulator/comparison/settings.js';
+import { chooseSteps, type StepRequest } from '../../../../simulator/comparison/steps.js';
+import { partsOfTour, visitsOf } from '../../../../simulator/comparison/tour.js';
 import type { Replay } from './evidence.js';
+import { findPrefix } from './prefixes.js';
 
-const STEPS = { inAll: 40, perSequence: 8 };
-
-/** Undefined if the system has no recorded requests. */
-export function scenarioOfReplay(system: ProcessSystem, calm: Scenario): Scenario | undefined {
-  const options = comparisonOf(system);
-  if (options === undefined) return undefined;
-  const { sequences } = chooseSteps(options);
-  const share = Math.max(STEPS.perSequence, Math.floor(STEPS.inAll / sequences.length));
-  const steps = sequences.flatMap((sequence) => sequence.slice(0, share)).slice(0, STEPS.inAll);
-  return scenarioOfJob(calm, { type: 'tour', steps });
+export interface ReplayPlan {
+  /** Whether to send all that the comparison will send, also if that takes several runs. Otherwise a sample is sent then. */
+  readonly isWhole: boolean;
+  /** The prefixes to try on routes that are not found. */
+  readonly prefixes: readonly string[];
 }
 
-export function replayOf(report: Report): Replay {
-  const { tour, problem = report.failure?.detail ?? report.excuse } = resultOf(report);
-  const visits = tour?.visits.filter(({ step }) => shouldSucceed(step)) ?? [];
+const SAMPLE = { inAll: 60, perSequence: 8 };
+
+export async function replay(
+  options: ComparisonOptions,
+  plan: ReplayPlan,
+  run: (steps: readonly RequestStep[]) => Promise<Report | undefined>,
+): Promise<Replay> {
+  const { sequences } = chooseSteps(options);
+  const parts = partsOfTour(sequences);
+  const isWhole = plan.isWhole || parts.length === 1;
+  const share = Math.max(SAMPLE.perSequence, Math.floor(SAMPLE.inAll / sequences.length));
+  const sample = sequences.flatMap((sequence) => sequence.slice(0, share)).slice(0, SAMPLE.inAll);
+  const reports: Report[] = [];
+  for (const steps of isWhole ? parts : [sample]) reports.push(...[(await run(steps)) ?? []].flat());
+  const tours = reports.flatMap((report) => resultOf(report).tour ?? []);
+  const [problem] = reports.flatMap((report) => resultOf(report).problem ?? report.failure?.detail ?? report.excuse ?? []);
+  const all = visitsOf(tours, sequences.flat());
+  const visits = all.filter(({ step }) => shouldSucceed(step));
+  const prefix = await findPrefix(all, plan.prefixes, async (steps) => {
+    const report = await run(steps);
+    return (report && resultOf(report).tour?.visits) ?? [];
+  });
   return {
+    isWhole,
     sent: visits.length,
-    succeeded: visits.filter(({ outcome }) => succeeds(outcome)).length,
+    succeeded: visits.filter(replays).length,
+    notFound: visits.filter(({ outcome }) => outcome.answers[0]?.status === 404).length,
     failing: neverSucceeded(visits),
-    lacked: tour?.lacked ?? [],
+    loggedOut: [...missedRoutes(visits)].flatMap(([route, visit]) => (isLoggedOut(visit) ? route : [])),
+    routes: summarizeReplay(all, { ...options, notReplayed: {} }),
+    lacked: [...new Set(tours.flatMap(({ lacked }) => lacked))],
+    ...(prefix !== undefined && { prefix }),
     ...(problem !== undefined && { problem }),
   };
+}
+
+function isLoggedOut({ step, outcome }: Visit): boolean {
+  const { status, redirect, body } = outcome.answers[0] ?? {};
+  // GraphQL has no status for it, but these usual codes.
+  const isDenied = /"code":"(?:UNAUTHENTICATED|UNAUTHORIZED|FORBIDDEN)"/.test(JSON.stringify(body ?? null));
+  return status === 401 || status === 403 || isDenied || (redirect !== undefined && redirect !== (step.recorded as StepRequest).redirect);
 }

@@ -42,7 +42,7 @@ export function listensOn(kind: Kind, port: number): boolean {
 /** The addresses that the service has tried to connect to, but at which no simulated server listens. */
 export function strayAddresses({ guess, evidence }: Pick<Round, 'guess' | 'evidence'>): readonly Address[] {
   const isHost = ({ host, port }: Address): boolean =>
-    guess.outside.includes(host) ||
+    [...guess.outside, ...(guess.standIns ?? [])].includes(host) ||
     KINDS.some((kind) => guess.services[kind]?.host === host && listensOn(kind, port));
   const isOwn = ({ host, port }: Address): boolean =>
     (host === 'server' || isLocal(host)) && evidence.listens.some((each) => each.port === port);
@@ -65,9 +65,12 @@ export function missingTable({ sqlErrors }: Evidence): string | undefined {
   return sqlErrors.findLast(({ code }) => code === NO_TABLE)?.message;
 }
 
-/** Whether the service works, but a recorded request does not. */
+/** Whether the service works, but a recorded request does not. If all routes that write replay, a 404 is of a route that only the tests have. */
 export function missesRequests({ replay }: Evidence): boolean {
-  return replay !== undefined && replay.succeeded < replay.sent;
+  return (
+    replay !== undefined &&
+    replay.succeeded + (replay.routes.missing.length === 0 ? replay.notFound : 0) < replay.sent
+  );
 }
 
 /** The environment variables that the service's error messages name, and that the test does not set. */

@@ -22,8 +22,8 @@ export async function tryGuess(
   project: Project,
   first: Guess,
   attempt: (guess: Guess) => Promise<Evidence>,
+  obstacle: string | undefined = obstacleOf(project),
 ): Promise<Trial> {
-  const obstacle = obstacleOf(project);
   if (obstacle !== undefined)
     return { guess: first, evidence: { ...NO_EVIDENCE, obstacle }, corrections: [], runs: 0 };
   const tried = new Set([JSON.stringify(first)]);

@@ -9,6 +9,7 @@ import {
   kindAt,
   listensOn,
   missedVariables,
+  missesRequests,
   readsVariable,
   strayAddresses,
   type Correction,
@@ -117,10 +118,28 @@ export function* forwardPorts(round: Round): Iterable<Correction> {
   }
 }
 
+/** Tests often mock the package that calls an outside API, such as one for mail. Many callers need only a success. */
+export function* answerOutsideCalls(round: Round): Iterable<Correction> {
+  const { project, guess, evidence } = round;
+  const hosts = strayAddresses(round).flatMap(({ host, port }) =>
+    (port === 80 || port === 443) && /^[a-z][a-z\d-]*\.[a-z\d.-]+$/.test(host) && !isPrivate(project, host)
+      ? host
+      : [],
+  );
+  if (hosts.length > 0 && missesRequests(evidence))
+    yield {
+      guess: { ...guess, standIns: [...new Set([...(guess.standIns ?? []), ...hosts])] },
+      text: `let ${hosts.join(', ')} answer each request with {}, because more recorded requests succeed then`,
+      holds: (next) => isBetter(next, evidence),
+    };
+}
+
 export function* logIn({ project, guess, evidence }: Round): Iterable<Correction> {
   for (const { code, message } of evidence.sqlErrors) {
     const option = code === SQLSTATE.noRole ? 'user' : code === SQLSTATE.noDatabase ? 'database' : undefined;
     const name = /^(?:role|database) "(.+)" does not exist$/.exec(message)?.[1];
+    // The option `user` makes a superuser, for whom no policy holds.
+    if (option === 'user' && project.tested?.database?.hasPolicies === true) continue;
     if (option !== undefined && name !== undefined && !isPrivate(project, name))
       yield {
         guess: { ...guess, login: { ...guess.login, [option]: name } },

@@ -5,18 +5,12 @@
  */
 
 import { Socket } from 'node:net';
-import {
-  errorOf,
-  fromBytes,
-  int32,
-  message,
-  MessageReader,
-  toBytes,
-  valuesOf,
-} from '../../../../../simulator/databases/postgres/wire.js';
+import { message, MessageReader, toBytes } from '../../../../../simulator/databases/postgres/wire.js';
 import { wrapReadCallback } from '../../../../../simulator/programs/node-internals/read-callback.js';
 import type { Journal } from './journal.js';
-import type { Rows, TableReader } from './tables.js';
+import type { Session } from './session.js';
+import { Statements } from './statements.js';
+import type { TableReader } from './tables.js';
 
 type Method = (this: unknown, ...args: unknown[]) => unknown;
 
@@ -44,7 +38,7 @@ function isStartup(data: unknown): boolean {
   return view.getUint32(0) === data.byteLength && view.getUint16(4) === PROTOCOL_3;
 }
 
-function textOf(data: unknown): string {
+export function textOf(data: unknown): string {
   return ArrayBuffer.isView(data)
     ? Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString('latin1')
     : toBytes(String(data));
@@ -82,14 +76,21 @@ export class Gate {
   /** Starts intercepting a socket on which the driver is sending Postgres's startup message. */
   watch(socket: Socket): void {
     const [write, end] = [Reflect.get(socket, 'write') as Method, Reflect.get(socket, 'end') as Method];
-    const connection = new Connection(socket, write, () => this.journal.open.length > 0);
-    const send = (...args: unknown[]): unknown => {
-      const text = textOf(args[0]);
-      if (this.#held === undefined && connection.beginsStatement(text))
-        this.#beforeStatement(connection, text);
-      if (this.#held !== undefined) return this.#held.push(() => send(...args)) > 0;
-      connection.sent(text);
+    const connection = new Connection(socket, write, this.reader);
+    const pass = (args: unknown[]): unknown => {
+      connection.sent(textOf(args[0]));
       return write.apply(socket, args);
+    };
+    const send = (...args: unknown[]): unknown => {
+      if (this.#held !== undefined) return this.#held.push(() => send(...args)) > 0;
+      const read = this.#readingBefore(connection, textOf(args[0]));
+      if (read === undefined) return pass(args);
+      const held: (() => void)[] = (this.#held = [() => pass(args)]);
+      void read().finally(() => {
+        this.#held = undefined;
+        for (const resume of held) resume();
+      });
+      return true;
     };
     const close = (...args: unknown[]): unknown => {
       if (this.#held === undefined) return end.apply(socket, args);
@@ -99,27 +100,20 @@ export class Gate {
     Object.assign(socket, { write: send, end: close });
   }
 
-  #beforeStatement(connection: Connection, text: string): void {
-    const { journal } = this;
-    journal.sawStatement();
-    if (!journal.wantsTables || !connection.canAsk(text)) return;
-    const ids = journal.takeWithoutTables();
+  #readingBefore(connection: Connection, text: string): (() => Promise<void>) | undefined {
+    const read = connection.isIdle ? connection.statements.readingBefore(text) : undefined;
     // A Unix socket has no address, and counts as local. TLS over a custom stream has none either, but may lead to any host.
     const { remoteAddress = 'encrypted' in connection.socket ? 'an unknown address' : '::1' } =
       connection.socket;
-    if (!LOOPBACK.test(remoteAddress)) return journal.problem('remote', remoteAddress);
-    const held: (() => void)[] = (this.#held = []);
-    void this.reader
-      .read(ids, (sql) => connection.ask(sql), connection.isInTransaction)
-      .finally(() => {
-        this.#held = undefined;
-        for (const resume of held) resume();
-      });
+    if (read === undefined || LOOPBACK.test(remoteAddress)) return read;
+    this.journal.takeWithoutTables();
+    return void this.journal.problem('remote', remoteAddress);
   }
 }
 
 /** Follows the protocol far enough to know when the server waits for a new statement. */
-class Connection {
+class Connection implements Session {
+  readonly statements: Statements;
   readonly #fromDriver = new MessageReader();
   readonly #fromServer = new MessageReader();
   /** The ReadyForQuery messages that the driver still expects. The first ends the login. */
@@ -127,20 +121,19 @@ class Connection {
   /** The driver has sent a part of an extended query, but not its Sync. */
   #isUnsynced = false;
   #status = 'I';
-  #isTransactionOfRequest = false;
-  #question: { readonly rows: Rows[number][]; error?: string; readonly done: () => void } | undefined;
+  #question: { answer: string; readonly resolve: (answer: string) => void; readonly reject: (error: Error) => void } | undefined;
 
   constructor(
     readonly socket: Socket,
     readonly write: Method,
-    readonly isRequestOpen: () => boolean,
+    reader: TableReader,
   ) {
+    this.statements = new Statements(reader, this);
     filterInput(socket, (text) => this.#received(text));
     // The end of the connection is detected by wrapping `destroy`, because a driver can remove all listeners of its socket.
     const destroy = Reflect.get(socket, 'destroy') as Method;
     socket.destroy = (...args) => {
-      if (this.#question !== undefined) this.#question.error ??= 'the connection has ended';
-      this.#answer();
+      this.#question?.reject(new Error('the connection has ended'));
       destroy.apply(socket, args);
       return socket;
     };
@@ -150,21 +143,13 @@ class Connection {
     return this.#status !== 'I';
   }
 
-  /** Whether the driver's data starts a new statement, with a Query, Parse or Bind message. */
-  beginsStatement(text: string): boolean {
-    return !this.#isUnsynced && /^[QPB]/.test(text);
+  get port(): number | undefined {
+    return this.socket.remotePort;
   }
 
-  /** @param next the data that the driver is about to send. */
-  canAsk(next: string): boolean {
-    // Do not insert a query before a Bind of the unnamed statement, which a simple query destroys, or before SET TRANSACTION,
-    // which must come first in its transaction.
-    const isHarmed =
-      (next.startsWith('B') && next[next.indexOf('\0', 5) + 1] === '\0') ||
-      /set\s+transaction/i.test(next.slice(0, Math.min(200, int32(next, 1))));
-    // Inside another request's open transaction, the tables would show half of that request's work, so they are not read there.
-    const isUsable = this.#status === 'I' || (this.#status === 'T' && !this.#isTransactionOfRequest);
-    return this.#expected === 0 && isUsable && !isHarmed;
+  /** Whether the server waits for a statement, outside a failed transaction. */
+  get isIdle(): boolean {
+    return this.#expected === 0 && !this.#isUnsynced && this.#status !== 'E';
   }
 
   sent(text: string): void {
@@ -172,19 +157,14 @@ class Connection {
     for (let next; (next = this.#fromDriver.next()) !== undefined;) {
       if (/[QS]/.test(next.type)) [this.#expected, this.#isUnsynced] = [this.#expected + 1, false];
       else if (/[PBDEC]/.test(next.type)) this.#isUnsynced = true;
-      if (this.#status === 'I') this.#isTransactionOfRequest = this.isRequestOpen();
+      this.statements.sent(next.type, next.body);
     }
   }
 
-  ask(sql: string): Promise<Rows> {
+  exchange(sql: string): Promise<string> {
     return new Promise((resolve, reject) => {
       if (this.socket.destroyed) return reject(new Error('the connection has ended'));
-      const question: { rows: Rows[number][]; error?: string; done: () => void } = {
-        rows: [],
-        done: () =>
-          question.error === undefined ? resolve(question.rows) : reject(new Error(question.error)),
-      };
-      this.#question = question;
+      this.#question = { answer: '', resolve, reject };
       this.write.call(this.socket, Buffer.from(message('Q', `${toBytes(sql)}\0`), 'latin1'));
     });
   }
@@ -200,17 +180,14 @@ class Connection {
       if (question === undefined || type === 'A') {
         passed += message(type, body);
         if (type === 'Z') [this.#expected, this.#status] = [this.#expected - 1, body];
-      } else if (type === 'D')
-        question.rows.push(valuesOf(body).map((value) => (value === null ? null : fromBytes(value))));
-      else if (type === 'E') question.error ??= errorOf(body).message;
-      else if (type === 'Z') this.#answer();
+        else if (type === 'C') this.statements.completed(body.slice(0, -1));
+        continue;
+      }
+      question.answer += message(type, body);
+      if (type !== 'Z') continue;
+      this.#question = undefined;
+      question.resolve(question.answer);
     }
     return passed;
-  }
-
-  #answer(): void {
-    const question = this.#question;
-    this.#question = undefined;
-    question?.done();
   }
 }

@@ -32,7 +32,9 @@ export function watchHandlers(journal: Journal): void {
       new Proxy(original, {
         construct(target, args: unknown[], newTarget): object {
           const made = Reflect.construct(target, args, newTarget) as Request;
-          if (!(args[0] instanceof original)) journal.guarded(() => begin(journal, made));
+          // A subclass, such as `NextRequest`, may have a getter for `url` that works only after its own constructor.
+          const url = Reflect.get(original.prototype, 'url', made);
+          if (!(args[0] instanceof original)) journal.guarded(() => begin(journal, made, url));
           return made;
         },
       }),
@@ -69,11 +71,15 @@ function wrapGlobal<Class>(name: string, wrap: (original: Class) => Class): void
   Object.defineProperty(globalThis, name, { get, set, configurable: true });
 }
 
-function begin(journal: Journal, made: Request): void {
-  const { hostname, pathname, search } = new URL(made.url);
+function begin(journal: Journal, made: Request, url: string): void {
+  const { host, hostname, pathname, search } = new URL(url);
   // A server's adapter and an HTTP client also create `Request` objects. Those are not direct calls of a handler.
   if (!LOCAL.test(hostname) || journal.open.some(({ app }) => app !== HANDLER)) return;
-  const head = { method: made.method, path: pathname + search, headers: Object.fromEntries(made.headers) };
+  const head = {
+    method: made.method,
+    path: pathname + search,
+    headers: { host, ...Object.fromEntries(made.headers) },
+  };
   const call: Call = {
     request: journal.begin(head, HANDLER, () => call.isAnswered),
     isAnswered: false,

@@ -32,6 +32,7 @@ export class Journal {
   #withoutTables: number[] = [];
   #count = 0;
   #variables = '';
+  #writers = '';
   readonly #apps = new WeakMap<object, number>();
   readonly #problems = new Set<string>();
 
@@ -117,6 +118,12 @@ export class Journal {
   sawStatement(): void {
     const newest = this.open.at(-1);
     if (newest !== undefined) newest.usesDatabase = true;
+  }
+
+  /** One of these requests has written. */
+  wrote(ids: readonly number[]): void {
+    if (ids.length > 0 && ids.join() !== this.#writers) this.write({ type: 'wrote', ids });
+    this.#writers = ids.join();
   }
 
   /** The requests that have begun since the tables were last read. */

@@ -7,12 +7,16 @@ import { ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { Server } from 'node:http';
+import { Socket } from 'node:net';
 import { delimiter, join } from 'node:path';
-import { BIN_FOLDER, LISTENING_FILE, SHELL_FILE, withPreload } from '../events.js';
+import { runInContext, type Context } from 'node:vm';
+import { BIN_FOLDER, LISTENING_FILE, SETUP_FILE, withPreload, type Setup } from '../events.js';
 import { watchCalls } from './calls.js';
 import { watchConnections } from './connections.js';
 import { watchHandlers } from './handlers.js';
 import { Journal } from './journal.js';
+import { watchPglite } from './pglite.js';
+import { schemaCopier } from './schemas.js';
 import { watchServers } from './servers.js';
 import { TableReader } from './tables.js';
 import { watchSandboxes } from './test-scope.js';
@@ -20,8 +24,8 @@ import { watchSandboxes } from './test-scope.js';
 type Spawn = (this: unknown, options: { envPairs?: string[] }) => unknown;
 
 const output = join(__dirname, `${randomUUID()}.jsonl`);
-const shell = new Set(JSON.parse(readFileSync(join(__dirname, SHELL_FILE), 'utf8')) as string[]);
-const journal = new Journal(shell, watchSandboxes(), (event) => {
+const { shell, dumpTool, hasPglite } = JSON.parse(readFileSync(join(__dirname, SETUP_FILE), 'utf8')) as Setup;
+const journal = new Journal(new Set(shell), watchSandboxes(enterSandbox), (event) => {
   try {
     appendFileSync(output, `${JSON.stringify(event)}\n`);
   } catch (error) {
@@ -30,12 +34,31 @@ const journal = new Journal(shell, watchSandboxes(), (event) => {
       console.error(`wavetank cannot record: ${String(error)}`);
   }
 });
+const reader = new TableReader(journal, schemaCopier(journal, dumpTool, __dirname));
 watchServers(journal);
 watchHandlers(journal);
-watchConnections(journal, new TableReader(journal));
+watchConnections(journal, reader);
+if (hasPglite) watchPglite(Object.prototype, reader);
 watchCalls(journal);
 reachChildren();
 reportListening();
+reportRefusals();
+
+function enterSandbox(context: Context): void {
+  if (hasPglite) journal.guarded(() => watchPglite(runInContext('Object.prototype', context) as object, reader));
+}
+
+/** Records the ports at which nothing listens. A database that is not running is the usual cause of an empty recording. */
+function reportRefusals(): void {
+  const destroy = Reflect.get(Socket.prototype, 'destroy') as (...args: unknown[]) => Socket;
+  Socket.prototype.destroy = function (...args: unknown[]) {
+    const [first = args[0]] = [(Object(args[0]) as { errors?: unknown }).errors].flat();
+    const { syscall, code, address, port } = Object(first) as Partial<Record<string, string>>;
+    if (syscall === 'connect' && (code === 'ECONNREFUSED' || code === 'ENOENT'))
+      journal.problem('refused', port === undefined ? String(address) : `port ${port}`);
+    return destroy.apply(this, args);
+  };
+}
 
 /**
  * Creates a marker file when a server starts to listen. If `init` has started the service, it waits for that before the tests.

@@ -1,12 +1,19 @@
-/** The queries that read the tables. They run in a read-only transaction, or a read-only savepoint, which is always rolled back. */
+/**
+ * Reads the tables before a request. Nobody knows yet which ones it will use. So small tables, and those that earlier requests have
+ * used, are read before its first statement. Any other is read just before the first statement that needs it, and so is one with
+ * row-level security: by then the request has said whose rows it may see. `table-lines.ts` drops the tables that no request has used.
+ */
 
+import { createHash } from 'node:crypto';
+import { identifier } from '../../../../../simulator/databases/postgres/sql-script.js';
 import { reasonOf } from '../../../../../support/reason.js';
-import { MAX_TABLE_BYTES, MAX_TABLE_ROWS, type TableDelta } from '../events.js';
+import { MAX_TABLE_BYTES, MAX_TABLE_ROWS, MIGRATIONS, type TableDelta } from '../events.js';
 import { difference } from '../rows.js';
+import { Definitions, type Definition } from '../usage.js';
+import { DEFINITIONS, IDENTITY, TABLES, type CatalogTable, type Identity } from './catalog.js';
 import type { Journal } from './journal.js';
-
-export type Rows = readonly (readonly (string | null)[])[];
-type Ask = (sql: string) => Promise<Rows>;
+import type { SchemaCopier } from './schemas.js';
+import { ask, askJson, readOnly, type Session } from './session.js';
 
 interface Known {
   readonly digest: string;
@@ -14,101 +21,141 @@ interface Known {
   readonly rows: readonly string[];
 }
 
-/** The lock timeout is below Postgres's deadlock timeout, so the recorder gives way before a test's TRUNCATE is aborted. */
-const SETTINGS = Object.entries({
-  transaction_read_only: 'on',
-  lock_timeout: '400ms',
-  statement_timeout: '10s',
-  datestyle: 'ISO',
-  intervalstyle: 'postgres',
-  timezone: 'UTC',
-  extra_float_digits: '3',
-  bytea_output: 'hex',
-})
-  .map(([name, value]) => `set local ${name} = '${value}'`)
-  .join('; ');
-
-const CATALOG = `select case when n.nspname = 'public' and c.relname not like '%.%' then c.relname::text else n.nspname || '.' || c.relname end,
-    format('%s%I.%I', case c.relkind when 'r' then 'only ' end, n.nspname, c.relname),
-    has_schema_privilege(n.oid, 'usage') and has_table_privilege(c.oid, 'select') and not row_security_active(c.oid),
-    json_agg(a.attname order by a.attnum), string_agg(format('t.%I', a.attname), ', ' order by a.attnum)
-  from pg_class c join pg_namespace n on n.oid = c.relnamespace join pg_attribute a on a.attrelid = c.oid
-  where c.relkind in ('r', 'p') and not c.relispartition and n.nspname !~ '^(pg_|information_schema$)'
-    and a.attnum > 0 and not a.attisdropped and a.attgenerated = ''
-    and not exists (select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e')
-  group by c.oid, c.relname, c.relkind, n.oid, n.nspname order by 1`;
-
-/**
- * Matches the tables in which tools record their applied migrations. They are not recorded, because the simulated database runs
- * the migrations itself.
- */
-const MIGRATIONS =
-  /(?:^|\.)(?:_*(?:(?:knex|prisma|drizzle|kysely|schema|mikro_orm|pg)_?)?migrations?(?:_lock)?|sequelize_?meta|typeorm_metadata|schemaversion|flyway_schema_history)$/i;
+/** The size on disk up to which tables are read although no request has used them. */
+const SMALL_BYTES = { each: 128 << 10, inAll: 2 << 20 };
 const ATTEMPTS = 2;
 
 export class TableReader {
   readonly #known = new Map<string, Known>();
   readonly #large = new Set<string>();
+  readonly #used = new Set<string>();
+  #definitions = new Definitions([]);
+  #schema = '';
+  #major = 0;
+  /** The newest requests, and the tables that were not read for them. */
+  #ids: readonly number[] = [];
+  #unread = new Map<string, CatalogTable>();
 
-  constructor(readonly journal: Journal) {}
+  constructor(
+    readonly journal: Journal,
+    readonly copySchema: SchemaCopier,
+  ) {}
 
-  /**
-   * Reads the database tables, and records them as the state before the requests `ids`. A failure is recorded as a problem; this
-   * never rejects.
-   */
-  async read(ids: readonly number[], ask: Ask, isInTransaction: boolean): Promise<void> {
-    const [begin, end] = isInTransaction
-      ? ['savepoint wavetank', 'rollback to savepoint wavetank; release savepoint wavetank']
-      : ['begin read only', 'rollback'];
-    // Retry, because a parallel test can drop or lock a table between the catalog query and the query for the rows.
+  /** Whether `readLacking` must run before this statement is sent. */
+  lacksTablesOf(sql: string): boolean {
+    return this.#lacking(sql).length > 0;
+  }
+
+  /** Notes the tables of a statement that is now sent. Returns whether it may write. */
+  sent(sql: string): boolean {
+    if (this.journal.open.length === 0) return false;
+    const { tables, mayWrite } = this.#definitions.usageOf(sql);
+    for (const key of tables) {
+      if (this.#used.size < this.#used.add(key).size) this.journal.write({ type: 'uses', key });
+      // After a write, the table no longer has the rows from before the request.
+      if (mayWrite) this.#unread.delete(key);
+    }
+    return mayWrite;
+  }
+
+  /** Records the state before the requests that have begun. A failure is recorded as a problem; this never rejects. */
+  async readFirst(session: Session, sql: string): Promise<void> {
+    this.#ids = this.journal.takeWithoutTables();
+    this.#unread.clear();
+    await this.#attempt(session, async () => {
+      const tables = await askJson<CatalogTable>(session, TABLES);
+      const [identity] = await askJson<Identity>(session, IDENTITY);
+      if (identity === undefined) return;
+      await this.#identify(session, identity, tables);
+      const readable = tables.filter(({ key, isReadable, columns }) => {
+        if (!isReadable) this.journal.problem('hidden', key);
+        return isReadable && columns.length > 0 && !this.#large.has(key);
+      });
+      const early = this.#early(readable);
+      await this.#read(session, early);
+      this.#unread = new Map(readable.filter((each) => !early.includes(each)).map((each) => [each.key, each]));
+    });
+    if (this.#schema !== '') await this.copySchema(session, this.#schema, this.#major);
+    await this.readLacking(session, sql);
+  }
+
+  async readLacking(session: Session, sql: string): Promise<void> {
+    const tables = this.#lacking(sql);
+    if (tables.length === 0) return;
+    await this.#attempt(session, () => this.#read(session, tables));
+    // A policy shows no rows until the request has named its user, so such a table is read again.
+    for (const { key, isRestricted } of tables)
+      if (!isRestricted || (this.#known.get(key)?.rows.length ?? 0) > 0) this.#unread.delete(key);
+  }
+
+  #lacking(sql: string): readonly CatalogTable[] {
+    if (this.#unread.size === 0 || this.journal.open.length === 0) return [];
+    return [...this.#definitions.usageOf(sql).tables].flatMap((key) => this.#unread.get(key) ?? []);
+  }
+
+  #early(tables: readonly CatalogTable[]): readonly CatalogTable[] {
+    let spent = 0;
+    return tables
+      .filter(({ isRestricted }) => !isRestricted)
+      .sort((a, b) => a.bytes - b.bytes)
+      .filter(
+        ({ key, bytes }) =>
+          this.#used.has(key) ||
+          MIGRATIONS.test(key) ||
+          (bytes <= SMALL_BYTES.each && (spent += bytes) <= SMALL_BYTES.inAll),
+      );
+  }
+
+  async #identify(session: Session, identity: Identity, tables: readonly CatalogTable[]): Promise<void> {
+    const { user, name, major, hasPolicies, counts } = identity;
+    const shape = JSON.stringify([user, counts, tables.map(({ key, columns }) => [key, columns])]);
+    const schema = createHash('sha256').update(shape).digest('hex');
+    if (schema === this.#schema) return;
+    const definitions = await askJson<Definition>(session, DEFINITIONS);
+    this.#definitions = new Definitions(definitions);
+    this.#schema = schema;
+    this.#major = major;
+    const { port } = session;
+    const database = { user, name, ...(port !== undefined && { port }), ...(hasPolicies && { hasPolicies }) };
+    this.journal.write({ type: 'database', schema, database, definitions });
+  }
+
+  /** It tries again, because a parallel test can drop or lock a table between two queries. */
+  async #attempt(session: Session, work: () => Promise<void>): Promise<void> {
     for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1)
       try {
-        return await this.#read(ids, await ask(`${begin}; ${SETTINGS}; ${CATALOG}`), ask);
+        return await readOnly(session, work);
       } catch (error) {
         if (attempt === ATTEMPTS) this.journal.problem('unreadable', reasonOf(error));
-      } finally {
-        // An error is ignored: if the connection has ended, the driver notices that itself.
-        await ask(end).catch(() => undefined);
       }
   }
 
-  async #read(ids: readonly number[], catalog: Rows, ask: Ask): Promise<void> {
-    const tables = catalog.flatMap((row) => {
-      const [key = '', from = '', isReadable, columns = '', list = ''] = row.map(String);
-      if (isReadable !== 't') this.journal.problem('hidden', key);
-      return isReadable !== 't' || MIGRATIONS.test(key) || this.#large.has(key)
-        ? []
-        : { key, from, columns, list };
-    });
-    if (tables.length === 0) return;
+  async #read(session: Session, tables: readonly CatalogTable[]): Promise<void> {
     // All tables are read in one statement, so that they come from one snapshot. It returns the rows only of the tables whose
     // digest has changed.
-    const queries = tables.map(({ key, from, columns, list }, place) => {
+    const queries = tables.map(({ key, from, columns }, place) => {
       const known = this.#known.get(key);
+      const list = columns.map((column) => `t.${identifier(column)}`).join();
       const isLarge = `count(*) > ${MAX_TABLE_ROWS} or coalesce(sum(octet_length(r)), 0) > ${MAX_TABLE_BYTES}`;
       const digest = `count(*) || ':' || coalesce(sum(hashtextextended(r, 0)), 0)`;
       const rows = `(select row(${list})::text as r from ${from} t limit ${MAX_TABLE_ROWS + 1}) s`;
-      return `select ${place}, large, digest, case when not large and digest <> '${known?.columns === columns ? known.digest : ''}'
+      return `select ${place}, large, digest, case when not large and digest <> '${known?.columns === columns.join('\0') ? known.digest : ''}'
         then (select coalesce(json_agg(r), '[]')::text from ${rows}) end from (select ${isLarge} as large, ${digest} as digest from ${rows}) d`;
     });
     const deltas: TableDelta[] = [];
-    for (const [place, isLarge, digest, text] of await ask(queries.join(' union all '))) {
-      const { key = '', columns = '' } = tables[Number(place)] ?? {};
+    for (const [place, isLarge, digest, text] of tables.length === 0 ? [] : await ask(session, queries.join(' union all '))) {
+      const { key, columns } = tables[Number(place)] as CatalogTable;
       if (isLarge === 't') {
         this.#large.add(key);
         this.journal.problem('large', key);
       }
       if (typeof text !== 'string') continue;
-      const [known, rows] = [this.#known.get(key), JSON.parse(text) as string[]];
-      const isNew = known?.columns !== columns;
-      deltas.push({
-        key,
-        columns: JSON.parse(columns) as string[],
-        isNew,
-        ...difference(isNew ? [] : known.rows, rows),
-      });
-      this.#known.set(key, { digest: String(digest), columns, rows });
+      const known = this.#known.get(key);
+      const rows = JSON.parse(text) as string[];
+      const isNew = known?.columns !== columns.join('\0');
+      deltas.push({ key, columns, isNew, ...difference(isNew ? [] : known.rows, rows) });
+      this.#known.set(key, { digest: String(digest), columns: columns.join('\0'), rows });
     }
-    this.journal.write({ type: 'tables', ids, keys: tables.map(({ key }) => key), deltas });
+    this.journal.write({ type: 'tables', ids: this.#ids, keys: tables.map(({ key }) => key), deltas });
   }
 }

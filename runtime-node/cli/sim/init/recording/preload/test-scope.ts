@@ -25,11 +25,12 @@ interface Expect {
 const EXPECT = Symbol.for('expect-global');
 const MAX_SANDBOXES = 16;
 
-export function watchSandboxes(): () => Scope {
+export function watchSandboxes(onSandbox: (context: vm.Context) => void): () => Scope {
   let sandboxes: WeakRef<Globals>[] = [];
   const { createContext } = vm;
   vm.createContext = (...args) => {
     const context = createContext(...args);
+    onSandbox(context);
     sandboxes = [
       new WeakRef(context),
       ...sandboxes.filter((each, place) => place < MAX_SANDBOXES || testOf(each.deref()) !== undefined),

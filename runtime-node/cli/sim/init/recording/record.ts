@@ -1,0 +1,89 @@
+/** Records the project's tests, and says why if that gives no request. */
+
+import { shouldWrite } from '../../../../simulator/comparison/replay.js';
+import { listed } from '../../../../simulator/requests/text.js';
+import { quoted } from '../../../../support/quoted.js';
+import { printable } from '../../../../support/terminal.js';
+import { localPath, type Project } from '../project.js';
+import type { Requests } from '../request-files.js';
+import { assemble, type Recording } from './assemble.js';
+import { runTests } from './run-tests.js';
+import { CopiedSchema } from './schema-file.js';
+import { settle } from './settings.js';
+import { withOneSchema } from './worker-schemas.js';
+
+/** @param serve the command that starts the service, or true for its start script. */
+export async function record(
+  project: Project,
+  commands: readonly string[],
+  serve?: string | true,
+): Promise<Requests> {
+  const runs = [];
+  for (const command of commands) {
+    process.stderr.write(
+      printable(`Recording \`${command}\`. If it waits for changes, end it with Ctrl-C.\n`),
+    );
+    runs.push({
+      command,
+      ...(await runTests(
+        project.folder,
+        command,
+        undefined,
+        serve === true ? startCommandOf(project) : serve,
+      )),
+    });
+  }
+  const recording = assemble(project.folder, withOneSchema(runs.flatMap(({ threads }) => threads)));
+  const { lines, settings, notes, privateValues } = settle(project, recording, process.env);
+  const failures = runs.flatMap(({ command, failure }) =>
+    failure === undefined ? [] : `\`${command}\` has failed with ${failure}`,
+  );
+  // Strip `NAME=value` assignments from the commands, because they can hold secrets.
+  const source = commands.join(' and ').replace(/\b[A-Z_][A-Z\d_]*=(?:"[^"]*"|'[^']*'|\S*) */g, '');
+  const { database, rowCounts, refused } = recording;
+  // Without its database a service may still answer, but only with errors.
+  const lacksServer =
+    failures.length > 0 &&
+    refused.length > 0 &&
+    !recording.usesPostgres &&
+    !lines.some((line) => 'path' in line && shouldWrite(line));
+  if (lines.length === 0 || lacksServer)
+    return {
+      source,
+      lines: [],
+      settings: {},
+      notes: [whyEmpty(project, recording, failures), ...recording.notes],
+    };
+  return {
+    source,
+    lines,
+    settings,
+    rowCounts,
+    schema: database?.dump && new CopiedSchema(database, database.dump, privateValues),
+    notes: [
+      ...failures.map((text) => `${text}. The requests that it sent are kept`),
+      ...recording.notes,
+      ...notes,
+    ],
+  };
+}
+
+function whyEmpty(project: Project, { unrecorded, refused }: Recording, failures: readonly string[]): string {
+  const absent = refused.filter(
+    (place) => !unrecorded.some((host) => place === `port ${host.split(':').at(-1)}`),
+  );
+  if (failures.length > 0 && absent.length > 0)
+    return `no request was recorded, because the tests find no server at ${listed(absent)}. Start their database, and run \`wavetank init --force --record\``;
+  if (unrecorded.length > 0)
+    return `no request was recorded. The tests call ${listed(unrecorded)}, but do not start a server there. If your service runs there, stop it. Then run \`wavetank init --force --serve\`, which starts it with \`${startCommandOf(project)}\` and records it`;
+  return failures.length > 0
+    ? `no request was recorded, and ${failures.join(' and ')}. Make the tests pass, with their database running, and run \`wavetank init --force --record\`. --test-command names other tests`
+    : 'the tests sent no HTTP request to a service in Node. Name other tests with --test-command, or give requests with --from FILE';
+}
+
+function startCommandOf(project: Project): string {
+  const { script, file } = project.entry;
+  return script === undefined
+    ? `node ${quoted(localPath(project, file))}`
+    : `${project.tool.name} run ${script}`;
+}

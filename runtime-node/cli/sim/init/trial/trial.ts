@@ -1,0 +1,74 @@
+/** The trial runs of `wavetank init`, with their progress. They keep the recorded files in step with the guess that they try. */
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { REQUESTS_FILE } from '../../../../simulator/requests/format.js';
+import { rewriteLine } from '../../../../support/terminal.js';
+import { envOf, type Guess } from '../guess.js';
+import type { Project } from '../project.js';
+import { filesOf, type Requests } from '../request-files.js';
+import { attempt } from './attempt.js';
+import { works, type Evidence } from './evidence.js';
+import { candidatesOf } from './prefixes.js';
+import { tryGuess, type Trial } from './rounds.js';
+
+/** How often a terminal and a log get the progress of a run. */
+const PROGRESS_SECONDS = { terminal: 1, log: 15 };
+
+/** @param requests those that this command has just written. @param obstacle why no run can help. */
+export async function makeTrial(
+  project: Project,
+  first: Guess,
+  requests: Requests | undefined,
+  obstacle?: string,
+): Promise<Trial> {
+  let runs = 0;
+  let saved = first.schema;
+
+  function save({ schema }: Guess): void {
+    if (requests === undefined || schema === saved || schema.type !== 'recorded') return;
+    for (const [name, text] of Object.entries(filesOf(requests, schema.startTables)))
+      writeFileSync(join(project.folder, name), text);
+    saved = schema;
+  }
+
+  async function run(guess: Guess, isWhole = false): Promise<Evidence> {
+    save(guess);
+    const prefixes = guess.prefix === undefined && !isWhole ? candidatesOf(project, envOf(guess)) : [];
+    const what = isWhole ? `Sending all of ${REQUESTS_FILE}` : 'Trying the service in the simulator';
+    const evidence = await withProgress(
+      `${what}, run ${(runs += 1)}`,
+      attempt(project.folder, guess, { isWhole, prefixes }),
+    );
+    const { atStart = [], later = [] } = evidence.queries ?? {};
+    const readBy = (queries: readonly string[]): readonly string[] =>
+      requests?.schema?.tablesWithRows(queries) ?? [];
+    const unrecorded = readBy(later).filter((key) => requests?.rowCounts?.has(key) !== true);
+    return { ...evidence, startTables: [...new Set([...readBy(atStart), ...unrecorded])] };
+  }
+
+  const trial = await tryGuess(project, first, run, obstacle);
+  save(trial.guess);
+  const isSample = works(trial.evidence) && trial.evidence.replay?.isWhole === false;
+  const evidence = isSample ? await run(trial.guess, true) : trial.evidence;
+  return { ...trial, evidence, runs };
+}
+
+async function withProgress<Result>(text: string, work: Promise<Result>): Promise<Result> {
+  const { stderr } = process;
+  const step = stderr.isTTY ? PROGRESS_SECONDS.terminal : PROGRESS_SECONDS.log;
+  let seconds = -step;
+  const show = (): void => {
+    const line = `${text}: ${(seconds += step)} s (--no-trial skips this)`;
+    if (stderr.isTTY) rewriteLine(stderr, line);
+    else stderr.write(`${line}\n`);
+  };
+  show();
+  const timer = setInterval(show, step * 1_000);
+  try {
+    return await work;
+  } finally {
+    clearInterval(timer);
+    if (stderr.isTTY) rewriteLine(stderr, '');
+  }
+}

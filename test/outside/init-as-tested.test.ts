@@ -1,0 +1,150 @@
+/** `wavetank init --record` on services whose files do not tell what their tests show. */
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import pg from 'pg';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { writeProject, type Files } from '../runtime-node/simulator/programs/projects.js';
+import { ROOT } from '../runtime-node/simulator/programs/support.js';
+import { freePort, OrdinaryServer } from '../tools/packages/databases/ordinary-server.js';
+import { needPostgres } from './programs.js';
+
+const server = new OrdinaryServer('postgres', await freePort());
+const urlOf = (user: string, database: string) => `postgres://${user}:word-of-the-role@127.0.0.1:${server.port}/${database}`;
+
+/** The tests run on the newest Postgres, and the simulator and `pg_dump` are the oldest. */
+beforeAll(async () => {
+  const { PATH } = process.env;
+  const use = (version: '15' | 'newest') => vi.stubEnv('PATH', [dirname(process.execPath), dirname(needPostgres(version)), PATH].join(delimiter));
+  use('newest');
+  await server.start();
+  use('15');
+});
+afterAll(async () => {
+  await server.remove();
+  vi.unstubAllEnvs();
+});
+
+async function sql(database: string, statements: string) {
+  const client = new pg.Client(urlOf('postgres', database));
+  await client.connect();
+  await client.query(statements).finally(() => client.end());
+}
+
+async function wavetank(cwd: string, ...args: string[]) {
+  const child = spawn(process.execPath, [join(ROOT, 'dist/runtime-node/cli/main.js'), ...args], { cwd });
+  const [output, errors] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
+  return output + errors;
+}
+
+const projectOf = (routes: string, files: Files) =>
+  writeProject({
+    'app.cjs': `const routes = { ${routes} };
+      exports.build = (pool, prefix = '') => require('node:http').createServer(async (request, response) => {
+        const db = (await pool.connect?.().catch(() => pool)) ?? pool;
+        const q = async (sql, ...values) => (await db.query(sql, values)).rows;
+        const route = request.url.startsWith(prefix) && routes[request.url.slice(prefix.length)];
+        const status = route ? await route(q, request.resume().headers).catch(() => 500) : 404;
+        db.release?.(status === 500);
+        response.writeHead(status ?? 200, { connection: 'close' }).end();
+      });
+      exports.connect = () => new (require('pg').Pool)({ connectionString: process.env.STORE })
+        .on('error', () => {}).on('connect', (client) => client.on('error', () => {}));`,
+    'send.cjs': `module.exports = async (server, paths, headers) => {
+        await new Promise((done) => server.listen(0, '127.0.0.1', done).unref());
+        for (const path of paths)
+          require('node:assert').ok((await fetch('http://127.0.0.1:' + server.address().port + path, { method: 'POST', headers })).ok);
+      };`,
+    'node_modules/wavetank': `-> ${ROOT}`,
+    ...Object.fromEntries(['pg', 'jest', '@electric-sql/pglite'].map((name) => [`node_modules/${name}`, `-> ${join(ROOT, 'node_modules', name)}`])),
+    ...files,
+  });
+const committed = (cwd: string) =>
+  ['system.mjs', 'schema.sql', 'requests.jsonl'].map((name) => readFileSync(join(cwd, `wavetank.${name}`), 'utf8')).join('\n');
+const RACE = `const [{ cents }] = await q('select cents from wallets'); await q('update wallets set cents = $1', cents - 1);`;
+
+it('the service gets the schema, the role, the variables and the prefix, and no private value is copied', async () => {
+  await sql('postgres', 'create role shop login');
+  await sql('postgres', 'create database of_tests');
+  await sql(
+    'of_tests',
+    `create schema app; alter role shop set search_path = app; set search_path = app; create extension citext;
+    create collation plain (locale = 'C'); create domain amount as int check (value >= 0);
+    create table wallets (tenant citext primary key, cents amount not null, remark text collate plain);
+    alter table wallets enable row level security; create policy own on wallets using (tenant = current_setting('app.tenant'));
+    insert into wallets values ('other-tenant', 0), ('acme', 9);
+    create table admins as select md5('word-of-the-admin') as hash;
+    create table audit (n int) partition by list (n); create table audit_rest partition of audit default;
+    create table rates as select n, repeat('x', 100) from generate_series(1, 2000) n;
+    create function note() returns trigger language plpgsql as 'begin insert into audit select max(n) from rates; return null; end';
+    create trigger note after update on wallets execute function note();
+    create table options (id serial, name text); insert into options (name) values ('ready');
+    create table tokens (tenant citext references wallets, token text); insert into tokens values ('acme', 'unused-token');
+    create table huge as select generate_series(1, 30000);
+    grant usage on schema app to shop; grant all on all tables in schema app to shop`,
+  );
+  const cwd = projectOf(
+    `'/pay': async (q, { word }) => {
+      if (word !== process.env.DOOR || (await q('select from admins where hash = md5($1)', word)).length === 0) return 401;
+      await q("select set_config('app.tenant', 'acme', false)"); ${RACE} },
+    '/look': async (q) => void (await q('select from admins')),
+    '/mocked': async () => (globalThis.user ? 200 : 401)`,
+    {
+      '.env.mine': `STORE=${urlOf('shop', 'of_tests')}\nDOOR=word-of-the-admin`,
+      'server.js': `const app = require('./app.cjs'); const pool = app.connect(); const prefix = '/shop/v2';
+        pool.query('select name from options').then(({ rows }) => rows[0].name && app.build(pool, prefix).listen(3000));`,
+      'test.js': `const app = require('./app.cjs'); const pool = app.connect(); globalThis.user = 'ann';
+        require('./send.cjs')(app.build(pool), ['/look', '/pay', '/mocked'], { word: process.env.DOOR }).finally(() => pool.end());`,
+    },
+  );
+  const record = () => wavetank(cwd, 'init', '--test-command', 'node --env-file=.env.mine test.js');
+
+  const report = await record();
+
+  expect(report).toContain('tables   app.rates (2000 rows), app.options (1 row), app.admins (1 row), app.wallets (1 row), app.audit (0 rows)\n');
+  expect(report).toMatch(/replayed 1 of 1 routes that write.*mock the login/s);
+  expect(report).not.toContain('huge');
+  expect(committed(cwd)).toContain("'POST /shop/v2/mocked': '401, but 200 in the recording'");
+  expect(committed(cwd)).not.toMatch(/word-of-the|unused-token|other-tenant/);
+  expect(await record()).toMatch(/^Replaced wavetank.schema.sql and/);
+  expect(await wavetank(cwd, 'sim', '--seeds', '1', '--jobs', '1', '--shrink-seconds', '0')).toMatch(/^broken +race/m);
+  expect(readFileSync(join(cwd, 'wavetank-failure-1.json'), 'utf8')).toContain('<private:DOOR>');
+  expect(await wavetank(cwd, 'sim', '--scenario', 'wavetank-failure-1.json', '--shrink-seconds', '0')).toMatch(/^broken +race/m);
+});
+
+it.each(['node test.js', 'node --experimental-vm-modules node_modules/jest/bin/jest.js --transform={}'])(
+  'PGlite gives its schema and its rows under `%s`',
+  async (command) => {
+    const cwd = projectOf(`'/pay': async (q) => { ${RACE} }`, {
+      '.env.example': 'STORE=postgres://localhost/shop',
+      'server.js': `const app = require('./app.cjs'); app.build(app.connect()).listen(3000);`,
+      'test.js': `(globalThis.test ?? ((_, run) => run()))('pays', async () => {
+        const db = new (require('@electric-sql/pglite').PGlite)();
+        await db.exec('begin; create table wallets (cents int not null); insert into wallets values (9)');
+        await require('./send.cjs')(require('./app.cjs').build(db), ['/pay', '/pay']);
+        await db.close();
+      }, 600000);`,
+    });
+
+    const report = await wavetank(cwd, 'init', '--test-command', command);
+
+    expect(report).toMatch(/wallets \(1 row\).*2 of 2 recorded requests succeed. It replayed 1 of 1/s);
+    expect(committed(cwd)).toMatch(/cents integer NOT NULL.*"cents":"8".*"wrote":true/s);
+  },
+);
+
+it('without the database, the first line says so, and no trial runs', async () => {
+  const port = await freePort();
+  const cwd = projectOf(`'/pay': async (q) => { ${RACE} }`, {
+    'server.js': '',
+    'test.js': `const app = require('./app.cjs'); require('./send.cjs')(app.build(app.connect()), ['/pay']);`,
+  });
+
+  const report = await wavetank(cwd, 'init', '--test-command', `STORE=postgres://127.0.0.1:${port}/a node test.js`);
+
+  expect(report.split('\n')[0]).toMatch(new RegExp(`no server at port ${port}. Start their database`));
+  expect(report).not.toContain('Trying the service');
+});

@@ -1,0 +1,55 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { usedTables } from '../../../runtime-node/cli/sim/init/recording/table-lines.js';
+import { Definitions, type Definition } from '../../../runtime-node/cli/sim/init/recording/usage.js';
+
+const table = (name: string, more: Partial<Definition> = {}): Definition => ({
+  ...{ schema: 'public', name, key: name, isFunction: false, isVisible: true, code: '', onWrite: '', needs: [], referrers: [] },
+  ...more,
+});
+const ALL = [
+  table('users', { referrers: [{ key: 'orders', columns: ['id'] }] }),
+  table('users', { schema: 'backup', key: 'backup.users', isVisible: false }),
+  table('orders', { needs: ['users'], referrers: [{ key: 'Lines', columns: ['id'] }] }),
+  table('Lines', { needs: ['orders'] }),
+  table('stock', { onWrite: 'note()' }),
+  table('audit'),
+  table('open', { key: null, code: 'SELECT 1 FROM (stock s JOIN users u ON true)' }),
+  table('note', { key: null, isFunction: true, code: "begin execute 'insert into audit values (1)'; perform note(); end" }),
+];
+
+it.each([
+  ['select id, audit, u.stock from USERS u order by id, audit', 'users', false],
+  ["select 'from audit' /* from stock */ from backup.users -- join orders", 'backup.users', false],
+  ['select * from (select a, orders from stock) s, audit for update', 'audit stock', false],
+  ['insert into "public"."Lines" (a, audit) values (1, 2)', 'Lines orders users', true],
+  ['update users set name = $1 where id = $2', 'users', true],
+  ['update users set id = 2', 'Lines orders users', true],
+  ['with gone as (delete from only users) select 1', 'Lines orders users', true],
+  ['select from open', 'stock users', false],
+  ['update stock s set n = 1', 'audit stock', true],
+  ['select note()', 'audit', true],
+  ['set search_path = backup; table users', 'backup.users users', false],
+])('`%s` needs %s', (sql, expected, mayWrite) => {
+  const usage = new Definitions(ALL).usageOf(sql);
+
+  expect([[...usage.tables].sort().join(' '), usage.mayWrite]).toEqual([expected, mayWrite]);
+});
+
+it('no text after a table hides it', () => {
+  const unit = fc.constantFrom(...'\'"(),;\\$ \n'.split(''), '--', '/*', 'e', 'from ', 'set ', 'note', 'delete ');
+  fc.assert(
+    fc.property(fc.string({ unit, maxLength: 40 }), (rest) => {
+      expect(new Definitions(ALL).usageOf(`select from stock ${rest}`).tables).toContain('stock');
+    }),
+  );
+});
+
+it('a table that was read late is also given to the earlier requests, and an unused one to none', () => {
+  const state = { columns: ['a'], rows: ['(1)'] };
+  const requests = [{ tables: new Map([['unused', state]]) }, { tables: new Map([['late', state]]) }];
+
+  const before = usedTables(requests, new Set(['late']));
+
+  expect(requests.map((each) => [...(before.get(each)?.keys() ?? [])])).toEqual([['late'], ['late']]);
+});

@@ -1,0 +1,176 @@
+/** Mistakes in recording a project's tests and in replaying them. No sweep reaches them, so each is listed under its test. */
+
+import { bugsOf, edit, type Bug } from './bug.js';
+
+const bug = bugsOf('runtime');
+
+export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
+  'test/runtime-node/simulator/comparison/replay.test.ts': [
+    bug(
+      'replay-any-status',
+      'a replay with another status counts',
+      edit('runtime-node/simulator/comparison/replay.ts', 'status === got && ', ''),
+    ),
+    bug(
+      'replay-any-redirect',
+      'a redirect to the login page counts',
+      edit('runtime-node/simulator/comparison/replay.ts', 'target.endsWith(redirect) ||', 'true ||'),
+    ),
+    bug(
+      'replay-without-write',
+      'a replay that no longer writes counts',
+      edit('runtime-node/simulator/comparison/replay.ts', '|| hasWritten(visit)', '|| true'),
+    ),
+    bug(
+      'read-stands-for-write',
+      'a request that wrote nothing stands in for one that did',
+      edit('runtime-node/simulator/comparison/replay.ts', 'rankOf(visit) === rankOf(example) ||', 'true ||'),
+    ),
+    bug(
+      'few-routes-valid',
+      'a few working routes give a verdict',
+      edit('runtime-node/simulator/comparison/replay.ts', 'lost > 0 &&', 'false &&'),
+    ),
+    bug(
+      'unlisted-route-valid',
+      'a further route can stop working unnoticed',
+      edit('sim/comparison/summary.ts', 'replay?.hasList === true &&', 'false &&'),
+    ),
+    bug(
+      'prefix-twice',
+      'a path gets the prefix that it has',
+      edit('runtime-node/simulator/comparison/prefix.ts', '.startsWith(`${prefix}/`)', ".startsWith('#')"),
+    ),
+    bug(
+      'login-state-lost',
+      'the session of a login is not in the start state',
+      edit(
+        'runtime-node/simulator/comparison/trials.ts',
+        'state: service.stores.state, way: []',
+        'state, way: []',
+      ),
+    ),
+    bug(
+      'seeds-without-login',
+      'the seeds do not log in',
+      edit(
+        'runtime-node/simulator/comparison/recorded-load.ts',
+        'request.status, own.login)',
+        'request.status)',
+      ),
+    ),
+    bug(
+      'health-path-ignored',
+      'a failing page hides that the service is up',
+      edit('runtime-node/simulator/comparison/recorded-load.ts', 'this.healthPath === undefined ?', 'true ?'),
+    ),
+  ],
+  'test/runtime-node/cli/init-usage.test.ts': [
+    bug(
+      'column-counts-as-table',
+      'a column that is named like a table gets it copied',
+      edit(
+        'runtime-node/cli/sim/init/recording/usage.ts',
+        'name !== undefined && isTableNext',
+        'name !== undefined',
+      ),
+    ),
+    bug(
+      'referrers-always-copied',
+      'each table that refers to a used one is copied',
+      edit('runtime-node/cli/sim/init/recording/usage.ts', 'if (isDelete ||', 'if (true ||'),
+    ),
+    bug(
+      'trigger-tables-lost',
+      'the tables behind a trigger are not copied',
+      edit('runtime-node/cli/sim/init/recording/usage.ts', '[each.code, each.onWrite]', '[each.code]'),
+    ),
+    bug(
+      'late-table-lost',
+      'earlier requests lack a table that was read late',
+      edit('runtime-node/cli/sim/init/recording/table-lines.ts', ' ?? later.get(key)', ''),
+    ),
+  ],
+  'test/runtime-node/cli/init-private.test.ts': [
+    bug(
+      'private-value-copied',
+      'a private value stays in a request',
+      edit('runtime-node/cli/sim/init/recording/settings.ts', 'hide(revealed(', '(revealed('),
+    ),
+    bug(
+      'encoded-value-copied',
+      'a private value stays in a Basic login',
+      edit(
+        'runtime-node/simulator/requests/private-values.ts',
+        '=== word ? hideValues(plain)',
+        "=== '' ? hideValues(plain)",
+      ),
+    ),
+    bug(
+      'signature-copied',
+      'a token keeps the signature of a private key',
+      edit('runtime-node/simulator/requests/private-values.ts', 'rest.startsWith(signature)', 'false'),
+    ),
+    bug(
+      'common-word-hidden',
+      'a route is garbled by a private value',
+      edit('runtime-node/simulator/requests/private-values.ts', ' || isCommon(value)', ''),
+    ),
+    bug(
+      'late-secret-taken',
+      'the service gets a secret that has signed nothing',
+      edit('runtime-node/cli/sim/init/recording/settings.ts', 'signs(saved) &&', 'false &&'),
+    ),
+    bug(
+      'schema-has-private-value',
+      'a private value stays in the schema',
+      edit('runtime-node/cli/sim/init/recording/schema-file.ts', 'hide(schemaText(', '(schemaText('),
+    ),
+    bug(
+      'old-edit-overwritten',
+      'a second --force overwrites the edited file',
+      edit('runtime-node/cli/sim/init/old-files.ts', 'if (!isSpare)', 'if (false)'),
+    ),
+    bug(
+      'old-files-pile-up',
+      'each recording leaves another copy',
+      edit('runtime-node/cli/sim/init/old-files.ts', 'sealed(text) === text', 'false'),
+    ),
+  ],
+  'test/runtime-node/cli/init-trial.test.ts': [
+    bug(
+      'role-is-superuser',
+      "the tests' role becomes a superuser",
+      edit('runtime-node/cli/sim/init/as-tested.ts', "guess.schema.type !== 'recorded' &&", 'true &&'),
+    ),
+    bug(
+      'superuser-despite-policies',
+      'a superuser stands in despite row-level security',
+      edit('runtime-node/cli/sim/init/trial/server-corrections.ts', "option === 'user' &&", 'false &&'),
+    ),
+    bug(
+      'prefix-for-all-routes',
+      'a route that works gets the prefix too',
+      edit('runtime-node/cli/sim/init/trial/prefixes.ts', '!byRoute.has(step.route) &&', 'false &&'),
+    ),
+  ],
+  'test/runtime-node/cli/init-recording.test.ts': [
+    bug(
+      'empty-update-writes',
+      'an update of no row counts as a write',
+      edit('runtime-node/cli/sim/init/recording/preload/statements.ts', '.* [1-9]', '.* [0-9]'),
+    ),
+    bug(
+      'only-schema-renamed',
+      "a service's own schema is renamed",
+      edit('runtime-node/cli/sim/init/recording/worker-schemas.ts', '.size < 2', '.size < 1'),
+    ),
+  ],
+  'test/runtime-node/simulator/requests/exchanges.test.ts': [
+    bug(
+      'route-word-linked',
+      'a word of a route is linked',
+      edit('runtime-node/simulator/requests/exchanges.ts', ' && !isOfRoute', ''),
+    ),
+  ],
+};
