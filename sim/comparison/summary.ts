@@ -44,6 +44,8 @@ export interface ReplaySummary {
   readonly hasList: boolean;
   /** The routes that do not replay and are not in that list, with their reasons. */
   readonly unlisted: Readonly<Record<string, string>>;
+  /** The routes that replay, although one of their requests that wrote does not, with its reason. */
+  readonly partly: Readonly<Record<string, string>>;
   /** The entries of that list that replay, or name no recorded route. */
   readonly needless: readonly string[];
 }
@@ -114,12 +116,12 @@ export function gapsOfComparison(summary: ComparisonSummary | undefined): readon
   if (problems.length > 0) return atMost(problems, MOST.warnings, 'in --json');
   if (summary.isUseless === true)
     return [
-      'the recorded requests do not succeed, so nothing was compared and no seed has run. Correct the schema, the variables or the file',
+      'the recorded requests do not succeed, so nothing was compared and no seed has run. The lines "not compared" have the reasons',
     ];
   const { replay } = summary;
   if (replay?.isTooFew === true)
     return [
-      `too few of the recorded routes that write replay. These do not: ${list(replay.missing)}. Make them work, or record only the tests of the others. If the tests mock the login, give httpClients \`login\``,
+      `too few of the recorded routes that write replay. These do not: ${list(replay.missing)}. The lines "not compared" have the reasons, and sim/docs/request-replay.md the remedies`,
     ];
   if (replay?.hasList === true && Object.keys(replay.unlisted).length > 0) return unlistedLines(replay);
   if (summary.writing.length === 0)
@@ -137,18 +139,25 @@ export function describeReplay({ replayed, writing }: Pick<ReplaySummary, 'repla
 }
 
 function unlistedLines({ unlisted }: ReplaySummary): readonly string[] {
-  const entries = Object.entries(unlisted).map((entry) => entry.map((text) => JSON.stringify(text)).join(': '));
+  const entries = Object.entries(unlisted).map((entry) =>
+    entry.map((text) => JSON.stringify(text)).join(': '),
+  );
   return entries.length === 0
     ? []
-    : [`some recorded routes do not replay. Make them work, run \`wavetank init --record\`, or give httpClients notReplayed: { ${list(entries)} }`];
+    : [
+        `some recorded routes do not replay. Make them work, run \`wavetank init --record\`, or give httpClients notReplayed: { ${list(entries)} }`,
+      ];
 }
 
 function warningsOfReplay(replay: ReplaySummary | undefined): readonly string[] {
   if (replay === undefined) return [];
-  const { hasList, needless } = replay;
+  const { hasList, partly, needless } = replay;
   return [
     ...(hasList ? [] : unlistedLines(replay)),
-    ...(needless.length === 0 ? [] : [`remove these from \`notReplayed\`, because they replay or were not recorded: ${list(needless)}`]),
+    ...failingLines(partly).map((text) => `only some of the recorded writes of these routes replay: ${text}`),
+    ...(needless.length === 0
+      ? []
+      : [`remove these from \`notReplayed\`, because they replay or were not recorded: ${list(needless)}`]),
   ];
 }
 
@@ -200,8 +209,10 @@ export function comparisonLines(summary: ComparisonSummary | undefined): readonl
           `not compared, because of the budget: ${many(overBudget.count, 'experiment')}, such as ${overBudget.examples.join(', ')}. ` +
             `For all, give httpClients compare: { trials: ${overBudget.trials} }`,
         ]),
-    ...atMost([...warningsOfReplay(summary.replay), ...textsOf(summary, 'warnings')], MOST.warnings, 'of the comparison in --json').map(
-      (text) => `warning: ${text}`,
-    ),
+    ...atMost(
+      [...warningsOfReplay(summary.replay), ...textsOf(summary, 'warnings')],
+      MOST.warnings,
+      'of the comparison in --json',
+    ).map((text) => `warning: ${text}`),
   ];
 }

@@ -13,12 +13,14 @@ import { freePort, OrdinaryServer } from '../tools/packages/databases/ordinary-s
 import { needPostgres } from './programs.js';
 
 const server = new OrdinaryServer('postgres', await freePort());
-const urlOf = (user: string, database: string) => `postgres://${user}:word-of-the-role@127.0.0.1:${server.port}/${database}`;
+const urlOf = (user: string, database: string) =>
+  `postgres://${user}:word-of-the-role@127.0.0.1:${server.port}/${database}`;
 
 /** The tests run on the newest Postgres, and the simulator and `pg_dump` are the oldest. */
 beforeAll(async () => {
   const { PATH } = process.env;
-  const use = (version: '15' | 'newest') => vi.stubEnv('PATH', [dirname(process.execPath), dirname(needPostgres(version)), PATH].join(delimiter));
+  const use = (version: '15' | 'newest') =>
+    vi.stubEnv('PATH', [dirname(process.execPath), dirname(needPostgres(version)), PATH].join(delimiter));
   use('newest');
   await server.start();
   use('15');
@@ -59,11 +61,18 @@ const projectOf = (routes: string, files: Files) =>
           require('node:assert').ok((await fetch('http://127.0.0.1:' + server.address().port + path, { method: 'POST', headers })).ok);
       };`,
     'node_modules/wavetank': `-> ${ROOT}`,
-    ...Object.fromEntries(['pg', 'jest', '@electric-sql/pglite'].map((name) => [`node_modules/${name}`, `-> ${join(ROOT, 'node_modules', name)}`])),
+    ...Object.fromEntries(
+      ['pg', 'jest', '@electric-sql/pglite'].map((name) => [
+        `node_modules/${name}`,
+        `-> ${join(ROOT, 'node_modules', name)}`,
+      ]),
+    ),
     ...files,
   });
 const committed = (cwd: string) =>
-  ['system.mjs', 'schema.sql', 'requests.jsonl'].map((name) => readFileSync(join(cwd, `wavetank.${name}`), 'utf8')).join('\n');
+  ['system.mjs', 'schema.sql', 'requests.jsonl']
+    .map((name) => readFileSync(join(cwd, `wavetank.${name}`), 'utf8'))
+    .join('\n');
 const RACE = `const [{ cents }] = await q('select cents from wallets'); await q('update wallets set cents = $1', cents - 1);`;
 
 it('the service gets the schema, the role, the variables and the prefix, and no private value is copied', async () => {
@@ -100,19 +109,29 @@ it('the service gets the schema, the role, the variables and the prefix, and no 
         require('./send.cjs')(app.build(pool), ['/look', '/pay', '/mocked'], { word: process.env.DOOR }).finally(() => pool.end());`,
     },
   );
-  const record = () => wavetank(cwd, 'init', '--test-command', 'node --env-file=.env.mine test.js');
+  const record = (...flags: string[]) =>
+    wavetank(cwd, 'init', ...flags, '--test-command', 'node --env-file=.env.mine test.js');
 
   const report = await record();
 
-  expect(report).toContain('tables   app.rates (2000 rows), app.options (1 row), app.admins (1 row), app.wallets (1 row), app.audit (0 rows)\n');
+  expect(report).toContain(
+    'tables   app.rates (2000 rows), app.options (1 row), app.admins (1 row), app.wallets (1 row), app.audit (0 rows)\n',
+  );
   expect(report).toMatch(/replayed 1 of 1 routes that write.*mock the login/s);
   expect(report).not.toContain('huge');
   expect(committed(cwd)).toContain("'POST /shop/v2/mocked': '401, but 200 in the recording'");
   expect(committed(cwd)).not.toMatch(/word-of-the|unused-token|other-tenant/);
-  expect(await record()).toMatch(/^Replaced wavetank.schema.sql and/);
-  expect(await wavetank(cwd, 'sim', '--seeds', '1', '--jobs', '1', '--shrink-seconds', '0')).toMatch(/^broken +race/m);
+  expect(await record('--table', 'app.token', '--table', 'app.tokens')).toMatch(
+    /^Replaced wavetank.schema.sql and.*app.token names no table/s,
+  );
+  expect(await record()).toContain('app.tokens (1 row)');
+  expect(await wavetank(cwd, 'sim', '--seeds', '1', '--jobs', '1', '--shrink-seconds', '0')).toMatch(
+    /^broken +race/m,
+  );
   expect(readFileSync(join(cwd, 'wavetank-failure-1.json'), 'utf8')).toContain('<private:DOOR>');
-  expect(await wavetank(cwd, 'sim', '--scenario', 'wavetank-failure-1.json', '--shrink-seconds', '0')).toMatch(/^broken +race/m);
+  expect(
+    await wavetank(cwd, 'sim', '--scenario', 'wavetank-failure-1.json', '--shrink-seconds', '0'),
+  ).toMatch(/^broken +race/m);
 });
 
 it.each(['node test.js', 'node --experimental-vm-modules node_modules/jest/bin/jest.js --transform={}'])(
@@ -132,7 +151,7 @@ it.each(['node test.js', 'node --experimental-vm-modules node_modules/jest/bin/j
     const report = await wavetank(cwd, 'init', '--test-command', command);
 
     expect(report).toMatch(/wallets \(1 row\).*2 of 2 recorded requests succeed. It replayed 1 of 1/s);
-    expect(committed(cwd)).toMatch(/cents integer NOT NULL.*"cents":"8".*"wrote":true/s);
+    expect(committed(cwd)).toMatch(/cents integer NOT NULL.*"cents":"8".*"wrote":\["wallets"\]/s);
   },
 );
 
@@ -143,7 +162,12 @@ it('without the database, the first line says so, and no trial runs', async () =
     'test.js': `const app = require('./app.cjs'); require('./send.cjs')(app.build(app.connect()), ['/pay']);`,
   });
 
-  const report = await wavetank(cwd, 'init', '--test-command', `STORE=postgres://127.0.0.1:${port}/a node test.js`);
+  const report = await wavetank(
+    cwd,
+    'init',
+    '--test-command',
+    `STORE=postgres://127.0.0.1:${port}/a node test.js`,
+  );
 
   expect(report.split('\n')[0]).toMatch(new RegExp(`no server at port ${port}. Start their database`));
   expect(report).not.toContain('Trying the service');

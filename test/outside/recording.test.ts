@@ -107,7 +107,7 @@ it.each([
       {
         name,
         requests: [
-          { path: '/notes', base64: 'AP8=', status: 200, wrote: true, atMs: 5000 },
+          { path: '/notes', base64: 'AP8=', status: 200, wrote: ['notes'], atMs: 5000 },
           { path: '/notes/{{r1.body.id|"3"}}' },
           { path: '/handled', body: 'text', status: 201 },
           ...injected,

@@ -26,8 +26,13 @@ export function isRefusal(body: unknown): boolean {
 
 /** The route to which an answer redirects. */
 export function redirectOf(status: number, location: string | undefined): string | undefined {
-  const isRedirect = status >= 300 && status < 400 && location !== undefined && URL.canParse(location, ORIGIN);
-  return isRedirect ? withoutIds(new URL(location, ORIGIN).pathname).replace(/\/$/, '').replace(/^(?!\/)/, '/') : undefined;
+  const isRedirect =
+    status >= 300 && status < 400 && location !== undefined && URL.canParse(location, ORIGIN);
+  return isRedirect
+    ? withoutIds(new URL(location, ORIGIN).pathname)
+        .replace(/\/$/, '')
+        .replace(/^(?!\/)/, '/')
+    : undefined;
 }
 
 /** Whether the request succeeded in the recording. True if no status was recorded. */
@@ -39,11 +44,11 @@ export const shouldSucceed = (step: RequestStep): boolean => wasAccepted(expecte
 
 /** Without `wrote`, the method decides. */
 export function shouldWrite(request: Expected): boolean {
-  return wasAccepted(request) && (request.wrote ?? !isReading(request.method ?? 'GET'));
+  return wasAccepted(request) && (request.wrote ?? !isReading(request.method ?? 'GET')) !== false;
 }
 
 export function replays(visit: Visit): boolean {
-  return succeeds(visit.outcome) && hasRecordedAnswer(visit) && (expectedOf(visit.step).wrote !== true || hasWritten(visit));
+  return succeeds(visit.outcome) && hasRecordedAnswer(visit) && (!hadWritten(visit) || hasWritten(visit));
 }
 
 function hasRecordedAnswer({ step, outcome }: Visit): boolean {
@@ -51,18 +56,37 @@ function hasRecordedAnswer({ step, outcome }: Visit): boolean {
   const { status = got, redirect = target } = expectedOf(step);
   // A prefix may precede the target, and its last part may be a new name that does not look like an id.
   const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
-  const isSibling = parentOf(redirect) !== '' && parentOf(target) === parentOf(redirect) && /[\dA-Z:]/.test(target.slice(parentOf(target).length));
+  const isSibling =
+    parentOf(redirect) !== '' &&
+    parentOf(target) === parentOf(redirect) &&
+    /[\dA-Z:]/.test(target.slice(parentOf(target).length));
   return status === got && (target.endsWith(redirect) || isSibling);
 }
 
+const hadWritten = ({ step }: Visit): boolean => (expectedOf(step).wrote ?? false) !== false;
+const hasWritten = (visit: Visit): boolean =>
+  tablesWrittenBy(visit).length > 0 && unwritten(visit, [visit]).length === 0;
+
 /** An update that leaves its row as it was counts, as it does in the recorder. */
-function hasWritten({ outcome }: Visit): boolean {
-  return writtenBy(outcome).length > 0 || outcome.statements.some((each) => each.writes && !each.tables.includes(ANY_TABLE));
+function tablesWrittenBy({ outcome }: Visit): readonly string[] {
+  const named = outcome.statements.flatMap((each) =>
+    each.writes && !each.tables.includes(ANY_TABLE) ? each.tables : [],
+  );
+  return [...writtenBy(outcome), ...named];
 }
 
-/** For each route that does not replay, a visit that shows why. If a request of a route wrote, such a request must replay. */
+/** The tables that the request wrote in the recording, and that none of these visits has written. */
+function unwritten({ step }: Visit, visits: readonly Visit[]): readonly string[] {
+  const { wrote } = expectedOf(step);
+  const labels = visits.flatMap(tablesWrittenBy);
+  return typeof wrote === 'object'
+    ? wrote.filter((name) => !labels.some((label) => `.${label}`.endsWith(`.${name}`)))
+    : [];
+}
+
+/** For each route that does not replay, a visit that shows why. Its requests that replay must write all tables that it wrote in the recording. */
 export function missedRoutes(visits: readonly Visit[]): ReadonlyMap<string, Visit> {
-  const rankOf = ({ step }: Visit): number => (shouldSucceed(step) ? 1 + Number(expectedOf(step).wrote === true) : 0);
+  const rankOf = (visit: Visit): number => (shouldSucceed(visit.step) ? 1 + Number(hadWritten(visit)) : 0);
   const missed = new Map<string, Visit>();
   for (const visit of visits.toSorted((a, b) => rankOf(b) - rankOf(a)))
     if (!missed.has(visit.step.route)) missed.set(visit.step.route, visit);
@@ -71,19 +95,31 @@ export function missedRoutes(visits: readonly Visit[]): ReadonlyMap<string, Visi
     const counts = shouldSucceed(example.step) ? replays(visit) : succeeds(visit.outcome);
     if (counts && (rankOf(visit) === rankOf(example) || writes(visit))) missed.delete(visit.step.route);
   }
+  for (const visit of lostWrites(visits)) {
+    const { route } = visit.step;
+    const working = visits.filter((each) => each.step.route === route && replays(each));
+    if (!missed.has(route) && unwritten(visit, working).length > 0) missed.set(route, visit);
+  }
   return missed;
+}
+
+function lostWrites(visits: readonly Visit[]): readonly Visit[] {
+  return visits.filter((visit) => shouldSucceed(visit.step) && hadWritten(visit) && !replays(visit));
 }
 
 /** Why a request does not replay. The text has no value of the user, so it can be committed. */
 export function reasonOfMiss(visit: Visit): string {
   const { status = 0, redirect } = visit.outcome.answers[0] ?? {};
   const expected = expectedOf(visit.step);
-  const answer = (code: number, target?: string): string => `${code}${target === undefined ? '' : ` to ${target}`}`;
+  const answer = (code: number, target?: string): string =>
+    `${code}${target === undefined ? '' : ` to ${target}`}`;
   if (visit.outcome.problem !== undefined) return 'it cannot be sent';
   if (status === 0) return 'no answer';
   if (!hasRecordedAnswer(visit))
     return `${answer(status, redirect)}, but ${answer(expected.status ?? status, expected.redirect)} in the recording`;
-  if (succeeds(visit.outcome)) return `${status} without a write, but it wrote in the recording`;
+  const [table] = unwritten(visit, [visit]);
+  if (succeeds(visit.outcome))
+    return `${status} without a write${table === undefined ? '' : ` to ${table}`}, but it wrote in the recording`;
   return status < 400 ? `${status} with an error in its body` : String(status);
 }
 
@@ -110,12 +146,19 @@ function exampleOf(visit: Visit): string {
     : `${status}, after Postgres said: ${oneLine(sqlError, MAX_CHARS.error)}`;
 }
 
-export function summarizeReplay(all: readonly Visit[], { recording, notReplayed }: ComparisonOptions): ReplaySummary {
+export function summarizeReplay(
+  all: readonly Visit[],
+  { recording, notReplayed }: ComparisonOptions,
+): ReplaySummary {
   const visits = all.filter(({ step }) => step.recorded !== undefined);
   const requests = recording?.sequences.flatMap((sequence) => sequence.requests) ?? [];
   const missed = new Map([...missedRoutes(visits)].filter(([, { step }]) => shouldSucceed(step)));
   const sent = new Set(visits.map(({ step }) => step.route));
-  const replayed = new Set(visits.filter((visit) => replays(visit) && writes(visit)).map(({ step }) => step.route));
+  const replayed = new Set(
+    visits
+      .filter((visit) => replays(visit) && writes(visit) && !missed.has(visit.step.route))
+      .map(({ step }) => step.route),
+  );
   const writing = [...new Set(requests.filter(shouldWrite).map(routeOf))];
   const missing = writing.filter((route) => missed.has(route));
   // A request without a recorded status may never have worked. It counts only in a system that lists its exceptions.
@@ -134,6 +177,13 @@ export function summarizeReplay(all: readonly Visit[], { recording, notReplayed 
         .filter(([route]) => hasWorked(route) && !Object.hasOwn(notReplayed ?? {}, route))
         .map(([route, visit]) => [route, reasonOfMiss(visit)]),
     ),
-    needless: Object.keys(notReplayed ?? {}).filter((route) => !missed.has(route) && (sent.has(route) || !known.has(route))),
+    partly: Object.fromEntries(
+      lostWrites(visits).flatMap((visit) =>
+        missed.has(visit.step.route) ? [] : [[visit.step.route, reasonOfMiss(visit)]],
+      ),
+    ),
+    needless: Object.keys(notReplayed ?? {}).filter(
+      (route) => !missed.has(route) && (sent.has(route) || !known.has(route)),
+    ),
   };
 }

@@ -57,7 +57,8 @@ export function chooseSteps({ recording, sources, setup, requests }: ComparisonO
   const all = sources.includes('recorded') ? (recording?.sequences ?? []) : [];
   const examples = new Map<string, number>();
   const chosen = new Map<Sequence, readonly RecordedRequest[]>();
-  const kindOf = (request: RecordedRequest): string => `${routeOf(request)} ${wasAccepted(request)} ${request.wrote === true}`;
+  const kindOf = (request: RecordedRequest): string =>
+    `${routeOf(request)} ${wasAccepted(request)} ${String(request.wrote ?? false)}`;
   let count = 0;
   for (let wanted = 1; wanted <= MOST.examples; wanted += 1)
     for (const sequence of all) {

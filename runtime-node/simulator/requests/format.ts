@@ -31,6 +31,8 @@ export interface Tested {
   readonly addresses?: Readonly<Record<string, string>>;
   /** `NODE_ENV` and the like. */
   readonly stage?: Readonly<Record<string, string>>;
+  /** The tables of `--table`. */
+  readonly tables?: readonly string[];
   /** Set if `SCHEMA_FILE` has the schema: the tables whose rows it holds because the service reads them beside its requests. */
   readonly startTables?: readonly string[];
 }
@@ -112,8 +114,8 @@ export interface RequestLine {
   readonly base64?: string;
   /** The recorded status. */
   readonly status?: number;
-  /** Whether it changed rows in Postgres. Absent if that is not known. */
-  readonly wrote?: boolean;
+  /** Whether it changed rows in Postgres, or the names of tables that it changed. Absent if that is not known. */
+  readonly wrote?: boolean | readonly string[];
   /** Whether the body of its answer had an error, although its status is below 400. */
   readonly refused?: boolean;
   /** The route to which its answer redirected. */

@@ -3,6 +3,7 @@
  *
  * - `<private:NAME>` is the value, and `<private:NAME:url>` one of its encoded forms;
  * - `<private:NAME:sha256-base64url>` is the signature of the JWT or the cookie before it, which would be valid wherever the value is in use;
+ * - `<private:NAME#2>` is a part of the value, such as one key of a list or the password of a URL;
  * - `<private-base64:…>` is encoded text that has marks itself, such as a Basic login or the payload of a JWT.
  */
 
@@ -23,27 +24,57 @@ const FORMS = new Map<string, (value: string) => string>([
   [':bytes', (value) => Buffer.from(value).toString('latin1')],
   [':hex', (value) => Buffer.from(value).toString('hex')],
 ]);
-const SIGNATURES = ['sha256-base64url', 'sha384-base64url', 'sha512-base64url', 'sha256-base64', 'sha256-url'];
+const SIGNATURES = [
+  'sha256-base64url',
+  'sha384-base64url',
+  'sha512-base64url',
+  'sha256-base64',
+  'sha256-url',
+];
 /** The signed part of a JWT, or of a cookie after its `s:`. */
 const SIGNED = String.raw`(?<![\w-])((?:(?<=%)3A)?)(eyJ[\w-]+\.[\w-]+|[\w-]+)\.`;
 const SIGNATURE = new RegExp(String.raw`${SIGNED}((?:[\w+/-]|%2[BF]){43,86})`, 'g');
-const SIGNATURE_MARK = new RegExp(String.raw`${SIGNED}<private:([\w~]+):(${SIGNATURES.join('|')})>`, 'g');
-const VALUE_MARK = /<private:([\w~]+)(:[a-z]+)?>/g;
+const SIGNATURE_MARK = new RegExp(String.raw`${SIGNED}<private:([\w~#]+):(${SIGNATURES.join('|')})>`, 'g');
+const VALUE_MARK = /<private:([\w~#]+)(:[a-z]+)?>/g;
 const ENCODED_MARK = /<private-(base64(?:url)?):([\w-]*)>/g;
-const ANY_MARK = /(<private[:-][\w~:-]*>)/;
+const ANY_MARK = /(<private[:-][\w~#:-]*>)/;
 const ENCODED = { base64: /[A-Za-z\d+/]{8,}={0,2}/g, base64url: /[\w-]{8,}/g } as const;
 /** A value shorter than `word` is not searched for. One shorter than `anywhere` could be a part of another word by chance. */
 const MIN_LENGTH = { word: 4, anywhere: 12 };
 
+const PART = /[\w+-]{8,}/g;
+const MAX_PARTS = 16;
+
+/** The values with their parts, and in lower case, as an e-mail address is stored. */
+function withParts(values: PrivateValues): PrivateValues {
+  const parts = [...values].flatMap(([name, value]) =>
+    [value.toLowerCase(), ...(value.match(PART) ?? []).slice(0, MAX_PARTS)].map(
+      (part, place) => [`${name}#${place}`, part] as const,
+    ),
+  );
+  return new Map([...values, ...parts]);
+}
+
 function signed(data: string, key: string, kind: string): string {
   const [hash = '', encoding] = kind.split('-');
-  const text = createHmac(hash, key).update(data).digest(encoding === 'base64url' ? encoding : 'base64').replace(/=+$/, '');
+  const text = createHmac(hash, key)
+    .update(data)
+    .digest(encoding === 'base64url' ? encoding : 'base64')
+    .replace(/=+$/, '');
   return encoding === 'url' ? encodeURIComponent(text) : text;
 }
 
 /** Returns a function that puts marks into a text. It adds the names of their values to `found`. Of a common value it hides only the signatures. */
-export function hider(values: PrivateValues, isCommon: (value: string) => boolean, found: Set<string> = new Set()): (text: string) => string {
-  if (values.size === 0) return String;
+export function hider(
+  given: PrivateValues,
+  isCommon: (value: string) => boolean,
+  found: Set<string> = new Set(),
+): (text: string) => string {
+  if (given.size === 0) return String;
+  // A part that is a plain word, such as the scheme of a URL, tells nothing.
+  const values = new Map(
+    [...withParts(given)].filter(([name, value]) => given.has(name) || !/^[a-z]{0,11}$/.test(value)),
+  );
   const forms = new Map<string, readonly [name: string, form: string]>();
   for (const [name, value] of values)
     for (const [form, encode] of value.length < MIN_LENGTH.word || isCommon(value) ? [] : FORMS)
@@ -51,32 +82,44 @@ export function hider(values: PrivateValues, isCommon: (value: string) => boolea
   const sources = [...forms.keys()].sort((a, b) => b.length - a.length).map(patternOf);
   const literal = new RegExp(sources.join('|') || '(?!)', 'g');
   const mark = (name: string, form: string): string => {
-    found.add(name);
+    found.add(name.replace(/#.*/, ''));
     return `<private:${name}${form}>`;
   };
-  const hideValues = (text: string): string => text.replace(literal, (match) => mark(...(forms.get(match) as [string, string])));
+  const hideValues = (text: string): string =>
+    text.replace(literal, (match) => mark(...(forms.get(match) as [string, string])));
   const hideSignature = (token: string, start: string, data: string, rest: string): string => {
     for (const [name, value] of values)
       for (const kind of SIGNATURES) {
         const signature = signed(data, value, kind);
-        if (rest.startsWith(signature)) return `${start}${data}.${mark(name, `:${kind}`)}${rest.slice(signature.length)}`;
+        if (rest.startsWith(signature))
+          return `${start}${data}.${mark(name, `:${kind}`)}${rest.slice(signature.length)}`;
       }
     return token;
   };
-  const hideEncoded = (encoding: keyof typeof ENCODED) => (text: string): string =>
-    text.replace(ENCODED[encoding], (word) => {
-      const bytes = Buffer.from(word, encoding);
-      const plain = bytes.toString('latin1');
-      const hidden = bytes.toString(encoding) === word ? hideValues(plain) : plain;
-      return hidden === plain ? word : `<private-${encoding}:${Buffer.from(hidden, 'latin1').toString('base64url')}>`;
-    });
+  const hideEncoded =
+    (encoding: keyof typeof ENCODED) =>
+    (text: string): string =>
+      text.replace(ENCODED[encoding], (word) => {
+        const bytes = Buffer.from(word, encoding);
+        const plain = bytes.toString('latin1');
+        const hidden = bytes.toString(encoding) === word ? hideValues(plain) : plain;
+        return hidden === plain
+          ? word
+          : `<private-${encoding}:${Buffer.from(hidden, 'latin1').toString('base64url')}>`;
+      });
   const steps = [hideValues, hideEncoded('base64'), hideEncoded('base64url')];
   // A value that is itself a token keeps its signature, so that it is found as a whole.
   const tokens = [...values.values()].join('\n');
   return (text) =>
     steps.reduce(
-      (before, step) => before.split(ANY_MARK).map((part, place) => (place % 2 === 0 ? step(part) : part)).join(''),
-      text.replace(SIGNATURE, (token, ...[start, data, rest]: [string, string, string]) => (tokens.includes(token) ? token : hideSignature(token, start, data, rest))),
+      (before, step) =>
+        before
+          .split(ANY_MARK)
+          .map((part, place) => (place % 2 === 0 ? step(part) : part))
+          .join(''),
+      text.replace(SIGNATURE, (token, ...[start, data, rest]: [string, string, string]) =>
+        tokens.includes(token) ? token : hideSignature(token, start, data, rest),
+      ),
     );
 }
 
@@ -91,8 +134,9 @@ function patternOf(text: string): string {
 export const hasMarks = (text: string): boolean => ANY_MARK.test(text);
 
 /** Replaces the marks of these values. Others stay. */
-export function revealed(text: string, values: PrivateValues): string {
+export function revealed(text: string, given: PrivateValues): string {
   if (!hasMarks(text)) return text;
+  const values = withParts(given);
   const revealValues = (marked: string): string =>
     marked.replace(VALUE_MARK, (mark, name: string, form: string | undefined) => {
       const value = values.get(name);
@@ -100,7 +144,9 @@ export function revealed(text: string, values: PrivateValues): string {
     });
   return revealValues(text)
     .replace(ENCODED_MARK, (_, encoding: BufferEncoding, data: string) =>
-      Buffer.from(revealValues(Buffer.from(data, 'base64url').toString('latin1')), 'latin1').toString(encoding),
+      Buffer.from(revealValues(Buffer.from(data, 'base64url').toString('latin1')), 'latin1').toString(
+        encoding,
+      ),
     )
     .replace(SIGNATURE_MARK, (mark, start: string, data: string, name: string, kind: string) => {
       const key = values.get(name);
@@ -114,7 +160,10 @@ export function mapTexts<Data>(data: Data, change: (text: string) => string): Da
     if (Array.isArray(value)) return value.map(within);
     if (!isRecord(value)) return typeof value === 'string' ? change(value) : value;
     return Object.fromEntries(
-      Object.entries(value).map(([name, each]) => [name.length >= MIN_LENGTH.anywhere || hasMarks(name) ? change(name) : name, within(each)]),
+      Object.entries(value).map(([name, each]) => [
+        name.length >= MIN_LENGTH.anywhere || hasMarks(name) ? change(name) : name,
+        within(each),
+      ]),
     );
   };
   return within(data) as Data;

@@ -33,8 +33,12 @@ const COMMENT = /^\s*(?:$|\/\/|#)/;
 const BODIES = ['body', 'form', 'parts', 'base64'];
 const TEXT: Rule = [(value) => typeof value === 'string', 'a text'];
 const BOOLEAN: Rule = [(value) => typeof value === 'boolean', 'true or false'];
+const TABLES: Rule = [(value) => Array.isArray(value) && value.every(TEXT[0]), 'a list of tables'];
 const RECORD: Rule = [isRecord, 'an object'];
-const PORT: Rule = [(value) => Number.isInteger(value) && Number(value) > 0 && Number(value) < 65_536, 'a port'];
+const PORT: Rule = [
+  (value) => Number.isInteger(value) && Number(value) > 0 && Number(value) < 65_536,
+  'a port',
+];
 const BASE64 = matching(/^[A-Za-z0-9+/]*={0,2}$/, 'bytes in base64');
 const ROWS: Rule = [
   (value) => Array.isArray(value) && value.every(isRecord),
@@ -61,7 +65,7 @@ const REQUEST: Readonly<Record<keyof RequestLine, Rule>> = {
     (value) => Number.isInteger(value) && Number(value) >= 100 && Number(value) < 600,
     'a number from 100 to 599',
   ],
-  wrote: BOOLEAN,
+  wrote: [(value) => BOOLEAN[0](value) || TABLES[0](value), 'true, false or a list of tables'],
   refused: BOOLEAN,
   redirect: matching(/^\//, 'a path such as "/orders/:id"'),
   at: [
@@ -80,7 +84,9 @@ export function readRequestFile(file: string): RequestFile {
 
 /** Reads only the first line, which needs no private value. @throws BadFile */
 export function readHeader(file: string): Partial<HeaderLine> {
-  const first = readText(file, MAX_FILE_BYTES).split('\n').find((line) => !COMMENT.test(line));
+  const first = readText(file, MAX_FILE_BYTES)
+    .split('\n')
+    .find((line) => !COMMENT.test(line));
   try {
     return checkedHeader(objectOf(first ?? '', true));
   } catch (error) {
@@ -176,11 +182,17 @@ function checkedHeader(fields: Fields): Partial<HeaderLine> {
     database: RECORD,
     addresses: TEXTS,
     stage: TEXTS,
-    startTables: [(value) => Array.isArray(value) && value.every(TEXT[0]), 'a list of tables'],
+    tables: TABLES,
+    startTables: TABLES,
   });
   if (tested.database !== undefined) {
     const { user, name } = tested.database;
-    check({ ...tested.database, user, name }, '"database"', { user: TEXT, name: TEXT, port: PORT, hasPolicies: BOOLEAN });
+    check({ ...tested.database, user, name }, '"database"', {
+      user: TEXT,
+      name: TEXT,
+      port: PORT,
+      hasPolicies: BOOLEAN,
+    });
   }
   return fields;
 }

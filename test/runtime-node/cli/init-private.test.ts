@@ -104,6 +104,27 @@ it('a private value and its signatures stay out of the file, and each reading ta
   expect(read).toThrow('the tests took DOOR from .env.test, which lacks it here');
 });
 
+it('the parts of a private value stay out too', () => {
+  const variables = {
+    KEYS: 'first-key-1,second-key-2',
+    HOOK: 'https://a.example/Path0Word?k=query0word',
+    OWNER: 'Ann@Corp.example',
+  };
+  const body = ['second-key-2', '/Path0Word', 'query0word', 'ann@corp.example', jwt('first-key-1', {})];
+
+  const { text, read } = recorded(
+    {
+      '.env': Object.entries(variables)
+        .map((pair) => pair.join('='))
+        .join('\n'),
+    },
+    variables,
+    [{ path: '/', body }],
+  );
+
+  expect([body.filter((part) => text.includes(part)), read()?.body]).toEqual([[], body]);
+});
+
 it('a word of the shared code stays in a request, although a private variable has it', () => {
   const { text, settings } = recorded(
     { '.env': 'DOOR=password', 'routes.js': "post('/reset-password', DOOR)" },

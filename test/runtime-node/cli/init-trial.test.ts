@@ -148,6 +148,7 @@ const replayed = (succeeded: number, lacked: string[] = []) => ({
       isTooFew: false,
       hasList: true,
       unlisted: {},
+      partly: {},
       needless: [],
     },
   },

@@ -3,7 +3,7 @@
 import { join, resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { REQUESTS_FILE, SCHEMA_FILE } from '../../../simulator/requests/format.js';
-import { parseRequestFile, readHeader, readRequestFile } from '../../../simulator/requests/read.js';
+import { parseRequestFile, readRequestFile } from '../../../simulator/requests/read.js';
 import { variablesOf } from '../../../simulator/requests/recorded-env.js';
 import { quoted } from '../../../support/quoted.js';
 import { reasonOf } from '../../../support/reason.js';
@@ -20,7 +20,7 @@ import { BUILD_NOTE, buildNext, usesNext } from './next-build.js';
 import { exists, moveAway, replace } from './old-files.js';
 import { manifestOf, namesIn, readProject, textIn } from './project.js';
 import { headlineOf, installCommands, reasonsOf, reportTrial, trialLines } from './report.js';
-import { filesOf, outsideHostsOf, reasonsOfRequests, type Requests } from './request-files.js';
+import { filesOf, outsideHostsOf, reasonsOfRequests, testedBefore, type Requests } from './request-files.js';
 import { askOnTerminal, asksToRecord, gatherRequests, type RequestFlags } from './requests.js';
 import { RUNNERS } from './runner.js';
 import { makeTrial } from './trial/trial.js';
@@ -55,13 +55,14 @@ export function initCommand(): Command {
       '--serve [command]',
       'record tests that expect a running service, and start it for them (default: from package.json)',
     )
+    .option('--table <name>', 'also record this table, now and later; repeatable', collect)
     .addOption(
       new Option(
         '--from <file>',
         'take the requests from a HAR, Postman, .http or OpenAPI file, or variables from an environment; repeatable',
       )
-        .argParser((file, before: readonly string[] | undefined) => [...(before ?? []), file])
-        .conflicts(['testCommand', 'serve']),
+        .argParser(collect)
+        .conflicts(['testCommand', 'serve', 'table']),
     )
     .option('--variable <name=value>', 'a variable of those files; repeatable', variable)
     .option('--host <host:port>', 'the service among the hosts of those files (default: a guess)')
@@ -76,6 +77,7 @@ export function initCommand(): Command {
         'from',
         'testCommand',
         'serve',
+        'table',
         'force',
       ]),
     )
@@ -88,7 +90,10 @@ export function initCommand(): Command {
       if (flags.record === true && (flags.from ?? flags.onlyDocker) !== undefined)
         refuseArguments(command, '--record goes with neither --from nor --only-docker');
       if (flags.record === false && asksToRecord(flags))
-        refuseArguments(command, '--test-command and --serve record, so they cannot go with --no-record');
+        refuseArguments(
+          command,
+          '--table, --test-command and --serve record, so they cannot go with --no-record',
+        );
       if ((flags.variable ?? flags.host) !== undefined && flags.from === undefined)
         refuseArguments(command, '--variable and --host need --from');
       try {
@@ -100,6 +105,10 @@ export function initCommand(): Command {
         );
       }
     });
+}
+
+function collect(value: string, before: readonly string[] | undefined): readonly string[] {
+  return [...(before ?? []), value];
 }
 
 function variable(
@@ -205,15 +214,6 @@ function saveRequests(folder: string, requests: Requests, startTables: readonly 
   return Object.keys(files);
 }
 
-/** The tables that an earlier trial run has added to the schema. None if its file is missing or damaged, which a new recording mends. */
-function startTablesIn(folder: string): readonly string[] {
-  try {
-    return readHeader(join(folder, REQUESTS_FILE)).tested?.startTables ?? [];
-  } catch {
-    return [];
-  }
-}
-
 async function replaceRequests(folder: string, system: string, flags: InitFlags): Promise<void> {
   const project = readProject(resolve(folder), flags.entry ?? entryIn(textIn(folder, system)));
   const gathered = await gatherRequests(project, flags, undefined);
@@ -224,7 +224,7 @@ async function replaceRequests(folder: string, system: string, flags: InitFlags)
   const hasOwnSchema =
     text.includes('recorded') && !exists(folder, SCHEMA_FILE) && !text.includes(SCHEMA_FILE);
   const requests = hasOwnSchema ? { ...gathered, schema: undefined } : gathered;
-  const startTables = startTablesIn(folder);
+  const { startTables = [] } = testedBefore(folder);
   const files = saveRequests(folder, requests, startTables);
   const overridden = Object.keys({ ...requests.settings.env, ...requests.settings.envFrom }).filter(
     (name) => new RegExp(`\\b${name}:`).test(text) && !isOwnPort(name),

@@ -1,5 +1,6 @@
 /** The requests that `wavetank init` has gathered: their limits, their files, and their lines in its report. */
 
+import { join } from 'node:path';
 import { many } from '../../../../sim/story/rows.js';
 import { shouldWrite } from '../../../simulator/comparison/replay.js';
 import {
@@ -10,7 +11,9 @@ import {
   textOfLines,
   type Line,
   type Settings,
+  type Tested,
 } from '../../../simulator/requests/format.js';
+import { readHeader } from '../../../simulator/requests/read.js';
 import { listed } from '../../../simulator/requests/text.js';
 import { sealed, UNEDITED } from './old-files.js';
 import type { CopiedSchema } from './recording/schema-file.js';
@@ -46,6 +49,15 @@ export function withinLimits(requests: Requests): Requests {
     lines: lines.some((line) => 'path' in line) ? lines : [],
     notes: [note, ...requests.notes],
   };
+}
+
+/** What the earlier recording has shown. Nothing if its file is missing or damaged, which a new recording mends. */
+export function testedBefore(folder: string): Tested {
+  try {
+    return readHeader(join(folder, REQUESTS_FILE)).tested ?? {};
+  } catch {
+    return {};
+  }
 }
 
 /** The texts of the recorded files, by name. */

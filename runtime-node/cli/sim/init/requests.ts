@@ -6,12 +6,13 @@ import { REQUESTS_FILE } from '../../../simulator/requests/format.js';
 import { usesNext } from './next-build.js';
 import { fieldsOf } from './packages.js';
 import type { Project } from './project.js';
-import { withinLimits, type Requests } from './request-files.js';
+import { testedBefore, withinLimits, type Requests } from './request-files.js';
 
 export interface RequestFlags {
   readonly record?: boolean;
   readonly testCommand?: string;
   readonly serve?: string | true;
+  readonly table?: readonly string[];
   readonly from?: readonly string[];
   readonly variable?: Readonly<Record<string, string>>;
   readonly host?: string;
@@ -52,7 +53,7 @@ export async function gatherRequests(
   }
   const commands = flags.testCommand === undefined ? testCommandsOf(project) : [flags.testCommand];
   if (asksToRecord(flags)) {
-    if (commands.length > 0) return record(project, commands, flags.serve);
+    if (commands.length > 0) return record(project, commands, flags);
     throw new Error(
       'package.json has no script "test". Name the command with --test-command, or give requests with --from FILE',
     );
@@ -64,11 +65,11 @@ export async function gatherRequests(
     ...(usesNext(project) ? ['Afterwards it runs `next build`.'] : []),
     'Record the tests?',
   ];
-  return (await ask?.(question.join('\n'))) === true ? record(project, commands) : undefined;
+  return (await ask?.(question.join('\n'))) === true ? record(project, commands, flags) : undefined;
 }
 
-export function asksToRecord({ record: isAsked, testCommand, serve }: RequestFlags): boolean {
-  return isAsked === true || (testCommand ?? serve) !== undefined;
+export function asksToRecord({ record: isAsked, testCommand, serve, table }: RequestFlags): boolean {
+  return isAsked === true || (testCommand ?? serve ?? table) !== undefined;
 }
 
 /** Enter means yes. The end of the input means no. */
@@ -83,8 +84,9 @@ export async function askOnTerminal(question: string): Promise<boolean> {
 async function record(
   project: Project,
   commands: readonly string[],
-  serve?: string | true,
+  { serve, table = [] }: RequestFlags,
 ): Promise<Requests> {
   const recorder = await import('./recording/record.js');
-  return withinLimits(await recorder.record(project, commands, serve));
+  const tables = new Set([...(testedBefore(project.folder).tables ?? []), ...table]);
+  return withinLimits(await recorder.record(project, commands, serve, [...tables]));
 }

@@ -102,6 +102,23 @@ it.each([
   expect([result.gaps, result.lines]).toEqual([expect.stringMatching(gaps), expect.stringMatching(lines)]);
 });
 
+it('a route must write all its recorded tables again, and any other lost write gives a warning', async () => {
+  const result = await replayed([
+    post('/a'),
+    post('/a', { wrote: ['seats'] }),
+    post('/b'),
+    post('/b', { status: 201 }),
+  ]);
+
+  expect([result.replayed, result.unlisted]).toEqual([
+    1,
+    { 'POST /a': expect.stringContaining('without a write to seats') },
+  ]);
+  expect(result.lines).toContain(
+    'only some of the recorded writes of these routes replay: POST /b (200, but 201',
+  );
+});
+
 it('a prefix is put before the paths that lack it, route by route', async () => {
   const lines = ['/a', '/c', '/api/c'].map((path) => post(path));
 

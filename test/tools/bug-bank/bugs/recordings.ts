@@ -27,6 +27,16 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/simulator/comparison/replay.ts', 'rankOf(visit) === rankOf(example) ||', 'true ||'),
     ),
     bug(
+      'any-table-counts',
+      'a write to any table counts',
+      edit('runtime-node/simulator/comparison/replay.ts', "typeof wrote === 'object'", 'false'),
+    ),
+    bug(
+      'harmless-request-covers',
+      'a harmless request covers for its route',
+      edit('runtime-node/simulator/comparison/replay.ts', 'unwritten(visit, working).length > 0', 'false'),
+    ),
+    bug(
       'few-routes-valid',
       'a few working routes give a verdict',
       edit('runtime-node/simulator/comparison/replay.ts', 'lost > 0 &&', 'false &&'),
@@ -105,6 +115,11 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
         '=== word ? hideValues(plain)',
         "=== '' ? hideValues(plain)",
       ),
+    ),
+    bug(
+      'part-copied',
+      'a part of a private value stays',
+      edit('runtime-node/simulator/requests/private-values.ts', '[...values, ...parts]', 'values'),
     ),
     bug(
       'signature-copied',

@@ -45,6 +45,8 @@ interface Seen {
   database?: DatabaseEvent | undefined;
   /** Undefined if the write may have been that of a concurrent request. */
   wrote: boolean | undefined;
+  /** The tables that it has certainly written. */
+  readonly targets: Set<string>;
 }
 
 type Answered = Seen & { readonly answer: AnswerEvent };
@@ -58,7 +60,7 @@ const PROBLEMS: Readonly<Record<Exclude<Problem, 'refused'>, (subjects: string) 
   large: (tables) =>
     `these tables have more than ${MAX_TABLE_ROWS} rows or ${MAX_TABLE_BYTES >> 20} MiB, so their rows are not recorded. Run the tests on a smaller database: ${tables}`,
   hidden: (tables) =>
-    `the tests' database user cannot read these tables, so their rows are not recorded: ${tables}`,
+    `the tests' database user cannot read these tables, so their rows are not recorded. If the requests need them, add SQL that inserts them to \`schema\`: ${tables}`,
   unreadable: (errors) => `the tables before some requests could not be read: ${errors}`,
   undumped: (errors) =>
     `the schema of the tests was not copied, so the project's migrations must make it: ${errors}`,
@@ -93,6 +95,12 @@ export function assemble(folder: string, threads: readonly (readonly Event[])[])
   for (const key of subjects('large')) used.delete(key);
   const tablesBefore = new Map(seen.flatMap((all) => [...usedTables(all, used)]));
   const usesPostgres = kept.some(({ answer }) => answer.usesDatabase);
+  // What a GET writes too, such as a session, often depends on the time. A write to a view or a partition has another name in a replay.
+  const aside = new Set(
+    kept.flatMap(({ request, targets }) => (request.method === 'GET' ? [...targets] : [])),
+  );
+  const names = new Set([...used].map((key) => key.slice(key.indexOf('.') + 1)));
+  const mustRepeat = (table: string): boolean => names.has(table) && !aside.has(table);
   const changeTo = tableChanges();
   const lines = [...byFile.keys()].sort().flatMap((key): Line[] => {
     const all = byFile.get(key) ?? [];
@@ -106,7 +114,7 @@ export function assemble(folder: string, threads: readonly (readonly Event[])[])
       ...all.flatMap((each, place) => {
         const request = {
           ...withHost(requests[place] as RequestLine, each.request),
-          ...effectsOf(each, usesPostgres),
+          ...effectsOf(each, usesPostgres, mustRepeat),
         };
         const tables = tablesBefore.get(each);
         return tables === undefined ? [request] : [{ tables: changeTo(tables) }, request];
@@ -159,11 +167,14 @@ function requestsOf(events: readonly Event[]): readonly Seen[] {
   for (const event of events) {
     const seen = 'id' in event ? requests.get(event.id) : undefined;
     if (event.type === 'variables') variables = event.values;
-    else if (event.type === 'request') requests.set(event.id, { request: event, variables, wrote: false });
+    else if (event.type === 'request')
+      requests.set(event.id, { request: event, variables, wrote: false, targets: new Set() });
     else if (event.type === 'database') database = event;
     else if (event.type === 'wrote')
-      for (const each of event.ids.flatMap((id) => requests.get(id) ?? []))
+      for (const each of event.ids.flatMap((id) => requests.get(id) ?? [])) {
         each.wrote ||= event.ids.length === 1 || undefined;
+        if (event.ids.length === 1 && event.table !== undefined) each.targets.add(event.table);
+      }
     else if (event.type === 'answer' && seen !== undefined) seen.answer = event;
     else if (event.type === 'body' && seen !== undefined) seen.body = event;
     else if (event.type === 'tables') {
@@ -233,13 +244,15 @@ function withHost(line: RequestLine, { headers: { host = '', origin } }: Request
 
 /** What a replay of the request must repeat, beside its status. */
 function effectsOf(
-  { answer, wrote }: Answered,
+  { answer, wrote, targets }: Answered,
   usesPostgres: boolean,
+  mustRepeat: (table: string) => boolean,
 ): Pick<RequestLine, 'wrote' | 'refused' | 'redirect'> {
   const { status, headers, base64 } = answer;
+  const tables = [...targets].filter(mustRepeat).sort();
   const redirect = redirectOf(status, headers['location']?.[0]);
   return {
-    ...(usesPostgres && wrote !== undefined && { wrote }),
+    ...(usesPostgres && wrote !== undefined && { wrote: tables.length > 0 ? tables : wrote }),
     ...(status < 400 &&
       isRefusal(parsed(decoded({ ...answer, body: Buffer.from(base64, 'base64') }))) && { refused: true }),
     ...(redirect !== undefined && { redirect }),

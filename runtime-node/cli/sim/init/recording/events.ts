@@ -70,7 +70,11 @@ export interface Surroundings {
   readonly owner: string;
   /** Whether the tests' role may create schemas. */
   readonly mayCreate: boolean;
-  readonly roles: readonly { readonly name: string; readonly rights: string; readonly memberOf: readonly string[] }[];
+  readonly roles: readonly {
+    readonly name: string;
+    readonly rights: string;
+    readonly memberOf: readonly string[];
+  }[];
   /** The settings of the database and the role, as `name=value`. A later one takes precedence. */
   readonly settings: readonly string[];
   /** The materialized views that have data, as names for SQL. */
@@ -91,7 +95,7 @@ export type Event =
   /** A statement of a request needs this table. */
   | { readonly type: 'uses'; readonly key: string }
   /** One of these requests has changed rows. */
-  | { readonly type: 'wrote'; readonly ids: readonly number[] }
+  | { readonly type: 'wrote'; readonly ids: readonly number[]; readonly table?: string | undefined }
   | RequestEvent
   | CallEvent
   /** A DNS lookup of this host has succeeded, so its calls were answered by a real server and not by a mock. */
@@ -122,6 +126,8 @@ export interface Setup {
   readonly shell: readonly string[];
   readonly dumpTool?: DumpTool | undefined;
   readonly hasPglite: boolean;
+  /** The tables to record although no request may use them. */
+  readonly tables: readonly string[];
 }
 
 export const SETUP_FILE = 'setup.json';

@@ -1,5 +1,6 @@
 /** Records the project's tests, and says why if that gives no request. */
 
+import { suggest } from '../../../../../sim/scenario/shape.js';
 import { shouldWrite } from '../../../../simulator/comparison/replay.js';
 import { listed } from '../../../../simulator/requests/text.js';
 import { quoted } from '../../../../support/quoted.js';
@@ -16,7 +17,8 @@ import { withOneSchema } from './worker-schemas.js';
 export async function record(
   project: Project,
   commands: readonly string[],
-  serve?: string | true,
+  serve: string | true | undefined,
+  tables: readonly string[],
 ): Promise<Requests> {
   const runs = [];
   for (const command of commands) {
@@ -30,11 +32,12 @@ export async function record(
         command,
         undefined,
         serve === true ? startCommandOf(project) : serve,
+        tables,
       )),
     });
   }
   const recording = assemble(project.folder, withOneSchema(runs.flatMap(({ threads }) => threads)));
-  const { lines, settings, notes, privateValues } = settle(project, recording, process.env);
+  const { lines, settings, notes, privateValues, isCommon } = settle(project, recording, process.env);
   const failures = runs.flatMap(({ command, failure }) =>
     failure === undefined ? [] : `\`${command}\` has failed with ${failure}`,
   );
@@ -57,13 +60,25 @@ export async function record(
   return {
     source,
     lines,
-    settings,
+    settings: {
+      ...settings,
+      tested: {
+        ...settings.tested,
+        ...(tables.length > 0 && { tables: tables.filter((key) => rowCounts.has(key)) }),
+      },
+    },
     rowCounts,
-    schema: database?.dump && new CopiedSchema(database, database.dump, privateValues),
+    schema: database?.dump && new CopiedSchema(database, database.dump, privateValues, isCommon),
     notes: [
       ...failures.map((text) => `${text}. The requests that it sent are kept`),
       ...recording.notes,
       ...notes,
+      ...tables
+        .filter((key) => !rowCounts.has(key))
+        .map(
+          (key) =>
+            `--table ${key} names no table that could be read. ${suggest(key, [...(database?.tables.keys() ?? [])])}`,
+        ),
     ],
   };
 }

@@ -17,7 +17,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { installedAt } from '../packages.js';
 import { findDumpTool } from './dump-tool.js';
-import { BIN_FOLDER, digestOf, LISTENING_FILE, SETUP_FILE, withPreload, type Event, type Setup } from './events.js';
+import {
+  BIN_FOLDER,
+  digestOf,
+  LISTENING_FILE,
+  SETUP_FILE,
+  withPreload,
+  type Event,
+  type Setup,
+} from './events.js';
 
 export interface TestRun {
   /** How the tests have failed, such as "exit code 1"; undefined if they have passed. */
@@ -40,6 +48,7 @@ export async function runTests(
   command: string,
   output: 'ignore' | number = 2,
   serve?: string,
+  tables: readonly string[] = [],
 ): Promise<TestRun> {
   const place = mkdtempSync(join(tmpdir(), 'wavetank-recording-'));
   let service: ChildProcess | undefined;
@@ -55,7 +64,7 @@ export async function runTests(
   };
   process.on('SIGINT', keepGoing).once('SIGTERM', stop).once('SIGHUP', stop);
   try {
-    const options = { cwd: folder, env: await install(place, folder), shell: true };
+    const options = { cwd: folder, env: await install(place, folder, tables), shell: true };
     if (serve !== undefined) {
       // The service gets its own process group, so that `end` also reaches the processes that its shell has started.
       service = spawn(serve, {
@@ -102,7 +111,7 @@ function end(service: ChildProcess | undefined): void {
 }
 
 /** Returns the variables for the tests. */
-async function install(place: string, folder: string): Promise<NodeJS.ProcessEnv> {
+async function install(place: string, folder: string, tables: readonly string[]): Promise<NodeJS.ProcessEnv> {
   const [preload, bin] = [join(place, 'preload.cjs'), join(place, BIN_FOLDER)];
   const { build } = await import('esbuild');
   // The recorder is bundled into one CommonJS file. That loads before any of the project's loaders, and does not change how Node
@@ -117,8 +126,11 @@ async function install(place: string, folder: string): Promise<NodeJS.ProcessEnv
   });
   const setup: Setup = {
     shell: Object.entries(process.env).map(([name, value]) => digestOf(name, value)),
+    tables,
     dumpTool: findDumpTool(),
-    hasPglite: ['', '.pnpm/node_modules/'].some((parent) => installedAt(folder, `${parent}@electric-sql/pglite`) !== undefined),
+    hasPglite: ['', '.pnpm/node_modules/'].some(
+      (parent) => installedAt(folder, `${parent}@electric-sql/pglite`) !== undefined,
+    ),
   };
   writeFileSync(join(place, SETUP_FILE), JSON.stringify(setup));
   mkdirSync(bin);

@@ -31,6 +31,7 @@ export class CopiedSchema {
     readonly recorded: RecordedDatabase,
     readonly dump: DumpEvent,
     readonly privateValues: PrivateValues,
+    readonly isCommon: (value: string) => boolean = () => false,
   ) {}
 
   /** The tables whose rows the file has. */
@@ -49,22 +50,26 @@ export class CopiedSchema {
 
   /** @param withheld gets the names of the private values that were taken out. */
   text(startTables: readonly string[], withheld?: Set<string>): string {
-    const { recorded, dump } = this;
+    const { recorded, dump, isCommon } = this;
     const names = new Set([
       ...dump.roles.map(({ name }) => name),
       ...recorded.definitions.flatMap(({ schema, name }) => [schema, name]),
       ...(dump.sql.replace(/^--.*|'[^'\n]*'/gm, '').match(/\w+/g) ?? []),
     ]);
-    const hide = hider(this.privateValues, (value) => names.has(value), withheld);
+    const hide = hider(this.privateValues, (value) => names.has(value) || isCommon(value), withheld);
     return sealed(hide(schemaText(recorded, dump, this.tables(startTables))));
   }
 
   notes(startTables: readonly string[]): readonly string[] {
-    const withheld = new Set(this.dump.settings.filter((each) => MAY_BE_SECRET.test(each)).map((each) => each.replace(/=.*/s, '')));
+    const withheld = new Set(
+      this.dump.settings.filter((each) => MAY_BE_SECRET.test(each)).map((each) => each.replace(/=.*/s, '')),
+    );
     this.text(startTables, withheld);
     return withheld.size === 0
       ? []
-      : [`${SCHEMA_FILE} lacks these values, which may be private. If the service needs one, give it in \`settings\` or \`schema\` of postgres(): ${listed(withheld)}`];
+      : [
+          `${SCHEMA_FILE} lacks these values, which may be private. If the service needs one, give it in \`settings\` or \`schema\` of postgres(): ${listed(withheld)}`,
+        ];
   }
 }
 
@@ -77,8 +82,13 @@ function schemaText(recorded: RecordedDatabase, dump: DumpEvent, tables: readonl
     `-- The database of the tests. \`wavetank init --record\` writes this file again. ${UNEDITED}`,
     `-- PostgreSQL database dump\n-- Dumped from database version ${major}\n`,
     statements([
-      ...others.flatMap(({ name, rights }) => [`CREATE ROLE ${identifier(name)}`, `ALTER ROLE ${identifier(name)} WITH ${rights}`]),
-      ...others.flatMap(({ name, memberOf }) => memberOf.map((group) => `GRANT ${identifier(group)} TO ${identifier(name)}`)),
+      ...others.flatMap(({ name, rights }) => [
+        `CREATE ROLE ${identifier(name)}`,
+        `ALTER ROLE ${identifier(name)} WITH ${rights}`,
+      ]),
+      ...others.flatMap(({ name, memberOf }) =>
+        memberOf.map((group) => `GRANT ${identifier(group)} TO ${identifier(name)}`),
+      ),
       `ALTER DATABASE ${DATABASE} OWNER TO ${identifier(owner)}`,
       ...(mayCreate ? [`GRANT CREATE ON DATABASE ${DATABASE} TO ${identifier(recorded.database.user)}`] : []),
       // Before version 15, every role could create tables there. A dump does not list a default right.
@@ -107,11 +117,14 @@ function insertsOf(key: string, { columns, rows }: TableState): readonly string[
   const parsed = rows.map((record) => rowOf(columns, record));
   const valueOf = (value: string | null = null): string => (value === null ? 'NULL' : literal(value));
   const values = parsed.map((row) => `\n  (${columns.map((column) => valueOf(row[column])).join(', ')})`);
-  const numbers = columns.filter((column) => parsed.every((row) => /^[1-9]\d{0,17}$/.test(row[column] ?? '')));
+  const numbers = columns.filter((column) =>
+    parsed.every((row) => /^[1-9]\d{0,17}$/.test(row[column] ?? '')),
+  );
   return [
     `INSERT INTO ${table} (${columns.map(identifier).join(', ')}) OVERRIDING SYSTEM VALUE VALUES${values.join(',')}`,
     ...numbers.map(
-      (column) => `SELECT setval(pg_get_serial_sequence(${literal(table)}, ${literal(column)}), max(${identifier(column)}::text::int8)) FROM ${table}`,
+      (column) =>
+        `SELECT setval(pg_get_serial_sequence(${literal(table)}, ${literal(column)}), max(${identifier(column)}::text::int8)) FROM ${table}`,
     ),
   ];
 }

@@ -30,6 +30,8 @@ export interface Settled {
   readonly notes: readonly string[];
   /** The values that no committed file may have. */
   readonly privateValues: PrivateValues;
+  /** Whether the shared code has this text too. */
+  readonly isCommon: (value: string) => boolean;
 }
 
 /** The variables that describe the test runner or this computer. */
@@ -79,7 +81,15 @@ export function settle(
     else (LOCAL_SERVER.test(value) ? left.mocks : left.unknown).push(name);
   }
 
-  const saved = savedValues(origins, all, (name, value) => !isPublic(name, value) && !STAGE.test(name));
+  // The code can build the name of a variable.
+  const unnamed = given.filter(
+    ([name, value]) => !origins.isNamed(name) && !OF_RUN.test(name) && /^[\w+=.-]{12,}$/.test(value),
+  );
+  const saved = savedValues(
+    origins,
+    [...all, ...unnamed],
+    (name, value) => !isPublic(name, value) && !STAGE.test(name),
+  );
   const values = new Map([...saved].map(([key, { value }]) => [key, value]));
   const standIns = new Map([...computed].map(([name, value]) => [name, testValueFor(name, value)]));
   const found = new Set<string>();
@@ -93,6 +103,8 @@ export function settle(
     [...saved].filter(([key]) => found.has(key)).map(([key, { origin }]) => [key, origin]),
   );
 
+  for (const [name] of unnamed) if (marked[name] !== undefined) envFrom[name] = marked[name];
+
   const read = Object.entries({ ...envFrom, ...marked });
   const note = (names: readonly string[], text: string): readonly string[] =>
     names.length === 0 ? [] : [`${text}: ${listed(names)}`];
@@ -104,7 +116,8 @@ export function settle(
       ...(found.size > 0 && { private: marked }),
       tested: { ...(database && { database }), addresses, stage: Object.fromEntries(stage) },
     },
-    privateValues: new Map([...values, ...computed].filter(([, value]) => !isCommon(value))),
+    privateValues: new Map([...values, ...computed]),
+    isCommon,
     notes: [
       ...note(
         read.map(([key]) => key.replace(/~.*/, '')),
@@ -163,8 +176,8 @@ function savedValues(
   return saved;
 }
 
-/** It has the length of the real value, and is valid as hex and as base64, because a cipher checks its key. */
+/** It has the length and the punctuation of the real value, and is valid as hex, because a cipher checks its key. */
 function testValueFor(name: string, value: string): string {
   const digits = createHash('sha256').update(name).digest('hex');
-  return value.replace(/[^=@.-]/g, (_, place: number) => digits.charAt(place % digits.length));
+  return value.replace(/[a-z\d]/gi, (_, place: number) => digits.charAt(place % digits.length));
 }

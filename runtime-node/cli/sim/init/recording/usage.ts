@@ -50,6 +50,18 @@ const namesIn = (text: string): readonly string[] =>
     word.startsWith('"') ? word.slice(1, -1).replaceAll('""', '"') : word.toLowerCase(),
   );
 
+/** The table that a single plain write changes, without its schema. */
+export function targetOf(sql: string): string | undefined {
+  const [first = '', ...rest] = tokensOf(sql.slice(0, MAX_CHARS));
+  if (!/^(?:insert|update|delete|merge)$/i.test(first) || rest.slice(0, -1).includes(';')) return undefined;
+  return namesIn(rest.find((token) => !/^(?:into|from|only)$/i.test(token)) ?? '').at(-1);
+}
+
+/** Without comments and strings. */
+function tokensOf(sql: string): readonly string[] {
+  return (sql.match(TOKENS) ?? []).filter((token) => !/^(?:--|\/\*|e?')/i.test(token));
+}
+
 export class Definitions {
   readonly #byName = new Map<string, Definition[]>();
   readonly #byKey = new Map<string | null, Definition[]>();
@@ -65,11 +77,17 @@ export class Definitions {
   usageOf(statement: string): Usage {
     const tables = new Set<string>();
     const texts = new Set(
-      statement.length <= MAX_CHARS ? [statement] : [statement.slice(0, MAX_CHARS), statement.slice(-MAX_CHARS)],
+      statement.length <= MAX_CHARS
+        ? [statement]
+        : [statement.slice(0, MAX_CHARS), statement.slice(-MAX_CHARS)],
     );
     const cascaded = new Set<Definition>();
     const need = (key: string): void => {
-      if (tables.size < tables.add(key).size) this.#byKey.get(key)?.flatMap(({ needs }) => needs).forEach(need);
+      if (tables.size < tables.add(key).size)
+        this.#byKey
+          .get(key)
+          ?.flatMap(({ needs }) => needs)
+          .forEach(need);
     };
     const use = (each: Definition, isWritten: boolean): void => {
       if (each.key !== null) need(each.key);
@@ -110,7 +128,7 @@ export class Definitions {
 
 /** The names that stand where a table or a function can. So a column that is named like a table does not count. */
 function mentionsIn(sql: string): readonly Mention[] {
-  const tokens = (sql.match(TOKENS) ?? []).filter((token) => !/^(?:--|\/\*|e?')/i.test(token));
+  const tokens = tokensOf(sql);
   const mentions: Mention[] = [];
   /** For each open parenthesis, whether a comma in it separates tables. */
   const listsTables = [false];

@@ -121,7 +121,9 @@ class Connection implements Session {
   /** The driver has sent a part of an extended query, but not its Sync. */
   #isUnsynced = false;
   #status = 'I';
-  #question: { answer: string; readonly resolve: (answer: string) => void; readonly reject: (error: Error) => void } | undefined;
+  #question:
+    | { answer: string; readonly resolve: (answer: string) => void; readonly reject: (error: Error) => void }
+    | undefined;
 
   constructor(
     readonly socket: Socket,
@@ -180,7 +182,7 @@ class Connection implements Session {
       if (question === undefined || type === 'A') {
         passed += message(type, body);
         if (type === 'Z') [this.#expected, this.#status] = [this.#expected - 1, body];
-        else if (type === 'C') this.statements.completed(body.slice(0, -1));
+        else if (type === 'C') this.statements.completed(body.slice(0, -1), this.#expected <= 1);
         continue;
       }
       question.answer += message(type, body);

@@ -32,7 +32,7 @@ export class Journal {
   #withoutTables: number[] = [];
   #count = 0;
   #variables = '';
-  #writers = '';
+  #lastWrite = '';
   readonly #apps = new WeakMap<object, number>();
   readonly #problems = new Set<string>();
 
@@ -121,9 +121,10 @@ export class Journal {
   }
 
   /** One of these requests has written. */
-  wrote(ids: readonly number[]): void {
-    if (ids.length > 0 && ids.join() !== this.#writers) this.write({ type: 'wrote', ids });
-    this.#writers = ids.join();
+  wrote(ids: readonly number[], table?: string): void {
+    const write = `${ids.join()} ${table}`;
+    if (ids.length > 0 && write !== this.#lastWrite) this.write({ type: 'wrote', ids, table });
+    this.#lastWrite = write;
   }
 
   /** The requests that have begun since the tables were last read. */

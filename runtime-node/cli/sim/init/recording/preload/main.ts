@@ -24,7 +24,9 @@ import { watchSandboxes } from './test-scope.js';
 type Spawn = (this: unknown, options: { envPairs?: string[] }) => unknown;
 
 const output = join(__dirname, `${randomUUID()}.jsonl`);
-const { shell, dumpTool, hasPglite } = JSON.parse(readFileSync(join(__dirname, SETUP_FILE), 'utf8')) as Setup;
+const { shell, dumpTool, hasPglite, tables } = JSON.parse(
+  readFileSync(join(__dirname, SETUP_FILE), 'utf8'),
+) as Setup;
 const journal = new Journal(new Set(shell), watchSandboxes(enterSandbox), (event) => {
   try {
     appendFileSync(output, `${JSON.stringify(event)}\n`);
@@ -35,6 +37,7 @@ const journal = new Journal(new Set(shell), watchSandboxes(enterSandbox), (event
   }
 });
 const reader = new TableReader(journal, schemaCopier(journal, dumpTool, __dirname));
+for (const key of tables) reader.use(key);
 watchServers(journal);
 watchHandlers(journal);
 watchConnections(journal, reader);
@@ -45,7 +48,8 @@ reportListening();
 reportRefusals();
 
 function enterSandbox(context: Context): void {
-  if (hasPglite) journal.guarded(() => watchPglite(runInContext('Object.prototype', context) as object, reader));
+  if (hasPglite)
+    journal.guarded(() => watchPglite(runInContext('Object.prototype', context) as object, reader));
 }
 
 /** Records the ports at which nothing listens. A database that is not running is the usual cause of an empty recording. */

@@ -1,6 +1,7 @@
 /** Follows the statements of one session of the tests, to learn which tables the requests use and whether they write. */
 
 import { fromBytes, MessageReader } from '../../../../../simulator/databases/postgres/wire.js';
+import { targetOf } from '../usage.js';
 import type { OpenRequest } from './journal.js';
 import type { Session } from './session.js';
 import type { TableReader } from './tables.js';
@@ -14,6 +15,7 @@ export class Statements {
   readonly #prepared = new Map<string, string>();
   #senders: readonly OpenRequest[] = [];
   #mayWrite = false;
+  #target: string | undefined;
   #isTransactionOfRequest = false;
 
   constructor(
@@ -34,7 +36,9 @@ export class Statements {
     if (!reader.journal.wantsTables)
       return reader.lacksTablesOf(sql) ? () => reader.readLacking(session, sql) : undefined;
     // Inside another request's open transaction, the tables would show half of that request's work.
-    return session.isInTransaction && this.#isTransactionOfRequest ? undefined : () => reader.readFirst(session, sql);
+    return session.isInTransaction && this.#isTransactionOfRequest
+      ? undefined
+      : () => reader.readFirst(session, sql);
   }
 
   sent(type: string, body: string): void {
@@ -48,14 +52,19 @@ export class Statements {
     journal.sawStatement();
     this.#senders = [...journal.open];
     if (!this.session.isInTransaction) this.#isTransactionOfRequest = this.#senders.length > 0;
-    journal.guarded(() => (this.#mayWrite = this.reader.sent(sql)));
+    journal.guarded(() => {
+      this.#mayWrite = this.reader.sent(sql);
+      this.#target = this.#mayWrite ? targetOf(sql) : undefined;
+    });
   }
 
-  completed(tag: string): void {
+  /** @param isNewest false if the driver has sent further statements meanwhile. */
+  completed(tag: string, isNewest = true): void {
     const writers = this.#senders.filter(({ label }) => !label.startsWith('GET '));
     const ids = (some: readonly OpenRequest[]): readonly number[] => some.map(({ id }) => id);
     const { journal } = this.reader;
-    if (CHANGES_ROWS.test(tag)) journal.wrote(ids(writers.length > 0 ? writers : this.#senders));
+    if (CHANGES_ROWS.test(tag))
+      journal.wrote(ids(writers.length > 0 ? writers : this.#senders), isNewest ? this.#target : undefined);
     else if (this.#mayWrite && HIDES_WRITES.test(tag)) journal.wrote(ids(writers));
   }
 

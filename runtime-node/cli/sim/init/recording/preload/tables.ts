@@ -46,12 +46,16 @@ export class TableReader {
     return this.#lacking(sql).length > 0;
   }
 
+  use(key: string): void {
+    if (this.#used.size < this.#used.add(key).size) this.journal.write({ type: 'uses', key });
+  }
+
   /** Notes the tables of a statement that is now sent. Returns whether it may write. */
   sent(sql: string): boolean {
     if (this.journal.open.length === 0) return false;
     const { tables, mayWrite } = this.#definitions.usageOf(sql);
     for (const key of tables) {
-      if (this.#used.size < this.#used.add(key).size) this.journal.write({ type: 'uses', key });
+      this.use(key);
       // After a write, the table no longer has the rows from before the request.
       if (mayWrite) this.#unread.delete(key);
     }
@@ -73,7 +77,9 @@ export class TableReader {
       });
       const early = this.#early(readable);
       await this.#read(session, early);
-      this.#unread = new Map(readable.filter((each) => !early.includes(each)).map((each) => [each.key, each]));
+      this.#unread = new Map(
+        readable.filter((each) => !early.includes(each)).map((each) => [each.key, each]),
+      );
     });
     if (this.#schema !== '') await this.copySchema(session, this.#schema, this.#major);
     await this.readLacking(session, sql);
@@ -143,7 +149,9 @@ export class TableReader {
         then (select coalesce(json_agg(r), '[]')::text from ${rows}) end from (select ${isLarge} as large, ${digest} as digest from ${rows}) d`;
     });
     const deltas: TableDelta[] = [];
-    for (const [place, isLarge, digest, text] of tables.length === 0 ? [] : await ask(session, queries.join(' union all '))) {
+    for (const [place, isLarge, digest, text] of tables.length === 0
+      ? []
+      : await ask(session, queries.join(' union all '))) {
       const { key, columns } = tables[Number(place)] as CatalogTable;
       if (isLarge === 't') {
         this.#large.add(key);
