@@ -383,3 +383,13 @@ it('Next.js runs from its build', async () => {
   expect(text).toContain('_CONFIG: JSON.stringify(built.config)');
   expect([guess.argv, advice]).toEqual([['start', '-p', '81'], [expect.stringContaining('next build')]]);
 });
+
+it('a package that looks for a loader of TypeScript finds one', async () => {
+  const files = { 'package.json': '{ "main": "main.ts" }', 'main.ts': '' };
+
+  const { result } = await trial(files, ({ env }) =>
+    'TS_JEST' in env ? WORKS : { failure: 'it ends', variables: { TS_JEST: false } },
+  );
+
+  expect(result).toBe('works');
+});

@@ -1,5 +1,6 @@
 /** The rules that change a guess after a calm run. Each looks for one kind of evidence. */
 
+import { TYPESCRIPT } from '../../../../modules/local-imports.js';
 import { prefixed } from '../../../../simulator/comparison/prefix.js';
 import { envOf, type Guess } from '../guess.js';
 import { fieldsOf } from '../packages.js';
@@ -37,6 +38,7 @@ export function correctionsOf(round: Round): readonly Correction[] {
     round.evidence.obstacle === undefined
       ? [
           takePrefix,
+          allowTypeScript,
           reachServers,
           renameHosts,
           takeStageForLogin,
@@ -87,6 +89,16 @@ function* takePrefix({ guess, evidence }: Round): Iterable<Correction> {
       isBetter(next, evidence) ||
       (evidence.replay?.routes.replayed === 0 && (next.replay?.notFound ?? notFound) < notFound),
   };
+}
+
+/** Some packages load `.ts` files only if they find a loader for them. One that looks for ts-jest is content with its variable. */
+function* allowTypeScript({ guess, evidence }: Round): Iterable<Correction> {
+  if (works(evidence) && !missesRequests(evidence)) return;
+  if (TYPESCRIPT.test(guess.entry) && evidence.variables['TS_JEST'] === false)
+    yield {
+      guess: { ...guess, env: { ...guess.env, TS_JEST: '1' } },
+      text: 'set TS_JEST, because a package loads TypeScript files only then',
+    };
 }
 
 /** One page can fail although the API works, for example without the build of a front end. */

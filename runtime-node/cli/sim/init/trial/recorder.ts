@@ -119,7 +119,8 @@ export class Recorder {
     for (const [sql] of data.matchAll(QUERY)) {
       const { queries = { atStart: [], later: [] } } = this.evidence;
       const shape = withoutValues(sql);
-      if (queries[when].length < MAX_QUERIES && !queries[when].includes(shape)) this.#add({ queries: { ...queries, [when]: [...queries[when], shape] } });
+      if (queries[when].length < MAX_QUERIES && !queries[when].includes(shape))
+        this.#add({ queries: { ...queries, [when]: [...queries[when], shape] } });
     }
   }
 
@@ -165,7 +166,12 @@ export class Recorder {
     this.#exits += 1;
     if (this.#exits < MAX_EXITS && how !== 'exit code 0') return;
     this.#isOver = true;
-    this.#add({ failure: `the service ends with ${how}` });
+    const { log } = this.evidence;
+    const last =
+      how === 'exit code 0' ? undefined : (log.findLast((line) => /error/i.test(line)) ?? log.at(-1));
+    this.#add({
+      failure: `the service ends with ${how}${last === undefined ? '' : `, after "${last.trim()}"`}`,
+    });
   }
 
   #add(more: Partial<Evidence>): void {
