@@ -7,10 +7,11 @@ import { systemText } from '../../../runtime-node/cli/sim/init/files.js';
 import { guessWithRequests } from '../../../runtime-node/cli/sim/init/as-tested.js';
 import { readProject } from '../../../runtime-node/cli/sim/init/project.js';
 import { assemble } from '../../../runtime-node/cli/sim/init/recording/assemble.js';
-import type { Event } from '../../../runtime-node/cli/sim/init/recording/events.js';
+import { MAX_SCHEMAS, type Event } from '../../../runtime-node/cli/sim/init/recording/events.js';
 import { MAX_ANSWERS, outsideOf } from '../../../runtime-node/cli/sim/init/recording/outside.js';
 import { Gate } from '../../../runtime-node/cli/sim/init/recording/preload/connections.js';
 import { Journal } from '../../../runtime-node/cli/sim/init/recording/preload/journal.js';
+import { schemaCopier } from '../../../runtime-node/cli/sim/init/recording/preload/schemas.js';
 import { TableReader } from '../../../runtime-node/cli/sim/init/recording/preload/tables.js';
 import { withOneSchema } from '../../../runtime-node/cli/sim/init/recording/worker-schemas.js';
 import { rowOf } from '../../../runtime-node/cli/sim/init/recording/rows.js';
@@ -152,6 +153,7 @@ function connection(fields: { remoteAddress?: string; encrypted?: true }, status
   );
   socket.push(Buffer.from(message('Z', 'I'), 'latin1'));
   return {
+    journal,
     events,
     queries,
     socket,
@@ -255,4 +257,33 @@ it.each([
     '/orders/:id',
     false,
   ]);
+});
+
+it('the system file reads a private prefix from its variable', () => {
+  const guess = guessWithRequests(
+    project({}),
+    {},
+    { sequences: [], envFrom: { DOOR: '.env' } },
+    { DOOR: 'sesame' },
+  );
+
+  const text = systemText({ ...guess, path: '/sesame', prefix: { '*': '/sesame/v1', 'GET /a/sesame': '' } });
+
+  expect(text).toContain("'*': '/' + recordedEnv(recorded)['DOOR'] + '/v1',");
+  expect(text).not.toContain('sesame');
+});
+
+it.each([
+  [MAX_SCHEMAS - 1, true],
+  [MAX_SCHEMAS, false],
+])('after %i schemas another is dumped: %s', async (count, expected) => {
+  const folder = writeProject(
+    Object.fromEntries(Array.from({ length: count }, (_, name) => [`${name}.copied`, ''])),
+  );
+  const { journal, events } = connection({});
+  const session = { isInTransaction: false, port: 1, exchange: () => Promise.reject(new Error('asked')) };
+
+  await schemaCopier(journal, { file: '', major: 15 }, folder)(session, 'new', 15);
+
+  expect(events).toEqual(expected ? [{ type: 'problem', problem: 'undumped', subject: 'asked' }] : []);
 });

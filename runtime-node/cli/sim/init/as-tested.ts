@@ -54,6 +54,9 @@ export function guessWithRequests(
   return {
     ...guess,
     recorded,
+    privateNames: Object.keys(file.envFrom ?? {}).filter(
+      (name) => (recorded[name] ?? '').length > 3 && !project.code.includes(recorded[name] ?? ''),
+    ),
     outside: hosts,
     forward: Object.fromEntries(forward) as Guess['forward'],
     env: Object.fromEntries(env),

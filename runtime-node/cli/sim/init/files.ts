@@ -152,18 +152,31 @@ const LOGIN_EXAMPLE = [
   '      // },',
 ];
 
-function recordedClients({ prefix, path }: Guess, replay: Replay | undefined): readonly string[] {
-  const option = (name: string, value: string | Readonly<Record<string, string>>): readonly string[] =>
-    typeof value === 'string' || Object.keys(value).length === 0
-      ? [`      ${name}: ${literal(value)},`]
-      : [
-          `      ${name}: {`,
-          ...Object.entries(value).map((entry) => `        ${entry.map(literal).join(': ')},`),
-          '      },',
-        ];
+/** An expression for a text. A path can have a private value, which the expression reads from its variable. */
+function expressionOf(text: string, guess: Guess): string {
+  const { privateNames = [], recorded = {} } = guess;
+  const name = privateNames.find((each) => text.includes(recorded[each] ?? ''));
+  if (name === undefined) return literal(text);
+  return text
+    .split(recorded[name] ?? '')
+    .map((part) => expressionOf(part, guess))
+    .join(` + recordedEnv(recorded)[${literal(name)}] + `);
+}
+
+function recordedClients(guess: Guess, replay: Replay | undefined): readonly string[] {
+  const { prefix, path } = guess;
+  const entry = ([route, text]: readonly [string, string]): string => {
+    const key = expressionOf(route, guess);
+    return `        ${key === literal(route) ? key : `[${key}]`}: ${expressionOf(text, guess)},`;
+  };
+  const option = (name: string, value: string | Readonly<Record<string, string>>): readonly string[] => {
+    if (typeof value === 'string') return [`      ${name}: ${expressionOf(value, guess)},`];
+    const entries = Object.entries(value).map(entry);
+    return entries.length === 0 ? [`      ${name}: {},`] : [`      ${name}: {`, ...entries, '      },'];
+  };
   return [
     '      recorded,',
-    `      healthPath: ${literal(path)}, // It must answer again after the faults. Prefer a path that uses the database.`,
+    `      healthPath: ${expressionOf(path, guess)}, // It must answer again after the faults. Prefer a path that uses the database.`,
     ...(prefix === undefined ? [] : option('prefix', prefix)),
     ...((replay?.loggedOut.length ?? 0) > 0 ? LOGIN_EXAMPLE : []),
     '      // The routes that do not work as they did in the recording. Any other such route makes the verdict `unknown`.',

@@ -30,6 +30,8 @@ export interface Guess {
   readonly env: Variables;
   /** The variables of the request file. Undefined without that file. */
   readonly recorded?: Variables;
+  /** Those of them whose values the system file must not have. */
+  readonly privateNames?: readonly string[];
   /** Those of them that the service does not get. */
   readonly unset?: readonly string[];
   /** Whether Next.js gets the configuration of its build. */

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { httpClients, redis } from '../../../../runtime-node/processes/index.js';
 import { MAX_LOGIN_REQUESTS } from '../../../../runtime-node/simulator/comparison/login.js';
+import { warningsOfTours } from '../../../../runtime-node/simulator/comparison/tour.js';
 import { comparisonLines, gapsOfComparison } from '../../../../sim/comparison/summary.js';
 import { useFolder } from '../programs/support.js';
 import { ASK, compare, systemOf, type Service } from './support.js';
@@ -168,4 +169,16 @@ it.each([
   expect(() => httpClients({ url: 'http://a', requests: { a: { path: '/' } }, ...options } as never)).toThrow(
     'Add `recorded`',
   );
+});
+
+it('a missing column names the command that renews the schema, and another error does not', () => {
+  const warningsOf = (sqlState: string) => {
+    const visit = { step: { recorded: post('/a') }, outcome: { answers: [], sqlState, sqlError: 'no' } };
+    return warningsOfTours([{ visits: [visit], lacked: [], unmatched: {} } as never]);
+  };
+
+  expect([warningsOf('42703'), warningsOf('23505')]).toEqual([
+    [expect.stringContaining('init --record')],
+    [],
+  ]);
 });
