@@ -38,7 +38,10 @@ export function withComparison(
       rules: {
         ...rules,
         compares: true,
-        check: (scenario) => [...rules.check(scenario), ...problemsOfSteps(scenario.comparison && withPrivateValues(scenario.comparison, options))],
+        check: (scenario) => [
+          ...rules.check(scenario),
+          ...problemsOfSteps(scenario.comparison && withPrivateValues(scenario.comparison, options)),
+        ],
       },
     }),
     // The tour (the comparison's first phase) uses the reporting machine, which notes the source line that sends each statement.
@@ -100,7 +103,10 @@ export function scenarioOfJob(calm: Scenario, comparison: ComparisonJob): Scenar
 export function withoutPrivateValues(scenario: Scenario, { recording }: ComparisonOptions): Scenario {
   const { comparison } = scenario;
   if (comparison === undefined || recording?.privateValues === undefined) return scenario;
-  const steps = mapTexts(comparison.steps, hider(recording.privateValues, () => false));
+  const steps = mapTexts(
+    comparison.steps,
+    hider(recording.privateValues, () => false),
+  );
   return { ...scenario, comparison: { ...comparison, steps } };
 }
 

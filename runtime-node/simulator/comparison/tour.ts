@@ -42,10 +42,14 @@ const MAX_NAMES_CHARS = 200;
 const RUN_STEPS = 100;
 
 /** Divides the sequences among the runs of a tour. @param growth limits the first runs to this many steps more than the one before. */
-export function partsOfTour(sequences: readonly (readonly RequestStep[])[], growth: number = RUN_STEPS): RequestStep[][] {
+export function partsOfTour(
+  sequences: readonly (readonly RequestStep[])[],
+  growth: number = RUN_STEPS,
+): RequestStep[][] {
   const parts: RequestStep[][] = [];
   for (const steps of sequences) {
-    if ((parts.at(-1)?.length ?? Infinity) + steps.length <= Math.min(RUN_STEPS, growth * parts.length)) parts.at(-1)?.push(...steps);
+    if ((parts.at(-1)?.length ?? Infinity) + steps.length <= Math.min(RUN_STEPS, growth * parts.length))
+      parts.at(-1)?.push(...steps);
     else parts.push([...steps]);
   }
   return parts;
@@ -169,7 +173,13 @@ export function warningsOfTours(tours: readonly Tour[]): readonly string[] {
   const lacked = [...new Set(tours.flatMap((tour) => tour.lacked))];
   const aged = tours
     .flatMap(({ visits }) => visits)
-    .find((visit) => visit.step.recorded !== undefined && shouldSucceed(visit.step) && !replays(visit) && UNDEFINED_OBJECT.test(visit.outcome.sqlState ?? ''))?.outcome.sqlError;
+    .find(
+      (visit) =>
+        visit.step.recorded !== undefined &&
+        shouldSucceed(visit.step) &&
+        !replays(visit) &&
+        UNDEFINED_OBJECT.test(visit.outcome.sqlState ?? ''),
+    )?.outcome.sqlError;
   const unmatched = Object.entries(tours[0]?.unmatched ?? {}).filter(([entry]) =>
     tours.every((tour) => Object.hasOwn(tour.unmatched, entry)),
   );
@@ -184,6 +194,8 @@ export function warningsOfTours(tours: readonly Tour[]): readonly string[] {
         ]),
     ...(aged === undefined
       ? []
-      : [`the schema may be older than the code, because Postgres says: ${oneLine(aged, MAX_NAMES_CHARS)}. \`wavetank init --record\` renews ${SCHEMA_FILE}`]),
+      : [
+          `the schema may be older than the code, because Postgres says: ${oneLine(aged, MAX_NAMES_CHARS)}. \`wavetank init --record\` renews ${SCHEMA_FILE}`,
+        ]),
   ];
 }

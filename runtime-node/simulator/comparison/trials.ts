@@ -199,7 +199,10 @@ export class Trials {
     yield* this.#restore(state, 'usual');
     for (const request of login.requests) {
       const { missing: _, ...wire } = fillLinks(request, answers);
-      answers.push({ ...(yield* service.answer(service.send({ wire, expected: undefined }, 1))), name: request.name });
+      answers.push({
+        ...(yield* service.answer(service.send({ wire, expected: undefined }, 1))),
+        name: request.name,
+      });
       yield* service.settle();
     }
     if (mayRestart && answers.some(({ status }) => status === TOO_MANY_REQUESTS)) {
@@ -249,7 +252,10 @@ export class Trials {
       const plain = prepare(this.#step(number), way, this.service.options, this.seed);
       const recorded = this.#step(number).recorded as StepRequest | undefined;
       if (plain === undefined || recorded === undefined) return plain;
-      return { ...plain, wire: { ...plain.wire, headers: loggedIn(plain.wire.headers, recorded.status, login) } };
+      return {
+        ...plain,
+        wire: { ...plain.wire, headers: loggedIn(plain.wire.headers, recorded.status, login) },
+      };
     });
     const ready = own && other && withLoginOf(own, other);
     this.lastRoute = this.#step(step).route;

@@ -11,7 +11,11 @@ import { BadFile, readText } from './text.js';
  * @param remedy what else the user can do about a missing value.
  * @throws BadFile that names all variables without a value.
  */
-export function readOrigins(origins: Readonly<Record<string, string>>, file: string, remedy: string): ReadonlyMap<string, string> {
+export function readOrigins(
+  origins: Readonly<Record<string, string>>,
+  file: string,
+  remedy: string,
+): ReadonlyMap<string, string> {
   const values = new Map<string, string>();
   const problems = [...new Set(Object.values(origins))].flatMap((from) => {
     const path = resolve(dirname(file), from);
@@ -25,8 +29,15 @@ export function readOrigins(origins: Readonly<Record<string, string>>, file: str
       else values.set(key, value);
     }
     const place = from === FROM_SHELL ? 'the shell' : from;
-    return lacked.length === 0 ? [] : `${lacked.join(', ')} from ${place}, which lacks ${lacked.length === 1 ? 'it' : 'them'} here`;
+    return lacked.length === 0
+      ? []
+      : `${lacked.join(', ')} from ${place}, which lacks ${lacked.length === 1 ? 'it' : 'them'} here`;
   });
-  if (problems.length > 0) throw new BadFile(file, 1, `the tests took ${problems.join(', and ')}. Set each such variable, or ${remedy}`);
+  if (problems.length > 0)
+    throw new BadFile(
+      file,
+      1,
+      `the tests took ${problems.join(', and ')}. Set each such variable, or ${remedy}`,
+    );
   return values;
 }

@@ -132,7 +132,10 @@ class Comparison {
       quiet,
     );
     publish();
-    if (open.length > 0) this.#announce(`${many(open.flatMap(([, batch]) => batch).length, 'experiment')} with overlaps and faults`);
+    if (open.length > 0)
+      this.#announce(
+        `${many(open.flatMap(([, batch]) => batch).length, 'experiment')} with overlaps and faults`,
+      );
     while (open.length > 0 && !this.#isOver()) {
       const wave = open.splice(0, jobs);
       const runs = await this.#runAll(wave.map(([, batch]) => this.#jobOf(batch)));
@@ -222,12 +225,22 @@ class Comparison {
     const { seconds, isResumable, quiet, jobs } = this.phase;
     const isLimited = seconds < Infinity && !isResumable && this.report.shard.of === 1;
     const parts = partsOfTour(sequences, isLimited ? QUICK_TOUR_STEPS : undefined);
-    this.#announce(`at first, ${many(sequences.flat().length, 'request')} one at a time, which can take minutes`);
-    const progress = createProgress({ name: `${this.report.system} (requests)`, seeds: parts.length, seconds, unit: 'runs' }, quiet);
+    this.#announce(
+      `at first, ${many(sequences.flat().length, 'request')} one at a time, which can take minutes`,
+    );
+    const progress = createProgress(
+      { name: `${this.report.system} (requests)`, seeds: parts.length, seconds, unit: 'runs' },
+      quiet,
+    );
     const runs: Ran[] = [];
     do {
       const wave = parts.splice(0, isLimited ? jobs : parts.length);
-      runs.push(...(await this.#runAll(wave.map((steps) => ({ type: 'tour', steps })), progress)));
+      runs.push(
+        ...(await this.#runAll(
+          wave.map((steps) => ({ type: 'tour', steps })),
+          progress,
+        )),
+      );
     } while (parts.length > 0 && performance.now() < this.#deadline - (seconds * 1_000) / 2);
     progress.finish();
     return { runs, unsent: parts.flat() };

@@ -1,6 +1,11 @@
 /** Formats a sweep's report as text and as JSON. */
 
-import { COMPARISON, comparisonLines, describeReplay, remainderOfComparison } from '../../../sim/comparison/summary.js';
+import {
+  COMPARISON,
+  comparisonLines,
+  describeReplay,
+  remainderOfComparison,
+} from '../../../sim/comparison/summary.js';
 import { many } from '../../../sim/story/rows.js';
 import { evidenceLines, warningsOf } from '../../../sim/sweep/evidence.js';
 import { acceptedLines, groupNameOf, groupsOf } from '../../../sim/sweep/groups.js';
@@ -106,7 +111,9 @@ function verdictLine(report: SweepReport): string {
   const remainder = verdict === 'invalid' ? undefined : remainderOfComparison(report.comparison);
   const counts = `${many(valid + invalid + unknown, 'seed')}, ${invalid} failed, ${unknown} unknown`;
   const replay = report.comparison?.replay;
-  return [`${verdict}: ${counts}${calm}`, replay && describeReplay(replay), remainder].filter(Boolean).join('; ');
+  return [`${verdict}: ${counts}${calm}`, replay && describeReplay(replay), remainder]
+    .filter(Boolean)
+    .join('; ');
 }
 
 function checksOf({ checked = {}, judged = {} }: SweepReport): readonly string[] {

@@ -4,7 +4,17 @@ import { usedTables } from '../../../runtime-node/cli/sim/init/recording/table-l
 import { Definitions, type Definition } from '../../../runtime-node/cli/sim/init/recording/usage.js';
 
 const table = (name: string, more: Partial<Definition> = {}): Definition => ({
-  ...{ schema: 'public', name, key: name, isFunction: false, isVisible: true, code: '', onWrite: '', needs: [], referrers: [] },
+  ...{
+    schema: 'public',
+    name,
+    key: name,
+    isFunction: false,
+    isVisible: true,
+    code: '',
+    onWrite: '',
+    needs: [],
+    referrers: [],
+  },
   ...more,
 });
 const ALL = [
@@ -15,7 +25,11 @@ const ALL = [
   table('stock', { onWrite: 'note()' }),
   table('audit'),
   table('open', { key: null, code: 'SELECT 1 FROM (stock s JOIN users u ON true)' }),
-  table('note', { key: null, isFunction: true, code: "begin execute 'insert into audit values (1)'; perform note(); end" }),
+  table('note', {
+    key: null,
+    isFunction: true,
+    code: "begin execute 'insert into audit values (1)'; perform note(); end",
+  }),
 ];
 
 it.each([
@@ -37,7 +51,16 @@ it.each([
 });
 
 it('no text after a table hides it', () => {
-  const unit = fc.constantFrom(...'\'"(),;\\$ \n'.split(''), '--', '/*', 'e', 'from ', 'set ', 'note', 'delete ');
+  const unit = fc.constantFrom(
+    ...'\'"(),;\\$ \n'.split(''),
+    '--',
+    '/*',
+    'e',
+    'from ',
+    'set ',
+    'note',
+    'delete ',
+  );
   fc.assert(
     fc.property(fc.string({ unit, maxLength: 40 }), (rest) => {
       expect(new Definitions(ALL).usageOf(`select from stock ${rest}`).tables).toContain('stock');

@@ -64,7 +64,12 @@ export function findEntry(folder: string, manifest: Fields, given: string | unde
   for (const { start, ...origin } of candidates) {
     const file = entryFile(folder, manifest, start) ?? laterCommand(folder, manifest, start);
     if (file !== undefined)
-      return { ...origin, file, start: start.entry === 'nest' ? { ...start, argv: [] } : isNext(start) ? asInProduction(start) : start };
+      return {
+        ...origin,
+        file,
+        start:
+          start.entry === 'nest' ? { ...start, argv: [] } : isNext(start) ? asInProduction(start) : start,
+      };
   }
   const built = candidates.find(({ start }) => !start.isCommand && /\.[cm]?js$/.test(start.entry ?? ''));
   if (built !== undefined && given === undefined && typeof scripts['build'] === 'string')

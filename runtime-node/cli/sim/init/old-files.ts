@@ -28,7 +28,9 @@ export function moveAway(folder: string, name: string): void {
     const [text, ...kept] = [old, ...others].map((each) =>
       lstatSync(join(folder, each)).isFile() ? readFileSync(join(folder, each), 'utf8') : undefined,
     );
-    const isSpare = text !== undefined && (kept.includes(text) || (/^.*sha256-[\da-f]{16}/.test(text) && sealed(text) === text));
+    const isSpare =
+      text !== undefined &&
+      (kept.includes(text) || (/^.*sha256-[\da-f]{16}/.test(text) && sealed(text) === text));
     if (!isSpare) renameSync(join(folder, old), join(folder, `${old}.${others.length}`));
   }
   renameSync(join(folder, name), join(folder, old));

@@ -69,7 +69,8 @@ export function guessSchema(project: Project): Schema {
 /** The candidate schemas, the likeliest first. The project's own program comes before its files, because production runs it. */
 export function schemasOf(project: Project): readonly Schema[] {
   const { folder, manifest, entry, settings, compose, tested } = project;
-  if (tested?.startTables !== undefined && existsSync(resolve(folder, SCHEMA_FILE))) return [{ type: 'recorded', startTables: tested.startTables }];
+  if (tested?.startTables !== undefined && existsSync(resolve(folder, SCHEMA_FILE)))
+    return [{ type: 'recorded', startTables: tested.startTables }];
   const scripts = fieldsOf(manifest['scripts']);
   const programs = (commands: readonly (readonly [command: unknown, source: string])[]): readonly Schema[] =>
     commands.flatMap(([command, source]) => {

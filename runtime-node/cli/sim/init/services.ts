@@ -56,7 +56,8 @@ export function guessServices(project: Project): Services {
   function guess(kind: Kind): Service | undefined {
     const client = direct.find((name) => CLIENTS[kind].test(name));
     if (client !== undefined) return serviceFor(project, kind, client);
-    if (kind === 'postgres' && project.tested?.database !== undefined) return serviceFor(project, kind, 'the statements of the tests');
+    if (kind === 'postgres' && project.tested?.database !== undefined)
+      return serviceFor(project, kind, 'the statements of the tests');
     if (kind === 'postgres' && prismaSource(project) !== undefined)
       return serviceFor(project, kind, 'the Prisma schema');
     const [brought, through] = indirect.find(([name]) => CLIENTS[kind].test(name)) ?? [];
@@ -89,7 +90,15 @@ export function serviceFor(project: Project, kind: Kind, why: string, read: read
   return {
     maker: hasQueue ? 'valkey' : maker,
     host,
-    env: hasAddress ? env : { ...variablesFor(project, kind, host, [...names, ...(project.tested?.database ? ['PGDATABASE'] : [])]), ...env },
+    env: hasAddress
+      ? env
+      : {
+          ...variablesFor(project, kind, host, [
+            ...names,
+            ...(project.tested?.database ? ['PGDATABASE'] : []),
+          ]),
+          ...env,
+        },
     why,
     isCertain: true,
   };

@@ -23,7 +23,8 @@ export const SERVERS: Readonly<Record<Kind, Server>> = {
     port: 5432,
     scheme: /^postgres(ql)?:\/\//,
     word: 'DATABASE|DB|POSTGRES(?:QL)?|PG(?:SQL)?|TYPEORM',
-    url: (address, { user, name }) => `postgres://${encodeURIComponent(user)}@${address}/${encodeURIComponent(name)}`,
+    url: (address, { user, name }) =>
+      `postgres://${encodeURIComponent(user)}@${address}/${encodeURIComponent(name)}`,
   },
   redis: {
     port: 6379,
@@ -108,7 +109,11 @@ export function variablesFor(
     if (kind === 'mail' && part.startsWith('PASS')) return PLACEHOLDER;
     // What remains is a user, password or database name. Postgres takes any password, and the other servers need none of them.
     if (kind !== 'postgres') return undefined;
-    return part.startsWith('PASS') ? 'postgres' : part.startsWith('USER') ? (addresses[name] ?? login.user) : login.name;
+    return part.startsWith('PASS')
+      ? 'postgres'
+      : part.startsWith('USER')
+        ? (addresses[name] ?? login.user)
+        : login.name;
   };
   return Object.fromEntries(
     names.flatMap((name) => {

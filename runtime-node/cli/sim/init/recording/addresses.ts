@@ -6,10 +6,19 @@ import { ANY_HOST, KINDS, SERVERS, variablesFor } from '../variables.js';
 import type { RecordedDatabase } from './database.js';
 
 /** The parameters of a URL that change what statements do. */
-const KEPT_PARAMETERS = /^(?:schema|currentSchema|search_path|options|connection_limit|pgbouncer|\w+_timeout)$/;
+const KEPT_PARAMETERS =
+  /^(?:schema|currentSchema|search_path|options|connection_limit|pgbouncer|\w+_timeout)$/;
 
-export function addressesOf(project: Project, variables: Variables, recorded: RecordedDatabase | undefined): Variables {
-  const asTested = { ...project, own: variables, ...(recorded && { tested: { database: recorded.database } }) };
+export function addressesOf(
+  project: Project,
+  variables: Variables,
+  recorded: RecordedDatabase | undefined,
+): Variables {
+  const asTested = {
+    ...project,
+    own: variables,
+    ...(recorded && { tested: { database: recorded.database } }),
+  };
   const roles = recorded?.dump?.roles.map(({ name }) => name) ?? [];
 
   /** A service can have several roles, such as one for its migrations. */
@@ -21,14 +30,15 @@ export function addressesOf(project: Project, variables: Variables, recorded: Re
       protocol,
       ...(roles.map(encodeURIComponent).includes(username) && { username }),
       ...(password !== '' && { password: 'postgres' }),
-      search: new URLSearchParams([...searchParams].filter(([name]) => KEPT_PARAMETERS.test(name))).toString(),
+      search: new URLSearchParams(
+        [...searchParams].filter(([name]) => KEPT_PARAMETERS.test(name)),
+      ).toString(),
     }).href;
   }
 
   return Object.fromEntries(
-    KINDS.flatMap((kind) => Object.entries(variablesFor(asTested, kind, ANY_HOST, Object.keys(variables)))).map(([name, usual]) => [
-      name,
-      /PASS/.test(name) ? usual : withOwnRole(usual, variables[name] ?? ''),
-    ]),
+    KINDS.flatMap((kind) =>
+      Object.entries(variablesFor(asTested, kind, ANY_HOST, Object.keys(variables))),
+    ).map(([name, usual]) => [name, /PASS/.test(name) ? usual : withOwnRole(usual, variables[name] ?? '')]),
   );
 }

@@ -15,13 +15,22 @@ interface Request {
 }
 
 /** Tests may drop and migrate their schema. The one with most of the used tables wins, and then the one with most requests. */
-export function databaseOf(requests: readonly Request[], events: readonly Event[], used: ReadonlySet<string>): RecordedDatabase | undefined {
+export function databaseOf(
+  requests: readonly Request[],
+  events: readonly Event[],
+  used: ReadonlySet<string>,
+): RecordedDatabase | undefined {
   const dumps = events.filter((event) => event.type === 'dump');
   const candidates = new Map<string, RecordedDatabase & { requests: number }>();
   for (const { database, tables = new Map() } of requests) {
     if (database === undefined) continue;
     const { schema } = database;
-    const candidate = candidates.get(schema) ?? { ...database, tables, requests: 0, dump: dumps.find((each) => each.schema === schema) };
+    const candidate = candidates.get(schema) ?? {
+      ...database,
+      tables,
+      requests: 0,
+      dump: dumps.find((each) => each.schema === schema),
+    };
     candidate.requests += 1;
     candidates.set(schema, candidate);
   }

@@ -11,7 +11,9 @@ export function findDumpTool(): DumpTool | undefined {
   const servers = folders.map((folder) => resolve(folder, 'postgres')).filter((file) => existsSync(file));
   for (const folder of [...servers.map((file) => dirname(realpathSync(file))), ...folders]) {
     const file = resolve(folder, 'pg_dump');
-    const major = existsSync(file) ? parseInt(POSTGRES.versionOf(outputOf(file, '--version'))?.number ?? '') : NaN;
+    const major = existsSync(file)
+      ? parseInt(POSTGRES.versionOf(outputOf(file, '--version'))?.number ?? '')
+      : NaN;
     if (major >= POSTGRES.leastMajor) return { file, major };
   }
   return undefined;

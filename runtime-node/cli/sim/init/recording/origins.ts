@@ -31,22 +31,37 @@ export class Origins {
     readonly shell: NodeJS.ProcessEnv,
   ) {
     const { folder, tool, manifest, code, settings, examples } = project;
-    const own = ownFiles(folder).filter((name) => !basename(name).startsWith('wavetank') && !/[-.]lock\./.test(name));
-    const inScripts = Object.values(fieldsOf(manifest['scripts'])).join(' ').split(/[\s='"]+/);
+    const own = ownFiles(folder).filter(
+      (name) => !basename(name).startsWith('wavetank') && !/[-.]lock\./.test(name),
+    );
+    const inScripts = Object.values(fieldsOf(manifest['scripts']))
+      .join(' ')
+      .split(/[\s='"]+/);
     const places = [
       ...foldersFrom(folder).filter((each) => each.length >= tool.root.length || each === dirname(folder)),
-      ...[...PLACES, ...[...own, ...inScripts].filter((name) => ENV_FILE.test(basename(name))).map(dirname)].map((place) => resolve(folder, place)),
+      ...[
+        ...PLACES,
+        ...[...own, ...inScripts].filter((name) => ENV_FILE.test(basename(name))).map(dirname),
+      ].map((place) => resolve(folder, place)),
     ];
     this.files = [...new Set(places)]
-      .flatMap((place) => namesIn(place, ENV_FILE).map((name) => relative(folder, join(place, name)).replaceAll('\\', '/')))
+      .flatMap((place) =>
+        namesIn(place, ENV_FILE).map((name) => relative(folder, join(place, name)).replaceAll('\\', '/')),
+      )
       .sort((a, b) => Number(FOR_TESTS.test(b)) - Number(FOR_TESTS.test(a)))
       .map((name) => [name, envVariables([textIn(folder, name)])]);
-    this.#sharedFiles = this.files.flatMap(([name]) => (EXAMPLE.test(basename(name)) || (FOR_TESTS.test(name) && own.includes(name)) ? name : []));
-    const textsOf = (kind: RegExp): readonly string[] => own.filter((name) => kind.test(name)).map((name) => textIn(folder, name));
+    this.#sharedFiles = this.files.flatMap(([name]) =>
+      EXAMPLE.test(basename(name)) || (FOR_TESTS.test(name) && own.includes(name)) ? name : [],
+    );
+    const textsOf = (kind: RegExp): readonly string[] =>
+      own.filter((name) => kind.test(name)).map((name) => textIn(folder, name));
     const sources = textsOf(CODE);
     this.#shared = [...sources, ...textsOf(SHARED)];
     this.#named = new Set([
-      ...[code, settings, ...sources].flatMap((text) => [...namesInText(text), ...(text.match(/(?<=\benv\.)\w+/g) ?? [])]),
+      ...[code, settings, ...sources].flatMap((text) => [
+        ...namesInText(text),
+        ...(text.match(/(?<=\benv\.)\w+/g) ?? []),
+      ]),
       ...inScripts,
       ...[examples, ...this.files.map(([, values]) => values)].flatMap((values) => Object.keys(values)),
     ]);
@@ -59,7 +74,10 @@ export class Origins {
 
   /** The file from which the value can be read again, or `FROM_SHELL`. Undefined if the tests have computed it. */
   originOf(name: string, value: string): string | undefined {
-    return this.files.find(([, values]) => values[name] === value)?.[0] ?? (this.shell[name] === value ? FROM_SHELL : undefined);
+    return (
+      this.files.find(([, values]) => values[name] === value)?.[0] ??
+      (this.shell[name] === value ? FROM_SHELL : undefined)
+    );
   }
 
   /** Whether the files that the developers share give this value to this variable. */
@@ -70,7 +88,12 @@ export class Origins {
     // A value of the developer's `.env` or shell counts as theirs, even if `.env.test` has a copy, or the code has the same word.
     if (this.shell[name] === value || holders.some((file) => !this.#sharedFiles.includes(file)))
       return value.length >= DISTINCT_LENGTH && this.isInSharedFiles(value);
-    return holders.length > 0 || this.#shared.some((text) => text.includes(value) && (text.includes(name) || value.length >= DISTINCT_LENGTH));
+    return (
+      holders.length > 0 ||
+      this.#shared.some(
+        (text) => text.includes(value) && (text.includes(name) || value.length >= DISTINCT_LENGTH),
+      )
+    );
   }
 
   /** Whether the text stands in the shared code, so that a request may have it from there. */

@@ -54,12 +54,16 @@ export function tableChanges(): (tables: Tables) => Record<string, TableChange> 
       const isSameShape = before?.columns.join('\0') === columns.join('\0');
       const { remove, add } = difference(before?.rows ?? [], rows);
       const clear = !isSameShape || remove.length + add.length > rows.length;
-      const parsed = (records: readonly string[]): readonly Row[] => records.map((record) => rowOf(columns, record));
+      const parsed = (records: readonly string[]): readonly Row[] =>
+        records.map((record) => rowOf(columns, record));
       if (clear) changes.push([key, { clear, ...(rows.length > 0 && { add: parsed(rows) }) }]);
       else if (remove.length + add.length > 0)
         changes.push([
           key,
-          { ...(remove.length > 0 && { remove: parsed(remove) }), ...(add.length > 0 && { add: parsed(add) }) },
+          {
+            ...(remove.length > 0 && { remove: parsed(remove) }),
+            ...(add.length > 0 && { add: parsed(add) }),
+          },
         ]);
     }
     return Object.fromEntries(changes);

@@ -21,8 +21,14 @@ const MOST = { candidates: 40, leastCandidates: 6, steps: 600, versions: 2, vers
 const NOT_FOUND = 404;
 
 export function candidatesOf({ code, settings }: Project, variables: Variables): readonly string[] {
-  const text = [...Object.entries(variables).map(([name, value]) => `${name} = '${value}'`), code, settings].join('\n');
-  const found = (pattern: RegExp): readonly string[] => [...new Set([...text.matchAll(pattern)].map(([, each = '']) => each))];
+  const text = [
+    ...Object.entries(variables).map(([name, value]) => `${name} = '${value}'`),
+    code,
+    settings,
+  ].join('\n');
+  const found = (pattern: RegExp): readonly string[] => [
+    ...new Set([...text.matchAll(pattern)].map(([, each = '']) => each)),
+  ];
   const paths = [...new Set(PLACES.flatMap(found))].map((path) => `/${path}`);
   const first = [...new Set([...paths.slice(0, MOST.versioned), '/api'])];
   const versions = [...new Set([...found(VERSION), '1'])].slice(0, MOST.versions);
@@ -46,7 +52,9 @@ export async function findPrefix(
   const lost = [...missedRoutes(visits).values()]
     .filter((visit) => shouldSucceed(visit.step) && visit.outcome.answers[0]?.status === NOT_FOUND)
     .slice(0, MOST.steps / MOST.leastCandidates);
-  const tries = lost.flatMap(({ step }) => candidates.slice(0, MOST.steps / lost.length).map((prefix) => ({ step, prefix })));
+  const tries = lost.flatMap(({ step }) =>
+    candidates.slice(0, MOST.steps / lost.length).map((prefix) => ({ step, prefix })),
+  );
   if (tries.length === 0) return undefined;
   const results = await send(
     tries.map(({ step, prefix }, place) => {
@@ -54,7 +62,8 @@ export async function findPrefix(
       return { ...step, number, from: number, recorded: prefixed(step.recorded as StepRequest, prefix) };
     }),
   );
-  const hits = (isHit: (visit: Visit) => boolean): typeof tries => tries.filter((_, place) => results[place] !== undefined && isHit(results[place]));
+  const hits = (isHit: (visit: Visit) => boolean): typeof tries =>
+    tries.filter((_, place) => results[place] !== undefined && isHit(results[place]));
   // A refusal also shows that the route exists. But a guard may refuse every path below it, so successes decide if there are any.
   const good = hits(replays).length > 0 ? hits(replays) : hits((visit) => statusOf(visit) !== NOT_FOUND);
   const countOf = (prefix: string): number => good.filter((each) => each.prefix === prefix).length;
@@ -63,7 +72,8 @@ export async function findPrefix(
   if (usual === undefined) return undefined;
   const byRoute = new Map(ranked.toReversed().map(({ step, prefix }) => [step.route, prefix]));
   for (const { step } of visits.filter((visit) => statusOf(visit) !== NOT_FOUND))
-    if (!byRoute.has(step.route) && prefixed(step.recorded as StepRequest, usual) !== step.recorded) byRoute.set(step.route, '');
+    if (!byRoute.has(step.route) && prefixed(step.recorded as StepRequest, usual) !== step.recorded)
+      byRoute.set(step.route, '');
   const others = [...byRoute].filter(([, prefix]) => prefix !== usual);
   return others.length === 0 ? usual : { '*': usual, ...Object.fromEntries(others) };
 }

@@ -3,7 +3,13 @@
 import type { Visit } from '../../../../../sim/comparison/plan.js';
 import type { RequestStep } from '../../../../../sim/scenario/comparison.js';
 import type { Report } from '../../../../../sim/system/run.js';
-import { missedRoutes, neverSucceeded, replays, shouldSucceed, summarizeReplay } from '../../../../simulator/comparison/replay.js';
+import {
+  missedRoutes,
+  neverSucceeded,
+  replays,
+  shouldSucceed,
+  summarizeReplay,
+} from '../../../../simulator/comparison/replay.js';
 import { resultOf } from '../../../../simulator/comparison/runs.js';
 import type { ComparisonOptions } from '../../../../simulator/comparison/settings.js';
 import { chooseSteps, type StepRequest } from '../../../../simulator/comparison/steps.js';
@@ -33,7 +39,9 @@ export async function replay(
   const reports: Report[] = [];
   for (const steps of isWhole ? parts : [sample]) reports.push(...[(await run(steps)) ?? []].flat());
   const tours = reports.flatMap((report) => resultOf(report).tour ?? []);
-  const [problem] = reports.flatMap((report) => resultOf(report).problem ?? report.failure?.detail ?? report.excuse ?? []);
+  const [problem] = reports.flatMap(
+    (report) => resultOf(report).problem ?? report.failure?.detail ?? report.excuse ?? [],
+  );
   const all = visitsOf(tours, sequences.flat());
   const visits = all.filter(({ step }) => shouldSucceed(step));
   const prefix = await findPrefix(all, plan.prefixes, async (steps) => {
@@ -58,5 +66,10 @@ function isLoggedOut({ step, outcome }: Visit): boolean {
   const { status, redirect, body } = outcome.answers[0] ?? {};
   // GraphQL has no status for it, but these usual codes.
   const isDenied = /"code":"(?:UNAUTHENTICATED|UNAUTHORIZED|FORBIDDEN)"/.test(JSON.stringify(body ?? null));
-  return status === 401 || status === 403 || isDenied || (redirect !== undefined && redirect !== (step.recorded as StepRequest).redirect);
+  return (
+    status === 401 ||
+    status === 403 ||
+    isDenied ||
+    (redirect !== undefined && redirect !== (step.recorded as StepRequest).redirect)
+  );
 }

@@ -21,7 +21,12 @@ const READY = message('Z', 'T');
 const RENAMED_LOCALE_SINCE = 17;
 
 /** @param major the version of the session's server. @throws Error with the message of `pg_dump`. */
-export async function dumpSchema(session: Session, major: number, tool: DumpTool, folder: string): Promise<string> {
+export async function dumpSchema(
+  session: Session,
+  major: number,
+  tool: DumpTool,
+  folder: string,
+): Promise<string> {
   const place = mkdtempSync(join(folder, 'd'));
   const prepared: string[] = [];
   let queue = Promise.resolve();
@@ -43,7 +48,9 @@ export async function dumpSchema(session: Session, major: number, tool: DumpTool
         // `pg_dump` refuses a newer server, so it is told its own version. It then writes SQL for the installed Postgres.
         if (next.type === '') socket.write(greeting(Math.min(major, tool.major)), 'latin1');
         else if (next.type === 'Q')
-          queue = queue.then(async () => void socket.write(await answer(sql), 'latin1')).catch(() => void socket.destroy());
+          queue = queue
+            .then(async () => void socket.write(await answer(sql), 'latin1'))
+            .catch(() => void socket.destroy());
       }
     });
   }
@@ -60,7 +67,11 @@ export async function dumpSchema(session: Session, major: number, tool: DumpTool
 }
 
 function greeting(major: number): string {
-  const parameters = { server_version: `${major}.0`, client_encoding: 'UTF8', standard_conforming_strings: 'on' };
+  const parameters = {
+    server_version: `${major}.0`,
+    client_encoding: 'UTF8',
+    standard_conforming_strings: 'on',
+  };
   return [
     message('R', '\0\0\0\0'),
     ...Object.entries(parameters).map(([name, value]) => message('S', `${name}\0${value}\0`)),

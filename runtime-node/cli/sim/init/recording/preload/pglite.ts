@@ -46,7 +46,10 @@ function follow(database: Pglite, reader: TableReader): void {
   };
   const statements = new Statements(reader, session);
 
-  function watched<Result>(original: Execute<Result>, messagesOf: (result: Result) => Messages): Execute<Result> {
+  function watched<Result>(
+    original: Execute<Result>,
+    messagesOf: (result: Result) => Messages,
+  ): Execute<Result> {
     return async (data, options) => {
       if (!database.ready) return original(data, options);
       const text = textOf(data);
