@@ -226,7 +226,7 @@ it("the schemas of several workers get one name, and a service's only schema kee
     ] as Event[];
 
   expect(withOneSchema([thread('worker_1'), thread('worker_2')])).toEqual(
-    Array(2).fill(thread('wavetank_tests')),
+    Array(2).fill(thread('worker_schema')),
   );
   expect(withOneSchema([thread('shop_1'), thread('shop_1')])).toEqual(Array(2).fill(thread('shop_1')));
 });

@@ -3,7 +3,7 @@
 import type { Variables } from '../saved-variables.js';
 import type { DatabaseEvent, Event } from './events.js';
 
-export const WORKER_SCHEMA = 'wavetank_tests';
+export const WORKER_SCHEMA = 'worker_schema';
 
 type Thread = readonly Event[];
 
