@@ -8,6 +8,7 @@ import { headerAt, RECORD_HEADER_BYTES } from '../../core/wal/record.js';
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES, segmentSeed } from '../../core/wal/segment.js';
 import type { CachedFile } from './cached-file.js';
 import type { DamageList } from './damage-list.js';
+import type { Database, KeyRange } from './database.js';
 import { PLACE_PREFIX, rangeUnder, type FileUse } from './file-index.js';
 import type { FiledRecords } from './filed-records.js';
 import { tableName } from './leveldb-check.js';
@@ -147,8 +148,7 @@ async function* checkFile(path: string, check: (read: ReadPart) => Steps<boolean
  */
 async function* scrubRows({ database }: FiledRecords, damage: DamageList, prefix: string): Steps {
   for (const range = { ...rangeUnder(prefix) }; ;) {
-    const iterator = database.iterator({ ...range, highWaterMarkBytes: STEP_BYTES });
-    const rows = await iterator.nextv(STEP_BYTES / ROW_BYTES).finally(() => iterator.close());
+    const rows = await firstRowsIn(database, range);
     const last = rows.at(-1)?.[0];
     if (last === undefined || last < range.gte) return;
     let bytes = 0;
@@ -159,5 +159,18 @@ async function* scrubRows({ database }: FiledRecords, damage: DamageList, prefix
     }
     range.gte = `${last}\x00`;
     yield bytes;
+  }
+}
+
+/**
+ * A closed iterator of `level` keeps a native copy of its last read until a full garbage collection, and V8 does not count that
+ * memory. So the last read takes only one row. Otherwise a pass could hold the whole database.
+ */
+async function firstRowsIn(database: Database, range: KeyRange): Promise<readonly [string, Uint8Array][]> {
+  const iterator = database.iterator({ ...range, highWaterMarkBytes: STEP_BYTES });
+  try {
+    return [...(await iterator.nextv(STEP_BYTES / ROW_BYTES)), ...(await iterator.nextv(1))];
+  } finally {
+    await iterator.close();
   }
 }

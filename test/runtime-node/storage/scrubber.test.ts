@@ -10,6 +10,7 @@ import { CLUSTER_VERSION_RECORD } from '../../../core/versions/cluster-version.j
 import { decodeStored, encodeStored } from '../../../core/index.js';
 import { cachedFile } from '../../../runtime-node/storage/cached-file.js';
 import { openDamageList, MAX_DAMAGED_RECORDS } from '../../../runtime-node/storage/damage-list.js';
+import type { Database } from '../../../runtime-node/storage/database.js';
 import { LEVELDB } from '../../../runtime-node/storage/leveldb.js';
 import { openScrubbedData } from '../../../runtime-node/storage/open-data.js';
 import { openScrubbedStorage, type Repairs } from '../../../runtime-node/storage/open.js';
@@ -436,4 +437,31 @@ it('the list of damaged records has a bound', async () => {
   const taken = Array.from({ length: MAX_DAMAGED_RECORDS + 1 }, (_, i) => list.noteRecord(`data/${i}`));
 
   expect([taken.at(-2), taken.at(-1), list.records.size]).toEqual([true, false, MAX_DAMAGED_RECORDS]);
+});
+
+it('a pass leaves at most one row in the native memory of each iterator', async () => {
+  const { write, scrubber } = await started(await temporaryFolder());
+  await write(...Array.from({ length: 1_200 }, (_, i) => put(`cold/${i}`, ONE)));
+  const reads: number[][] = [];
+  const iterator = Reflect.get(Level.prototype, 'iterator') as Database['iterator'];
+  const spy = vi.spyOn(Level.prototype as unknown as Database, 'iterator');
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementation(function (this: Database, range) {
+    const real = iterator.call(this, range);
+    const counts: number[] = [];
+    reads.push(counts);
+    return {
+      close: () => real.close(),
+      async nextv(count) {
+        const rows = await real.nextv(count);
+        counts.push(rows.length);
+        return rows;
+      },
+    };
+  });
+
+  await scrubber.pass(Infinity);
+
+  expect(reads.flat().reduce((sum, count) => sum + count)).toBeGreaterThanOrEqual(1_200);
+  expect(Math.max(...reads.map((counts) => defined(counts.at(-1))))).toBe(1);
 });
