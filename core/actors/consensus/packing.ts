@@ -35,8 +35,8 @@ import { openGroup, type Consensus, type OpenGroup } from './state.js';
 /** The memory of a thread for entries that are objects. It is at most a quarter of the cache. */
 const MAX_LOOSE_BYTES = 24 << 20;
 
-/** Leaves are packed each time that writes have added this much. */
-export const ROUND_BYTES = 256 << 10;
+/** Leaves are packed each time that writes have added this much. A round weighs all changed leaves, so more rounds cost more. */
+export const ROUND_BYTES = 2 << 20;
 
 /** A round packs at most this much more than was added, so that a backlog does not stall the node. */
 const BACKLOG_BYTES = 4 << 20;

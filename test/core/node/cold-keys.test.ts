@@ -22,6 +22,7 @@ import {
 } from './support.js';
 import { bytesOfReferences } from '../../../core/partition/paging/paged-maps.js';
 import { long } from '../../tiers.js';
+import { countPages } from '../../../core/collections/paged-map.js';
 
 const NO_MEMORY = { maxKeyBytesInMemory: 0 };
 const keyOf = (i: number) => `k/${String(i).padStart(4, '0')}`;
@@ -128,7 +129,7 @@ it('checkpoints only refer to leaves that have not changed, which stay in memory
   });
   const node = cluster.node(1);
 
-  for (const i of range(4)) {
+  for (const i of range(6)) {
     cluster.pass(10);
     answers(cluster, [set(keyOf(0), `again ${i}`)]);
   }
@@ -136,6 +137,23 @@ it('checkpoints only refer to leaves that have not changed, which stay in memory
   expect(coldKeys(node)).toHaveLength(9);
   expect(groupOf(node.state, 1).raft.snapshot?.state.paged).toEqual({ written: 9, saved: 9 * 31 });
   expect(textOf(node.answers.get(ask(node, get(keyOf(319)))))).toBe('319');
+});
+
+it('write-back is spread over many writes', () => {
+  const cluster = filled(960, {
+    maxKeyBytesInMemory: 1e7,
+    snapshotChunkBytes: 4_000,
+    snapshotEveryEntries: 1_000,
+    snapshotPercentOfRecords: 0,
+  });
+  const written = range(1_200).map((i) => {
+    answers(cluster, [set(keyOf(0), `again ${i}`)]);
+    cluster.pass(1);
+    return countPages(groupOf(cluster.node(1).state, 1).partition.keys.root);
+  });
+
+  expect(written.at(-1)).toBe(29);
+  expect(Math.max(...written.map((pages, i) => pages - (written[i - 1] ?? 0)))).toBeLessThanOrEqual(3);
 });
 
 it('a follower gets pages in a snapshot, with the values and revisions to which they refer', () => {

@@ -107,6 +107,20 @@ export const AGEING: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/partition/mvcc/old-pages.ts', 'next = afterPagesOf(name);', "next = name + '0';"),
     ),
   ],
+  'test/core/node/cold-keys.test.ts': [
+    bug(
+      'write-back-in-bursts',
+      'each small write is followed by a megabyte of pages',
+      edit('core/actors/consensus/eviction.ts', 'WRITE_BACK_BYTES + 4 * addedKeyBytes', 'Infinity'),
+    ),
+  ],
+  'test/runtime-node/storage/scrubber.test.ts': [
+    bug(
+      'scrubbed-rows-stay',
+      'closed iterators keep their rows in native memory',
+      edit('runtime-node/storage/scrub-pass.ts', ', ...(await iterator.nextv(1))', ''),
+    ),
+  ],
   'test/core/partition/old-pages.test.ts': [
     bug(
       'trim-spans-everything',
