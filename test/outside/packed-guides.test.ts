@@ -4,9 +4,8 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
-import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { blocksOf, commandsIn, fileOf, isAsShown } from '../guides/blocks.js';
-import { freePort, OrdinaryServer } from '../tools/packages/databases/ordinary-server.js';
 import { needPostgres } from './programs.js';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -98,18 +97,13 @@ it('the guide on an HTTP service prints what it shows', () => {
   expect(follow(project, 'http-service.md')).toBeGreaterThanOrEqual(5);
 });
 
-it('the guide on two commands finds the race of its template, and none after the fix', async () => {
+it('the guide on two commands finds the race of its template, and none after the fix', () => {
   const [, rest] = /^npx wavetank (new tickets .*)/m.exec(guide('two-commands.md')) ?? [];
   const project = join(folder, 'tickets');
   run(folder, `node ${JSON.stringify(join(ROOT, MAIN))} ${rest} --wavetank '*'`);
   install(project);
-  const server = new OrdinaryServer('postgres', await freePort());
-  vi.stubEnv('PATH', dirname(needPostgres('15')));
-  await server.start().finally(() => vi.unstubAllEnvs());
-  onTestFinished(() => server.remove());
 
-  const DATABASE_URL = `postgres://postgres@127.0.0.1:${server.port}/postgres`;
-  expect(follow(project, 'two-commands.md', { DATABASE_URL })).toBe(4);
+  expect(follow(project, 'two-commands.md', { DATABASE_URL: '' })).toBe(4);
 });
 
 it('the guide on Postgres finds the lost update, and none after the fix', () => {

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync } from 'node:fs';
+import { chmodSync, cpSync, readdirSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import pg from 'pg';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -33,4 +33,19 @@ it('the tests of the template empty their own tables, and no others', async () =
 
   expect(runTests().stderr).toContain('did not make the table "events"');
   expect((await db.query('table events')).rows).toEqual([{ id: 7 }]);
+});
+
+it('without DATABASE_URL, they start a Postgres and remove it', () => {
+  const cwd = writeProject({ node_modules: `-> ${resolve('node_modules')}` });
+  cpSync('runtime-node/examples/tickets', cwd, { recursive: true });
+  chmodSync(cwd, 0o755);
+
+  const { status, stdout } = spawnSync(process.execPath, ['node_modules/vitest/vitest.mjs', 'run'], {
+    cwd,
+    env: { PATH: dirname(needPostgres('15')), TMPDIR: cwd },
+    encoding: 'utf8',
+  });
+
+  expect([status, stdout]).toEqual([0, expect.stringContaining('2 passed')]);
+  expect(readdirSync(cwd).filter((name) => name.startsWith('tickets-'))).toEqual([]);
 });

@@ -113,7 +113,7 @@ export function projectFiles(
           'system.ts': source(`applications/${example}.system.ts`).replace(`./${example}.js`, './service.js'),
         }),
         'service.test.ts': testOf(EXAMPLES[example], isApplication ? 'system' : 'service', 100),
-        'README.md': `# ${name}\n${README}${example === 'orders' ? PAYMENTS : isApplication ? '' : PLANT}${isApplication ? SYSTEM : ''}${GUIDE}`,
+        'README.md': `# ${name}\n${README}${example === 'orders' ? PAYMENTS : isApplication ? '' : PLANT}${isApplication ? SYSTEM : ''}${guideOf(example)}`,
       }
     : {
         ...filesIn(example, source),
@@ -216,8 +216,17 @@ It gets \`POST /charge\` and \`POST /void\`.
 
 const SYSTEM = '`system.ts` gives the service and its properties to the simulator.\n';
 const PLANT = 'Set `PLANTED_BUG` in `service.ts` to `true` to see the simulator find a bug.\n';
-const GUIDE =
-  '[Getting started](node_modules/wavetank/runtime-node/docs/getting-started.md) has the next steps.\n';
+
+const GUIDES: Readonly<Partial<Record<Example, string>>> = {
+  'replicated-queue': 'runtime-node/docs/replicated.md',
+  'sharded-bank': 'runtime-node/docs/replicated.md',
+  'quorum-register': 'sim/docs/own-machine.md',
+  'primary-backup-log': 'sim/docs/own-machine.md',
+};
+
+function guideOf(example: Example): string {
+  return `[The guide](node_modules/wavetank/${GUIDES[example] ?? 'runtime-node/docs/getting-started.md'}) has the next steps.\n`;
+}
 
 const PROGRAMS_README = `
 Ordinary programs in Wavetank's simulator. \`worker.ts\` holds a lock while it changes the value in \`counter.ts\`.
@@ -255,13 +264,12 @@ An HTTP service with Fastify, Postgres and ordinary tests. The tests pass, and t
 
 \`\`\`sh
 npm install
-docker run -d -p 127.0.0.1:5432:5432 -e POSTGRES_PASSWORD=postgres -e POSTGRES_DB=tickets postgres   # or set DATABASE_URL
 npx wavetank init   # records the tests
 npx wavetank sim    # finds the race
 \`\`\`
 
-The tests create the tables \`events\` and \`tickets\`, and empty them. They stop if the database has other tables of those names.
-The simulator needs Linux, an installed Postgres 15 or later,
-and a C compiler. Set \`PLANTED_BUG\` in \`app.ts\` to \`false\` to fix the race.
+You need Linux, an installed Postgres 15 or later, and a C compiler. The tests start a temporary Postgres. With \`DATABASE_URL\`,
+they use that database instead, and stop if it has tables \`events\` or \`tickets\` that they did not make.
+Set \`PLANTED_BUG\` in \`app.ts\` to \`false\` to fix the race.
 [The guide](node_modules/wavetank/sim/docs/two-commands.md) explains each step.
 `;

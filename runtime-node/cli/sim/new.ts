@@ -73,7 +73,7 @@ export function newCommand(): Command {
         exercise !== undefined
           ? ['npx wavetank grade   # README.md has the task']
           : example === TICKETS_EXAMPLE
-            ? ['npx wavetank init   # its tests need Postgres: see README.md', 'npx wavetank sim']
+            ? ['npx wavetank init   # needs an installed Postgres: see README.md', 'npx wavetank sim']
             : ['npm test', 'npm start'];
       const next = ['npm install', ...(flags.docker === true ? [IN_CONTAINER] : own)];
       printResult(

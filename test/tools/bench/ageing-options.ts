@@ -1,12 +1,17 @@
 /** The flags of the parts `ageing` and `retention`. */
 
 export const AGEING_OPTIONS = {
+  /** The totals at which `ageing` measures, with commas. 0 leaves that shape out. */
   overwrites: { type: 'string', default: '1000000' },
   keys: { type: 'string', default: '700000' },
+  /** The puts a second, and the seconds of one row. */
   rate: { type: 'string', default: '1000' },
   window: { type: 'string', default: '100' },
+  /** The puts that a young cluster has had. */
   'first-puts': { type: 'string', default: '60000' },
+  /** The seconds between the ageing and its row. */
   rest: { type: 'string', default: '10' },
+  /** The seconds for which `retention` runs, and keeps revisions. */
   duration: { type: 'string', default: '1200' },
   'keep-for': { type: 'string', default: '60' },
   system: { type: 'string', default: 'wavetank,etcd' },

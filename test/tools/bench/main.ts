@@ -2,7 +2,7 @@
  * `npm run bench`: what the system costs and carries, on this machine, now.
  *
  *     npm run bench                    everything
- *     npm run bench -- simulation      one part: simulation, sweep, processes, databases, database-bugs, shares, shrunk-sizes, shrunk-store, storms, guidance, step, snapshot, restart, counts, instructions, cluster, services, transactions,
+ *     npm run bench -- simulation      one part: simulation, sweep, processes, service, databases, database-bugs, shares, shrunk-sizes, shrunk-store, storms, guidance, step, snapshot, restart, counts, instructions, cluster, services, transactions,
  *                                      entities, applications, workflows, replicated, etcd, ageing, retention, many-keys, many-locks, queue, revisions, watches, command, page, recorder, overload, groups, isolation, histories, explore, scripts,
  *                                      partition-map, pauses, large-values, churn, hot-spot, hot-spot-nemesis, logs, channel, channel-move or threads (which is
  *                                      threads-frames, threads-stream, threads-rest, threads-latency, threads-cores and threads-cluster)
@@ -10,7 +10,7 @@
  *     npm run bench -- counts          also takes --row "put (64)" (repeatable), --seconds 3, --warm-up 2, --port 23070,
  *                                      --flags "FLAGS OF THE NODES" and --checkout FOLDER, to measure another built checkout
  *     npm run bench -- etcd            also takes --row "put, 1500 a second" (repeatable)
- *     npm run bench -- ageing          and retention: see "Ageing" in runtime-node/docs/performance.md for their flags
+ *     npm run bench -- ageing          and retention: ageing-options.ts has their flags; they also take --checkout
  *     npm run bench -- instructions    also takes --row "put (15)" (repeatable), --functions 40 and --port; needs valgrind
  *     npm run bench -- workflows       also takes --row "100 in sequence" (repeatable), --port and --checkout; Linux only
  *
@@ -48,6 +48,7 @@ import { benchProcesses } from './processes.js';
 import { benchRecorder } from './recorder.js';
 import { benchReplicated } from './replicated.js';
 import { benchRestart } from './restart.js';
+import { benchService } from './service.js';
 import { benchServices, benchTransactions } from './services.js';
 import { benchScripts } from './scripts.js';
 import { benchGuidance, benchShares, benchStorms } from './search.js';
@@ -78,6 +79,7 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   simulation: benchSimulation,
   sweep: benchSweep,
   processes: benchProcesses,
+  service: benchService,
   databases: benchDatabases,
   'database-bugs': benchDatabaseBugs,
   shares: benchShares,

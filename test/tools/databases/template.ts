@@ -1,4 +1,4 @@
-/** The project of `wavetank new --example postgres`, with the packages of this checkout. */
+/** A project of `wavetank new` with Postgres, with the packages of this checkout. */
 
 import {
   mkdirSync,
@@ -14,11 +14,14 @@ import { dirname, join } from 'node:path';
 import { packageFolder, projectFiles } from '../../../runtime-node/cli/sim/new-files.js';
 
 /** The folder is removed afterwards. */
-export async function withTemplate<Result>(use: (folder: string) => Promise<Result>): Promise<Result> {
+export async function withTemplate<Result>(
+  use: (folder: string) => Promise<Result>,
+  example: 'postgres' | 'tickets' = 'postgres',
+): Promise<Result> {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'wavetank-template-')));
   const packages = join(packageFolder(), 'node_modules');
   try {
-    for (const [name, text] of Object.entries(projectFiles('accounts', 'postgres', '*'))) {
+    for (const [name, text] of Object.entries(projectFiles('accounts', example, '*'))) {
       mkdirSync(dirname(join(folder, name)), { recursive: true });
       writeFileSync(join(folder, name), text);
     }
