@@ -9,9 +9,25 @@ type Loaders = Readonly<Record<string, () => Promise<Command>>>;
 
 /** The commands under the headings of the help, in its order. */
 const GROUPS: Readonly<Record<string, Loaders>> = {
-  'Get started:': {
-    new: async () => (await import('./sim/new.js')).newCommand(),
+  'Find bugs:': {
     init: async () => (await import('./sim/init/command.js')).initCommand(),
+    sim: async () => (await import('./sim/sim.js')).simCommand(),
+    merge: async () => (await import('./sim/merge.js')).mergeCommand(),
+    explore: async () => (await import('./sim/explore.js')).exploreCommand(),
+    costs: async () => (await import('./sim/costs.js')).costsCommand(),
+    grade: async () => (await import('./sim/grade.js')).gradeCommand(),
+    gallery: async () => (await import('./sim/gallery.js')).galleryCommand(),
+    check: async () => (await import('./sim/check.js')).checkCommand(),
+    'sim-scale': async () => (await import('./sim/sim-scale.js')).simScaleCommand(),
+  },
+  'Understand a failure:': {
+    shrink: async () => (await import('./sim/shrink.js')).shrinkCommand(),
+    replay: async () => (await import('./sim/replay.js')).replayCommand(),
+    why: async () => (await import('./sim/why.js')).whyCommand(),
+    view: async () => (await import('./sim/view.js')).viewCommand(),
+  },
+  'Start a project or a local cluster:': {
+    new: async () => (await import('./sim/new.js')).newCommand(),
     up: async () => (await import('./cluster/up.js')).upCommand(),
     shell: async () => (await import('./data/shell.js')).shellCommand(),
     completion: async () => (await import('./completion.js')).completionCommand(createProgram),
@@ -61,22 +77,6 @@ const GROUPS: Readonly<Record<string, Loaders>> = {
     compact: async () => (await import('./cluster/retention.js')).compactCommand(),
     erase: async () => (await import('./cluster/retention.js')).eraseCommand(),
   },
-  'Find bugs:': {
-    sim: async () => (await import('./sim/sim.js')).simCommand(),
-    merge: async () => (await import('./sim/merge.js')).mergeCommand(),
-    explore: async () => (await import('./sim/explore.js')).exploreCommand(),
-    costs: async () => (await import('./sim/costs.js')).costsCommand(),
-    check: async () => (await import('./sim/check.js')).checkCommand(),
-    grade: async () => (await import('./sim/grade.js')).gradeCommand(),
-    gallery: async () => (await import('./sim/gallery.js')).galleryCommand(),
-    'sim-scale': async () => (await import('./sim/sim-scale.js')).simScaleCommand(),
-  },
-  'Understand a failure:': {
-    shrink: async () => (await import('./sim/shrink.js')).shrinkCommand(),
-    replay: async () => (await import('./sim/replay.js')).replayCommand(),
-    why: async () => (await import('./sim/why.js')).whyCommand(),
-    view: async () => (await import('./sim/view.js')).viewCommand(),
-  },
 };
 
 export const COMMANDS: readonly string[] = Object.values(GROUPS).flatMap(Object.keys);
@@ -86,7 +86,7 @@ const AFTER_ERRORS = '(add --help to see what is expected)';
 /** @param args the user's arguments. Loading takes longer than a request, so only the command that they name is loaded. */
 export async function createProgram(args: readonly string[] = []): Promise<Command> {
   const root = new Command('wavetank')
-    .description('Run and use a Wavetank cluster, and test distributed systems in a simulator.')
+    .description('Test distributed systems in a deterministic simulator, and run them on real nodes.')
     .version(packageVersion())
     .showHelpAfterError(AFTER_ERRORS)
     .exitOverride()

@@ -27,6 +27,12 @@ async function run(...args: readonly string[]): Promise<Ran> {
   }
 }
 
+it('the help begins with the commands that find and explain bugs', async () => {
+  const { output } = await run('--help');
+
+  expect(output.match(/^\w.*:$/gm)?.slice(0, 3)).toEqual(['Options:', 'Find bugs:', 'Understand a failure:']);
+});
+
 const PEERS = '1=127.0.0.1:2075,2=127.0.0.1:2085,3=127.0.0.1:2095';
 
 describe('bad arguments end with exit code 2, and say what was wrong, what was expected and an example', () => {
