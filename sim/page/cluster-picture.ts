@@ -1,6 +1,7 @@
 /** The nodes of a run at one moment, and the messages between them. */
 
-import { actorsOf, isObject } from '../story/changes.js';
+import { isObject } from '../story/changes.js';
+import { actorsOf } from '../system/plain-subject.js';
 import { isHidden } from '../story/hidden-fields.js';
 import { shortened, withTypesInFront } from '../story/step-words.js';
 import type { Sent } from '../trace/causes.js';

@@ -1,7 +1,8 @@
 /** Finds the steps that last changed the fields which a broken property reads. */
 
 import { nodeId } from '../../core/machine/units.js';
-import { actorsOf, isObject } from '../story/changes.js';
+import { isObject } from '../story/changes.js';
+import { actorsOf } from '../system/plain-subject.js';
 import type { WatchedRun } from '../story/watch.js';
 import { isSameData } from '../system/log-views.js';
 import type { Property } from '../system/property.js';

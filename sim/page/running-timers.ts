@@ -1,6 +1,6 @@
 /** The timers that a node of a user's machine has set, for the picture of the cluster. */
 
-import { actorsOf } from '../story/changes.js';
+import { actorsOf } from '../system/plain-subject.js';
 import { oneLine } from '../story/rows.js';
 import { timersIn } from '../story/steps.js';
 import type { Moment } from '../trace/subject.js';

@@ -1,6 +1,6 @@
 /** The selected step as it is shown beside the story of a failure: its event, and the state of its node. */
 
-import { actorsOf } from '../story/changes.js';
+import { actorsOf } from '../system/plain-subject.js';
 import { atMost, oneLine } from '../story/rows.js';
 import { describeTimers, shortened } from '../story/step-words.js';
 import { stepsOf } from '../story/steps.js';

@@ -11,6 +11,7 @@ import type { Message, ReplicatedState } from '../../core/replicated/state.js';
 import { failureOptionsOf } from '../system/accept.js';
 import { defineSystem } from '../system/define.js';
 import { plainSubject } from '../system/plain-subject.js';
+import type { ToolMembers } from '../system/run-listener.js';
 import { SIZED_STORM, type WithSizedStorm } from '../system/storms.js';
 import { refusing } from '../system/stray-fields.js';
 import type { System } from '../system/system.js';
@@ -71,7 +72,11 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
     messageCodec: MESSAGE_CODEC,
     storedCodec: STORED_CODEC,
   };
-  const base = defineSystem<Settings, ReplicatedState, Message, Request, Answer, Stored>({
+  const {
+    withoutPurityChecks,
+    machineCode: _,
+    ...base
+  } = defineSystem<Settings, ReplicatedState, Message, Request, Answer, Stored>({
     name: code.name,
     nodes: [3, 3, 3, 5],
     ...failureOptionsOf(definition),
@@ -89,10 +94,11 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
       settles: ({ type }) => type !== 'Retry',
     },
     properties: () => [],
-  }) as Required<ReplicatedSystem>;
+  }) as Required<ReplicatedSystem & ToolMembers>;
   const machineOf = checksNode ? base.machineOf : base.uncheckedMachineOf;
   const system: ReplicatedSystem = {
     ...base,
+    ...(checksNode && { withoutPurityChecks }),
     ...carryingCode(code),
     machineOf,
     sizes: [1, 3, 5],

@@ -76,8 +76,6 @@ export function changesIn(before: unknown, after: unknown, unfold: Unfold): read
   return walk.changes;
 }
 
-export { actorsOf };
-
 export function declaresFields(subject: TraceSubject): boolean {
   return subject.learn === undefined && subject.fields.length > 0;
 }

@@ -3,7 +3,8 @@
 import type { PathStep } from '../trace/show.js';
 import type { TraceSubject } from '../trace/subject.js';
 import type { Timeline } from '../trace/timeline.js';
-import { actorsOf, isObject } from './changes.js';
+import { isObject } from './changes.js';
+import { actorsOf } from '../system/plain-subject.js';
 
 /** Whether `describe.hide` hides the value at `path`, which starts at the top of the state. */
 export function isHidden({ hide = [] }: TraceSubject, state: unknown, path: readonly PathStep[]): boolean {

@@ -5,7 +5,8 @@ import type { TraceLine } from '../trace/record.js';
 import type { Moment } from '../trace/subject.js';
 import { momentAt, stateBefore, type Timeline } from '../trace/timeline.js';
 import { bookkeepingFields } from './bookkeeping.js';
-import { actorsOf, changesOf, declaresFields, isTimer, type StateChange, type Timer } from './changes.js';
+import { changesOf, declaresFields, isTimer, type StateChange, type Timer } from './changes.js';
+import { actorsOf } from '../system/plain-subject.js';
 import { isHidden } from './hidden-fields.js';
 
 export interface StoryStep {
