@@ -131,7 +131,7 @@ const FAULTS: {
   Mute: ['The messages of the target are lost, but it receives those of others.', { atMs, untilMs, target }],
   Split: ['No message passes between the nodes of the side and the others.', { atMs, untilMs, side }],
   Partial: [
-    'These pairs cannot talk, and everybody else can.',
+    'Only the links between these pairs of nodes are cut.',
     {
       atMs,
       untilMs,

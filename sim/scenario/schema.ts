@@ -180,7 +180,7 @@ function scenarioShape(rules: SystemRules | undefined, name?: string): RecordSha
         ['timerTickMs'],
       ),
       workload: record(
-        'Who asks, and how often.',
+        'The number of clients, and the rate of their requests.',
         {
           clients: count('Clients, numbered from 1.', 0, 10_000),
           operationsPerClient: count('Operations of each, numbered from 1.', 0, 1_000_000),
@@ -245,7 +245,11 @@ function scenarioShape(rules: SystemRules | undefined, name?: string): RecordSha
         'The end of the faults, and the recovery after it.',
         {
           atMs: milliseconds('When the faults end.'),
-          heal: { type: 'choice', about: 'Who is healed: all, or a bare majority.', of: ['all', 'quorum'] },
+          heal: {
+            type: 'choice',
+            about: 'The nodes that are healed: all, or a bare majority.',
+            of: ['all', 'quorum'],
+          },
           othersStayDown: truth(
             'Whether the nodes that are not healed stay down. By default their faults are drawn.',
           ),
@@ -403,7 +407,10 @@ function checkFault(
     else if (fault.target.leaderOf > groups) {
       const [expected, advice] =
         groups === 0
-          ? ['left out', 'This system does not say who leads. Name a node, or give its definition `leads`.']
+          ? [
+              'left out',
+              'This system does not say which node leads. Name a node, or give its definition `leads`.',
+            ]
           : [`a group from 1 to ${groups}`, 'Name a group that the settings make.'];
       refuse('target.leaderOf', fault.target.leaderOf, expected, advice);
     }
@@ -440,7 +447,7 @@ function checkFault(
     distinct('side', fault.side);
     if (fault.side.length >= nodes) {
       const expected = `fewer than all ${nodes} nodes`;
-      refuse('side', `[${fault.side.join(', ')}]`, expected, 'Leave somebody for the other side.');
+      refuse('side', `[${fault.side.join(', ')}]`, expected, 'Leave at least one node on the other side.');
     }
   }
   for (const field of ['stepRule', 'lateTypes'] as const) {
@@ -527,7 +534,7 @@ function checkOrder(
         path,
         seen: String(node),
         expected,
-        advice: 'Who is there from the start cannot join.',
+        advice: 'A node that is a member from the start cannot join.',
       });
     }
   }

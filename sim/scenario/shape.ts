@@ -141,7 +141,7 @@ function checkRecord(
     .filter((name) => !Object.hasOwn(shape.fields, name))
     .map((name) => ({
       path: join(path, name),
-      seen: 'a field that nobody knows',
+      seen: 'an unknown field',
       expected: `left out, or one of ${names.join(', ')}`,
       advice: suggest(name, names),
     }));

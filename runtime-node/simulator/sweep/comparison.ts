@@ -1,6 +1,6 @@
 /**
- * Runs the comparison, which checks each request's effects with and without a fault. First the tour sends each request without
- * faults. Then batches of experiments inject faults, and each suspicious result is confirmed from a fresh start. The plan depends
+ * Runs the comparison, which checks the effects of overlapping and interrupted requests. First the tour sends each request without
+ * faults. Then batches of experiments run, and each suspicious result is confirmed from a fresh start. The plan depends
  * only on the tour, so it is the same in all shards, after a resume, and with any number of jobs.
  */
 

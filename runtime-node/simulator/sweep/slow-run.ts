@@ -69,7 +69,7 @@ export function whereTimeGoes(
     spent.properties > spent.steps
       ? 'An `always` runs after every step. Let it skip what has not changed, or make it an `atEnd`.'
       : stepMs >= SLOW_STEP_MS
-        ? 'Look for a loop over a long list there. An actor reads its state through an immer draft, which is slow for each item: find items by index or key.'
+        ? 'Look for a loop over a long list there. Your code reads its state through a draft, which is slow for each item: find items by index or key.'
         : 'The steps are quick, but many. Look for needless messages with `wavetank costs`, or take fewer nodes or clients.';
   return [
     `slow: seed ${scenario.seed} takes ${(spent.all / 1_000).toFixed(1)} s for ${many(events, 'event')}: ${share(spent.steps)} in steps of the machine, ` +

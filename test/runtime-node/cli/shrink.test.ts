@@ -116,7 +116,7 @@ describe('bad input ends with 2', () => {
     const { exitCode, errors } = await run(await fileOf(JSON.stringify({ ...stormScenario(1), nods: 3 })));
 
     expect(exitCode).toBe(2);
-    expect(errors).toContain('nods is a field that nobody knows');
+    expect(errors).toContain('nods is an unknown field');
     expect(errors).toContain('Did you mean "nodes"?');
   });
 });

@@ -79,7 +79,7 @@ describe('a field is refused, by its path', () => {
   // eslint-disable-next-line @typescript-eslint/no-explicit-any
   it.each<[string, (scenario: any) => void, string]>([
     ['that nobody knows', (s) => (s.network.lossChanse = 1), 'Did you mean "lossChance"?'],
-    ['at the top that nobody knows', (s) => (s.sed = 1), 'sed is a field that nobody knows'],
+    ['at the top that nobody knows', (s) => (s.sed = 1), 'sed is an unknown field'],
     ['that is missing', (s) => delete s.calm.atMs, 'calm.atMs is missing'],
     [
       'that is no whole number',
@@ -140,11 +140,7 @@ describe('a fault is refused', () => {
   it.each<[string, unknown, string]>([
     ['of a kind that nobody knows', { ...AT_ONE, type: 'Isolated' }, 'Did you mean "Isolate"?'],
     ['without a kind', AT_ONE, 'faults[0].type is missing'],
-    [
-      'with a field of another',
-      { ...AT_ONE, type: 'Mute', side: [1] },
-      'faults[0].side is a field that nobody',
-    ],
+    ['with a field of another', { ...AT_ONE, type: 'Mute', side: [1] }, 'faults[0].side is an unknown field'],
     [
       'with two targets',
       { ...WINDOW, type: 'Mute', target: { node: 1, leaderOf: 1 } },

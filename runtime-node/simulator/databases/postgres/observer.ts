@@ -42,7 +42,7 @@ export const ROW_TEXT = {
   extra_float_digits: '3',
 };
 /**
- * The settings of the session that reads rows to compare the effects of a request with and without a fault. They make it
+ * The settings of the session that reads rows for the comparison. They make it
  * look up its few rows by key, even in a table without statistics.
  */
 const INSPECTING = {

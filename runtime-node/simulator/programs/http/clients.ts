@@ -30,8 +30,8 @@ export interface HttpClientsOptions {
    */
   readonly requests?: Requests;
   /**
-   * A file of recorded requests: a path from the working directory, or a file URL. Before the seeds run, the effects of each
-   * request are compared with and without a fault. Without `requests`, the seeds send the recorded requests too.
+   * A file of recorded requests: a path from the working directory, or a file URL. Before the seeds run, they are overlapped and
+   * interrupted, and their effects are compared with those in order. Without `requests`, the seeds send the recorded requests too.
    */
   readonly recorded?: string | URL;
   /** Is put before each recorded path that lacks it, such as `/api`. Or one for each recorded route, where `*` stands for all others. */
@@ -49,7 +49,7 @@ export interface HttpClientsOptions {
   /** The recorded routes that are known not to replay, each with its reason. If this is given, any other makes the verdict `unknown`. */
   readonly notReplayed?: Readonly<Record<string, string>>;
   /**
-   * Whether to compare the effects of each request with and without a fault, before the seeds run. If it is given, `setup` and
+   * Whether to compare overlapping and interrupted requests with those in order, before the seeds run. If it is given, `setup` and
    * `requests` are compared too. `trials` limits the comparison, by default to 2,000.
    */
   readonly compare?: boolean | { readonly trials?: number };

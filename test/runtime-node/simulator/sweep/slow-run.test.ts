@@ -14,7 +14,7 @@ it('a sweep is slow after ten seconds, if a seed takes a second', () => {
 it.each([
   [
     { noteMs: 50, propertyMs: 0 },
-    /100 % in steps of the machine.*\n.*for the message Note, at 50\.00 ms each\n.*immer draft/,
+    /100 % in steps of the machine.*\n.*for the message Note, at 50\.00 ms each\n.*through a draft/,
   ],
   [{ noteMs: 0, propertyMs: 5 }, /100 % in properties[^]*An `always` runs after every step/],
 ])('with %j it names what takes the time', ({ noteMs, propertyMs }, words) => {
