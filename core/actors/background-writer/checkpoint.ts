@@ -21,8 +21,8 @@ import { withoutCache } from '../../partition/paging/paged-maps.js';
 import { encodeChunk, FIRST_CHUNK } from '../../wire/records/snapshot-chunk.js';
 import { isWorthCheckpoint, RECORD_BYTES, shareOfRecords } from '../garbage.js';
 import { store } from '../outbox.js';
-import { send, type Turn } from '../turn.js';
-import { groupView } from '../views.js';
+import { send, type GroupView, type Turn } from '../turn.js';
+import { groupBefore, groupView, isAway } from '../views.js';
 import { planCleaning } from './block-cleaning.js';
 import { dropChunks, putChunk } from './journal.js';
 import { outlineOf } from './outline.js';
@@ -51,17 +51,48 @@ export function checkpointIfDue(
   if ((openedRecords(own, group)?.snapshots ?? EMPTY_LIST).length > 0) return;
   const known = own.writing.find((writing) => writing.group === group);
   if (known !== undefined) goOn(turn, own, known);
-  else if (hasChanged && isDue(turn, own, group, freedBytes) && mayBegin(turn, own, group))
+  else if (
+    hasChanged &&
+    isDue(turn, own, group, freedBytes) &&
+    mayBegin(turn, own, group) &&
+    !givesWay(turn, own, group)
+  )
     begin(turn, own, group);
+}
+
+/**
+ * Whether another group that this turn has changed waits for a checkpoint, with a long log that is longer than this one's. Under
+ * full load, the groups that a turn visits first would otherwise take all checkpoints, and the other logs would grow without a bound.
+ */
+function givesWay(turn: Turn, own: BackgroundWriter, group: GroupId): boolean {
+  const lengthOf = ({ raft, partition }: GroupView): number => writesSince(raft.snapshot?.state, partition);
+  const long = Math.max(STAGGERED_FROM, lengthOf(groupView(turn, group)));
+  return turn.published.consensus.open.some((other) => {
+    const id = other.raft.group;
+    return (
+      lengthOf(other) > long &&
+      other.partition.applied > groupBefore(turn, id).partition.applied &&
+      !isAway(turn, id) &&
+      !isWriting(own, id) &&
+      mayBegin(turn, own, id) &&
+      isDue(turn, own, id, 0)
+    );
+  });
+}
+
+/** Whether the group writes a checkpoint, or has completed a snapshot in this turn. */
+function isWriting(own: BackgroundWriter, group: GroupId): boolean {
+  return (
+    (openedRecords(own, group)?.snapshots ?? EMPTY_LIST).length > 0 ||
+    own.writing.some((writing) => writing.group === group)
+  );
 }
 
 /** Begins a checkpoint now if possible, even if the state has not changed since the last checkpoint. Used to replace damaged records. */
 export function checkpointNow(turn: Turn, own: BackgroundWriter, group: GroupId): void {
   const { partition, raft } = groupView(turn, group);
-  const isBusy =
-    (openedRecords(own, group)?.snapshots ?? EMPTY_LIST).length > 0 ||
-    own.writing.some((writing) => writing.group === group);
-  if (isBusy || partition.applied < (raft.snapshot?.index ?? 1) || !mayBegin(turn, own, group)) return;
+  if (isWriting(own, group) || partition.applied < (raft.snapshot?.index ?? 1) || !mayBegin(turn, own, group))
+    return;
   send(turn, { to: 'consensus', type: 'CheckTransfer', group });
   begin(turn, own, group);
 }

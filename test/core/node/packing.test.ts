@@ -29,27 +29,34 @@ function read(node: TestNode, request: ClientCall) {
   return node.answers.get(token);
 }
 
-it('all partitions share the memory for objects, and an idle one gives up its part', () => {
-  const node = startReadyNode({ partitions: 2, maxKeyBytesInMemory: 800_000 });
-  const loose = () =>
-    [1, 2].map((group) => looseBytesOf(KEYS.of(partitionOf(node, group)).root)).sort((a, b) => a - b);
-  write(
-    node,
-    range(300).map((i) => set(`key-${i}`, `${i}`)),
-  );
-  expect(loose()[0]).toBeGreaterThan(40_000);
+it.each(['space', 'a', 'b'])(
+  'all partitions share the memory for objects, and an idle one gives its part to that of %s/',
+  (bucket) => {
+    const node = startReadyNode({ partitions: 2, maxKeyBytesInMemory: 800_000 });
+    // The idle partition has fewer keys, and comes first.
+    const loose = () =>
+      [1, 2]
+        .map((group) => KEYS.of(partitionOf(node, group)))
+        .sort((a, b) => a.size - b.size)
+        .map(({ root }) => looseBytesOf(root));
+    write(
+      node,
+      range(300).map((i) => set(`key-${i}`, `${i}`)),
+    );
+    expect(loose()[0]).toBeGreaterThan(40_000);
 
-  write(
-    node,
-    range(1_000, 1_000).map((i) => set(`space/${i}`, 'v')),
-  );
+    write(
+      node,
+      range(1_000, 1_000).map((i) => set(`${bucket}/${i}`, 'v')),
+    );
 
-  expect(loose()[0]).toBe(0);
-  expect(loose()[1]).toBeLessThanOrEqual(225_000);
-  expect(range(300).map((i) => textOf(node.answers.get(ask(node, get(`key-${i}`)))))).toEqual(
-    range(300).map(String),
-  );
-});
+    expect(loose()[0]).toBe(0);
+    expect(loose()[1]).toBeLessThanOrEqual(225_000);
+    expect(range(300).map((i) => textOf(node.answers.get(ask(node, get(`key-${i}`)))))).toEqual(
+      range(300).map(String),
+    );
+  },
+);
 
 it('a leaf that is written all the time is not packed', () => {
   const node = startReadyNode({ maxKeyBytesInMemory: 800_000 });

@@ -121,6 +121,13 @@ export const AGEING: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/storage/scrub-pass.ts', ', ...(await iterator.nextv(1))', ''),
     ),
   ],
+  'test/core/node/checkpoint-order.test.ts': [
+    bug(
+      'checkpoints-starve',
+      'the first partitions of a busy node take all checkpoints',
+      edit('core/actors/background-writer/checkpoint.ts', '!givesWay(turn, own, group)', 'true'),
+    ),
+  ],
   'test/core/partition/old-pages.test.ts': [
     bug(
       'trim-spans-everything',
