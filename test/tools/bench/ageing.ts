@@ -1,7 +1,7 @@
 /** Does a cluster get slower or larger with age? Wavetank and etcd run one after the other, under the same load. Linux only. */
 
 import { execFile } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -74,6 +74,7 @@ async function compare(
     `Each row has ${plan.windowSeconds} s of ${plan.perSecond} puts a second on 10,000 keys. A latency counts from when the put was due.`,
     'Sizes are of the largest node. Resident memory is the highest sample. The heap is the lowest, which has the least garbage (Wavetank: main thread).',
     'Leader changes and failed puts count from the previous row on, so they include the ageing itself.',
+    'Stolen time went to other virtual machines. Compare only rows in which it is about equal.',
   ];
   for (const system of plan.systems) {
     for (const life of lives) {
@@ -100,6 +101,8 @@ async function compare(
     'disk MB',
     'leader changes',
     'failed',
+    'cores',
+    'stolen %',
   ];
   return { title, columns, rows, notes };
 }
@@ -134,6 +137,7 @@ async function beginTrial(
   let { terms } = await sampleOf(cluster, isEtcd);
 
   async function measure(age: string): Promise<void> {
+    const [startedAt, cpuBefore, ticksBefore] = [performance.now(), await cluster.cpuSeconds(), ticks()];
     const loading = load({ work: 'put', perSecond, seconds: windowSeconds });
     const samples: Sample[] = [];
     let result: LoadResult | void;
@@ -148,6 +152,8 @@ async function beginTrial(
       cluster.ports.map((_, node) => Math.min(...samples.map(({ heapBytes }) => heapBytes[node] ?? NaN))),
       folders.map(({ name }) => bytesIn(join(cluster.data, name))),
     ].map((bytes) => Math.round(Math.max(...bytes) / 1e6));
+    const cores = (1_000 * ((await cluster.cpuSeconds()) - cpuBefore)) / (performance.now() - startedAt);
+    const { stolen, all } = ticks();
     const row = [
       age,
       system,
@@ -157,6 +163,8 @@ async function beginTrial(
       ...sizes,
       last.terms - terms,
       failed,
+      cores.toFixed(2),
+      Math.round((100 * (stolen - ticksBefore.stolen)) / (all - ticksBefore.all)),
     ];
     [terms, failed] = [last.terms, 0];
     rows.push(row);
@@ -165,6 +173,12 @@ async function beginTrial(
   }
 
   return { fill, measure };
+}
+
+/** The time of all processors so far, and the part that the hypervisor gave to other machines. */
+function ticks(): { readonly all: number; readonly stolen: number } {
+  const fields = readFileSync('/proc/stat', 'utf8').split(/\s+/, 9).slice(1).map(Number);
+  return { all: fields.reduce((sum, each) => sum + each, 0), stolen: fields.at(-1) ?? 0 };
 }
 
 interface Sample {
