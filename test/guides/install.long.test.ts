@@ -8,27 +8,17 @@ import { blocksOf, fileOf } from './blocks.js';
 
 const PAGE = readFileSync(join(ROOT, 'runtime-node/docs/install.md'), 'utf8');
 
-it.each([
-  ['npx vitest', ['node_modules/vitest/vitest.mjs'], /1 passed/],
-  ['node --test', ['--test'], /pass 1/],
-  // Jest would translate a linked package.
-  [
-    'npx jest',
-    ['node_modules/jest/bin/jest.js', '--transform={}', '--no-watchman', '--cacheDirectory=cache'],
-    /1 passed/,
-  ],
-  ['npx wavetank sim', [join(ROOT, 'dist/runtime-node/cli/main.js'), 'sim'], /valid: 20 seeds/],
-])('the example with %s passes', (command, start, passed) => {
-  const project = smallProject('wavetank', 'fast-check', 'vitest', 'jest');
+it('has a system beside its production code that passes', () => {
+  const project = smallProject('wavetank', 'fast-check');
   for (const block of blocksOf(PAGE)) {
     const file = fileOf(block);
     if (file !== undefined) project.write({ [file]: block.text });
   }
-  const rest = new RegExp(`^${command} (.*)`, 'm').exec(PAGE)?.[1] ?? '';
+  const rest = /^npx wavetank (sim .*)/m.exec(PAGE)?.[1] ?? '';
 
-  expect(project.node(...start, ...rest.split(' '))).toEqual({
+  expect(project.node(join(ROOT, 'dist/runtime-node/cli/main.js'), ...rest.split(' '))).toEqual({
     status: 0,
-    output: expect.stringMatching(passed),
+    output: expect.stringMatching(/valid: 20 seeds/),
   });
 });
 

@@ -1,11 +1,13 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-import { brokenLinksOf, linksOf } from './links.js';
+import { anchorsOf, brokenLinksOf, linksOf } from './links.js';
 
 const ROOT = join(import.meta.dirname, '../..');
 const INDEX = join(ROOT, 'runtime-node/docs/README.md');
+const REFERENCE = join(ROOT, 'runtime-node/docs/reference.md');
+const ARCHITECTURE = join(ROOT, 'core/docs/architecture.md');
 const FILES = ['core', 'sim', 'runtime-node', 'test', 'traces'].flatMap((part) =>
   readdirSync(join(ROOT, part), { recursive: true, encoding: 'utf8' }).map((name) => join(part, name)),
 );
@@ -17,17 +19,55 @@ describe('the manual', () => {
     expect(brokenLinksOf(join(ROOT, page))).toEqual([]);
   });
 
-  it('has a link to every page in its index', () => {
-    // The pages of the TypeScript reference have an index of their own.
-    const indexes = [INDEX, join(ROOT, 'runtime-node/docs/reference/typescript.md')];
+  it('has a link to every page in one of its indexes', () => {
+    const indexes = [INDEX, REFERENCE, ARCHITECTURE, join(ROOT, 'runtime-node/docs/reference/typescript.md')];
     const linked = new Set([INDEX, ...indexes.flatMap(linksOf).map(({ target }) => target)]);
 
     expect(PAGES.length).toBeGreaterThan(30);
     expect(PAGES.filter((page) => !linked.has(join(ROOT, page)))).toEqual([]);
   });
 
+  it('is short enough to be read', () => {
+    const words = (pages: readonly string[]) =>
+      pages.flatMap((page) => readFileSync(resolve(ROOT, page), 'utf8').trim().split(/\s+/)).length;
+    const written = FILES.filter((file) => file.endsWith('.md') && !file.includes('docs/reference/'));
+
+    expect(readFileSync(join(ROOT, 'README.md'), 'utf8').split('\n').length).toBeLessThanOrEqual(150);
+    expect(words(linksOf(INDEX).map(({ target }) => target))).toBeLessThanOrEqual(40_000);
+    expect(words(['README.md', ...written])).toBeLessThanOrEqual(90_000);
+  });
+
+  it('has a row for each source folder in the architecture', () => {
+    const rows = readFileSync(ARCHITECTURE, 'utf8').match(/(?<=^\| `)[\w-]+\/[\w/-]+/gm) ?? [];
+    const parents = ['core', 'sim', 'runtime-node', 'runtime-node/simulator'];
+    const folders = parents.flatMap((parent) =>
+      readdirSync(join(ROOT, parent), { withFileTypes: true })
+        .filter((entry) => entry.isDirectory() && entry.name !== 'docs')
+        .map(({ name }) => `${parent}/${name}`),
+    );
+
+    expect([...rows].sort()).toEqual(folders.filter((folder) => !parents.includes(folder)).sort());
+  });
+
+  it('keeps the pages that releases have named in messages, and in the files of their users', () => {
+    const named = [
+      ...'failures http-service own-machine page postgres programs request-replay two-commands'
+        .split(' ')
+        .map((name) => `sim/docs/${name}.md`),
+      ...'deployment getting-started install monitoring replicated retries scripts'
+        .split(' ')
+        .map((name) => `runtime-node/docs/${name}.md`),
+      'runtime-node/examples/README.md',
+    ];
+
+    expect(PAGES).toEqual(expect.arrayContaining(named));
+    expect(anchorsOf(join(ROOT, 'sim/docs/own-machine.md'))).toContain('2-or-with-actors');
+  });
+
   it('has no page between the source files', () => {
-    expect(PAGES.filter((page) => !/^(\w[\w-]*\/docs|test|traces)\//.test(page))).toEqual([]);
+    expect(
+      PAGES.filter((page) => !/^(\w[\w-]*\/docs|runtime-node\/examples|test|traces)\//.test(page)),
+    ).toEqual([]);
   });
 
   it('has every page that source files, help texts and manifests name', () => {

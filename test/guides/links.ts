@@ -26,7 +26,7 @@ export function brokenLinksOf(page: string): readonly string[] {
 }
 
 /** The anchors of the headings, as GitHub makes them. A repeated heading gets a number. */
-function anchorsOf(page: string): readonly string[] {
+export function anchorsOf(page: string): readonly string[] {
   const counts = new Map<string, number>();
   return [...proseOf(page).matchAll(/^#+ (.*)/gm)].map(([, title = '']) => {
     const anchor = title
