@@ -183,7 +183,10 @@ export type ComparisonJob = { readonly steps: readonly RequestStep[]; readonly i
 /** The maximum number of times that a request is repeated to find out when the service starts to refuse it. */
 export const MAX_REPEATS = 20;
 
-/** The times that background work gets to mend the data: after an overlap, after a fault in a request, and after one in a job. */
+/**
+ * The times that background work gets to mend the data: after an overlap, after a fault in a request, and after one in a job.
+ * The last is six hours, because Graphile Worker keeps the lock of a dead worker for four.
+ */
 export const WAIT_MS = { short: 360_000, long: 3_600_000, lease: 21_600_000 } as const;
 
 const choice = (about: string, ...of: string[]): Shape => ({ type: 'choice', about, of });
