@@ -1,12 +1,9 @@
-/**
- * etcd's own protocol, version 3: one unary call for each question, to the leader. The calls are written on HTTP/2 directly, because a gRPC
- * library would take a large part of the processors from etcd.
- */
+/** etcd's own protocol, version 3: one unary call for each question, to the leader. */
 
-import { connect, type ClientHttp2Session } from 'node:http2';
 import protobuf from 'protobufjs';
 
 import { VALUE, type Wire } from './service-task.js';
+import { openUnaryCalls, type Answered, type UnaryCalls } from './unary-calls.js';
 
 /** The part of etcd's API that is used here (rpc.proto of its version 3). */
 const SCHEMA = `
@@ -21,11 +18,8 @@ const REQUEST = root.lookupType('Request');
 const RANGE_ANSWER = root.lookupType('RangeAnswer');
 const STATUS_ANSWER = root.lookupType('StatusAnswer');
 
-/** A flag, and the length of the message. */
-const PREFIX_BYTES = 5;
-
 export async function openEtcdWire(ports: readonly number[]): Promise<Wire> {
-  const nodes = ports.map((port) => connect(`http://127.0.0.1:${port}`));
+  const nodes = ports.map(openUnaryCalls);
   const leader = nodes[(await Promise.all(nodes.map(leads))).indexOf(true)];
   if (leader === undefined) throw new Error('no node of etcd says that it leads');
   return {
@@ -40,12 +34,12 @@ export async function openEtcdWire(ports: readonly number[]): Promise<Wire> {
       );
     },
     close() {
-      for (const node of nodes) node.destroy();
+      for (const node of nodes) node.close();
     },
   };
 }
 
-function leads(node: ClientHttp2Session): Promise<boolean> {
+function leads(node: UnaryCalls): Promise<boolean> {
   return new Promise((resolve) =>
     call(node, 'Maintenance/Status', {}, (answer) => {
       const status = answer && STATUS_ANSWER.toObject(STATUS_ANSWER.decode(answer), { longs: String });
@@ -56,30 +50,6 @@ function leads(node: ClientHttp2Session): Promise<boolean> {
   );
 }
 
-/** A call that fails has no message. */
-function call(
-  node: ClientHttp2Session,
-  method: string,
-  asked: object,
-  answered: (answer: Buffer | undefined) => void,
-): void {
-  const message = REQUEST.encode(asked).finish();
-  const body = Buffer.allocUnsafe(PREFIX_BYTES + message.length);
-  body.writeUInt8(0, 0);
-  body.writeUInt32BE(message.length, 1);
-  body.set(message, PREFIX_BYTES);
-  const stream = node.request({
-    ':method': 'POST',
-    ':path': `/etcdserverpb.${method}`,
-    'content-type': 'application/grpc',
-    te: 'trailers',
-  });
-  let received: Buffer | undefined;
-  stream.on(
-    'data',
-    (piece: Buffer) => (received = received === undefined ? piece : Buffer.concat([received, piece])),
-  );
-  stream.on('error', () => (received = undefined));
-  stream.on('close', () => answered(received?.subarray(PREFIX_BYTES)));
-  stream.end(body);
+function call(node: UnaryCalls, method: string, asked: object, answered: Answered): void {
+  node.call(`/etcdserverpb.${method}`, REQUEST.encode(asked).finish(), answered);
 }
