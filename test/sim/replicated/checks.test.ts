@@ -4,6 +4,7 @@ import { codeIn } from '../../../core/replicated/carried.js';
 import { runSystem, shrinkRun, type AnySystem } from '../../../sim/index.js';
 import { defineReplicated, replicatedSystem } from '../../../sim/replicated/define.js';
 import type { TestedCode } from '../../../sim/replicated/definition.js';
+import { runSampled } from '../../../sim/sweep/purity-sample.js';
 import { runListened } from '../../../sim/system/run.js';
 import { defined } from '../../defined.js';
 import { runs } from '../../tiers.js';
@@ -47,6 +48,14 @@ it.each(Array.from({ length: runs(100, 3) }, (_, i) => i + 1))(
     expect(failure ?? verdict).toBe('valid');
   },
 );
+
+it("a sweep does not claim that it has checked the node's own steps", () => {
+  const isClaimed = (system: AnySystem) =>
+    runSampled(system, calm(system), { recheckPercent: 0, from: 1 }).isPurityChecked;
+
+  expect(isClaimed(first)).toBeUndefined();
+  expect(isClaimed(replicatedSystem(codeIn(first) as TestedCode, true))).toBe(true);
+});
 
 let outside = 0;
 it.each<[string, Partial<typeof base>, RegExp]>([
