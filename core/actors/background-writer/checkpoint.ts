@@ -61,8 +61,8 @@ export function checkpointIfDue(
 }
 
 /**
- * Whether another group that this turn has changed waits for a checkpoint, with a long log that is longer than this one's. Under
- * full load, the groups that a turn visits first would otherwise take all checkpoints, and the other logs would grow without a bound.
+ * Whether another group needs the checkpoint more: this turn has changed it too, it is due, and its log is longer. A turn visits
+ * its groups in a fixed order. Under full load the first ones would take all checkpoints, and the other logs would never shrink.
  */
 function givesWay(turn: Turn, own: BackgroundWriter, group: GroupId): boolean {
   const lengthOf = ({ raft, partition }: GroupView): number => writesSince(raft.snapshot?.state, partition);

@@ -43,7 +43,7 @@ const FORMATS = ['auto', 'edn', 'log', 'json'] as const;
 
 export function checkCommand(): Command {
   return new Command('check')
-    .description('judge a history file, as from Jepsen; to run seeds as `check()` of a test does, use `sim`')
+    .description('judge a history file, such as one from Jepsen (`sim` runs seeds)')
     .argument('<file>', 'the history; - reads standard input')
     .addOption(
       new Option('--model <name>', 'the model that the history must satisfy')
