@@ -54,7 +54,7 @@ it("a sweep does not claim that it has checked the node's own steps", () => {
     runSampled(system, calm(system), { recheckPercent: 0, from: 1 }).isPurityChecked;
 
   expect(isClaimed(first)).toBeUndefined();
-  expect(isClaimed(replicatedSystem(codeIn(first) as TestedCode, true))).toBe(true);
+  expect(isClaimed(replicatedSystem(codeIn(first) as TestedCode, true) as AnySystem)).toBe(true);
 });
 
 let outside = 0;
