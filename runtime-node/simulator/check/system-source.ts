@@ -17,7 +17,7 @@ import type { Task } from '../sweep/task.js';
 import type { WorkerSettings, WorkerWord } from '../sweep/worker.js';
 
 const FRAME = /^\s+at (?:async )?(?:.*? \()?(.+):\d+:\d+\)?$/gm;
-const DEFINITION = /\b(?:define(?:Entity|Workflow|System|Processes)|entitySystem)\b/;
+const DEFINITION = /\b(?:define(?:Entity|Workflow|System|Processes|Replicated)|entitySystem)\b/;
 /** Files with these imports are skipped, because loading one would run its tests. */
 const TEST_IMPORT = /["'](?:wavetank\/test|node:test|vitest|@jest\/globals)["']/;
 const MAX_CANDIDATES = 8;
