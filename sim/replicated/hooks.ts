@@ -169,18 +169,22 @@ export function beginReplicated(
 }
 
 /** A report shows the calls of the user's code, and not the steps of Raft beneath them. */
-function narrator({ timeScale }: Settings, context: ToolContext): (call: Applied) => void {
+function narrator({ timeScale, script }: Settings, context: ToolContext): (call: Applied) => void {
   const { listener } = context;
   const steps: NarratedStep[] = [];
-  let firstNow: number | undefined;
+  let originMs: number | undefined;
   listener?.hear({ timeScale, steps, waits: () => [] });
   return (call) => {
     if (listener === undefined) return;
+    const [atUs, line] = [context.nowUs(), listener.line()];
+    // The times of faults count from the start of the run. A script has times of its own.
+    const runMs = script === undefined ? Math.round((atUs * timeScale) / 1_000) : 0;
     steps.push({
-      atUs: context.nowUs(),
-      atMs: call.type === 'Command' ? call.now - (firstNow ??= call.now) : (steps.at(-1)?.atMs ?? 0),
-      line: listener.line(),
-      step: steps.length + 1,
+      atUs,
+      atMs:
+        call.type === 'Command' ? call.now - (originMs ??= call.now - runMs) : (steps.at(-1)?.atMs ?? runMs),
+      line,
+      step: line,
       sentIn: undefined,
       who: 'cluster',
       parts: () => describeCall(call),

@@ -4,8 +4,11 @@ import { codeIn } from '../../../core/replicated/carried.js';
 import { runSystem, shrinkRun, type AnySystem } from '../../../sim/index.js';
 import { defineReplicated, replicatedSystem } from '../../../sim/replicated/define.js';
 import type { TestedCode } from '../../../sim/replicated/definition.js';
+import { reportOf as reportOfRun } from '../../../sim/story/report.js';
+import { watchRun } from '../../../sim/story/watch.js';
 import { runSampled } from '../../../sim/sweep/purity-sample.js';
 import { runListened } from '../../../sim/system/run.js';
+import { momentAt } from '../../../sim/trace/timeline.js';
 import { defined } from '../../defined.js';
 import { runs } from '../../tiers.js';
 
@@ -159,4 +162,20 @@ it.each<[object, string]>([
   [{ maxBytes: 2 ** 30 }, 'maxBytes must be'],
 ])('a wrong definition is refused (%#)', (more, message) => {
   expect(() => defineReplicated({ ...base, ...more })).toThrow(message);
+});
+
+it('a report numbers each command with its line in the trace, and has the same clock for faults', () => {
+  const system = defineReplicated({ ...base, invariants: { small: ({ total }) => total < 3 } });
+  const run = watchRun(system, calm(system));
+  const { timeline, facts } = run;
+  const rows = reportOfRun(run, defined(timeline.trace.header.failure ?? undefined)).rows;
+  const moments = rows.map(({ step }) => momentAt(timeline, defined(step)));
+  const applied = (state: unknown) => (state as { applied: number }).applied;
+
+  expect(rows.length).toBeGreaterThanOrEqual(3);
+  for (const { before, after } of moments) expect(applied(after)).toBeGreaterThan(applied(before));
+  expect(rows[0]?.atMs).toBeCloseTo(
+    (defined(moments[0]).line.at * defined(facts.narration).timeScale) / 1_000,
+    0,
+  );
 });
