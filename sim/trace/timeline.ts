@@ -48,6 +48,14 @@ export function hasStates({ parted, moments }: Timeline, n: number): boolean {
   return parted === undefined || n < parted.n || (n === parted.n && moments[n - 1]?.after !== undefined);
 }
 
+/** The state of a node after line `n`, as text. A recording may lack nodes that were running. */
+export function describeStateAt(timeline: Timeline, node: number, n: number): readonly string[] {
+  const state = stateAt(timeline, node, n);
+  if (state !== undefined) return timeline.subject.describeState(node, state);
+  const isTraced = timeline.trace.lines.some((line) => line.node === node);
+  return [`node ${node} ${isTraced ? 'is down' : 'is not in this trace'}`];
+}
+
 /** The replayed step of trace line `n`. It throws if the timeline has no such line. */
 export function momentAt(timeline: Timeline, n: number): Moment {
   return present(

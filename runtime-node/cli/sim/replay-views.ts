@@ -13,7 +13,13 @@ import type { Range } from '../../../sim/trace/export/range.js';
 import { toShiViz } from '../../../sim/trace/export/shiviz.js';
 import { toSpaceTime } from '../../../sim/trace/export/space-time.js';
 import { NO_STATES, tellMoment } from '../../../sim/trace/line-text.js';
-import { hasStates, lastLine, momentAt, stateAt, type Timeline } from '../../../sim/trace/timeline.js';
+import {
+  describeStateAt,
+  hasStates,
+  lastLine,
+  momentAt,
+  type Timeline,
+} from '../../../sim/trace/timeline.js';
 import { chainTo, tellWhy } from '../../../sim/trace/why.js';
 import type { CommandSubject } from '../../../sim/trace/subject.js';
 
@@ -66,7 +72,6 @@ export function breakView(
   for (let n = from; n <= to && hitNode === undefined; n += 1) {
     if (strikes(condition, timeline, n)) hitNode = n;
   }
-  const { subject, nodes } = timeline;
   const exitCode = hitNode === undefined ? VIEW_CODES.never : VIEW_CODES.ok;
   if (options.json) return jsonView({ condition: condition.text, struck: hitNode ?? null }, exitCode);
   const limit = hasStates(timeline, to) ? '' : `; states are unknown after line ${timeline.parted?.n}`;
@@ -78,12 +83,8 @@ export function breakView(
   }
   rows.push(`holds      ${condition.text}, at line ${hitNode}`);
   if (options.states && !hasStates(timeline, hitNode)) rows.push(NO_STATES);
-  else if (options.states) {
-    for (const node of nodes) {
-      const state = stateAt(timeline, node, hitNode);
-      rows.push(...(state === undefined ? [`node ${node} is down`] : subject.describeState(node, state)));
-    }
-  }
+  else if (options.states)
+    for (const node of timeline.nodes) rows.push(...describeStateAt(timeline, node, hitNode));
   return view(rows, exitCode);
 }
 

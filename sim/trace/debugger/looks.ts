@@ -13,6 +13,7 @@ import {
   NO_STATES,
 } from '../line-text.js';
 import {
+  describeStateAt,
   hasStates,
   internalMessages,
   lastLine,
@@ -46,22 +47,17 @@ function showState(session: Session, args: readonly string[]): Answer {
   if (name === undefined)
     return shows(
       session,
-      timeline.nodes.flatMap((node) => describeState(session, node)),
+      timeline.nodes.flatMap((node) => describeStateAt(timeline, node, at)),
     );
   const node = nodeOf(session, name);
   if (node === undefined) return noSuchNode(session, name);
   const state = stateAt(timeline, node, at);
-  if (path === undefined || state === undefined) return shows(session, describeState(session, node));
+  if (path === undefined || state === undefined) return shows(session, describeStateAt(timeline, node, at));
   const steps = parsePath(subject.wholePath(path));
   if (steps === undefined)
     return refuses(session, `"${path}" is no path, such as raft.log or groups[1].raft.vote`);
   const unfold = subject.unfold.bind(subject);
   return shows(session, [`${path}: ${show(valueAt(state, steps, unfold), unfold, 2_000)}`]);
-}
-
-function describeState({ timeline, at }: Session, node: number): readonly string[] {
-  const state = stateAt(timeline, node, at);
-  return state === undefined ? [`node ${node} is down`] : timeline.subject.describeState(node, state);
 }
 
 function showDiff(session: Session, args: readonly string[]): Answer {
@@ -84,7 +80,7 @@ function showDiff(session: Session, args: readonly string[]): Answer {
   const before =
     from === undefined ? stateBefore(timeline, node, last.line.n) : stateAt(timeline, node, from);
   if (before === undefined)
-    return shows(session, [`node ${node} was not there before`, ...describeState(session, node)]);
+    return shows(session, [`node ${node} was not there before`, ...describeStateAt(timeline, node, at)]);
   const rows = tellDiff(diffStates(before, last.after, (value) => timeline.subject.unfold(value)));
   const head =
     from === undefined ? `node ${node}, line ${last.line.n}:` : `node ${node}, from line ${from} to ${at}:`;

@@ -205,6 +205,12 @@ describe('looking', () => {
     expect(text(`goto ${crash}`, `state ${node}`)).toBe(`node ${node} is down`);
   });
 
+  it('does not call a node down that was not recorded', () => {
+    const session = openSession({ ...timeline, nodes: [...timeline.nodes, 9] });
+
+    expect(debugCommand(session, 'state 9').lines).toEqual(['node 9 is not in this trace']);
+  });
+
   it('shows what a line changed, and what changed since another', () => {
     const elected = firstLine((n) => {
       const { line, before, after: state } = momentAt(timeline, n);
