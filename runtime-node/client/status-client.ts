@@ -33,6 +33,10 @@ export async function askStatus(
 }
 
 function judge({ status, fields }: AdminResponse): Judgement<ServerStatus> {
+  if (status === 404)
+    return {
+      reason: 'this server is no node of the store; for a replicated service, use `wavetank members`',
+    };
   if (status !== 200) return {};
   if (typeof fields?.['node'] === 'number' && Array.isArray(fields['groups']))
     return { answer: fields as unknown as ServerStatus };

@@ -122,7 +122,7 @@ export function checkIdentity(path: string, bytes: Uint8Array, expected: DataIde
   if (differences.length === 0) return found;
   throw new StartRefused(
     `the data folder ${path} belongs to another node or cluster: ${differences.join('; ')}. ` +
-      'Start it with the settings and the --system it was made with, or give this node a folder of its own (--data).',
+      'Start it with the --cluster, --id, --partitions and --system it was made with, or give this node a folder of its own (--data).',
   );
 }
 

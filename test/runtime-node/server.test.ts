@@ -1,3 +1,6 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { askStatus, createClient, startServer, StartRefused, type Server } from '../../runtime-node/index.js';
@@ -48,6 +51,16 @@ describe('a node', () => {
     expect(report?.type === 'Reached' && report.status.groups.map(({ group }) => group)).toEqual([
       0, 1, 2, 3, 4,
     ]);
+  });
+
+  it('is told apart from a server without the route of the status', async () => {
+    const other = createServer((_, response) => response.writeHead(404).end()).listen(0, '127.0.0.1');
+    onTestFinished(() => void other.close());
+    await once(other, 'listening');
+
+    const reports = await askStatus([`http://127.0.0.1:${(other.address() as AddressInfo).port}`], 60_000);
+
+    expect(reports).toMatchObject([{ reason: expect.stringContaining('use `wavetank members`') }]);
   });
 
   it('refuses to start on a folder in use, and leaves nothing behind', async () => {

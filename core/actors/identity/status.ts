@@ -68,7 +68,11 @@ function describeSeeking(options: NodeOptions, identity: Identity): Described {
     const roster = newestRoster(members.map(({ answer }) => answer.roster));
     const own = memberOfNode(roster, node);
     if (own === undefined) {
-      const reason = `node ${node} is no member of the cluster that ${nameNodes(members.map((one) => one.node))} belong to; add it with \`wavetank members add\``;
+      const cluster = `the cluster of ${nameNodes(members.map((one) => one.node))}`;
+      const reason =
+        roster.members.length === 0
+          ? `waiting for ${cluster} to name its members`
+          : `node ${node} is no member of ${cluster}; add it with \`wavetank members add\``;
       return { phase: 'waiting', reason, missing: [] };
     }
     if (members.some(({ answer }) => answer.isInUse)) {

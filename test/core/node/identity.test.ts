@@ -5,6 +5,7 @@ import type { NodeRequest } from '../../../core/messages/admin.js';
 import { describeIdentity } from '../../../core/actors/identity/status.js';
 import { nodeOfMember } from '../../../core/placement/member-id.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
+import { defined } from '../../defined.js';
 import { get, set, startCluster, type InFlight, type TestCluster } from './support.js';
 
 const OPTIONS = { meta: true, checksIdentity: true, partitions: 2 };
@@ -68,6 +69,19 @@ describe('a new cluster', () => {
     expect(reasonOf(cluster, 1)).toContain('node 3 does not answer');
     cluster.pass(3_000);
     expect(phases(cluster)).toEqual(['running', 'running', 'running']);
+  });
+
+  it('does not tell the operator to add a founder that is late', () => {
+    const cluster = startCluster(3, OPTIONS);
+    cluster.pass(1_000, without(2));
+    const { options, state } = cluster.node(3);
+    const identity = defined(state.identity);
+    // Node 1 answers as a member, but has no roster yet.
+    const answers = identity.answers.map((one) => ({ ...one, answer: { ...one.answer, member: one.node } }));
+
+    expect(describeIdentity(options, { ...state, identity: { ...identity, answers } })?.reason).toBe(
+      'waiting for the cluster of node 1 to name its members',
+    );
   });
 
   it('does not wait for a node that the operator excepts, which joins later', () => {

@@ -75,7 +75,9 @@ it('init again replaces only the requests, and --force all files', () => {
   const read = (name: string) => readFileSync(join(cwd, name), 'utf8');
   writeFileSync(join(cwd, 'wavetank.system.mjs'), 'mine');
 
-  expect(node(MAIN, 'init', '--from', 'b.http').text).toContain('does not use it yet');
+  expect(node(MAIN, 'init', '--from', 'b.http').text).toMatch(
+    /does not use it yet.*wavetank init --force\n.*wavetank sim$/ms,
+  );
   expect(node(MAIN, 'init', '--test-command', 'exit 3')).toMatchObject({
     status: 1,
     text: expect.stringMatching(/no request was recorded.*exit code 3.*Nothing was changed/s),

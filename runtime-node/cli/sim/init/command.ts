@@ -221,8 +221,8 @@ async function replaceRequests(folder: string, system: string, flags: InitFlags)
     throw new Error(`${gathered?.notes.join('\n')}\nNothing was changed`);
   const text = textIn(folder, system);
   const hadRequests = exists(folder, REQUESTS_FILE);
-  const hasOwnSchema =
-    text.includes('recorded') && !exists(folder, SCHEMA_FILE) && !text.includes(SCHEMA_FILE);
+  const usesRecording = text.includes('recorded');
+  const hasOwnSchema = usesRecording && !exists(folder, SCHEMA_FILE) && !text.includes(SCHEMA_FILE);
   const requests = hasOwnSchema ? { ...gathered, schema: undefined } : gathered;
   const { startTables = [] } = testedBefore(folder);
   const files = saveRequests(folder, requests, startTables);
@@ -230,7 +230,7 @@ async function replaceRequests(folder: string, system: string, flags: InitFlags)
     (name) => new RegExp(`\\b${name}:`).test(text) && !isOwnPort(name),
   );
   const lacked = outsideHostsOf(requests.lines).filter((host) => !text.includes(host));
-  const advice = !text.includes('recorded')
+  const advice = !usesRecording
     ? [
         `${system} does not use it yet. \`wavetank init --force\` writes that file again. Or add these to it:`,
         `  httpClients({ recorded: '${REQUESTS_FILE}', … })`,
@@ -252,7 +252,8 @@ async function replaceRequests(folder: string, system: string, flags: InitFlags)
     ...reasonsOfRequests(requests, startTables),
     ...(usesNext(project) || text.includes('/next/dist/') ? [['note', BUILD_NOTE] as const] : []),
   ];
-  const next = [...goTo(folder), `${project.tool.exec} wavetank sim`];
+  const commands = usesRecording ? ['sim'] : ['init --force', 'sim'];
+  const next = [...goTo(folder), ...commands.map((command) => `${project.tool.exec} wavetank ${command}`)];
   const lines = [
     hadRequests
       ? `Replaced ${files.join(' and ')}, and kept the old content in *.old:`
