@@ -361,6 +361,17 @@ export const system = defineSystem({
     },
     settles: ({ type }) => type !== 'Unknown',
     finalReads: (): readonly Request[] => [{ type: 'Audit' }],
+    judge(history) {
+      for (const { id, output, answeredAt: atUs = 0 } of history) {
+        if (output?.type !== 'Balances') continue;
+        const all = output.balances;
+        if (all.reduce((a, b) => a + b) === OPENING_BALANCE * all.length && Math.min(...all) >= 0) continue;
+        const detail = `an audit found ${all.join(' + ')}`;
+        const failure = { property: 'each audit finds all the money', detail, atUs };
+        return { verdict: 'invalid', failure, wrongId: id };
+      }
+      return { verdict: 'valid', failure: undefined };
+    },
   },
   properties: ({ atEnd, sometimes }) => [
     sometimes('money moves', ({ up }) =>
@@ -369,12 +380,6 @@ export const system = defineSystem({
           core.executeRead(state.actors.west.partition, { type: 'Get', key: 'cy' }).code === KeyValueCode.got,
       ),
     ),
-    atEnd('each audit finds all the money', (_, history) => {
-      const audits = history.flatMap(({ output }) => (output?.type === 'Balances' ? [output.balances] : []));
-      const wrong = audits.find(
-        (all) => all.reduce((a, b) => a + b) !== OPENING_BALANCE * all.length || Math.min(...all) < 0,
-      );
-      return wrong === undefined ? audits.length > 0 : `an audit found ${wrong.join(' + ')}`;
-    }),
+    atEnd('an audit succeeds', (_, history) => history.some(({ output }) => output?.type === 'Balances')),
   ],
 });
