@@ -17,7 +17,7 @@ export interface NarratedStep {
   readonly atMs: number;
   /** The number of lines that the run's trace had at this step. */
   readonly line: number;
-  /** The number of the step, from 1; undefined for a fault. */
+  /** The number that the report shows for the step; undefined for a fault. */
   readonly step: number | undefined;
   /** The step that sent this step's message. */
   readonly sentIn: number | undefined;
