@@ -63,6 +63,12 @@ describe('the bank', () => {
     },
   );
 
+  it('does not count a mistyped profile as a find', async () => {
+    const hunted = hunt({ name: 'nothing', edits: [], profile: 'idel' }, { seeds: [1] });
+
+    await expect(hunted).rejects.toThrow('there is no profile "idel"');
+  });
+
   // Also those without a recorded seed, which nothing else here would miss.
   it.each(ALL.map((bug) => [bug.id, bug] as const))('can plant %s', (_id, { edits }) => {
     for (const file of new Set(edits.map((edit) => edit.file))) {

@@ -67,6 +67,7 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['names-go-back-with-the-clock'],
     breaks: 'isolation',
   },
+  { scenario: 'packed-values-in-snapshot', mistakes: ['packed-snapshot-without-values'], breaks: 'liveness' },
   {
     scenario: 'page-of-earlier-run',
     mistakes: ['pages-of-earlier-run-kept'],

@@ -21,7 +21,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { transformSync } from 'rolldown/utils';
 import { CLUSTER_VERSION } from '../../../core/versions/cluster-version.js';
 import { SHORT_SWEEP_FLAGS } from '../../../runtime-node/simulator/sweep/engine.js';
-import { ALL_PROFILES, type RaftBound } from '../../../sim/index.js';
+import { ALL_PROFILES, scenarioOf, type RaftBound } from '../../../sim/index.js';
 import { watchForHang } from './hang.js';
 
 export const ROOT = fileURLToPath(
@@ -81,9 +81,11 @@ export async function hunt(
   mutant: Mutant,
   { seeds, guided = false, limitMs = TIMEOUT_MS }: Hunt,
 ): Promise<Found | undefined> {
-  const folder = mutant.profile === 'runtime' ? writeWithRuntime(mutant.edits) : writeMutant(mutant.edits);
+  const { profile = ALL_PROFILES, release = CLUSTER_VERSION - 1 } = mutant;
+  // An unknown profile must throw here. In the mutant, the exception would count as a find.
+  if (!hasOwnSystem(mutant)) scenarioOf(profile, 1);
+  const folder = profile === 'runtime' ? writeWithRuntime(mutant.edits) : writeMutant(mutant.edits);
   try {
-    const { profile = ALL_PROFILES, release = CLUSTER_VERSION - 1 } = mutant;
     const order = { profile, release, guided, from: seeds[0], seeds: seeds.length };
     return await runSeeds(folder, JSON.stringify(order), seeds, limitMs);
   } finally {

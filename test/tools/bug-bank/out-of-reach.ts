@@ -10,6 +10,7 @@ export const FOUND_BY_UNIT_TESTS: readonly string[] = [
   'entity-key-expires-with-outbox',
   'value-of-image-lost',
   'value-dropped-under-read',
+  'packed-snapshot-without-values',
   'leaders-oscillate',
   'leaders-spread-in-vain',
 ];
