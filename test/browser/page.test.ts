@@ -1,6 +1,6 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer, get } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -102,6 +102,27 @@ describe('a simulated cluster', () => {
     await wavetank('sim', '--scenario', await download.path(), '--trace', 'saved.jsonl');
     await click(page, 'Step back');
     await expectStatesOfCommandLine([first, second], 'saved.jsonl');
+  });
+
+  it('runs a replicated service of the user, which survives the crash of its leader', async () => {
+    const queue = readFileSync(
+      new URL('../../runtime-node/examples/replicated-queue.ts', import.meta.url),
+      'utf8',
+    );
+    writeFileSync(join(folder, 'queue.ts'), queue.replace('boolean = true', 'boolean = false'));
+    mkdirSync(join(folder, 'node_modules'));
+    for (const [name, path] of Object.entries({
+      wavetank: '../..',
+      'fast-check': '../../node_modules/fast-check',
+    }))
+      symlinkSync(new URL(path, import.meta.url), join(folder, 'node_modules', name));
+    await visit(page, await served('--system', 'queue.ts'));
+    const first = Number(await leaders(page).textContent());
+    await click(page, first, 'Crash', 'Pause');
+    await playUntil(page, leaders(page));
+
+    expect(Number(await leaders(page).textContent())).not.toBe(first);
+    expect(await group('Nodes').innerText()).toContain('state.jobs');
   });
 
   it('branches at a lost message, compares both branches, and links to the branch', async () => {
