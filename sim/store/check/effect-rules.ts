@@ -175,8 +175,7 @@ export function checkPreVoteChangesNothing(
   node: NodeId,
   before: NodeState,
   turn: Turn<NodeEvent>,
-  effects: readonly NodeEffect[],
-  thread: ThreadTurn | undefined,
+  { state, effects }: Step<NodeState, NodeEffect>,
 ): void {
   const asksOnly =
     turn.events.length > 0 &&
@@ -190,10 +189,12 @@ export function checkPreVoteChangesNothing(
         turn.now.monotonic < (radixGet(before.groups, event.message.group)?.timing?.lead?.tickAt ?? Infinity),
     );
   if (!asksOnly) return;
-  // A thread whose memory budget has shrunk evicts values and pages to the disk in its next turn, whatever the events are. Allow
-  // those writes.
+  // A worker thread learns without an event that a write is durable. Work that waited for it goes on in this turn.
+  const backgroundOf = (of: NodeState): number => of.diskWork?.background?.durable ?? of.durableWrite;
+  if (state.durableWrite > before.durableWrite || backgroundOf(state) > backgroundOf(before)) return;
+  // Any turn may evict values and pages to the disk: a thread's memory budget can shrink, and a storm can force packing.
   const isEviction = ({ changes }: Persist<Stored>): boolean =>
-    thread !== undefined &&
+    changes.length > 0 &&
     changes.every((change) => change.type === 'Put' && change.key.startsWith(COLD_PREFIX));
   if (effects.some((effect) => effect.type === 'Persist' && !isEviction(effect))) {
     throw new PropertyBroken(

@@ -220,7 +220,7 @@ function checkStep(
       else known.push({ from: event.from, message });
     }
   }
-  checkPreVoteChangesNothing(node, before, turn, step.effects, thread);
+  checkPreVoteChangesNothing(node, before, turn, step);
   // Skip a node that has halted: it leaves its snapshot transfers as they were.
   if (snapshots !== undefined && !step.state.halted) checkSnapshotWork(node, step.state, snapshots, thread);
   noteWritten(node, step.effects);

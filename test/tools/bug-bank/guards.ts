@@ -26,6 +26,11 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'assertion of the machine',
   },
   {
+    scenario: 'chunk-at-pre-vote',
+    mistakes: ['check-forbids-chunk-at-pre-vote'],
+    breaks: 'a pre-vote changes nothing',
+  },
+  {
     scenario: 'commit-record-of-move',
     mistakes: ['move-writes-commit-record'],
     breaks: 'what is committed is applied',

@@ -58,6 +58,11 @@ export const FALSE_ALARMS: readonly Bug[] = [
     edit('sim/store/check/reference/reference.ts', 'isOwn ? basis : Infinity', 'basis'),
   ),
   falseAlarm(
+    'check-forbids-chunk-at-pre-vote',
+    'a worker may not continue a checkpoint in the turn in which it receives a pre-vote request',
+    edit('sim/store/check/effect-rules.ts', ' || backgroundOf(state) > backgroundOf(before)', ''),
+  ),
+  falseAlarm(
     'check-forbids-tick-at-pre-vote',
     'a leader may not write a due tick in the turn in which it receives a pre-vote request',
     edit(
