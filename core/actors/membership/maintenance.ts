@@ -27,7 +27,7 @@ import { maintainAt, takeRoster } from './groups-to-reconcile.js';
 import { rosterIn } from './roster-in-log.js';
 import { isDraining, type GroupWork, type MembershipActor } from './state.js';
 import { mapVersion } from '../../placement/partition-map.js';
-import { isPlaced, membersOfGroup, rosterOfGroup } from '../group-rosters.js';
+import { membersOfGroup, rosterOfGroup } from '../group-rosters.js';
 import { hasEphemeral } from '../group-contents.js';
 
 // Learning and spreading the roster.
@@ -174,9 +174,9 @@ function lookAtGroup(turn: Turn, own: MembershipActor, group: GroupId): void {
   // are gone.
   if ((book?.version ?? 0) > roster.version) return maintainAt(own, soon);
   if (isAheadOfMap(turn, group)) return maintainAt(own, soon);
-  // This node has left the cluster, so it gets no newer partition map and would never see the record that replaces it. Hand the
-  // group over to a node that will.
-  if (isPlaced(turn, group) && !isMemberHere(turn)) {
+  // This node has left the cluster, so it gets no newer partition map and would never see the record that replaces it. It also
+  // knows no leader of the groups that have removed it, so it could not finish transactions with them. Hand the group over.
+  if (group !== META_GROUP && !isMemberHere(turn)) {
     maintainAt(own, soon);
     return send(turn, { to: 'consensus', type: 'HandOver', group, roster, leaving: leavingNow(turn, own) });
   }

@@ -93,6 +93,7 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['release-given-up-when-cut-off'],
     breaks: 'locks end with their transactions',
   },
+  { scenario: 'removed-leader', mistakes: ['removed-node-leads-on'], breaks: 'liveness' },
   { scenario: 'repeated-proposals', mistakes: ['retries-proposed-again'], breaks: 'liveness' },
   { scenario: 'replica-on-removed-node', mistakes: ['needed-replica-not-drained'], breaks: 'liveness' },
   {

@@ -236,6 +236,11 @@ export const MEMBERSHIP: readonly Bug[] = [
     ),
   ),
   membership(
+    'removed-node-leads-on',
+    'a node that has left the cluster leads a partition until the new members have caught up',
+    edit('core/actors/membership/maintenance.ts', 'group !== META_GROUP && !isMemberHere(turn)', 'false'),
+  ),
+  membership(
     'left-out-asks-nobody',
     'a node that was left out, and started again before it knew, takes itself for a stranger',
     edit(
