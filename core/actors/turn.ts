@@ -97,7 +97,7 @@ export interface Published {
 }
 
 export interface WriterView {
-  readonly values: Pick<ValueStore, 'groups'> | undefined;
+  readonly values: Pick<ValueStore, 'groups' | 'heldBytes' | 'unwrittenBytes'> | undefined;
   /** The checkpoints that are being written. */
   readonly writing: readonly { readonly group: GroupId }[];
   /** The snapshots that are arriving. */

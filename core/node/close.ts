@@ -28,7 +28,7 @@ import { offerSnapshot, checkSending } from '../actors/background-writer/snapsho
 import { openedRecords } from '../actors/background-writer/state.js';
 import { dropSuperseded, evictValues, flushValues } from '../actors/background-writer/value-writer.js';
 import { openStore } from '../actors/background-writer/values.js';
-import { hasAppliedEnough } from '../actors/consensus/applying.js';
+import { applyAgainAt } from '../actors/consensus/applying.js';
 import { bundleAnswer, bundleHeartbeat, takeBundles } from '../actors/consensus/heartbeats.js';
 import { countQuiescence, setBeatAlarm } from '../actors/consensus/liveness.js';
 import { setGroupAlarm, silenceCountsFrom } from '../actors/consensus/settle.js';
@@ -158,7 +158,7 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
   if (grown !== 0) addKeyBytes(consensus, opened, Math.max(grown, -opened.keyBytes));
   if (!turn.isMuted && isRepairing(turn, opened))
     setGroupAlarm(consensus, opened, monotonicMs(turn.now.monotonic + turn.options.heartbeatIntervalMs));
-  if (hasAppliedEnough(opened)) setGroupAlarm(consensus, opened, turn.now.monotonic);
+  setGroupAlarm(consensus, opened, applyAgainAt(turn, opened));
   const journal = records === undefined ? before.journal : records.journal;
   if (records !== undefined)
     closing.progress += progressOf(raft, journal) - progressOf(before.raft, before.journal);

@@ -133,6 +133,8 @@ export interface OpenGroup {
   arrived: readonly PageRecord[];
   /** True if a copy of a peer's state has become Raft's snapshot, and must still replace `partition` (`state-copy.ts`). */
   isReplaced: boolean;
+  /** True if this turn has left committed entries until the disk has caught up. */
+  waitsForDisk: boolean;
   /** The group at the start of the turn. */
   readonly before: ConsensusGroup & StoredView;
   /** The stage of the group in this turn. Every message for it resets the stage. */
@@ -213,6 +215,7 @@ export function openGroup(turn: Turn, own: Consensus, id: GroupId): OpenGroup {
     timing: before.timing,
     arrived: EMPTY_LIST,
     isReplaced: false,
+    waitsForDisk: false,
     before,
     stage: Stage.touched,
     announced: before.raft,

@@ -227,6 +227,29 @@ it('a long log is applied over several turns', () => {
   expect(node.group().applied).toBe(node.group().commit);
 });
 
+it('a long log is applied no faster than the disk takes its values', () => {
+  const node = withColdKey({ maxValueBytesInMemory: 0, maxUncommittedBytes: 1e8, maxJoinedWrites: 1 });
+  const wake = () => {
+    node.now = Math.max(node.now, node.timerAt);
+    node.turn({ type: 'TimerFired' });
+  };
+  const run = (completes: boolean) => {
+    for (let turn = 0; turn < 8; turn += 1) {
+      if (completes && node.underWay.length > 0) node.complete();
+      if (node.reading.length > 0) node.answerReads();
+      wake();
+    }
+    return node.group().commit - node.group().applied;
+  };
+  node.turn(...range(2_200).map((i) => requested(set(keyOf(i), 'v'.repeat(5_000)))));
+  node.answerReads();
+  node.complete();
+
+  expect(run(false)).toBe(2_200 - 1_024);
+  expect(node.timerAt - node.now).toBe(5);
+  expect(run(true)).toBe(0);
+});
+
 long.it.each([
   ['cold', NO_MEMORY, true],
   ['hot', {}, false],

@@ -109,6 +109,11 @@ export const AGEING: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/core/node/cold-keys.test.ts': [
     bug(
+      'backlog-outruns-disk',
+      'the values of a long log pile up in memory while the disk is busy',
+      edit('core/actors/consensus/applying.ts', 'if (opened.waitsForDisk) break;', ''),
+    ),
+    bug(
       'write-back-in-bursts',
       'each small write is followed by a megabyte of pages',
       edit('core/actors/consensus/eviction.ts', 'WRITE_BACK_BYTES + 4 * addedKeyBytes', 'Infinity'),
