@@ -1,5 +1,7 @@
 /** The source of the backup commands' answers: a node, or the store itself. */
 
+import { existsSync } from 'node:fs';
+
 import { InvalidArgumentError } from 'commander';
 
 import { chainOf, verifyChain, type Catalog } from '../../../core/backup/catalog.js';
@@ -9,7 +11,7 @@ import { messageIn, parseObject } from '../../client/rest-fields.js';
 import { infosOfCatalog, type BackupInfo } from '../../store/backups/info.js';
 import type { StoreOptions } from '../../store/backups/options.js';
 import { runTask } from '../../store/backups/run-task.js';
-import { openStore } from '../../store/backups/store.js';
+import { openStore, type BackupStore } from '../../store/backups/store.js';
 import type { AdminKeyFlags } from '../shared/admin-key-flag.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { tlsOf, type TlsFlags } from '../shared/tls-options.js';
@@ -102,7 +104,7 @@ export function nodeSource(flags: NodeFlags): BackupSource {
 export async function storeSource(options: StoreOptions): Promise<BackupSource> {
   const store = await openStore(options);
   const { signal } = new AbortController();
-  const catalog: Catalog = await store.catalog(signal);
+  const catalog = await readCatalog(store, signal);
   return {
     list: () => Promise.resolve(infosOfCatalog(catalog)),
     async verify(id) {
@@ -111,4 +113,14 @@ export async function storeSource(options: StoreOptions): Promise<BackupSource> 
       return chain.length;
     },
   };
+}
+
+/** Reads the catalog for a command. A missing folder is only a warning, because a node makes it with its first backup. */
+export async function readCatalog(store: BackupStore, signal: AbortSignal): Promise<Catalog> {
+  const catalog = await store.catalog(signal);
+  if (store.folder !== undefined && !existsSync(store.folder))
+    process.stderr.write(
+      `warning: the folder ${store.folder} does not exist. Check --backup-store, and that its disk is mounted.\n`,
+    );
+  return catalog;
 }

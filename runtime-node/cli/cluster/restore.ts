@@ -11,7 +11,7 @@ import { wholeNumber } from '../shared/arguments.js';
 import { addFlags } from '../shared/flag-table.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { storeOptionsOf } from './backup-flags.js';
-import { backupId, reportingRefusals } from './backup-source.js';
+import { backupId, readCatalog, reportingRefusals } from './backup-source.js';
 import { DEFAULT_PARTITIONS, STORE_FLAGS, type StoreFlags } from './node-flags.js';
 import { shellLine } from './up-plan.js';
 
@@ -92,7 +92,7 @@ async function run(id: string | undefined, flags: Flags, command: Command): Prom
   process.once('SIGINT', stop).once('SIGTERM', stop);
   try {
     const store = await openStore(options);
-    const catalog = await store.catalog(stopping.signal);
+    const catalog = await readCatalog(store, stopping.signal);
     const chain = chooseChain(catalog, id, request.timeMs, isoTime);
     const restored = await restore(store, { ...request, catalog, chain }, stopping.signal);
     const ids = chain.map((link) => link.id);
