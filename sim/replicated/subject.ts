@@ -11,7 +11,7 @@ import { nodeOf } from '../../core/replicated/roster.js';
 import type { Body, Message, ReplicatedState } from '../../core/replicated/state.js';
 import { isFieldName, showData, unfold, type Description } from '../system/plain-subject.js';
 import { drawRaft } from '../trace/drawing.js';
-import type { CommandSubject, Moment, StateField, SystemSubject } from '../trace/subject.js';
+import type { CommandSubject, Moment, SizeField, StateField, SystemSubject } from '../trace/subject.js';
 import { failureBy } from '../world/world.js';
 import type { TestedCode } from './definition.js';
 import { checkInvariants } from './model.js';
@@ -116,8 +116,9 @@ export function replicatedSubject(
         numberOf(value) !== undefined &&
         RAFT_FIELDS.every((field) => field.name !== name),
     )
-    .map(([name]): StateField => ({
+    .map(([name, value]): SizeField => ({
       name,
+      isSize: typeof value !== 'number',
       about: 'as in the state, or its size',
       counter: true,
       read: (state: ReplicatedState) => numberOf(stateOf(state)?.[name]),

@@ -45,6 +45,11 @@ export function hashValue(value: unknown): number {
   }
 }
 
+/** The hash of a part of a state. The part goes into a list, because a subject may take any other value for a whole state. */
+export function hashPart(subject: { hashOf?(value: unknown): number }, part: unknown): number {
+  return subject.hashOf?.([part]) ?? hashValue(part);
+}
+
 function hashObject(value: object): number {
   const known = remembered.get(value);
   if (known !== undefined) return known;

@@ -141,6 +141,16 @@ export interface StateField {
   read(state: unknown, group: number): number | string | undefined;
 }
 
+/** A field that may give only the size of the collection at the path of its name. */
+export interface SizeField extends StateField {
+  readonly isSize: boolean;
+}
+
+/** Whether the field gives only a size. A search for changes must then read the collection itself. */
+export function isSize(field: StateField | SizeField): boolean {
+  return 'isSize' in field && field.isSize;
+}
+
 /** The contents of a persistent collection. */
 export type Contents =
   | {

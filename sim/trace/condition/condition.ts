@@ -20,9 +20,9 @@
  * false, that of `!=` too. The fields are those of the trace's subject.
  */
 
-import { hashValue } from '../state-hash.js';
+import { hashPart } from '../state-hash.js';
 import { parsePath, valueAt, type PathStep } from '../show.js';
-import type { StateField, TraceSubject } from '../subject.js';
+import { isSize, type StateField, type TraceSubject } from '../subject.js';
 import { hasStates, lastLine, momentAt, stateAt, stateBefore, type Timeline } from '../timeline.js';
 import { ConditionError, readTokens, type Token } from './lexer.js';
 
@@ -219,7 +219,7 @@ function readChanged(reader: Reader): Test {
   require(reader, ')');
   reader.momentary = true;
   const { subject } = reader;
-  const hashOf = (state: unknown): number => subject.hashOf?.(read(state)) ?? hashValue(read(state));
+  const hashOf = (state: unknown): number => hashPart(subject, read(state));
   return (timeline, n) => {
     const { line, after } = momentAt(timeline, n);
     if (line.node !== node || after === undefined) return false;
@@ -363,7 +363,8 @@ function fieldNamed(reader: Reader, token: Token, others: readonly string[]): St
 function readFieldOrPath(reader: Reader): (state: unknown) => unknown {
   const token = peek(reader);
   const field = reader.subject.fields.find(({ name }) => token.type === 'Word' && name === token.text);
-  if (field === undefined || ['.', '['].includes(peek(reader, 1).text)) return readPath(reader);
+  if (field === undefined || isSize(field) || ['.', '['].includes(peek(reader, 1).text))
+    return readPath(reader);
   take(reader);
   return (state) => field.read(state, 1);
 }

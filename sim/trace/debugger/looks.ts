@@ -4,6 +4,8 @@ import { findCauses, inFlight } from '../causes.js';
 import { happenedBefore, vectorClocks } from '../happened-before.js';
 import { parsePath, show, valueAt } from '../show.js';
 import { diffStates, tellDiff } from '../state-diff.js';
+import { hashPart } from '../state-hash.js';
+import { isSize, type StateField } from '../subject.js';
 import {
   describeEffects,
   describeHead,
@@ -22,7 +24,7 @@ import {
   stateAt,
   stateBefore,
 } from '../timeline.js';
-import { lastChange, tellWhy, type Reading } from '../why.js';
+import { lastChange, tellWhy, type FieldChange, type Reading } from '../why.js';
 import {
   noSuchNode,
   nodeNames,
@@ -90,7 +92,7 @@ function showDiff(session: Session, args: readonly string[]): Answer {
 /** The debugger's command `why`, in the forms `why`, `why LINE` and `why node NODE [FIELD or path]`. */
 function why(session: Session, args: readonly string[]): Answer {
   const { timeline, at } = session;
-  const [first = String(at), second] = args;
+  const [first = String(at), second, asked] = args;
   if (first !== 'node') {
     const n = wholeNumberOf(first);
     if (n === undefined || n < 1 || n > lastLine(timeline)) {
@@ -104,49 +106,62 @@ function why(session: Session, args: readonly string[]): Answer {
   const node = nodeOf(session, second);
   if (node === undefined) return noSuchNode(session, second ?? '');
   if (!hasStates(timeline, at)) return shows(session, [NO_STATES]);
-  const readings = readingsOf(session, args[2]);
-  if (typeof readings === 'string') return refuses(session, readings);
-  const change = lastChange(timeline, node, at, readings);
-  if (change === undefined) {
-    const what = [...new Set(readings.map((reading) => reading.what))].join(', ');
-    return shows(session, [`node ${node}: no change of ${what} up to line ${at}`]);
-  }
-  const { n, what, before, after } = change;
-  return shows(session, [
-    `node ${node}: ${what} went from ${before} to ${after} in line ${n}`,
-    ...tellWhy(timeline, n),
-  ]);
+  const fields = timeline.subject.fields.filter((field) =>
+    asked === undefined ? field.headline === true : field.name === asked && !isSize(field),
+  );
+  return fields.length > 0 ? whyFields(session, node, fields) : whyPath(session, node, asked ?? '');
 }
 
-/**
- * The values of a state whose last change `why node` looks for. Without an argument these are the `headline` fields of every
- * group; otherwise the named field of every group, or the value at a path. Returns an error message if the argument is neither a
- * field nor a path.
- */
-function readingsOf({ timeline }: Session, asked: string | undefined): readonly Reading[] | string {
+/** Explains the last change of one of these fields, in any group. */
+function whyFields(session: Session, node: number, fields: readonly StateField[]): Answer {
+  const { timeline, at } = session;
   const { subject } = timeline;
   const groups = [
     ...new Set(timeline.moments.flatMap(({ after }) => (after === undefined ? [] : subject.groupsOf(after)))),
   ];
-  const fields = subject.fields.filter(({ name, headline }) =>
-    asked === undefined ? headline === true : name === asked,
+  const readings = groups.flatMap((group) =>
+    fields.map(({ name, read }): Reading => ({
+      what: groups.length === 1 ? name : `${name} of group ${group}`,
+      read: (state) => {
+        const value = read(state, group);
+        return value === undefined ? undefined : String(value);
+      },
+    })),
   );
-  if (fields.length > 0) {
-    return groups.flatMap((group) =>
-      fields.map(({ name, read }) => ({
-        what: groups.length === 1 ? name : `${name} of group ${group}`,
-        read: (state: unknown) => {
-          const value = read(state, group);
-          return value === undefined ? undefined : String(value);
-        },
-      })),
-    );
-  }
-  const path = asked ?? '';
+  const change = lastChange(timeline, node, at, readings);
+  return change === undefined
+    ? showNoChange(session, node, [...new Set(readings.map(({ what }) => what))].join(', '))
+    : showChange(session, node, change, []);
+}
+
+/** Explains the last change at a path. It compares hashes, because the text of a large value leaves parts out. */
+function whyPath(session: Session, node: number, path: string): Answer {
+  const { timeline, at } = session;
+  const { subject } = timeline;
   const steps = parsePath(subject.wholePath(path));
-  if (steps === undefined) return `"${path}" is neither a field nor a path into the state`;
+  if (steps === undefined) return refuses(session, `"${path}" is neither a field nor a path into the state`);
   const unfold = subject.unfold.bind(subject);
-  return [{ what: path, read: (state) => show(valueAt(state, steps, unfold), unfold, 200) }];
+  const read = (state: unknown): string => String(hashPart(subject, valueAt(state, steps, unfold)));
+  const change = lastChange(timeline, node, at, [{ what: path, read }]);
+  if (change === undefined) return showNoChange(session, node, path);
+  const was = valueAt(stateBefore(timeline, node, change.n), steps, unfold);
+  const is = valueAt(stateAt(timeline, node, change.n), steps, unfold);
+  const [before, after] = [show(was, unfold, 200), show(is, unfold, 200)];
+  const details = before === after ? tellDiff(diffStates(was, is, unfold, { maxChanges: LISTED })) : [];
+  return showChange(session, node, { ...change, before, after }, details);
+}
+
+function showNoChange(session: Session, node: number, what: string): Answer {
+  return shows(session, [`node ${node}: no change of ${what} up to line ${session.at}`]);
+}
+
+function showChange(session: Session, node: number, change: FieldChange, details: readonly string[]): Answer {
+  const { n, what, before, after } = change;
+  return shows(session, [
+    `node ${node}: ${what} went from ${before} to ${after} in line ${n}`,
+    ...details.map((row) => `  ${row}`),
+    ...tellWhy(session.timeline, n),
+  ]);
 }
 
 function messages(session: Session): Answer {

@@ -4,6 +4,7 @@ import { IS_TESTED_NODE } from '../../../../runtime-node/simulator/programs/node
 import { inOwnTask } from '../../../../runtime-node/support/own-task.js';
 import { subjectOf } from '../../../../sim/system/plain-subject.js';
 import { recordSystem } from '../../../../sim/system/record.js';
+import { debugCommand, openSession } from '../../../../sim/index.js';
 import { TRACE_FORMAT, type TurnLine } from '../../../../sim/trace/record.js';
 import { buildTimeline } from '../../../../sim/trace/timeline.js';
 import { long, standard } from '../../../tiers.js';
@@ -26,6 +27,21 @@ const DIGESTS: Readonly<Record<string, string>> = {
 /** On an untested release of Node, a second run must give the same digest. */
 const expected = (): string | undefined => (IS_TESTED_NODE ? DIGESTS[process.versions.node] : digestOf());
 
+async function recordJournal() {
+  const scenario = journal.storm(2);
+  const subject = subjectOf(journal);
+  const header = {
+    wavetank: 'trace',
+    format: TRACE_FORMAT,
+    version: '',
+    about: '',
+    scenario,
+    failure: null,
+  } as const;
+  const { lines } = await inOwnTask(() => recordSystem(journal, scenario));
+  return { header, lines, subject };
+}
+
 describe('runs of programs', { timeout: 900_000 }, () => {
   standard.it('have the recorded hashes', () => {
     expect(digestOf()).toBe(expected());
@@ -36,17 +52,7 @@ describe('runs of programs', { timeout: 900_000 }, () => {
   });
 
   it('replay, and can take a step again from an old state', async () => {
-    const scenario = journal.storm(2);
-    const subject = subjectOf(journal);
-    const header = {
-      wavetank: 'trace',
-      format: TRACE_FORMAT,
-      version: '',
-      about: '',
-      scenario,
-      failure: null,
-    } as const;
-    const { lines } = await inOwnTask(() => recordSystem(journal, scenario));
+    const { header, lines, subject } = await recordJournal();
 
     const { moments, parted } = await inOwnTask(() => buildTimeline({ header, lines }, subject));
     const old = moments.findLast(
@@ -59,5 +65,14 @@ describe('runs of programs', { timeout: 900_000 }, () => {
 
     expect(parted).toBeUndefined();
     expect(again).toEqual({ state: old?.after, effects: old?.effects });
+  });
+
+  it('let the debugger find a change of a field', async () => {
+    const { header, lines, subject } = await recordJournal();
+    const start = openSession(await inOwnTask(() => buildTimeline({ header, lines }, subject)));
+
+    const { session } = debugCommand(debugCommand(start, 'break changed(1, file)').session, 'continue');
+
+    expect(debugCommand(session, 'why node 1 file').lines[0]).toMatch(new RegExp(` in line ${session.at}$`));
   });
 });

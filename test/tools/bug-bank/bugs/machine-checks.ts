@@ -27,6 +27,29 @@ export const MACHINE_CHECKS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/system/log-promises.ts', 'Math.max(durableWrite, syncedWrite)', 'durableWrite'),
     ),
   ],
+  'test/sim/replicated/debugger.test.ts': [
+    bug(
+      'only-size-changes',
+      'the debugger misses a change that keeps the size of a collection',
+      edit('sim/replicated/subject.ts', "isSize: typeof value !== 'number'", 'isSize: false'),
+    ),
+    bug(
+      'only-shown-part-changes',
+      '`why` misses a change in the part of a value that is not shown',
+      edit(
+        'sim/trace/debugger/looks.ts',
+        'String(hashPart(subject, valueAt(state, steps, unfold)))',
+        'show(valueAt(state, steps, unfold), unfold)',
+      ),
+    ),
+  ],
+  'test/runtime-node/simulator/programs/determinism.test.ts': [
+    bug(
+      'part-hashed-as-state',
+      'the debugger takes a field of a program for its whole state',
+      edit('sim/trace/state-hash.ts', '([part])', '(part)'),
+    ),
+  ],
   'test/sim/system/progress.test.ts': [
     bug(
       'busy-is-progress',

@@ -1,0 +1,52 @@
+/** The debugger finds a change inside a collection, also where its size and its short text stay the same. */
+
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import {
+  buildTimeline,
+  chooseProfile,
+  debugCommand,
+  formatTrace,
+  openSession,
+  parseTrace,
+  recordSystem,
+  subjectOf,
+} from '../../../sim/index.js';
+import { defineReplicated } from '../../../sim/replicated/define.js';
+
+const zeros = () => Array.from({ length: 9 }, () => 0);
+const system = defineReplicated({
+  name: 'tally',
+  initial: { total: 0, map: new Map(zeros().entries()), list: zeros(), nested: { list: zeros() } },
+  apply(state, amount: number) {
+    state.total += amount;
+    state.map.set(8, state.total);
+    state.list[8] = state.nested.list[8] = state.total;
+    return state.total;
+  },
+  commands: fc.integer({ min: 1, max: 5 }),
+});
+const calm = chooseProfile(system, 'calm').storm(1);
+const workload = { ...calm.workload, clients: 1, operationsPerClient: 8 };
+const scenario = { ...calm, workload, minimumMs: 0 };
+const header = { version: 'test', about: 'a test', scenario, failure: null };
+const trace = parseTrace(formatTrace(header, recordSystem(system, scenario).lines));
+const { session: end } = debugCommand(openSession(buildTimeline(trace, subjectOf(system))), 'goto end');
+
+describe.each(['map', 'list', 'nested.list'])('the last change of %s', (path) => {
+  const [total = ''] = debugCommand(end, 'why node 1 total').lines;
+  const [, before, after, line] = /went from (\d+) to (\d+) in line (\d+)$/.exec(total) ?? [];
+
+  it('is named by why', () => {
+    const [head, change] = debugCommand(end, `why node 1 ${path}`).lines;
+
+    expect(head).toMatch(new RegExp(` in line ${line}$`));
+    expect(change).toBe(`  [8]: ${before} -> ${after}`);
+  });
+
+  it('stops a breakpoint', () => {
+    const { session } = debugCommand(end, `break changed(1, ${path})`);
+
+    expect(debugCommand(session, 'rcontinue').session.at).toBe(Number(line));
+  });
+});
