@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 import { freePorts } from '../free-ports.js';
+import { describeProcess, endProcess, hasEnded } from './child-process.js';
 import { createLinks, type Links } from './links.js';
 
 // From the package's own folder: this file runs as it is in tests, and built in programs.
@@ -45,6 +46,8 @@ export interface RealCluster {
   status(node: number): Promise<NodeReport | undefined>;
   /** The logs of the processes, for a failing test. */
   logs(): string;
+  /** How each process has ended, or what it is doing. After `destroy`, this is the state just before it. */
+  describeProcesses(): string;
   destroy(): Promise<void>;
 }
 
@@ -113,15 +116,20 @@ export async function createRealCluster(
   const running = new Map<number, ChildProcess>();
   const programs = new Map<number, string>();
   const output: string[] = [];
+  const processes = new Map<ChildProcess, string>();
+  let atEnd: string | undefined;
 
-  const kill = async (node: number): Promise<void> => {
+  const endedEarly = (child: ChildProcess): Error =>
+    new Error(`${processes.get(child)} ${describeProcess(child)} before the test stopped it`);
+  const end = async (node: number, signal: NodeJS.Signals): Promise<number | null> => {
     const child = running.get(node);
-    if (child === undefined) return;
     running.delete(node);
-    const gone = new Promise((resolve) => child.once('exit', resolve));
-    child.kill('SIGKILL');
-    await gone;
+    if (child === undefined) return null;
+    if (hasEnded(child)) throw endedEarly(child);
+    return endProcess(child, signal);
   };
+  const describeProcesses = (): string =>
+    atEnd ?? [...processes].map(([child, name]) => `${name}: ${describeProcess(child)}\n`).join('');
   return {
     endpoints: nodes.map((node) => `http://127.0.0.1:${clientPort(node)}`),
     peerAddress,
@@ -147,17 +155,11 @@ export async function createRealCluster(
       );
       child.stderr.on('data', (chunk: Buffer) => output.push(chunk.toString()));
       running.set(node, child);
+      processes.set(child, `node ${node}, ${programs.get(node) ?? MAIN}`);
     },
-    async stop(node) {
-      const child = running.get(node);
-      if (child === undefined) return null;
-      running.delete(node);
-      const gone = new Promise<number | null>((resolve) => child.once('exit', resolve));
-      child.kill('SIGTERM');
-      return gone;
-    },
+    stop: (node) => end(node, 'SIGTERM'),
     setProgram: (node, main) => void programs.set(node, main),
-    kill,
+    kill: async (node) => void (await end(node, 'SIGKILL')),
     pause: (node) => void running.get(node)?.kill('SIGSTOP'),
     resume: (node) => void running.get(node)?.kill('SIGCONT'),
     setClock: (node, aheadMs) => writeFileSync(clockFile(node), String(aheadMs)),
@@ -176,10 +178,15 @@ export async function createRealCluster(
       }
     },
     logs: () => output.join(''),
+    describeProcesses,
     async destroy() {
-      for (const node of nodes) await kill(node);
+      atEnd = describeProcesses();
+      const crashed = [...running.values()].find(hasEnded);
+      running.clear();
+      for (const child of processes.keys()) await endProcess(child, 'SIGKILL');
       await links?.close();
       rmSync(folder, { recursive: true, force: true });
+      if (crashed !== undefined) throw endedEarly(crashed);
     },
   };
 }

@@ -30,7 +30,7 @@ test('a cluster of the newest release is upgraded, and a node goes back, without
   const release = releaseProgram(NEWEST_RELEASE);
   const cluster = await createRealCluster(3, 3, [...SETTINGS, ...UNHURRIED_FLAGS]);
   onTestFinished(() => cluster.destroy());
-  onTestFailed(() => void process.stderr.write(cluster.logs()));
+  onTestFailed(() => void process.stderr.write(cluster.logs() + cluster.describeProcesses()));
   for (const node of NODES) {
     cluster.setProgram(node, release);
     cluster.start(node);
@@ -65,7 +65,7 @@ long.it.each([
     const entities = beganAt > 1 ? await upgradedEntities() : undefined;
     const cluster = await createRealCluster(3, 5, [...SETTINGS, ...(entities?.flags ?? [])]);
     onTestFinished(() => cluster.destroy());
-    onTestFailed(() => void process.stderr.write(cluster.logs()));
+    onTestFailed(() => void process.stderr.write(cluster.logs() + cluster.describeProcesses()));
     const endpoints = cluster.endpoints.slice(0, 3);
     const wavetank = (...args: string[]) => run([...args, '--endpoints', endpoints.join(',')]);
     const start = (node: number, program: string): void => {
