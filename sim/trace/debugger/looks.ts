@@ -143,7 +143,13 @@ function whyPath(session: Session, node: number, path: string): Answer {
   const unfold = subject.unfold.bind(subject);
   const read = (state: unknown): string => String(hashPart(subject, valueAt(state, steps, unfold)));
   const change = lastChange(timeline, node, at, [{ what: path, read }]);
-  if (change === undefined) return showNoChange(session, node, path);
+  if (change === undefined) {
+    const hasValue = timeline.moments.some(
+      ({ line, after }) => line.node === node && valueAt(after, steps, unfold) !== undefined,
+    );
+    const hint = `  no replayed state of this node has a value at ${path}; check the path with: state ${node}`;
+    return showNoChange(session, node, path, hasValue ? [] : [hint]);
+  }
   const was = valueAt(stateBefore(timeline, node, change.n), steps, unfold);
   const is = valueAt(stateAt(timeline, node, change.n), steps, unfold);
   const [before, after] = [show(was, unfold, 200), show(is, unfold, 200)];
@@ -151,8 +157,8 @@ function whyPath(session: Session, node: number, path: string): Answer {
   return showChange(session, node, { ...change, before, after }, details);
 }
 
-function showNoChange(session: Session, node: number, what: string): Answer {
-  return shows(session, [`node ${node}: no change of ${what} up to line ${session.at}`]);
+function showNoChange(session: Session, node: number, what: string, hints: readonly string[] = []): Answer {
+  return shows(session, [`node ${node}: no change of ${what} up to line ${session.at}`, ...hints]);
 }
 
 function showChange(session: Session, node: number, change: FieldChange, details: readonly string[]): Answer {

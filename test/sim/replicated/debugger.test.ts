@@ -50,3 +50,20 @@ describe.each(['map', 'list', 'nested.list'])('the last change of %s', (path) =>
     expect(debugCommand(session, 'rcontinue').session.at).toBe(Number(line));
   });
 });
+
+describe('why, for a path that has not changed', () => {
+  it.each(['totl', 'nested.lst', 'list[9]'])('says that no state has a value at %s', (path) => {
+    expect(debugCommand(end, `why node 1 ${path}`).lines).toEqual([
+      `node 1: no change of ${path} up to line ${end.at}`,
+      `  no replayed state of this node has a value at ${path}; check the path with: state 1`,
+    ]);
+  });
+
+  it('does not doubt a path that gets its value later', () => {
+    const { session } = debugCommand(end, 'goto 1');
+
+    expect(debugCommand(session, 'why node 1 list[0]').lines).toEqual([
+      'node 1: no change of list[0] up to line 1',
+    ]);
+  });
+});

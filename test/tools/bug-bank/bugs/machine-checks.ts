@@ -42,6 +42,11 @@ export const MACHINE_CHECKS: Readonly<Record<string, readonly Bug[]>> = {
         'show(valueAt(state, steps, unfold), unfold)',
       ),
     ),
+    bug(
+      'misspelled-path-unchanged',
+      '`why` takes a misspelled path for a value that never changes',
+      edit('sim/trace/debugger/looks.ts', 'hasValue ? [] : [hint]', '[]'),
+    ),
   ],
   'test/runtime-node/simulator/programs/determinism.test.ts': [
     bug(
