@@ -96,6 +96,13 @@ export const CLUSTER_VERSIONS = {
       'relays',
     ],
   },
+  7: {
+    release: 'release 0.6.0',
+    protocol: 14,
+    dataFormat: 14,
+    backupFormat: 7,
+    features: [],
+  },
 } as const;
 
 /** Says which formats the nodes of a cluster use. */
@@ -110,7 +117,7 @@ export const KNOWN_VERSIONS = Object.keys(CLUSTER_VERSIONS).map(Number) as reado
  */
 export const FIRST_CLUSTER_VERSION = 1;
 /** The version of a new cluster, and of an upgraded one after it is finalized. */
-export const CLUSTER_VERSION = 6;
+export const CLUSTER_VERSION = 7;
 
 /** The cluster version that enables each feature. */
 const ENABLED_FROM = Object.fromEntries(
