@@ -35,6 +35,8 @@ test.each([
   ['the fourth version, and a node that has finalized', at(4), at(5, true)],
   ['the fifth version, and its release', at(5), { version: 12 }],
   ['the fifth version, and a node that has finalized', at(5), at(6, true)],
+  ['the sixth version, and its release', at(6), { version: 13 }],
+  ['the sixth version, and a node that has finalized', at(6), at(7, true)],
 ])('these speak with each other: a node at %s', (_, mine, theirs) => {
   expect(disagreement(helloOf(1, mine), helloOf(2, theirs), undefined)).toBeUndefined();
 });
@@ -48,7 +50,8 @@ test.each([
   [at(3), at(4), 'node 2 began with an empty folder at cluster version 4, and node 1 has cluster version 3'],
   [at(5, true), { version: 11 }, 'it runs release 0.3.0'],
   [at(6, true), { version: 12 }, 'it runs release 0.4.0'],
-  [at(6), { version: 99 }, 'it speaks protocol version 99, this node 13'],
+  [at(7, true), { version: 13 }, 'it runs release 0.5.0'],
+  [at(7), { version: 99 }, 'it speaks protocol version 99, this node 14'],
 ])('%j refuses %j', (mine, theirs, why) => {
   expect(disagreement(helloOf(1, mine), helloOf(2, theirs), undefined)).toContain(why);
 });
