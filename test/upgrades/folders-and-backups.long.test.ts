@@ -77,7 +77,7 @@ async function post(cluster: RealCluster, path: string): Promise<void> {
   expect(answer.status, await answer.text()).toBe(200);
 }
 
-test.each([1, 2, 3, 4, 5] as const)(
+test.each([1, 2, 3, 4, 5, 6] as const)(
   'a folder of the release with cluster version %d opens completely: embedded, pending and finalized',
   async (release: ReleaseNumber) => {
     const { cluster, client } = await oneNode([]);
@@ -98,7 +98,7 @@ test.each([1, 2, 3, 4, 5] as const)(
     await post(cluster, '/v1/cluster/upgrade/finalize');
     await restart(cluster, client, CURRENT);
     await expectAll(client);
-    expect(readFileSync(join(cluster.folderOf(1), 'wal/identity'), 'latin1')).toContain('"format":13');
+    expect(readFileSync(join(cluster.folderOf(1), 'wal/identity'), 'latin1')).toContain('"format":14');
     await expect.poll(() => readdirSync(cluster.folderOf(1)), { timeout: 60_000 }).toContain('records');
     const kinds = () => readdirSync(join(cluster.folderOf(1), 'records')).map((name) => extname(name));
     await expect.poll(kinds, { timeout: 60_000 }).toContain('.history');
@@ -112,6 +112,7 @@ test.each([
   { version: 3, format: 3 },
   { version: 4, format: 4 },
   { version: 5, format: 5 },
+  { version: 6, format: 6 },
 ] as const)(
   'the release with cluster version $version reads the backups of a pending upgrade, and we read one chain of both formats',
   async ({ version, format }) => {
@@ -137,8 +138,8 @@ test.each([
     await post(cluster, '/v1/cluster/upgrade/finalize');
     await client.keys.set('finalized', 'yes');
     await post(cluster, '/v1/backups/incremental');
-    expect(formats()).toEqual([format, format, 6]);
-    expect((await verify(release)).text).toContain('has format 6');
+    expect(formats()).toEqual([format, format, 7]);
+    expect((await verify(release)).text).toContain('has format 7');
 
     const target = join(restored, 'new');
     expect(

@@ -15,6 +15,7 @@ export const RELEASE_COMMITS = {
   3: 'd1c15009',
   4: '4477d979',
   5: '3f171621',
+  6: '3321292d',
 } as const;
 export type ReleaseNumber = keyof typeof RELEASE_COMMITS;
 const BUILDS = join(ROOT, 'dist', 'previous-release');

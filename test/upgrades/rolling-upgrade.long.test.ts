@@ -15,7 +15,7 @@ import { COUNTERS, pause, startLoad, type Load } from './load.js';
 import { CURRENT, run } from './program.js';
 import { releaseProgram, type ReleaseNumber } from './release.js';
 
-const NEWEST_RELEASE: ReleaseNumber = 5;
+const NEWEST_RELEASE: ReleaseNumber = 6;
 const NODES = [1, 2, 3];
 /** A node that was away gets a snapshot. Leaders move only when their node stops, because the release refuses a new member during an election. */
 const SETTINGS = [
@@ -54,6 +54,7 @@ long.it.each([
   { beganAt: 4, from: 4 },
   { beganAt: 2, from: 4 },
   { beganAt: 5, from: 5 },
+  { beganAt: 6, from: 6 },
 ] as const)(
   'a cluster that began at version $beganAt and has version $from is upgraded, downgraded, upgraded again and finalized without a failed request',
   // The test starts nodes some twenty times, which takes minutes on a busy computer.
@@ -127,7 +128,7 @@ long.it.each([
     await entities?.expectPending(endpoints, from);
     expect(await load.fullWhile(() => wavetank('upgrade', 'finalize'))).toEqual({
       code: 0,
-      text: expect.stringContaining('done: the cluster has version 6'),
+      text: expect.stringContaining('done: the cluster has version 7'),
     });
     await load.rounds(10);
     expect(await metricsOf(cluster, 4)).toContain('wavetank_upgrade_pending 0');
@@ -150,7 +151,7 @@ long.it.each([
       ],
       release,
     );
-    expect(refused.text).toContain('has format version 13');
+    expect(refused.text).toContain('has format version 14');
     while (!cluster.logs().includes(`it runs ${name}`)) await pause();
     await restart(1, CURRENT);
     expect(existsSync(join(cluster.folderOf(1), 'wal'))).toBe(true);
