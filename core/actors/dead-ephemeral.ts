@@ -13,10 +13,6 @@ import type { PartitionState } from '../partition/partition.js';
 import { EPHEMERAL_CHECK_MS, leadingState, type LeaderActor } from './leader-state.js';
 import type { Turn } from './turn.js';
 
-/** The number and the approximate total bytes of dead entries that are kept, unless `removeDeadEntriesAfterMs` is set. */
-export const KEPT_DEAD_EPHEMERAL = 1_000;
-const KEPT_BYTES = 4 << 20;
-
 /** The minimum time that a dead entry is kept, even above those limits, for scans and transactions in progress. */
 const MIN_KEPT_MS = 1_000;
 
@@ -26,11 +22,11 @@ export function reclaimEphemeralIfDue(turn: Turn, own: LeaderActor): void {
   if (known?.ephemeral.checkAt === undefined || now.monotonic < known.ephemeral.checkAt) return;
   let state = measure(known.ephemeral.state, 0);
   let waitMs: number | undefined;
-  const keptMs = keptFor(turn, hasTooManyDead(state));
+  const keptMs = keptFor(turn, hasTooManyDead(turn, state));
   if (keptMs !== undefined) {
     const rules = { stripBeforeMs: 0, removeBeforeMs: Math.max(0, now.wall - keptMs) };
-    const keys = findDead(state, { space: 'key', from: '', ...rules });
-    const locks = findDead(state, { space: 'lock', from: '', ...rules });
+    const keys = findDead(state, { space: 'key', from: '', ...rules }, turn.limits);
+    const locks = findDead(state, { space: 'lock', from: '', ...rules }, turn.limits);
     const { contents } = reclaim(state, { keys: keys.names, locks: locks.names, ...rules });
     const hasRemoved = keys.names.length + locks.names.length > 0;
     if (hasRemoved) state = measure({ ...state, ...contents }, 0);
@@ -41,11 +37,11 @@ export function reclaimEphemeralIfDue(turn: Turn, own: LeaderActor): void {
 }
 
 /** Whether the dead entries exceed the limit on their number or bytes. `measure` must have been called on the state. */
-function hasTooManyDead(state: PartitionState): boolean {
+function hasTooManyDead(turn: Turn, state: PartitionState): boolean {
   const dead = countDead(state);
   return (
-    dead > KEPT_DEAD_EPHEMERAL ||
-    dead * bytesInMemory(state) > KEPT_BYTES * (state.keys.size + state.locks.size)
+    dead > turn.limits.deadEphemeralEntries ||
+    dead * bytesInMemory(state) > turn.limits.deadEphemeralBytes * (state.keys.size + state.locks.size)
   );
 }
 
@@ -59,7 +55,7 @@ function keptFor(turn: Turn, isSurplus: boolean): number | undefined {
 
 /** The milliseconds until the next dead entry may be removed; undefined if none will be. */
 function nextCheckMs(turn: Turn, state: PartitionState): number | undefined {
-  const keptMs = keptFor(turn, hasTooManyDead(state));
+  const keptMs = keptFor(turn, hasTooManyDead(turn, state));
   if (keptMs === undefined || countDead(state) === 0) return undefined;
   return Math.max(EPHEMERAL_CHECK_MS, Math.min(keptMs, earliestDeathMs(state) + keptMs - turn.now.wall) + 1);
 }

@@ -25,10 +25,9 @@ export const NOTHING_TO_FINISH: Readonly<Finishing> = { unfinished: EMPTY_LIST, 
 export const FINISHING_ALARM = -1;
 
 const WAIT_MS = 250;
-const MAX_WAITING = 256;
 
 export function finishLater(turn: Turn, own: Finishing & Alarms, operation: FinishOperation): void {
-  if (own.unfinished.length === MAX_WAITING) return finish(turn, operation);
+  if (own.unfinished.length === turn.limits.waitingFinishes) return finish(turn, operation);
   own.unfinished = listWith(own.unfinished, operation);
   if (own.isFinishingDue) return;
   own.isFinishingDue = true;

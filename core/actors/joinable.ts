@@ -8,9 +8,6 @@ import { bytesOfStaged } from '../operations/validate-transaction.js';
 import { isEnabled } from '../versions/cluster-version.js';
 import type { Turn } from './turn.js';
 
-/** A larger write gains little from being in a batch, and would delay the other writes. */
-const MAX_WRITE_BYTES = 16 << 10;
-
 export function joinsWrites(turn: Turn): boolean {
   return turn.options.maxJoinedWrites > 1 && isEnabled(turn, 'joinedWrites');
 }
@@ -19,7 +16,7 @@ export function mayJoin(turn: Turn, operation: Operation): operation is Joinable
   if (!isJoinable(operation) || !joinsWrites(turn) || isAboutHistoryHold(operation)) return false;
   const isSeparated =
     operation.type === 'Set' && (operation.value?.length ?? 0) >= turn.options.separateValuesFrom;
-  return !isSeparated && bytesOfWrite(operation) <= MAX_WRITE_BYTES;
+  return !isSeparated && bytesOfWrite(operation) <= turn.limits.joinableWriteBytes;
 }
 
 /** The approximate size of a write in its log entry. */

@@ -43,12 +43,6 @@ import {
 import { forEachLoaded } from '../collections/paged-map.js';
 import type { Page } from '../collections/tree-node.js';
 
-/** How many entries a new leader scans in one turn when it searches for the leases that earlier leaders granted. */
-const LOOKED_AT_ONCE = 1_024;
-
-/** No more expiries are proposed while this number of them wait to be applied. */
-const MAX_ENDING = 8_192;
-
 /** Sweeps if a sweep is due, and sets the time of the next one. */
 export function sweepIfDue(turn: Turn, own: LeaderActor, actor: LeaseOwner): void {
   const { expirySweepMs } = turn.options;
@@ -79,7 +73,7 @@ export function catchUp(turn: Turn, own: LeaderActor, actor: LeaseOwner): void {
   if (known === undefined || !hasDue(known, now) || known.behindAt === now) return;
   const { expirySweepMs, heartbeatIntervalMs } = turn.options;
   if (expirySweepMs === 0 || own.group.raft.rest.asleep) return;
-  const isLogBehind = known.leases.armed.size - known.leases.byEnd.size >= MAX_ENDING;
+  const isLogBehind = known.leases.armed.size - known.leases.byEnd.size >= turn.limits.unappliedExpiries;
   if (isAnyDue(known.ephemeral.leases, now)) sweepEphemeral(turn, own);
   if (isAnyDue(known.leases, now) && !isLogBehind) sweepPersistent(turn, own, actor);
   const state = presentState(own);
@@ -114,7 +108,7 @@ function sweepPersistent(turn: Turn, own: LeaderActor, actor: LeaseOwner): void 
   const { raft, partition } = own.group;
   const state = presentState(own);
   const now = turn.now.monotonic;
-  const ended = endedLeases(state.leases, now);
+  const ended = endedLeases(state.leases, now, turn.limits);
   let leases = withEnding(state.leases, ended);
   const lapsed: Expiry[] = [];
   for (const lease of ended) {
@@ -130,7 +124,9 @@ function sweepPersistent(turn: Turn, own: LeaderActor, actor: LeaseOwner): void 
 /** Expires ephemeral keys and locks directly. Only this leader has them, so no log entry is needed. */
 function sweepEphemeral(turn: Turn, own: LeaderActor): void {
   const { state, leases } = presentState(own).ephemeral;
-  const lapsed = endedLeases(leases, turn.now.monotonic).map((lease) => expiryOfLease(turn, lease));
+  const lapsed = endedLeases(leases, turn.now.monotonic, turn.limits).map((lease) =>
+    expiryOfLease(turn, lease),
+  );
   if (lapsed.length === 0) return;
   const requestId = `${OWN_REQUEST_ID_PREFIX}sweep-${state.applied}` as RequestId;
   changeEphemeral(turn, own, requestId, storedUpkeep({ type: 'Sweep', lapsed }));
@@ -145,7 +141,7 @@ export function findLeases(turn: Turn, own: LeaderActor): void {
 
 /** Continues the search through the entries that existed when this leadership began, some at a time. */
 function lookForUnseen(turn: Turn, own: LeaderActor): void {
-  let budget = LOOKED_AT_ONCE;
+  let budget = turn.limits.leaseSearchEntries;
   for (let state = presentState(own); state.unseen !== undefined && budget > 0;) {
     const { leases, lookedAt, next } = lookFrom(turn, own, state, state.unseen, budget);
     budget -= lookedAt;

@@ -21,6 +21,7 @@ import type { PartitionState } from '../partition/partition.js';
 import type { RetentionPolicies } from '../partition/mvcc/policies.js';
 import type { ValueStore } from './background-writer/values.js';
 import type { RaftState } from '../raft/state.js';
+import type { InternalLimits } from '../settings/internal-limits.js';
 import type { FullNodeOptions } from '../settings/options.js';
 import type { HybridClock, Outbox } from './outbox.js';
 import type { StoredReplica } from '../messages/disk.js';
@@ -31,6 +32,8 @@ import type { OwnedSpan } from '../watches/ownership.js';
 
 export interface Turn {
   readonly options: FullNodeOptions;
+  /** @internal */
+  readonly limits: InternalLimits;
   /** A string that is unique to this start of the node. */
   readonly incarnation: string;
   /** True if the node takes no part in Raft, because it does not know yet which member it is. It does not change during a turn. */

@@ -117,16 +117,17 @@ export function withRetry(leases: Leases, { space, name, armedAt }: Expiry, retr
   return known?.armedAt === armedAt ? withLease(leases, { ...known, retryAt }) : leases;
 }
 
-/** The maximum number of leases that one command ends, and the maximum total length of their names. */
-const ENDED_AT_ONCE = 1_024;
-const NAMES_AT_ONCE = 128 << 10;
-
 /** The first leases that are due: as many as one command ends. */
-export function endedLeases({ byEnd }: Leases, now: MonotonicMs): readonly ArmedLease[] {
+export function endedLeases(
+  { byEnd }: Leases,
+  now: MonotonicMs,
+  limits: { readonly leasesEndedAtOnce: number; readonly endedNameBytes: number },
+): readonly ArmedLease[] {
   const ended: ArmedLease[] = [];
   let length = 0;
   mapForEach(byEnd, (_key, lease) => {
-    if (dueAt(lease) >= now || ended.length === ENDED_AT_ONCE || length >= NAMES_AT_ONCE) return false;
+    if (dueAt(lease) >= now || ended.length === limits.leasesEndedAtOnce || length >= limits.endedNameBytes)
+      return false;
     ended.push(lease);
     length += lease.name.length;
     return true;

@@ -10,6 +10,7 @@ import type { Consensus } from '../actors/consensus/state.js';
 import { isMuted, type IdentityActor } from '../actors/identity/state.js';
 import type { MembershipActor } from '../actors/membership/state.js';
 import { newestPause } from '../raft/pause.js';
+import { limitsOf } from '../settings/internal-limits.js';
 import type { FullNodeOptions } from '../settings/options.js';
 import type { NodeState } from './state.js';
 import { timeOfTurn, type NodeTurn } from './turn.js';
@@ -90,6 +91,7 @@ export function openNode(
   const placement: PlacementActor = { state: state.placement };
   return {
     options,
+    limits: limitsOf(options),
     incarnation: state.incarnation,
     isMuted: isMuted(state),
     now: timeOfTurn(time, now),

@@ -16,6 +16,7 @@ const WITHOUT_DEFAULTS: Partial<Record<keyof FullNodeOptions, undefined>> = {
   zone: undefined,
   entities: undefined,
   clusterVersion: undefined,
+  limits: undefined,
   savesTurns: undefined,
   usesBackgroundLane: undefined,
 };

@@ -4,6 +4,7 @@ import { problemWithEntities, type HostedEntities } from '../machine/entity.js';
 import type { NodeId } from '../machine/units.js';
 import type { ClusterVersion } from '../versions/cluster-version.js';
 import { FIRST_REJOINED_ID } from '../placement/member-id.js';
+import type { InternalLimits } from './internal-limits.js';
 import {
   DEFAULT_TUNING,
   OPTIONAL_TUNABLES,
@@ -52,6 +53,8 @@ export interface NodeOptions extends NodeTuning {
    * to those formats until the upgrade is finalized. The current version when absent.
    */
   readonly clusterVersion?: ClusterVersion;
+  /** The internal limits that differ from their defaults. Only simulations set them. @internal */
+  readonly limits?: Partial<InternalLimits>;
 }
 
 /** The host of such a node also runs its worker threads (`node/threads/`). */

@@ -34,9 +34,6 @@ import { addWait, dropWait, gather, loadAll, waitOf } from './value-reading.js';
 import { imagesOf, rewriteValue } from './value-writer.js';
 import { changeValues, knownValues, presentValues, type Cleaning, type CleaningWait } from './values.js';
 
-/** The maximum number of blocks of one group that are read from the disk at a time. */
-const BLOCKS_AT_ONCE = 128;
-
 const NO_BLOCKS: RadixArray<Slots> = emptyRadixArray();
 
 /**
@@ -130,7 +127,7 @@ export function cleanBlocks(turn: Turn, own: BackgroundWriter, { raft }: GroupVi
     const slots = radixGet(live, block);
     if (slots === undefined) due = radixDelete(due, block);
     else if (!isDamaged(turn, group, blockReference(block, slots))) next.push(blockReference(block, slots));
-    return next.length < BLOCKS_AT_ONCE;
+    return next.length < turn.limits.blocksCleanedAtOnce;
   });
   if (next.length === 0 && due.root !== undefined) return setCleaning(own, group, { ...rest, due });
   if (next.length === 0) return changeValues(own, group, (values) => void delete values.cleaning);

@@ -66,7 +66,7 @@ export function checkpointIfDue(
  */
 function givesWay(turn: Turn, own: BackgroundWriter, group: GroupId): boolean {
   const lengthOf = ({ raft, partition }: GroupView): number => writesSince(raft.snapshot?.state, partition);
-  const long = Math.max(STAGGERED_FROM, lengthOf(groupView(turn, group)));
+  const long = Math.max(turn.limits.smallCheckpointWrites, lengthOf(groupView(turn, group)));
   return turn.published.consensus.open.some((other) => {
     const id = other.raft.group;
     return (
@@ -123,12 +123,12 @@ function isDue(turn: Turn, own: BackgroundWriter, group: GroupId, freedBytes: nu
     freedBytes === 0 &&
     since < snapshotEveryEntries &&
     appliedBytes < snapshotEveryValueBytes &&
-    pages < REPLAYED_PAGES
+    pages < turn.limits.replayedPages
   )
     return false;
   const share = shareOfRecords(turn.options, partition);
   if (since > 0 && freedBytes > share * RECORD_BYTES) return true;
-  if (Math.min(since, pages) >= Math.max(REPLAYED_PAGES, share / ENTRIES_PER_PAGE)) return true;
+  if (Math.min(since, pages) >= Math.max(turn.limits.replayedPages, share / ENTRIES_PER_PAGE)) return true;
   if (since >= snapshotEveryEntries && since >= share)
     return isItsTurn(turn, group, since, Math.max(snapshotEveryEntries, share));
 
@@ -158,7 +158,11 @@ function entriesToKeep(turn: Turn, group: GroupId, state: PartitionState): numbe
  */
 function isItsTurn(turn: Turn, group: GroupId, since: number, interval: number): boolean {
   const { partitions, node } = turn.options;
-  if (interval < STAGGERED_FROM || partitions === 1 || groupView(turn, group).raft.snapshot !== undefined)
+  if (
+    interval < turn.limits.smallCheckpointWrites ||
+    partitions === 1 ||
+    groupView(turn, group).raft.snapshot !== undefined
+  )
     return true;
   return (
     since >=
@@ -166,15 +170,6 @@ function isItsTurn(turn: Turn, group: GroupId, since: number, interval: number):
       (1 + ((group > partitions ? group % partitions : group - 1) + ((node - 1) % 3) / 3) / partitions)
   );
 }
-
-/** Checkpoints that are fewer than this number of writes apart are small, and need not be staggered. */
-const STAGGERED_FROM = 5_000;
-
-/**
- * A checkpoint is due early once this number of key pages has been written since the last checkpoint. A restart would have to
- * load and write all those pages again while it replays the log.
- */
-const REPLAYED_PAGES = 2_500;
 
 /** Replaying a write whose key page is on the disk costs about as much as replaying this number of other entries. */
 const ENTRIES_PER_PAGE = 8;
@@ -215,9 +210,6 @@ function goOn(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting): void
   else writeChunk(turn, own, writing);
 }
 
-/** The bytes of records that one turn encodes. That takes about half a millisecond. */
-const TURN_BYTES = 32 << 10;
-
 /**
  * The extra bytes that a turn encodes for each write since the last chunk, so that a checkpoint keeps up with a partition whose
  * turns are long.
@@ -228,7 +220,7 @@ function writeChunk(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting)
   const { snapshotChunkBytes, usesBackgroundLane = false } = turn.options;
   const { group, state, number, chunks } = writing;
   const writes = writesApplied(groupView(turn, group).partition);
-  const budget = TURN_BYTES + BYTES_PER_WRITE * (writes - (writing.writes ?? writes));
+  const budget = turn.limits.checkpointBytesPerTurn + BYTES_PER_WRITE * (writes - (writing.writes ?? writes));
   const maxBytes = Math.min(snapshotChunkBytes, budget);
   const unwritten: LogIndex[] = [];
   const weigh = (reference: ValueReference): number => {
@@ -259,7 +251,8 @@ function complete(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting): 
   planCleaning(own, groupView(turn, group), state);
   const generation = knownValues(own, group)?.generation;
   const written = { number, chunks, digest };
-  const isBusy = writesSince(groupView(turn, group).raft.snapshot?.state, state) >= STAGGERED_FROM;
+  const isBusy =
+    writesSince(groupView(turn, group).raft.snapshot?.state, state) >= turn.limits.smallCheckpointWrites;
   const image = isBusy || buggify(turn.bend, 'only the outline of a snapshot') ? outlineOf(state) : state;
   setSnapshotRecords(own, group, image, generation === undefined ? written : { ...written, generation });
   const keepsNone = buggify(turn.bend, 'nothing kept behind a snapshot') || keepsNoEntries === true;

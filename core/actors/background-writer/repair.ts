@@ -37,13 +37,6 @@ import { putValue, valueKey } from './value-records.js';
 import { imagesOf } from './value-writer.js';
 import { changeValues, forgetDamage, knownValues, noteFreed, presentValues, type Damage } from './values.js';
 
-/**
- * The maximum number of damaged records that a group tracks. Reports of the host may fill only half of the list; the host repeats
- * the reports that were ignored.
- */
-export const MAX_DAMAGED = 256;
-/** The maximum number of damaged records that a group reads again, or requests from peers, at a time. */
-const MAX_REPAIRING = 16;
 /** After this number of unanswered requests a record is forgotten until it is read or reported again, so that others can be repaired. */
 const MAX_FAILURES = 8;
 
@@ -55,7 +48,7 @@ export function readFailed(
   reference: ValueReference,
 ): void {
   const known = find(turn, group, reference.index);
-  if (known === undefined && damageOf(turn, group).length >= MAX_DAMAGED) return;
+  if (known === undefined && damageOf(turn, group).length >= turn.limits.damagedRecords) return;
   const damage = known ?? newDamage(turn, group, reference.index);
   keep(own, group, { ...damage, reference, failures: Math.max(damage.failures, 1) });
   reopen(turn, group);
@@ -71,7 +64,11 @@ export function recordReported(turn: Turn, own: BackgroundWriter, group: GroupId
       type: 'Drop',
       key: valueKey(group, knownValues(own, group)?.generation ?? 0, index),
     });
-  if (find(turn, group, index) !== undefined || damageOf(turn, group).length >= MAX_DAMAGED / 2) return;
+  if (
+    find(turn, group, index) !== undefined ||
+    damageOf(turn, group).length >= turn.limits.damagedRecords / 2
+  )
+    return;
   const reference = index >= FIRST_LEAF_PAGE ? pageNumbered(partition, index) : undefined;
   keep(own, group, { ...newDamage(turn, group, index), ...(reference && { reference }) });
   reopen(turn, group);
@@ -106,7 +103,7 @@ export function checkDamage(turn: Turn, own: BackgroundWriter, group: GroupId): 
   const due = all.filter(
     ({ step, dueAt, write }) => step !== 'reading' && dueAt <= now && write <= turn.durableBackground,
   );
-  for (const damage of due.slice(0, Math.max(0, MAX_REPAIRING - busy.length))) {
+  for (const damage of due.slice(0, Math.max(0, turn.limits.recordsRepairedAtOnce - busy.length))) {
     keep(own, group, { ...damage, step: 'reading' });
     probe(turn, own, { group, index: damage.index });
   }

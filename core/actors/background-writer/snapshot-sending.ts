@@ -296,17 +296,11 @@ export function valuesLoaded(turn: Turn, own: BackgroundWriter, { group, peer }:
 }
 
 /**
- * The maximum number of chunks that one turn encodes again to find where a transfer resumes. The search continues at the
- * follower's next answer.
- */
-const MAX_CUTS = 32;
-
-/**
- * Encodes the snapshot up to this chunk number, without sending, to find where each chunk begins. Returns false if `MAX_CUTS` was
+ * Encodes the snapshot up to this chunk number, without sending, to find where each chunk begins. Returns false if `chunksCutPerTurn` was
  * reached first, or the snapshot has fewer chunks.
  */
 function cutUpTo(turn: Turn, sending: Mutable<SnapshotSending>, chunks: number): boolean {
-  for (let made = 0; made < MAX_CUTS && sending.lastCut < chunks; made += 1) {
+  for (let made = 0; made < turn.limits.chunksCutPerTurn && sending.lastCut < chunks; made += 1) {
     const cut = cutAt(sending, sending.lastCut);
     // A follower of another version may cut chunks differently. Its chunks are then useless, and it gets the whole snapshot.
     if (cut.place.in === 'end') return false;

@@ -332,7 +332,7 @@ export function dropSuperseded(
   let { superseded } = values;
   for (
     let next = fifoPeek(superseded), count = 0;
-    next !== undefined && next.at <= oldest && count < MAX_DROPS;
+    next !== undefined && next.at <= oldest && count < turn.limits.dropsPerWrite;
     count += 1
   ) {
     const key = valueKey(group, values.generation, next.index);
@@ -348,9 +348,6 @@ export function dropSuperseded(
     });
   }
 }
-
-/** The maximum number of records that one write removes. */
-const MAX_DROPS = 1_024;
 
 /**
  * The records to which the snapshot no longer refers, but which are not removed yet. The snapshot stores this list, so that they

@@ -239,7 +239,7 @@ export function proposeRead(
 ): void {
   if (isRepetition(turn, opened, execution)) return;
   const { group, requestId, operation, replyTo } = execution;
-  if (lapsed !== undefined && isInBacklog(opened, operation)) {
+  if (lapsed !== undefined && isInBacklog(turn, opened, operation)) {
     // Do not propose the expiry again. Each retry of a read has a new request id, so it would add another entry, and a log with a
     // backlog would never catch up.
     return answer(turn, execution, tryAgain(opened, 'the expiry that the read has found is not applied yet'));

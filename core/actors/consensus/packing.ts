@@ -32,27 +32,18 @@ import type { Turn } from '../turn.js';
 import { measuredGroups, measureGroup, pageOut, pinnedFrom } from './eviction.js';
 import { openGroup, type Consensus, type OpenGroup } from './state.js';
 
-/** The memory of a thread for entries that are objects. It is at most a quarter of the cache. */
-const MAX_LOOSE_BYTES = 24 << 20;
-
-/** Leaves are packed each time that writes have added this much. A round weighs all changed leaves, so more rounds cost more. */
-export const ROUND_BYTES = 2 << 20;
-
-/** A round packs at most this much more than was added, so that a backlog does not stall the node. */
-const BACKLOG_BYTES = 4 << 20;
-
 export function packIfDue(turn: Turn, own: Consensus): void {
   const added = own.bytesSincePacking;
   if (added === 0) return;
   const limit = buggify(turn.bend, 'all leaves packed')
     ? 0
-    : Math.min(MAX_LOOSE_BYTES, turn.memory.maxKeyBytesInMemory / 4);
+    : Math.min(turn.limits.looseBytes, turn.memory.maxKeyBytesInMemory / 4);
   const isSmall = own.keyBytes < limit / 8;
-  if (!isSmall && added < Math.min(ROUND_BYTES, limit / 8)) return;
+  if (!isSmall && added < Math.min(turn.limits.packingRoundBytes, limit / 8)) return;
   own.bytesSincePacking = 0;
   if (isSmall) return;
 
-  let budget = added + BACKLOG_BYTES;
+  let budget = added + turn.limits.packingBacklogBytes;
   const groups = measuredGroups(turn, own).map((group) => {
     if (budget <= 0 || looseBytesOf(PAST.of(group.partition).root) === 0) return group;
     const opened = openGroup(turn, own, group.raft.group);

@@ -20,15 +20,6 @@ import { send, type Turn } from '../turn.js';
 import { noteDeaths } from './dead-leaves.js';
 import { addKeyBytes, changePaging, type Consensus, type OpenGroup, type PageWait } from './state.js';
 
-/**
- * The maximum number of pages that a group loads at a time. The limit applies separately to log entries and to other work. A
- * single operation may exceed it.
- */
-const MAX_LOADS = 128;
-
-/** How far a group looks ahead in its log for pages that it will need. */
-const PREFETCHED_ENTRIES = 512;
-
 /** Keeps the work until it can be done. An operation counts as an open read meanwhile, and is refused if there are too many. */
 export function awaitPages(turn: Turn, own: Consensus, opened: OpenGroup, work: WaitingWork): void {
   let waits = opened.paging?.waits ?? EMPTY_LIST;
@@ -79,7 +70,7 @@ export function takeReadyWork(turn: Turn, own: Consensus, opened: OpenGroup): re
     } else if (work.type !== 'Search' && damaged !== undefined) {
       own.openReads -= 1;
       answer(turn, work.execution, damageRefusal(turn, opened, damaged));
-    } else if (isEarly || wanted.size >= MAX_LOADS) waits.push(wait);
+    } else if (isEarly || wanted.size >= turn.limits.pageLoads) waits.push(wait);
     else {
       for (const page of missing) wanted.add(page);
       waits.push(wait.since === undefined ? { work, since: turn.now.monotonic } : wait);
@@ -98,9 +89,9 @@ export function loadForLog(turn: Turn, opened: OpenGroup, missing: readonly Page
   const { partition, raft, paging } = opened;
   const wanted = new Set(missing);
   if ((paging?.prefetch?.through ?? 0) <= partition.applied) {
-    const last = Math.min(raft.commit, partition.applied + PREFETCHED_ENTRIES);
+    const last = Math.min(raft.commit, partition.applied + turn.limits.prefetchedEntries);
     let through = logIndex(partition.applied + 1);
-    while (through < last && wanted.size < MAX_LOADS) {
+    while (through < last && wanted.size < turn.limits.pageLoads) {
       through = logIndex(through + 1);
       const entry = decodeEntry(entryAt(raft.log, through).payload);
       if (entry.ok) for (const page of missingForEntry(partition, entry.value)) wanted.add(page);

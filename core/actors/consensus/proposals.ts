@@ -76,14 +76,15 @@ export function isJoinedInFlight({ waiting }: OpenGroup, { requestId }: Executio
   return isFound;
 }
 
-/** A log with this number of unapplied proposals counts as behind. */
-const BACKLOG = 64;
-
 /** Whether the log is behind, and one of its newest proposals is an operation of the same type on the same name. */
-export function isInBacklog({ proposed, waiting, raft }: OpenGroup, operation: Operation): boolean {
-  if (proposed.size < BACKLOG) return false;
+export function isInBacklog(
+  turn: Turn,
+  { proposed, waiting, raft }: OpenGroup,
+  operation: Operation,
+): boolean {
+  if (proposed.size < turn.limits.backlogProposals) return false;
   const described = describeOperation(operation);
-  for (let back = 0; back < BACKLOG; back += 1) {
+  for (let back = 0; back < turn.limits.backlogProposals; back += 1) {
     const waiter = radixGet(waiting, raft.log.lastIndex - back);
     if (waiter !== undefined && describeOperation(waiter.operation) === described) return true;
   }

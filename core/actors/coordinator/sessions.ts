@@ -41,7 +41,7 @@ import { probe, type Victim } from './deadlocks.js';
 import { hasReleasedLocks, lockedTooLate, RELEASE_TIMEOUT_MS } from './late-locks.js';
 import { callGone } from './lookups.js';
 import { freePlace } from './starting.js';
-import { MAX_RETAINED, RETAINED_MS, type CallerPlace, type Coordinator } from './state.js';
+import type { CallerPlace, Coordinator } from './state.js';
 import { mapVersion } from '../../placement/partition-map.js';
 
 /** Handles a call for a session that began on this node. The session may already have ended. */
@@ -189,14 +189,14 @@ function newestAnswer({ retained }: Coordinator, id: TransactionId, answer: Sess
 
 /** Keeps the result of a session for calls that come late or are repeated. */
 function retain(
-  { now }: Turn,
+  { now, limits }: Turn,
   own: Coordinator,
   id: TransactionId,
   verdict: Verdict,
   anchorKey: string | undefined,
   owner: string | undefined,
 ): void {
-  const until = monotonicMs(now.monotonic + RETAINED_MS);
+  const until = monotonicMs(now.monotonic + limits.outcomeRetainedMs);
   let retained = mapSet(own.retained, id, {
     verdict,
     until,
@@ -206,7 +206,7 @@ function retain(
   let order = fifoPush(own.retainedOrder, id);
   for (let oldest = fifoPeek(order); oldest !== undefined; oldest = fifoPeek(order)) {
     const known = mapGet(retained, oldest);
-    if (retained.size <= MAX_RETAINED && known !== undefined && known.until > now.monotonic) break;
+    if (retained.size <= limits.retainedOutcomes && known !== undefined && known.until > now.monotonic) break;
     order = fifoPop(order);
     retained = mapDelete(retained, oldest);
   }

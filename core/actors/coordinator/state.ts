@@ -79,10 +79,6 @@ export interface Lookup {
   readonly anchorKey: string;
 }
 
-/** The maximum number of retained outcomes, and how long each is kept, in milliseconds. */
-export const MAX_RETAINED = 10_000;
-export const RETAINED_MS = 300_000;
-
 export const NO_COORDINATION: Coordination = {
   ...NO_ADMISSIONS,
   sessions: emptyRadixArray(),

@@ -27,9 +27,6 @@ import {
 import { takeResting } from './resting.js';
 import { wakeAt } from './timers.js';
 
-/** The maximum number of uncommitted writes of one entity. */
-export const MAX_WRITES: number = 64;
-
 export function enqueue(turn: Turn, own: Entities, place: EntityPlace, call: Call): void {
   const { calls, queue, committed } = activationOf(own, place);
   changeActivation(own, place, {
@@ -50,7 +47,7 @@ export function advance(turn: Turn, own: Entities, place: EntityPlace): void {
     if (writing === 0) load(turn, own, place);
     return;
   }
-  if (writing >= MAX_WRITES) return;
+  if (writing >= turn.limits.entityWrites) return;
   changeActivation(own, place, { waits: 'run' });
   own.ready = fifoPush(own.ready, place);
   if (own.nextRun !== undefined) return;

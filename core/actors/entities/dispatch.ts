@@ -30,8 +30,6 @@ import {
 } from './state.js';
 import { wakeAt } from './timers.js';
 
-/** The maximum number of messages in flight for each partition. */
-const MAX_DELIVERIES = 1_024;
 /**
  * The maximum number of messages in flight for each partition that belong to fan-outs (handlers that send many messages at once).
  * With more, the turns of the target nodes get so long that elections begin.
@@ -46,7 +44,9 @@ function optionsOf({ options }: Turn, queue: string): RetryOptions {
 
 function limitOf(turn: Turn, queue: string): number {
   if (queue.startsWith('*')) return MAX_OF_FAN_OUTS;
-  return queue.startsWith('#') ? MAX_DELIVERIES : (optionsOf(turn, queue).concurrency ?? DEFAULT_CONCURRENCY);
+  return queue.startsWith('#')
+    ? turn.limits.deliveries
+    : (optionsOf(turn, queue).concurrency ?? DEFAULT_CONCURRENCY);
 }
 
 export function dispatch(turn: Turn, own: Entities, place: EntityPlace, progress: Progress): void {

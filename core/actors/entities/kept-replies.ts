@@ -27,8 +27,6 @@ import { changePartition, ledPartition, type Call, type Entities, type EntityPla
 import { cancelWakeUp, wakeAt } from './timers.js';
 
 const DEFAULT_KEY_MS = 86_400_000;
-const MAX_SEEN = 4_096;
-const MAX_REMOVED = 1_024;
 const PAGES_AT_ONCE = 32;
 const NEW_PASS: ReplyPass = { from: REPLY_PREFIX, firstExpiry: Number.MAX_SAFE_INTEGER, lastExpiry: 0 };
 
@@ -112,7 +110,12 @@ export function removeExpired(turn: Turn, own: Entities, group: GroupId, pass: R
     pass.from,
     (key) => {
       if (!isReplyKey(key)) return false;
-      if (seen === MAX_SEEN || expired.length === MAX_REMOVED || missing.length > 0) from ??= key;
+      if (
+        seen === turn.limits.replySearchKeys ||
+        expired.length === turn.limits.repliesRemovedAtOnce ||
+        missing.length > 0
+      )
+        from ??= key;
       if (from !== undefined) return false;
       seen += 1;
       const expiry = expiryOfReply(key);

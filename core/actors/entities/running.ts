@@ -23,7 +23,7 @@ import { findStoredRetry } from '../../wire/records/retry-blocks.js';
 import { newNumber, setAlarm } from '../alarms.js';
 import type { Turn } from '../turn.js';
 import { groupView } from '../views.js';
-import { advance, MAX_WRITES } from './calls.js';
+import { advance } from './calls.js';
 import { conclude, type Job, type JobResult } from './concluding.js';
 import { mayHaveReply } from './kept-replies.js';
 import { observe } from './lines.js';
@@ -43,19 +43,11 @@ import {
 } from './state.js';
 import { leaseClockOf, wakeAt } from './timers.js';
 
-const MAX_JOBS = 256;
 /** An entity whose handler was interrupted pauses for this multiple of the time limit, so that it cannot monopolize the node. */
 const PAUSE_IN_LIMITS = 10;
 
 /** A message to a run with a journal fails at the next interruption after this many. */
 export const MAX_INTERRUPTIONS = 3;
-
-/** The maximum numbers of journal rows and of bytes that one job replays. */
-const REPLAYED_ROWS = 32;
-const REPLAYED_BYTES = 256 << 10;
-
-/** An entity with this number of undelivered messages and open calls accepts no messages from clients. A workflow always accepts them. */
-export const FULL_OUTBOX = 256;
 
 export function runBatch(turn: Turn, own: Entities): void {
   own.nextRun = undefined;
@@ -78,11 +70,11 @@ export function runBatch(turn: Turn, own: Entities): void {
   for (const place of [...places.slice(first), ...places.slice(0, first)]) advance(turn, own, place);
 }
 
-function takeReady({ now }: Turn, own: Entities): readonly EntityPlace[] {
+function takeReady({ now, limits }: Turn, own: Entities): readonly EntityPlace[] {
   const places: EntityPlace[] = [];
   for (
     let place = fifoPeek(own.ready);
-    place !== undefined && places.length < MAX_JOBS;
+    place !== undefined && places.length < limits.entityJobsPerTurn;
     place = fifoPeek(own.ready)
   ) {
     own.ready = fifoPop(own.ready);
@@ -111,13 +103,18 @@ function jobsOf(turn: Turn, own: Entities, places: readonly EntityPlace[]): read
   const jobs: Job[] = [];
   const lines = places.map((place): Line => {
     const { queue, head, writing } = activationOf(own, place);
-    return { place, queue, budget: head === undefined ? 0 : MAX_WRITES - writing, previous: -1 };
+    return {
+      place,
+      queue,
+      budget: head === undefined ? 0 : turn.limits.entityWrites - writing,
+      previous: -1,
+    };
   });
   for (const { place, queue, budget, previous } of lines) {
     const requestId = fifoPeek(queue);
-    if (requestId === undefined || budget === 0 || jobs.length === MAX_JOBS) continue;
+    if (requestId === undefined || budget === 0 || jobs.length === turn.limits.entityJobsPerTurn) continue;
     const call = callOf(activationOf(own, place), requestId);
-    const replays = call.message === 0 ? undefined : nextReplay(headOf(own, place));
+    const replays = call.message === 0 ? undefined : nextReplay(turn, headOf(own, place));
     if (replays !== undefined) {
       jobs.push({ place, call, previous, earlier: undefined, ids: undefined, replays });
       continue;
@@ -141,11 +138,12 @@ function earlierOf(turn: Turn, place: EntityPlace, call: Call): Job['earlier'] {
  * The row up to which the next job replays a workflow's journal; undefined when all rows are replayed. A long journal is replayed
  * over several turns, because a job has a time limit.
  */
-function nextReplay({ record: { journal = [] }, replayed, isSlow }: Head): number | undefined {
+function nextReplay(turn: Turn, { record: { journal = [] }, replayed, isSlow }: Head): number | undefined {
   if (replayed >= journal.length) return undefined;
-  const last = Math.min(journal.length, replayed + (isSlow ? 1 : REPLAYED_ROWS));
+  const last = Math.min(journal.length, replayed + (isSlow ? 1 : turn.limits.replayedRows));
   let rows = replayed;
-  for (let bytes = 0; rows < last && bytes < REPLAYED_BYTES; rows += 1) bytes += journal[rows]?.length ?? 0;
+  for (let bytes = 0; rows < last && bytes < turn.limits.replayedRowBytes; rows += 1)
+    bytes += journal[rows]?.length ?? 0;
   return rows;
 }
 
@@ -198,8 +196,8 @@ function run(turn: Turn, own: Entities, job: Job, record: EntityRecord): JobResu
   const outbox = record.outbox && tidyOutbox(outboxOf(own, job.place), record.outbox);
   const before = outbox === undefined || outbox === record.outbox ? record : withOutbox(record, outbox);
   const isOfClient = input.envelope === undefined && input.timer === undefined;
-  if (isOfClient && isFull(entity, before)) {
-    const reason = `${describeEntityKey(job.place.key)} has ${FULL_OUTBOX} undelivered messages and open calls: wait, or look for stuck ones`;
+  if (isOfClient && isFull(turn, entity, before)) {
+    const reason = `${describeEntityKey(job.place.key)} has ${turn.limits.fullOutbox} undelivered messages and open calls: wait, or look for stuck ones`;
     return { record, refused: { code: KeyValueCode.mustRetry, reason } };
   }
   const reason = whyForbidden(entity, before, input);
@@ -210,8 +208,12 @@ function run(turn: Turn, own: Entities, job: Job, record: EntityRecord): JobResu
   return { ...resultOf(record, after), hasLostReplay };
 }
 
-function isFull({ isWorkflow }: Entity, { outbox = [] }: EntityRecord): boolean {
-  return !isWorkflow && outbox.length >= FULL_OUTBOX && outbox.filter(isOwnItem).length >= FULL_OUTBOX;
+function isFull(turn: Turn, { isWorkflow }: Entity, { outbox = [] }: EntityRecord): boolean {
+  return (
+    !isWorkflow &&
+    outbox.length >= turn.limits.fullOutbox &&
+    outbox.filter(isOwnItem).length >= turn.limits.fullOutbox
+  );
 }
 
 function resultOf(before: EntityRecord, after: EntityRecord): JobResult {

@@ -25,10 +25,6 @@ import {
 } from './state.js';
 import { forEachLoaded } from '../../collections/paged-map.js';
 
-/** Limits on the work of one turn for one partition. */
-const MAX_WAKE_UPS = 64;
-const MAX_KEYS = 4_096;
-
 /** Numbers are padded to this width, so that they sort correctly as text. */
 const DIGITS = 16;
 
@@ -51,12 +47,12 @@ export function cancelWakeUp(own: Entities, group: GroupId, name: string | undef
 }
 
 /** Removes wake-ups that are due, and sets the alarm for the next one. */
-export function takeWakeUps({ now }: Turn, own: Entities, group: GroupId): readonly WakeUp[] {
+export function takeWakeUps({ now, limits }: Turn, own: Entities, group: GroupId): readonly WakeUp[] {
   let { wakeUps } = ledPartition(own, group);
   let alarmAt: number | undefined;
   const due: WakeUp[] = [];
   mapForEach(wakeUps, (order, { at, wakeUp }) => {
-    if (at > now.monotonic || due.length === MAX_WAKE_UPS) {
+    if (at > now.monotonic || due.length === limits.wakeUpsPerTurn) {
       alarmAt = Math.max(at, now.monotonic + 1);
       return false;
     }
@@ -166,7 +162,7 @@ export function searchTimers(turn: Turn, own: Entities, group: GroupId, from: st
     from,
     (key, { value }) => {
       if (!isEntityKey(key)) return false;
-      if (seen === MAX_KEYS || found === MAX_WAKE_UPS) {
+      if (seen === turn.limits.timerSearchKeys || found === turn.limits.wakeUpsPerTurn) {
         wakeAt(own, group, now + 1, { type: 'Search', from: key });
         isSearched = false;
         return false;
@@ -181,7 +177,7 @@ export function searchTimers(turn: Turn, own: Entities, group: GroupId, from: st
     ({ first, timed }) => {
       const next = first > from ? first : from;
       if (!isEntityKey(next)) return false;
-      if (seen === MAX_KEYS) wakeAt(own, group, now + 1, { type: 'Search', from: next });
+      if (seen === turn.limits.timerSearchKeys) wakeAt(own, group, now + 1, { type: 'Search', from: next });
       else if (timed) {
         const then = { to: 'entities', type: 'FindTimers', group, term: raft.term, from: next } as const;
         send(turn, {
@@ -192,7 +188,7 @@ export function searchTimers(turn: Turn, own: Entities, group: GroupId, from: st
         });
       }
       seen += 1;
-      isSearched = !timed && seen <= MAX_KEYS;
+      isSearched = !timed && seen <= turn.limits.timerSearchKeys;
       return isSearched;
     },
   );

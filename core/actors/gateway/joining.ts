@@ -42,9 +42,6 @@ const LINGER_FROM_WRITES = 8;
  */
 const LINGER_SHARE = 0.9;
 
-/** A batch that has reached this number of bytes takes no further write. */
-const MAX_JOINED_BYTES = 256 << 10;
-
 export function join(own: Gateway, member: Member): void {
   if (member.token >= 0) own.requestCount += 1;
   own.arrived = added(own.arrived, member);
@@ -134,7 +131,7 @@ interface Batch {
  * the writes of its locks.
  */
 export function batchesOf(
-  { now, options }: Turn,
+  { now, options, limits }: Turn,
   waiting: readonly Member[],
 ): readonly (readonly Member[])[] {
   if (waiting.length === 1) return [waiting];
@@ -153,7 +150,11 @@ export function batchesOf(
     const batchKey = 2 * group + ('resource' in operation ? 1 : 0);
     const keys = keysOf(operation);
     let batch = open.get(batchKey);
-    if (batch === undefined || batch.members.length >= most || !hasCapacity(batch, keys)) {
+    if (
+      batch === undefined ||
+      batch.members.length >= most ||
+      !hasCapacity(batch, keys, limits.joinedBytes)
+    ) {
       batch = { members: [], keys: new Set(), bytes: 0 };
       open.set(batchKey, batch);
       batches.push(batch.members);
@@ -169,8 +170,8 @@ export function batchesOf(
  * Whether a write of these keys fits into the batch: the batch is below its size limit, and writes none of them yet. An entry
  * changes a key at most once.
  */
-function hasCapacity(batch: Batch, keys: readonly { readonly key: string }[]): boolean {
-  return batch.bytes < MAX_JOINED_BYTES && !keys.some(({ key }) => batch.keys.has(key));
+function hasCapacity(batch: Batch, keys: readonly { readonly key: string }[], maxBytes: number): boolean {
+  return batch.bytes < maxBytes && !keys.some(({ key }) => batch.keys.has(key));
 }
 
 function keysOf(operation: JoinableOperation): readonly { readonly key: string }[] {

@@ -76,9 +76,6 @@ const TRY_AGAIN_MS = 500;
 /** The milliseconds between two requests about the same transaction, while something waits for it. */
 const ASK_AGAIN_MS = 200;
 
-/** The maximum number of items examined in one turn. The next turn follows at once. */
-const ITEMS_AT_ONCE = 64;
-
 export function receive(turn: Turn, own: IntentResolver, message: ToIntentResolver): void {
   switch (message.type) {
     case 'LeadershipChanged': {
@@ -106,7 +103,7 @@ function resolveIfDue(turn: Turn, own: IntentResolver): void {
   if (state === undefined) return;
   const unresolved = state.unresolved ?? findUnresolved(turn, own, state);
   if (unresolved === undefined) return;
-  const due = dueItems(unresolved, turn.now.monotonic, ITEMS_AT_ONCE);
+  const due = dueItems(unresolved, turn.now.monotonic, turn.limits.intentsResolvedPerTurn);
   if (due.length === 0) return;
   const { rest, group } = own.group.raft;
   if (rest.asleep) {

@@ -13,16 +13,16 @@ export interface EndedTransactions {
   readonly older: OrderedMap<true>;
 }
 
-const GENERATION = 1_024;
 const NONE: EndedTransactions = { newer: emptyOrderedMap(), older: emptyOrderedMap() };
 
 export function withEnded(
   ended: EndedTransactions | undefined,
   transaction: TransactionId,
+  generationSize: number,
 ): EndedTransactions {
   const { newer, older } = ended ?? NONE;
   const added = mapSet(newer, transaction, true);
-  return added.size < GENERATION ? { newer: added, older } : { newer: emptyOrderedMap(), older: added };
+  return added.size < generationSize ? { newer: added, older } : { newer: emptyOrderedMap(), older: added };
 }
 
 export function hasEnded(ended: EndedTransactions | undefined, transaction: TransactionId): boolean {

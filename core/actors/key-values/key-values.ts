@@ -173,7 +173,7 @@ function executeConfirmed(
   resolveBlocker(turn, own, 'ephemeral', given.outcome);
   if (!isTransactionWrite(operation)) return;
   const { transaction } = operation;
-  releaseAfter(own, operation, given.outcome, turn.now.monotonic);
+  releaseAfter(turn, own, operation, given.outcome);
   notifyResolver(turn, own, 'ephemeral', transaction);
   if (operation.type === 'Settle') resume(turn, own, transaction);
 }
@@ -291,7 +291,7 @@ function applied(
     after.ownership !== undefined &&
     after.ownership.ranges !== before.ownership?.ranges
   )
-    displaceLocks(own, after.ownership.transfer.span);
+    displaceLocks(turn, own, after.ownership.transfer.span);
   if (operation !== undefined) return transactionApplied(turn, own, operation, outcome);
   answersIn(outcome)?.forEach((answer, place) => {
     const one = namedIn(entry)[place]?.operation;
@@ -303,7 +303,7 @@ function transactionApplied(turn: Turn, own: KeyValues, operation: Operation, ou
   if (!isTransactionWrite(operation)) return;
   if (isUnrecorded(operation)) return resolveBlocker(turn, own, 'persistent', outcome);
   const { type, transaction } = operation;
-  releaseAfter(own, operation, outcome, turn.now.monotonic);
+  releaseAfter(turn, own, operation, outcome);
   notifyResolver(turn, own, 'persistent', transaction);
   if (type === 'CommitAtOnce' && operation.finishes !== undefined)
     notifyResolver(turn, own, 'persistent', operation.finishes);

@@ -8,7 +8,6 @@
 
 import { forEachOverlapping, type Interval } from '../../collections/interval-tree.js';
 import { NOTHING } from '../../machine/refusals.js';
-import type { MonotonicMs } from '../../machine/units.js';
 import type { Execution } from '../../messages/execution.js';
 import type { Operation, Outcome } from '../../operations/command.js';
 import type { Answer } from '../../partition/contents.js';
@@ -31,7 +30,7 @@ import { ephemeralExpiriesFor, expiriesFor } from '../expiry.js';
 import { hasEnded, withEnded } from './ended-transactions.js';
 import { intervalOfKey, intervalWithin, NO_LOCKS, type HeldLock, type LockTable } from './lock-table.js';
 import type { KeyValues, KeyValuesState, TransactionLocks } from './state.js';
-import { lockAgainstRead, lockAgainstWrite, MAX_LOCKS, releaseLocks } from './transaction-locks.js';
+import { lockAgainstRead, lockAgainstWrite, releaseLocks } from './transaction-locks.js';
 import { grantLocks, grantOf, takenOver } from './yielding-locks.js';
 import { isInSpan, type KeySpan } from '../../keys/key-span.js';
 import { stretchesOf } from '../../partition/ranges/span-keys.js';
@@ -45,7 +44,7 @@ export function executeLocking(turn: Turn, own: KeyValues, operation: Transactio
   const now = turn.now.monotonic;
   if (operation.type === 'ReleaseTransactionLocks') {
     keep(own, operation, releaseLocks(table, transaction, needs, now));
-    if (needs === undefined) noteEnd(own, transaction);
+    if (needs === undefined) noteEnd(turn, own, transaction);
     return { outcome: { family: 'transaction', code: TransactionCode.unlocked } };
   }
   if (hasEnded(presentState(own).ended, transaction)) {
@@ -53,7 +52,7 @@ export function executeLocking(turn: Turn, own: KeyValues, operation: Transactio
   }
   const lost = refusedByTerm(own, operation);
   if (lost !== undefined) return lost;
-  const acquired = grantLocks(table, operation, now);
+  const acquired = grantLocks(table, operation, now, turn.limits.transactionLocks);
   keep(own, operation, acquired.table);
   switch (acquired.type) {
     case 'Locked':
@@ -81,7 +80,7 @@ export function executeLocking(turn: Turn, own: KeyValues, operation: Transactio
     case 'Full':
       return {
         outcome: refusalOf(operation, 'mustRetry'),
-        reason: `this partition's leader keeps ${MAX_LOCKS} locks and queued lock requests, and no more: retry it later`,
+        reason: `this partition's leader keeps ${turn.limits.transactionLocks} locks and queued lock requests, and no more: retry it later`,
       };
   }
 }
@@ -127,13 +126,13 @@ function refusedByTerm(own: KeyValues, operation: Operation): Answer | undefined
  * Remembers the transactions that hold locks in a key range that has moved to another partition. The locks do not move, so these
  * transactions must not commit as if they still had them.
  */
-export function displaceLocks(own: KeyValues, span: KeySpan): void {
+export function displaceLocks(turn: Turn, own: KeyValues, span: KeySpan): void {
   const state = presentState(own);
   let { displaced } = state;
   for (const { from, before } of stretchesOf(span)) {
     forEachOverlapping(state.locks?.persistent?.held, { from, to: before }, (lock) => {
       if (lock.type !== 'KeyLock' || isInSpan(span, lock.interval.from))
-        displaced = withEnded(displaced, lock.transaction);
+        displaced = withEnded(displaced, lock.transaction, turn.limits.endedTransactions);
       return true;
     });
   }
@@ -212,20 +211,20 @@ function refusalBy(operation: Operation, lock: HeldLock | undefined): Answer | u
  * aborted here. This happens as soon as the entry is applied, so a client that hears of a commit finds none of its locks.
  */
 export function releaseAfter(
+  turn: Turn,
   own: KeyValues,
   operation: TransactionWrite,
   { code }: Outcome,
-  now: MonotonicMs,
 ): void {
   const table = tableFor(presentState(own), operation);
   if (table === undefined || !isKeptOtherwise(operation, code)) return;
-  keep(own, operation, releaseLocks(table, operation.transaction, undefined, now));
-  if (operation.type !== 'Prepare') noteEnd(own, operation.transaction);
+  keep(own, operation, releaseLocks(table, operation.transaction, undefined, turn.now.monotonic));
+  if (operation.type !== 'Prepare') noteEnd(turn, own, operation.transaction);
 }
 
-function noteEnd(own: KeyValues, transaction: TransactionId): void {
+function noteEnd(turn: Turn, own: KeyValues, transaction: TransactionId): void {
   const state = presentState(own);
-  own.state = { ...state, ended: withEnded(state.ended, transaction) };
+  own.state = { ...state, ended: withEnded(state.ended, transaction, turn.limits.endedTransactions) };
 }
 
 function isKeptOtherwise({ type }: TransactionWrite, code: Outcome['code']): boolean {

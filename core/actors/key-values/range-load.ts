@@ -10,12 +10,8 @@ import { operationsIn } from '../../operations/joined-writes.js';
 import { namedIn } from '../../operations/log-entry.js';
 import { keysToWrite } from '../../partition/written-keys.js';
 
-/** The maximum numbers of entries and bytes to read, and of keys to report. */
-const MAX_ENTRIES = 512;
-const MAX_BYTES = 4 << 20;
-
 export function loadOf(
-  { options, now }: Turn,
+  { options, now, limits }: Turn,
   { raft: { log }, partition }: GroupView,
   span: KeySpan,
 ): RangeLoad {
@@ -27,8 +23,8 @@ export function loadOf(
   // longer its queue is.
   let index = log.lastIndex as number;
   for (
-    const first = Math.max(log.baseIndex, index - MAX_ENTRIES);
-    index > first && bytes < MAX_BYTES;
+    const first = Math.max(log.baseIndex, index - limits.loadSampleEntries);
+    index > first && bytes < limits.loadSampleBytes;
     index -= 1
   ) {
     const { payload } = entryAt(log, logIndex(index));
@@ -45,6 +41,6 @@ export function loadOf(
   return {
     writesPerSecond,
     queue: log.lastIndex - partition.applied,
-    written: written.slice(0, MAX_ENTRIES).reverse(),
+    written: written.slice(0, limits.loadSampleEntries).reverse(),
   };
 }

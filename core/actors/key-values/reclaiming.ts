@@ -66,7 +66,7 @@ export function beginReclaiming(turn: Turn, own: KeyValues, isUrgent: boolean): 
 function advance(turn: Turn, own: KeyValues, search: DeadSearch): Reclaiming | undefined {
   const { raft, partition } = own.group;
   const { group } = raft;
-  const { names, missing, next } = findDead(partition, search);
+  const { names, missing, next } = findDead(partition, search, turn.limits);
   const then = { to: 'key-values', type: 'FindDeadEntries', group } as const;
   const [first] = names;
   const [page] = missing;

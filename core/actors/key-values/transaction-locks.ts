@@ -32,9 +32,6 @@ import {
   type Place,
 } from './lock-table.js';
 
-/** The maximum of held locks plus the locks that queued transactions wait for. */
-export const MAX_LOCKS = 65_536;
-
 export type Acquired =
   | { readonly type: 'Locked'; readonly table: LockTable }
   /** Another transaction holds one of the locks, or is ahead in the queue. */
@@ -54,6 +51,7 @@ export function acquireLocks(
   before: LockTable,
   { transaction, needs, leaseMs, once, yields }: Wanted,
   now: MonotonicMs,
+  maxLocks: number,
 ): Acquired {
   const table = withoutOver(before, now);
   const wanted = needs.map((need) => ({ need, interval: intervalOf(need), shared: isShared(need) }));
@@ -76,11 +74,11 @@ export function acquireLocks(
       };
     }
     if (once === true) return { type: 'Taken', table, ...inTheWay };
-    if (table.size + needs.length > MAX_LOCKS) return { type: 'Full', table };
+    if (table.size + needs.length > maxLocks) return { type: 'Full', table };
     return { type: 'Taken', table: lineUp(table, name, transaction, wanted, now), ...inTheWay };
   }
   const isNew = needs.filter((need) => mapGet(table.locks, lockName(transaction, need)) === undefined);
-  if (table.size + isNew.length > MAX_LOCKS) return { type: 'Full', table };
+  if (table.size + isNew.length > maxLocks) return { type: 'Full', table };
   let next = place === undefined ? table : withoutPlace(table, place);
   const endsAt = monotonicMs(now + leaseMs);
   for (const { need, interval, shared } of wanted) {

@@ -32,12 +32,17 @@ export type Granted =
   Acquired | { readonly type: 'Lost'; readonly table: LockTable; readonly need: LockNeed };
 
 /** Executes a request for locks, by the conflict policy of its transaction. */
-export function grantLocks(table: LockTable, operation: AcquireTransactionLocks, now: MonotonicMs): Granted {
+export function grantLocks(
+  table: LockTable,
+  operation: AcquireTransactionLocks,
+  now: MonotonicMs,
+  maxLocks: number,
+): Granted {
   const { grants, yields } = operation;
   if (grants !== undefined) return renew(withoutOver(table, now), operation, grants, now);
-  if (yields !== true) return acquireLocks(takenOver(table, operation), operation, now);
+  if (yields !== true) return acquireLocks(takenOver(table, operation), operation, now, maxLocks);
   // A yielding transaction is never queued (`once`), because its place in the queue would delay normal transactions.
-  return acquireLocks({ ...table, hasYielding: true }, { ...operation, once: true }, now);
+  return acquireLocks({ ...table, hasYielding: true }, { ...operation, once: true }, now, maxLocks);
 }
 
 /**

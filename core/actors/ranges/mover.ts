@@ -184,11 +184,11 @@ function nextStep(turn: Turn, mover: Mover, answer: RangeOutcome & ClientAnswer)
   }
 }
 
-function afterBatch({ options, now }: Turn, { frozenAt }: Mover, round: Round): MoveStep {
+function afterBatch({ options, now, limits }: Turn, { frozenAt }: Mover, round: Round): MoveStep {
   if (round.parts.length > 0) return { type: 'Export', round };
   if (round.began?.isFinal === true) return { type: 'Cede' };
   if (frozenAt === undefined) {
-    const isClose = isCloseEnough(round, options.rangeMoveBatchKeys);
+    const isClose = isCloseEnough(round, options.rangeMoveBatchKeys, limits.copyRounds);
     return { type: isClose ? 'Freeze' : 'Export', round: nextRound(round) };
   }
   const { rangeMoveSettleTimeoutMs: ms } = options;

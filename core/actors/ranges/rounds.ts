@@ -51,8 +51,6 @@ export function nextRound({ number, began, keysSince, retriesSince, bytes }: Rou
   };
 }
 
-const MAX_ROUNDS = 8;
-
 /**
  * Whether to freeze the range (stop its writes for the last round of copying) after this round: little is left to copy, or the
  * writers are about as quick as the copy.
@@ -60,7 +58,8 @@ const MAX_ROUNDS = 8;
 export function isCloseEnough(
   { number, copied, bytes, bytesBefore = Infinity }: Round,
   batchKeys: number,
+  maxRounds: number,
 ): boolean {
-  if (number >= MAX_ROUNDS) return true;
+  if (number >= maxRounds) return true;
   return bytes <= BATCH_BYTES ? copied <= batchKeys : 4 * bytes >= 3 * bytesBefore;
 }

@@ -42,15 +42,6 @@ import type { AskerAnswer } from '../../messages/asking.js';
 import { valuesEqual } from '../../partition/value-reference.js';
 import { reportedOutcome } from './outcome.js';
 
-/** The maximum number of slices (uninterrupted stretches of a script) in one turn. The node does nothing else while scripts compute. */
-const SLICES_PER_TURN = 1_024;
-
-/**
- * The maximum number of scripts in one turn that continue after using up the steps of a slice. It is low because each of them
- * computes for long.
- */
-const RESUMED_PER_TURN = 4;
-
 export function receive(turn: Turn, own: Scripts, message: ToScripts): void {
   switch (message.type) {
     case 'ScriptRequested':
@@ -110,7 +101,7 @@ function requested(turn: Turn, own: Scripts, token: number, call: RunScript): vo
   const { evaluation } = step;
   const fields = { token, priority: call.priority, evaluation, waits: EMPTY_LIST, round: 0 };
   const first = step.type === 'Needs' ? { step, at: now.monotonic } : undefined;
-  if (own.slices < SLICES_PER_TURN && needsNoSession(turn, prepared.plan)) {
+  if (own.slices < turn.limits.scriptSlicesPerTurn && needsNoSession(turn, prepared.plan)) {
     own.slices += 1;
     if (startWithoutSession(turn, own, number, newRun(fields, first))) return;
   }
@@ -210,7 +201,7 @@ function carryOut(turn: Turn, own: Scripts, site: CallSite, effect: Effect): voi
 function continueRun(turn: Turn, own: Scripts, number: number): void {
   const run = radixGet(own.runs, number);
   if (run === undefined) return;
-  if (own.slices >= SLICES_PER_TURN) return continueAt(own, number, run, turn.now.monotonic);
+  if (own.slices >= turn.limits.scriptSlicesPerTurn) return continueAt(own, number, run, turn.now.monotonic);
   own.slices += 1;
   evaluate(turn, own, number, run);
 }
@@ -252,7 +243,7 @@ function runDue(turn: Turn, own: Scripts, number: number, run: ScriptRun, at: nu
     if (wait?.effect.type === 'Sleep' && wait.answer === undefined) {
       return answered(turn, own, { run: number, round: run.round, place: 0 }, { type: 'Done' });
     }
-    if (own.resumed >= RESUMED_PER_TURN) {
+    if (own.resumed >= turn.limits.scriptsResumedPerTurn) {
       // Set the alarm again with its old time. It is then earlier than the new alarms of the scripts that ran in this turn, so
       // this script runs before them in the next turn.
       return setAlarm(own, number, at);

@@ -36,9 +36,6 @@ import { answered, saveRun, type ScriptRun, type Scripts, type Sessionless } fro
 /** How long a commit that writes no transaction record is retried. After that its outcome is unknown. */
 const COMMIT_TIMEOUT_MS = 60_000;
 
-/** The maximum number of attempts without a session for a script that only sets keys and keeps meeting write intents. */
-const MAX_BLOCKED_RUNS = 8;
-
 export function needsNoSession(turn: Turn, plan: Plan): boolean {
   const { shortCommits, maxConcurrentScripts, maxTransactionMutations } = turn.options;
   // Admission control and limits apply only in sessions.
@@ -217,7 +214,7 @@ function aborted(
   if (evaluation === undefined) return { type: 'Stopped', code: ScriptCode.aborted, reason };
   // Pause and retry without a session. Taking locks would not end the write intent sooner, and would abort the other scripts that
   // wait for it.
-  if (isBlocked && onlySets(evaluation.plan) && run.round < MAX_BLOCKED_RUNS) {
+  if (isBlocked && onlySets(evaluation.plan) && run.round < turn.limits.blockedScriptRuns) {
     const continueAt = monotonicMs(turn.now.monotonic + Math.min(1 << run.round, 20));
     saveRun(own, site.run, { ...run, evaluation, continueAt, sessionless: { type: 'Blocked' } });
     setAlarm(own, site.run, continueAt);

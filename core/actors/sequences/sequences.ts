@@ -128,13 +128,13 @@ function reserve(turn: Turn, own: Sequences, { execution, operation, confirmed }
   if (taken !== undefined) {
     const { allocation, rest } = taken;
     if (idempotencyKey === undefined) {
-      setBlocks(own, name, { ...blocks, held: rest });
+      setBlocks(turn, own, name, { ...blocks, held: rest });
       return tell(turn, own, execution, SequenceCode.success, entry.record, allocation);
     }
     const { start, revision } = allocation;
     const { incarnation, createdAt } = entry.record;
     const take: SequenceTake = { type: 'Part', start, revision, incarnation, createdAt };
-    setBlocks(own, name, { ...blocks, inFlight: ASKED });
+    setBlocks(turn, own, name, { ...blocks, inFlight: ASKED });
     return send(turn, { to: 'consensus', type: 'ProposeReservation', execution, take });
   }
   if (planned === undefined && !isReplay) {
@@ -143,7 +143,7 @@ function reserve(turn: Turn, own: Sequences, { execution, operation, confirmed }
   // For a repeated idempotency key, ask for no whole block. If the key has been forgotten by the time the entry is applied, only
   // `count` values are reserved.
   const window = isReplay ? count : (planned ?? count);
-  setBlocks(own, name, { ...blocks, inFlight: ASKED });
+  setBlocks(turn, own, name, { ...blocks, inFlight: ASKED });
   send(turn, { to: 'consensus', type: 'ProposeReservation', execution, take: { type: 'Block', window } });
 }
 
@@ -166,12 +166,12 @@ function proposed(
   const blocks = blocksOf(own, name);
   if (blocks.inFlight !== ASKED) return;
   if (index !== undefined && take.type === 'Block') {
-    setBlocks(own, name, { ...blocks, inFlight: index });
+    setBlocks(turn, own, name, { ...blocks, inFlight: index });
     return;
   }
   const { held } = blocks;
   const rest = index === undefined || held === undefined ? held : takeFromBlock(held, count)?.rest;
-  setBlocks(own, name, { ...blocks, held: rest, inFlight: logIndex(0) });
+  setBlocks(turn, own, name, { ...blocks, held: rest, inFlight: logIndex(0) });
   serveLine(turn, own, name);
 }
 
@@ -185,7 +185,7 @@ function waitInLine(
   const full = whyFull(turn, 'sequences', blocks.queued);
   if (full !== undefined) return answer(turn, execution, overloaded(own.group, full));
   const queue = fifoPush(blocks.queue, execution);
-  setBlocks(own, name, { ...blocks, queue, queued: blocks.queued + 1 });
+  setBlocks(turn, own, name, { ...blocks, queue, queued: blocks.queued + 1 });
 }
 
 function tell(
@@ -220,7 +220,7 @@ function applied(
   if (isSame && !landed) return;
   const allocation = outcome.family === 'sequence' ? outcome.allocation : null;
   const held = isSame ? blocks.held : isOwn ? blockLeft(old, entry, allocation) : undefined;
-  setBlocks(own, name, { ...blocks, held, inFlight: landed ? logIndex(0) : blocks.inFlight });
+  setBlocks(turn, own, name, { ...blocks, held, inFlight: landed ? logIndex(0) : blocks.inFlight });
   if (landed) serveLine(turn, own, name);
 }
 
@@ -230,7 +230,7 @@ function serveLine(turn: Turn, own: Sequences, name: string): void {
     const blocks = blocksOf(own, name);
     const execution = fifoPeek(blocks.queue);
     if (execution === undefined || blocks.inFlight > 0) return;
-    setBlocks(own, name, { ...blocks, queue: fifoPop(blocks.queue), queued: blocks.queued - 1 });
+    setBlocks(turn, own, name, { ...blocks, queue: fifoPop(blocks.queue), queued: blocks.queued - 1 });
     send(turn, { to: 'consensus', type: 'ResumeReservation', execution });
   }
 }
@@ -242,16 +242,16 @@ function blocksOf({ blocks, group }: Sequences, name: string): SequenceBlocks {
   return mapGet(known, name) ?? NO_BLOCKS;
 }
 
-function setBlocks(own: Sequences, name: string, changed: SequenceBlocks): void {
+function setBlocks(turn: Turn, own: Sequences, name: string, changed: SequenceBlocks): void {
   const known = present(own.blocks, () => `this node does not lead group ${own.group.raft.group}`);
   const { held, inFlight, queued } = changed;
   const isEmpty = held === undefined && inFlight === 0 && queued === 0;
   const blocks = isEmpty ? mapDelete(known, name) : mapSet(known, name, changed);
-  own.blocks = blocks.size > MAX_BLOCKS && blocks.size > known.size ? withoutOneBlock(blocks, name) : blocks;
+  own.blocks =
+    blocks.size > turn.limits.sequenceBlocks && blocks.size > known.size
+      ? withoutOneBlock(blocks, name)
+      : blocks;
 }
-
-/** The maximum number of sequences per partition whose blocks a leader holds, not counting those with waiting requests. */
-export const MAX_BLOCKS = 4_096;
 
 /** Drops the block of the next sequence for which nobody waits. Its values are skipped, as under a new leader. */
 function withoutOneBlock(blocks: OrderedMap<SequenceBlocks>, after: string): OrderedMap<SequenceBlocks> {

@@ -25,22 +25,22 @@ export interface DeadEntries {
   readonly next: string | undefined;
 }
 
-/**
- * The maximum number of leaves that one search examines. A search also ends after the leaf with which the found names reach
- * `MAX_CHARACTERS`.
- */
-const MAX_LEAVES = 64;
-const MAX_CHARACTERS = 256 << 10;
+/** A search ends after this number of leaves, or after the leaf with which the found names reach this length. */
+interface SearchLimits {
+  readonly deadSearchLeaves: number;
+  readonly deadSearchNameBytes: number;
+}
 
-export function findDead(contents: Contents, search: DeadSearch): DeadEntries {
+export function findDead(contents: Contents, search: DeadSearch, limits: SearchLimits): DeadEntries {
   if (search.space === 'lock') {
     const selection = selectionOf(LOCK_MORTALITY, search, NEVER_MS);
-    return findIn(contents.locks, search, selection, (_, entry) => isLockRemoved(entry, search));
+    return findIn(contents.locks, search, limits, selection, (_, entry) => isLockRemoved(entry, search));
   }
   const selection = selectionOf(KEY_MORTALITY, search, floorOf(contents)?.wall ?? NEVER_MS);
   return findIn(
     contents.keys,
     search,
+    limits,
     selection,
     (key, entry) => fateOfKey(contents, key, entry, search) !== undefined,
   );
@@ -82,6 +82,7 @@ function selectionOf<V>(
 function findIn<V>(
   { root }: OrderedMap<V>,
   { from, to }: DeadSearch,
+  limits: SearchLimits,
   selection: Selection<V>,
   isFound: (name: string, entry: V) => boolean,
 ): DeadEntries {
@@ -92,7 +93,7 @@ function findIn<V>(
   let characters = 0;
   forEachWantedLeaf(root, from, selection, (leaf) => {
     if (to !== undefined && smallestKey(leaf) >= to) return false;
-    if (leaves === MAX_LEAVES || characters >= MAX_CHARACTERS) {
+    if (leaves === limits.deadSearchLeaves || characters >= limits.deadSearchNameBytes) {
       next = smallestKey(leaf);
       return false;
     }

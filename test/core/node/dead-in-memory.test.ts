@@ -1,7 +1,6 @@
 /** The cost of locks, sequences and dead entries for a node: in memory, in checkpoints, in scans and in its counts. */
 
 import { describe, expect, it } from 'vitest';
-import { KEPT_DEAD_EPHEMERAL } from '../../../core/actors/dead-ephemeral.js';
 import { sizeOfGroup } from '../../../core/actors/group-contents.js';
 import {
   forEachLeaf,
@@ -16,7 +15,7 @@ import { sizeOfSpan } from '../../../core/partition/ranges/size.js';
 import { ask, execute, pass } from './kept-apart.js';
 import { call } from './operations.js';
 import { groupOf, restartNode, set, startReadyNode, type TestNode } from './support.js';
-import { MAX_BLOCKS } from '../../../core/actors/sequences/sequences.js';
+import { DEFAULT_LIMITS } from '../../../core/settings/internal-limits.js';
 import { long } from '../../tiers.js';
 
 const NO_MEMORY = { maxKeyBytesInMemory: 0 };
@@ -66,17 +65,17 @@ describe('locks and sequences', () => {
     () => {
       const node = startReadyNode();
       const reserve = (i: number) => ({ type: 'ReserveSequence', name: nameOf(i), count: 1 }) as const;
-      execute(node, MAX_BLOCKS + 1, (i) => ({
+      execute(node, DEFAULT_LIMITS.sequenceBlocks + 1, (i) => ({
         type: 'CreateSequence',
         name: nameOf(i),
         initialValue: 0,
         increment: 1,
       }));
-      execute(node, MAX_BLOCKS, reserve);
+      execute(node, DEFAULT_LIMITS.sequenceBlocks, reserve);
 
-      answer(node, reserve(MAX_BLOCKS));
+      answer(node, reserve(DEFAULT_LIMITS.sequenceBlocks));
 
-      expect(groupOf(node.state, 1).sequences?.size).toBe(MAX_BLOCKS);
+      expect(groupOf(node.state, 1).sequences?.size).toBe(DEFAULT_LIMITS.sequenceBlocks);
       expect(answer(node, reserve(0))).toMatchObject({ allocation: { start: 1_001 } });
     },
   );
@@ -136,7 +135,10 @@ describe('although memory is not full', () => {
       return groupOf(node.state, 1).locks?.ephemeral.state.locks.size;
     };
 
-    expect([cycle(KEPT_DEAD_EPHEMERAL), cycle(KEPT_DEAD_EPHEMERAL + 1)]).toEqual([KEPT_DEAD_EPHEMERAL, 0]);
+    expect([
+      cycle(DEFAULT_LIMITS.deadEphemeralEntries),
+      cycle(DEFAULT_LIMITS.deadEphemeralEntries + 1),
+    ]).toEqual([DEFAULT_LIMITS.deadEphemeralEntries, 0]);
     expect(answer(node, { ...acquire(0), ephemeral: true })).toMatchObject({ fencingToken: 2 });
   });
 });

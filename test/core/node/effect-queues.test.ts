@@ -3,7 +3,6 @@
 import { expect, it } from 'vitest';
 import { failureOf } from '../../../core/actors/entities/attempts.js';
 import { ledPartition } from '../../../core/actors/entities/state.js';
-import { FULL_OUTBOX } from '../../../core/actors/entities/running.js';
 import {
   dataCodec,
   groupId,
@@ -16,6 +15,7 @@ import {
   type Result,
 } from '../../../core/index.js';
 import { plainEnvelope } from '../../../core/operations/entity-command.js';
+import { DEFAULT_LIMITS } from '../../../core/settings/internal-limits.js';
 import { startApplication } from './application.js';
 
 const effect = (name: string, options = {}) =>
@@ -229,7 +229,7 @@ it('a fan-out has few messages on their way at once, and all arrive', () => {
 
 it('results that cannot be delivered do not make an entity refuse clients', () => {
   const app = start();
-  for (let i = 0; i < FULL_OUTBOX; i += 1) {
+  for (let i = 0; i < DEFAULT_LIMITS.fullOutbox; i += 1) {
     const envelope = {
       ...plainEnvelope('call', `${1_000 + i}`),
       from: app.keyOf('unhosted/x'),

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import { z } from 'zod';
-import { FULL_OUTBOX } from '../../../core/actors/entities/running.js';
 import { compareTimestamps } from '../../../core/clock/hybrid-clock.js';
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import {
@@ -16,6 +15,7 @@ import { plainEnvelope, type Envelope } from '../../../core/operations/entity-co
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import { groupOf, startReadyCluster, type TestCluster } from './support.js';
 import { ledPartition, NO_ENTITIES } from '../../../core/actors/entities/state.js';
+import { DEFAULT_LIMITS } from '../../../core/settings/internal-limits.js';
 
 const slow = defineEffect({
   name: 'slow',
@@ -107,7 +107,7 @@ it('a message is handled at a later timestamp than it was sent', () => {
 it('a stuck message shows its reason, fills the outbox, and can be dropped or tried again', () => {
   const { cluster, ask, record, log } = start();
   isBroken = true;
-  ask('a', { do: 'send', n: FULL_OUTBOX });
+  ask('a', { do: 'send', n: DEFAULT_LIMITS.fullOutbox });
   cluster.pass(100_000);
   const [first, second] = record('a').outbox ?? [];
   expect(first).toMatchObject({ error: 'broken' });
@@ -122,7 +122,7 @@ it('a stuck message shows its reason, fills the outbox, and can be dropped or tr
   ask('a', null, { isInternal: true }, plainEnvelope('retry', second?.id ?? ''));
   cluster.pass(500);
 
-  expect(log('b')).toEqual(Array.from({ length: FULL_OUTBOX - 1 }, (_, i) => i + 1));
+  expect(log('b')).toEqual(Array.from({ length: DEFAULT_LIMITS.fullOutbox - 1 }, (_, i) => i + 1));
 });
 
 it.each(['at', 'after'])(
@@ -218,7 +218,7 @@ it('a repeated message is compared as it was sent, whatever its schema adds or d
 
 it('an entity with a full outbox still takes the messages of entities', () => {
   const { ask, log } = start();
-  ask('a', { do: 'effects', n: FULL_OUTBOX });
+  ask('a', { do: 'effects', n: DEFAULT_LIMITS.fullOutbox });
 
   ask('a', { do: 'note', n: 7 }, { isInternal: true }, plainEnvelope('send', 'x'));
 

@@ -13,13 +13,14 @@ import {
   type Leases,
   type Space,
 } from '../../../core/leases/leases.js';
+import { DEFAULT_LIMITS } from '../../../core/settings/internal-limits.js';
 
 function armed(leases: Leases, name: string, endsAt: number, armedAt = 1, space: Space = 'key'): Leases {
   return withLease(leases, { space, name, armedAt: logIndex(armedAt), endsAt: monotonicMs(endsAt) });
 }
 
 const namesOver = (leases: Leases, now: number): readonly string[] =>
-  endedLeases(leases, monotonicMs(now)).map(({ name }) => name);
+  endedLeases(leases, monotonicMs(now), DEFAULT_LIMITS).map(({ name }) => name);
 
 describe('the last moment of a lease', () => {
   it.each([

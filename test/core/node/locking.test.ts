@@ -11,7 +11,7 @@ import {
 import { TransactionCode, type LockNeed } from '../../../core/operations/transaction-command.js';
 import { logIndex, nodeId } from '../../../core/machine/units.js';
 import type { NodeOptions } from '../../../core/settings/options.js';
-import { MAX_LOCKS } from '../../../core/actors/key-values/transaction-locks.js';
+import { DEFAULT_LIMITS } from '../../../core/settings/internal-limits.js';
 import { call, ephemeral } from './operations.js';
 import {
   effectsOf,
@@ -156,7 +156,7 @@ describe('a lock of a transaction', () => {
 
   long.it('is refused where there are too many', () => {
     const { tell } = start();
-    const many = Array.from({ length: MAX_LOCKS / 16 }, (_, i): LockNeed => ({
+    const many = Array.from({ length: DEFAULT_LIMITS.transactionLocks / 16 }, (_, i): LockNeed => ({
       type: 'KeyLock',
       key: `${i}`,
     }));
@@ -170,7 +170,7 @@ describe('a lock of a transaction', () => {
     const full = tell(lock('A', [key]));
 
     expect(full).toMatchObject({ code: TransactionCode.mustRetry });
-    expect(full?.reason).toContain(`${MAX_LOCKS}`);
+    expect(full?.reason).toContain(`${DEFAULT_LIMITS.transactionLocks}`);
   });
 });
 

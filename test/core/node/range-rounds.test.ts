@@ -11,5 +11,5 @@ it.each([
   ['a round that is as large as the one before', { copied: 1, bytes: 45 * MIB, bytesBefore: 50 * MIB }, true],
   ['the last round', { number: 8, copied: 101, bytes: MIB }, true],
 ])('whether a range is frozen after %s', (_, round, expected) => {
-  expect(isCloseEnough({ ...FIRST_ROUND, ...round }, 100)).toBe(expected);
+  expect(isCloseEnough({ ...FIRST_ROUND, ...round }, 100, 8)).toBe(expected);
 });

@@ -1,7 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { withDamagedChunks } from '../../../core/actors/background-writer/journal.js';
-import { MAX_PROBES } from '../../../core/actors/background-writer/repair-source.js';
-import { MAX_DAMAGED } from '../../../core/actors/background-writer/repair.js';
 import { indexInKey } from '../../../core/actors/background-writer/value-records.js';
 import { isStateLost } from '../../../core/actors/damage.js';
 import { radixGet } from '../../../core/collections/radix-array.js';
@@ -13,6 +11,7 @@ import { KeyValueCode, SetFlag, type ClientCall } from '../../../core/operations
 import { FIRST_BLOCK, FIRST_LEAF_PAGE } from '../../../core/partition/mvcc/archived-revisions.js';
 import type { FullNodeOptions } from '../../../core/settings/options.js';
 import { decodeNodeMessage, encodeNodeMessage } from '../../../core/wire/messages/node-message.js';
+import { DEFAULT_LIMITS } from '../../../core/settings/internal-limits.js';
 import { defined } from '../../defined.js';
 import { coldKeys, newToken } from './kept-apart.js';
 import {
@@ -175,7 +174,7 @@ describe('a damaged value', () => {
 
   it('takes bounded memory on both sides, and none for ever', () => {
     const { cluster, leader } = filled({ ...COLD, snapshotEveryEntries: 1_000, requestTimeoutMs: 200 }, 1);
-    const names = Array.from({ length: MAX_DAMAGED + 9 }, (_, i) => `k${i}`);
+    const names = Array.from({ length: DEFAULT_LIMITS.damagedRecords + 9 }, (_, i) => `k${i}`);
     const askAll = (make: (name: string) => ClientCall) =>
       cluster.turn(
         1,
@@ -190,10 +189,10 @@ describe('a damaged value', () => {
     const message = repairMessage({ type: 'RecordAsk', group: groupId(1), index, applied: index });
 
     cluster.turn(1, ...names.map(() => ({ type: 'MessageReceived', from: nodeId(2), message }) as const));
-    expect(leader.reading).toHaveLength(MAX_PROBES);
+    expect(leader.reading).toHaveLength(DEFAULT_LIMITS.readsForPeers);
     askAll(get);
     cluster.settle();
-    expect(valuesOf(leader).damaged).toHaveLength(MAX_DAMAGED);
+    expect(valuesOf(leader).damaged).toHaveLength(DEFAULT_LIMITS.damagedRecords);
     cluster.pass(30_000);
 
     expect(valuesOf(leader).damaged).toBeUndefined();

@@ -7,12 +7,12 @@ import {
   acquireLocks,
   lockAgainstRead,
   lockAgainstWrite,
-  MAX_LOCKS,
   releaseLocks,
 } from '../../../core/actors/key-values/transaction-locks.js';
 import type { KeyBound } from '../../../core/keys/key-span.js';
 import { monotonicMs } from '../../../core/machine/units.js';
 import { LINE_MS, type LockNeed, type TransactionId } from '../../../core/operations/transaction-command.js';
+import { DEFAULT_LIMITS } from '../../../core/settings/internal-limits.js';
 import { deepFreeze } from '../support/pure.js';
 import { IS_FULL, long, runs } from '../../tiers.js';
 
@@ -40,7 +40,7 @@ function table(now = 0) {
     acquire(who: string, needs: readonly LockNeed[], leaseMs = 10_000): string {
       deepFreeze(current);
       const wanted = { transaction: tx(who), needs, leaseMs };
-      const acquired = acquireLocks(current, wanted, monotonicMs(self.now));
+      const acquired = acquireLocks(current, wanted, monotonicMs(self.now), DEFAULT_LIMITS.transactionLocks);
       current = acquired.table;
       return acquired.type === 'Taken' ? acquired.by : acquired.type;
     },
@@ -268,7 +268,7 @@ describe('operations outside of transactions', () => {
 long.describe('the bound', () => {
   it('refuses requests above its limit, and accepts them when it has capacity again', () => {
     const locks = table();
-    const many = Array.from({ length: MAX_LOCKS - 1 }, (_, i) => key(`k${i}`));
+    const many = Array.from({ length: DEFAULT_LIMITS.transactionLocks - 1 }, (_, i) => key(`k${i}`));
     expect(locks.acquire('A', many)).toBe('Locked');
     expect(locks.acquire('B', [key('x'), key('y')])).toBe('Full');
     expect(locks.acquire('B', [key('k1'), key('y')])).toBe('Full');

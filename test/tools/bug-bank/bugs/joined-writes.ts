@@ -236,6 +236,10 @@ export const JOINED_WRITES: readonly Bug[] = [
   ofScripts(
     'sessionless-blocked-locks',
     'a script that only sets keys takes locks after a write intent, and aborts the others that wait',
-    edit(SESSIONLESS, 'run.round < MAX_BLOCKED_RUNS', 'run.round > MAX_BLOCKED_RUNS'),
+    edit(
+      SESSIONLESS,
+      'run.round < turn.limits.blockedScriptRuns',
+      'run.round > turn.limits.blockedScriptRuns',
+    ),
   ),
 ];

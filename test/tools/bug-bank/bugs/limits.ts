@@ -81,7 +81,7 @@ export const LIMITS: readonly Bug[] = [
     'every retry of a read adds the same expiry to a log that is behind',
     edit(
       'core/actors/consensus/proposals.ts',
-      'if (proposed.size < BACKLOG) return false;',
+      'if (proposed.size < turn.limits.backlogProposals) return false;',
       'if (proposed.size >= 0) return false;',
     ),
   ),

@@ -116,7 +116,7 @@ export const AGEING: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'write-back-in-bursts',
       'each small write is followed by a megabyte of pages',
-      edit('core/actors/consensus/eviction.ts', 'WRITE_BACK_BYTES + 4 * addedKeyBytes', 'Infinity'),
+      edit('core/actors/consensus/eviction.ts', 'turn.limits.writeBackBytes + 4 * addedKeyBytes', 'Infinity'),
     ),
   ],
   'test/runtime-node/storage/scrubber.test.ts': [

@@ -70,8 +70,8 @@ export const SEQUENCE_BUGS: readonly Bug[] = [
     'the values that were handed out of a block stay in it',
     edit(
       'core/actors/sequences/sequences.ts',
-      '      setBlocks(own, name, { ...blocks, held: rest });\n      return tell(',
-      '      if (rest === undefined) setBlocks(own, name, { ...blocks, held: rest });\n      return tell(',
+      '      setBlocks(turn, own, name, { ...blocks, held: rest });\n      return tell(',
+      '      if (rest === undefined) setBlocks(turn, own, name, { ...blocks, held: rest });\n      return tell(',
     ),
   ),
   bug(
