@@ -1,10 +1,8 @@
 /** Creates the enforcers of the client port's limits, with their metrics and log messages. */
 
-import { getHeapStatistics } from 'node:v8';
-
 import { counter, gauge, renderMetrics } from '../support/exposition.js';
 import type { Log } from '../support/log.js';
-import { memoryLimit } from '../support/memory-limit.js';
+import { memoryLimit, wholeHeap } from '../support/memory-limit.js';
 import { saySeldom } from '../support/rate-limited-log.js';
 import { createConnections, type Connections } from './connections.js';
 import { connectionsWithin, descriptorLimit } from './descriptors.js';
@@ -30,7 +28,7 @@ const COMPLAINT_INTERVAL_MS = 30_000;
 
 /** @param memoryBytes the node's memory. The default limits follow the least of this, the container's and the heap's limit. */
 export function openLimits(asked: Partial<ClientLimits>, log: Log, memoryBytes?: number): PortLimits {
-  const heapBytes = getHeapStatistics().heap_size_limit;
+  const heapBytes = wholeHeap();
   const { limits, lowered } = withinHeap(limitsWithin(memoryLimit(memoryBytes), asked), heapBytes);
   if (lowered.length > 0) {
     const told = lowered.map((name) => `${name} is ${limits[name]}`).join(', ');

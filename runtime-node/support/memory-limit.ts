@@ -2,20 +2,31 @@
 
 import { getHeapStatistics } from 'node:v8';
 
+import { oldGenerationLimit } from './heap-size.js';
+
+/** The young generation of a node. A larger one gives no room for data. */
+const YOUNG_BYTES = 48 << 20;
+/** The part of a container that the heap may take. The rest is for code, buffers and LevelDB. */
+const HEAP_PART_OF_CONTAINER = 0.75;
+
 /** The lowest of the given limit, that of the container, and that of Node's heap. */
 export function memoryLimit(givenBytes: number = Infinity): number {
-  // `constrainedMemory()` is 0 or undefined outside a container.
-  return Math.min(givenBytes, process.constrainedMemory() || Infinity, getHeapStatistics().heap_size_limit);
+  return Math.min(givenBytes, containerLimit(), wholeHeap());
 }
 
-/**
- * The bytes of long-lived objects at which V8 ends the process. The limit that V8 reports includes the young generation. That is a
- * few percent of it, unless a flag has set the size of the old generation.
- */
-export function heapLimit(flags: string = [process.env.NODE_OPTIONS, ...process.execArgv].join(' ')): number {
-  const megabytes = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]);
-  const reported = getHeapStatistics().heap_size_limit;
-  return megabytes > 0 ? Math.min(megabytes * 2 ** 20, reported) : Math.floor(0.95 * reported);
+/** The bytes of both generations of Node's heap. */
+export function wholeHeap(): number {
+  return Math.min(getHeapStatistics().heap_size_limit, oldGenerationLimit() + YOUNG_BYTES);
+}
+
+/** The bytes of long-lived objects at which the process ends: by V8, or by the kernel if the heap is too large for its container. */
+export function heapLimit(): number {
+  return Math.min(oldGenerationLimit(), Math.floor(HEAP_PART_OF_CONTAINER * containerLimit()));
+}
+
+function containerLimit(): number {
+  // It is 0 or undefined outside a container.
+  return process.constrainedMemory() || Infinity;
 }
 
 /** With less than a gigabyte a node saves memory wherever it can, at the cost of speed. */
