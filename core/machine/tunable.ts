@@ -9,4 +9,5 @@ export interface Tunable {
 }
 
 export const DEFAULT_REQUEST_TIMEOUT_MS = 10_000;
+export const DEFAULT_MAX_HEAP_PERCENT = 70;
 export const DEFAULT_MIN_FREE_DISK_BYTES: number = 256 << 20;

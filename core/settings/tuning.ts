@@ -3,7 +3,12 @@
  * list of settings and the schema of scenarios are all derived from this table.
  */
 
-import { DEFAULT_MIN_FREE_DISK_BYTES, DEFAULT_REQUEST_TIMEOUT_MS, type Tunable } from '../machine/tunable.js';
+import {
+  DEFAULT_MAX_HEAP_PERCENT,
+  DEFAULT_MIN_FREE_DISK_BYTES,
+  DEFAULT_REQUEST_TIMEOUT_MS,
+  type Tunable,
+} from '../machine/tunable.js';
 import { MAX_HOLDS } from '../operations/hold-command.js';
 import { RETRY_WINDOW } from '../partition/retry-table.js';
 
@@ -204,11 +209,11 @@ export const NODE_TUNING = {
       'Free disk space below which a leader refuses new writes. Reads, deletes, releases and extensions go on, and need this space. No effect on a disk of less than four times this size. 0 for no limit.',
   },
   maxHeapPercent: {
-    default: 70,
+    default: DEFAULT_MAX_HEAP_PERCENT,
     least: 0,
     most: 100,
     about:
-      "Part of Node's heap that live objects may fill. Beyond it, the partitions on this node refuse writes that add data. 0 for no limit, which is the default of an embedded node.",
+      "Part of Node's heap that live objects may fill. Beyond it, writes that add data are refused, and an own machine refuses all requests. 0 for no limit, which is the default of an embedded node.",
   },
   diskStallMs: {
     default: 10_000,

@@ -8,19 +8,19 @@ import type { NodeMessage } from '../../core/messages/node-message.js';
 import type { NodeMachine } from '../../core/node/host.js';
 import type { NodeState } from '../../core/node/state.js';
 import { checkNodeOptions, type ThreadedNodeOptions } from '../../core/settings/options.js';
+import { watchOwnHeap } from '../host/heap-watch.js';
 import { startHost, type StoragePort, type TransportPort } from '../host/host.js';
 import { DatabaseDamaged } from '../storage/damage.js';
 import { openScrubbedData, type OpenDataOptions, type ScrubbedData } from '../storage/open-data.js';
 import type { Scrubber } from '../storage/scrubber.js';
-import { observeLiveHeap, type LiveHeap } from '../support/live-heap.js';
+import type { LiveHeap } from '../support/live-heap.js';
 import type { Log } from '../support/log.js';
-import { heapLimit } from '../support/memory-limit.js';
 import type { OpenParts } from '../support/open-parts.js';
 import { StartRefused } from '../support/start-refused.js';
 import type { NodeHost, WorkCounts } from './node-host.js';
 import { watchDamage } from './observe/damage-watch.js';
 import { watchDisk, type DiskWatch } from './observe/disk-watch.js';
-import { watchHeap } from './observe/heap-watch.js';
+import { heapGuardOf } from './observe/heap-guard.js';
 import { countingFrames, countingSyncs } from './observe/work-counts.js';
 import { measureWriteStages } from './observe/write-stages.js';
 import type { RangeService } from './ranges/service.js';
@@ -133,7 +133,8 @@ export function assembleNode(assembly: Assembly, parts: OpenParts): AssembledNod
   const scrubber = assembly.scrubber?.();
   const damage = scrubber && watchDamage(scrubber, assembly.scrubBytesPerSecond, started, log);
   parts.add('observers', damage?.stop);
-  const heap = assembly.heap && watchOwnHeap(assembly.heap, started, log, parts);
+  const heap = assembly.heap && watchOwnHeap(assembly.heap, heapGuardOf(started), log);
+  parts.add('observers', heap?.stop);
   const host: NodeHost = {
     ...started,
     request(request, signal) {
@@ -145,7 +146,7 @@ export function assembleNode(assembly: Assembly, parts: OpenParts): AssembledNod
     effects,
     types,
     damage: damage?.status,
-    heap,
+    heap: heap?.status,
   };
   parts.add('attempts', effects.finish);
   parts.add('observers', watchLackingCode(host, log));
@@ -154,17 +155,4 @@ export function assembleNode(assembly: Assembly, parts: OpenParts): AssembledNod
   const disk = folder === undefined ? undefined : watchDisk(folder, host, log);
   parts.add('observers', disk?.stop);
   return { host, diskSpace: () => disk?.space() };
-}
-
-function watchOwnHeap(
-  { maxPercent, workers }: NonNullable<Assembly['heap']>,
-  host: Pick<NodeHost, 'request'>,
-  log: Log,
-  parts: OpenParts,
-): NodeHost['heap'] {
-  const own = observeLiveHeap();
-  const watch = watchHeap({ heaps: [own, ...workers], limitBytes: heapLimit(), maxPercent }, host, log);
-  parts.add('observers', own.stop);
-  parts.add('observers', watch.stop);
-  return watch.status;
 }

@@ -2,7 +2,8 @@
 
 import { counter, gauge, renderMetrics, type MetricFamily } from '../support/exposition.js';
 import { processFamilies } from '../support/process-metrics.js';
-import type { DamageStatus, HeapStatus, NodeHost } from './node-host.js';
+import { heapFamilies, type HeapStatus } from '../host/heap-watch.js';
+import type { DamageStatus, NodeHost } from './node-host.js';
 import type { DiskReading } from './observe/disk-watch.js';
 import { entityFamilies } from './observe/entity-metrics.js';
 import { lackingOn } from './observe/lacking-code.js';
@@ -109,22 +110,6 @@ function damageFamilies(damage: DamageStatus): readonly MetricFamily[] {
       'wavetank_scrub_passes_total',
       'Background checks that have reached the end of the data folder.',
       damage.passes,
-    ),
-  ];
-}
-
-function heapFamilies({ liveBytes, limitBytes, level }: HeapStatus): readonly MetricFamily[] {
-  return [
-    gauge(
-      'wavetank_heap_live_bytes',
-      'Heap that the last full garbage collection has left, in all threads.',
-      liveBytes,
-    ),
-    gauge('wavetank_heap_limit_bytes', 'Live heap at which Node would end the process.', limitBytes),
-    gauge(
-      'wavetank_heap_full',
-      'Whether new writes are refused because the live heap has reached maxHeapPercent.',
-      level === 'full' ? 1 : 0,
     ),
   ];
 }

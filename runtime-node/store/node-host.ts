@@ -3,6 +3,7 @@
 import type { LackingCode } from '../../core/actors/entities/lacking.js';
 import type { NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
 import type { NodeState } from '../../core/node/state.js';
+import type { HeapStatus } from '../host/heap-watch.js';
 import type { Host } from '../host/host.js';
 import type { ScrubStatus } from '../storage/scrubber.js';
 import type { MetricFamily } from '../support/exposition.js';
@@ -16,14 +17,6 @@ export interface WorkCounts {
 export interface DamageStatus extends ScrubStatus {
   /** The partitions whose replica on this node has lost its state, or has a record that could not be read. */
   readonly damagedPartitions: readonly number[];
-}
-
-export interface HeapStatus {
-  /** The live objects of all threads. */
-  readonly liveBytes: number;
-  readonly limitBytes: number;
-  /** `filling` is a warning. With `full`, writes that add data are refused. */
-  readonly level: 'well' | 'filling' | 'full';
 }
 
 export interface HostedEffects {

@@ -17,13 +17,14 @@ import { memberOfNode, rosterOfNodes, rosterVoters } from '../../core/placement/
 import type { NodeOptions } from '../../core/settings/options.js';
 import type { TransactionAnswer } from '../../core/transactions/calls.js';
 import { hasFeature } from '../../core/versions/cluster-version.js';
+import { describeHeap } from '../host/heap-watch.js';
 import { HostStopped } from '../host/host.js';
 import type { HealthStatus, LocalRole, ServerStatus } from '../protocol/server-status.js';
 import { SILENT_LOG, type Log } from '../support/log.js';
 import { metricsPage } from './metrics.js';
 import type { NodeHost } from './node-host.js';
 import { describeDamage } from './observe/damage-text.js';
-import { describeHeap } from './observe/heap-watch.js';
+import { HEAP_ADVICE } from './observe/heap-guard.js';
 import type { DiskWatch } from './observe/disk-watch.js';
 import { lackingOn } from './observe/lacking-code.js';
 import { isOut } from './observe/member-watch.js';
@@ -221,7 +222,7 @@ export function createNodeService(
         ...(around.warnings ?? []),
         ...lacking.map(({ reason }) => reason),
         ...(damage === '' ? [] : [damage]),
-        ...(heap === undefined || heap.level === 'well' ? [] : [describeHeap(heap)]),
+        ...(heap === undefined || heap.level === 'well' ? [] : [describeHeap(heap, HEAP_ADVICE)]),
       ];
       return {
         node: options.node,

@@ -52,20 +52,16 @@ export const NODE_HEALTH: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/watches/history.ts', 'return hasDropped;', 'return false;'),
     ),
   ],
-  'test/runtime-node/store/observe/heap-watch.test.ts': [
+  'test/runtime-node/host/heap-watch.test.ts': [
     bug(
       'garbage-fills-heap',
       'garbage counts as a full heap',
-      edit('runtime-node/store/observe/heap-watch.ts', 'await heap.collect()', 'await heap'),
+      edit('runtime-node/host/heap-watch.ts', 'await heap.collect()', 'await heap'),
     ),
     bug(
       'worker-heaps-uncounted',
       'only the largest heap counts',
-      edit(
-        'runtime-node/store/observe/heap-watch.ts',
-        'sum + heap.estimate()',
-        'Math.max(sum, heap.estimate())',
-      ),
+      edit('runtime-node/host/heap-watch.ts', 'sum + heap.estimate()', 'Math.max(sum, heap.estimate())'),
     ),
   ],
   'test/runtime-node/store/observe/damage-watch.test.ts': [

@@ -1,9 +1,10 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
-import { warnOfLargeCache, withCacheInHeap } from '../../../../runtime-node/store/memory.js';
-import { watchHeap } from '../../../../runtime-node/store/observe/heap-watch.js';
-import { SILENT_LOG } from '../../../../runtime-node/support/log.js';
-import { heapLimit } from '../../../../runtime-node/support/memory-limit.js';
+import { warnOfLargeCache, withCacheInHeap } from '../../../runtime-node/store/memory.js';
+import { watchHeap } from '../../../runtime-node/host/heap-watch.js';
+import { heapGuardOf } from '../../../runtime-node/store/observe/heap-guard.js';
+import { SILENT_LOG } from '../../../runtime-node/support/log.js';
+import { heapLimit } from '../../../runtime-node/support/memory-limit.js';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -23,7 +24,7 @@ function heapOf(live: number, garbage = 0, collectsMs = 0) {
 
 function watched(heaps: ReturnType<typeof heapOf>[], maxPercent = 70) {
   const request = vi.fn().mockResolvedValue({});
-  const watch = watchHeap({ heaps, limitBytes: 100, maxPercent }, { request }, SILENT_LOG);
+  const watch = watchHeap({ heaps, limitBytes: 100, maxPercent }, heapGuardOf({ request }), SILENT_LOG);
   return {
     reports: () => request.mock.calls.map(([{ admin }]) => admin.isFull),
     level: () => vi.advanceTimersByTimeAsync(1_000).then(() => watch.status().level),
@@ -79,10 +80,6 @@ it('without a limit it only warns', async () => {
 
   expect(await watched([heap], 0).level()).toBe('filling');
   expect(heap.collect).not.toHaveBeenCalled();
-});
-
-it('the limit is that of the old generation', () => {
-  expect(heapLimit('--max-old-space-size=32 --max_old_space_size=64')).toBe(64 << 20);
 });
 
 it.each([

@@ -1,16 +1,36 @@
 /**
- * Watches how full the heap is: for the machine, which then refuses writes, for `status`, for metrics and for the log.
+ * Watches how full the heap of any kind of node is: for the machine, which then refuses writes, for `status`, for metrics and for the log.
  *
  * Each thread has a heap of its own. But their sum must fit into one, because a start and a compaction bring all partitions to the
  * main thread. Garbage causes no refusal: the heap counts as full only after a forced collection.
  */
 
-import { HEAP_REMEDY } from '../../../core/actors/full-heaps.js';
-import { hostRequest } from '../../../core/messages/admin.js';
-import { DEFAULT_TUNING } from '../../../core/settings/tuning.js';
-import type { LiveHeap } from '../../support/live-heap.js';
-import type { Log } from '../../support/log.js';
-import type { HeapStatus, NodeHost } from '../node-host.js';
+import { DEFAULT_MAX_HEAP_PERCENT } from '../../core/machine/tunable.js';
+import { gauge, type MetricFamily } from '../support/exposition.js';
+import { observeLiveHeap, type LiveHeap } from '../support/live-heap.js';
+import type { Log } from '../support/log.js';
+import { heapLimit } from '../support/memory-limit.js';
+
+export interface HeapStatus {
+  /** The live objects of all threads. */
+  readonly liveBytes: number;
+  readonly limitBytes: number;
+  /** `filling` is a warning. With `full`, writes that add data are refused. */
+  readonly level: 'well' | 'filling' | 'full';
+}
+
+/** What a kind of node does about its heap. */
+export interface HeapGuard {
+  /** Called each second while the heap is full, and once when it has room again. */
+  report(isFull: boolean): void;
+  readonly advice: HeapAdvice;
+}
+
+export interface HeapAdvice {
+  /** What the node refuses while its heap is full. */
+  readonly refusal: string;
+  readonly remedy: string;
+}
 
 export interface WatchedHeap {
   readonly heaps: readonly LiveHeap[];
@@ -20,8 +40,8 @@ export interface WatchedHeap {
 }
 
 export interface HeapWatch {
-  status(): HeapStatus;
-  stop(): void;
+  readonly status: () => HeapStatus;
+  readonly stop: () => void;
 }
 
 const LOOK_EVERY_MS = 1_000;
@@ -34,12 +54,29 @@ const [REST_FACTOR, URGENT_REST_FACTOR] = [50, 5];
 /** That is so from this part of a full heap on, while writes are still taken. */
 const URGENT_PART = 1.05;
 
-export function watchHeap(
-  { heaps, limitBytes, maxPercent }: WatchedHeap,
-  host: Pick<NodeHost, 'request'>,
+/** Watches the heap of this thread, together with those of the node's worker threads. */
+export function watchOwnHeap(
+  { maxPercent, workers = [] }: { readonly maxPercent: number; readonly workers?: readonly LiveHeap[] },
+  guard: HeapGuard,
   log: Log,
 ): HeapWatch {
-  const fullBytes = (limitBytes * (maxPercent || DEFAULT_TUNING.maxHeapPercent)) / 100;
+  const own = observeLiveHeap();
+  const watch = watchHeap({ heaps: [own, ...workers], limitBytes: heapLimit(), maxPercent }, guard, log);
+  return {
+    status: watch.status,
+    stop() {
+      watch.stop();
+      own.stop();
+    },
+  };
+}
+
+export function watchHeap(
+  { heaps, limitBytes, maxPercent }: WatchedHeap,
+  guard: HeapGuard,
+  log: Log,
+): HeapWatch {
+  const fullBytes = (limitBytes * (maxPercent || DEFAULT_MAX_HEAP_PERCENT)) / 100;
   const estimate = (): number => heaps.reduce((sum, heap) => sum + heap.estimate(), 0);
   let status: HeapStatus = { liveBytes: estimate(), limitBytes, level: 'well' };
   let collected = { at: 0, tookMs: 0 };
@@ -78,11 +115,12 @@ export function watchHeap(
     const { level, liveBytes } = next;
     const before = status.level;
     status = next;
-    // The request fails only if the node is stopping.
-    if (level === 'full' || before === 'full')
-      host.request(hostRequest({ type: 'ReportHeap', isFull: level === 'full' })).catch(() => undefined);
+    if (level === 'full' || before === 'full') guard.report(level === 'full');
     if (level !== before)
-      log[LOG_LEVELS[level]]({ event: `heap-${level}`, liveBytes, limitBytes }, describeHeap(next));
+      log[LOG_LEVELS[level]](
+        { event: `heap-${level}`, liveBytes, limitBytes },
+        describeHeap(next, guard.advice),
+      );
   }
 
   const interval = setInterval(look, LOOK_EVERY_MS).unref();
@@ -91,10 +129,29 @@ export function watchHeap(
 
 const LOG_LEVELS = { well: 'info', filling: 'warn', full: 'error' } as const;
 
-export function describeHeap({ liveBytes, limitBytes, level }: HeapStatus): string {
+export function describeHeap(
+  { liveBytes, limitBytes, level }: HeapStatus,
+  { refusal, remedy }: HeapAdvice,
+): string {
   const used = `${Math.round(liveBytes / 2 ** 20)} of ${Math.round(limitBytes / 2 ** 20)} MiB`;
   if (level === 'well') return `the heap has room again (${used})`;
   return level === 'full'
-    ? `the heap is full (${used}): writes that add data are refused, reads and deletes go on. ${HEAP_REMEDY}`
-    : `the heap is filling up (${used}); writes are still taken. ${HEAP_REMEDY}`;
+    ? `the heap is full (${used}): ${refusal}. ${remedy}`
+    : `the heap is filling up (${used}); writes are still taken. ${remedy}`;
+}
+
+export function heapFamilies({ liveBytes, limitBytes, level }: HeapStatus): readonly MetricFamily[] {
+  return [
+    gauge(
+      'wavetank_heap_live_bytes',
+      'Heap that the last full garbage collection has left, in all threads.',
+      liveBytes,
+    ),
+    gauge('wavetank_heap_limit_bytes', 'Live heap at which Node would end the process.', limitBytes),
+    gauge(
+      'wavetank_heap_full',
+      'Whether new writes are refused because the live heap has reached maxHeapPercent.',
+      level === 'full' ? 1 : 0,
+    ),
+  ];
 }
