@@ -10,6 +10,7 @@ import { MAX_EXPIRES_MS, type Value } from '../operations/key-value-command.js';
 import { problemWithEntityKey } from '../operations/validate-entity.js';
 import { encodeWithin } from './encoding.js';
 import { messageId } from './message-ids.js';
+import { namedKey } from './named-key.js';
 import { isOwnItem, type EntityEvent, type EntityTimer, type Outgoing } from './record.js';
 
 export interface Asked {
@@ -46,6 +47,8 @@ export interface Surroundings {
    * for them.
    */
   readonly isLimited: boolean;
+  /** Whether effects may name their keys. False until the upgrade of the cluster is finalized. */
+  readonly hasNamedKeys: boolean;
 }
 
 /** A handler fails if it would make its outbox longer than this. Clients are refused much earlier. */
@@ -58,7 +61,7 @@ export const LAST_DATE: number = 8.64e15;
 export function contextOf(
   entity: Entity,
   asked: Asked,
-  { id, now, caller, clockMs, ids, isLimited }: Surroundings,
+  { id, now, caller, clockMs, ids, isLimited, hasNamedKeys }: Surroundings,
 ): HandlerContext<unknown, unknown, unknown> {
   const whileRunning =
     <Given extends unknown[]>(act: (...given: Given) => void) =>
@@ -96,7 +99,8 @@ export function contextOf(
 
   function post(to: unknown, input: unknown, next: Value): void {
     const prefix = needUpgrade('a message to an entity or an effect');
-    const item = { ...addressed(entity, to, input, next !== null, now), next };
+    const key = isEffect(to) ? namedKey(to, input, hasNamedKeys) : undefined;
+    const item = { ...addressed(entity, to, input, next !== null, now), next, ...(key && { key }) };
     if (asked.outbox.length >= MAX_OUTBOX && isLimited && asked.outbox.filter(isOwnItem).length >= MAX_OUTBOX)
       throw new Error(
         `its outbox has ${MAX_OUTBOX} messages and calls: send fewer at once, or drop stuck ones`,

@@ -16,7 +16,7 @@ import { checkSize, encodeWithin, storedReason, textOf, type Encoding } from './
 import { outboxAfterErasure } from './erasure.js';
 import { ASYNC_ERRORS } from './errors.js';
 import { isHandled, withHandled } from './handled.js';
-import type { EntityInput } from './input.js';
+import { hasFourthRules, type EntityInput } from './input.js';
 import { messageId } from './message-ids.js';
 import { isStopped, NO_ENTITY_RECORD, type EntityRecord, type EntityTimer, type Outgoing } from './record.js';
 import { keepReplay, WORKFLOW_HOST, workflowHostOf, takeReplay } from './workflow-host.js';
@@ -205,7 +205,8 @@ function runHandler(
   const stored = stateInRecord(entity, before) as object;
   const draft = entity.isWorkflow ? stored : drafts.createDraft(stored);
   const isLimited = !entity.isWorkflow || input.hasRows !== true;
-  const context = contextOf(entity, asked, { id, now, caller, clockMs, ids, isLimited });
+  const hasNamedKeys = hasFourthRules(input);
+  const context = contextOf(entity, asked, { id, now, caller, clockMs, ids, isLimited, hasNamedKeys });
   if (entity.isWorkflow)
     Object.assign(context, { [WORKFLOW_HOST]: workflowHostOf(entity, asked, before, input) });
   const returned: unknown = entity.receive(

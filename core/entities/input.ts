@@ -4,6 +4,11 @@ import type { AnyEntity } from '../machine/entity.js';
 import type { Envelope } from '../operations/entity-command.js';
 import type { EntityTimer } from './record.js';
 
+export function hasFourthRules(input: EntityInput): boolean {
+  const isPending = input.isBeforeRunRules || input.isBeforeThirdRules || input.isBeforeFourthRules;
+  return input.hasRows === true && isPending !== true;
+}
+
 export interface EntityInput {
   readonly id: string;
   readonly message: Uint8Array;
@@ -26,6 +31,8 @@ export interface EntityInput {
   readonly isBeforeRunRules?: boolean;
   /** True while the cluster lacks `thirdRunRules`: until the upgrade from release 0.4.0 is finalized. */
   readonly isBeforeThirdRules?: boolean;
+  /** True while the cluster lacks `fourthRunRules`: until the upgrade from release 0.5.0 is finalized. @internal */
+  readonly isBeforeFourthRules?: boolean;
   /** The message is the result of a call that a workflow has stopped. */
   readonly isOfStoppedCall?: boolean;
   /** The hosted entity types. Their codecs decode the replies to this entity's calls. */

@@ -69,7 +69,7 @@ export interface Outgoing {
   readonly deadline?: number;
   /** The error that keeps this item from being delivered or completed. */
   readonly error?: string;
-  /** For an effect that a workflow calls: its idempotency key. Other calls derive one from their id. */
+  /** The idempotency key of an effect that names it, or that a workflow calls. Other calls derive one from their id. */
   readonly key?: string;
   /** The call's result, stored here because this entity's handler failed on it. */
   readonly result?: CallResult;

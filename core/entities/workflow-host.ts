@@ -9,7 +9,7 @@ import { dataCodec } from '../data/codec.js';
 import { utf8Text } from '../data/utf8.js';
 import type { Entity } from '../machine/entity.js';
 import { MAX_OUTBOX, MAX_OUTBOX_BYTES, bytesOfItem, type Asked } from './context.js';
-import type { EntityInput } from './input.js';
+import { hasFourthRules, type EntityInput } from './input.js';
 import { messageId } from './message-ids.js';
 import { LOST, STOPPED, type EntityRecord, type EntityTimer, type Outgoing } from './record.js';
 
@@ -20,6 +20,8 @@ export interface WorkflowHost {
   readonly hasRunRules: boolean;
   /** Whether the cluster has `thirdRunRules`. False until the upgrade from release 0.4.0 is finalized. */
   readonly hasThirdRules: boolean;
+  /** Whether the cluster has `fourthRunRules`. False until the upgrade from release 0.5.0 is finalized. */
+  readonly hasFourthRules: boolean;
   /** The message is the result of a call that the run has stopped. */
   readonly isOfStoppedCall: boolean;
   /** The key of the entity that has sent the message, and the id of the message. Undefined for a client's. */
@@ -112,6 +114,7 @@ export function workflowHostOf(
     hasRows,
     hasRunRules: hasRows && isBeforeRunRules !== true,
     hasThirdRules: hasRows && isBeforeRunRules !== true && input.isBeforeThirdRules !== true,
+    hasFourthRules: hasFourthRules(input),
     isOfStoppedCall: input.isOfStoppedCall === true,
     sentAs: envelope === undefined || envelope.from === '' ? undefined : [envelope.from, envelope.id],
     isAnswered: envelope === undefined || envelope.kind === 'call',

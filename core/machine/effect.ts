@@ -2,6 +2,7 @@
 
 import { isDraftable, type Draft } from 'immer';
 import { carrying, unknownFields, problemWithCount, problemWithTypeName } from './definition-fields.js';
+import { OF_THIS_RELEASE } from './release.js';
 import type { Target } from './target.js';
 
 /** The global `AbortSignal` type if the user's program declares one. The core is compiled without it. */
@@ -28,9 +29,11 @@ export interface EffectDefinition<In, Out, Fake> {
    */
   readonly stopMs?: number;
   /**
-   * The part of the input that tells two calls of a workflow apart after a restore, such as `({ invoice }) => invoice`. It must
-   * be pure. By default that is the whole input without times and stack frames.
+   * The whole idempotency key of a call, such as ``({ invoice }) => `pay-${invoice}` ``. `run` gets it unchanged, also after a
+   * restore. It must be pure, and give 1 to 255 characters. Without it, a key is the same only for the attempts of one call.
    */
+  idempotencyKey?(input: NoInfer<In>): string;
+  /** For programs of release 0.5.0: the part of the input from which a workflow guesses a key. Use `idempotencyKey` instead. */
   identity?(input: NoInfer<In>): unknown;
   /** Runs on a node, after the call is committed. If it throws, it is tried again with the same `key`. */
   run(input: In, attempt: { readonly key: string; readonly signal: Signal }): Promise<Out>;
@@ -86,6 +89,7 @@ const FIELDS = [
   'attempts',
   'backoff',
   'stopMs',
+  'idempotencyKey',
   'identity',
   'run',
   'fake',
@@ -109,6 +113,8 @@ export function defineEffect<In, Out, Fake>(
       ...unknownFields(`the fake of "${given.name}"`, given.fake, ['initial', 'receive']),
       ...unknownFields(`the backoff of "${given.name}"`, given.backoff ?? {}, ['firstMs', 'maxMs']),
     ]),
+    // A node of an earlier release would ignore the key. This mark makes it refuse the effect.
+    ...(given.idempotencyKey !== undefined && OF_THIS_RELEASE),
     kind: 'effect',
     within(ms) {
       if (!(ms >= 1 && ms <= Number.MAX_SAFE_INTEGER / 2))
@@ -129,6 +135,7 @@ function problemWithEffect<In, Out, Fake>({
   attempts = 1,
   backoff = {},
   stopMs = 0,
+  idempotencyKey,
   identity,
 }: EffectDefinition<In, Out, Fake>): string | undefined {
   if (typeof backoff !== 'object' || backoff === null) return 'backoff must be { firstMs, maxMs }';
@@ -141,6 +148,10 @@ function problemWithEffect<In, Out, Fake>({
   if (problem !== undefined) return problem;
   if (!Number.isInteger(stopMs) || stopMs < 0 || stopMs > timeoutMs)
     return `stopMs must be a whole number from 0 to timeoutMs, but is ${stopMs}`;
+  if (idempotencyKey !== undefined && typeof idempotencyKey !== 'function')
+    return 'idempotencyKey must be a function that takes the input, such as `({ invoice }) => invoice`';
+  if (idempotencyKey !== undefined && identity !== undefined)
+    return 'identity has no effect beside idempotencyKey: remove it';
   if (identity !== undefined && typeof identity !== 'function')
     return 'identity must be a function that takes the input, such as `({ invoice }) => invoice`';
   if (typeof run !== 'function') return 'run must be an async function (input, { key, signal })';

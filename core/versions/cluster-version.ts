@@ -101,7 +101,10 @@ export const CLUSTER_VERSIONS = {
     protocol: 14,
     dataFormat: 14,
     backupFormat: 7,
-    features: [],
+    features: [
+      // Effects name their idempotency keys, and a resumed run asks its failed children again.
+      'fourthRunRules',
+    ],
   },
 } as const;
 

@@ -54,6 +54,8 @@ export interface OpenStep {
   measured: Measured | undefined;
   /** See `Recorded.request`. */
   request: string | undefined;
+  /** See `Recorded.key`. */
+  key?: string | undefined;
   stoppedBy: Cause | undefined;
 }
 

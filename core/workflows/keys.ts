@@ -1,5 +1,7 @@
 /**
- * The idempotency keys of effects. A restored cluster gives the same call of the same run the same key, and another call another.
+ * The guessed idempotency keys of effects that name none (`entities/named-key.ts`). Different calls get different keys. Across a
+ * restore the guess can be wrong in both ways, so nothing is promised there. Do not change these rules: released programs and
+ * stored runs must keep their keys.
  *
  * A key comes from the step's _request_: what it asks for, and how often the run has asked for that before. A run of release 0.4.0
  * or earlier uses the step's place instead. So do the runs that it starts, because they may have run before a restore.

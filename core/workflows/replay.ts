@@ -213,7 +213,8 @@ export function inputOf(step: OpenStep): Measured {
   return (step.measured ??= measureInput(step.wanted));
 }
 
-function match(replay: Replay, step: OpenStep, { what, input, request, digest, startedAt }: Recorded): void {
+function match(replay: Replay, step: OpenStep, recorded: Recorded): void {
+  const { what, input, request, key, digest, startedAt } = recorded;
   const { place, wanted } = step;
   if (what !== undefined && what !== describeStep(wanted)) throw otherStep(place, what, describeStep(wanted));
   if (input !== undefined) {
@@ -224,6 +225,7 @@ function match(replay: Replay, step: OpenStep, { what, input, request, digest, s
       replay.changed.set(place, { place, what: describeStep(wanted), was, now, whole });
   }
   step.request ??= request;
+  if (key !== undefined) step.key = key;
   step.startedAt ??= startedAt;
   step.isBegun = true;
   replay.unbegun.delete(step);

@@ -98,6 +98,8 @@ export interface Recorded {
   isAbandoned?: true;
   /** The source of the step's idempotency keys (`keys.ts`). */
   request?: string;
+  /** The key that the step's effect has named. */
+  key?: string;
 }
 
 export interface Parent {

@@ -87,7 +87,7 @@ export function* readSteps({ state, journal = [] }: EntityRecord): Generator<voi
   const steps: RunStep[] = [];
   for (const [
     place,
-    { what = '', order: _, digest: _d, isRepeatable: _r, isAbandoned: _a, request: _q, ...rest },
+    { what = '', order: _, digest: _d, isRepeatable: _r, isAbandoned: _a, request: _q, key: _k, ...rest },
   ] of merged) {
     const isLeft = run.status === 'cancelled' && rest.endedAt === undefined;
     const step = {

@@ -3,6 +3,7 @@
 import { dataCodec } from '../data/codec.js';
 import { LAST_DATE } from '../entities/context.js';
 import { encodeWithin } from '../entities/encoding.js';
+import { namedKey } from '../entities/named-key.js';
 import type { WorkflowHost } from '../entities/workflow-host.js';
 import { isEffect, type Effect } from '../machine/effect.js';
 import type { EntityAtId, HandlerContext } from '../machine/entity.js';
@@ -155,12 +156,13 @@ function begin(handling: Handling, replay: Replay, step: OpenStep): void {
   const measured = host.hasRunRules ? inputOf(step) : undefined;
   if ((measured?.size ?? 0) > LARGE_INPUT) handling.isLarge = true;
   const fingerprint = (host.hasThirdRules ? measured?.frameless : undefined) ?? measured?.fingerprint;
-  const { request } = step;
+  const { request, key } = step;
   (run.steps ??= {})[place] = {
     what: describeStep(wanted),
     ...fingerprint,
     startedAt,
     ...(request && { request }),
+    ...(key && { key }),
   };
   step.isBegun = true;
   replay.unbegun.delete(step);
@@ -189,16 +191,19 @@ function perform(handling: Handling, replay: Replay, step: OpenStep): void {
     );
   switch (wanted.step) {
     case 'call': {
-      // A run that a call starts gets its idempotency keys like a child.
-      const input =
-        host.hasRunRules && isStart(wanted)
-          ? { ...(wanted.input as object), origin: originOfRun() }
-          : wanted.input;
-      // This may throw, so it comes before the call.
+      const then = { type: 'Result', step: place } as const;
+      if (!isEffect(wanted.to) || !host.hasRows) {
+        // A run that a call starts gets its idempotency keys like a child.
+        const isChild = host.hasRunRules && isStart(wanted);
+        const input = isChild ? { ...(wanted.input as object), origin: originOfRun() } : wanted.input;
+        return context.call(wanted.to, input, then);
+      }
+      // These may throw, so they come before the call.
+      const named = namedKeyOf(handling, step, wanted.to, wanted.input);
       const identity = identityOf(wanted);
-      context.call(wanted.to, input, { type: 'Result', step: place });
-      if (!isEffect(wanted.to) || !host.hasRows) return;
-      const effect = wanted.to;
+      const { idempotencyKey: _, ...effect } = wanted.to;
+      context.call(effect as Effect, wanted.input, then);
+      if (named !== undefined) return host.setKeyOfCall(named);
       const request = requestFor(() => digestOfCall(effect, identity, replay));
       return host.setKeyOfCall(keyOfEffect([code.name, context.id], run, request, effect.name));
     }
@@ -229,6 +234,13 @@ function perform(handling: Handling, replay: Replay, step: OpenStep): void {
     case 'continueAsNew':
       return;
   }
+}
+
+/** A step that begins again keeps its first key, named or guessed, whatever code is deployed by now. */
+function namedKeyOf({ host }: Handling, step: OpenStep, effect: Effect, input: unknown): string | undefined {
+  if (step.startedAt === undefined && effect.idempotencyKey !== undefined)
+    step.key ??= namedKey(effect, keptInput(input).input, host.hasFourthRules);
+  return step.key;
 }
 
 function isRun(to: unknown): to is EntityAtId {

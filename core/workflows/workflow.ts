@@ -219,6 +219,7 @@ const BY_HAND = {
   hasRows: false,
   hasRunRules: false,
   hasThirdRules: false,
+  hasFourthRules: false,
   isAnswered: true,
   serial: 0,
   journal: [],

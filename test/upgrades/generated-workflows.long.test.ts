@@ -1,7 +1,9 @@
-/** Generated workflows on releases 0.3.0 and 0.4.0. Each row leaves out the parts whose results are corrected since. */
+/** Generated workflows on releases 0.3.0 to 0.5.0. Each row leaves out the parts whose results are corrected since. */
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import type * as Fields from '../../core/machine/definition-fields.js';
+import type * as Entities from '../../core/machine/entity.js';
 import { checkCase, CURRENT, waitsIn } from '../tools/workflow-model/agreement.js';
 import { cases } from '../tools/workflow-model/cases.js';
 import { createEngine, type Release } from '../tools/workflow-model/engine.js';
@@ -9,13 +11,16 @@ import { importRelease } from './release.js';
 
 const RUNS = { numRuns: 400, seed: 1 };
 const TIME = { timeout: 600_000 };
-/** Both give wrong keys after a restore, cancel a client's run, and do not list a stuck run. */
-const BOTH = ['restore', 'join', 'joinMain', 'signalToWrongCode'];
+/** No release has named keys. */
+const ALL = ['callWithKey'];
+/** 0.3.0 and 0.4.0 give wrong keys after a restore, cancel a client's run, and do not list a stuck run. */
+const BOTH = [...ALL, 'restore', 'join', 'joinMain', 'signalToWrongCode'];
 /** 0.3.0 tells nobody of an erasure, and has no `again`. 0.4.0 fails at a finished step and at a stack. */
-const WITHOUT = { 4: [...BOTH, 'erase', 'cancelAgain'], 5: [...BOTH, 'again', 'callWithStack'] };
+const WITHOUT = { 4: [...BOTH, 'erase', 'cancelAgain'], 5: [...BOTH, 'again', 'callWithStack'], 6: ALL };
+type Version = keyof typeof WITHOUT;
 const ERRORS = ['bug', 'throw'];
 
-async function load(version: 4 | 5): Promise<Release> {
+async function load(version: Version): Promise<Release> {
   const modules = ['core/index.js', 'core/entities/handle.js'].map((file) =>
     importRelease<object>(version, file),
   );
@@ -24,15 +29,18 @@ async function load(version: 4 | 5): Promise<Release> {
 
 /** 0.3.0 forgets a loser, and 0.4.0 only stops it. 0.4.0 refuses a second `cancel`. */
 const comparedFor =
-  (version: 4 | 5) =>
+  (version: Version) =>
   (seen: object, action: string): unknown =>
-    JSON.parse(JSON.stringify(seen), (name, value: unknown) => {
-      if (name === 'isTaken' && action.startsWith('cancel ') && version === 5) return undefined;
-      if (typeof value !== 'string' || !value.startsWith('lost')) return value;
-      return version === 4 ? undefined : value.replace('lost', 'stopped');
-    });
+    version === 6
+      ? seen
+      : JSON.parse(JSON.stringify(seen), (name, value: unknown) => {
+          if (name === 'isTaken' && action.startsWith('cancel ') && version === 5) return undefined;
+          if (typeof value !== 'string' || !value.startsWith('lost')) return value;
+          return version === 4 ? undefined : value.replace('lost', 'stopped');
+        });
 
-test.each<[4 | 5, string, string[]]>([
+test.each<[Version, string, string[]]>([
+  [6, 'all that it has', []],
   [5, 'errors without children', ['child']],
   [5, 'children without errors', ERRORS],
   [4, 'cancellations without races and errors', [...ERRORS, 'invalid', 'race']],
@@ -61,7 +69,7 @@ test.each<[4 | 5, string, string[]]>([
   expect(counts).toHaveProperty('done');
 });
 
-test.each([4, 5] as const)(
+test.each([4, 5, 6] as const)(
   'runs of cluster version %i end after an upgrade at any step, with the keys of their release',
   TIME,
   async (version) => {
@@ -70,11 +78,12 @@ test.each([4, 5] as const)(
     const without = [
       ...WITHOUT[version],
       'readsLate',
+      'joinMain',
       ...(version === 4 ? ['child'] : [...ERRORS, 'invalid']),
     ];
     fc.assert(
       fc.property(cases(without), fc.nat(4), (given, steps) => {
-        fc.pre(version === 5 || given.main.type !== 'continue');
+        fc.pre(version > 4 || given.main.type !== 'continue');
         const [upgraded, unchanged] = [CURRENT, release].map((next) => {
           const engine = createEngine(release, given, true);
           const keys: unknown[] = [];
@@ -94,5 +103,19 @@ test.each([4, 5] as const)(
       }),
       RUNS,
     );
+  },
+);
+
+test.each([4, 5, 6] as const)(
+  'the release of cluster version %i does not ignore a named key silently',
+  TIME,
+  async (version) => {
+    const { problemWithEntities } = await importRelease<typeof Entities>(version, 'core/machine/entity.js');
+    const { warningsOf } = await importRelease<typeof Fields>(version, 'core/machine/definition-fields.js');
+    const fake = { initial: {}, receive: () => 0 };
+    const pay = { name: 'pay', timeoutMs: 1, idempotencyKey: String, run: async () => 0, fake };
+
+    expect(warningsOf((await load(version)).defineEffect(pay)).join()).toContain('"idempotencyKey"');
+    expect(problemWithEntities([CURRENT.defineEffect(pay)])).toContain('Install the same version');
   },
 );

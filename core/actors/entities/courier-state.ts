@@ -55,7 +55,7 @@ export interface Progress {
   readonly ticket: string | undefined;
   /** The request id of the last message that notified the entity that this call has ended. */
   readonly told?: RequestId;
-  /** For a workflow's call that this leader has found in an outbox: an attempt of an earlier leader may run until this monotonic time. */
+  /** For a call with a stored key that this leader has found in an outbox: an attempt of an earlier leader may run until this monotonic time. */
   readonly inheritedUntil?: number;
 }
 

@@ -246,6 +246,7 @@ function inputOf(
     hasRows: isEnabled(turn, 'entityRows'),
     isBeforeRunRules: !isEnabled(turn, 'runRules'),
     isBeforeThirdRules: !isEnabled(turn, 'thirdRunRules'),
+    isBeforeFourthRules: !isEnabled(turn, 'fourthRunRules'),
     types,
     onThrown,
     onWarning: (text) => onWarning?.(place.key, text),

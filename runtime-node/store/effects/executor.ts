@@ -8,7 +8,7 @@ import { MAX_ENTITY_BYTES } from '../../../core/machine/entity.js';
 
 export interface Task {
   readonly effect: string;
-  /** The idempotency key, which names the call. */
+  /** The idempotency key of the call. */
   readonly key: string;
   /** A description of the entity that made the call. */
   readonly caller: string;

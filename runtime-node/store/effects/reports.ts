@@ -12,10 +12,10 @@ import type { Outcome } from './executor.js';
 import { createReportLines } from './report-lines.js';
 
 export interface Reports {
-  /** @param key the idempotency key of the call. */
-  send(key: string, attempt: EffectAttempt, outcome: Outcome): void;
+  /** @param call a name that no other call has. */
+  send(call: string, attempt: EffectAttempt, outcome: Outcome): void;
   /** Whether the final outcome of this call is still being reported to the node. */
-  has(key: string): boolean;
+  has(call: string): boolean;
   count(): number;
   /** The number of requests that the node has not answered yet. */
   underWay(): number;
@@ -70,16 +70,16 @@ export function createReports(
   }
 
   return {
-    send(key, attempt, outcome) {
+    send(call, attempt, outcome) {
       // A failure that allows a retry is reported only once. If that report is lost, the node times the attempt out.
       if (!endsCall(outcome)) return void isTaken(attempt, reportOf(attempt, outcome)).catch(() => undefined);
-      if (open.has(key)) return;
-      open.add(key);
+      if (open.has(call)) return;
+      open.add(call);
       void deliver(attempt, outcome)
         .catch(() => undefined)
-        .then(() => open.delete(key));
+        .then(() => open.delete(call));
     },
-    has: (key) => open.has(key),
+    has: (call) => open.has(call),
     underWay: () => lines.underWay(),
     count: () => open.size,
   };

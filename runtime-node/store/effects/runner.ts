@@ -46,6 +46,11 @@ const LOOK_EVERY_MS = 10;
 const LOG_EVERY_MS = 10_000;
 export const MAX_LACKING = 100;
 
+/** Differs for all calls. An idempotency key does not, if the effect names it. */
+function nameOfCall({ group, attempt }: PlacedAttempt): string {
+  return `${group}-${attempt.id}`;
+}
+
 export function createEffectRunner(options: RunnerOptions): EffectRunner {
   const { executor, log, finishMs = FINISH_MS } = options;
   const names = new Set(options.effects.map(({ name }) => name));
@@ -64,11 +69,12 @@ export function createEffectRunner(options: RunnerOptions): EffectRunner {
   let known: NodeState['entities'];
   let finished: Promise<void> | undefined;
 
-  function begin({ group, attempt }: PlacedAttempt): void {
+  function begin(placed: PlacedAttempt): void {
+    const { group, attempt } = placed;
     const { effect, input } = attempt;
     const key = idempotencyKeyOf(group, attempt);
-    if (finished !== undefined || reports.has(key)) return;
-    const done = (outcome: Outcome): void => end(key, attempt, outcome);
+    if (finished !== undefined || reports.has(nameOfCall(placed))) return;
+    const done = (outcome: Outcome): void => end(placed, outcome);
     const task = { effect, key, input, caller: describeEntityKey(attempt.key) };
     running.set(attempt, names.has(effect) ? executor.run(task, done) : refuse(effect, done));
   }
@@ -83,7 +89,8 @@ export function createEffectRunner(options: RunnerOptions): EffectRunner {
     };
   }
 
-  function end(key: string, attempt: EffectAttempt, outcome: Outcome): void {
+  function end(placed: PlacedAttempt, outcome: Outcome): void {
+    const { attempt } = placed;
     if (!(outcome instanceof Uint8Array))
       seldom.about(attempt.effect, (leftOut) =>
         log.warn(
@@ -93,7 +100,7 @@ export function createEffectRunner(options: RunnerOptions): EffectRunner {
       );
     // For an aborted attempt, only a success is reported. Its failure may come from the abort itself, and would end a newer
     // attempt of the same call.
-    if (running.delete(attempt) || hasSucceeded(outcome)) reports.send(key, attempt, outcome);
+    if (running.delete(attempt) || hasSucceeded(outcome)) reports.send(nameOfCall(placed), attempt, outcome);
   }
 
   function abort(attempt: EffectAttempt): void {
@@ -102,11 +109,9 @@ export function createEffectRunner(options: RunnerOptions): EffectRunner {
   }
 
   /** Aborts the loser of a race. Its end is still reported, because the run's clean-up waits for it. */
-  function abortLoser({ group, attempt }: PlacedAttempt): void {
-    if (running.get(attempt)?.() !== 'dropped') return;
-    setImmediate(end, idempotencyKeyOf(group, attempt), attempt, {
-      reason: 'it has lost a race before it began',
-    });
+  function abortLoser(placed: PlacedAttempt): void {
+    if (running.get(placed.attempt)?.() !== 'dropped') return;
+    setImmediate(end, placed, { reason: 'it has lost a race before it began' });
   }
 
   async function finish(): Promise<void> {

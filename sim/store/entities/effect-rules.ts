@@ -1,6 +1,7 @@
-/** The rules for attempts of effects: each comes after the commit of its call, and has an idempotency key that only that call uses. */
+/** The rules for attempts of effects: each comes after the commit of its call, and keeps its idempotency key. Only a named key may be shared. */
 
 import type { EffectAttempt } from '../../../core/actors/entities/courier-state.js';
+import type { Effect } from '../../../core/machine/effect.js';
 import { describeEntityKey } from '../../../core/operations/entity-command.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { Histories } from './histories.js';
@@ -14,6 +15,7 @@ const STABLE_KEY = 'each call of an effect has one key of its own';
  */
 export function createEffectRules(
   histories: Histories,
+  effects: readonly Effect[],
 ): (attempt: EffectAttempt, idempotencyKey: string, isCurrent: boolean) => void {
   const keyOfCall = new Map<string, string>();
   const keys = new Set<string>();
@@ -29,7 +31,9 @@ export function createEffectRules(
     if (earlier === idempotencyKey) return;
     if (earlier !== undefined)
       throw new PropertyBroken(STABLE_KEY, `${call} had the key ${earlier}, and now has ${idempotencyKey}`);
-    if (keys.has(idempotencyKey)) throw new PropertyBroken(STABLE_KEY, `${call} has the key of another call`);
+    const isNamed = effects.find(({ name }) => name === effect)?.idempotencyKey !== undefined;
+    if (keys.has(idempotencyKey) && !isNamed)
+      throw new PropertyBroken(STABLE_KEY, `${call} has the key of another call`);
     if (!histories.of(key).some(({ record }) => record.outbox?.some((item) => item.id === id)))
       throw new PropertyBroken('effects run after their commit', `${call} is attempted, but not committed`);
     keyOfCall.set(call, idempotencyKey);

@@ -101,7 +101,7 @@ export function beginOnCluster(
     const leftMs = deadline - EPOCH_MS - nowUs / US_PER_MS - 2 * wallErrorOf(scenario, nowUs);
     return keepsToDrift(scenario) ? CERTAIN_SHARE * Math.min(timeoutMs, leftMs) : 0;
   }
-  const checkAttempt = createEffectRules(rules.histories);
+  const checkAttempt = createEffectRules(rules.histories, settings.effects);
   /** Runs the effects of a step, as the host of a node does. */
   const runEffects = (node: NodeId, before: NodeState, after: NodeState): void => {
     for (const { group, attempt } of changedAttempts(before.entities, after.entities).started) {

@@ -22,6 +22,7 @@ import { createFakes, type FakeAttempt, type FakeSurroundings } from './fakes.js
 import { createHandlerRules, type HandlerRules, type HandlerSettings } from './handler-rules.js';
 import { showStep, SUCCEEDS } from './handlers.js';
 import { createHistories, STEPS_SHOWN, type Histories } from './histories.js';
+import { createKeyWarnings } from './key-warnings.js';
 import { createMailRules, sentBy, type MailRules } from './mail-rules.js';
 import { createNarrator } from './narrator.js';
 import { createOperator, type HostAction, type Operator } from './operator.js';
@@ -117,6 +118,7 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
     nowUs: () => context.nowUs(),
     isUnderWay: (from, to) => mail.line(from, to).length > 0,
   });
+  const keys = createKeyWarnings(effects);
   const coverage = createCoverage((feature) => context.reach(feature));
   /** The newest steps of all entities and fakes. */
   const recent: (Commit | string)[] = [];
@@ -179,6 +181,7 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
     },
     awaitedTimer: (untilUs) => (operator.hasGivenUp() ? undefined : timers.awaited(untilUs)),
     attempt(attempt, { key, id, ms }) {
+      keys.attempted(attempt);
       const ended = laws.attempted(key, id, context.nowUs() + ms * settings.usPerMs);
       return fakes.attempt({
         ...attempt,
@@ -193,6 +196,7 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
     restore(commits) {
       histories.clear();
       laws.forget();
+      keys.forget();
       mail = createMailRules();
       timers = createTimerRules(settings, () => context.nowUs());
       for (const commit of commits) {
@@ -253,6 +257,7 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
       addOutcomes(
         { judged: handlers.judged(), doubts: coverage.doubts() },
         { actions: operator.counts(), doubts: unawaited.doubts(), warnings: laws.warnings() },
+        { warnings: keys.warnings() },
         { judged: Object.fromEntries(Object.keys(always ?? {}).map((name) => [name, steps])) },
         { judged: Object.fromEntries(Object.keys(eventually ?? {}).map((name) => [name, Number(isJudged)])) },
         isDisturbed()

@@ -14,26 +14,18 @@ import type { Result } from '../../../core/machine/target.js';
 import { describeEntityKey, isEntityKey, parseEntityKey } from '../../../core/operations/entity-command.js';
 import { valuesEqual } from '../../../core/partition/value-reference.js';
 import { stepsOfRun } from '../../../core/workflows/run-view.js';
-import { stableDigest } from '../../../core/workflows/volatile.js';
 import { showData } from '../../system/plain-subject.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { Commit } from './commits.js';
 import type { Rerun } from './handler-rules.js';
 import { showEncoded } from './handlers.js';
 import type { Histories } from './histories.js';
-import {
-  createRunLedger,
-  type Answer,
-  type KnownRun,
-  type Origin,
-  type RunChange,
-  type SentStep,
-} from './run-ledger.js';
+import { createRunLedger, type Answer, type KnownRun, type RunChange, type SentStep } from './run-ledger.js';
 import type { UnawaitedSteps } from './unawaited-steps.js';
 import { watching, type SeenStep } from './watched-steps.js';
 
 export const OWN_RESULT = 'a step gets only the result of its own target and input';
-export const SAME_KEY = 'a step has one effect key of its own, whatever was restored';
+export const SAME_KEY = 'a step keeps its effect key, and shares only a named one';
 export const NO_ORPHAN = 'no run waits for a run that is gone';
 export const CLEAN_UP_WAITS = 'a clean-up does not begin while its call may still run';
 export const CANCEL_ACTS = 'a cancellation has an effect, or says why not';
@@ -43,10 +35,7 @@ export interface RunLaws {
   committed(commit: Commit, before: EntityRecord, item: Outgoing | undefined, rerun?: Rerun): RunChange;
   /** Records that an attempt of a call begins, and may run until `untilUs`. Returns the function to call when it has ended. */
   attempted(key: string, id: string, untilUs: number): () => void;
-  /**
-   * Prepares for a restore: forgets everything except the idempotency keys of effects. Then `replay` must be called for each
-   * commit in the backup.
-   */
+  /** Prepares for a restore. Then `replay` must be called for each commit in the backup. */
   forget(): void;
   /** The first warning of each kind about the runs of each workflow. */
   warnings(): readonly string[];
@@ -72,10 +61,9 @@ const FIRST_WATCHED = 8;
 
 export function createRunLaws(around: LawSurroundings): RunLaws {
   const { histories, unawaited } = around;
+  /** The idempotency keys since the last restore, by `SentStep.name`, and the reverse. Nothing is promised across a restore. */
   const keyOfStep = new Map<string, string>();
-  /** By idempotency key: what its call has asked for, and the step that has had the key since the last restore. */
-  const requestOfKey = new Map<string, string>();
-  const stepOfKey = new Map<string, Origin>();
+  const stepOfKey = new Map<string, string>();
   const effectNamed = (name: string): Effect | undefined =>
     around.effects.find((effect) => effect.name === name);
   const isRun = (key: string): boolean => isEntityKey(key) && histories.codesOf(key)[0]?.isWorkflow === true;
@@ -134,19 +122,15 @@ export function createRunLaws(around: LawSurroundings): RunLaws {
     }
   }
 
-  function checkKey({ origin, place, item }: SentStep): void {
+  function checkKey({ name, place, item }: SentStep): void {
     const { to, message, id, key = id } = item;
     const step = `step ${place}, the call of ${to} with ${showEncoded(codeOf(to), message)},`;
-    if ((keyOfStep.get(origin.exact) ?? key) !== key)
-      throw new PropertyBroken(SAME_KEY, `${step} has another key than before the restore, so it acts twice`);
-    const input =
-      effectNamed(to)?.identity === undefined ? decodeOrThrow(dataCodec(), message, 'an input') : null;
-    const request = `${origin.path} ${stableDigest(input, new Set())}`;
-    if ((stepOfKey.get(key) ?? origin) !== origin || (requestOfKey.get(key) ?? request) !== request)
+    if ((keyOfStep.get(name) ?? key) !== key)
+      throw new PropertyBroken(SAME_KEY, `${step} begins again with another key, so it acts twice`);
+    if ((stepOfKey.get(key) ?? name) !== name && effectNamed(to)?.idempotencyKey === undefined)
       throw new PropertyBroken(SAME_KEY, `${step} has the key of another step, so it does not act`);
-    keyOfStep.set(origin.exact, key);
-    requestOfKey.set(key, request);
-    stepOfKey.set(key, origin);
+    keyOfStep.set(name, key);
+    stepOfKey.set(key, name);
   }
 
   function noteWait({ received }: RunChange): void {
@@ -261,7 +245,7 @@ export function createRunLaws(around: LawSurroundings): RunLaws {
     warnings: () => [...warnings.values()],
     forget() {
       ledger = createRunLedger(isRun);
-      for (const each of [waits, attempts, stoppedCalls, told, nextWatch, stepOfKey]) each.clear();
+      for (const each of [waits, attempts, stoppedCalls, told, nextWatch, keyOfStep, stepOfKey]) each.clear();
     },
     replay: (commit, before, item) => noteWait(ledger.committed(commit, before, item)),
   };

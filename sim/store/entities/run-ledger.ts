@@ -1,5 +1,5 @@
 /**
- * The simulator's own record of workflow runs: who started each, which steps it requested, and which answers it got. It is built
+ * The simulator's own record of workflow runs: which steps each requested, and which answers it got. It is built
  * from the messages that runs send and handle, and not from the steps that they record. So the checks do not depend on the code
  * under test.
  */
@@ -8,7 +8,6 @@ import { dataCodec, decodeOrThrow } from '../../../core/data/codec.js';
 import type { EntityRecord, Outgoing } from '../../../core/entities/record.js';
 import type { Result } from '../../../core/machine/target.js';
 import { statusOf, type Run, type RunStatus } from '../../../core/workflows/run-state.js';
-import { hashValue } from '../../trace/state-hash.js';
 import type { Commit } from './commits.js';
 import { sentBy } from './mail-rules.js';
 
@@ -17,8 +16,8 @@ export interface KnownRun {
   readonly key: string;
   /** The encoded input of the message that has started it. */
   readonly input: Uint8Array;
-  /** What started this execution. If a restored cluster starts it again, it has the same origin. */
-  origin: Origin;
+  /** Differs for all executions. */
+  readonly number: number;
   continued: number;
   messages: number;
   status: RunStatus | 'gone';
@@ -26,25 +25,15 @@ export interface KnownRun {
   warnings?: Run['warnings'];
   /** The calls and child starts that the execution has sent, by the id of their message. */
   steps: Map<string, SentStep>;
-  /** By target: the origin of the newest step. */
-  newest: Map<string, Origin & { readonly count: number }>;
-  /** By place: the origins of the steps, which a step keeps when it begins again. */
-  origins: Map<string, Origin>;
   /** The answers that the execution has received, by the effect or entity that gave them. */
   answers: Map<string, Answer[]>;
-}
-
-/** The path of steps that leads to a run, starting at a message of a client or an entity. `exact` also has the inputs of
- * these steps, and of the earlier steps with the same targets. */
-export interface Origin {
-  readonly path: string;
-  readonly exact: string;
 }
 
 /** A step of a workflow that has sent a message: a call, or the start of a child workflow. */
 export interface SentStep {
   readonly run: KnownRun;
-  readonly origin: Origin;
+  /** Differs for all steps of all executions. A step that begins again keeps it. */
+  readonly name: string;
   readonly place: string;
   readonly item: Outgoing;
   /** The input as the workflow's code passed it. */
@@ -93,6 +82,7 @@ export interface RunLedger {
 
 export function createRunLedger(isRun: (key: string) => boolean): RunLedger {
   const runs = new Map<string, KnownRun>();
+  let started = 0;
   /** By sender and id: the run that has sent a message which is not handled yet. */
   const senders = new Map<string, KnownRun>();
 
@@ -106,7 +96,7 @@ export function createRunLedger(isRun: (key: string) => boolean): RunLedger {
   }
 
   return {
-    committed({ key, record, requestId }, before, item) {
+    committed({ key, record }, before, item) {
       const message = messageIn(record.message);
       const state = record.state === null ? {} : decodeOrThrow(dataCodec<Run>(), record.state, 'its state');
       const status = statusOf(state);
@@ -115,10 +105,7 @@ export function createRunLedger(isRun: (key: string) => boolean): RunLedger {
       senders.delete(name);
       const received = item && from?.steps.get(item.id);
       const was = runs.get(key)?.status;
-      if (status !== undefined && was === undefined) {
-        const path = item === undefined ? requestId : name;
-        runs.set(key, newRun(key, message, received?.origin ?? { path, exact: path }));
-      }
+      if (status !== undefined && was === undefined) runs.set(key, newRun(key, message, (started += 1)));
       const run = runs.get(key);
       if (received?.isChild === true) received.child = run;
       if (run === undefined)
@@ -133,67 +120,44 @@ export function createRunLedger(isRun: (key: string) => boolean): RunLedger {
       for (const { id, kind } of sent) if (kind !== 'effect') senders.set(`${key} ${id}`, run);
       const begun = sent.flatMap((each) => stepOf(run, each, isRun(each.to)) ?? []);
       for (const step of begun) run.steps.set(step.item.id, step);
-      const { answers, origin } = run;
+      const { answers } = run;
       const { continued = 0 } = state;
       const isContinued = status !== undefined && continued !== run.continued;
-      if (isContinued) {
-        const next = { path: `${origin.path} +`, exact: `${origin.exact} + ${hashValue(state.input)}` };
-        Object.assign(run, {
-          origin: next,
-          continued,
-          steps: new Map(),
-          answers: new Map(),
-          newest: new Map(),
-          origins: new Map(),
-        });
-      }
+      if (isContinued) Object.assign(run, { continued, steps: new Map(), answers: new Map() });
       const hasStopped = isContinued || (status !== 'running' && status !== was);
       return { run, message, answers, begun, received, hasStopped };
     },
   };
 }
 
-function newRun(key: string, message: RunMessage, origin: Origin): KnownRun {
+function newRun(key: string, message: RunMessage, number: number): KnownRun {
   const input = dataCodec().encode('start' in message ? message.start : message.input);
   const [steps, answers] = [new Map<string, SentStep>(), new Map<string, Answer[]>()];
   return {
     key,
     input,
-    origin,
+    number,
     continued: 0,
     messages: 0,
     status: 'running',
     isCancelling: false,
     steps,
     answers,
-    newest: new Map(),
-    origins: new Map(),
   };
 }
 
 function stepOf(run: KnownRun, item: Outgoing, isToRun: boolean): SentStep | undefined {
-  const { next, to } = item;
+  const { next } = item;
   const message = isToRun ? messageIn(item.message) : {};
   const isChild = message.type === 'StartChild';
   const place = isChild ? message.parent?.step : next === null ? undefined : messageIn(next).step;
   if (place === undefined) return undefined;
-  const { path, exact } = run.origin;
   // A run adds its own origin to a start message. Only the input is compared.
   const isStart = isChild || 'start' in message;
   const input = isStart
     ? dataCodec().encode({ start: isChild ? message.input : message.start })
     : item.message;
-  const last = run.newest.get(to) ?? { exact, count: 0 };
-  const count = last.count + Number(isStart);
-  const fresh = {
-    path: `${path} ${to} ${count}`,
-    exact: `${exact} ${place} ${to} ${hashValue([last.exact, input])}`,
-    count,
-  };
-  const origin = run.origins.get(place) ?? fresh;
-  if (origin === fresh) run.newest.set(to, fresh);
-  run.origins.set(place, origin);
-  return { run, origin, place, item, input, isChild };
+  return { run, name: `${run.number} ${run.continued} ${place}`, place, item, input, isChild };
 }
 
 function messageIn(bytes: Uint8Array): RunMessage {

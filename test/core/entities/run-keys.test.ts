@@ -1,4 +1,4 @@
-/** The idempotency keys of a run after a restore, and the parts of an input that do not count. */
+/** The guessed idempotency keys, which released programs must keep. `named-keys.test.ts` has those that effects name. */
 
 import { expect, it } from 'vitest';
 import { defineEffect } from '../../../core/index.js';

@@ -27,6 +27,9 @@ const FORMER = join(import.meta.dirname, 'former-findings');
 
 const fileOf = (scenario: string): string => join(SCENARIO_FOLDER, `${scenario}.json`);
 const read = (file: string) => JSON.parse(readFileSync(file, 'utf8')) as KeyValueScenario;
+const SYSTEMS = { 'key-value': keyValueRules, [workflows.name]: defined(workflows.rules) };
+const runSaved = (saved: KeyValueScenario) =>
+  saved.system === workflows.name ? runSystem(workflows, saved as EntityScenario) : run(saved);
 const filesIn = (folder: string): string[] =>
   readdirSync(folder)
     .filter((name) => !name.startsWith('.'))
@@ -60,16 +63,11 @@ it.each([2, 4, 6, 7])('the trace of format %i replays to its end', (format) => {
 
 describe('the scenario', () => {
   it.each(GUARDS)('$scenario is accepted by `wavetank sim --scenario`', ({ scenario }) => {
-    const systems = { 'key-value': keyValueRules, [workflows.name]: defined(workflows.rules) };
-
-    expect(parseScenario(read(fileOf(scenario)), systems).ok).toBe(true);
+    expect(parseScenario(read(fileOf(scenario)), SYSTEMS).ok).toBe(true);
   });
 
   it.each(GUARDS.slice(0, runs(GUARDS.length, 2)))('$scenario passes without a mistake', ({ scenario }) => {
-    const saved = read(fileOf(scenario));
-
-    const report =
-      saved.system === workflows.name ? runSystem(workflows, saved as EntityScenario) : run(saved);
+    const report = runSaved(read(fileOf(scenario)));
 
     expect(report.failure).toBeUndefined();
     expect(report.verdict).toBe('valid');
@@ -87,9 +85,9 @@ describe('the scenario', () => {
 long.it.each(filesIn(FORMER))('the former finding %s is accepted and passes', (name) => {
   const scenario = read(join(FORMER, name));
 
-  const report = run(scenario);
+  const report = runSaved(scenario);
 
-  expect(parseScenario(scenario, { 'key-value': keyValueRules }).ok).toBe(true);
+  expect(parseScenario(scenario, SYSTEMS).ok).toBe(true);
   expect(report.failure).toBeUndefined();
   expect(report.verdict).toBe('valid');
 });

@@ -133,11 +133,6 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'a step gets only the result of its own target and input',
   },
   {
-    scenario: 'workflow-restore-charges-twice',
-    mistakes: ['run-child-key-by-time'],
-    breaks: 'a step has one effect key of its own, whatever was restored',
-  },
-  {
     scenario: 'workflow-erased-child',
     mistakes: ['run-erased-untold'],
     breaks: 'no run waits for a run that is gone',

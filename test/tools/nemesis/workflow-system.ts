@@ -3,10 +3,12 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { defineWorkflow, type Flow } from '../../../runtime-node/wavetank.js';
-import { payments } from './application-system.js';
+import { defineEffect, defineWorkflow, type Flow } from '../../../runtime-node/wavetank.js';
+import { payments as named } from './application-system.js';
 
-export { payments };
+const { idempotencyKey: _, ...guessing } = named;
+/** It names no key, so that the service sees a step that is taken twice. */
+export const payments = defineEffect(guessing);
 
 const DAY_MS = 86_400_000;
 

@@ -7,6 +7,7 @@ import { defineEffect, defineEntity, defineWorkflow } from '../../../core/index.
 import { cases, showPart, type Action, type Case } from './cases.js';
 import { createEngine, type Engine, type Release } from './engine.js';
 import { createReference, type Reference } from './reference.js';
+import { NAMED } from './reference-run.js';
 import type { Command, World } from './world.js';
 
 export const CURRENT: Release = { defineEffect, defineEntity, defineWorkflow, handleMessage };
@@ -130,6 +131,7 @@ function keyLawsOf(reference: Reference, engine: Engine): () => void {
     for (const wait of waitsIn(reference)) {
       const [call, key] = [reference.keyOf(...wait), engine.keyOf(...wait)];
       if (key === undefined) continue;
+      if (call?.startsWith(NAMED)) strictEqual(key, call, 'a call lacks the key that its effect names');
       strictEqual(calls.get(key) ?? call, call, 'different calls share a key');
       strictEqual(keys.get(call) ?? key, key, 'a repeated call has another key');
       calls.set(key, call);

@@ -9,8 +9,11 @@ export interface Part {
   readonly parts: readonly Part[];
 }
 
-/** Calls of an effect. Each input has the run's newest signal. `again` is used twice, and `early` changes its input afterwards. */
-export const CALLS = ['call', 'callWithTime', 'callWithStack', 'again', 'early'] as const;
+/**
+ * Calls of an effect. Each input has the run's newest signal. `callWithKey` names its key, `again` is used twice, and `early`
+ * changes its input afterwards.
+ */
+export const CALLS = ['call', 'callWithKey', 'callWithTime', 'callWithStack', 'again', 'early'] as const;
 export const TIMERS = ['sleep', 'sleepUntil', 'receive', 'receiveOdd'] as const;
 /**
  * `ask` calls an entity. `join` waits for the run `other`, and `joinMain` for the run `main`. Clients start these two. `bug`

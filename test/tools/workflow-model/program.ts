@@ -2,7 +2,7 @@
 
 import type * as Core from '../../../core/index.js';
 import { bodyOf, childOf, type Case, type Part } from './cases.js';
-import { FAILURE } from './reference-run.js';
+import { FAILURE, NAMED } from './reference-run.js';
 
 export type Definitions = Pick<typeof Core, 'defineEffect' | 'defineEntity' | 'defineWorkflow'>;
 export type Deployed = 'first' | 'fixed' | 'wrong';
@@ -40,6 +40,11 @@ export function programOf(
     switch (type) {
       case 'call':
         return yield* valueOf(call());
+      case 'callWithKey': {
+        const idempotencyKey = (input: unknown): string => `${NAMED}${(input as { name: string }).name}`;
+        const named: typeof pay = { ...effect, idempotencyKey };
+        return yield* valueOf(flow.call(named, { list, name: `${flow.id} ${String(memory.signal)}` }));
+      }
       case 'callWithTime':
         return yield* valueOf(
           call({

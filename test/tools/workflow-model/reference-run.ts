@@ -53,6 +53,8 @@ export interface Source {
 }
 
 export const FAILURE = 'no result';
+/** Begins each key that an effect names. */
+export const NAMED = 'named ';
 
 export function codesOf(body: Part, isFixed: boolean): Pick<Run, 'code' | 'fixed'> {
   return { code: startCode(body, isFixed), fixed: startCode(body, true) };
@@ -90,7 +92,9 @@ function tieOf({ id, name }: Run, part: Part): Tie {
   return { run: id, name, part: part.id };
 }
 
-export function nameOfCall({ name, requests }: Run, part: number): string {
+export function nameOfCall({ id, name, requests, waits }: Run, part: number): string {
+  const step = waits.get(part)?.step;
+  if (step?.part.type === 'callWithKey') return `${NAMED}${id} ${String(step.signal)}`;
   return `${name}/${requests.get(part)?.join(' #')}`;
 }
 

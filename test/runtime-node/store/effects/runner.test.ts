@@ -68,6 +68,30 @@ it('`close` commits the result of a running attempt, and begins no other one', a
   expect(began).toEqual(['first', 'second']);
 });
 
+it('calls that share a named key all get their results', async () => {
+  let letGo = (): void => undefined;
+  const allBegun = new Promise<void>((resolve) => (letGo = resolve));
+  const keys: string[] = [];
+  const pay = defineEffect({
+    ...effectOf(async () => null),
+    idempotencyKey: () => 'pay-17',
+    async run(_input, { key }) {
+      if (keys.push(key) === 3) letGo();
+      return allBegun.then(() => null);
+    },
+  });
+  const order = defineWorkflow({
+    name: 'order',
+    run: ({ all, call }, _: null) => all([1, 2, 3].map(() => call(pay, null))),
+  });
+  await using node = await startEmbedded({ entities: [order, pay], tuning: { entityTimeLimitMs: 10_000 } });
+
+  await node.workflow(order, 'a').start(null);
+
+  expect(await node.workflow(order, 'a').result()).toEqual(Array(3).fill({ ok: true, value: null }));
+  expect(keys).toEqual(Array(3).fill('pay-17'));
+});
+
 it('a node that lacks an effect says so in its log and in a metric', async () => {
   const log = recordingLog();
   const { order } = application(async () => null);

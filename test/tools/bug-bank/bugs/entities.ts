@@ -237,8 +237,8 @@ export const ENTITIES: readonly Bug[] = [
     ),
     edit(
       'core/workflows/replay.ts',
-      'digest, startedAt }: Recorded',
-      'digest, startedAt, endedAt }: Recorded',
+      'digest, startedAt } = recorded',
+      'digest, startedAt, endedAt } = recorded',
     ),
   ),
   bug(

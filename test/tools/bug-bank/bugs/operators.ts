@@ -20,21 +20,6 @@ export const OPERATORS: readonly Bug[] = [
     edit('core/workflows/run.ts', 'status !== undefined && !beganWith(run, input)', 'status === null'),
   ),
   bug(
-    'run-child-key-by-time',
-    'a child that starts again after a restore has other keys',
-    edit('core/workflows/run.ts', '  start(handling, input, origin);', '  start(handling, input);'),
-  ),
-  bug(
-    'run-next-key-by-time',
-    'a run that continues again after a restore has other keys',
-    edit('core/workflows/advance.ts', 'originOfNextRun(handling.key, run)', 'String(handling.context.now)'),
-  ),
-  bug(
-    'run-sent-key-by-time',
-    'a run whose start is delivered again after a restore has other keys',
-    edit('core/workflows/run.ts', 'origin ?? originOfMessage(host.sentAs, host.hasThirdRules)', 'origin'),
-  ),
-  bug(
     'run-next-keeps-keys',
     'a continued run has the keys of the run before it',
     edit('core/workflows/advance.ts', 'originOfNextRun(handling.key, run)', 'run.origin'),

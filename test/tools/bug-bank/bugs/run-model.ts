@@ -17,6 +17,21 @@ export const RUN_MODEL: readonly Bug[] = [
     edit('core/workflows/volatile.ts', "? time : 'time'", '? time : time'),
   ),
   bug(
+    'run-child-key-by-time',
+    'a child that starts again after a restore has other keys',
+    edit('core/workflows/run.ts', '  start(handling, input, origin);', '  start(handling, input);'),
+  ),
+  bug(
+    'run-next-key-by-time',
+    'a run that continues again after a restore has other keys',
+    edit('core/workflows/advance.ts', 'originOfNextRun(handling.key, run)', 'String(handling.context.now)'),
+  ),
+  bug(
+    'run-named-key-ignored',
+    'a workflow guesses the key of an effect that names it',
+    edit('core/workflows/steps.ts', 'if (named !== undefined) return', 'if (named === null) return'),
+  ),
+  bug(
     'run-equal-calls-one-key',
     'a replay does not count the earlier calls',
     edit('core/workflows/replay.ts', 'recorded.request !== undefined', 'recorded.request === null'),
@@ -95,6 +110,21 @@ export const RUN_HOSTING: readonly Bug[] = [
     edit('core/workflows/control.ts', 'run.hasUnseenEnds = true;', 'void 0;'),
   ),
   bug(
+    'run-sent-key-by-time',
+    'a run whose start is delivered again after a restore has other keys',
+    edit('core/workflows/run.ts', 'origin ?? originOfMessage(host.sentAs, host.hasThirdRules)', 'origin'),
+  ),
+  bug(
+    'run-repeated-step-renamed',
+    'a step that begins again gets the key that new code names',
+    edit('core/workflows/steps.ts', 'step.startedAt === undefined && effect', 'effect'),
+  ),
+  bug(
+    'effect-named-key-while-pending',
+    'a call gets a named key while an old leader may still take over',
+    edit('core/entities/named-key.ts', 'if (!isEnabled) throw', 'if (isEnabled === null) throw'),
+  ),
+  bug(
     'effect-loser-not-aborted',
     'the leader does not abort the attempt of a loser',
     edit('core/actors/entities/courier.ts', 'isStopped && isAwaitedLoser(item)', 'isStopped === null'),
@@ -126,6 +156,15 @@ export const RUN_REPORTS: readonly Bug[] = [
     'effect-reports-unlimited',
     'a node gets all results of a wide run at once',
     edit('runtime-node/store/effects/report-lines.ts', '> REPORTS_OF_ENTITY', '> Infinity'),
+  ),
+  bug(
+    'effect-reports-by-key',
+    'of the calls that share a named key, only one gets its result',
+    edit(
+      'runtime-node/store/effects/runner.ts',
+      '`${group}-${attempt.id}`',
+      'idempotencyKeyOf(group, attempt)',
+    ),
   ),
   bug(
     'effect-reports-as-clients',

@@ -1,0 +1,40 @@
+/** The warnings about the idempotency keys of effects: a key that the author has not named, and one that two different calls share. */
+
+import { dataCodec, decodeOrThrow } from '../../../core/data/codec.js';
+import type { Effect } from '../../../core/machine/effect.js';
+import { digestOfData } from '../../../core/workflows/step-identity.js';
+import type { FakeAttempt } from './fakes.js';
+
+export interface KeyWarnings {
+  attempted(attempt: FakeAttempt): void;
+  /** For a restore: a call that is made again may have another input, such as a later time. */
+  forget(): void;
+  warnings(): readonly string[];
+}
+
+export function createKeyWarnings(effects: readonly Effect[]): KeyWarnings {
+  const warnings = new Set<string>();
+  /** By named key: the first call that had it. */
+  const calls = new Map<string, { readonly effect: string; readonly digest: string }>();
+  return {
+    attempted({ effect, input, key }) {
+      if (effects.find(({ name }) => name === effect)?.idempotencyKey === undefined)
+        return void warnings.add(
+          `the keys of "${effect}" are guessed, so after a restore a call may act twice, or be skipped: give the effect \`idempotencyKey\``,
+        );
+      const digest = digestOfData(decodeOrThrow(dataCodec(), input, 'the input'));
+      const first = calls.get(key) ?? { effect, digest };
+      calls.set(key, first);
+      if (first.effect === effect && first.digest === digest) return;
+      const which =
+        first.effect === effect
+          ? `calls of "${effect}" with different inputs`
+          : `calls of "${[first.effect, effect].sort((a, b) => (a < b ? -1 : 1)).join('" and "')}"`;
+      warnings.add(
+        `${which} share a key, so a service acts only on the first: if each is to act, add what differs to \`idempotencyKey\``,
+      );
+    },
+    forget: () => calls.clear(),
+    warnings: () => [...warnings],
+  };
+}
