@@ -31,7 +31,7 @@ export interface EntityInput {
   readonly isBeforeRunRules?: boolean;
   /** True while the cluster lacks `thirdRunRules`: until the upgrade from release 0.4.0 is finalized. */
   readonly isBeforeThirdRules?: boolean;
-  /** True while the cluster lacks `fourthRunRules`: until the upgrade from release 0.5.0 is finalized. @internal */
+  /** True while the cluster lacks `fourthRunRules`: until the upgrade from release 0.5.0 is finalized. */
   readonly isBeforeFourthRules?: boolean;
   /** The message is the result of a call that a workflow has stopped. */
   readonly isOfStoppedCall?: boolean;

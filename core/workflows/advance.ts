@@ -9,7 +9,8 @@ import { isSameData } from '../entities/client-message.js';
 import { storedReason, textOf } from '../entities/encoding.js';
 import type { Result } from '../machine/target.js';
 import { endStep, failureOf, runReady, type Failure } from './branches.js';
-import { checked, end, fail, finish, leaveSteps } from './endings.js';
+import { checked, end, endWithoutCleanUp, fail, finish, leaveSteps } from './endings.js';
+import { watchCleanUp } from './held-clean-up.js';
 import { originOfNextRun } from './keys.js';
 import { WrongCode } from './mismatch.js';
 import { checkInputs, giveEnd, replayed, type Replay } from './replay.js';
@@ -58,13 +59,14 @@ export function replayOf({ code, run, context, host }: Handling): Replay {
  * Replays the run, gives it the event, and executes its code until it waits or ends.
  *
  * @param throws an error of the code makes the message fail, and not the run.
+ * @param known the replay of the run, if the caller has it.
  * @throws WrongCode
  */
-export function goOn(handling: Handling, event?: RunEvent, throws: boolean = false): void {
+export function goOn(handling: Handling, event?: RunEvent, throws: boolean = false, known?: Replay): void {
   const { run, host } = handling;
   let replay: Replay;
   try {
-    replay = replayOf(handling);
+    replay = known ?? replayOf(handling);
     checkInputs(replay, run);
     const failure = failureOf(replay.branches);
     if (failure !== undefined) throw failure.thrown;
@@ -113,7 +115,7 @@ export function goOnFrom(
       failure === outcome
     ) {
       run.error = storedReason(`${run.error} (the code has thrown: ${textOf(failure.thrown)})`);
-      return end(handling, 'cancelled');
+      return endWithoutCleanUp(handling);
     }
     if (failure !== undefined) {
       if (failure === outcome && host.hasRunRules) run.isUnwound = true;
@@ -129,6 +131,7 @@ export function goOnFrom(
     if (throws || !host.hasRows) throw error;
     return fail(handling, error);
   }
+  watchCleanUp(handling, replay);
   archiveSteps(handling, replay);
   host.remember(isUsedUp ? undefined : replay);
 }

@@ -4,7 +4,8 @@ import { storedReason, textOf } from '../entities/encoding.js';
 import { refusedByRun } from '../entities/errors.js';
 import { goOn, goOnFrom, replayOf, type RunEvent } from './advance.js';
 import { failureOf, isCancellationAhead } from './branches.js';
-import { end } from './endings.js';
+import { end, endWithoutCleanUp } from './endings.js';
+import { goOnAfterFailure } from './failed-children.js';
 import { shownChange, type ChangedInput } from './mismatch.js';
 import { RUN_IN_PREVIOUS } from './previous-code.js';
 import { checkInputs, unacceptedInputs, type Replay } from './replay.js';
@@ -48,7 +49,7 @@ export function control(handling: Handling, message: WorkflowControl): void {
     // The deployed code may throw where the earlier code did not, so the steps beside that error are not stopped yet.
     if (run.rules !== undefined) run.hasUnseenEnds = true;
     delete run.error;
-    return goOn(handling, undefined, true);
+    return goOnAfterFailure(handling);
   }
   if (status === 'done') return refuse(handling, IS_DONE);
   if (status === 'cancelled') return 'accept' in message ? refuse(handling, IS_CANCELLED) : undefined;
@@ -80,6 +81,11 @@ function revive({ run }: Handling): void {
 function endAtOnce(handling: Handling, reason: string): void {
   handling.run.error = reason;
   end(handling, 'cancelled');
+}
+
+function giveUp(handling: Handling, reason: string): void {
+  handling.run.error = reason;
+  endWithoutCleanUp(handling);
 }
 
 function cancellation({ run }: Handling, reason: string): RunEvent {
@@ -135,7 +141,7 @@ function cancelAgain(handling: Handling, reason: string): void {
 
 /**
  * Cancels a failed run. The cancellation is thrown at the point that the deployed code reaches in a replay. So those `finally`
- * blocks run that the failure has not passed through.
+ * blocks run that the failure has not passed through. If it has passed them all, the run ends with a warning.
  */
 function cancelFailed(handling: Handling, reason: string): void {
   const { run, host } = handling;
@@ -148,10 +154,10 @@ function cancelFailed(handling: Handling, reason: string): void {
     checkInputs(replay, run);
   } catch (error) {
     if (!run.isUnwound || run.isCancelling) return cannot(`its clean-up cannot run: ${textOf(error)}`);
-    host.warn(
+    giveUp(handling, reason);
+    return host.warn(
       'the deployed code does not fit the run, so none ran. The error had passed its `finally` blocks',
     );
-    return endAtOnce(handling, reason);
   }
   const { outcome, broken, main } = replay.branches;
   const failure = failureOf(replay.branches);
@@ -162,7 +168,7 @@ function cancelFailed(handling: Handling, reason: string): void {
   if (broken.length > 0 && !host.hasRunRules) return cannot(`the clean-up of its branches needs ${FINALIZE}`);
   if (typeof outcome === 'object' && 'output' in outcome && !run.isUnwound && mayHaveBroken(replay))
     return cannot('the deployed code takes it to its end, so nothing is left to cancel: resume it');
-  if (typeof outcome === 'object') return endAtOnce(handling, reason);
+  if (typeof outcome === 'object') return giveUp(handling, reason);
   revive(handling);
   run.isGivenUp = true;
   run.error = reason;

@@ -6,6 +6,7 @@ import { refuseHuge } from './inputs.js';
 import { statusOf, type Run } from './run-state.js';
 import { archiveSteps, type Handling } from './steps.js';
 import { lostChild, noticesOfEnd, noticesToChildren } from './ties.js';
+import { NOT_UNDONE } from './warnings.js';
 
 export function checked({ code: { maxBytes } }: Handling, value: unknown, what: string): unknown {
   refuseHuge(value, maxBytes, what);
@@ -19,6 +20,15 @@ export function finish(handling: Handling, output: unknown): void {
   Object.assign(run, { output, isDone: true });
   delete run.error;
   end(handling, 'done');
+}
+
+/** Ends a failed run as cancelled although no cancellation has reached its code, and says so. */
+export function endWithoutCleanUp(handling: Handling): void {
+  const { run, host } = handling;
+  run.warnings = { ...run.warnings, notUndone: NOT_UNDONE };
+  host.warn(NOT_UNDONE);
+  host.log(NOT_UNDONE);
+  end(handling, 'cancelled');
 }
 
 export function end(handling: Handling, status: 'done' | 'cancelled'): void {
@@ -42,6 +52,8 @@ export function leaveSteps({ key, run, host }: Handling): void {
   for (const { to, message } of noticesToChildren(key, run)) host.sendTo(to, message);
   delete run.children;
   delete run.lingering;
+  delete run.heldBy;
+  delete run.askedAgain;
 }
 
 export function fail(handling: Handling, thrown: unknown): void {

@@ -6,6 +6,7 @@
  */
 
 import { lacksCode } from '../entities/errors.js';
+import type { Result } from '../machine/target.js';
 import {
   cancelMain,
   endStep,
@@ -13,6 +14,7 @@ import {
   noBranches,
   runReady,
   startMain,
+  type Branch,
   type Branches,
   type OpenStep,
 } from './branches.js';
@@ -30,7 +32,13 @@ import {
   type Steps,
   type Warnings,
 } from './run-state.js';
-import { describeStep, digestOfFingerprint, measureInput, type Measured } from './step-identity.js';
+import {
+  describeStep,
+  digestOfFingerprint,
+  keyOfTarget,
+  measureInput,
+  type Measured,
+} from './step-identity.js';
 import { collectTimes } from './volatile.js';
 import { cancelledChild, changedInput, USED_AGAIN } from './warnings.js';
 
@@ -43,6 +51,14 @@ export interface WorkflowCode {
   readonly keepMs: number | undefined;
   readonly maxBytes: number;
   readonly readInputs: 'whenMade' | 'whenBegun' | undefined;
+}
+
+export interface FailedChild {
+  readonly branch: Branch;
+  /** See `Recorded.order`. */
+  readonly order: number;
+  /** How many steps the code had reached when it got the failure. */
+  readonly reached: number;
 }
 
 export interface Replay {
@@ -73,6 +89,11 @@ export interface Replay {
   readonly requests: Map<string, number>;
   readonly givenTimes: Set<string>;
   readonly warnings: Warnings;
+  /** The entity keys of the children that cancelled branches have left, by place. */
+  readonly leftChildren: Map<string, string>;
+  /** For `failed-children.ts`: the children that gave no output, by place, and `Run.askedAgain`. */
+  readonly failedChildren: Map<string, FailedChild>;
+  readonly askedAgain: Readonly<Record<string, number>>;
   /** The open steps that wait for a signal. */
   readonly receivers: Set<OpenStep>;
   /**
@@ -159,6 +180,8 @@ function started(code: WorkflowCode, id: string, run: Run): Replay {
       left(step) {
         replay.receivers.delete(step);
         if (!replay.unbegun.delete(step)) replay.left.set(step.place, step);
+        const child = step.wanted.step === 'child' ? keyOfTarget(step.wanted.to) : undefined;
+        if (child !== undefined) replay.leftChildren.set(step.place, child);
       },
       interrupted: (step) => void replay.interrupted.push(step),
     }),
@@ -173,6 +196,9 @@ function started(code: WorkflowCode, id: string, run: Run): Replay {
     requests: new Map(),
     givenTimes: new Set(),
     warnings: {},
+    leftChildren: new Map(),
+    failedChildren: new Map(),
+    askedAgain: run.askedAgain ?? {},
     receivers: new Set(),
     changed: new Map(),
     measured: 0,
@@ -256,11 +282,12 @@ export function giveEnd(replay: Replay, place: string, recorded: Recorded): void
   const { branches, unreached } = replay;
   const step = branches.open.get(place);
   const early = unreached.get(place);
+  const isTakenBack = (recorded.order ?? Infinity) <= (replay.askedAgain[place] ?? 0);
   replay.measured = 0;
   if (isCancel(place)) {
     replay.reason = String(recorded.value);
     cancelMain(branches, recorded.endedAt ?? 0, place === CANCEL ? 'cancel' : 'again');
-  } else if (step !== undefined && recorded.isRepeatable && step.stoppedBy === undefined) {
+  } else if (step !== undefined && (recorded.isRepeatable || isTakenBack) && step.stoppedBy === undefined) {
     step.isBegun = false;
     replay.unbegun.add(step);
   } else if (step !== undefined && recorded.isCancelled) throw awaitedAgain(place);
@@ -271,7 +298,10 @@ export function giveEnd(replay: Replay, place: string, recorded: Recorded): void
   runReady(branches);
 }
 
-function close(replay: Replay, step: OpenStep, { value, endedAt = 0, isAbandoned }: Recorded): void {
+function close(replay: Replay, step: OpenStep, { value, endedAt = 0, order, isAbandoned }: Recorded): void {
+  const hasFailed = step.wanted.step === 'child' && (value as Result<unknown> | undefined)?.ok === false;
+  if (hasFailed && !isAbandoned && order !== undefined)
+    replay.failedChildren.set(step.place, { branch: step.branch, order, reached: replay.reached.size });
   if (replay.receivers.delete(step)) collectTimes(value, replay.givenTimes);
   if (isAbandoned && step.stoppedBy === undefined)
     replay.warnings.cancelledChild ??= cancelledChild(step.place);

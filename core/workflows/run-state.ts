@@ -62,6 +62,10 @@ export interface Run {
   children?: Record<string, string>;
   /** The places of the calls and child runs that lost a race and are still under way (`lingering.ts`). */
   lingering?: string[];
+  /** The place of the lingering child for which a clean-up waits (`held-clean-up.ts`). */
+  heldBy?: string;
+  /** By the place of a child: the `order` of its newest failure that a `resume` has taken back (`failed-children.ts`). */
+  askedAgain?: Record<string, number>;
   /** True if the code may have thrown an error for which other steps are not stopped yet: the run has failed, or its code did not fit. */
   hasUnseenEnds?: true;
   /** How many cancellations the run has recorded, if more than one. */
@@ -72,7 +76,7 @@ export interface Run {
   isGivenUp?: true;
 }
 
-export type Warnings = Partial<Record<'changedInput' | 'usedAgain' | 'cancelledChild', string>>;
+export type Warnings = Partial<Record<'changedInput' | 'usedAgain' | 'cancelledChild' | 'notUndone', string>>;
 
 /** The recorded steps by their place in the code, such as `2` or `1.0.3`. */
 export type Steps = Record<string, Recorded>;

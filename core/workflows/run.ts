@@ -6,6 +6,7 @@ import { beganWith, goOn, start, withCause } from './advance.js';
 import { control, refuse, type WorkflowControl } from './control.js';
 import { receiveAboutCycle, searchCycle } from './cycles.js';
 import { notifyParents } from './endings.js';
+import { checkCleanUp } from './held-clean-up.js';
 import { originOfMessage } from './keys.js';
 import { endLingering } from './lingering.js';
 import { WrongCode } from './mismatch.js';
@@ -59,6 +60,8 @@ function receiveOwn(handling: Handling, message: OwnMessage): void {
     case 'FindCycle':
     case 'CheckCycle':
       return receiveAboutCycle(handling, message);
+    case 'CheckCleanUp':
+      return checkCleanUp(handling);
     case 'Timeout':
     case 'Wake':
       return stepEnded(handling, message.step, undefined);
@@ -124,6 +127,8 @@ function startChild(handling: Handling, message: Extract<ToChild, { readonly typ
     const error = `the child ${code.name}/${context.id} was started before, with another input: give each child an id of its own`;
     return answer(handling, parent, { result: { ok: false, error, isOutcomeUnknown: false } });
   }
+  if (status === undefined && message.isAskedAgain)
+    return answer(handling, parent, { result: lostChild('is gone') });
   (run.parents ??= []).push(parent);
   if (status !== undefined)
     return status === 'running' ? searchCycle(handling, [parent]) : notifyParents(handling);

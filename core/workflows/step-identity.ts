@@ -6,6 +6,7 @@ import { utf8Bytes } from '../data/utf8.js';
 import { withSortedFields } from '../entities/client-message.js';
 import { isEffect } from '../machine/effect.js';
 import type { EntityAtId } from '../machine/entity.js';
+import { entityKey } from '../operations/entity-command.js';
 import type { SingleStep } from './flow.js';
 import { leastBytes, quickDigest } from './inputs.js';
 import { withoutFrames } from './volatile.js';
@@ -39,6 +40,12 @@ export function describeStep(wanted: SingleStep): string {
   if (isEffect(wanted.to)) return `${wanted.step} ${wanted.to.name}`;
   const { entity, id } = (wanted.to ?? {}) as Partial<EntityAtId>;
   return `${wanted.step} ${entity?.name} ${id}`;
+}
+
+/** The key of the entity or run that a step addresses; undefined for any other target. */
+export function keyOfTarget(to: unknown): string | undefined {
+  const { entity, id } = (to ?? {}) as Partial<EntityAtId>;
+  return entity === undefined || typeof id !== 'string' ? undefined : entityKey(entity.name, id);
 }
 
 /** Never throws. An input that cannot be stored has no fingerprint: its step fails when it begins. */

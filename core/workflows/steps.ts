@@ -14,7 +14,7 @@ import { MAX_EXPIRES_MS } from '../operations/key-value-command.js';
 import { failureOf, type OpenStep } from './branches.js';
 import { keptInput, ownCodecOf, quickDigest, refuseHuge } from './inputs.js';
 import { hasRequests, keyOfEffect, newRequest, originOfChild } from './keys.js';
-import { beginLingering, notOvertaking } from './lingering.js';
+import { beginLingering, testToBegin } from './lingering.js';
 import { giveEnd, inputOf, type Replay, type WorkflowCode } from './replay.js';
 import { copyOf, nameOfRun, type Recorded, type Run } from './run-state.js';
 import { describeStep } from './step-identity.js';
@@ -28,7 +28,7 @@ export type OwnMessage =
   | ChildEnded
   | ToChild
   | CycleMessage
-  | { readonly type: 'GoOn' | 'Expire' };
+  | { readonly type: 'GoOn' | 'Expire' | 'CheckCleanUp' };
 
 /** One message to a run. */
 export interface Handling {
@@ -84,7 +84,7 @@ export const CANCELLED_BY_PARENT: string = 'its parent has cancelled it';
 export function takeSteps(handling: Handling, replay: Replay): { readonly input: unknown } | undefined {
   const { run, host } = handling;
   delete run.hasUnseenEnds;
-  let mayBegin = run.lingering && notOvertaking(run.lingering);
+  let mayBegin = testToBegin(run, replay);
   const most = host.hasRunRules ? STEPS_AT_ONCE : STEPS_BEFORE_RUN_RULES;
   for (let begun = 0, bytes = 0; ; begun += 1) {
     for (const step of replay.interrupted.splice(0))
@@ -95,7 +95,7 @@ export function takeSteps(handling: Handling, replay: Replay): { readonly input:
       const repeats = step.stoppedBy === 'error' && { isRepeatable: true as const };
       recordEnd(handling, step.place, { isCancelled: true, ...repeats });
     }
-    if (replay.left.size > 0) mayBegin = run.lingering && notOvertaking(run.lingering);
+    if (replay.left.size > 0) mayBegin = testToBegin(run, replay);
     replay.left.clear();
     if (failureOf(replay.branches) !== undefined) return undefined;
     const step = firstOf(replay.unbegun, mayBegin);
@@ -211,7 +211,8 @@ function perform(handling: Handling, replay: Replay, step: OpenStep): void {
       if (!isRun(wanted.to)) throw new Error('child takes a workflow with an id: `shipment.of(id)`');
       const parent = { key, run: nameOfRun(run), step: place };
       const origin = host.hasRunRules && { origin: originOfRun() };
-      context.send(wanted.to, { type: 'StartChild', input: wanted.input, parent, ...origin });
+      const again = run.askedAgain?.[place] !== undefined && { isAskedAgain: true };
+      context.send(wanted.to, { type: 'StartChild', input: wanted.input, parent, ...origin, ...again });
       if (host.hasRunRules && Object.keys((run.children ??= {})).length < MAX_KNOWN_CHILDREN)
         run.children[place] = entityKey(wanted.to.entity.name, wanted.to.id);
       return;

@@ -12,6 +12,8 @@ export type ToChild =
       readonly parent: Parent;
       /** The source of the idempotency keys of the child's effects (`Run.origin`). */
       readonly origin?: string;
+      /** The child has run before. If it is removed by now, no new run begins, because that would take its steps twice. */
+      readonly isAskedAgain?: true;
     }
   /** The parent's step is cancelled. */
   | {

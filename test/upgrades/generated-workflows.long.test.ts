@@ -14,7 +14,7 @@ const TIME = { timeout: 600_000 };
 /** No release has named keys. */
 const ALL = ['callWithKey'];
 /** 0.3.0 and 0.4.0 give wrong keys after a restore, cancel a client's run, and do not list a stuck run. */
-const BOTH = [...ALL, 'restore', 'join', 'joinMain', 'signalToWrongCode'];
+const BOTH = [...ALL, 'neededChild', 'restore', 'join', 'joinMain', 'signalToWrongCode'];
 /** 0.3.0 tells nobody of an erasure, and has no `again`. 0.4.0 fails at a finished step and at a stack. */
 const WITHOUT = { 4: [...BOTH, 'erase', 'cancelAgain'], 5: [...BOTH, 'again', 'callWithStack'], 6: ALL };
 type Version = keyof typeof WITHOUT;
@@ -61,6 +61,7 @@ test.each<[Version, string, string[]]>([
         createEngine(release, given, true),
         counts,
         comparedFor(version),
+        true,
       ),
     ),
     RUNS,

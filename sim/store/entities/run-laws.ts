@@ -201,8 +201,8 @@ export function createRunLaws(around: LawSurroundings): RunLaws {
       const { run, message, hasStopped } = change;
       for (const [kind, text] of Object.entries(run?.warnings ?? {})) {
         const { name } = parseEntityKey(key);
-        // The operator's own bug cancels children, so that warning says nothing about the user's code.
-        if (kind !== 'cancelledChild' && !warnings.has(`${name} ${kind}`))
+        // The operator's own bug fails runs and cancels children, so those warnings say nothing about the user's code.
+        if (kind !== 'cancelledChild' && kind !== 'notUndone' && !warnings.has(`${name} ${kind}`))
           warnings.set(`${name} ${kind}`, `in "${name}", ${text}`);
       }
       let seen: SeenStep[] | undefined;

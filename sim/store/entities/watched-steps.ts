@@ -43,7 +43,7 @@ interface StepHooks {
 /** Called for each step that the code makes. */
 type OnStep = (step: object, method: string, given: readonly unknown[]) => StepHooks;
 
-/** The same workflow, which adds each step that its code makes to `seen`. */
+/** The same workflow, which adds each step that its code makes to `seen`. If a message replays the code twice, only the first replay counts. */
 export function watching(workflow: Entity, seen: SeenStep[], withOrigins: boolean): Entity {
   const byStep = new Map<unknown, SeenStep>();
   /**
@@ -51,7 +51,7 @@ export function watching(workflow: Entity, seen: SeenStep[], withOrigins: boolea
    * the input since.
    */
   const rechecks: (() => void)[] = [];
-  return intercepted(workflow, () => (step, method, [first, input]) => {
+  const watch: OnStep = (step, method, [first, input]) => {
     const hasTarget = method === 'call' || method === 'child';
     const { entity, id = '' } = (hasTarget ? (first ?? {}) : {}) as Partial<EntityAtId>;
     const name = hasTarget && isEffect(first) ? first.name : entity?.name;
@@ -82,7 +82,9 @@ export function watching(workflow: Entity, seen: SeenStep[], withOrigins: boolea
           own.got ??= dataCodec<Result<unknown>>().encode(value as Result<unknown>);
       },
     };
-  });
+  };
+  let replays = 0;
+  return intercepted(workflow, () => ((replays += 1) === 1 ? watch : () => ({ begins: () => undefined })));
 }
 
 /** Encodes the input of a step; undefined if it cannot be encoded. The step itself reports that error. */

@@ -1,65 +1,12 @@
 /** Parents and children: their inputs, their keys, and what each learns of the other's end. */
 
 import { describe, expect, it } from 'vitest';
-import { withOutbox } from '../../../core/entities/handle.js';
 import { defineWorkflow, entityKey, type Flow, type FlowStep } from '../../../core/index.js';
 import { plainEnvelope } from '../../../core/operations/entity-command.js';
 import { LONGEST_CYCLE, MAX_SEARCHES } from '../../../core/workflows/cycles.js';
 import { MAX_KNOWN_CHILDREN } from '../../../core/workflows/steps.js';
-import { a, runOf, started, startedByFirstRules, workflow, type TestRun } from './run-driver.js';
-
-const child = defineWorkflow({
-  name: 'child',
-  *run(flow: Flow, input: { month: number; rounds?: number }): Generator<unknown, number> {
-    if (input.rounds) return yield* flow.continueAsNew({ ...input, rounds: input.rounds - 1 });
-    yield* flow.call(a, input.month);
-    return input.month;
-  },
-});
-const parent = workflow((flow, input: { month: number }) => flow.child(child.of('c'), input));
-/** The only error with which a run of these tests may fail. */
-const NO_ADDRESS = 'no address';
-const ERASE = { envelope: plainEnvelope('erase', '') };
-
-/** Runs by their keys. `settle` delivers their messages to each other. */
-function family(wallMs: number = 1) {
-  const runs = new Map<string, TestRun>();
-  let sent = 0;
-  function add(code: { readonly name: string }, id: string): TestRun {
-    const run = runOf(code, { id, wallMs });
-    runs.set(entityKey(code.name, id), run);
-    return run;
-  }
-  function settle(): void {
-    for (const [from, run] of runs) {
-      const { outbox = [], timers } = run.record;
-      const item = outbox.find(({ kind }) => kind === 'send');
-      if (item === undefined && timers[0]?.delayMs !== 0) continue;
-      if (item === undefined) run.fire();
-      else {
-        run.record = withOutbox(run.record, outbox.toSpliced(outbox.indexOf(item), 1));
-        const id = String((sent += 1) + 1_000);
-        expect(['', NO_ADDRESS]).toContain(
-          runs.get(item.to)?.handle(item.message, { envelope: { ...plainEnvelope('send', id), from } }),
-        );
-      }
-      return settle();
-    }
-  }
-  function tell(run: TestRun, message: unknown): TestRun {
-    run.ask(message);
-    settle();
-    return run;
-  }
-  const inner = add(child, 'c');
-  return {
-    add,
-    settle,
-    tell,
-    inner,
-    parentOf: (id: string, start: object) => tell(add(parent, id), { start }),
-  };
-}
+import { runOf, started, startedByFirstRules, workflow, type TestRun } from './run-driver.js';
+import { child, ERASE, family, NO_ADDRESS, parent } from './run-family.js';
 
 describe('a child whose id has a run', () => {
   it.each([0, 2])('with another input is an error, also after it has continued %i times', (rounds) => {

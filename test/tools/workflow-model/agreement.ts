@@ -55,8 +55,9 @@ export function checkCase(
   engine: Engine,
   counts: Counts = {},
   compared: (seen: object, action: string) => unknown = (seen) => seen,
+  isReleased = false,
 ): void {
-  const reference = createReference(given);
+  const reference = createReference(given, isReleased);
   const worlds = [reference, engine];
   const checkKeys = keyLawsOf(reference, engine);
   const story: string[] = [];

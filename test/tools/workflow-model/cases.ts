@@ -30,13 +30,14 @@ const LEAVES = [
   'bug',
   'invalid',
 ] as const;
-/** The least and the greatest number of inner parts. `catchAll` also catches a cancellation. */
+/** The least and the greatest number of inner parts. `catchAll` also catches a cancellation. `neededChild` throws if it fails. */
 const SIZES = {
   sequence: [0, 4],
   all: [0, 3],
   race: [1, 3],
   uncancellable: [1, 1],
   child: [1, 1],
+  neededChild: [1, 1],
   catch: [2, 2],
   catchAll: [2, 2],
   finally: [2, 2],
@@ -82,7 +83,7 @@ export function partsIn(part: Part): readonly Part[] {
 
 /** The id of the run for which a part waits, if it is a child step. */
 export function childOf({ type, id }: Part): string | undefined {
-  if (type === 'child') return `child-${id}`;
+  if (type === 'child' || type === 'neededChild') return `child-${id}`;
   return type === 'join' ? 'other' : type === 'joinMain' ? 'main' : undefined;
 }
 
@@ -121,7 +122,9 @@ export function cases(without: readonly string[] = []): fc.Arbitrary<Case> {
       fc.tuple(inner, inner).map((both) => partOf('continue', ...both)),
     );
   const groups = allowed([
-    ...(Object.keys(SIZES) as (keyof typeof SIZES)[]),
+    ...(Object.keys(SIZES) as (keyof typeof SIZES)[]).filter(
+      (type) => type !== 'neededChild' || !(without.includes('child') || without.includes('throw')),
+    ),
     'all',
     'race',
     'child',

@@ -109,7 +109,7 @@ export function createEngine(first: Release, given: Case, restarts: boolean): En
   function viewOf(id: string, state: Uint8Array): RunView {
     const known = views.get(state);
     if (known !== undefined) return known;
-    const { status = '', output } = decode<Run>(state);
+    const { status = '', output, warnings } = decode<Run>(state);
     const waits: Record<number, string> = {};
     for (const timer of timersOf(id)) waits[partOfTimer(timer)] = 'open';
     for (const item of callsOf(id)) {
@@ -118,7 +118,13 @@ export function createEngine(first: Release, given: Case, restarts: boolean): En
       waits[partOfCall(item)] =
         item.kind === 'call' ? how : `${how} ${JSON.stringify(decode<{ list: unknown }>(item.message).list)}`;
     }
-    const view = { status, output, waits, events: runs.get(id)?.events ?? [] };
+    const view = {
+      status,
+      output,
+      waits,
+      events: runs.get(id)?.events ?? [],
+      isNotUndone: warnings?.notUndone !== undefined,
+    };
     views.set(state, view);
     return view;
   }

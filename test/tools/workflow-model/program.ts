@@ -69,6 +69,11 @@ export function programOf(
       case 'join':
       case 'joinMain':
         return yield* valueOf(flow.child(workflow.of(childOf(part) as string), 0));
+      case 'neededChild': {
+        const result = yield* flow.child(workflow.of(childOf(part) as string), 0);
+        if (!result.ok) throw new Error(type);
+        return result.value;
+      }
       case 'receive':
       case 'receiveOdd':
         return (memory.signal =

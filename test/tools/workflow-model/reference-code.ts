@@ -13,6 +13,7 @@ export interface Code {
   /** The steps that have begun, and that the run has to stop. */
   toStop: Step[];
   readonly ready: [Thread, Part | Outcome][];
+  readonly failedChildren: Map<number, Step>;
   reached: number;
   signal: unknown;
   /** From here on, the fixed code may see other times. */
@@ -58,6 +59,7 @@ export function startCode(body: Part, isFixed: boolean): Code {
     open: new Map(),
     toStop: [],
     ready: [[main, body]],
+    failedChildren: new Map(),
     reached: 0,
     signal: null,
   };
@@ -65,13 +67,22 @@ export function startCode(body: Part, isFixed: boolean): Code {
   return code;
 }
 
-export function endStep(code: Code, id: number, value: unknown): void {
+/** @param hasFailed the step is a child that gave no output. */
+export function endStep(code: Code, id: number, value: unknown, hasFailed = false): void {
   const step = code.open.get(id);
   code.toStop = code.toStop.filter(({ part }) => part.id !== id);
   if (step === undefined) return;
   if (isOneOf(['receive', 'receiveOdd'], step.part)) code.signal = value;
-  close(code, step, { value });
+  if (hasFailed) code.failedChildren.set(id, step);
+  close(code, step, hasFailed && step.part.type === 'neededChild' ? 'error' : { value });
   runReady(code);
+}
+
+/** Whether the code has taken no later step in the step's thread, or in one around it. */
+export function isLastStep({ thread, position }: Step): boolean {
+  for (let around: Thread | undefined = thread; around !== undefined; around = around.owner)
+    if (!`${position}/`.startsWith(`${around.position}/`)) return false;
+  return true;
 }
 
 export function cancelCode(code: Code, cause: Cause): void {

@@ -1,10 +1,11 @@
 /**
- * The reference for one run. It follows the table "What happens to a step" of the manual, and stores and replays nothing. For a
- * later `resume`, the fixed code runs beside the deployed one from the start, and gets the same results.
+ * The reference for one run. It follows the table "What happens to a step" of the manual, and replays nothing until a `resume`.
+ * The fixed code then gets all that has happened to the deployed one (`reference-past.ts`).
  */
 
 import { CALLS, childOf, isOneOf, TIMERS, type Part } from './cases.js';
-import { cancelCode, endStep, isDoomed, startCode, type Code, type Step } from './reference-code.js';
+import { cancelCode, isDoomed, startCode, type Code, type Step } from './reference-code.js';
+import { giveEnd, type Ended, type Happening } from './reference-past.js';
 import type { WaitState } from './world.js';
 
 /** A step that waits for a child. */
@@ -15,10 +16,16 @@ export interface Tie {
 }
 
 export type Letter = { readonly to: string; readonly tie: Tie } & (
-  | { readonly type: 'start'; readonly name: string }
+  | { readonly type: 'start'; readonly name: string; readonly isAskedAgain: boolean }
   | { readonly type: 'cancel'; readonly again: boolean; readonly hasLost: boolean; readonly begunBy: string }
   | { readonly type: 'gone' }
-  | { readonly type: 'ended'; readonly value: unknown; readonly goesOn?: boolean; readonly isEcho?: true }
+  | {
+      readonly type: 'ended';
+      readonly value: unknown;
+      readonly hasFailed: boolean;
+      readonly goesOn?: boolean;
+      readonly isEcho?: true;
+    }
 );
 
 export interface Run {
@@ -28,8 +35,10 @@ export interface Run {
   name: string;
   status: 'running' | 'failed' | 'done' | 'cancelled';
   code: Code;
-  /** Undefined once the run has taken a step that the fixed code does not take. */
-  fixed: Code | undefined;
+  readonly body: Part;
+  past: Happening[];
+  /** The children whose failures a `resume` has taken back. */
+  askedAgain: readonly number[];
   /** The steps that are under way. */
   readonly waits: Map<number, { readonly step: Step; state: WaitState; isLoser?: true }>;
   /** For each call and child: what it asks for, and how many have asked for the same before it. */
@@ -44,6 +53,8 @@ export interface Run {
   isNew?: boolean;
   isCancelling?: true;
   isGivenUp?: true;
+  /** A cancellation has ended the run without reaching its code. */
+  isNotUndone?: true;
 }
 
 /** Where a cancellation comes from. */
@@ -56,8 +67,8 @@ export const FAILURE = 'no result';
 /** Begins each key that an effect names. */
 export const NAMED = 'named ';
 
-export function codesOf(body: Part, isFixed: boolean): Pick<Run, 'code' | 'fixed'> {
-  return { code: startCode(body, isFixed), fixed: startCode(body, true) };
+export function codesOf(body: Part, isFixed: boolean): Pick<Run, 'code' | 'body' | 'past' | 'askedAgain'> {
+  return { code: startCode(body, isFixed), body, past: [], askedAgain: [] };
 }
 
 /** Stops and begins steps until the run waits or ends. */
@@ -83,7 +94,9 @@ export function goOn(run: Run, source: Source = { hasLost: false, begunBy: run.i
   const { outcome, cancellation } = code.main;
   if (step?.part.type === 'invalid') end(run, 'failed');
   else if (step !== undefined) continueAsNew(run, step.part.parts[1] as Part);
-  else if (outcome === 'error') end(run, run.isGivenUp && cancellation === 'due' ? 'cancelled' : 'failed');
+  else if (outcome === 'error' && run.isGivenUp && cancellation === 'due')
+    end(Object.assign(run, { isNotUndone: true }), 'cancelled');
+  else if (outcome === 'error') end(run, 'failed');
   else if (outcome === 'cancelled' && run.waits.size === 0) end(run, 'cancelled');
   else if (typeof outcome === 'object') end(Object.assign(run, { output: outcome.value }), 'done');
 }
@@ -101,10 +114,8 @@ export function nameOfCall({ id, name, requests, waits }: Run, part: number): st
 function begin(run: Run, step: Step): boolean {
   const { part, signal } = step;
   if (isOneOf(['invalid', 'continue'], part)) return false;
-  const twin = run.fixed?.open.get(part.id);
-  if (twin === undefined || twin.signal !== signal || twin.position !== step.position) run.fixed = undefined;
-  else twin.isBegun = true;
-  if (part.type === 'callWithTime' && run.code.hasMetBug) run.fixed = undefined;
+  const seesOtherTime = part.type === 'callWithTime' && run.code.hasMetBug === true;
+  run.past.push({ type: 'begun', id: part.id, signal, position: step.position, seesOtherTime });
   step.isBegun = run.hasSteps = true;
   run.waits.set(part.id, { step, state: 'open' });
   const to = childOf(part);
@@ -112,10 +123,16 @@ function begin(run: Run, step: Step): boolean {
   const earlier = [...run.requests.values()].filter(([other]) => other === request);
   if (!run.requests.has(part.id)) run.requests.set(part.id, [request, earlier.length]);
   if (to !== undefined)
-    run.letters.push({ type: 'start', to, tie: tieOf(run, part), name: nameOfCall(run, part.id) });
+    run.letters.push({
+      type: 'start',
+      to,
+      tie: tieOf(run, part),
+      name: nameOfCall(run, part.id),
+      isAskedAgain: run.askedAgain.includes(part.id),
+    });
   if (part.type === 'publish') {
     run.events.push(part.id);
-    stepEnded(run, part.id, null, false);
+    stepEnded(run, { id: part.id, value: null });
   }
   return true;
 }
@@ -125,8 +142,8 @@ function stop(run: Run, { part, stoppedBy }: Step, source: Source): void {
   if (wait === undefined) return;
   const hasLost = stoppedBy === 'race' || source.hasLost;
   const isLeft = stoppedBy === 'race' || isOneOf(TIMERS, part);
-  if (isLeft && stoppedBy !== 'error' && run.fixed?.open.has(part.id)) run.fixed = undefined;
-  if (isOneOf(TIMERS, part)) return stepEnded(run, part.id, null, true);
+  if (isLeft && stoppedBy !== 'error') run.past.push({ type: 'left', id: part.id });
+  if (isOneOf(TIMERS, part)) return stepEnded(run, { id: part.id, value: null, isCutShort: true });
   if (isLeft) wait.isLoser = true;
   if (isOneOf(CALLS, part) && wait.state !== 'lost') wait.state = hasLost ? 'lost' : 'stopped';
   const to = childOf(part);
@@ -141,17 +158,10 @@ function stop(run: Run, { part, stoppedBy }: Step, source: Source): void {
     });
 }
 
-/** @param isCutShort the step has ended only because it was stopped. Code that has not stopped it begins it again. */
-export function stepEnded(run: Run, id: number, value: unknown, isCutShort: boolean): void {
-  run.waits.delete(id);
-  for (const code of [run.code, run.fixed]) {
-    const step = code?.open.get(id);
-    if (isCutShort && step !== undefined && step.stoppedBy === undefined) {
-      step.isBegun = false;
-      code?.open.delete(id);
-      code?.open.set(id, step);
-    } else if (code !== undefined) endStep(code, id, value);
-  }
+export function stepEnded(run: Run, ended: Ended): void {
+  run.waits.delete(ended.id);
+  run.past.push({ type: 'ended', ...ended });
+  giveEnd(run.code, ended);
 }
 
 function takeSignal(run: Run): boolean {
@@ -160,7 +170,7 @@ function takeSignal(run: Run): boolean {
       (signal) => part.type === 'receive' || (part.type === 'receiveOdd' && signal % 2 === 1),
     );
     if (found < 0 || !isBegun) continue;
-    stepEnded(run, part.id, run.signals.splice(found, 1)[0], false);
+    stepEnded(run, { id: part.id, value: run.signals.splice(found, 1)[0] });
     return true;
   }
   return false;
@@ -174,14 +184,17 @@ export function cancel(run: Run, again: boolean, source?: Source): boolean {
   if (hasFailed) {
     if (outcome === 'error' && run.isCancelling && cancellation === 'thrown') return false;
     if (!run.hasSteps || (outcome !== undefined && outcome !== 'cancelled')) {
+      if (run.hasSteps) run.isNotUndone = true;
       end(run, 'cancelled');
       return true;
     }
     Object.assign(run, { status: 'running', isGivenUp: true });
   } else if (run.isCancelling && (!again || outcome === 'cancelled')) return !again;
-  if (!hasFailed || !run.isCancelling)
-    for (const code of [run.code, run.fixed])
-      if (code) cancelCode(code, run.isCancelling ? 'again' : 'cancel');
+  if (!hasFailed || !run.isCancelling) {
+    const cause = run.isCancelling ? 'again' : 'cancel';
+    run.past.push({ type: 'cancelled', cause });
+    cancelCode(run.code, cause);
+  }
   run.isCancelling = run.hasSteps = true;
   goOn(run, source);
   return !hasFailed || run.status !== 'failed';
@@ -206,5 +219,6 @@ export function end(run: Run, status: Run['status']): void {
   run.status = status;
   if (status !== 'failed') leaveSteps(run);
   const value = status === 'done' ? run.output : FAILURE;
-  for (const tie of run.parents.splice(0)) run.letters.push({ type: 'ended', to: tie.run, tie, value });
+  for (const tie of run.parents.splice(0))
+    run.letters.push({ type: 'ended', to: tie.run, tie, value, hasFailed: status !== 'done' });
 }

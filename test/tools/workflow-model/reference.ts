@@ -1,6 +1,7 @@
 /** The reference for all runs of a case: an operator's actions, and the messages between parents and children. */
 
 import { bodyOf, CALLS, childOf, isOneOf, TIMERS, type Case } from './cases.js';
+import { askChildrenAgain, fixedCode } from './reference-past.js';
 import {
   cancel,
   codesOf,
@@ -19,7 +20,8 @@ export interface Reference extends World {
   mayResume(run: string): boolean;
 }
 
-export function createReference({ main, readsLate }: Case): Reference {
+/** @param isReleased it follows releases up to 0.5.0: a `resume` asks no child again, and a cancellation gives no warning. */
+export function createReference({ main, readsLate }: Case, isReleased = false): Reference {
   let state = {
     runs: new Map<string, Run>(),
     mail: [] as (Letter & { readonly from: string })[],
@@ -60,11 +62,19 @@ export function createReference({ main, readsLate }: Case): Reference {
     const { to, tie } = letter;
     const run = state.runs.get(to);
     const refuse = (more: object): unknown =>
-      state.mail.push({ type: 'ended', from: to, to: tie.run, tie, value: FAILURE, ...more });
+      state.mail.push({
+        type: 'ended',
+        from: to,
+        to: tie.run,
+        tie,
+        value: FAILURE,
+        hasFailed: true,
+        ...more,
+      });
     const others = run?.parents.filter(({ name, part }) => name !== tie.name || part !== tie.part) ?? [];
     switch (letter.type) {
       case 'start':
-        if (to === tie.run) return refuse({});
+        if (to === tie.run || (run === undefined && letter.isAskedAgain)) return refuse({});
         if (run === undefined) return keep(start(to, letter.name, [tie]));
         run.parents.push(tie);
         if (run.status !== 'running') end(run, run.status);
@@ -84,19 +94,22 @@ export function createReference({ main, readsLate }: Case): Reference {
         if (run === undefined || wait === undefined) return undefined;
         const isStopped = run.status === 'running' && run.code.open.get(tie.part)?.stoppedBy !== undefined;
         if (letter.isEcho && !wait.isLoser && !isStopped) return undefined;
-        stepEnded(run, tie.part, letter.value, letter.goesOn === true);
+        // A child that an error has cancelled stays cancelled.
+        const isAbandoned = isStopped && run.code.open.get(tie.part)?.stoppedBy === 'error' && !letter.goesOn;
+        const { value, hasFailed, goesOn: isCutShort } = letter;
+        stepEnded(run, { id: tie.part, value, hasFailed, isCutShort, isAbandoned });
         return advance(run);
       }
     }
   }
 
-  function viewOf({ status, output, waits, events }: Run): RunView {
+  function viewOf({ status, output, waits, events, isNotUndone }: Run): RunView {
     const shown: Record<number, string> = {};
     for (const [id, { step, state: how }] of waits) {
       const list = step.part.type === 'early' && readsLate ? [step.signal, 'late'] : [step.signal];
       if (!childOf(step.part)) shown[id] = isOneOf(CALLS, step.part) ? `${how} ${JSON.stringify(list)}` : how;
     }
-    return { status, output, waits: shown, events };
+    return { status, output, waits: shown, events, isNotUndone: isNotUndone === true && !isReleased };
   }
 
   const runOf = (id: string): Run => state.runs.get(id) as Run;
@@ -112,10 +125,11 @@ export function createReference({ main, readsLate }: Case): Reference {
       else end(run, 'cancelled');
       return advance(run);
     },
-    mayResume: (id) => runOf(id).status === 'failed' && runOf(id).fixed !== undefined,
+    mayResume: (id) => runOf(id).status === 'failed' && fixedCode(runOf(id)) !== undefined,
     resume(id) {
       const run = structuredClone(runOf(id));
-      Object.assign(run, { status: 'running', code: structuredClone(run.fixed) });
+      Object.assign(run, { status: 'running', code: fixedCode(run) });
+      if (!isReleased && !run.isCancelling) askChildrenAgain(run);
       if (run.code.main.outcome === 'error') return false;
       goOn(run);
       if (run.status === 'failed') return false;
@@ -126,12 +140,8 @@ export function createReference({ main, readsLate }: Case): Reference {
       const run = runOf(id);
       const wait = run.waits.get(part);
       const isTimer = wait !== undefined && isOneOf(TIMERS, wait.step.part);
-      stepEnded(
-        run,
-        part,
-        isTimer ? null : (value ?? FAILURE),
-        value === undefined && wait?.state !== 'open',
-      );
+      const isCutShort = value === undefined && wait?.state !== 'open';
+      stepEnded(run, { id: part, value: isTimer ? null : (value ?? FAILURE), isCutShort });
       advance(run);
     },
     erase(id) {

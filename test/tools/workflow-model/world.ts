@@ -15,6 +15,8 @@ export interface RunView {
   /** The calls and timers by the id of their part: the state, and the input of an effect. */
   readonly waits: Readonly<Record<number, string>>;
   readonly events: readonly unknown[];
+  /** The run warns that its cancellation has undone nothing. */
+  readonly isNotUndone: boolean;
 }
 
 export interface World {

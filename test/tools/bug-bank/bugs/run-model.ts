@@ -86,6 +86,16 @@ export const RUN_MODEL: readonly Bug[] = [
     edit('core/workflows/run.ts', 'withCause(handling, { value })', '{ value }'),
   ),
   bug(
+    'run-failed-child-not-asked',
+    'a resumed parent gets the old failure of its child',
+    edit('core/workflows/failed-children.ts', 'if (last.length === 0)', 'if (last.length >= 0)'),
+  ),
+  bug(
+    'run-not-undone-silently',
+    'the cancellation of a failed run undoes nothing, and does not say so',
+    edit('core/workflows/control.ts', "'object') return giveUp(", "'object') return endAtOnce("),
+  ),
+  bug(
     'run-of-client-cancelled',
     "a parent cancels a client's run",
     edit('core/workflows/run.ts', '=== 1 && isOwned', '=== 1'),
@@ -113,6 +123,21 @@ export const RUN_HOSTING: readonly Bug[] = [
     'run-sent-key-by-time',
     'a run whose start is delivered again after a restore has other keys',
     edit('core/workflows/run.ts', 'origin ?? originOfMessage(host.sentAs, host.hasThirdRules)', 'origin'),
+  ),
+  bug(
+    'run-removed-child-started-again',
+    'a resumed parent starts a child again that has run and is removed',
+    edit('core/workflows/run.ts', 'status === undefined && message.isAskedAgain', 'status === null'),
+  ),
+  bug(
+    'run-signal-waits-for-its-child',
+    'a clean-up does not signal the child for which it waits',
+    edit('core/workflows/lingering.ts', 'if (children.size === 0)', 'if (children.size >= 0)'),
+  ),
+  bug(
+    'run-held-clean-up-not-listed',
+    'a clean-up that waits for a child is not listed as stuck',
+    edit('core/workflows/advance.ts', '  watchCleanUp(handling, replay);\n', ''),
   ),
   bug(
     'run-repeated-step-renamed',
