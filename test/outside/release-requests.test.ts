@@ -1,4 +1,4 @@
-/** `test/project/release/requests` is a project with the three files that `init` of release 0.4.0 wrote there. They keep their verdicts. */
+/** `test/project/release/requests` is a project with the files that `init` of release 0.4.0 wrote there. Those of 0.5.0 are in `3321292d`. They keep their verdicts. */
 
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
@@ -10,27 +10,42 @@ import { ROOT } from '../runtime-node/simulator/programs/support.js';
 const MAIN = join(ROOT, 'dist/runtime-node/cli/main.js');
 const SWEEP = 'sim --seeds 1 --jobs 1 --shrink-seconds 0'.split(' ');
 
-function sweep({ hasRace }: { readonly hasRace: boolean }): SpawnSyncReturns<string> {
+const RELEASES = [
+  { release: '0.4.0', files: '.' },
+  { release: '0.5.0', files: '3321292d' },
+];
+
+function sweep({
+  files,
+  hasRace,
+}: {
+  readonly files: string;
+  readonly hasRace: boolean;
+}): SpawnSyncReturns<string> {
   const cwd = writeProject({
     'node_modules/wavetank': `-> ${ROOT}`,
     'node_modules/pg': `-> ${join(ROOT, 'node_modules/pg')}`,
   });
-  cpSync(join(ROOT, 'test/project/release/requests'), cwd, { recursive: true });
+  for (const folder of ['.', files])
+    cpSync(join(ROOT, 'test/project/release/requests', folder), cwd, { recursive: true });
   const app = join(cwd, 'app.js');
   writeFileSync(app, readFileSync(app, 'utf8').replace('HAS_RACE = false', `HAS_RACE = ${hasRace}`));
   return spawnSync(process.execPath, [MAIN, ...SWEEP], { cwd, encoding: 'utf8' });
 }
 
-it('the files of release 0.4.0 pass a correct service, and compare both of its routes', () => {
-  const { status, stdout, stderr } = sweep({ hasRace: false });
+it.each(RELEASES)(
+  'the files of release $release pass a correct service, and compare both of its routes',
+  ({ files }) => {
+    const { status, stdout, stderr } = sweep({ files, hasRace: false });
 
-  expect(status, stdout + stderr).toBe(0);
-  expect(stdout).toMatch(/^valid\b/m);
-  expect(stdout).toMatch(/(?<!of )\b2 (of 2 )?routes that write/);
-});
+    expect(status, stdout + stderr).toBe(0);
+    expect(stdout).toMatch(/^valid\b/m);
+    expect(stdout).toMatch(/(?<!of )\b2 (of 2 )?routes that write/);
+  },
+);
 
-it('the files of release 0.4.0 find a race', () => {
-  const { status, stdout, stderr } = sweep({ hasRace: true });
+it.each(RELEASES)('the files of release $release find a race', ({ files }) => {
+  const { status, stdout, stderr } = sweep({ files, hasRace: true });
 
   expect(status, stdout + stderr).toBe(1);
   expect(stdout).toContain('race: POST /orders');

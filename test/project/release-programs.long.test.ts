@@ -12,6 +12,7 @@ const OUTPUTS = {
   d1c15009: 'got 2 a double',
   '4477d979': '42 v1',
   '3f171621': '/charges ch_1 EUR 12',
+  '3321292d': '7 true',
 };
 const WAVETANK = resolve('dist/runtime-node/cli/main.js');
 const FLAGS = '--strict --skipLibCheck --target esnext --module nodenext --types node'.split(' ');
@@ -23,7 +24,8 @@ function projectOf(folder: string): (exitCode: number, ...args: string[]) => str
   cpSync(join('test/project/release', folder), cwd, { recursive: true });
   mkdirSync(join(cwd, 'node_modules'));
   symlinkSync(resolve('.'), join(cwd, 'node_modules/wavetank'), 'junction');
-  symlinkSync(resolve('node_modules/@types'), join(cwd, 'node_modules/@types'), 'junction');
+  for (const name of ['@types', 'fast-check'])
+    symlinkSync(resolve('node_modules', name), join(cwd, 'node_modules', name), 'junction');
   return (exitCode, ...args) => {
     const { status, stdout, stderr } = spawnSync(process.execPath, args, {
       cwd,
@@ -51,6 +53,7 @@ test.each(['@typescript/native', 'typescript'])('released programs compile with 
 test.each([
   { release: '4477d979', scenario: 'failure.json', trace: 'failure.jsonl' },
   { release: '3f171621', scenario: 'failure-3f171621.jsonl', trace: 'failure-3f171621.jsonl' },
+  { release: '3321292d', scenario: 'failure-3321292d.jsonl', trace: 'failure-3321292d.jsonl' },
 ])(
   'the failure of a service that $release saved fails again, and its trace replays',
   ({ scenario, trace }) => {
@@ -67,8 +70,34 @@ test.each([
 test.each([
   { release: '4477d979', trace: 'failure.jsonl', events: 30 },
   { release: '3f171621', trace: 'failure-3f171621.jsonl', events: 29 },
+  { release: '3321292d', trace: 'failure-3321292d.jsonl', events: 29 },
 ])('a trace of $release with the answers of Postgres to its queries replays', ({ trace, events }) => {
   const replayed = projectOf('database')(0, WAVETANK, 'replay', trace);
 
   expect(replayed).toContain(`${events} of ${events} events replayed, bit for bit`);
+});
+
+test.each([
+  { trace: 'own-3321292d.jsonl', system: 'own.mjs', broken: 'a list is short' },
+  { trace: 'wrapped-3f171621.jsonl', system: 'wrapped.mjs', broken: 'a list is short' },
+  { trace: 'replicated-3321292d.jsonl', system: 'replicated.mjs', broken: 'there are few notes' },
+  { trace: 'replicated-small-3321292d.jsonl', system: 'replicated.mjs', broken: 'there are few notes' },
+])('the trace $trace of a machine replays, and its scenario fails again', ({ trace, system, broken }) => {
+  const node = projectOf('machines');
+
+  const again = node(1, WAVETANK, 'sim', '--scenario', trace, '--system', system);
+  const replayed = node(0, WAVETANK, 'replay', trace, '--system', system);
+
+  expect(again).toContain(broken);
+  expect(replayed).toMatch(/\b(\d+) of \1 events replayed, bit for bit/);
+});
+
+test('a trace of 0.4.0, which wrote a long list whole, shows its last event, and its scenario fails again', () => {
+  const node = projectOf('machines');
+
+  const again = node(1, WAVETANK, 'sim', '--scenario', 'own-3f171621.jsonl', '--system', 'own.mjs');
+  const replayed = node(0, WAVETANK, 'replay', 'own-3f171621.jsonl');
+
+  expect(again).toContain('a list is short');
+  expect(replayed).toContain('client request 13: 3005');
 });
