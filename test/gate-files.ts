@@ -6,6 +6,7 @@ export const LONG_IN_GATE: readonly string[] = [
   'test/runtime-node/cli/init.long.test.ts',
   'test/sim/sweep.long.test.ts',
   'test/upgrades/folders-and-backups.long.test.ts',
+  'test/upgrades/machines.long.test.ts',
   'test/upgrades/rolling-upgrade.long.test.ts',
 ];
 

@@ -14,6 +14,7 @@ import { endTransfers, offerSnapshot, partReceived, partWanted, snapshotOffered 
 import { codeAt, MissingCode, type Code } from './code.js';
 import { digestOf } from './contents.js';
 import { joinCluster, tryFounding } from './founding.js';
+import type { HostFacts } from './host-facts.js';
 import { MAX_STATE_BYTES } from './limits.js';
 import { followRoster } from './members.js';
 import type { Answer, Request } from './protocol.js';
@@ -49,6 +50,7 @@ export interface ReplicatedNode {
   /** The nodes with which the cluster begins, in ascending order. A node that joins later has none. */
   readonly founders: readonly RosterMember[];
   readonly tuning?: Partial<Tuning>;
+  readonly host?: HostFacts | undefined;
   /** Each step gives the calls of the user's code as its `notices`. */
   readonly isObserved?: boolean;
 }
@@ -81,6 +83,7 @@ function start(
   const state: ReplicatedState = {
     tuning,
     founders: options.founders,
+    ...(options.host && { host: options.host }),
     run: incarnation,
     startedAt: now.monotonic,
     cluster: self?.cluster ?? 0,

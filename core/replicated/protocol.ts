@@ -1,5 +1,6 @@
 /** The requests of clients and operators, and their answers. */
 
+import type { ClusterVersion } from '../versions/cluster-version.js';
 import { isPlainObject } from './contents.js';
 import { MAX_BATCH, MAX_KEY_LENGTH } from './limits.js';
 import type { RosterChange, RosterMember } from './roster.js';
@@ -25,7 +26,13 @@ export type Request =
   | ClientRequest
   | { readonly change: RosterChange }
   | { readonly members: true }
-  | { readonly handOver: true };
+  | { readonly handOver: true }
+  | { readonly host: HostReport };
+
+/** What a real host tells its machine when it changes. */
+export interface HostReport {
+  readonly clusterVersion?: ClusterVersion;
+}
 
 export interface Refused {
   readonly type: 'Refused';

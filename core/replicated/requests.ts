@@ -11,6 +11,7 @@ import { requestRead } from '../raft/read-index.js';
 import { propose, type Proposal } from '../raft/replication.js';
 import { codeAt, runRead } from './code.js';
 import { whyNoLeader } from './founding.js';
+import { withReport } from './host-facts.js';
 import { encodeWithin, MAX_REQUEST_BYTES } from './limits.js';
 import { describeMembers, handOver } from './members.js';
 import { refused, retry, type Answer, type Request } from './protocol.js';
@@ -35,6 +36,13 @@ export function requestReceived(work: Work, token: number, request: Request): vo
   const { state } = work;
   const { self, leader } = work.group.raft;
   const reply = (answer: Answer): void => void work.effects.push({ type: 'Reply', token, answer });
+  if ('host' in request) {
+    state.host = withReport(
+      present(state.host, () => 'the host reports, but gave no facts at the start'),
+      request.host,
+    );
+    return reply({ type: 'Done' });
+  }
   if ('handOver' in request) return reply(handOver(work) ? retry('this node still leads') : { type: 'Done' });
   if (leader === NO_NODE) return reply(retry(whyNoLeader(state)));
   // The network may repeat a forwarded command.

@@ -8,6 +8,7 @@ import type { RaftMessage, Snapshot } from '../raft/messages.js';
 import type { Pause } from '../raft/pause.js';
 import type { RaftOptions, RaftState } from '../raft/state.js';
 import type { RaftTurn } from '../raft/turn.js';
+import type { HostFacts } from './host-facts.js';
 import type { Cursor, Part } from './parts.js';
 import type { Answer } from './protocol.js';
 import type { Change, SnapshotPlace, Stored } from './records.js';
@@ -100,6 +101,8 @@ export interface ReplicatedState {
   /** These two are in the state, so that a recording replays without the node's flags. */
   readonly tuning: Tuning;
   readonly founders: readonly RosterMember[];
+  /** Absent in the simulator, and in a recording of release 0.5.0. */
+  readonly host?: HostFacts;
   readonly run: string;
   readonly startedAt: MonotonicMs;
   /** The member id of the cluster's creator; 0 until the folder belongs to a cluster. */

@@ -4,8 +4,7 @@
  */
 
 import { CLUSTER_VERSION, FIRST_CLUSTER_VERSION, releaseOf } from '../../core/versions/cluster-version.js';
-import type { ChangeAnswer } from '../support/member-answers.js';
-import type { UpgradeReport } from '../protocol/upgrade-report.js';
+import type { ChangeAnswer, UpgradeReport } from '../support/member-answers.js';
 import { type ClusterRequest, type ClusterResult, askCluster, judgeOutcome } from './cluster-client.js';
 import { refusedAnswer } from '../protocol/retention-answers.js';
 

@@ -46,12 +46,14 @@ export interface MachineApiOptions {
   readonly security: Security;
   readonly host: Host<unknown, unknown, unknown>;
   readonly own: MachineRoutes;
+  /** The routes and metrics that every kind of machine has from its host. */
+  readonly common: { readonly routes: RouteTable<Route<MachineContext>>; metrics(): readonly MetricFamily[] };
   readonly requestTimeoutMs: number;
   readonly log: Log;
 }
 
 export async function createMachineApi(options: MachineApiOptions): Promise<Api> {
-  const { host, log, requestTimeoutMs, security, own, adminApiKeys } = options;
+  const { host, log, requestTimeoutMs, security, own, common, adminApiKeys } = options;
   const guard = adminApiKeys && createAdminGuard(adminApiKeys, log, security.audit);
   const limits = openLimits(options.limits ?? {}, log);
   const { settings } = limits;
@@ -113,6 +115,7 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
       },
       gauge('wavetank_requests_under_way', 'Requests that the machine has not answered yet.', host.waiting()),
       ...(own.metrics?.(host.state()) ?? []),
+      ...common.metrics(),
       ...processFamilies(),
     ]);
   }
@@ -125,6 +128,7 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
   });
   const routes: RouteTable<Route<MachineContext>> = {
     ...ACCESS_ROUTES,
+    ...common.routes,
     ...own.routes,
     'POST /v1/ask': {
       ...needs('machine:ask'),

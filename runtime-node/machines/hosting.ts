@@ -6,15 +6,16 @@ import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { Code } from '../../core/replicated/code.js';
 import { MAX_NODE } from '../../core/replicated/limits.js';
 import { createReplicatedMachine } from '../../core/replicated/machine.js';
-import { problemWithRequest, type Answer } from '../../core/replicated/protocol.js';
+import { problemWithRequest, type Answer, type HostReport } from '../../core/replicated/protocol.js';
 import { isPartKey } from '../../core/replicated/records.js';
 import type { RosterMember } from '../../core/replicated/roster.js';
 import type { ReplicatedState } from '../../core/replicated/state.js';
+import type { ClusterVersion } from '../../core/versions/cluster-version.js';
 import type { Deployment } from '../../sim/system/system.js';
 import type { Host } from '../host/host.js';
 import { formatAddress, parseAddress, type Address } from '../support/address.js';
 import { StartRefused } from '../support/start-refused.js';
-import type { MachineRoutes } from './api.js';
+import type { MachineContext, MachineRoutes } from './api.js';
 import type { ProcessOptions } from './process-options.js';
 import { createHealthLog, replicatedMetrics, whyNotReady } from './replicated-health.js';
 import { MEMBER_ROUTES, statusOf } from './replicated-routes.js';
@@ -22,34 +23,51 @@ import { MEMBER_ROUTES, statusOf } from './replicated-routes.js';
 export interface Hosting extends MachineRoutes {
   /** Part of the cluster's name, so that folders and peers of another kind are refused. */
   readonly kind: string;
-  readonly machine: Machine<unknown, unknown, unknown, unknown, unknown>;
+  /** @param clusterVersion that of the data folder. */
+  machineAt(clusterVersion: ClusterVersion): Machine<unknown, unknown, unknown, unknown, unknown>;
   readonly isState?: (key: string) => boolean;
   /** For a machine whose members change. It is called after each turn, and gives the peers if they have changed. */
   watch?(state: unknown): ReadonlyMap<NodeId, Address> | undefined;
-  handOver?(host: Host<unknown, unknown, unknown>): Promise<void>;
+  handOver?(host: AnyHost): Promise<void>;
+  /** The members of the cluster, or why they are not known now. */
+  members(ask: MachineContext['ask']): Promise<Members | string>;
+  /** Tells the machine that a later cluster version is durable. */
+  finalized?(host: AnyHost, clusterVersion: ClusterVersion): void;
 }
+
+export interface Members {
+  /** By node. */
+  readonly addresses: ReadonlyMap<number, string>;
+  readonly version: number;
+  readonly canChange: boolean;
+  /** No change is under way. */
+  readonly isSettled: boolean;
+}
+
+export type AnyHost = Host<unknown, unknown, unknown>;
 
 type AnyDeployment = Deployment<unknown, unknown, unknown, unknown, unknown>;
 
 /** @throws StartRefused */
-export function ownHosting(
-  deployment: AnyDeployment,
-  { node, peers, adminApiKeys }: ProcessOptions,
-): Hosting {
-  if (adminApiKeys !== undefined)
-    throw new StartRefused(
-      'a machine of your own has no routes that an admin key guards: leave out --admin-api-key-file',
-    );
+export function ownHosting(deployment: AnyDeployment, { node, peers }: ProcessOptions): Hosting {
   if (peers.size === 0 || [...peers.keys()].some((_, i) => !peers.has(i + 1)))
     throw new StartRefused(
       'the nodes of a machine of your own are fixed and numbered 1, 2, 3 …: name all of them in --peers',
     );
+  const machine = deployment.machine(nodeId(node), peers.size);
+  const addresses = new Map([...peers].map(([id, address]) => [id, formatAddress(address)]));
   return {
     kind: `${peers.size} nodes`,
-    machine: deployment.machine(nodeId(node), peers.size),
+    machineAt: () => machine,
+    members: () => Promise.resolve({ addresses, version: 0, canChange: false, isSettled: true }),
     problemWith: (request) =>
       deployment.accepts(request) ? undefined : 'this system does not accept the request (clients.accepts)',
   };
+}
+
+function tell(host: AnyHost, report: HostReport): void {
+  // The request fails only if the node is stopping.
+  host.request({ host: report }).catch(() => undefined);
 }
 
 const [HAND_OVER_TRIES, HAND_OVER_PAUSE_MS] = [50, 20];
@@ -67,12 +85,21 @@ export function replicatedHosting(code: Code, { node, peers, log }: ProcessOptio
   let known: readonly RosterMember[] | undefined;
   return {
     kind: 'replicated',
-    machine: createReplicatedMachine({
-      code,
-      node,
-      founders,
-      tuning: { acceptsOtherState: process.env['WAVETANK_ACCEPT_OTHER_STATE'] === '1' },
-    }),
+    machineAt: (clusterVersion) =>
+      createReplicatedMachine({
+        code,
+        node,
+        founders,
+        host: { clusterVersion },
+        tuning: { acceptsOtherState: process.env['WAVETANK_ACCEPT_OTHER_STATE'] === '1' },
+      }),
+    finalized: (host, clusterVersion) => tell(host, { clusterVersion }),
+    async members(ask) {
+      const answer = (await ask({ members: true })) as Answer;
+      if (answer.type !== 'Members') return 'reason' in answer ? answer.reason : 'no leader has answered';
+      const addresses = new Map(answer.members.map((member) => [member.node, member.address]));
+      return { addresses, version: answer.rosterVersion, canChange: true, isSettled: answer.isSettled };
+    },
     isState: isPartKey,
     problemWith: problemWithRequest,
     statusOf,

@@ -5,25 +5,32 @@ import { DEFAULT_REQUEST_TIMEOUT_MS } from '../../core/machine/tunable.js';
 import { nodeId } from '../../core/machine/units.js';
 import { codeIn } from '../../core/replicated/carried.js';
 import { MissingCode } from '../../core/replicated/code.js';
+import { CLUSTER_VERSION } from '../../core/versions/cluster-version.js';
 import type { AnySystem, System } from '../../sim/system/system.js';
 import { startHost } from '../host/host.js';
 import { systemCapture } from '../recorder/capture.js';
 import { openRecorder } from '../recorder/recorder.js';
 import { warnOfOpenAdmin } from '../security/admin-guard.js';
 import { openSecurity } from '../security/security.js';
-import { openData } from '../storage/open-data.js';
+import { openScrubbedData } from '../storage/open-data.js';
 import { formatAddress, type Address } from '../support/address.js';
 import { startParts } from '../support/open-parts.js';
 import { StartRefused } from '../support/start-refused.js';
 import { openTransport } from '../transport/transport.js';
+import { versionToJoin } from '../upgrades/joining.js';
+import { upgradeFamilies } from '../upgrades/reporting.js';
 import { createMachineApi } from './api.js';
-import { ownHosting, replicatedHosting } from './hosting.js';
+import { ownHosting, replicatedHosting, type AnyHost } from './hosting.js';
 import type { ProcessOptions } from './process-options.js';
+import { upgradeRoutes } from './upgrade-routes.js';
+import { createMachineUpgrade } from './upgrade.js';
 
 /** The options of `startMachineServer`. */
 export interface MachineServerOptions extends ProcessOptions {
   /** The address at which the other nodes reach this one, if it is neither in `peers` nor `peerAddress`. */
   readonly advertised?: Address;
+  /** For a replicated service: the peer addresses of running nodes, which a node that joins asks for their cluster version. */
+  readonly seeds?: readonly Address[];
   /** Settings by name. Only those of `HostTuning` have an effect; others are accepted and ignored. */
   readonly tuning?: HostTuning | (HostTuning & Readonly<Record<string, unknown>>);
 }
@@ -70,15 +77,20 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
   return startParts(async (parts) => {
     const security = openSecurity(options, log);
     parts.add('security', security.close);
-    const { storage, stored } = await openData({
-      folder: options.dataFolder,
-      identity: { ...cluster, voters },
-      codec: deployment.storedCodec,
-      ...(hosting.isState && { isState: hosting.isState }),
-      // A user's protocol may not tolerate a node that has lost its data, so a damaged folder is never replaced by an empty one.
-      hasOthers: false,
-      log,
-    });
+    const { storage, stored } = await openScrubbedData(
+      {
+        folder: options.dataFolder,
+        identity: { ...cluster, voters },
+        codec: deployment.storedCodec,
+        ...(hosting.isState && { isState: hosting.isState }),
+        // A user's protocol may not tolerate a node that has lost its data, so a damaged folder is never replaced by an empty one.
+        hasOthers: false,
+        keepsOldFormat: true,
+        beginsInOldFormat: () => versionToJoin({ ...options, ...cluster, nodeAuth: security.nodeAuth }),
+        log,
+      },
+      'nothing',
+    );
     parts.add('storage', () => storage.close());
     const recorder = options.record && (await openRecorder(systemCapture(name, voters.length), options));
     parts.add('recorder', recorder?.close);
@@ -86,6 +98,17 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       recorder?.failed(reason);
       options.onFatal(reason);
     };
+    const stopFor = (reason: string): void => {
+      log.fatal({}, `${reason}. This node stops`);
+      host.stop();
+      onFatal(reason);
+    };
+    const upgrade = createMachineUpgrade(storage, storage.clusterVersion ?? CLUSTER_VERSION, {
+      log,
+      finalized: (version) => hosting.finalized?.(host, version),
+      stopFor,
+    });
+    parts.add('observers', upgrade.close);
     const advertised = options.advertised ?? peers.get(node);
     const transport = await openTransport({
       ...cluster,
@@ -94,6 +117,7 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       auth: security.nodeAuth,
       peers: new Map([...peers].filter(([id]) => id !== node).map(([id, address]) => [nodeId(id), address])),
       codec: recorder?.tap(deployment.messageCodec) ?? deployment.messageCodec,
+      ...upgrade.transportOptions,
       log,
       onRejected(reason) {
         log.fatal({ event: 'rejected' }, `${reason}. This node stops`);
@@ -101,12 +125,12 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       },
     });
     parts.add('transport', () => transport.close());
-    const machine = refusingBadRequests(hosting.machine);
-    const host = startHost({
+    const machine = refusingBadRequests(hosting.machineAt(upgrade.version()));
+    const host: AnyHost = startHost({
       machine: recorder?.around(machine) ?? machine,
       stored,
       storage,
-      transport,
+      transport: upgrade.around(transport),
       log,
       onFatal,
       watch(state) {
@@ -121,11 +145,16 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       security,
       host,
       own: hosting,
+      common: {
+        routes: upgradeRoutes({ node, upgrade, transport, hosting, patienceMs: requestTimeoutMs / 4 }),
+        metrics: () => upgradeFamilies(upgrade.version()),
+      },
       requestTimeoutMs,
     });
     parts.add('api', api.close);
     const clientAddress = await api.listen(options.clientAddress);
-    if (hosting.routes !== undefined && options.adminApiKeys === undefined && security.gate === undefined)
+    const canBeChanged = hosting.routes !== undefined || upgrade.version() < CLUSTER_VERSION;
+    if (canBeChanged && options.adminApiKeys === undefined && security.gate === undefined)
       warnOfOpenAdmin(clientAddress, log);
     log.info(
       {},

@@ -51,6 +51,8 @@ export interface FolderIdentity extends DataIdentity {
    * afterwards. If the node crashes between the two, it starts at the earlier version again.
    */
   readonly raisedFrom?: number;
+  /** The folder has its format from a finalized upgrade. The store has a record for that, and a user's machine cannot. */
+  readonly isFinalized?: true;
 }
 
 /**
@@ -74,11 +76,11 @@ export function encodeIdentity(
   identity: DataIdentity,
   folder: FolderId,
   format: number = FORMAT_VERSION,
-  raisedFrom?: number,
+  { raisedFrom, isFinalized }: Pick<FolderIdentity, 'raisedFrom' | 'isFinalized'> = {},
 ): Uint8Array {
   const { cluster, node, partitions, voters } = identity;
   return new TextEncoder().encode(
-    JSON.stringify({ format, cluster, node, partitions, voters, folder, raisedFrom }),
+    JSON.stringify({ format, cluster, node, partitions, voters, folder, raisedFrom, isFinalized }),
   );
 }
 
@@ -147,6 +149,7 @@ export function readIdentity(path: string, bytes: Uint8Array): FolderIdentity {
         voters,
         folder,
         ...(typeof raisedFrom === 'number' && { raisedFrom }),
+        ...(found.isFinalized === true && { isFinalized: true }),
       };
   } catch {
     // Invalid JSON is reported below, with the text that was found.

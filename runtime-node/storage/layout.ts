@@ -19,6 +19,8 @@ export interface Layout {
   readonly hasRecordFiles: () => boolean;
   /** Raises the folder's format. The new format is durable no later than the next write. */
   raiseFormat(format: number): Promise<void>;
+  /** Raises the format for good, without a record of the machine. Absent where the log is in LevelDB. */
+  readonly finalize?: (format: number) => Promise<void>;
   /** Visits the live records that the start has read from the log files, and frees their values. It can be called only once. */
   takeLogged(visit: (key: string, bytes: Uint8Array) => void): void;
   /** @param settle resolves when all removals from LevelDB are durable. */

@@ -131,6 +131,10 @@ export type Repairs = 'nothing' | 'from memory' | 'from peers';
 export interface ScrubbedStorage<Stored> extends Storage<Stored> {
   /** The scrubber, which checks the folder's files in the background. Undefined before `start`. */
   scrubber(): Scrubber | undefined;
+  /** Whether `finalize` had given the folder its cluster version before this start. */
+  readonly wasFinalized: boolean;
+  /** Makes a later cluster version durable, for a machine that does not store it. Earlier releases then refuse the folder. */
+  finalize(version: ClusterVersion): Promise<void>;
 }
 
 /** The folders that this process has open. A file lock only keeps out other processes. */
@@ -295,6 +299,14 @@ async function openFolder<Stored>(
         };
       },
       scrubber: () => scrubber,
+      wasFinalized: found.type === 'Current' && found.identity.isFinalized === true,
+      async finalize(version) {
+        assert(
+          layout.finalize !== undefined,
+          () => 'only the store has folders of the first cluster version',
+        );
+        await layout.finalize(CLUSTER_VERSIONS[version].dataFormat);
+      },
       async compact() {
         await shrinking?.compact();
         const kept = [...filed.uses].find(
@@ -385,6 +397,12 @@ async function currentLayout<Stored>(
         format: raised,
         raisedFrom: format,
       });
+      formatNow = raised;
+    },
+    async finalize(raised) {
+      const { cluster, node, partitions, voters } = identity;
+      const finalized = { cluster, node, partitions, voters, folder: id, format: raised };
+      await raiseFormat(database, identityFile, { ...finalized, isFinalized: true });
       formatNow = raised;
     },
     takeLogged(visit) {

@@ -48,7 +48,7 @@ export async function raiseFormat(
   identityFile: CachedFile,
   identity: FolderIdentity,
 ): Promise<void> {
-  const encoded = encodeIdentity(identity, identity.folder, identity.format, identity.raisedFrom);
+  const encoded = encodeIdentity(identity, identity.folder, identity.format, identity);
   await database.batch().put(IDENTITY_KEY, encoded).write({ sync: true });
   await identityFile.replace(sealRecord(IDENTITY_KEY, encoded));
 }

@@ -11,7 +11,8 @@ import { nodeFamilies, type NodeReadings } from './observe/node-metrics.js';
 import type { RequestMetrics } from './observe/request-metrics.js';
 import { rangeFamilies } from './ranges/metrics.js';
 import type { RangeService } from './ranges/service.js';
-import { upgradeFamilies } from './upgrades/metrics.js';
+import { upgradeFamilies } from '../upgrades/reporting.js';
+import { clusterVersionOf } from './upgrades/node-upgrade.js';
 
 export interface Readings {
   readonly requests: RequestMetrics;
@@ -52,7 +53,11 @@ export function metricsPage({
     ...requests.families(),
     ...(node === undefined
       ? []
-      : [...nodeFamilies(node), ...entityFamilies(node.state), ...upgradeFamilies(node.state)]),
+      : [
+          ...nodeFamilies(node),
+          ...entityFamilies(node.state),
+          ...upgradeFamilies(clusterVersionOf(node.state)),
+        ]),
     ...(host === undefined ? [] : [host.stages(), ...codeFamilies(host)]),
     ...(node && ranges ? rangeFamilies(node.state, ranges) : []),
     ...(disk === undefined ? [] : diskFamilies(disk, node?.state.isDiskLow === true)),

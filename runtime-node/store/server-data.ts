@@ -14,7 +14,7 @@ import type { OpenParts } from '../support/open-parts.js';
 import { openNodeData } from './assembly.js';
 import { nodeCapture } from './capture.js';
 import { nodeOptionsOf, type ServerOptions } from './server-options.js';
-import { versionToJoin } from './upgrades/joining.js';
+import { versionToJoin } from '../upgrades/joining.js';
 import { nodeUpgrade, type NodeUpgrade } from './upgrades/node-upgrade.js';
 
 export interface ServerData {

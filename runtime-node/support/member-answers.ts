@@ -41,6 +41,25 @@ export interface MemberAnswer {
   readonly lagPartition: number | null;
 }
 
+/** The answer of `/v1/cluster/upgrade`. */
+export interface UpgradeReport {
+  /** The cluster version of the answering node; null if it does not know yet. */
+  readonly clusterVersion: number | null;
+  /** The highest cluster version that the answering node's program knows. */
+  readonly newestVersion: number;
+  readonly members: readonly MemberVersion[];
+}
+
+/** Both versions are null for a member that does not answer. */
+export interface MemberVersion {
+  readonly nodeId: number;
+  readonly endpoint: string;
+  /** The highest cluster version that the answering node's program supports. */
+  readonly newestVersion: number | null;
+  /** The cluster version that the member uses. */
+  readonly clusterVersion: number | null;
+}
+
 /** The answer of `/v1/cluster/may-stop`. */
 export interface MayStopAnswer {
   /** Whether every partition keeps its quorum without this node. */

@@ -62,6 +62,11 @@ export function clusterVersionIn({ version }: Pick<Hello, 'version'>): ClusterVe
   return KNOWN_VERSIONS.find((each) => CLUSTER_VERSIONS[each].protocol === version);
 }
 
+/** The newest cluster version that the sender's program knows. Each version after ours has one further protocol. */
+export function newestVersionIn(hello: Hello): number {
+  return (clusterVersionIn(hello) ?? CLUSTER_VERSION) + protocolsOf(hello).length - 1;
+}
+
 export function encodeHello(hello: Hello): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ magic: MAGIC, ...hello }));
 }

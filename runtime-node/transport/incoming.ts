@@ -45,6 +45,8 @@ export function createIncoming(options: IncomingOptions): {
   readonly server: Server;
   /** Closes the connections of peers whose version is no longer compatible with this node's. */
   closeOutdated(): void;
+  /** Closes all connections. The peers connect again, and get the current hello. */
+  renew(): void;
   close(): Promise<void>;
 } {
   const { log } = options;
@@ -167,6 +169,9 @@ export function createIncoming(options: IncomingOptions): {
         const theirs = inbound.theirs();
         if (theirs !== undefined && versionConflict(options.hello(), theirs) !== undefined) inbound.close();
       }
+    },
+    renew() {
+      for (const inbound of inbounds) inbound.close();
     },
     close: () =>
       new Promise((resolve) => {

@@ -27,6 +27,10 @@ export interface PeerLinks {
   left(peer: NodeId): void;
   /** Connects anew to the peers whose version this node no longer accepts. */
   closeOutdated(): void;
+  /** Connects anew to all peers. */
+  renew(): void;
+  /** The hello of the process that the open link to a peer reaches. */
+  helloOf(peer: NodeId): Hello | undefined;
   close(): void;
 }
 
@@ -133,7 +137,17 @@ export function createPeerLinks<Message>(
     seeking.add(link);
   }
 
+  function allLinks(): readonly Outgoing[] {
+    return [...seeking, ...[...outgoing.values()].map(({ link }) => link)];
+  }
+
   return {
+    helloOf: (peer) => (outgoing.get(peer)?.link.isOpen() === true ? greetings.get(peer) : undefined),
+    renew() {
+      for (const { link } of outgoing.values()) link.close();
+      outgoing.clear();
+      reach();
+    },
     start() {
       isStarted = true;
       reach();
@@ -167,7 +181,7 @@ export function createPeerLinks<Message>(
     },
     close() {
       isStarted = false;
-      for (const link of [...seeking, ...[...outgoing.values()].map((known) => known.link)]) link.close();
+      for (const link of allLinks()) link.close();
     },
   };
 }

@@ -40,6 +40,12 @@ export interface Transport<Message> extends TransportPort<Message> {
    * lacks that version are refused.
    */
   endPreviousProtocol(clusterVersion?: ClusterVersion): void;
+  /** Replaces all connections, so that the peers get this node's current hello. @internal */
+  renew(): void;
+  /** The listener gets the hello of each accepted peer, before any message of that connection. @internal */
+  followHellos(listener: (hello: Hello) => void): void;
+  /** The hello of a peer to which this node is connected now. @internal */
+  helloOf(peer: NodeId): Hello | undefined;
   close(): Promise<void>;
 }
 
@@ -68,6 +74,7 @@ export async function openTransport<Message>(
     (options.speaksPreviousProtocol === true ? FIRST_CLUSTER_VERSION : CLUSTER_VERSION);
   let isUpgraded = options.isUpgraded === true;
   let isStarted = false;
+  let onHello: ((hello: Hello) => void) | undefined;
   let receive: ((from: NodeId, messages: readonly Message[]) => void) | undefined;
 
   // The port may be known only once the node listens on it; no hello is sent before that.
@@ -89,6 +96,7 @@ export async function openTransport<Message>(
   /** Records a peer's client URL. A peer that is still starting has none yet. */
   function learn(said: Hello): void {
     if (said.client !== '') clientUrls.set(nodeId(said.node), said.client);
+    onHello?.(said);
   }
 
   /** Decodes a frame and delivers its messages. Returns the reason if it cannot be decoded. */
@@ -159,6 +167,12 @@ export async function openTransport<Message>(
       incoming.closeOutdated();
       links.closeOutdated();
     },
+    renew() {
+      incoming.renew();
+      links.renew();
+    },
+    followHellos: (listener) => void (onHello = listener),
+    helloOf: links.helloOf,
     send(to, messages) {
       if (to === node) return deliverToItself(messages);
       const link = links.to(to);

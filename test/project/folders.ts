@@ -1,6 +1,6 @@
 /** The order of the source folders. A folder imports only itself and earlier ones. It includes the subfolders that are not listed. */
 
-const CORE_FRAMEWORK = 'data machine collections clock raft replicated wal versions';
+const CORE_FRAMEWORK = 'data machine collections clock raft versions replicated wal';
 const CORE_STORE = `wire/fields.ts keys operations entities workflows script partition leases wire/values.ts wire/schema planner placement
   transactions watches messages wire settings actors node feed backup recovery`;
 
@@ -9,7 +9,7 @@ const SIM_FRAMEWORK =
 const SIM_STORE = 'store page';
 
 const RUNTIME_FRAMEWORK =
-  'libraries support modules tls host storage transport recorder http security machines facts simulator simulator/requests/recording simulator/gallery simulator/sweep simulator/check';
+  'libraries support modules tls host storage transport upgrades recorder http security machines facts simulator simulator/requests/recording simulator/gallery simulator/sweep simulator/check';
 const RUNTIME_STORE = `protocol browser client store/node-host.ts store/observe store/ranges store/watches store/backups store/recovery
   store/upgrades store/retention store/service store/rest store/grpc/messages store/endpoints store/grpc
   store/threads store/live store store/embedded store/simulated exercises page cli/shared cli/data cli/cluster cli/sim cli`;

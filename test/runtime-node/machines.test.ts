@@ -55,7 +55,7 @@ async function start(
   const endpoint = `http://127.0.0.1:${clientAddress.port}`;
   const { ask, close } = createMachineClient(system, { endpoints: [endpoint] });
   onTestFinished(() => close().then(stop));
-  return { ask, stop, metrics: async () => (await fetch(`${endpoint}/metrics`)).text() };
+  return { ask, stop, endpoint, metrics: async () => (await fetch(`${endpoint}/metrics`)).text() };
 }
 
 it('a machine keeps its data, and its folder is refused for another system', async () => {
@@ -100,8 +100,10 @@ it('a request without an answer is given up, and is not repeated', async () => {
   expect(await metrics()).toContain('wavetank_requests_under_way 0');
 });
 
-it('an admin key is refused, because it would guard nothing', async () => {
-  await expect(start(await temporaryFolder(), 'set', {}, undefined, ['k'.repeat(32)])).rejects.toThrow(
-    'admin key',
-  );
+it('an admin key guards the finalization of an upgrade', async () => {
+  const { endpoint } = await start(await temporaryFolder(), 'set', {}, undefined, ['k'.repeat(32)]);
+
+  const { status } = await fetch(`${endpoint}/v1/cluster/upgrade/finalize`, { method: 'POST' });
+
+  expect(status).toBe(401);
 });

@@ -15,12 +15,11 @@ import {
   CLUSTER_VERSION,
   CLUSTER_VERSION_RECORD,
   FIRST_CLUSTER_VERSION,
-  KNOWN_VERSIONS,
-  releaseOf,
   versionInUse,
   type ClusterVersion,
   type Upgrade,
 } from '../../versions/cluster-version.js';
+import { CHANGE_UNDER_WAY, finalizedAnswer, whyNotFinalizable } from '../../versions/finalizing.js';
 import type { Stored } from '../../messages/disk.js';
 import { nodeOfMember } from '../../placement/member-id.js';
 import { memberOf, nameNodes } from '../../placement/roster.js';
@@ -151,11 +150,8 @@ export function finalizeSurveyed(
   const unready = whoIsUnready(turn, surveys);
   if (unready !== undefined) return finish(turn, own, task, refusedAnswer(turn, 'NotUpgraded', unready));
   if (!isCovered) return keep(turn, own, task, { type: 'Seek' });
-  if (hasOtherMembers(turn, surveys)) {
-    const reason =
-      'a change of members is under way: finalize when `wavetank members` shows that it is done, or call it off by removing the new node';
-    return finish(turn, own, task, refusedAnswer(turn, 'ChangeInProgress', reason));
-  }
+  if (hasOtherMembers(turn, surveys))
+    return finish(turn, own, task, refusedAnswer(turn, 'ChangeInProgress', CHANGE_UNDER_WAY));
   finalize(turn, own, CLUSTER_VERSION, !beganAtFirstVersion(own.state));
   // Survey again. The survey's messages carry the new version to every member, and the answers show when they have stored it.
   keep(turn, own, { ...task, wrote: true }, { type: 'Seek' });
@@ -173,19 +169,14 @@ function membersWith(
 }
 
 function whoIsUnready(turn: Turn, surveys: readonly MemberSurvey[]): string | undefined {
-  const silent = membersWith(turn, surveys, undefined);
-  const problems = [
-    ...KNOWN_VERSIONS.filter((version) => version < CLUSTER_VERSION).map((version) => {
-      const old = membersWith(turn, surveys, version);
-      return (
-        old.length > 0 &&
-        `${releaseOf(version)} still runs on ${nameNodes(old)}: restart with ${releaseOf(CLUSTER_VERSION)} there`
-      );
-    }),
-    silent.length > 0 &&
-      `no answer from ${nameNodes(silent)}: start this version there, or use \`wavetank members remove\``,
-  ].filter((problem) => problem !== false);
-  return problems.length === 0 ? undefined : `${problems.join('; ')}. Nothing was changed`;
+  return whyNotFinalizable({
+    nameMembersWith: (newest) => nameAny(membersWith(turn, surveys, newest)),
+    canRemoveMembers: true,
+  });
+}
+
+function nameAny(members: readonly NodeId[]): string | undefined {
+  return members.length === 0 ? undefined : nameNodes(members);
 }
 
 /** Whether a group has a member that the roster of this node lacks, and that was therefore not asked. */
@@ -203,11 +194,8 @@ function confirm(turn: Turn, own: MembershipActor, task: AdminTask, surveys: rea
     clusterVersion < CLUSTER_VERSION;
   if (surveys.some(isBehind)) return keep(turn, own, task, { type: 'Seek' });
   const silent = own.state.upgrade === undefined ? [] : membersWith(turn, surveys, undefined);
-  const later =
-    silent.length === 0 ? '' : `. No answer from ${nameNodes(silent)}: a node follows when it is back`;
-  const what = task.wrote
-    ? `the cluster has version ${CLUSTER_VERSION} now, and earlier releases cannot run in it any more`
-    : `the cluster has version ${CLUSTER_VERSION} already`;
-  const outcome = task.wrote ? 'Done' : 'Unchanged';
-  finish(turn, own, task, { outcome, reason: what + later, version: rosterOf(turn).version });
+  finish(turn, own, task, {
+    ...finalizedAnswer(task.wrote, nameAny(silent)),
+    version: rosterOf(turn).version,
+  });
 }

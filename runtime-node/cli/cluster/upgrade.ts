@@ -4,7 +4,7 @@ import { Command } from 'commander';
 
 import { CLUSTER_VERSION, releaseOf } from '../../../core/versions/cluster-version.js';
 import { finalizeUpgrade, upgradeStatus } from '../../client/upgrade-client.js';
-import type { MemberVersion, UpgradeReport } from '../../protocol/upgrade-report.js';
+import type { MemberVersion, UpgradeReport } from '../../support/member-answers.js';
 import { pc } from '../../support/colours.js';
 import { askOf, EXIT_CODES, tell, withAskOptions, type AskFlags } from './members.js';
 import { table } from '../../support/table.js';

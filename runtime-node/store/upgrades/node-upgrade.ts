@@ -6,7 +6,6 @@ import type { StoredRecord } from '../../../core/machine/machine.js';
 import type { NodeId } from '../../../core/machine/units.js';
 import {
   CLUSTER_VERSION,
-  releaseOf,
   versionInUse,
   type ClusterVersion,
 } from '../../../core/versions/cluster-version.js';
@@ -15,6 +14,7 @@ import type { NodeState } from '../../../core/node/state.js';
 import { announcesUpgrade } from '../../../core/node/upgrade-mail.js';
 import type { Log } from '../../support/log.js';
 import { saySeldom } from '../../support/rate-limited-log.js';
+import { logFinalized, warnIfPending } from '../../upgrades/reporting.js';
 
 export interface NodeUpgrade {
   readonly nodeOptions: Pick<NodeOptions, 'clusterVersion'>;
@@ -47,13 +47,7 @@ export function nodeUpgrade(
   let clusterVersion = versionInUse(atStart);
   let isUpgraded = announcesUpgrade(atStart);
   let isSeeking = false;
-  if (clusterVersion < CLUSTER_VERSION) {
-    log.warn(
-      { event: 'upgrade-pending', clusterVersion },
-      `this node uses the formats of ${releaseOf(clusterVersion)}, so that release can still run in the cluster. ` +
-        'When every node runs this version, enable the new formats and features with `wavetank upgrade finalize`',
-    );
-  }
+  warnIfPending(clusterVersion, log);
   return {
     nodeOptions,
     transportOptions: {
@@ -77,11 +71,7 @@ export function nodeUpgrade(
       if (clusterVersion === before && isUpgraded === announcesUpgrade(state.membership)) return;
       isUpgraded = true;
       transport.endPreviousProtocol(clusterVersion);
-      if (clusterVersion === before) return;
-      log.info(
-        { event: 'upgrade-finalized', clusterVersion },
-        `the upgrade to cluster version ${clusterVersion} is finalized: ${releaseOf(before)} can no longer run in the cluster or on this folder`,
-      );
+      if (clusterVersion !== before) logFinalized({ before, clusterVersion }, log);
     },
   };
 }

@@ -53,7 +53,9 @@ it('gets format 10 where a finalization has given it format 8', async () => {
   const folder = await copyOfFormat8();
   const identity = await identityOf(folder);
   const identityFile = await cacheLogIdentity(folder);
-  await identityFile.replace(sealRecord(IDENTITY_KEY, encodeIdentity(identity, identity.folder, 8, 7)));
+  await identityFile.replace(
+    sealRecord(IDENTITY_KEY, encodeIdentity(identity, identity.folder, 8, { raisedFrom: 7 })),
+  );
 
   await (await openStorage({ folder, identity, codec: textCodec, keepsOldFormat: true })).close();
 

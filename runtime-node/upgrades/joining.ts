@@ -6,11 +6,11 @@ import {
   CLUSTER_VERSION,
   FIRST_CLUSTER_VERSION,
   type ClusterVersion,
-} from '../../../core/versions/cluster-version.js';
-import type { Address } from '../../support/address.js';
-import { clusterVersionIn, protocolsAt } from '../../transport/hello.js';
-import { handshakeOf, type NodeAuth } from '../../transport/node-auth.js';
-import { greetOnce } from '../../transport/previous-protocol.js';
+} from '../../core/versions/cluster-version.js';
+import type { Address } from '../support/address.js';
+import { clusterVersionIn, protocolsAt } from '../transport/hello.js';
+import { handshakeOf, type NodeAuth } from '../transport/node-auth.js';
+import { greetOnce } from '../transport/previous-protocol.js';
 
 export interface Joiner {
   readonly cluster: string;
