@@ -11,6 +11,7 @@ import { drafts, withoutDrafts } from '../data/drafts.js';
 import { checkDurability, restore, writeChanges, type ListPlaces } from './actor-records.js';
 import type { Actor, Addressable, ProtocolContext, SendTime } from './actor.js';
 import { carrying, unknownFields } from './definition-fields.js';
+import { offeringLayouts } from './list-layout.js';
 import type {
   HostEffect,
   HostEvent,
@@ -90,6 +91,7 @@ interface Member {
   readonly neighbours: readonly number[] | undefined;
   /** The actor that gets requests. */
   readonly front: string | undefined;
+  readonly splitsLists: boolean;
 }
 
 const ACTOR_FIELDS = [
@@ -131,10 +133,23 @@ export function createMachine<Given extends Actors>({
     peers: everybody.filter((other) => other !== node),
     neighbours,
     front: fronts[0],
+    splitsLists: false,
   };
-  const machine: Machine<AnyState, Addressable, unknown, unknown, unknown> = {
+  const whole = machineOf(member);
+  const layouts = offeringLayouts({ whole, byEntry: machineOf({ ...member, splitsLists: true }) });
+  // Warn only about unknown functions, which may be misspelt handlers. Other unknown fields are the user's own data, such as
+  // `timeoutMs`.
+  const strays = all
+    .flatMap(([name, actor]) => unknownFields(`the actor "${name}"`, actor, ACTOR_FIELDS))
+    .filter(({ value, isRead }) => typeof value === 'function' && !isRead);
+  return { ...whole, ...layouts, ...carrying(strays) } as unknown as ActorMachine<Given>;
+}
+
+function machineOf(member: Member): Machine<AnyState, Addressable, unknown, unknown, unknown> {
+  const all = [...member.actors];
+  return {
     start({ now, entropy, incarnation, stored }) {
-      const { states, lists, conversion } = restore(all, stored);
+      const { states, lists, conversion } = restore(all, stored, member.splitsLists);
       const state = {
         actors: states,
         incarnation,
@@ -153,12 +168,6 @@ export function createMachine<Given extends Actors>({
     },
     step: (state, turn) => step(member, state, turn),
   };
-  // Warn only about unknown functions, which may be misspelt handlers. Other unknown fields are the user's own data, such as
-  // `timeoutMs`.
-  const strays = all
-    .flatMap(([name, actor]) => unknownFields(`the actor "${name}"`, actor, ACTOR_FIELDS))
-    .filter(({ value, isRead }) => typeof value === 'function' && !isRead);
-  return { ...machine, ...carrying(strays) } as unknown as ActorMachine<Given>;
 }
 
 function step(member: Member, before: AnyState, turn: AnyTurn): Step<AnyState, AnyEffect> {
@@ -336,6 +345,7 @@ function close(
         before: actors[key],
         after: value,
         lists,
+        splitsLists: member.splitsLists,
       });
     actors[key] = value;
   }

@@ -3,7 +3,7 @@
  *
  * An actor with `durable: true` has one record, under its name. One with `durableFields` has a record `{ field: value }` for each
  * field, under `actor.field`; the wrapper lets a field be undefined. A start converts records of the other form in one atomic write.
- * A long list has further records (`list-records.ts`).
+ * A long list may have further records (`list-layout.ts`).
  */
 
 import { entryKey, joinLists, SHORT_LIST, writeList, type Places } from './list-records.js';
@@ -49,7 +49,13 @@ export function writeChanges(
     before,
     after,
     lists,
-  }: { readonly before: unknown; readonly after: unknown; readonly lists: ListPlaces | undefined },
+    splitsLists,
+  }: {
+    readonly before: unknown;
+    readonly after: unknown;
+    readonly lists: ListPlaces | undefined;
+    readonly splitsLists: boolean;
+  },
 ): ListPlaces | undefined {
   if (durable === true) changes.push({ type: 'Put', key: name, value: after });
   let next = lists;
@@ -58,7 +64,7 @@ export function writeChanges(
     if (Object.is(was, is)) continue;
     const places = lists?.[key] ?? [];
     const wasSplit = places.length > 0;
-    const isSplit = Array.isArray(is) && (wasSplit || is.length > SHORT_LIST);
+    const isSplit = Array.isArray(is) && (wasSplit || (splitsLists && is.length > SHORT_LIST));
     if (!isSplit || !wasSplit)
       changes.push(putField(name, field, isSplit ? { [field]: [] } : (after as Fields)));
     if (isSplit || wasSplit)
@@ -79,6 +85,7 @@ export function writeChanges(
 export function restore(
   actors: Named,
   all: readonly StoredRecord<unknown>[],
+  splitsLists: boolean,
 ): {
   readonly states: Fields;
   readonly lists: ListPlaces | undefined;
@@ -112,8 +119,8 @@ export function restore(
       const field = key.slice(name.length + 1);
       const isListed = durableFields?.includes(field) === true;
       if (isListed || durable === true) state[field] = (value as Fields)[field];
-      if (isListed) continue;
-      conversion.push({ type: 'Drop', key });
+      if (isListed && (splitsLists || !places.has(key))) continue;
+      conversion.push(isListed ? putField(name, field, state) : { type: 'Drop', key });
       for (const place of places.get(key) ?? []) conversion.push({ type: 'Drop', key: entryKey(key, place) });
       lists.delete(key);
     }

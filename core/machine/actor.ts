@@ -25,7 +25,7 @@ export interface Actor<
   readonly initial: State;
   /** The state is written whenever it changes, and survives a crash. Otherwise every start begins with `initial`. */
   readonly durable?: boolean;
-  /** Instead of `durable`: only these fields survive a crash. Each is written when it changes, a long list entry by entry. */
+  /** Instead of `durable`: only these fields survive a crash. Each is written when it changes, under the key `actor.field`. A long list is written entry by entry, unless you wrap the machine. */
   readonly durableFields?: readonly (keyof State & string)[];
   start?(state: Draft<State>, context: ContextOf<Message, Answer, Timer>): void;
   /** Handles a client's request; `context.reply(token, …)` answers, now or later. One actor of a machine has this function. */

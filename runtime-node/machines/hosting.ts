@@ -1,6 +1,7 @@
 /** What differs between the nodes of a user's own protocol and those of a replicated state machine. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { withListsByEntry } from '../../core/machine/list-layout.js';
 import type { Machine } from '../../core/machine/machine.js';
 import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { Code } from '../../core/replicated/code.js';
@@ -25,6 +26,8 @@ export interface Hosting extends MachineRoutes {
   readonly kind: string;
   /** @param clusterVersion that of the data folder. */
   machineAt(clusterVersion: ClusterVersion): Machine<unknown, unknown, unknown, unknown, unknown>;
+  /** Whether that machine expects each list of `durableFields` in one record. */
+  hasWholeLists?(clusterVersion: ClusterVersion): boolean;
   readonly isState?: (key: string) => boolean;
   /** For a machine whose members change. It is called after each turn, and gives the peers if they have changed. */
   watch?(state: unknown): ReadonlyMap<NodeId, Address> | undefined;
@@ -46,6 +49,9 @@ export interface Members {
 
 export type AnyHost = Host<unknown, unknown, unknown>;
 
+/** Earlier releases would find the lists of such a folder empty. */
+const LISTS_BY_ENTRY_FROM = 6;
+
 type AnyDeployment = Deployment<unknown, unknown, unknown, unknown, unknown>;
 
 /** @throws StartRefused */
@@ -55,10 +61,14 @@ export function ownHosting(deployment: AnyDeployment, { node, peers }: ProcessOp
       'the nodes of a machine of your own are fixed and numbered 1, 2, 3 …: name all of them in --peers',
     );
   const machine = deployment.machine(nodeId(node), peers.size);
+  const byEntry = withListsByEntry(machine);
+  const hasWholeLists = (clusterVersion: ClusterVersion): boolean =>
+    byEntry === machine || clusterVersion < LISTS_BY_ENTRY_FROM;
   const addresses = new Map([...peers].map(([id, address]) => [id, formatAddress(address)]));
   return {
     kind: `${peers.size} nodes`,
-    machineAt: () => machine,
+    machineAt: (clusterVersion) => (hasWholeLists(clusterVersion) ? machine : byEntry),
+    hasWholeLists,
     members: () => Promise.resolve({ addresses, version: 0, canChange: false, isSettled: true }),
     problemWith: (request) =>
       deployment.accepts(request) ? undefined : 'this system does not accept the request (clients.accepts)',

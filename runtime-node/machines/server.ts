@@ -24,6 +24,7 @@ import { ownHosting, replicatedHosting, type AnyHost } from './hosting.js';
 import type { ProcessOptions } from './process-options.js';
 import { upgradeRoutes } from './upgrade-routes.js';
 import { createMachineUpgrade } from './upgrade.js';
+import { withWholeLists } from './whole-lists.js';
 
 /** The options of `startMachineServer`. */
 export interface MachineServerOptions extends ProcessOptions {
@@ -92,7 +93,10 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       'nothing',
     );
     parts.add('storage', () => storage.close());
-    const recorder = options.record && (await openRecorder(systemCapture(name, voters.length), options));
+    const clusterVersion = storage.clusterVersion ?? CLUSTER_VERSION;
+    const hasWholeLists = hosting.hasWholeLists?.(clusterVersion) === true;
+    const recorder =
+      options.record && (await openRecorder(systemCapture(name, voters.length, hasWholeLists), options));
     parts.add('recorder', recorder?.close);
     const onFatal = (reason: string): void => {
       recorder?.failed(reason);
@@ -103,7 +107,7 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       host.stop();
       onFatal(reason);
     };
-    const upgrade = createMachineUpgrade(storage, storage.clusterVersion ?? CLUSTER_VERSION, {
+    const upgrade = createMachineUpgrade(storage, clusterVersion, {
       log,
       finalized: (version) => hosting.finalized?.(host, version),
       stopFor,
@@ -125,11 +129,10 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       },
     });
     parts.add('transport', () => transport.close());
-    const machine = refusingBadRequests(hosting.machineAt(upgrade.version()));
+    const machine = refusingBadRequests(hosting.machineAt(clusterVersion));
     const host: AnyHost = startHost({
       machine: recorder?.around(machine) ?? machine,
-      stored,
-      storage,
+      ...(hasWholeLists ? withWholeLists({ stored, storage }) : { stored, storage }),
       transport: upgrade.around(transport),
       log,
       onFatal,

@@ -15,7 +15,6 @@ import type { Log } from '../support/log.js';
 import { reasonOf } from '../support/reason.js';
 import { clusterVersionIn, type Hello } from '../transport/hello.js';
 import type { TransportOptions } from '../transport/options.js';
-import type { Transport } from '../transport/transport.js';
 import { logFinalized, warnIfPending } from '../upgrades/reporting.js';
 
 /**
@@ -35,10 +34,12 @@ export interface MachineUpgrade {
   readonly close: () => Promise<void>;
 }
 
-type UpgradedTransport = Pick<
-  Transport<unknown>,
-  'start' | 'send' | 'endPreviousProtocol' | 'renew' | 'followHellos'
->;
+/** The part of `Transport` that an upgrade needs. */
+interface UpgradedTransport extends TransportPort<unknown> {
+  endPreviousProtocol(version: ClusterVersion): void;
+  renew(): void;
+  followHellos(listener: (hello: Hello) => void): void;
+}
 
 export interface UpgradeHooks {
   readonly log: Log;

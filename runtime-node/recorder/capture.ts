@@ -27,6 +27,7 @@ export const UNCHANGED: Pick<Capture, 'start' | 'events' | 'failure'> = {
   failure: (reason) => reason,
 };
 
-export function systemCapture(name: string, nodes: number): Capture {
-  return { ...UNCHANGED, machine: { type: 'System', name, nodes }, hash: (_, step) => hashAnyStep(step) };
+export function systemCapture(name: string, nodes: number, hasWholeLists: boolean = false): Capture {
+  const machine = { type: 'System', name, nodes, ...(hasWholeLists && { hasWholeLists }) } as const;
+  return { ...UNCHANGED, machine, hash: (_, step) => hashAnyStep(step) };
 }

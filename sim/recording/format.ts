@@ -57,7 +57,13 @@ export type RecordedMachine =
       readonly entities: readonly string[];
     }
   | { readonly type: 'Redacted' }
-  | { readonly type: 'System'; readonly name: string; readonly nodes: number };
+  | {
+      readonly type: 'System';
+      readonly name: string;
+      readonly nodes: number;
+      /** The node stored long lists whole, for release 0.4.0. @internal */
+      readonly hasWholeLists?: true;
+    };
 
 /** The summary at the start of a block of turns, which lets a reader choose blocks without decoding them. */
 export interface BlockSummary {

@@ -2,6 +2,7 @@
 
 import type { Decoded } from '../../core/data/decoded.js';
 import { refusingBadRequests, RequestFailed } from '../../core/machine/bad-requests.js';
+import { withListsByEntry } from '../../core/machine/list-layout.js';
 import type { Step, Turn } from '../../core/machine/machine.js';
 import { nodeId } from '../../core/machine/units.js';
 import { showData, subjectOf } from '../system/plain-subject.js';
@@ -24,6 +25,8 @@ export function missingCode({ name }: Segment, what: string): never {
   throw new Error(`${name} needs the code of ${what}: name the file that exports it with --system FILE`);
 }
 
+const BEFORE_LISTS_BY_ENTRY = /^0\.[0-4]\./;
+
 /** The player for a user's machine. @throws Error when its code is not among `systems`. */
 export function systemPlayer(
   segment: Segment,
@@ -33,9 +36,9 @@ export function systemPlayer(
   const system = systems.find((one) => one.name === machine.name);
   if (system?.deployment === undefined) return missingCode(segment, `the system "${machine.name}"`);
   const { deployment } = system;
-  const own: AnyMachine = reading(segment.name, () =>
-    refusingBadRequests(deployment.machine(nodeId(segment.header.node), machine.nodes)),
-  );
+  const given = reading(segment.name, () => deployment.machine(nodeId(segment.header.node), machine.nodes));
+  const hasWholeLists = machine.hasWholeLists === true || BEFORE_LISTS_BY_ENTRY.test(segment.header.version);
+  const own: AnyMachine = refusingBadRequests(hasWholeLists ? given : withListsByEntry(given));
   return {
     subject: withBadRequests(subjectOf(system)),
     decode: (frame) => deployment.messageCodec.decode(frame),

@@ -3,6 +3,7 @@
 import { dataCodec } from '../../core/data/codec.js';
 import type { Added } from '../../core/machine/added.js';
 import { carrying } from '../../core/machine/definition-fields.js';
+import { withListsByEntry } from '../../core/machine/list-layout.js';
 import type { Machine } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import { losesMinority, problemWithAssumptions, type Assumptions } from '../faults/assumptions.js';
@@ -166,11 +167,13 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
   const uncheckedMachineOf =
     ({ nodes, settings, variant }: Scenario<Settings>): MachineOf<State, Message, Request, Answer, Stored> =>
     (node, version) =>
-      (versions[version] ?? machine)({
-        ...memberOf(node, nodes),
-        settings,
-        ...(variant !== undefined && { variant }),
-      });
+      withListsByEntry(
+        (versions[version] ?? machine)({
+          ...memberOf(node, nodes),
+          settings,
+          ...(variant !== undefined && { variant }),
+        }),
+      );
   const typeOf = (message: unknown): string =>
     callAuthored('describe.messageType', () => subject.messageType(message));
   const bytesOf = sizerOf(definition);

@@ -96,7 +96,7 @@ test('a trace of 0.4.0, which wrote a long list whole, shows its last event, and
   const node = projectOf('machines');
 
   const again = node(1, WAVETANK, 'sim', '--scenario', 'own-3f171621.jsonl', '--system', 'own.mjs');
-  const replayed = node(0, WAVETANK, 'replay', 'own-3f171621.jsonl');
+  const replayed = node(1, WAVETANK, 'replay', 'own-3f171621.jsonl');
 
   expect(again).toContain('a list is short');
   expect(replayed).toContain('client request 13: 3005');

@@ -86,6 +86,21 @@ test('nodes that 0.5.0 has cut off from those of 0.4.0 talk again, and each can 
   expect([formatOf(cluster, 1), formatOf(cluster, 2)]).toEqual([12, 13]);
 });
 
+test('a wrapped machine of 0.4.0 finds whole lists, also those that 0.5.0 has stored by entry', async () => {
+  const [plain, wrapped] = [await machineCluster('own.mjs', OWN), await machineCluster('wrapped.mjs', OWN)];
+  await plain.restart([1, 2], 6);
+  for (const number of numbers(20)) await plain.ask(1, number);
+  for (const node of [1, 2]) await plain.stop(node);
+  for (const node of [1, 2]) cpSync(plain.folderOf(node), wrapped.folderOf(node), { recursive: true });
+
+  await wrapped.restart([1, 2], 'current');
+  await wrapped.ask(1, 20);
+  await wrapped.restart([1, 2], 'current');
+  await wrapped.restart([2], 6);
+
+  for (const node of [1, 2]) expect(await wrapped.ask(node, 'list')).toEqual(numbers(21));
+});
+
 test('a replicated service is upgraded under load, goes back, takes a new node, and is finalized', async () => {
   const cluster = await machineCluster('replicated.mjs');
   await cluster.restart([1, 2, 3], 6);
@@ -154,6 +169,7 @@ test('a node that has missed the finalization follows, also after a restart of t
 });
 
 test.each([
+  { program: 'own.mjs', release: 5, request: (number: number) => number },
   { program: 'own.mjs', release: 6, request: (number: number) => number },
   { program: 'replicated.mjs', release: 6, request: (number: number) => ({ command: { number } }) },
 ] as const)(

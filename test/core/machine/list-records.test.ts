@@ -1,6 +1,14 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { createMachine, monotonicMs, wallMs, type Actor, type StorageChange } from '../../../core/index.js';
+import {
+  createMachine,
+  monotonicMs,
+  wallMs,
+  type Actor,
+  type Machine,
+  type StorageChange,
+} from '../../../core/index.js';
+import { withListsByEntry } from '../../../core/machine/list-layout.js';
 import { joinLists } from '../../../core/machine/list-records.js';
 
 type Edit = (state: { log: unknown[] }) => unknown;
@@ -9,13 +17,17 @@ const numbers = (length: number) => Array.from({ length }, (_, i) => i);
 const recordsOf = (disk: Map<string, unknown>) =>
   [...disk].map(([key, value]) => ({ key, value })).sort((a, b) => (a.key < b.key ? -1 : 1));
 
-function start(disk: Map<string, unknown>, durability: object = { durableFields: ['log'] }) {
+function start(
+  disk: Map<string, unknown>,
+  durability: object = { durableFields: ['log'] },
+  wrap = <M extends object>(inner: M): M => inner,
+) {
   const keeper: Actor<{ log: unknown[] }, never, Edit> = {
     initial: { log: [] },
     ...durability,
     request: (state, edit) => void edit(state),
   };
-  const machine = createMachine({ actors: { keeper } });
+  const machine = withListsByEntry(wrap(createMachine({ actors: { keeper } })));
   let step = machine.start({ ...TURN, incarnation: 'a', stored: recordsOf(disk) });
   const write = () => {
     const changes = step.effects.flatMap((effect): readonly StorageChange<unknown>[] =>
@@ -85,4 +97,20 @@ it('a list that a release stored whole opens, and converts in each direction', (
   expect([...other]).toEqual([['keeper.log', { log: null }]]);
   start(disk, { durable: true });
   expect([...disk]).toEqual([['keeper', { log: numbers(31) }]]);
+});
+
+it.each<[string, (inner: Machine<unknown, unknown, unknown, unknown, unknown>) => object]>([
+  ['with its own step', (inner) => ({ ...inner, step: inner.step.bind(inner) })],
+  ['with its own start', (inner) => ({ ...inner, start: inner.start.bind(inner) })],
+  ['that changes the machine', (inner) => Object.assign(inner, { step: inner.step.bind(inner) })],
+])('a wrapper %s has each list whole, also one that was stored by entry', (_, wrap) => {
+  const disk = new Map<string, unknown>();
+  start(disk).edit((state) => (state.log = numbers(30)));
+  expect(disk.size).toBe(31);
+
+  const wrapped = start(disk, undefined, wrap as never);
+
+  expect([...disk]).toEqual([['keeper.log', { log: numbers(30) }]]);
+  wrapped.edit(({ log }) => log.push(30));
+  expect([...disk]).toEqual([['keeper.log', { log: numbers(31) }]]);
 });

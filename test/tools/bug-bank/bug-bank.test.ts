@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { BUGS, FALSE_ALARMS, LEGAL } from './bugs.js';
+import { HOSTS } from './bugs/hosts.js';
 import { NODE_HEALTH } from './bugs/node-health.js';
 import { COMPARISONS } from './bugs/comparisons.js';
 import { REPLICATED } from './bugs/replicated.js';
@@ -17,6 +18,7 @@ import { long } from '../../tiers.js';
 const ALL = [
   ...BUGS,
   ...Object.values(NODE_HEALTH).flat(),
+  ...Object.values(HOSTS).flat(),
   ...LEGAL,
   ...FALSE_ALARMS,
   ...[AGEING, COMPARISONS, MACHINE_CHECKS, PROJECT_FILES, READERS, RECORDINGS, REPLICATED].flatMap((byTest) =>

@@ -1,0 +1,40 @@
+/** Mistakes of the hosts of users' machines. No sweep runs a real host, so each is listed under its test. */
+
+import { bugsOf, edit, type Bug } from './bug.js';
+
+const bug = bugsOf('upgrades');
+const UPGRADE = 'runtime-node/machines/upgrade.ts';
+
+export const HOSTS: Readonly<Record<string, readonly Bug[]>> = {
+  'test/runtime-node/machine-upgrade.test.ts': [
+    bug(
+      'new-messages-in-old-folder',
+      'a pending node takes the messages of a finalized one',
+      edit(UPGRADE, 'version === wanted', 'true'),
+    ),
+    bug(
+      'empty-node-finalizes-others',
+      'a node that began empty finalizes a pending cluster',
+      edit(UPGRADE, 'hello.isUpgraded === true && ', ''),
+    ),
+    bug(
+      'converted-node-is-followed',
+      'a folder that 0.5.0 converted ends the way back for the others',
+      edit(UPGRADE, ' && theirs >= FIRST_FINALIZED', ''),
+    ),
+  ],
+  'test/core/machine/list-records.test.ts': [
+    bug(
+      'wrapper-is-skipped',
+      "the host drops a wrapper's step",
+      edit('core/machine/list-layout.ts', " && isOwn('step')", ''),
+    ),
+  ],
+  'test/upgrades/machines.long.test.ts': [
+    bug(
+      'pending-folder-gets-entries',
+      'release 0.4.0 finds its lists empty after a downgrade',
+      edit('runtime-node/machines/hosting.ts', 'LISTS_BY_ENTRY_FROM = 6', 'LISTS_BY_ENTRY_FROM = 0'),
+    ),
+  ],
+};
