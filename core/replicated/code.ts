@@ -67,6 +67,8 @@ export interface Call {
   /** The version of the client. */
   readonly version: number;
   readonly maxBytes: number;
+  /** A heap has lowered `maxBytes` (`room.ts`). */
+  readonly isHeapLimit?: boolean;
   readonly isForDebugger: boolean;
 }
 
@@ -90,8 +92,12 @@ export function runCommand(
     const bytes = bytesOf(contents);
     const allowed = call.maxBytes * (entriesOf(contents) > entriesOf(before) ? 1 : RESERVE);
     if (bytes <= Math.max(allowed, bytesOf(before))) return { contents, outcome };
+    const limit =
+      call.isHeapLimit === true
+        ? `the heap of a node has room for ${call.maxBytes}: give each node a larger heap, or`
+        : `maxBytes is ${call.maxBytes}:`;
     throw new NotStorable(
-      `the state would have ${bytes} bytes, and maxBytes is ${call.maxBytes}: send commands that remove data`,
+      `the state would have ${bytes} bytes, and ${limit} send commands that remove data`,
       true,
     );
   } catch (thrown) {

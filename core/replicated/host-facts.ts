@@ -10,11 +10,20 @@ export interface HostFacts {
    * is applied.
    */
   readonly clusterVersion: ClusterVersion;
+  readonly heap: Heap;
 }
 
-export function withReport(
-  facts: HostFacts,
-  { clusterVersion = facts.clusterVersion }: HostReport,
-): HostFacts {
-  return { ...facts, clusterVersion };
+export interface Heap {
+  readonly limitBytes: number;
+  /** The size that the state had when the heap became full. Absent while the heap has room. */
+  readonly fullAtBytes?: number;
+}
+
+export function withReport(facts: HostFacts, report: HostReport, stateBytes: number): HostFacts {
+  const { limitBytes, fullAtBytes } = facts.heap;
+  const { clusterVersion = facts.clusterVersion, isHeapFull = fullAtBytes !== undefined } = report;
+  return {
+    clusterVersion,
+    heap: { limitBytes, ...(isHeapFull && { fullAtBytes: fullAtBytes ?? stateBytes }) },
+  };
 }

@@ -30,6 +30,7 @@ import {
   requestReceived,
   serve,
 } from './requests.js';
+import { SIDE_SHARE } from './room.js';
 import { newMemberId, nodeOf, type RosterMember } from './roster.js';
 import { advanceSnapshot, beginSnapshot } from './snapshots.js';
 import {
@@ -76,7 +77,9 @@ function start(
   options: ReplicatedNode,
   { now, entropy, incarnation, stored }: Boot<Stored>,
 ): Step<ReplicatedState, Effect> {
-  const tuning = { ...DEFAULT_TUNING, ...options.tuning };
+  const heapBytes = options.host?.heap.limitBytes ?? Infinity;
+  const maxKeepBytes = Math.min(DEFAULT_TUNING.maxKeepBytes, Math.floor(SIDE_SHARE * heapBytes));
+  const tuning = { ...DEFAULT_TUNING, maxKeepBytes, ...options.tuning };
   const { self, applied, image, nextRecord, nextGeneration, cleanUp } = restoreRecords(stored);
   const member = self?.member ?? newMemberId(options.node, incarnation, entropy);
   if (image.snapshot !== undefined) codeAt(options.code, image.snapshot.state.version);
@@ -191,14 +194,14 @@ function step(
 
 function messageReceived(
   work: Work,
-  { cluster, from, to, version, wall, applied, digest, body }: Message,
+  { cluster, from, to, version, wall, applied, digest, heap, body }: Message,
 ): void {
   const { state, group } = work;
   // A late message from before the sender joined must not hide that it has.
   if (cluster !== 0 || state.heard[nodeOf(from)]?.from !== from || state.heard[nodeOf(from)]?.cluster === 0)
     state.heard = {
       ...state.heard,
-      [nodeOf(from)]: { cluster, from, to, version, wall, at: work.now.monotonic },
+      [nodeOf(from)]: { cluster, from, to, version, wall, ...(heap && { heap }), at: work.now.monotonic },
     };
   if (body.type === 'Identity') return;
   if (
@@ -288,6 +291,7 @@ function sendDurable(work: Work): void {
         wall: now.wall,
         applied: state.applied,
         digest: state.digest,
+        ...(state.host && { heap: state.host.heap }),
         body,
       });
       frames.set(nodeOf(to), frame);

@@ -32,6 +32,7 @@ export type Request =
 /** What a real host tells its machine when it changes. */
 export interface HostReport {
   readonly clusterVersion?: ClusterVersion;
+  readonly isHeapFull?: boolean;
 }
 
 export interface Refused {

@@ -169,7 +169,8 @@ function applyCommands(
   if (clientVersion > version) return [replica, tooNew(replica, clientVersion)];
 
   const code = codeAt(applier.code, version);
-  const call = { now, version: clientVersion, maxBytes, isForDebugger: applier.isForDebugger };
+  const isHeapLimit = maxBytes < applier.code.maxBytes;
+  const call = { now, version: clientVersion, maxBytes, isHeapLimit, isForDebugger: applier.isForDebugger };
   let { contents } = replica;
   const outcomes = ('commands' in request ? request.commands : [request.command])
     .map((given, place) => {

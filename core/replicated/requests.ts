@@ -10,6 +10,7 @@ import { entryAt } from '../raft/log.js';
 import { requestRead } from '../raft/read-index.js';
 import { propose, type Proposal } from '../raft/replication.js';
 import { codeAt, runRead } from './code.js';
+import { bytesOf } from './contents.js';
 import { whyNoLeader } from './founding.js';
 import { withReport } from './host-facts.js';
 import { encodeWithin, MAX_REQUEST_BYTES } from './limits.js';
@@ -24,6 +25,7 @@ import {
   tooNew,
   type Replica,
 } from './replica.js';
+import { roomOf } from './room.js';
 import { nodeOf } from './roster.js';
 import { post, type Asker, type Work } from './state.js';
 
@@ -37,9 +39,11 @@ export function requestReceived(work: Work, token: number, request: Request): vo
   const { self, leader } = work.group.raft;
   const reply = (answer: Answer): void => void work.effects.push({ type: 'Reply', token, answer });
   if ('host' in request) {
+    const facts = present(state.host, () => 'the host reports, but gave no facts at the start');
     state.host = withReport(
-      present(state.host, () => 'the host reports, but gave no facts at the start'),
+      facts,
       request.host,
+      state.replica === undefined ? 0 : bytesOf(state.replica.contents),
     );
     return reply({ type: 'Done' });
   }
@@ -89,10 +93,8 @@ function proposeStamped(work: Work, text: string): Proposal {
     const heard = state.heard[nodeOf(member)];
     return heard === undefined ? 0 : heard.wall + now.monotonic - heard.at;
   });
-  return propose(
-    group,
-    encodePayload([wall, code.maxBytes, state.tuning.maxSessionBytes, replicaOf(work).check], text),
-  );
+  const { maxBytes, maxSessionBytes } = roomOf(code, state, now.monotonic);
+  return propose(group, encodePayload([wall, maxBytes, maxSessionBytes, replicaOf(work).check], text));
 }
 
 /** The cluster changes to the leader's version when all nodes have just said that they have it. */

@@ -8,7 +8,7 @@ import type { RaftMessage, Snapshot } from '../raft/messages.js';
 import type { Pause } from '../raft/pause.js';
 import type { RaftOptions, RaftState } from '../raft/state.js';
 import type { RaftTurn } from '../raft/turn.js';
-import type { HostFacts } from './host-facts.js';
+import type { Heap, HostFacts } from './host-facts.js';
 import type { Cursor, Part } from './parts.js';
 import type { Answer } from './protocol.js';
 import type { Change, SnapshotPlace, Stored } from './records.js';
@@ -61,6 +61,8 @@ export interface Message {
   /** The sender's applied index, and the digest of its state there. */
   readonly applied: number;
   readonly digest: number;
+  /** Of the sender, on a real host. Release 0.5.0 ignores it, and sends none. */
+  readonly heap?: Heap;
   readonly body: Body;
 }
 

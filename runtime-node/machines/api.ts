@@ -35,6 +35,8 @@ export interface MachineRoutes {
   problemWith(request: unknown): string | undefined;
   statusOf?(answer: unknown): number;
   whyNotReady?(state: unknown): string | undefined;
+  /** Why the node takes no request now. */
+  whyBusy?(): string | undefined;
   metrics?(state: unknown): readonly MetricFamily[];
   readonly routes?: RouteTable<Route<MachineContext>>;
 }
@@ -137,6 +139,8 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
         const data = dataIn(request);
         const problem = own.problemWith(data);
         if (problem !== undefined) throw new BadRequest(problem);
+        const busy = own.whyBusy?.();
+        if (busy !== undefined) throw new BadRequest(`${NOTHING.executed}: ${busy}`, 429);
         const answer = await ask(data);
         return send(reply.code(own.statusOf?.(answer) ?? 200), writeValue(answer, 'answer'));
       },
@@ -151,7 +155,7 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
     'GET /readyz': {
       ...needs('open'),
       rest: () => (_request, reply) => {
-        const reason = own.whyNotReady?.(host.state());
+        const reason = own.whyBusy?.() ?? own.whyNotReady?.(host.state());
         return reply.code(reason === undefined ? 200 : 503).send(`${reason ?? 'ok'}\n`);
       },
     },

@@ -13,8 +13,10 @@ import type { RosterMember } from '../../core/replicated/roster.js';
 import type { ReplicatedState } from '../../core/replicated/state.js';
 import type { ClusterVersion } from '../../core/versions/cluster-version.js';
 import type { Deployment } from '../../sim/system/system.js';
+import type { HeapAdvice, HeapGuard } from '../host/heap-watch.js';
 import type { Host } from '../host/host.js';
 import { formatAddress, parseAddress, type Address } from '../support/address.js';
+import { heapLimit } from '../support/memory-limit.js';
 import { StartRefused } from '../support/start-refused.js';
 import type { MachineContext, MachineRoutes } from './api.js';
 import type { ProcessOptions } from './process-options.js';
@@ -36,6 +38,7 @@ export interface Hosting extends MachineRoutes {
   members(ask: MachineContext['ask']): Promise<Members | string>;
   /** Tells the machine that a later cluster version is durable. */
   finalized?(host: AnyHost, clusterVersion: ClusterVersion): void;
+  heapGuard(host: AnyHost): HeapGuard;
 }
 
 export interface Members {
@@ -52,6 +55,17 @@ export type AnyHost = Host<unknown, unknown, unknown>;
 /** Earlier releases would find the lists of such a folder empty. */
 const LISTS_BY_ENTRY_FROM = 6;
 
+const LARGER_HEAP = 'with a larger heap (NODE_OPTIONS=--max-old-space-size=MB)';
+const OWN_HEAP_ADVICE: HeapAdvice = {
+  refusal: 'the requests of clients are refused',
+  remedy: `Restart the node ${LARGER_HEAP}, or with --set maxHeapPercent=0 to send requests that remove data`,
+};
+const OWN_HEAP_FULL = `the heap of this node is full (maxHeapPercent). ${OWN_HEAP_ADVICE.remedy}`;
+const REPLICATED_HEAP_ADVICE: HeapAdvice = {
+  refusal: 'commands that add data to the state are refused',
+  remedy: `Send commands that remove data from the state, or restart the node ${LARGER_HEAP}`,
+};
+
 type AnyDeployment = Deployment<unknown, unknown, unknown, unknown, unknown>;
 
 /** @throws StartRefused */
@@ -65,8 +79,12 @@ export function ownHosting(deployment: AnyDeployment, { node, peers }: ProcessOp
   const hasWholeLists = (clusterVersion: ClusterVersion): boolean =>
     byEntry === machine || clusterVersion < LISTS_BY_ENTRY_FROM;
   const addresses = new Map([...peers].map(([id, address]) => [id, formatAddress(address)]));
+  let isHeapFull = false;
   return {
     kind: `${peers.size} nodes`,
+    // The host cannot tell which requests add data.
+    heapGuard: () => ({ advice: OWN_HEAP_ADVICE, report: (isFull) => void (isHeapFull = isFull) }),
+    whyBusy: () => (isHeapFull ? OWN_HEAP_FULL : undefined),
     machineAt: (clusterVersion) => (hasWholeLists(clusterVersion) ? machine : byEntry),
     hasWholeLists,
     members: () => Promise.resolve({ addresses, version: 0, canChange: false, isSettled: true }),
@@ -100,10 +118,14 @@ export function replicatedHosting(code: Code, { node, peers, log }: ProcessOptio
         code,
         node,
         founders,
-        host: { clusterVersion },
+        host: { clusterVersion, heap: { limitBytes: heapLimit() } },
         tuning: { acceptsOtherState: process.env['WAVETANK_ACCEPT_OTHER_STATE'] === '1' },
       }),
     finalized: (host, clusterVersion) => tell(host, { clusterVersion }),
+    heapGuard: (host) => ({
+      advice: REPLICATED_HEAP_ADVICE,
+      report: (isHeapFull) => tell(host, { isHeapFull }),
+    }),
     async members(ask) {
       const answer = (await ask({ members: true })) as Answer;
       if (answer.type !== 'Members') return 'reason' in answer ? answer.reason : 'no leader has answered';

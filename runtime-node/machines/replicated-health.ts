@@ -5,6 +5,7 @@ import type { Code } from '../../core/replicated/code.js';
 import { bytesOf } from '../../core/replicated/contents.js';
 import { whyNoLeader } from '../../core/replicated/founding.js';
 import { MAX_VALUE_BYTES } from '../../core/replicated/limits.js';
+import { roomOf } from '../../core/replicated/room.js';
 import { nodeOf } from '../../core/replicated/roster.js';
 import type { ReplicatedState } from '../../core/replicated/state.js';
 import { gauge, type MetricFamily } from '../support/exposition.js';
@@ -23,10 +24,8 @@ export function whyNotReady(state: ReplicatedState): string | undefined {
     : undefined;
 }
 
-export function replicatedMetrics(
-  { maxBytes }: Code,
-  { raft, applied, replica }: ReplicatedState,
-): readonly MetricFamily[] {
+export function replicatedMetrics(code: Code, state: ReplicatedState): readonly MetricFamily[] {
+  const { raft, applied, replica } = state;
   return [
     gauge('wavetank_replicated_leads', '1 on the leader.', Number(raft.role === 'leader')),
     gauge('wavetank_replicated_term', 'The term of Raft.', raft.term),
@@ -50,7 +49,11 @@ export function replicatedMetrics(
       'The size of the encoded state.',
       replica === undefined ? 0 : bytesOf(replica.contents),
     ),
-    gauge('wavetank_replicated_state_limit_bytes', 'maxBytes of the definition.', maxBytes),
+    gauge(
+      'wavetank_replicated_state_limit_bytes',
+      'maxBytes of the definition, or what the heaps allow.',
+      limitOf(code, state),
+    ),
     gauge(
       'wavetank_replicated_differs',
       "1 if this node's state is not the leader's.",
@@ -59,8 +62,14 @@ export function replicatedMetrics(
   ];
 }
 
+function limitOf(code: Code, state: ReplicatedState): number {
+  // The node's timer is never more than an election timeout from now.
+  return roomOf(code, state, state.timerAt ?? state.startedAt).maxBytes;
+}
+
 /** Returns a function to call after each turn. It logs a lasting problem once a minute. */
-export function createHealthLog({ maxBytes, version }: Code, log: Log): (state: ReplicatedState) => void {
+export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) => void {
+  const { version } = code;
   const loggedAt = new Map<string, number>();
   const said = { leader: NO_NODE, version: 0 };
   const report = (level: 'warn' | 'error', event: string, text: string): void => {
@@ -68,7 +77,9 @@ export function createHealthLog({ maxBytes, version }: Code, log: Log): (state: 
     loggedAt.set(event, performance.now());
     log[level]({ event }, text);
   };
-  return ({ raft: { leader, term, leftOutAt }, replica, heard, cluster }) => {
+  return (state) => {
+    const { raft, replica, heard, cluster } = state;
+    const { leader, term, leftOutAt } = raft;
     if (leader !== said.leader)
       log.info(
         { event: 'leader', term },
@@ -85,11 +96,13 @@ export function createHealthLog({ maxBytes, version }: Code, log: Log): (state: 
         `version ${replica.version} applies commands${replica.version < version ? `, until all nodes have version ${version}` : ''}`,
       );
     said.version = replica.version;
+    const maxBytes = limitOf(code, state);
+    const cause = maxBytes < code.maxBytes ? 'the room in the heap of a node' : 'maxBytes';
     if (bytesOf(contents) >= NEARLY_FULL * maxBytes)
       report(
         'warn',
         'state-nearly-full',
-        `the state has ${bytesOf(contents)} bytes. At ${maxBytes} (maxBytes), commands that add data are refused: remove what is no longer needed`,
+        `the state has ${bytesOf(contents)} bytes. At ${maxBytes} (${cause}), commands that add data are refused: remove what is no longer needed`,
       );
     if (contents.fields.length > COSTLY_FIELDS_BYTES)
       report(

@@ -7,6 +7,7 @@ import { codeIn } from '../../core/replicated/carried.js';
 import { MissingCode } from '../../core/replicated/code.js';
 import { CLUSTER_VERSION } from '../../core/versions/cluster-version.js';
 import type { AnySystem, System } from '../../sim/system/system.js';
+import { heapFamilies, watchOwnHeap } from '../host/heap-watch.js';
 import { startHost } from '../host/host.js';
 import { systemCapture } from '../recorder/capture.js';
 import { openRecorder } from '../recorder/recorder.js';
@@ -38,6 +39,8 @@ export interface MachineServerOptions extends ProcessOptions {
 
 interface HostTuning {
   readonly requestTimeoutMs?: number | undefined;
+  /** By default 0, which only warns, because the node shares the heap with your program. `wavetank serve` gives 70. */
+  readonly maxHeapPercent?: number | undefined;
   readonly minFreeDiskBytes?: number | undefined;
 }
 
@@ -142,7 +145,9 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       },
     });
     parts.add('host', host.stop);
-    const { requestTimeoutMs = DEFAULT_REQUEST_TIMEOUT_MS } = options.tuning ?? {};
+    const { requestTimeoutMs = DEFAULT_REQUEST_TIMEOUT_MS, maxHeapPercent = 0 } = options.tuning ?? {};
+    const heap = watchOwnHeap({ maxPercent: maxHeapPercent }, hosting.heapGuard(host), log);
+    parts.add('observers', heap.stop);
     const api = await createMachineApi({
       ...options,
       security,
@@ -150,7 +155,7 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       own: hosting,
       common: {
         routes: upgradeRoutes({ node, upgrade, transport, hosting, patienceMs: requestTimeoutMs / 4 }),
-        metrics: () => upgradeFamilies(upgrade.version()),
+        metrics: () => [...upgradeFamilies(upgrade.version()), ...heapFamilies(heap.status())],
       },
       requestTimeoutMs,
     });

@@ -30,7 +30,12 @@ export const map = defineReplicated({
 const through = <Value>(codec: DataCodec<Value>, value: Value) =>
   decodeOrThrow(codec, codec.encode(value), 'it');
 
-export function handCluster(system: unknown = map, tuning: Partial<Tuning> = {}, size = 3) {
+export function handCluster(
+  system: unknown = map,
+  tuning: Partial<Tuning> = {},
+  size = 3,
+  heaps: Record<number, number> = {},
+) {
   const nodes = new Map<number, { machine: ReplicatedMachine; state: ReplicatedState }>();
   const disks = new Map<number, Map<string, Stored>>();
   const answers = new Map<number, Answer>();
@@ -89,7 +94,10 @@ export function handCluster(system: unknown = map, tuning: Partial<Tuning> = {},
       cluster.stop(node);
       disks.set(node, disks.get(node) ?? new Map());
       const founders = Array.from({ length: node <= size ? size : 0 }, (_, i) => simulatedMember(i + 1));
-      const machine = createReplicatedMachine({ code: defined(codeIn(own)), node, founders, tuning });
+      const limitBytes = heaps[node];
+      const host =
+        limitBytes === undefined ? undefined : ({ clusterVersion: 6, heap: { limitBytes } } as const);
+      const machine = createReplicatedMachine({ code: defined(codeIn(own)), node, founders, tuning, host });
       const stored = [...defined(disks.get(node))]
         .map(([key, value]) => ({ key, value }))
         .sort((a, b) => (a.key < b.key ? -1 : 1));

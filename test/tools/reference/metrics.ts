@@ -44,7 +44,7 @@ export async function metricsPage(): Promise<string> {
           escaped(help),
         ]),
     ),
-    'A node that runs [a machine of your own](../../../sim/docs/own-machine.md) has only the metrics of requests and of the process. ' +
+    'A node that runs [a machine of your own](../../../sim/docs/own-machine.md) has only the metrics of requests, upgrades, the heap and the process. ' +
       'There, `code` is the HTTP status, and there is no `kind`. A [replicated state machine](../replicated.md) also has these gauges:',
     table(['Name', 'Meaning'], replicatedRows()),
   ]);

@@ -4,6 +4,7 @@ import { bugsOf, edit, type Bug } from './bug.js';
 
 const bug = bugsOf('upgrades');
 const UPGRADE = 'runtime-node/machines/upgrade.ts';
+const ROOM = 'core/replicated/room.ts';
 
 export const HOSTS: Readonly<Record<string, readonly Bug[]>> = {
   'test/runtime-node/machine-upgrade.test.ts': [
@@ -28,6 +29,23 @@ export const HOSTS: Readonly<Record<string, readonly Bug[]>> = {
       'wrapper-is-skipped',
       "the host drops a wrapper's step",
       edit('core/machine/list-layout.ts', " && isOwn('step')", ''),
+    ),
+  ],
+  'test/core/replicated/room.test.ts': [
+    bug(
+      'small-follower-ignored',
+      'a leader fills the heap of a follower',
+      edit(ROOM, 'heard?.heap !== undefined', 'false'),
+    ),
+    bug(
+      'stopped-member-stays-full',
+      'a stopped member whose heap was full blocks all growth',
+      edit(ROOM, 'isRecent ? fullAtBytes : Infinity', 'fullAtBytes'),
+    ),
+    bug(
+      'full-limit-creeps',
+      'the limit of a full heap rises with the state',
+      edit('core/replicated/host-facts.ts', 'fullAtBytes ?? stateBytes', 'stateBytes'),
     ),
   ],
   'test/upgrades/machines.long.test.ts': [
