@@ -7,20 +7,26 @@
  * leadership lasts and for `retryWindow` further changes.
  */
 
+import { withLease } from '../leases/leases.js';
 import { logIndex, monotonicMs } from '../machine/units.js';
 import { isAhead } from '../partition/transactions/blocking.js';
 import type { Command, Operation, RequestId } from '../operations/command.js';
 import { entryOf } from '../operations/stored-forms.js';
-import type { Answer } from '../partition/contents.js';
+import { NOTHING_SEPARATED, type Answer, type Separated } from '../partition/contents.js';
 import { answerRead } from '../partition/execute.js';
 import { applyEntry } from '../partition/partition.js';
 import { findRetry } from '../partition/retry-table.js';
+import { RETRY_CODEC } from '../wire/records/retry-blocks.js';
+import { addedBy, refusedByShare } from './ephemeral-share.js';
 import { refusedByHeap } from './full-heaps.js';
 import { newTimestamp } from './outbox.js';
 import type { Turn } from './turn.js';
 import { ephemeralExpiriesFor, leasesAfter } from './expiry.js';
 import { EPHEMERAL_CHECK_MS, presentState, withSweepTime, type LeaderActor } from './leader-state.js';
 import { isRead } from '../operations/operation-table.js';
+
+/** Older retry records are encoded. As objects, a full window of them would take 16 MB. */
+const WITH_PACKED_RETRIES: Separated = { ...NOTHING_SEPARATED, retryCodec: RETRY_CODEC };
 
 /** Executes an operation now. Must be called only where it is confirmed that this node leads. */
 export function executeEphemeral(
@@ -30,8 +36,8 @@ export function executeEphemeral(
   operation: Operation,
 ): Answer {
   const state = presentState(own);
-  const refusal = refusedByHeap(turn, operation);
-  if (refusal !== undefined && findRetry(state.ephemeral.state.retries, requestId) === undefined)
+  const refusal = refusedByHeap(turn, operation) ?? refusedByShare(turn, operation);
+  if (refusal !== undefined && findRetry(state.ephemeral.state.retries, requestId, RETRY_CODEC) === undefined)
     return refusal;
   const lapsed = ephemeralExpiriesFor(turn, state, operation);
   if (lapsed === undefined && isRead(operation) && !isAhead(state.ephemeral.state, operation)) {
@@ -55,13 +61,13 @@ export function changeEphemeral(
   const soon = monotonicMs(turn.now.monotonic + EPHEMERAL_CHECK_MS);
   const entry = entryOf({ requestId, basis: state.applied, stampedAt: newTimestamp(turn), ...asked });
   const index = logIndex(state.applied + 1);
-  const applied = applyEntry(state, index, entry, turn.options.retryWindow);
+  const applied = applyEntry(state, index, entry, turn.options.retryWindow, WITH_PACKED_RETRIES);
   own.state = withSweepTime(turn, {
     ...known,
     ephemeral: {
       state: applied.state,
-      leases: leasesAfter(turn, leases, state, applied.state, index, entry),
-      bytes,
+      leases: leasesAfter(turn, leases, state, applied.state, index, entry, withLease),
+      bytes: bytes + addedBy(asked.operation),
       checkAt: checkAt !== undefined && checkAt < soon ? checkAt : soon,
     },
   });

@@ -15,15 +15,14 @@ import {
   isAnyOver,
   lastMomentOf,
   leaseIn,
-  withLease,
   withoutLease,
   withRetry,
   type ArmedLease,
   type Leases,
   type Space,
 } from '../leases/leases.js';
-import { assert } from '../machine/assert.js';
-import { endOfInherited, leadOf } from '../leases/timing.js';
+import { present } from '../machine/assert.js';
+import { leadOf } from '../leases/timing.js';
 import { isEnabled } from '../versions/cluster-version.js';
 import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
 import type { Expiry, Operation, Work } from '../operations/command.js';
@@ -32,6 +31,7 @@ import { holdIdOf } from '../partition/mvcc/holds.js';
 import { expiriesIn, type HasEnded } from '../partition/expired.js';
 import { send, type GroupView, type Turn } from './turn.js';
 import { leadingState, type LeaderActor, type LeaderState } from './leader-state.js';
+import { endOfUnlisted, withKeptLease } from './lease-room.js';
 import type { Execution } from '../messages/execution.js';
 import { purgedBy } from '../partition/ranges/purge.js';
 import { isKeyWrite } from '../operations/operation-table.js';
@@ -61,11 +61,10 @@ export function expiriesFor(
     const { armedAt } = lease;
     const known = armedLease(leases, space, name);
     if (known !== undefined && known.armedAt === armedAt) return known.endsAt;
-    assert(
-      armedAt < group.raft.termStart,
+    return present(
+      endOfUnlisted(turn, group, lead, leases, lease),
       () => `the ${space} ${name} was armed at ${armedAt} under this leader, which does not know when`,
     );
-    return endOfInherited(lead, lease, turn.options.maxClockDriftPercent);
   });
 }
 
@@ -108,6 +107,11 @@ export function expiryOfLease(turn: Turn, { space, name, armedAt, endsAt }: Arme
     : { space, name, armedAt };
 }
 
+type KeepLease = (leases: Leases, lease: ArmedLease, turn: Turn, contents: Contents) => Leases;
+
+const keepWithinShare: KeepLease = (leases, lease, turn, contents) =>
+  withKeptLease(turn, leases, contents, lease, true);
+
 /**
  * Updates the leader's table of leases after the entry at `index` was applied. `before` and `contents` are the states before and
  * after the entry.
@@ -119,6 +123,7 @@ export function leasesAfter(
   contents: Contents,
   index: LogIndex,
   entry: LogEntry,
+  keep: KeepLease = keepWithinShare,
 ): Leases {
   const { lapsed } = entry;
   let next = leases;
@@ -129,11 +134,12 @@ export function leasesAfter(
       next =
         leaseIn(contents, space, name)?.armedAt === armedAt
           ? withRetry(next, expiry, retryAt)
-          : noted(turn, next, contents, space, name, index);
+          : noted(turn, next, contents, space, name, index, keep);
     }
   }
   for (const { operation } of namedIn(entry))
-    if (operation !== undefined) next = leasesAfterWrite(turn, next, before, contents, index, operation);
+    if (operation !== undefined)
+      next = leasesAfterWrite(turn, next, before, contents, index, operation, keep);
   return next;
 }
 
@@ -144,37 +150,47 @@ function leasesAfterWrite(
   contents: Contents,
   index: LogIndex,
   operation: Operation,
+  keep: KeepLease,
 ): Leases {
   let next = leases;
   if (isKeyWrite(operation)) {
     const arms = operation.type !== 'Delete' && operation.expiresMs !== undefined;
     if (!arms && next.armed.size === 0) return next;
-    return noted(turn, next, contents, 'key', operation.key, index);
+    return noted(turn, next, contents, 'key', operation.key, index, keep);
   }
   switch (operation.type) {
     case 'AcquireLock':
     case 'ExtendLock':
     case 'ReleaseLock':
-      return noted(turn, next, contents, 'lock', operation.resource, index);
+      return noted(turn, next, contents, 'lock', operation.resource, index, keep);
     case 'CommitAtOnce':
     case 'Settle':
       for (const write of writtenBy(before, operation)) {
         const arms = write.type !== 'Delete' && write.expiresMs !== undefined;
-        if (arms || next.armed.size > 0) next = noted(turn, next, contents, 'key', write.key, index);
+        if (arms || next.armed.size > 0) next = noted(turn, next, contents, 'key', write.key, index, keep);
       }
       return next;
     case 'ImportRange':
-      for (const { stored } of operation.keys) next = noted(turn, next, contents, 'key', stored.key, index);
+      for (const { stored } of operation.keys)
+        next = noted(turn, next, contents, 'key', stored.key, index, keep);
       return next;
     case 'PurgeRange':
       if (contents.keys === before.keys) return next;
       for (const [key] of purgedBy(before, operation).entries) next = withoutLease(next, 'key', key);
       return next;
     case 'AcquireHold':
-      return noted(turn, next, contents, 'hold', holdIdOf(operation.holder, operation.timestamp), index);
+      return noted(
+        turn,
+        next,
+        contents,
+        'hold',
+        holdIdOf(operation.holder, operation.timestamp),
+        index,
+        keep,
+      );
     case 'RenewHold':
     case 'ReleaseHold':
-      return noted(turn, next, contents, 'hold', operation.hold, index);
+      return noted(turn, next, contents, 'hold', operation.hold, index, keep);
     default:
       return next;
   }
@@ -191,12 +207,13 @@ function noted(
   space: Space,
   name: string,
   index: LogIndex,
+  keep: KeepLease,
 ): Leases {
   const lease = leaseIn(contents, space, name);
   if (lease?.armedAt === index) {
     const { maxClockDriftPercent } = turn.options;
     const endsAt = lastMomentOf(turn.now.monotonic, lease.expiresMs, maxClockDriftPercent);
-    return withLease(leases, { space, name, armedAt: index, endsAt });
+    return keep(leases, { space, name, armedAt: index, endsAt }, turn, contents);
   }
   return lease === undefined ? withoutLease(leases, space, name) : leases;
 }

@@ -10,6 +10,7 @@ import { NO_LEASES, type Leases, type Space } from '../leases/leases.js';
 import { present } from '../machine/assert.js';
 import { monotonicMs, type MonotonicMs, type Term } from '../machine/units.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
+import { isCrowded, nextSpanAt } from './lease-room.js';
 import type { GroupView, LeaderView, Turn } from './turn.js';
 
 /** An actor of one partition that has a state only while this node leads it. */
@@ -30,6 +31,8 @@ export interface LeaderState {
   readonly sweepFrom: MonotonicMs;
   /** The time of the last sweep that could not expire everything that was due. No further sweep runs at the same clock reading. */
   readonly behindAt: MonotonicMs | undefined;
+  /** No span of paged leases is read before this time (`lease-spans.ts`). @internal */
+  readonly spansFrom?: MonotonicMs;
   readonly ephemeral: Ephemeral;
 }
 
@@ -90,20 +93,23 @@ export function isSweepDue({ unseen, sweepAt }: LeaderView, now: MonotonicMs): b
 
 /**
  * The time of the next sweep: when the first lease ends, but not before `sweepFrom`; or when the scan for leases of earlier
- * leaders continues, if that is sooner.
+ * leaders continues, or a span of paged leases is due, if that is sooner.
  */
-export function nextSweep({ leases, ephemeral, unseen, sweepFrom }: LeaderState): MonotonicMs | undefined {
+export function nextSweep(turn: Turn, state: LeaderState): MonotonicMs | undefined {
+  const { leases, ephemeral, unseen, behindAt = 0, spansFrom = 0 } = state;
+  const sweepFrom = isCrowded(turn, leases) ? behindAt + 1 : state.sweepFrom;
   const first = Math.min(leases.nextEnd ?? NEVER, ephemeral.leases.nextEnd ?? NEVER);
-  const at = Math.min(Math.max(first + 1, sweepFrom), unseen?.at ?? NEVER);
+  const searchAt = unseen?.at ?? Math.max(nextSpanAt(turn, leases) ?? NEVER, spansFrom);
+  const at = Math.min(Math.max(first + 1, sweepFrom), searchAt);
   return at === NEVER ? undefined : monotonicMs(at);
 }
 
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** Recomputes `sweepAt` after the leases have changed. At the start of a leadership it is left unset, and the first sweep sets it. */
-export function withSweepTime<State extends LeaderState>({ options }: Turn, state: State): State {
-  if (options.expirySweepMs === 0 || (state.unseen !== undefined && state.sweepAt === undefined))
+export function withSweepTime<State extends LeaderState>(turn: Turn, state: State): State {
+  if (turn.options.expirySweepMs === 0 || (state.unseen !== undefined && state.sweepAt === undefined))
     return state;
-  const sweepAt = nextSweep(state);
+  const sweepAt = nextSweep(turn, state);
   return sweepAt === state.sweepAt ? state : { ...state, sweepAt };
 }

@@ -5,19 +5,12 @@
  * idle group is quiescent until then, and a group without leases stays quiescent. An incomplete sweep continues in the next turn.
  * Keys are also swept before every operation, so that the partition's time does not pass their expiries.
  *
- * A new leader first searches for the leases that earlier leaders started, some entries in each turn.
+ * A new leader first searches for the leases that earlier leaders started, some entries in each turn. Leases for which
+ * its table has no room are found again shortly before they end (`lease-spans.ts`).
  */
 
 import { mapForEach } from '../collections/ordered-map.js';
-import {
-  endedLeases,
-  isAnyDue,
-  leaseIn,
-  withEnding,
-  withLease,
-  withRetry,
-  type Leases,
-} from '../leases/leases.js';
+import { endedLeases, isAnyDue, leaseIn, withEnding, withRetry, type Leases } from '../leases/leases.js';
 import { endOfInherited, leadOf } from '../leases/timing.js';
 import { present } from '../machine/assert.js';
 import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
@@ -40,6 +33,8 @@ import {
   type LeaderState,
   type Unseen,
 } from './leader-state.js';
+import { withKeptLease } from './lease-room.js';
+import { readDueSpans } from './lease-spans.js';
 import { forEachLoaded } from '../collections/paged-map.js';
 import type { Page } from '../collections/tree-node.js';
 
@@ -57,12 +52,13 @@ export function sweepIfDue(turn: Turn, own: LeaderActor, actor: LeaseOwner): voi
       return send(turn, { to: 'consensus', type: 'Wake', then });
     }
     if (known.unseen !== undefined && now >= known.unseen.at) lookForUnseen(turn, own);
+    if (now >= (known.spansFrom ?? 0)) lookInSpans(turn, own, actor);
     if (now >= known.sweepFrom)
       own.state = { ...presentState(own), sweepFrom: monotonicMs(now + expirySweepMs) };
     catchUp(turn, own, actor);
   }
   const state = presentState(own);
-  const sweepAt = nextSweep(state);
+  const sweepAt = nextSweep(turn, state);
   if (sweepAt !== state.sweepAt) own.state = { ...state, sweepAt };
 }
 
@@ -132,11 +128,17 @@ function sweepEphemeral(turn: Turn, own: LeaderActor): void {
   changeEphemeral(turn, own, requestId, storedUpkeep({ type: 'Sweep', lapsed }));
 }
 
-/** Continues the search for leases of earlier leaders, because the keys that were missing are in memory now. */
-export function findLeases(turn: Turn, own: LeaderActor): void {
+/** Continues the search for leases, because the keys that were missing are in memory now. */
+export function findLeases(turn: Turn, own: LeaderActor, actor: LeaseOwner): void {
   if (leadingState(own) === undefined || leadOf(own.group) === undefined) return;
   lookForUnseen(turn, own);
+  lookInSpans(turn, own, actor);
   own.state = withSweepTime(turn, presentState(own));
+}
+
+function lookInSpans(turn: Turn, own: LeaderActor, actor: LeaseOwner): void {
+  const lead = leadOf(own.group);
+  if (lead !== undefined && presentState(own).unseen === undefined) readDueSpans(turn, own, actor, lead);
 }
 
 /** Continues the search through the entries that existed when this leadership began, some at a time. */
@@ -179,7 +181,7 @@ function lookFrom(
     // Leases that were started during this leadership are known already.
     if (lease === undefined || lease.armedAt >= raft.termStart) return true;
     const endsAt = endOfInherited(lead, lease, maxClockDriftPercent);
-    leases = withLease(leases, { space, name, armedAt: lease.armedAt, endsAt });
+    leases = withKeptLease(turn, leases, partition, { space, name, armedAt: lease.armedAt, endsAt }, false);
     return true;
   };
   const visitPage = ({ first, timed }: Page): boolean => {

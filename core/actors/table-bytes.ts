@@ -2,8 +2,6 @@
 
 import type { LeaderView } from './turn.js';
 
-const LEASE_BYTES = 400;
-
 /** The bytes of the key-values actor and the locks actor. */
 export function leaderBytes(keyValues: LeaderView | undefined, locks: LeaderView | undefined): number {
   return bytesOf(keyValues) + bytesOf(locks);
@@ -11,6 +9,10 @@ export function leaderBytes(keyValues: LeaderView | undefined, locks: LeaderView
 
 function bytesOf(tables: LeaderView | undefined): number {
   if (tables === undefined) return 0;
-  const { leases, ephemeral } = tables;
-  return (leases.armed.size + ephemeral.leases.armed.size) * LEASE_BYTES + (ephemeral.bytes ?? 0);
+  const { bytes, paged } = tables.leases;
+  return bytes + (paged?.bytes ?? 0) + ephemeralBytes(tables);
+}
+
+export function ephemeralBytes(tables: LeaderView | undefined): number {
+  return tables === undefined ? 0 : tables.ephemeral.leases.bytes + (tables.ephemeral.bytes ?? 0);
 }

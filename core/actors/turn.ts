@@ -75,6 +75,8 @@ export interface Shared {
   readonly fullHeaps?: readonly FullHeap[];
   /** Whether the cluster has a partition map. */
   readonly hasMap: boolean;
+  /** The number of data partitions. @internal */
+  readonly partitions: number;
   readonly memory: MemoryLimits;
 }
 
@@ -116,6 +118,8 @@ export interface ConsensusView {
   readonly open: readonly GroupView[];
   readonly openById: ReadonlyMap<GroupId, GroupView> | undefined;
   readonly links: readonly Link[];
+  /** The estimated memory of the entries of all groups, with the tables of their leaders. @internal */
+  readonly keyBytes: number;
 }
 
 /** A group of this node: its Raft state and the replicated state of its partition. */
@@ -132,6 +136,8 @@ export interface GroupView {
    * passed to `openGroup`.
    */
   readonly away?: Away;
+  /** @internal */
+  readonly paging?: { readonly packedBefore?: number } | undefined;
 }
 
 /** The main thread's summary of the contents of a partition that a worker thread has. */

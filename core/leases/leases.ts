@@ -18,6 +18,7 @@ import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.j
 import type { Expiry } from '../operations/command.js';
 import type { Contents } from '../partition/contents.js';
 import { liveHolds } from '../partition/mvcc/holds.js';
+import type { PagedLeases } from './paged-leases.js';
 
 export interface Leases {
   /** All running leases. The map key is the kind (`key`, `lock` or `hold`) followed by the name. */
@@ -31,6 +32,11 @@ export interface Leases {
   /** Upper bounds over all leases: `newest` of the log index that started them, `lastEnd` of their end time. Both are 0 without leases. */
   readonly newest: number;
   readonly lastEnd: number;
+  /** The estimated memory of `armed` and `byEnd`, and the part of it for leases with `isSoon`. */
+  readonly bytes: number;
+  readonly soonBytes: number;
+  /** The leases for which the table has no room; undefined for none. */
+  readonly paged: PagedLeases | undefined;
 }
 
 export interface ArmedLease extends Omit<Expiry, 'agoMs'> {
@@ -38,6 +44,8 @@ export interface ArmedLease extends Omit<Expiry, 'agoMs'> {
   readonly endsAt: MonotonicMs;
   /** Set if the lease has ended, but its expiry could not be applied. It is swept again after this time. */
   readonly retryAt?: MonotonicMs;
+  /** Set if the table has room for it only because it ends soon. */
+  readonly isSoon?: true;
 }
 
 export const NO_LEASES: Leases = {
@@ -47,7 +55,17 @@ export const NO_LEASES: Leases = {
   postponed: 0,
   newest: 0,
   lastEnd: 0,
+  bytes: 0,
+  soonBytes: 0,
+  paged: undefined,
 };
+
+const LEASE_BYTES = 400;
+
+/** The name is in the lease, and in the keys of both maps. */
+export function bytesOfLease({ name }: ArmedLease): number {
+  return LEASE_BYTES + 3 * name.length;
+}
 
 export type Space = Expiry['space'];
 
@@ -81,7 +99,11 @@ export function armedLease(leases: Leases, space: Space, name: string): ArmedLea
 }
 
 export function withLease(leases: Leases, lease: ArmedLease): Leases {
-  const { armed, byEnd, nextEnd, postponed, newest, lastEnd } = withoutLease(leases, lease.space, lease.name);
+  const { armed, byEnd, nextEnd, postponed, newest, lastEnd, bytes, soonBytes, paged } = withoutLease(
+    leases,
+    lease.space,
+    lease.name,
+  );
   return {
     armed: mapSet(armed, lease.space + lease.name, lease),
     byEnd: mapSet(byEnd, endKey(lease), lease),
@@ -89,14 +111,17 @@ export function withLease(leases: Leases, lease: ArmedLease): Leases {
     postponed: lease.retryAt === undefined ? postponed : postponed + 1,
     newest: Math.max(newest, lease.armedAt),
     lastEnd: Math.max(lastEnd, lease.endsAt),
+    bytes: bytes + bytesOfLease(lease),
+    soonBytes: lease.isSoon ? soonBytes + bytesOfLease(lease) : soonBytes,
+    paged,
   };
 }
 
 export function withoutLease(leases: Leases, space: Space, name: string): Leases {
   const known = armedLease(leases, space, name);
   if (known === undefined) return leases;
-  if (leases.armed.size === 1) return NO_LEASES;
-  const { nextEnd, postponed, newest, lastEnd } = leases;
+  if (leases.armed.size === 1 && leases.paged === undefined) return NO_LEASES;
+  const { nextEnd, postponed, newest, lastEnd, bytes, soonBytes, paged } = leases;
   const byEnd = mapDelete(leases.byEnd, endKey(known));
   return {
     armed: mapDelete(leases.armed, space + name),
@@ -105,6 +130,9 @@ export function withoutLease(leases: Leases, space: Space, name: string): Leases
     postponed: known.retryAt === undefined ? postponed : postponed - 1,
     newest,
     lastEnd,
+    bytes: bytes - bytesOfLease(known),
+    soonBytes: known.isSoon ? soonBytes - bytesOfLease(known) : soonBytes,
+    paged,
   };
 }
 
@@ -154,9 +182,14 @@ export function isAnyEnding({ armed, byEnd }: Leases): boolean {
   return armed.size > byEnd.size;
 }
 
-/** Whether any lease has ended. */
+/** Whether any lease may have ended. */
 export function isAnyOver(leases: Leases, now: MonotonicMs): boolean {
-  return isAnyDue(leases, now) || isAnyEnding(leases) || leases.postponed > 0;
+  return (
+    isAnyDue(leases, now) ||
+    isAnyEnding(leases) ||
+    leases.postponed > 0 ||
+    (leases.paged !== undefined && isAnyDue(leases.paged, now))
+  );
 }
 
 function dueAt({ endsAt, retryAt }: ArmedLease): MonotonicMs {

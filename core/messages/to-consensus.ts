@@ -215,7 +215,8 @@ export type SearchGoesOn =
       readonly type: 'FindTimers';
       readonly group: GroupId;
       readonly term: Term;
-      readonly from: string;
+      /** Undefined for the first span of forgotten timers (`actors/entities/timer-spans.ts`). */
+      readonly from: string | undefined;
     }
   | FindReplies;
 

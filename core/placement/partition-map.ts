@@ -154,6 +154,16 @@ export function partitionsOf({ pool, keys }: PartitionMap): readonly GroupId[] {
   return ids;
 }
 
+/** Maps never change, so their partitions are counted once. */
+const counts = new WeakMap<PartitionMap['keys'], number>();
+
+export function countPartitions(map: PartitionMap): number {
+  if (map.keys.size === 0) return map.pool;
+  const count = counts.get(map.keys) ?? partitionsOf(map).length;
+  counts.set(map.keys, count);
+  return count;
+}
+
 /** Whether the partition existed once and is gone for ever. */
 export function isRemoved(map: PartitionMap, id: GroupId): boolean {
   return id > map.pool && mapGet(map.keys, partitionName(id)) === undefined && id < headOf(map).nextPartition;

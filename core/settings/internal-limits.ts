@@ -6,9 +6,27 @@
  */
 
 const LIMITS = {
+  // Shares of the memory. A server takes them from its budget (`runtime-node/support/memory-budget.ts`).
+  /** The leases of all partitions, if this node leads them all. Further leases stay in their pages. */
+  leaseBytes: 256 << 20,
+  /** Likewise the timers of entities. Further ones stay in the records of their entities. */
+  timerBytes: 256 << 20,
+  /** Ephemeral keys and locks with their values. They cannot be evicted, so further ones are refused. */
+  ephemeralBytes: Number.MAX_SAFE_INTEGER,
+  /** The values that are being read from the disk for clients. A single read may exceed it. */
+  readValueBytes: 1 << 30,
+  /** The reads and writes of large sessions. A single session may exceed it. */
+  sessionBytes: 1 << 30,
+  /** The variables and rows of large scripts, and likewise the pages of scans that are on their way to scripts. */
+  scriptBytes: 1 << 30,
+
   // Applying the log
   /** Writes that a partition with pages on the disk applies in one turn. */
   writesPerTurn: 1_024,
+  /** Bytes that the entries of one turn add to the key cache. Each partition applies at least one entry. */
+  appliedBytesPerTurn: 4 << 20,
+  /** A follower takes no entries while it has this number of committed ones that it has not applied. */
+  unappliedEntries: 100_000,
   /** Values and pages on their way to the disk may exceed the value cache by this much. */
   excessValueBytes: 4 << 20,
   /** A log with this number of unapplied proposals counts as behind. */
@@ -127,6 +145,8 @@ const LIMITS = {
   wakeUpsPerTurn: 64,
   /** Keys of one partition that one turn searches for timers. */
   timerSearchKeys: 4_096,
+  /** A search for timers slows down while more of the entities that it has found are not loaded. */
+  unloadedEntities: 256,
   /** Kept replies that one turn examines for their expiry. */
   replySearchKeys: 4_096,
   /** Expired replies that one command removes. */

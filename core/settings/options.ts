@@ -53,7 +53,7 @@ export interface NodeOptions extends NodeTuning {
    * to those formats until the upgrade is finalized. The current version when absent.
    */
   readonly clusterVersion?: ClusterVersion;
-  /** The internal limits that differ from their defaults. Only simulations set them. @internal */
+  /** The internal limits that differ from their defaults. Simulations set them, and a server sets the shares of its memory. @internal */
   readonly limits?: Partial<InternalLimits>;
 }
 

@@ -24,6 +24,7 @@ import { store } from '../outbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
 import { groupBefore, groupView, isAway } from '../views.js';
 import { planCleaning } from './block-cleaning.js';
+import { withImagePacked } from './image-packing.js';
 import { dropChunks, putChunk } from './journal.js';
 import { outlineOf } from './outline.js';
 import {
@@ -207,7 +208,7 @@ function goOn(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting): void
   own.writing = own.writing.filter((known) => known !== writing);
   if (overtaken) store(turn, dropChunks(writing.group, writing.number));
   else if (writing.next.in === 'end') complete(turn, own, writing);
-  else writeChunk(turn, own, writing);
+  else writeChunk(turn, own, withImagePacked(turn, writing));
 }
 
 /**

@@ -56,6 +56,8 @@ export interface SnapshotWriting {
   readonly keepsNoEntries?: true;
   /** How many writes the partition had applied when the newest chunk was made. */
   readonly writes?: number;
+  /** The leaves of `state` that were last used before this time are packed (`image-packing.ts`). @internal */
+  readonly packedBefore?: number;
   /** @deprecated Never set: a checkpoint does not pause. */
   readonly pause?: { readonly until: MonotonicMs; readonly applied: LogIndex };
 }

@@ -4,7 +4,7 @@
  * A read takes effect when it is executed. It keeps the immutable state of that moment, and is answered from that state when the
  * values are loaded, whatever was written meanwhile. A page of archived revisions is fetched first, and then the value to which
  * it refers. Bytes from the disk are checked against the digest in the state. If they differ, the read is refused until the
- * record is repaired (`repair.ts`). The number of waiting reads is bounded: beyond the bound a client is told to try again.
+ * record is repaired (`repair.ts`). The number of waiting reads is bounded, and so are their bytes: beyond that a client is told to try again.
  */
 
 import { added, EMPTY_LIST } from '../../collections/list.js';
@@ -18,6 +18,7 @@ import {
 } from '../../collections/radix-array.js';
 import type { Page } from '../../collections/tree-node.js';
 import { assert, present } from '../../machine/assert.js';
+import { NOTHING } from '../../machine/refusals.js';
 import type { GroupId, NodeId } from '../../machine/units.js';
 import type { Stored } from '../../messages/disk.js';
 import type { ReplyAddress } from '../../messages/execution.js';
@@ -80,7 +81,8 @@ export function show(
 ): void {
   const { given, loaded, missing } = tryToAnswer(own, group, operation, image, NOTHING_LOADED);
   if (missing.length === 0) return answer(turn, { group, replyTo }, executed(given, image.applied));
-  const full = whyFull(turn, 'background-writer', own.values?.waitingReads ?? 0);
+  const full =
+    whyFull(turn, 'background-writer', own.values?.waitingReads ?? 0) ?? whyNoRoom(turn, own, missing);
   if (full !== undefined) {
     return answer(turn, { group, replyTo }, overloaded(groupView(turn, group), full));
   }
@@ -89,8 +91,31 @@ export function show(
     return answer(turn, { group, replyTo }, tryAgain(groupView(turn, group), reason));
   }
   openStore(own).waitingReads += 1;
-  const wait = { group, missing: missing.length, loaded, operation, replyTo, image };
+  const reservedBytes = reserve(own, missing);
+  const wait = { group, missing: missing.length, loaded, operation, replyTo, image, reservedBytes };
   loadAll(turn, own, addWait(own, { type: 'Read', ...wait }), group, missing);
+}
+
+/** Why these values may not be loaded for a client now; undefined if they may. */
+function whyNoRoom(
+  { limits }: Turn,
+  own: BackgroundWriter,
+  missing: readonly ValueReference[],
+): string | undefined {
+  const reserved = own.values?.reservedBytes ?? 0;
+  if (reserved === 0 || reserved + sizeOfAll(missing) <= limits.readValueBytes) return undefined;
+  return `reads wait on this node for ${reserved} bytes from its disk, and no more fit into its memory; ${NOTHING.executed}: retry it later`;
+}
+
+function reserve(own: BackgroundWriter, missing: readonly ValueReference[]): number {
+  const store = openStore(own);
+  const bytes = sizeOfAll(missing);
+  store.reservedBytes = (store.reservedBytes ?? 0) + bytes;
+  return bytes;
+}
+
+function sizeOfAll(references: readonly ValueReference[]): number {
+  return references.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
 interface Attempt extends Gathered {
@@ -222,7 +247,11 @@ export function waitOf({ values }: BackgroundWriter, number: number): ValueWait 
 
 export function dropWait(own: BackgroundWriter, number: number): void {
   const store = openStore(own);
-  if (radixGet(store.waits, number)?.type === 'Read') store.waitingReads -= 1;
+  const wait = radixGet(store.waits, number);
+  if (wait?.type === 'Read') {
+    store.waitingReads -= 1;
+    store.reservedBytes = (store.reservedBytes ?? 0) - (wait.reservedBytes ?? 0);
+  }
   store.waits = radixDelete(store.waits, number);
 }
 
@@ -313,7 +342,8 @@ export function valueRead(
     const { given, loaded, missing } = tryToAnswer(own, group, operation, image, wait.loaded);
     if (missing.length > 0) {
       // The loaded record is a page of archived revisions, and it refers to further records.
-      const next = { ...wait, loaded, missing: missing.length };
+      const reservedBytes = (wait.reservedBytes ?? 0) + reserve(own, missing);
+      const next = { ...wait, loaded, missing: missing.length, reservedBytes };
       openStore(own).waits = radixSet(openStore(own).waits, number, next);
       loadAll(turn, own, number, group, missing);
       continue;

@@ -45,6 +45,8 @@ export interface ValueStore {
   readonly nextWait: number;
   /** The number of waits that are reads of clients. */
   readonly waitingReads: number;
+  /** The sum of their `reservedBytes`. */
+  readonly reservedBytes?: number;
   /** Reads for repairs; their numbers come from `nextLoad` too. */
   readonly probes?: readonly Probe[];
 }
@@ -176,6 +178,8 @@ export interface ReadWait extends Wait {
   readonly operation: ReadOperation;
   readonly replyTo: ReplyAddress;
   readonly image: PartitionState;
+  /** The size of the values that were asked for. */
+  readonly reservedBytes?: number;
 }
 
 /** A snapshot transfer that waits until the values of its next chunk are read from the disk. */

@@ -21,7 +21,7 @@ import { compact, hearsLeader, lacksSnapshot, snapshotMoved } from '../../raft/s
 import { receive as raftReceive, tick } from '../../raft/step.js';
 import { afterHardState } from '../../raft/turn.js';
 import { answer, tryAgain } from '../answer.js';
-import { cannotLead, damageRefusal, isStateLost } from '../damage.js';
+import { cannotLead, damageOf, damageRefusal, isStateLost } from '../damage.js';
 import { send, type Turn } from '../turn.js';
 import { groupBefore, groupView, hasGroup, isAway, isHosted, openView } from '../views.js';
 import { confirm, expireKeysFirst, proposeRead, reserve, submit, write } from './execute.js';
@@ -178,11 +178,24 @@ function raftReceived(
   // Ignore a message for a group that this node has not created yet, or has deleted. Raft resends what is needed.
   if (radixGet(own.groups, group) === undefined) return;
   const opened = openGroup(turn, own, group);
+  if (message.type === 'Append' && message.entries.length > 0 && isFarBehind(turn, opened)) return;
   raftReceive(opened.raftTurn, from, message);
   // This replica is damaged and cannot lead. Asking the leader for a copy of the state makes the leader abandon its leadership
   // transfer to this node.
   if (message.type === 'CampaignNow' && cannotLead(turn, opened)) sendCopyAsk(turn, opened, from);
   countQuiescence(turn, own, opened);
+}
+
+/**
+ * The log is in memory, so a follower that applies it slowly takes no more entries for now. The leader sends them again, or a
+ * snapshot. A damaged replica may be unable to apply anything, and must still count towards a majority.
+ */
+function isFarBehind(turn: Turn, { raft, partition }: OpenGroup): boolean {
+  return (
+    raft.commit - partition.applied > turn.limits.unappliedEntries &&
+    !isStateLost(raft) &&
+    damageOf(turn, raft.group).length === 0
+  );
 }
 
 /** Handles a request that another node forwarded to this one as the presumed leader. */

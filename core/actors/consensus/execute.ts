@@ -259,7 +259,8 @@ export function serveReads(turn: Turn, own: Consensus, opened: OpenGroup): void 
   for (const { tokens, index } of readsReady) {
     const { partition } = opened;
     assert(
-      partition.applied >= index || (partition.paged !== undefined && opened.raft.commit >= index),
+      partition.applied >= index ||
+        ((partition.paged !== undefined || opened.waitsForDisk) && opened.raft.commit >= index),
       () => `a read at index ${index} would be answered by a state at ${partition.applied}`,
     );
     for (const number of tokens) {

@@ -5,32 +5,18 @@
  * revisions is seldom read, so it is packed at once, and a leaf of it to which no write can add leaves the memory.
  */
 
-import {
-  looseAtOf,
-  looseBytesOf,
-  measuredLeaf,
-  NEVER_USED,
-  replaceLeaves,
-  usedAtOf,
-} from '../../collections/paged-map.js';
-import {
-  isBranch,
-  leafFor,
-  packedLeaf,
-  smallestKey,
-  type LoadedLeaf,
-  type TreeNode,
-} from '../../collections/tree-node.js';
+import { looseAtOf, looseBytesOf } from '../../collections/paged-map.js';
+import { isBranch, leafFor, smallestKey, type TreeNode } from '../../collections/tree-node.js';
 import { buggify } from '../../machine/bend.js';
 import type { Contents } from '../../partition/contents.js';
 import { afterPagesOf } from '../../partition/mvcc/archived-revisions.js';
 import { PAST } from '../../partition/paging/paged-maps.js';
 import { isEnabled } from '../../versions/cluster-version.js';
-import { pack } from '../../wire/records/packed-leaves.js';
-import { STORED_HISTORY, STORED_MAPS, type StoredMap } from '../../wire/records/stored-maps.js';
+import { earliestLoose, packLeaves } from '../../wire/records/leaf-packing.js';
+import { STORED_HISTORY, STORED_MAPS } from '../../wire/records/stored-maps.js';
 import type { Turn } from '../turn.js';
 import { measuredGroups, measureGroup, pageOut, pinnedFrom } from './eviction.js';
-import { openGroup, type Consensus, type OpenGroup } from './state.js';
+import { changePaging, openGroup, type Consensus, type OpenGroup } from './state.js';
 
 export function packIfDue(turn: Turn, own: Consensus): void {
   const added = own.bytesSincePacking;
@@ -67,6 +53,8 @@ export function packIfDue(turn: Turn, own: Consensus): void {
         excess -= packLeaves(opened, kind, excess, (node) => looseAtOf(node) === at);
     }
     measureGroup(turn, own, opened);
+    if (turn.published.writer.writing.some(({ group }) => group === id))
+      changePaging(opened, { packedBefore: Math.min(earliestLoose(opened.partition), turn.now.monotonic) });
   }
 }
 
@@ -95,33 +83,6 @@ function packHistory(turn: Turn, own: Consensus, opened: OpenGroup, bytes: numbe
   return evicted + packed;
 }
 
-/** Packs wanted leaves, until their loose entries add up to `bytes`. Returns that sum. */
-function packLeaves<V>(
-  opened: OpenGroup,
-  kind: StoredMap<V>,
-  bytes: number,
-  isWanted: (node: TreeNode<V>) => boolean,
-): number {
-  let packed = 0;
-  const packLeaf = (leaf: LoadedLeaf<V>): readonly LoadedLeaf<V>[] | undefined => {
-    if (packed >= bytes) return undefined;
-    packed += looseBytesOf(leaf);
-    return [measuredLeaf(packedLeaf<V>(pack(kind, leaf)), kind.weigh, usedAtOf(leaf), leaf.page)];
-  };
-  const map = replaceLeaves(
-    kind.of(opened.partition),
-    NEVER_USED,
-    packLeaf,
-    (node) => looseBytesOf(node) > 0 && isWanted(node),
-  );
-  opened.partition = kind.with(opened.partition, map);
-  return packed;
-}
-
 function looseBytesIn(contents: Contents): number {
   return STORED_MAPS.reduce((bytes, { of }) => bytes + looseBytesOf(of(contents).root), 0);
-}
-
-function earliestLoose(contents: Contents): number {
-  return STORED_MAPS.reduce((at, { of }) => Math.min(at, looseAtOf(of(contents).root)), NEVER_USED);
 }

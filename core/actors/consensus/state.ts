@@ -99,6 +99,8 @@ export interface Paging {
   readonly dead?: DeadLeaves | undefined;
   readonly deaths?: number;
   readonly freedBytes?: number;
+  /** All leaves that were last used before this time are packed. It is updated only during a checkpoint. @internal */
+  readonly packedBefore?: number;
 }
 
 export interface DeadLeaves {

@@ -82,6 +82,8 @@ function pauseOf(
   const firstEnd = Math.min(
     keys.leases.nextEnd ?? NEVER,
     locks.leases.nextEnd ?? NEVER,
+    keys.leases.paged?.nextEnd ?? NEVER,
+    locks.leases.paged?.nextEnd ?? NEVER,
     lead.timerAt ?? NEVER,
   );
   if (firstEnd === NEVER) return hasUselessMarks(opened, keys, locks) ? electionTimeoutMs : undefined;
@@ -103,7 +105,12 @@ function hasUselessMarks({ partition }: OpenGroup, keys?: LeaderView, locks?: Le
 }
 
 function hasNoLeases(view: LeaderView | undefined): boolean {
-  return view !== undefined && view.unseen === undefined && view.leases.armed.size === 0;
+  return (
+    view !== undefined &&
+    view.unseen === undefined &&
+    view.leases.armed.size === 0 &&
+    view.leases.paged === undefined
+  );
 }
 
 /** The tick for a command that is proposed now. */

@@ -33,6 +33,7 @@ import type {
 import { answerOf } from '../../transactions/verdict.js';
 import { newNumber, setAlarm, withoutSpentAlarms } from '../alarms.js';
 import { FINISHING_ALARM, finishLater, withUnfinished } from '../finishing.js';
+import { withHolding } from '../holdings.js';
 import { isLastRelease } from '../operation-kinds.js';
 import { send, type Turn } from '../turn.js';
 import { basisOf, groupView, hasRecentIndex, isHosted, mapOf } from '../views.js';
@@ -40,6 +41,7 @@ import { refuse, tell, tooLate, wishOf } from './answers.js';
 import { probe, type Victim } from './deadlocks.js';
 import { hasReleasedLocks, lockedTooLate, RELEASE_TIMEOUT_MS } from './late-locks.js';
 import { callGone } from './lookups.js';
+import { whyNoRoom } from './memory.js';
 import { freePlace } from './starting.js';
 import type { CallerPlace, Coordinator } from './state.js';
 import { mapVersion } from '../../placement/partition-map.js';
@@ -52,6 +54,12 @@ export function called(turn: Turn, own: Coordinator, place: CallerPlace, call: S
   if (session !== undefined && session.owner !== ownerIn(call.handle.coordinatorKey))
     return refuse(turn, place, SessionCode.invalidInput, OF_ANOTHER_USER);
   if (number !== undefined) {
+    const full =
+      call.type === 'OperateInTransaction' ? whyNoRoom(turn, own, number, call.operation) : undefined;
+    if (full !== undefined) {
+      abort(turn, own, { number, reason: full });
+      return refuse(turn, place, SessionCode.aborted, full);
+    }
     const until = monotonicMs(turn.now.monotonic + turn.options.requestTimeoutMs);
     const caller = newNumber(own);
     own.callers = radixSet(own.callers, caller, place);
@@ -219,6 +227,7 @@ function remove(turn: Turn, own: Coordinator, number: number, id: TransactionId)
   own.sessions = radixDelete(own.sessions, number);
   own.numbers = mapDelete(own.numbers, id);
   own.sessionCount -= 1;
+  own.holdings = withHolding(own.holdings, number, 0, turn.limits.sessionBytes);
   own.alarms = withoutSpentAlarms(
     own.alarms,
     (other) =>

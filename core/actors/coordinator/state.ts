@@ -12,6 +12,7 @@ import type { Verdict } from '../../transactions/commit-state.js';
 import type { SessionCall, SessionState } from '../../transactions/session-state.js';
 import { NO_ADMISSIONS, type Admissions } from '../admission.js';
 import { NOTHING_TO_FINISH, type Finishing } from '../finishing.js';
+import type { Holdings } from '../holdings.js';
 
 export interface Coordinator extends Admissions<WaitingStart>, Finishing {
   /** The sessions that this node started and that are not over, by number. */
@@ -35,6 +36,8 @@ export interface Coordinator extends Admissions<WaitingStart>, Finishing {
   lookups: RadixArray<Lookup>;
   /** How many sessions of this node were the victims of deadlocks, since it was started. */
   deadlocks: number;
+  /** The memory of large sessions (`memory.ts`). */
+  holdings?: Holdings | undefined;
 }
 
 /** The state of the coordinator between turns. */
@@ -92,5 +95,6 @@ export const NO_COORDINATION: Coordination = {
   forwarded: emptyRadixArray(),
   lookups: emptyRadixArray(),
   deadlocks: 0,
+  holdings: undefined,
   ...NOTHING_TO_FINISH,
 };

@@ -38,6 +38,7 @@ import {
   type EntityPlace,
   type WakeUp,
 } from './state.js';
+import { readTimerSpan } from './timer-spans.js';
 import { hasDateCome, searchTimers, takeWakeUps, reportTimers } from './timers.js';
 import { utf8Text } from '../../data/utf8.js';
 import { KeyValueCode } from '../../operations/command.js';
@@ -58,9 +59,9 @@ export function receive(turn: Turn, own: Entities, message: ToEntities): void {
     case 'Answered':
       return deliveryAnswered(turn, own, message);
     case 'FindTimers':
-      if (radixGet(own.partitions, message.group)?.term === message.term)
-        search(turn, own, message.group, message.from);
-      return;
+      if (radixGet(own.partitions, message.group)?.term !== message.term) return;
+      if (message.from === undefined) return readTimerSpan(turn, own, message.group);
+      return search(turn, own, message.group, message.from);
     case 'FindReplies':
       if (radixGet(own.partitions, message.group)?.term === message.term)
         removeExpired(turn, own, message.group, message.pass);
@@ -217,6 +218,7 @@ function timerDue(turn: Turn, own: Entities): void {
 
 function wake(turn: Turn, own: Entities, group: GroupId, wakeUp: WakeUp): void {
   if (wakeUp.type === 'Search') return search(turn, own, group, wakeUp.from);
+  if (wakeUp.type === 'Spans') return readTimerSpan(turn, own, group);
   if (wakeUp.type === 'Replies') return removeExpired(turn, own, group, wakeUp.pass);
   const place = { group, key: wakeUp.key };
   switch (wakeUp.type) {

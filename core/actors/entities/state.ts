@@ -14,6 +14,7 @@ import {
 } from '../../collections/ordered-map.js';
 import { emptyRadixArray, radixGet, radixSet, type RadixArray } from '../../collections/radix-array.js';
 import type { EntityRecord, Outgoing } from '../../entities/record.js';
+import type { PagedLeases } from '../../leases/paged-leases.js';
 import { present } from '../../machine/assert.js';
 import type { GroupId, LogIndex, Revision, Term } from '../../machine/units.js';
 import type { ReplyAddress } from '../../messages/execution.js';
@@ -71,6 +72,9 @@ export interface LedPartition {
    */
   readonly isSearched: boolean;
   readonly unloaded: OrderedMap<true>;
+  /** The spans of the entities whose timers are not in `armed` (`timer-room.ts`), and the wake-up at which the first is read. */
+  readonly paged?: PagedLeases;
+  readonly spansWakeUp?: string | undefined;
   /** The prefix of the ids of this leader's messages (`entities/message-ids.ts`). Undefined until a handler runs. */
   readonly epoch: Timestamp | undefined;
   readonly courier: Courier;
@@ -97,6 +101,8 @@ export type WakeUp =
   | { readonly type: 'Loser'; readonly key: string; readonly id: string }
   /** Look for entities with timers, from this key on. */
   | { readonly type: 'Search'; readonly from: string }
+  /** The first span of `paged` is nearly due. */
+  | { readonly type: 'Spans' }
   | { readonly type: 'Replies'; readonly pass: ReplyPass }
   | { readonly type: 'Unpause'; readonly key: string };
 

@@ -23,6 +23,7 @@ import {
   type EntityPlace,
   type WakeUp,
 } from './state.js';
+import { pageTimers } from './timer-room.js';
 import { forEachLoaded } from '../../collections/paged-map.js';
 
 /** Numbers are padded to this width, so that they sort correctly as text. */
@@ -73,11 +74,12 @@ export function armTimers(
   { timers }: EntityRecord,
   source: 'written' | 'loaded',
 ): void {
-  const { armed } = ledPartition(own, group);
+  const { armed, paged } = ledPartition(own, group);
   const known = new Map(mapGet(armed, key)?.map((timer) => [timer.number, timer]));
   if (known.size === 0 && timers.length === 0) return;
   const { now, options } = turn;
-  const clockMs = source === 'loaded' ? leaseClockOf(turn, group) : 0;
+  // A written record may have older timers that this leader has forgotten.
+  const clockMs = source === 'loaded' || paged !== undefined ? leaseClockOf(turn, group) : 0;
   const running = timers.map(({ number, delayMs, dueAt, isDate, setAtMs = 0, error }): ArmedTimer => {
     const earlier = known.get(number);
     known.delete(number);
@@ -94,10 +96,28 @@ export function armTimers(
     };
   });
   for (const { wakeUp } of known.values()) cancelWakeUp(own, group, wakeUp);
+  const isPaged = pageTimers(turn, own, { group, key }, running);
+  if (isPaged) {
+    for (const { wakeUp } of running) cancelWakeUp(own, group, wakeUp);
+    if (ledPartition(own, group).paged?.nextEnd !== paged?.nextEnd) planSpans(turn, own, group, 1);
+  }
   changePartition(own, group, {
-    armed: timers.length === 0 ? mapDelete(armed, key) : mapSet(armed, key, running),
+    armed: timers.length === 0 || isPaged ? mapDelete(armed, key) : mapSet(armed, key, running),
   });
   reportTimers(turn, own, group);
+}
+
+/** Sets the wake-up for the first span of forgotten timers, at least `pauseMs` from now. */
+export function planSpans({ now, options }: Turn, own: Entities, group: GroupId, pauseMs: number): void {
+  const { paged, spansWakeUp } = ledPartition(own, group);
+  cancelWakeUp(own, group, spansWakeUp);
+  const at =
+    paged?.nextEnd === undefined
+      ? undefined
+      : Math.max(paged.nextEnd - options.expirySweepMs, now.monotonic + pauseMs);
+  changePartition(own, group, {
+    spansWakeUp: at === undefined ? undefined : wakeAt(own, group, at, { type: 'Spans' }),
+  });
 }
 
 type DateWakeUp = Extract<WakeUp, { readonly type: 'Date' }>;
@@ -137,10 +157,15 @@ export function leaseClockOf(turn: Turn, group: GroupId): number {
  * often when a timer is nearly due (`consensus/ticks.ts`).
  */
 export function reportTimers(turn: Turn, own: Entities, group: GroupId): void {
-  const { armed, alarmAt } = ledPartition(own, group);
-  const firstAt = armed.size === 0 ? undefined : alarmAt;
+  const { armed, paged, alarmAt } = ledPartition(own, group);
+  const firstAt = armed.size === 0 && paged?.nextEnd === undefined ? undefined : alarmAt;
   if (firstAt !== leadOf(groupView(turn, group))?.timerAt)
     send(turn, { to: 'consensus', type: 'TimersChanged', group, firstAt });
+}
+
+/** A search slows down while the entities that it has found are still being loaded. It never stops, because some may lack their code. */
+export function searchPauseMs({ limits, options }: Turn, unloaded: number): number {
+  return unloaded > limits.unloadedEntities ? options.heartbeatIntervalMs : 1;
 }
 
 /**
@@ -163,7 +188,7 @@ export function searchTimers(turn: Turn, own: Entities, group: GroupId, from: st
     (key, { value }) => {
       if (!isEntityKey(key)) return false;
       if (seen === turn.limits.timerSearchKeys || found === turn.limits.wakeUpsPerTurn) {
-        wakeAt(own, group, now + 1, { type: 'Search', from: key });
+        wakeAt(own, group, now + searchPauseMs(turn, unloaded.size), { type: 'Search', from: key });
         isSearched = false;
         return false;
       }

@@ -74,7 +74,7 @@ export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void 
     case 'CatchUp':
       return catchUp(turn, own, 'key-values');
     case 'FindLeases':
-      return findLeases(turn, own);
+      return findLeases(turn, own, 'key-values');
     case 'FindOldRevisions':
       return trimNow(turn, own);
     case 'Proposed': {

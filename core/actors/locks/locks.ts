@@ -37,7 +37,7 @@ export function receive(turn: Turn, own: LeaderActor, message: ToLocks): void {
       reclaimEphemeralIfDue(turn, own);
       return sweepIfDue(turn, own, 'locks');
     case 'FindLeases':
-      return findLeases(turn, own);
+      return findLeases(turn, own, 'locks');
     case 'Proposed':
       if (message.upkeep.type === 'Sweep') sweepProposed(turn, own, message.upkeep, message.index);
       return;

@@ -14,7 +14,7 @@ import type {
   PageOutcome,
 } from '../../operations/command.js';
 import { problemWith } from '../../operations/validate.js';
-import { ScriptCode, type BeginEffect, type Effect } from '../../script/effects.js';
+import { ScriptCode, type BeginEffect, type Effect, type StoreOperation } from '../../script/effects.js';
 import type { Evaluation } from '../../script/evaluation.js';
 import { onlySets } from '../../script/planner.js';
 import {
@@ -38,6 +38,7 @@ import { enter, moveUp } from '../admission.js';
 import { newNumber } from '../alarms.js';
 import { whyLeaseMustWait } from '../long-leases.js';
 import { send, type Turn } from '../turn.js';
+import { queueScan, takeScans, whyRowsDoNotFit } from './memory.js';
 import { answered, newRun, runWaiting, saveRun, saveWait, type ScriptRun, type Scripts } from './state.js';
 import { mapOf } from '../views.js';
 
@@ -54,13 +55,29 @@ export function carryOutEffect(
     case 'Begin':
       return begin(turn, own, site, effect);
     case 'Operate':
-      return callStore(turn, own, site, storeCallOf(effect.operation, turn.options.partitions, mapOf(turn)));
+      return 'prefix' in effect.operation
+        ? queueScan(own, site)
+        : beginCall(turn, own, site, effect.operation);
     case 'Commit':
     case 'Rollback':
       return end(turn, own, site, effect.type);
     default:
       return unreachable(effect);
   }
+}
+
+/** Begins the waiting scans for which there is room now. */
+export function beginScans(turn: Turn, own: Scripts): void {
+  for (let sites = takeScans(turn, own); sites.length > 0; sites = takeScans(turn, own)) {
+    for (const site of sites) {
+      const effect = runWaiting(own, site)?.waits[site.place]?.effect;
+      if (effect?.type === 'Operate') beginCall(turn, own, site, effect.operation);
+    }
+  }
+}
+
+function beginCall(turn: Turn, own: Scripts, site: CallSite, operation: StoreOperation): void {
+  callStore(turn, own, site, storeCallOf(operation, turn.options.partitions, mapOf(turn)));
 }
 
 // Begins a transaction: it needs an admission slot, a session, and its locks.
@@ -224,6 +241,13 @@ function operated(
   const call = run?.waits[site.place]?.call;
   if (run === undefined || call === undefined) return;
   const next = storeCallAnswered(call, outcome, reason);
+  if (outcome.family === 'page') {
+    const rows =
+      next.type === 'Ask' ? next.call.found : next.answer.type === 'Answered' ? next.answer.entries : [];
+    const full = whyRowsDoNotFit(turn, own, site, run, rows);
+    if (full !== undefined)
+      return answered(turn, own, site, { type: 'Stopped', code: ScriptCode.mustRetry, reason: full });
+  }
   if (next.type === 'Ask') return callStore(turn, own, site, next.call);
   const { handle, evaluation } = run;
   if (evaluation.plan.mode.type === 'Transaction' || handle === undefined) {

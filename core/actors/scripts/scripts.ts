@@ -27,7 +27,14 @@ import { whyFull } from '../mailbox.js';
 import { newTimestamp, reply } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
 import { isMemberHere } from '../views.js';
-import { admitNext, carryOutEffect, partitionAnswered, sessionAnswered, sessionBegun } from './effects.js';
+import {
+  admitNext,
+  beginScans,
+  carryOutEffect,
+  partitionAnswered,
+  sessionAnswered,
+  sessionBegun,
+} from './effects.js';
 import { answered, newRun, runWaiting, saveRun, type ScriptRun, type Scripts, type Wait } from './state.js';
 import {
   answeredWithoutSession,
@@ -40,9 +47,15 @@ import { commitAnswered, commitDue } from './committing.js';
 import { EMPTY_LIST } from '../../collections/list.js';
 import type { AskerAnswer } from '../../messages/asking.js';
 import { valuesEqual } from '../../partition/value-reference.js';
+import { withinShare } from './memory.js';
 import { reportedOutcome } from './outcome.js';
 
 export function receive(turn: Turn, own: Scripts, message: ToScripts): void {
+  dispatch(turn, own, message);
+  beginScans(turn, own);
+}
+
+function dispatch(turn: Turn, own: Scripts, message: ToScripts): void {
   switch (message.type) {
     case 'ScriptRequested':
       return requested(turn, own, message.token, message.call);
@@ -147,7 +160,8 @@ function answerOf({ code, entries, reason }: ScriptOutcome): RunAnswer {
 }
 
 /** Handles the result of a step of the evaluator. */
-function stepped(turn: Turn, own: Scripts, number: number, run: ScriptRun, step: ScriptStep): void {
+function stepped(turn: Turn, own: Scripts, number: number, run: ScriptRun, taken: ScriptStep): void {
+  const step = withinShare(turn, own, number, taken);
   switch (step.type) {
     case 'Ended': {
       const { handle, token } = run;

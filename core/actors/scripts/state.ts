@@ -1,5 +1,6 @@
 /** The state of the scripts actor: the scripts that run on a node, and the effects that each waits for. */
 
+import type { Fifo } from '../../collections/fifo.js';
 import { emptyRadixArray, radixGet, radixSet, type RadixArray } from '../../collections/radix-array.js';
 import { withFields } from '../../collections/with-fields.js';
 import type { MonotonicMs } from '../../machine/units.js';
@@ -12,6 +13,7 @@ import type { Commit, CommitInput } from '../../transactions/commit-state.js';
 import type { StoreCall } from '../../transactions/script-operations.js';
 import { NO_ADMISSIONS, type Admissions } from '../admission.js';
 import { NOTHING_TO_FINISH, type Finishing } from '../finishing.js';
+import type { Holdings } from '../holdings.js';
 import { send, type Turn } from '../turn.js';
 import type { Plan } from '../../script/plan.js';
 import type { KeyView } from '../../transactions/session-state.js';
@@ -35,6 +37,9 @@ export interface Scripts extends Admissions<CallSite>, Finishing {
   /** The number of slices (uninterrupted stretches of a script) that have run in this turn, and how many of them followed a pause. */
   slices: number;
   resumed: number;
+  /** The memory of large scripts, and the scans that are under way or wait for room (`memory.ts`). */
+  holdings?: Holdings | undefined;
+  scans?: { readonly underWay: readonly CallSite[]; readonly waiting: Fifo<CallSite> } | undefined;
 }
 
 /** The state of the scripts actor between turns. */
@@ -50,6 +55,8 @@ export const NO_SCRIPTS: ScriptsState = {
   ...NOTHING_TO_FINISH,
   plans: emptyPlanCache(),
   newest: undefined,
+  holdings: undefined,
+  scans: undefined,
   ...NEW_TURN,
 };
 

@@ -2,6 +2,7 @@
 
 import { radixForEach } from '../../collections/radix-array.js';
 import { EMPTY_VALUE_STORE } from '../../actors/background-writer/values.js';
+import { partitionCount } from '../../actors/lease-room.js';
 import type { MemoryLimits, Shared } from '../../actors/turn.js';
 import { monotonicMs } from '../../machine/units.js';
 import type { NodeState } from '../state.js';
@@ -92,6 +93,7 @@ export function notifyWorkers(turn: NodeTurn, own: OpenThreads, hasMoved: boolea
     ...(retention && { retention }),
     ...(fullHeaps && { fullHeaps }),
     hasMap,
+    partitions: partitionCount(turn),
     memory: partOf(main),
   };
   state.reportAt = monotonicMs(now.monotonic + options.heartbeatIntervalMs);

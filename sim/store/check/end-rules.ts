@@ -9,6 +9,7 @@
 
 import { compareTimestamps, type Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { radixGet } from '../../../core/collections/radix-array.js';
+import { MARK_EVERY_MS } from '../../../core/leases/paged-leases.js';
 import type { GroupState } from '../../../core/node/state.js';
 import type { Operation, Outcome } from '../../../core/operations/command.js';
 import { KeyValueCode, type ScanOperation } from '../../../core/operations/key-value-command.js';
@@ -51,6 +52,8 @@ interface Leadership {
   readonly proposed: Proposal[];
   /** Until this time the leader may not have known all leases, or may have been unable to remove an expired one. */
   unsureUntilMs: number;
+  /** Whether it has had leases for which its table had no room. */
+  hasPaged?: true;
 }
 
 interface Proposal {
@@ -76,7 +79,7 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
   };
 
   return {
-    noted(before, { raft, partition, keyValues }, nowMs, sweeps) {
+    noted(before, { raft, partition, keyValues, locks }, nowMs, sweeps) {
       const mine = ofNode(raft.self);
       if (raft.role !== 'leader') {
         if (before?.raft.role === 'leader') mine.delete(raft.group);
@@ -97,7 +100,9 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
       while (start + appliedAtMs.length <= partition.applied) appliedAtMs.push(nowMs);
       for (let index = start + proposed.length; index <= raft.log.lastIndex; index += 1)
         proposed.push({ atMs: nowMs, payload: radixGet(raft.log.entries, index)?.payload });
-      if (!sweeps || !sweepsAll(keyValues) || !sweepsAll(before?.keyValues)) leadership.unsureUntilMs = nowMs;
+      if ((keyValues?.leases.paged ?? locks?.leases.paged) !== undefined) leadership.hasPaged = true;
+      if (!sweeps || !sweepsAll(keyValues, nowMs) || !sweepsAll(before?.keyValues, nowMs))
+        leadership.unsureUntilMs = nowMs;
     },
     checkShown(node, reference, operation, { index, told, nowMs: answeredMs, isLogged }) {
       const leadership = leaderships.get(node)?.get(reference.group);
@@ -110,7 +115,7 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
       const check = (name: string, lease: Lease | undefined, atMs: number, what: string): void => {
         if (lease === undefined || lease.expiresMs === 0) return;
         const lateMs = atMs - lastMomentOf(leadership, reference, lease);
-        if (lateMs <= 0) return;
+        if (lateMs <= allowanceOf(leadership, lease, answeredMs)) return;
         throw new PropertyBroken(
           'what is over is not shown',
           `group ${reference.group}, node ${node}: ${what} ${name}, armed at index ${lease.armedAt} for ${lease.expiresMs} ms, ${lateMs} ms after its end`,
@@ -169,8 +174,19 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
   };
 }
 
-function sweepsAll(keyValues: GroupState['keyValues']): boolean {
-  return keyValues !== undefined && keyValues.unseen === undefined && keyValues.leases.postponed === 0;
+/** A paged lease of this term may be late by the time between two marks, and by 1 % of its age. */
+function allowanceOf(
+  { start, appliedAtMs, hasPaged }: Leadership,
+  { armedAt }: Lease,
+  nowMs: number,
+): number {
+  const startMs = appliedAtMs[armedAt - start];
+  return hasPaged && startMs !== undefined ? MARK_EVERY_MS + Math.ceil((nowMs - startMs) / 100) : 0;
+}
+
+function sweepsAll(keyValues: GroupState['keyValues'], nowMs: number): boolean {
+  if (keyValues === undefined || keyValues.unseen !== undefined) return false;
+  return keyValues.leases.postponed === 0 && nowMs <= (keyValues.leases.paged?.nextEnd ?? nowMs);
 }
 
 /** The log index of the successful `Set` that got the timestamp `at`; undefined if there is none, or if its index is below `from`. */

@@ -5,6 +5,7 @@
  * Only what a turn changed is looked at.
  */
 
+import { limitsOf, type InternalLimits } from '../../../core/settings/internal-limits.js';
 import { NODE_TUNING, type NodeTuning } from '../../../core/settings/tuning.js';
 import { mapForEach } from '../../../core/collections/ordered-map.js';
 import { logIndex } from '../../../core/machine/units.js';
@@ -12,6 +13,7 @@ import type { NodeMessage } from '../../../core/messages/node-message.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
 import { entryAt } from '../../../core/raft/log.js';
 import { PropertyBroken } from '../../world/world.js';
+import { checkGroupMemory, checkNodeMemory, type Shares } from './memory-rules.js';
 import { inherited, type ThreadTurn } from './thread-turn.js';
 
 const BOUNDS = [
@@ -33,13 +35,23 @@ const BOUNDS = [
 type Bound = (typeof BOUNDS)[number];
 
 /** The same fields as in `NodeOptions`; scenarios that are older than a setting lack it, and nodes then have its default. */
-export type Bounds = Partial<Pick<NodeTuning, Bound>>;
+export type Bounds = Partial<Pick<NodeTuning, Bound | 'expirySweepMs'>> & {
+  readonly partitions?: number;
+  /** @internal */
+  readonly limits?: Partial<InternalLimits>;
+  /** Set by `boundsOf`. @internal */
+  readonly shares?: Shares;
+};
 
 const PROPERTY = 'configured bounds are kept';
 
 /** Copies all bounds into an object with a fixed order of fields. */
 export function boundsOf(given: Bounds): Bounds {
-  return Object.fromEntries(BOUNDS.map((name) => [name, given[name] ?? NODE_TUNING[name].default]));
+  const shares = { ...limitsOf(given), partitions: given.partitions ?? 1, sweeps: given.expirySweepMs !== 0 };
+  return {
+    ...Object.fromEntries(BOUNDS.map((name) => [name, given[name] ?? NODE_TUNING[name].default])),
+    shares,
+  };
 }
 
 function isWithin(bounds: Bounds, name: Bound, count: number): boolean {
@@ -65,6 +77,7 @@ export function checkNodeBounds(
   thread?: ThreadTurn,
 ): void {
   const { membership, coordination, scripts, acquiredHolds } = after;
+  if (bounds.shares !== undefined) checkNodeMemory(node, before, after, bounds.shares);
   if (thread === undefined || after.openReads > inheritedReads(thread))
     atMostOn(node, bounds, 'maxOpenReads', after.openReads, 'open reads of');
   atMostOn(node, bounds, 'maxRequests', after.requestCount, 'requests of clients on');
@@ -99,6 +112,7 @@ function checkAdmission(
 
 export function checkGroupBounds(before: GroupState | undefined, after: GroupState, bounds: Bounds): void {
   const { raft, keyValues, sequences } = after;
+  if (bounds.shares !== undefined) checkGroupMemory(before, after, bounds.shares);
   const where = (what: string) => () => `${what} of group ${raft.group} on node ${raft.self}`;
   const { maxUncommittedBytes = NODE_TUNING.maxUncommittedBytes.default } = bounds;
   // A single proposal may exceed `maxUncommittedBytes`.

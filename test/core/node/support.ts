@@ -20,6 +20,7 @@ import {
   type NodeAnswer,
   type NodeRequest,
 } from '../../../core/messages/admin.js';
+import type { InternalLimits } from '../../../core/settings/internal-limits.js';
 import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import { createNode } from '../../../core/node/node.js';
 import { describeNode } from '../../../core/node/status.js';
@@ -91,6 +92,11 @@ export interface NodeSetup {
   readonly stored?: readonly StoredRecord<Stored>[];
   readonly incarnation?: string;
   readonly now?: number;
+}
+
+/** Options with these internal limits. The declared options have no such field. */
+export function limited(limits: Partial<InternalLimits>): object {
+  return { limits };
 }
 
 export function groupOf(state: NodeState, id: number): GroupState {

@@ -21,6 +21,7 @@ import { MEMBERSHIP } from './bugs/membership.js';
 import { NODE } from './bugs/node.js';
 import { DEAD_ENTRIES } from './bugs/dead-entries.js';
 import { OPERATORS } from './bugs/operators.js';
+import { MEMORY } from './bugs/memory.js';
 import { PACKING } from './bugs/packing.js';
 import { PAGING } from './bugs/paging.js';
 import { KEY_HISTORY } from './bugs/key-history.js';
@@ -86,6 +87,7 @@ export const BUGS: readonly Bug[] = [
   ...VALUES,
   ...PAGING,
   ...PACKING,
+  ...MEMORY,
   ...DEAD_ENTRIES,
   ...WATCHES,
   ...BACKUPS,

@@ -72,7 +72,7 @@ export const JOINED_WRITES: readonly Bug[] = [
     'the leader does not note the leases of joined writes',
     edit(
       'core/actors/expiry.ts',
-      'if (operation !== undefined) next = leasesAfterWrite',
+      'if (operation !== undefined)\n      next = leasesAfterWrite',
       'if (operation !== undefined && entry.joinedIn === undefined) next = leasesAfterWrite',
     ),
   ),

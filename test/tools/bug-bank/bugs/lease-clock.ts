@@ -100,8 +100,8 @@ export const LEASE_CLOCK: readonly Bug[] = [
       'a new owner gives every timer its whole delay again',
       edit(
         'core/actors/entities/timers.ts',
-        "source === 'loaded' ? leaseClockOf(turn, group) : 0",
-        "source === 'loaded' ? 0 * leaseClockOf(turn, group) : 0",
+        '? leaseClockOf(turn, group) : 0',
+        '? 0 * leaseClockOf(turn, group) : 0',
       ),
     ),
   ),

@@ -26,7 +26,7 @@ export const NODE_HEALTH: Readonly<Record<string, readonly Bug[]>> = {
       'the retry of an ephemeral write that took effect is refused',
       edit(
         'core/actors/ephemeral.ts',
-        'findRetry(state.ephemeral.state.retries, requestId) === undefined',
+        'findRetry(state.ephemeral.state.retries, requestId, RETRY_CODEC) === undefined',
         'true',
       ),
     ),

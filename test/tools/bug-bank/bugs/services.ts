@@ -120,8 +120,8 @@ export const SERVICES: readonly Bug[] = [
     'lease-not-restarted',
     'a new leader takes the leases of its predecessors for over at once',
     edit(
-      EXPIRY,
-      'return endOfInherited(lead, lease, turn.options.maxClockDriftPercent);',
+      'core/actors/lease-room.ts',
+      'return endOfInherited(lead, lease, options.maxClockDriftPercent);',
       'return Math.min(lead.since, endOfInherited(lead, lease, 0)) as MonotonicMs;',
     ),
   ),

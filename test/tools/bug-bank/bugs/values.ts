@@ -173,7 +173,7 @@ export const VALUES: readonly Bug[] = [
   bug(
     'value-wait-leaks',
     'a read that was answered still counts among those that wait',
-    edit(READING, "  if (radixGet(store.waits, number)?.type === 'Read') store.waitingReads -= 1;\n", ''),
+    edit(READING, 'store.waitingReads -= 1;', ''),
   ),
   bug(
     'value-not-sent',

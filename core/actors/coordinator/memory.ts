@@ -1,0 +1,36 @@
+/** Keeps the sessions of a node within `sessionBytes`. A session is aborted if its next operation does not fit. */
+
+import { radixGet } from '../../collections/radix-array.js';
+import { valueBytesIn } from '../../operations/operation.js';
+import type { SessionOperation } from '../../transactions/calls.js';
+import type { SessionState } from '../../transactions/session-state.js';
+import { heldBy, mayHold, withHolding } from '../holdings.js';
+import type { Turn } from '../turn.js';
+import type { Coordinator } from './state.js';
+
+/** The heap that a session needs for one key, range, lock or operation. */
+const ENTRY_BYTES = 400;
+
+/** Counts an operation before it runs. Returns the reason for an abort if there is no room for it. */
+export function whyNoRoom(
+  { limits }: Turn,
+  own: Coordinator,
+  number: number,
+  operation: SessionOperation,
+): string | undefined {
+  const session = radixGet(own.sessions, number);
+  if (session?.phase.type !== 'Open') return undefined;
+  const share = limits.sessionBytes;
+  // A session keeps the name of each key that it has used. `bytesOf` counts only those that it has written.
+  const name = 'key' in operation ? operation.key.length : 0;
+  const value = operation.type === 'Set' ? valueBytesIn(operation) : 0;
+  const bytes = Math.max(heldBy(own.holdings, number), bytesOf(session) + value) + name;
+  if (!mayHold(own.holdings, number, bytes, share))
+    return `overloaded: the transactions on this node have used up their ${share} bytes of memory`;
+  own.holdings = withHolding(own.holdings, number, bytes, share);
+  return undefined;
+}
+
+function bytesOf({ stagedBytes, keys, ranges, locks, operations }: SessionState): number {
+  return stagedBytes + ENTRY_BYTES * (keys.size + ranges.size + locks.size + operations.size);
+}
