@@ -110,6 +110,8 @@ export function acceptJsonBodies(
       if (text.length <= FEW_ELEMENTS_BYTES) return text;
       const reservation = parsing.take(
         parsedJsonBytes(text, isData ? OBJECT_BYTES : ROW_BYTES, parsing.maxBytes),
+        // The text stays until the answer, beside the strings that are parsed from it.
+        2 * text.length,
       );
       if (reservation.type !== 'Reserved')
         throw new BadRequest(reservation.reason, reservation.type === 'Full' ? 503 : 413);

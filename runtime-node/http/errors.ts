@@ -41,6 +41,9 @@ export function problemOf(
 function understandError(error: unknown): { readonly status: number; readonly message: string } {
   if (error instanceof BadRequest) return { status: error.status, message: error.message };
   if (!(error instanceof Error)) return { status: 500, message: String(error) };
+  // The client has left while its answer was sent.
+  if ('code' in error && error.code === 'ERR_STREAM_PREMATURE_CLOSE')
+    return { status: 400, message: error.message };
   const status = 'statusCode' in error && typeof error.statusCode === 'number' ? error.statusCode : 500;
   switch (status) {
     case 415:

@@ -1,6 +1,8 @@
 /** Lowers limits for a small heap: requests and answers in memory must leave enough for the node itself. */
 
+import { shareOf, type Owner } from '../support/memory-budget.js';
 import { DEFAULT_CLIENT_LIMITS, type ClientLimitName, type ClientLimits } from './limits.js';
+import { ROW_BYTES } from './parsing.js';
 
 /**
  * The largest share of the heap that each limit may take. The shares are small because a body is in the heap both as text and
@@ -28,16 +30,21 @@ export function withinHeap(
   return { limits: fitting, lowered };
 }
 
-/** The largest value in base64, with the rest of its answer. */
-const LARGEST_ANSWER_BYTES = 96 << 20;
+/** The heap of an open connection with its request. */
+const CONNECTION_BYTES = 4 << 10;
 
 /** The limits of the client port for the given amount of memory. */
 export function limitsWithin(limitBytes: number, asked: Partial<ClientLimits>): ClientLimits {
-  const { maxSendingBytes, maxParsedBytes } = DEFAULT_CLIENT_LIMITS;
+  const within = (name: ClientLimitName, owner: Owner, bytesOfEach?: number): number =>
+    Math.min(DEFAULT_CLIENT_LIMITS[name], shareOf(owner, limitBytes, bytesOfEach));
+  const { maxParsedBytes = DEFAULT_CLIENT_LIMITS.maxParsedBytes } = asked;
   return {
     ...DEFAULT_CLIENT_LIMITS,
-    maxSendingBytes: Math.min(maxSendingBytes, Math.max(LARGEST_ANSWER_BYTES, Math.floor(limitBytes / 5))),
+    maxConnections: within('maxConnections', 'connections', CONNECTION_BYTES),
+    maxReceivingBytes: within('maxReceivingBytes', 'receivedRequests'),
+    maxBatchRowsWaiting: within('maxBatchRowsWaiting', 'waitingRows', ROW_BYTES),
+    maxSendingBytes: within('maxSendingBytes', 'unreadAnswers'),
     ...asked,
-    maxParsedBytes: Math.min(asked.maxParsedBytes ?? maxParsedBytes, Math.floor(limitBytes / 5)),
+    maxParsedBytes: Math.min(maxParsedBytes, shareOf('parsedRequests', limitBytes)),
   };
 }

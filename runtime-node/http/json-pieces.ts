@@ -1,8 +1,14 @@
 /** JSON text whose large values are encoded piece by piece while it is sent. */
 
 /** A piece of JSON text. A `Uint8Array` is encoded as base64 when it is sent. */
-export type JsonPart = string | Uint8Array;
+export type JsonPart = string | Uint8Array | EncodedText;
 export type Json = string | readonly JsonPart[];
+
+/** JSON text in UTF-8. Unlike a string, it is outside the heap. */
+export interface EncodedText {
+  readonly text: Buffer;
+}
+
 /** A multiple of three bytes, so that the base64 pieces can be concatenated. */
 const PIECE_BYTES = 3 << 16;
 
@@ -10,19 +16,27 @@ const PIECE_BYTES = 3 << 16;
 export function lengthOfJson(json: Json): number {
   if (typeof json === 'string') return Buffer.byteLength(json);
   let length = 0;
-  for (const part of json)
-    length += typeof part === 'string' ? Buffer.byteLength(part) : Math.ceil(part.length / 3) * 4;
+  for (const part of json) {
+    if (typeof part === 'string') length += Buffer.byteLength(part);
+    else length += 'text' in part ? part.text.length : Math.ceil(part.length / 3) * 4;
+  }
   return length;
 }
 
 /** Yields the encoded text in pieces. */
 export function* piecesOfJson(json: Json): Generator<Buffer> {
   for (const part of typeof json === 'string' ? [json] : json) {
-    const bytes =
-      typeof part === 'string' ? Buffer.from(part) : Buffer.from(part.buffer, part.byteOffset, part.length);
+    const bytes = bytesOf(part);
     for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
       const piece = bytes.subarray(at, at + PIECE_BYTES);
-      yield typeof part === 'string' ? piece : Buffer.from(piece.toString('base64'), 'latin1');
+      yield typeof part === 'string' || 'text' in part
+        ? piece
+        : Buffer.from(piece.toString('base64'), 'latin1');
     }
   }
+}
+
+function bytesOf(part: JsonPart): Buffer {
+  if (typeof part === 'string') return Buffer.from(part);
+  return 'text' in part ? part.text : Buffer.from(part.buffer, part.byteOffset, part.length);
 }

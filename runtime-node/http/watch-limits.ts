@@ -1,6 +1,7 @@
 /** The settings of watches and history holds; a part of the limits of the client port. */
 
 import type { Tunable } from '../../core/machine/tunable.js';
+import { shareOf } from '../support/memory-budget.js';
 
 export const WATCH_SETTINGS = {
   watchMaxCapacity: {
@@ -85,6 +86,9 @@ export const WATCH_SETTINGS = {
 /** The limits of a node's watches. */
 export type WatchSettings = { readonly [Name in keyof typeof WATCH_SETTINGS]: number };
 
+/** The heap of an open watch with its stream. */
+const WATCH_BYTES = 4 << 10;
+
 /** The defaults overridden by `asked`, and lowered to fit into `memoryBytes`. @throws RangeError */
 export function watchSettingsOf(asked: Partial<WatchSettings>, memoryBytes: number): WatchSettings {
   const entries = Object.entries<Tunable>(WATCH_SETTINGS).map(([name, tunable]) => {
@@ -96,8 +100,14 @@ export function watchSettingsOf(asked: Partial<WatchSettings>, memoryBytes: numb
   const settings = Object.fromEntries(entries) as WatchSettings;
   return {
     ...settings,
-    watchMaxTotalBufferedBytes: Math.min(settings.watchMaxTotalBufferedBytes, memoryBytes / 8),
-    watchHistoryBytes: Math.min(settings.watchHistoryBytes, memoryBytes / 64),
-    watchHeldHistoryBytes: Math.min(settings.watchHeldHistoryBytes, memoryBytes / 8),
+    watchMaxPerNode:
+      asked.watchMaxPerNode ??
+      Math.min(settings.watchMaxPerNode, shareOf('openWatches', memoryBytes, WATCH_BYTES)),
+    watchMaxTotalBufferedBytes: Math.min(
+      settings.watchMaxTotalBufferedBytes,
+      shareOf('unreadChanges', memoryBytes),
+    ),
+    watchHistoryBytes: Math.min(settings.watchHistoryBytes, shareOf('recentChanges', memoryBytes)),
+    watchHeldHistoryBytes: Math.min(settings.watchHeldHistoryBytes, shareOf('heldChanges', memoryBytes)),
   };
 }

@@ -18,6 +18,7 @@ import { refuseForeignPages } from '../http/foreign-pages.js';
 import type { ClientLimits } from '../http/limits.js';
 import { listenForClients, type Api } from '../http/listening.js';
 import { NO_SCHEMAS } from '../http/no-schemas.js';
+import { createReading } from '../http/reading.js';
 import { restOnHttp2 } from '../http/rest-on-http2.js';
 import { createSend } from '../http/send.js';
 import { createSharedPort } from '../http/shared-port.js';
@@ -25,6 +26,8 @@ import { createAdminGuard } from '../security/admin-guard.js';
 import { guardRoutes } from '../security/http-guard.js';
 import type { Security } from '../security/security.js';
 import type { Log } from '../support/log.js';
+import { shareOf } from '../support/memory-budget.js';
+import { memoryLimit } from '../support/memory-limit.js';
 import { fixedTls } from '../tls/port-tls.js';
 import type { TlsIdentity } from '../tls/server-certificate.js';
 import type { GrpcService } from './grpc/server.js';
@@ -93,6 +96,7 @@ export async function createApi(
   const guard = adminApiKeys && createAdminGuard(adminApiKeys, log, security?.audit);
   const limits = openLimits(asked, log, memoryBytes);
   const { turns, settings } = limits;
+  const reading = createReading(shareOf('rowsOfReads', memoryLimit(memoryBytes)));
   const { maxRequestsUnderWay, maxResponseBytes } = settings;
   const large = takingTurns((call) => node.request(call));
   const backend: ApiBackend = {
@@ -101,7 +105,7 @@ export async function createApi(
     underWay: () => node.underWay() + large.waiting(),
     limits: settings,
     authorizer: createAuthorizer(hosted),
-    admission: { turns, maxRequestsUnderWay, maxResponseBytes },
+    admission: { turns, reading, maxRequestsUnderWay, maxResponseBytes },
   };
   const open = security?.gate === undefined ? withoutCaller(backend) : backend;
   const serve: RequestListener = (request, response) => void app.server.emit('request', request, response);
@@ -143,6 +147,7 @@ export async function createApi(
   const metrics = (): string =>
     backend.metrics() +
     limits.metrics() +
+    reading.metrics() +
     (backend.watches?.metrics() ?? '') +
     (backend.backups?.metrics() ?? '') +
     (security?.metrics() ?? '');

@@ -1,27 +1,51 @@
-/** The memory limit of a node, and the settings that follow from it. */
+/** The settings of the state machine that follow from the budget of a node's memory (`support/memory-budget.ts`). */
 
-import { DEFAULT_TUNING, type FullTuning } from '../../core/settings/tuning.js';
+import { SMALL_HOLDING_BYTES } from '../../core/actors/holdings.js';
+import type { InternalLimits } from '../../core/settings/internal-limits.js';
+import { DEFAULT_TUNING, type FullTuning, type TunableName } from '../../core/settings/tuning.js';
 import type { Log } from '../support/log.js';
+import { shareOf, type Owner } from '../support/memory-budget.js';
 import { heapLimit } from '../support/memory-limit.js';
 
-/** The memory of a node without data: code, the young generation, and the buffers of LevelDB. */
-const BASE_BYTES = 256 << 20;
-
-/**
- * The share of the memory limit, after `BASE_BYTES`, that keys may take; separated values get as much. It is small because keys
- * may be in memory three times: in the state, in the last checkpoint, and as garbage. Raft logs and the remembered answers for
- * retries need memory too.
- */
-const SHARE = 1 / 10;
-const MIN_BYTES = 8 << 20;
+/** The heap of a log entry, without its payload. */
+const LOG_ENTRY_BYTES = 400;
+/** Each partition has its own log. The share of the logs is divided among this number of busy ones. */
+const BUSY_LOGS = 8;
 
 /** Default settings that fit into the given memory. */
 export function tuningWithin(limitBytes: number): Partial<FullTuning> {
-  const share = Math.max(MIN_BYTES, Math.floor((limitBytes - BASE_BYTES) * SHARE));
+  const within = (name: TunableName, owner: Owner, bytesOfEach?: number): Partial<FullTuning> => ({
+    [name]: Math.min(DEFAULT_TUNING[name], shareOf(owner, limitBytes, bytesOfEach)),
+  });
   return {
-    maxKeyBytesInMemory: Math.min(DEFAULT_TUNING.maxKeyBytesInMemory, share),
-    maxValueBytesInMemory: Math.min(DEFAULT_TUNING.maxValueBytesInMemory, share),
+    ...within('maxKeyBytesInMemory', 'keyCache'),
+    ...within('maxValueBytesInMemory', 'valueCache'),
+    ...within('snapshotEveryEntries', 'logEntries', BUSY_LOGS * LOG_ENTRY_BYTES),
+    ...within('maxKeepEntries', 'logEntries', BUSY_LOGS * LOG_ENTRY_BYTES),
+    ...within('snapshotEveryValueBytes', 'logPayloads', BUSY_LOGS),
+    ...within('maxKeepBytes', 'logPayloads', BUSY_LOGS),
+    ...within('maxUncommittedBytes', 'logPayloads', BUSY_LOGS),
+    ...within('maxInflightBytes', 'logPayloads', 2 * BUSY_LOGS),
+    ...within('maxSessions', 'sessions', SMALL_HOLDING_BYTES / 2),
+    ...within('maxScripts', 'scripts', SMALL_HOLDING_BYTES),
   };
+}
+
+/** The shares that are no settings. @param isGuarded false if the operator has turned the guard of the heap off. */
+export function sharesWithin(
+  limitBytes: number,
+  isGuarded: boolean,
+): { readonly limits: Partial<InternalLimits> } {
+  const limits = {
+    leaseBytes: shareOf('leases', limitBytes),
+    timerBytes: shareOf('timers', limitBytes),
+    unappliedEntries: shareOf('logEntries', limitBytes, BUSY_LOGS * LOG_ENTRY_BYTES),
+    readValueBytes: shareOf('valuesForReads', limitBytes),
+    sessionBytes: shareOf('sessions', limitBytes),
+    scriptBytes: shareOf('scripts', limitBytes),
+    ...(isGuarded && { ephemeralBytes: shareOf('ephemeralEntries', limitBytes) }),
+  };
+  return { limits };
 }
 
 /** About half of a key cache can be in the heap. A larger cache could fill it, and the node would refuse writes. */

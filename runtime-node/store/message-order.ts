@@ -2,6 +2,7 @@
 
 import type { NodeMessage } from '../../core/messages/node-message.js';
 import type { RepairMessage } from '../../core/messages/repair.js';
+import type { Outcome } from '../../core/operations/command.js';
 import { valueBytesIn } from '../../core/operations/operation.js';
 import type { MessageOrder } from '../transport/options.js';
 
@@ -30,16 +31,40 @@ export const MESSAGE_ORDER: MessageOrder<NodeMessage> = {
         return message.bytes.length > LARGE_BYTES;
       case 'Forward':
         return valueBytesIn(message.operation) > LARGE_BYTES;
-      case 'ForwardAnswer': {
-        const { result } = message;
-        if (result.type !== 'Executed' || result.outcome.family !== undefined) return false;
-        return (result.outcome.value?.length ?? 0) > LARGE_BYTES;
-      }
+      case 'ForwardAnswer':
+        return message.result.type === 'Executed' && isLargeOutcome(message.result.outcome);
+      case 'SessionForwarded':
+        return message.answer.outcome !== undefined && isLargeOutcome(message.answer.outcome);
       default:
         return false;
     }
   },
+  requestOf(message) {
+    switch (message.type) {
+      case 'MemberMessage':
+        return MESSAGE_ORDER.requestOf?.(message.message);
+      case 'Forward':
+      case 'ForwardAnswer':
+        return { id: `${message.group}/${message.requestId}`, isAnswer: message.type === 'ForwardAnswer' };
+      case 'SessionForwarded':
+        return { id: message.id, isAnswer: true };
+      default:
+        return undefined;
+    }
+  },
 };
+
+/** The bytes of a row besides its key and its value. */
+const ROW_BYTES = 32;
+
+function isLargeOutcome(outcome: Outcome): boolean {
+  if (outcome.family === undefined) return (outcome.value?.length ?? 0) > LARGE_BYTES;
+  if (outcome.family !== 'page') return false;
+  return (
+    outcome.items.reduce((sum, { key, value }) => sum + ROW_BYTES + key.length + (value?.length ?? 0), 0) >
+    LARGE_BYTES
+  );
+}
 
 function hasMoreThan(bytes: number, entries: readonly { readonly payload: Uint8Array }[]): boolean {
   let sum = 0;

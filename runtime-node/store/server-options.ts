@@ -18,7 +18,7 @@ import { memoryLimit } from '../support/memory-limit.js';
 import { checkedOptions } from './assembly.js';
 import type { BackupOptions } from './backups/options.js';
 import { hosting } from './entities.js';
-import { tuningWithin, withCacheInHeap } from './memory.js';
+import { sharesWithin, tuningWithin, withCacheInHeap } from './memory.js';
 import type { TracingOptions } from './observe/tracing-options.js';
 import type { ThreadOptions } from './threads/options.js';
 import type { AnyEffect } from '../../core/machine/effect.js';
@@ -90,6 +90,7 @@ export function nodeOptionsOf(options: ServerOptions, founders: readonly number[
     leaseMs: Math.min(DEFAULT_NODE_OPTIONS.leaseMs, electionTimeoutMs),
     checksIdentity: options.tuning?.meta !== false,
     ...tuningWithin(memoryLimit(options.memoryBytes)),
+    ...sharesWithin(memoryLimit(options.memoryBytes), options.tuning?.maxHeapPercent !== 0),
     ...options.tuning,
     ...hosting(options.entities, options.tuning, options.log),
     bootstrapWithout: (options.bootstrapWithout ?? []).map(nodeId),

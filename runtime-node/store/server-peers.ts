@@ -6,6 +6,7 @@ import { nodeOfMember } from '../../core/placement/member-id.js';
 import type { Roster } from '../../core/placement/roster.js';
 import { decodeFrame, encodeFrame, encodeFramePieces } from '../../core/wire/messages/node-message.js';
 import { parseAddress, type Address } from '../support/address.js';
+import { shareOf } from '../support/memory-budget.js';
 import { isLittleMemory, memoryLimit } from '../support/memory-limit.js';
 import type { OpenParts } from '../support/open-parts.js';
 import type { NodeAuth } from '../transport/node-auth.js';
@@ -64,6 +65,8 @@ export async function openServerPeers(
     clientUrl,
     codec: recorder?.tap(FRAME_CODEC) ?? FRAME_CODEC,
     order: MESSAGE_ORDER,
+    maxQueuedBytes: shareOf('queueForPeer', memoryLimit(options.memoryBytes)),
+    maxRepeatedBytes: shareOf('requestsForPeer', memoryLimit(options.memoryBytes)),
     ...upgrade.transportOptions,
     log,
     onRejected(reason) {

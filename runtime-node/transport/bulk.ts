@@ -17,6 +17,8 @@ const QUEUING_MS = 60;
 export interface Load {
   readonly pieces: readonly Uint8Array[];
   readonly bytes: number;
+  /** The request that it is, or answers. */
+  readonly request?: string;
 }
 
 export interface Part {
@@ -29,6 +31,8 @@ export interface Part {
 export interface BulkQueue {
   /** Whether part of this series is still unsent, so that later messages of the series must wait. */
   holds(series: number): boolean;
+  /** The frames of this series that are not completely sent. */
+  queued(series: number): readonly { readonly load: Load }[];
   add(series: number, load: Load): void;
   /** The next part that may be sent now; undefined if there is none, or the window is full. */
   next(nowMs: number): Part | undefined;
@@ -91,6 +95,7 @@ export function createBulkQueue(maxOpenBytes: number): BulkQueue {
 
   return {
     holds: (which) => series.has(which),
+    queued: (which) => series.get(which) ?? [],
     add(which, load) {
       lastId = (lastId + 1) >>> 0;
       const cargo = { id: lastId, load, piece: 0, at: 0, left: load.bytes };

@@ -8,9 +8,12 @@ import { LARGE_BYTES } from './sending.js';
 
 /** The series number for large messages that may be delivered in any order. */
 const NO_SERIES = -1;
+/** The series of large requests, and of large answers. */
+const REQUESTS = -2;
+const ANSWERS = -3;
 
 export function createFrameSender<Message>(
-  { codec, order, log }: TransportOptions<Message>,
+  { codec, order, log, maxRepeatedBytes = Infinity }: TransportOptions<Message>,
   maxFrameBytes: number,
 ): (to: NodeId, link: Outgoing, messages: readonly Message[]) => void {
   /**
@@ -25,15 +28,28 @@ export function createFrameSender<Message>(
       const series = order.seriesOf(message);
       if ((series !== undefined && link.holds(series)) || order.isLarge(message)) {
         rest ??= messages.slice(0, at);
-        sendAlone(to, link, message, series ?? NO_SERIES);
+        const request = order.requestOf?.(message);
+        if (request === undefined) sendAlone(to, link, message, series ?? NO_SERIES);
+        else sendIfRoom(to, link, message, request.isAnswer ? ANSWERS : REQUESTS, request.id);
       } else rest?.push(message);
     }
     const small = rest ?? messages;
     if (small.length > 0) sendTogether(to, link, small, undefined);
   }
 
-  function sendAlone(to: NodeId, link: Outgoing, message: Message, series: number): void {
-    const load = loadOf([message]);
+  /**
+   * A request is repeated while it or its answer is queued. Further copies would make it wait longer, and would leave no room for
+   * the log. So they are dropped before they are encoded, and so is whatever exceeds the share of its series.
+   */
+  function sendIfRoom(to: NodeId, link: Outgoing, message: Message, series: number, request: string): void {
+    const queued = link.queued(series);
+    const bytes = queued.reduce((sum, { load }) => sum + load.bytes, 0);
+    if (bytes < maxRepeatedBytes && !queued.some(({ load }) => load.request === request))
+      sendAlone(to, link, message, series, request);
+  }
+
+  function sendAlone(to: NodeId, link: Outgoing, message: Message, series: number, request?: string): void {
+    const load = { ...loadOf([message]), ...(request !== undefined && { request }) };
     if (load.bytes <= maxFrameBytes) return link.sendLarge(series, load);
     log.error({ peer: to, bytes: load.bytes }, `a message of ${load.bytes} bytes is too large to be sent`);
   }

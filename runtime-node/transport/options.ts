@@ -46,6 +46,8 @@ export interface TransportOptions<Message> {
   readonly maxFrameBytes?: number;
   /** The maximum number of bytes queued for one slow peer; one frame may always be queued. */
   readonly maxQueuedBytes?: number;
+  /** The part of that queue for large requests, and likewise for large answers (`requestOf`). One always fits. @internal */
+  readonly maxRepeatedBytes?: number;
   /** The first wait before a lost connection is tried again; it doubles from there. */
   readonly firstReconnectMs?: number;
   readonly longestReconnectMs?: number;
@@ -64,4 +66,6 @@ export interface MessageOrder<Message> {
   readonly seriesOf: (message: Message) => number | undefined;
   /** Whether a message is large enough to delay small ones; an estimate is enough. */
   readonly isLarge: (message: Message) => boolean;
+  /** For a large request that is repeated until it is answered, and for a large answer to one: which it is. @internal */
+  readonly requestOf?: (message: Message) => { readonly id: string; readonly isAnswer: boolean } | undefined;
 }

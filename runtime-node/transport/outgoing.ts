@@ -48,6 +48,7 @@ export interface Outgoing {
   /** For how long the connection has been open; 0 when it is not open. */
   openMs(): number;
   holds(series: number): boolean;
+  readonly queued: Sending['queued'];
   sendSmall(body: Uint8Array): void;
   sendLarge(series: number, load: Load): void;
   /** Makes the next attempt now instead of after the backoff, because the peer has shown that it is up. */
@@ -199,6 +200,7 @@ export function openOutgoing(options: OutgoingOptions): Outgoing {
     isOpen,
     openMs: () => (isOpen() ? performance.now() - openedAt : 0),
     holds: (series) => sending?.holds(series) === true,
+    queued: (series) => sending?.queued(series) ?? [],
     sendSmall: (body) => sending?.sendSmall(body),
     sendLarge: (series, load) => sending?.sendLarge(series, load),
     tryNow() {

@@ -54,6 +54,7 @@ export function openPlainSending({ socket }: Greeted, options: SendingOptions): 
   socket.on('close', () => end('it closed the connection'));
   return {
     holds: () => false,
+    queued: () => [],
     sendSmall: send,
     sendLarge: (_series, { pieces }) => send(Buffer.concat(pieces)),
     close() {

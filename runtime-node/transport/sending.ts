@@ -4,7 +4,7 @@
  * acknowledges the parts.
  */
 
-import { createBulkQueue, PART_BYTES, type Load } from './bulk.js';
+import { createBulkQueue, PART_BYTES, type BulkQueue, type Load } from './bulk.js';
 import { HEADER_BYTES } from './frame.js';
 import type { Greeted } from './attempt.js';
 import { messageFrames, packetFrame, PacketKind, PREFIX_BYTES, readPacket, type Notice } from './packet.js';
@@ -31,6 +31,7 @@ export interface SendingOptions {
 export interface Sending {
   /** Whether new messages of this series (messages that must keep their order) must wait for earlier ones. */
   holds(series: number): boolean;
+  readonly queued: BulkQueue['queued'];
   /** Sends a frame that may overtake others. It must be small enough to go whole. */
   sendSmall(body: Uint8Array): void;
   sendLarge(series: number, load: Load): void;
@@ -172,6 +173,7 @@ export function openSending({ socket, reader }: Greeted, options: SendingOptions
   queueMicrotask(readPackets);
   return {
     holds: bulk.holds,
+    queued: (series) => bulk.queued(series),
     sendSmall(body) {
       if (isOver || isSilent || !hasCapacity(body.length)) return;
       small.push(body);

@@ -34,7 +34,7 @@ export function entityFamilies(state: NodeState): readonly MetricFamily[] {
       return { name: `wavetank_entity_${count}_total`, help, type: 'counter', samples };
     }),
     gauge('wavetank_entities_active', 'Entities of this node that have a message to handle.', active),
-    gauge('wavetank_entities_with_timers', 'Entities of this node that wait for a timer.', withTimers),
+    gauge('wavetank_entities_with_timers', 'Entities of this node whose timers are in memory.', withTimers),
     gauge(
       'wavetank_entity_outbox_messages',
       'Undelivered messages and open calls of the entities of this node.',

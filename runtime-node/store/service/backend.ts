@@ -10,6 +10,7 @@ import { routeOperation } from '../../../core/placement/routing.js';
 import type { TransactionAnswer, TransactionCall } from '../../../core/transactions/calls.js';
 import { HostStopped } from '../../host/host.js';
 import { CLIENT_LIMITS, DEFAULT_CLIENT_LIMITS, type ClientLimits } from '../../http/limits.js';
+import type { Reading } from '../../http/reading.js';
 import type { Turns } from '../../http/turns.js';
 import type { BackupService } from '../backups/service.js';
 import type { Tracing } from '../observe/tracing.js';
@@ -56,6 +57,7 @@ export function limitsOf({ limits }: ApiBackend): ClientLimits {
 
 export interface Admission {
   readonly turns: Turns;
+  readonly reading: Reading;
   readonly maxRequestsUnderWay: number;
   readonly maxResponseBytes: number;
 }

@@ -29,8 +29,29 @@ export function joinJson(...pieces: readonly Json[]): Json {
   return [...parts, text];
 }
 
-/** Joins JSON values with commas, as the content of an array without its brackets. */
-export function listJson(items: readonly Json[]): Json {
-  if (items.every((item) => typeof item === 'string')) return items.join(',');
-  return joinJson(...items.flatMap((item, index) => (index === 0 ? [item] : [',', item])));
+/** A longer list leaves the heap piece by piece, because it may wait long for its reader. */
+const LONG_TEXT = 64 << 10;
+
+/** Joins the JSON of the items with commas, as the content of an array without its brackets. */
+export function listJson<Item>(items: readonly Item[], jsonOf: (item: Item) => Json): Json {
+  const parts: JsonPart[] = [];
+  let text = '';
+  const encode = (): void => {
+    parts.push({ text: Buffer.from(text) });
+    text = '';
+  };
+  items.forEach((item, index) => {
+    const json = jsonOf(item);
+    if (index > 0) text += ',';
+    for (const part of typeof json === 'string' ? [json] : json) {
+      if (typeof part === 'string') {
+        text += part;
+        continue;
+      }
+      encode();
+      parts.push(part);
+    }
+    if (text.length >= LONG_TEXT) encode();
+  });
+  return parts.length === 0 ? text : [...parts, text];
 }

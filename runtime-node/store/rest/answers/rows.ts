@@ -25,7 +25,7 @@ export function batchJson(kind: BatchKind, done: BatchDone, elapsedMs: number): 
   const servedFrom = kind === 'Get' || kind === 'Exists' ? ',"servedFrom":null' : '';
   return joinJson(
     `{"type":${code}${servedFrom},"items":[`,
-    listJson(done.rows.map((row) => rowJson(kind, row))),
+    listJson(done.rows, (row) => rowJson(kind, row)),
     `],"timeElapsedMs":${elapsedMs},"routes":[${done.routes.map(routeJson).join(',')}]}`,
   );
 }
@@ -75,13 +75,11 @@ export function pageJson({ code, reason, items, nextCursor, hasMore }: RowsDone)
 }
 
 function itemsJson(items: readonly PageItem[]): Json {
-  return listJson(
-    items.map(({ key, value, revision, lastModified }) =>
-      joinJson(
-        `{"key":${JSON.stringify(key)},"value":`,
-        valueJson(value),
-        `,"revision":${revision},"lastModified":${timeJson(lastModified)}}`,
-      ),
+  return listJson(items, ({ key, value, revision, lastModified }) =>
+    joinJson(
+      `{"key":${JSON.stringify(key)},"value":`,
+      valueJson(value),
+      `,"revision":${revision},"lastModified":${timeJson(lastModified)}}`,
     ),
   );
 }

@@ -43,7 +43,7 @@ export function runJson({ code, entries, reason }: RunAnswer): Json {
     valueJson(first.value ?? null),
     `,"revision":${first.revision},"expires":${timeJson(first.expires)},` +
       `"reason":${JSON.stringify(reason ?? null)},"values":[`,
-    listJson(entries.map(entryJson)),
+    listJson(entries, entryJson),
     ']}',
   );
 }

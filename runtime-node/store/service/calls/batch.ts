@@ -3,6 +3,7 @@
 import { KeyValueCode } from '../../../../core/operations/key-value-command.js';
 import { refusal } from '../../../../core/operations/operation.js';
 import { CLIENT_LIMITS } from '../../../http/limits.js';
+import { noRoom, type Read } from '../../../http/reading.js';
 import { createTurns, type Turns } from '../../../http/turns.js';
 import { limitsOf, type ApiBackend, type RouteHint } from '../backend.js';
 import { checkRows } from '../guarded-backend.js';
@@ -34,6 +35,8 @@ export type IsWanted = () => boolean;
 /** The assumed size of a row that reads a value, until the first values have arrived. */
 const ASSUMED_VALUE_BYTES = 1 << 20;
 const MIN_ROW_BYTES = 256;
+/** A batch may read this much although other reads have used up the memory, so that large reads cannot shut it out. */
+const SMALL_ANSWER_BYTES = 256 << 10;
 
 /** @param isWanted once it returns false, the rows that have not begun are skipped. */
 export async function doBatch(
@@ -43,7 +46,9 @@ export async function doBatch(
 ): Promise<BatchDone> {
   const { rows, reason } = withinLimits(backend, batch);
   checkRows(backend, rows);
-  const answered = await answersTo(backend, rows, isWanted);
+  const answered = await (backend.admission?.reading.run((read) =>
+    answersTo(backend, rows, isWanted, read),
+  ) ?? answersTo(backend, rows, isWanted));
   const routes: RouteHint[] = [];
   const done = rows.map(({ key, durability }, index): RowDone => {
     const { answer = refusal(KeyValueCode.errored), route } = answered[index] ?? {};
@@ -65,6 +70,7 @@ function answersTo(
   backend: ApiBackend,
   rows: readonly ParsedRow[],
   isWanted: IsWanted,
+  read?: Read,
 ): Promise<readonly Answered[]> {
   const { admission } = backend;
   const turns = admission?.turns ?? createDefaultTurns();
@@ -74,6 +80,7 @@ function answersTo(
   const isFull = `the answer would have more than ${most} bytes (maxResponseBytes): ask for this key again, by itself`;
   let answeredBytes = 0;
   let largest: number | undefined;
+  let hasRoom = true;
 
   async function work({ asked }: ParsedRow): Promise<Answered> {
     const given = await askAnyway(backend, asked);
@@ -82,15 +89,22 @@ function answersTo(
     largest = Math.max(largest ?? MIN_ROW_BYTES, bytes);
     if (answeredBytes > 0 && answeredBytes + bytes > most) return retryLater(isFull);
     answeredBytes += bytes;
+    if (bytes > 0 && read?.keep(bytes) === false) hasRoom &&= answeredBytes < SMALL_ANSWER_BYTES;
     return given;
   }
+
+  function whySkipped(): string {
+    if (answeredBytes >= most) return isFull;
+    return hasRoom ? 'nobody waits for the answer any more' : noRoom(admission?.reading.maxBytes ?? 0);
+  }
+
   return turns.run({
     items: rows,
     sizeOf: ({ asked }) => sentBytes(asked) ?? largest ?? ASSUMED_VALUE_BYTES,
     work,
     rest: {
-      isWanted: () => isWanted() && answeredBytes < most,
-      skip: () => retryLater(answeredBytes < most ? 'nobody waits for the answer any more' : isFull),
+      isWanted: () => isWanted() && answeredBytes < most && hasRoom,
+      skip: () => retryLater(whySkipped()),
     },
   });
 }

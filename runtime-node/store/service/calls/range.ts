@@ -9,8 +9,10 @@ import {
   type PageItem,
   type ScanOperation,
 } from '../../../../core/operations/key-value-command.js';
+import { MAX_PAGE_BYTES } from '../../../../core/partition/scan.js';
 import { headOf, partitionsOf, type PartitionMap } from '../../../../core/placement/partition-map.js';
 import { CLIENT_LIMITS } from '../../../http/limits.js';
+import type { Read } from '../../../http/reading.js';
 import { mapOf } from '../../ranges/service.js';
 import { limitsOf, requestOf, type ApiBackend } from '../backend.js';
 import { EPHEMERAL, PERSISTENT } from '../requests/request.js';
@@ -38,14 +40,30 @@ const PAGE_ROWS = 512;
 export interface AnswerSpace {
   readonly most: number;
   used: number;
+  /** The rows that may still be added. Their objects can take far more memory than their bytes. */
+  rowsLeft: number;
+  /** Reserves the node's memory. Absent in an embedded node, whose heap belongs to the application. */
+  readonly read?: Read;
 }
 
 export function answerSpace(most: number = CLIENT_LIMITS.maxResponseBytes.default): AnswerSpace {
-  return { most, used: 0 };
+  return { most, used: 0, rowsLeft: Infinity };
+}
+
+/** Runs a read within the node's limits on the size of an answer, and on the memory of all reads. */
+function withSpace(
+  { admission }: ApiBackend,
+  work: (space: AnswerSpace) => Promise<RowsDone>,
+): Promise<RowsDone> {
+  if (admission === undefined) return work(answerSpace());
+  const { reading, maxResponseBytes: most } = admission;
+  return reading.run((read) => work({ most, used: 0, rowsLeft: reading.maxBytes / ROW_OBJECT_BYTES, read }));
 }
 
 /** The estimated size of a row's revision and timestamps, in addition to its key and value. */
 const ROW_BYTES = 64;
+/** The heap that the objects of a row take. */
+const ROW_OBJECT_BYTES = 400;
 
 /** Asks a node for one page of a scan. */
 export type AskPage = (operation: ScanOperation) => Promise<ClientAnswer | SessionedPage>;
@@ -73,14 +91,16 @@ export async function readRows(
   let { from, at } = range;
   for (;;) {
     const limit = Math.min(range.limit - items.length, PAGE_ROWS);
-    const answer = await ask({
+    const operation: ScanOperation = {
       type: 'Scan',
       prefix,
       limit,
       ...kind,
       ...(from === undefined ? {} : { from }),
       ...timeOf(at),
-    });
+    };
+    const answer = await (space.read?.load(MAX_PAGE_BYTES, () => ask(operation)) ?? ask(operation));
+    if (typeof answer === 'string') return noRows(KeyValueCode.mustRetry, answer);
     if (answer.family !== 'page') throw new Error('a scan was not answered with a page');
     if (answer.code !== KeyValueCode.got) return noRows(answer.code, answer.reason);
     const isFull = !takeRows(items, answer.items, space);
@@ -107,18 +127,21 @@ export async function readRows(
 function takeRows(items: PageItem[], more: readonly PageItem[], space: AnswerSpace): boolean {
   for (const item of more) {
     const bytes = ROW_BYTES + Buffer.byteLength(item.key) + (item.value?.length ?? 0);
-    if (space.used > 0 && space.used + bytes > space.most) return false;
+    if (space.used > 0 && (space.used + bytes > space.most || space.rowsLeft < 1)) return false;
     space.used += bytes;
+    space.rowsLeft -= 1;
+    space.read?.keep(ROW_OBJECT_BYTES + bytes);
     items.push(item);
   }
   return true;
 }
 
-function tooManyBytes({ most }: AnswerSpace): string {
-  return (
-    `the keys with this prefix have more than ${most} bytes, and one answer holds no more (maxResponseBytes): ` +
-    'read them in pages, as a range (get-by-range, `wavetank range`)'
-  );
+function tooManyBytes({ most, rowsLeft }: AnswerSpace): string {
+  const excess =
+    rowsLeft < 1
+      ? 'are too many for the memory of this node'
+      : `have more than ${most} bytes, and one answer holds no more (maxResponseBytes)`;
+  return `the keys with this prefix ${excess}: read them in pages, as a range (get-by-range, \`wavetank range\`)`;
 }
 
 /**
@@ -180,9 +203,11 @@ export async function doRange(backend: ApiBackend, asked: ParsedRange): Promise<
       return noRows(KeyValueCode.invalidInput, 'limit is negative: send 0 for a full page');
     range = { ...range, limit: Math.min(range.limit, maxPageRows) };
   }
-  const space = answerSpace(backend.admission?.maxResponseBytes);
-  if (range.session !== undefined) return readRows(pagesOf(backend, range.session), range, space);
-  return readRows((operation) => requestOf(backend, { operation }), range, space);
+  const ask: AskPage =
+    range.session === undefined
+      ? (operation) => requestOf(backend, { operation })
+      : pagesOf(backend, range.session);
+  return withSpace(backend, (space) => readRows(ask, range, space));
 }
 
 /** Returns at most 4,096 rows. A bucket without rows is reported as not existing. */
@@ -198,8 +223,7 @@ export function orNoBucket(done: RowsDone): RowsDone {
 export async function doScanAll(backend: ApiBackend, asked: ParsedRange): Promise<RowsDone> {
   if (asked.type === 'RangeRefused') return noRows(KeyValueCode.invalidInput, asked.reason);
   const ask: AskPage = (operation) => requestOf(backend, { operation });
-  const space = answerSpace(backend.admission?.maxResponseBytes);
-  return readAllRows(ask, asked.range, () => mapOf(backend), space);
+  return withSpace(backend, (space) => readAllRows(ask, asked.range, () => mapOf(backend), space));
 }
 
 function timeOf(at: Timestamp | undefined): { readonly at?: Timestamp } {

@@ -87,6 +87,14 @@ describe('the memory for parsed requests', () => {
     expect(parsing.held()).toBe(0);
   });
 
+  it('counts small requests in JSON apart from large ones, and refuses no request for good because of its text', () => {
+    const parsing = createParsing(10 * MIB);
+
+    const types = [20 * MIB, 2 * MIB, MIB, MIB, MIB].map((textBytes) => parsing.take(0, textBytes).type);
+
+    expect(types).toEqual(['Reserved', 'Full', 'Reserved', 'Reserved', 'Full']);
+  });
+
   it('follows the memory limit, and holds the largest batch of Kahuna in 256 MiB', () => {
     const { maxParsedBytes } = limitsWithin(256 * MIB, { maxParsedBytes: 1 << 30 });
 

@@ -1,0 +1,63 @@
+/**
+ * The budget of a node's memory. Whatever grows with keys, clients or work has an owner here, and a share of the memory limit
+ * (`memory-limit.ts`). The owner counts its bytes, and evicts, waits or refuses when its share is used up.
+ *
+ * A share is an upper limit, and many of its bytes are buffers outside the heap. The guard of the heap is the last defence if all
+ * owners are full at once, and for the data that cannot be evicted.
+ */
+
+interface Share {
+  /** The part of the memory limit. */
+  readonly part: number;
+  /** The part is taken of the memory that remains after this. */
+  readonly afterBytes?: number;
+  readonly leastBytes?: number;
+  readonly mostBytes?: number;
+}
+
+/** The memory of a node without data: code, the young generation, and the buffers of LevelDB. */
+const BASE_BYTES = 256 << 20;
+
+/** A cache is small, because keys may be in memory three times: in the state, in the last checkpoint, and as garbage. */
+const CACHE: Share = { part: 1 / 10, afterBytes: BASE_BYTES, leastBytes: 8 << 20 };
+
+const SHARES = {
+  // The state machine. `store/memory.ts` turns these shares into its settings.
+  keyCache: CACHE,
+  valueCache: CACHE,
+  ephemeralEntries: { part: 1 / 2 },
+  leases: { part: 1 / 16 },
+  timers: { part: 1 / 16 },
+  logEntries: { part: 1 / 16 },
+  logPayloads: { part: 1 / 4 },
+  valuesForReads: { part: 1 / 8 },
+  sessions: { part: 1 / 8 },
+  scripts: { part: 1 / 16 },
+
+  // The client port. `http/heap.ts` and `http/watch-limits.ts` turn these shares into its limits.
+  connections: { part: 1 / 16 },
+  /** The largest body must fit. Its large values are decoded into buffers while it arrives. */
+  receivedRequests: { part: 1 / 2 },
+  parsedRequests: { part: 1 / 5 },
+  waitingRows: { part: 1 / 16 },
+  rowsOfReads: { part: 1 / 8 },
+  /** The largest value must fit in base64, with the rest of its answer. */
+  unreadAnswers: { part: 1 / 5, leastBytes: 96 << 20 },
+  openWatches: { part: 1 / 16 },
+  unreadChanges: { part: 1 / 8 },
+  recentChanges: { part: 1 / 64 },
+  heldChanges: { part: 1 / 8 },
+
+  // The connection to one other node. Large requests may take a part of its queue, and large answers as much.
+  queueForPeer: { part: 1 / 4, leastBytes: 96 << 20, mostBytes: 256 << 20 },
+  requestsForPeer: { part: 1 / 16, mostBytes: 64 << 20 },
+} as const satisfies Readonly<Record<string, Share>>;
+
+export type Owner = keyof typeof SHARES;
+
+/** The bytes that an owner may use. With `bytesOfEach`, it is the number of items that fit into them. */
+export function shareOf(owner: Owner, limitBytes: number, bytesOfEach: number = 1): number {
+  const { part, afterBytes = 0, leastBytes = 0, mostBytes = Infinity }: Share = SHARES[owner];
+  const bytes = Math.min(Math.max(leastBytes, (limitBytes - afterBytes) * part), mostBytes);
+  return Math.max(1, Math.floor(bytes / bytesOfEach));
+}
