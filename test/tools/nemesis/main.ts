@@ -10,6 +10,8 @@ import { wholeNumber } from '../../../runtime-node/cli/shared/arguments.js';
 import { createMeter } from '../../../runtime-node/support/progress.js';
 import { runNemesis, type NemesisResult } from './run.js';
 import { testApplications } from './applications.js';
+import { testOverload } from './overload/overload.js';
+import { WORKLOADS } from './overload/workloads.js';
 import { testWorkflows } from './workflows.js';
 
 interface Flags {
@@ -23,6 +25,8 @@ interface Flags {
   readonly threads?: number;
   readonly applications?: boolean;
   readonly workflows?: boolean;
+  readonly overload?: boolean;
+  readonly flood?: readonly string[];
   readonly json?: boolean;
 }
 
@@ -63,6 +67,17 @@ const command = new Command('nemesis')
       'the load is workflows that an operator resumes, terminates and erases, with one restore, for --minutes',
     ).conflicts(['applications', 'backups', 'ranges', 'threads', 'record', 'kills']),
   )
+  .addOption(
+    new Option(
+      '--overload',
+      'the nodes have heaps of 128 MB, and get more of all operations than they can hold, for --minutes',
+    ).conflicts(['applications', 'workflows', 'backups', 'ranges', 'threads', 'record', 'kills']),
+  )
+  .addOption(
+    new Option('--flood <workloads...>', 'with --overload: only these flood the cluster, one after another')
+      .choices(Object.keys(WORKLOADS))
+      .implies({ overload: true }),
+  )
   .option('--json', 'print the result as one JSON object')
   .addHelpText('after', '\nExit codes: 0 every promise was kept, 1 one was not, 2 bad arguments.')
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2))
@@ -80,12 +95,17 @@ async function main({
   threads,
   applications = false,
   workflows = false,
+  overload = false,
+  flood,
   json = false,
 }: Flags): Promise<void> {
   const keepIn = keep ?? join(tmpdir(), `wavetank-nemesis-seed-${seed}-${process.pid}`);
-  if (applications || workflows) {
+  if (applications || workflows || overload) {
     const forMs = Math.max(1, minutes) * 60_000;
-    const outcome = await (workflows ? testWorkflows(seed, forMs, keepIn) : testApplications(seed, forMs));
+    const tell = (line: string): void => void (json || process.stderr.write(`${line}\n`));
+    const outcome = overload
+      ? await testOverload({ seed, forMs: minutes * 60_000, keepIn, floods: flood, tell })
+      : await (workflows ? testWorkflows(seed, forMs, keepIn) : testApplications(seed, forMs));
     process.stdout.write(`${JSON.stringify(outcome, undefined, json ? 0 : 2)}\n`);
     process.exitCode = outcome.problems.length === 0 ? 0 : 1;
     return;
