@@ -11,18 +11,19 @@ import { ephemeralBytes } from './table-bytes.js';
 import type { Turn } from './turn.js';
 
 /** Why an operation cannot be taken now; undefined when it can. The writes of this turn are not counted yet. */
-export function refusedByShare({ limits, published }: Turn, operation: Operation): Answer | undefined {
+export function refusedByShare({ options, published }: Turn, operation: Operation): Answer | undefined {
+  const { ephemeralBytes: share = Infinity } = options;
   const { keyBytes, groups } = published.consensus;
   // `keyBytes` includes them, and saves the visit of all groups.
-  if (keyBytes < limits.ephemeralBytes || !addsData(operation)) return undefined;
+  if (keyBytes < share || !addsData(operation)) return undefined;
   let bytes = 0;
   radixForEach(
     groups,
     ({ keyValues, locks }) => (bytes += ephemeralBytes(keyValues) + ephemeralBytes(locks)),
   );
-  if (bytes < limits.ephemeralBytes) return undefined;
+  if (bytes < share) return undefined;
   const reason =
-    `the ephemeral keys and locks on this node have used up their ${limits.ephemeralBytes} bytes of memory: ${NOTHING.written}. ` +
+    `the ephemeral keys and locks on this node have used up their ${share} bytes of memory: ${NOTHING.written}. ` +
     'Delete some, give them a time to live, or give the node more memory';
   return { outcome: refusalOf(operation, 'errored'), reason };
 }

@@ -17,6 +17,7 @@ const WITHOUT_DEFAULTS: Partial<Record<keyof FullNodeOptions, undefined>> = {
   entities: undefined,
   clusterVersion: undefined,
   limits: undefined,
+  ephemeralBytes: undefined,
   savesTurns: undefined,
   usesBackgroundLane: undefined,
 };

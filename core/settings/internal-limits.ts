@@ -11,8 +11,6 @@ const LIMITS = {
   leaseBytes: 256 << 20,
   /** Likewise the timers of entities. Further ones stay in the records of their entities. */
   timerBytes: 256 << 20,
-  /** Ephemeral keys and locks with their values. They cannot be evicted, so further ones are refused. */
-  ephemeralBytes: Number.MAX_SAFE_INTEGER,
   /** The values that are being read from the disk for clients. A single read may exceed it. */
   readValueBytes: 1 << 30,
   /** The reads and writes of large sessions. A single session may exceed it. */

@@ -55,6 +55,11 @@ export interface NodeOptions extends NodeTuning {
   readonly clusterVersion?: ClusterVersion;
   /** The internal limits that differ from their defaults. Simulations set them, and a server sets the shares of its memory. @internal */
   readonly limits?: Partial<InternalLimits>;
+  /**
+   * The memory for ephemeral keys and locks with their values; absent for no limit. It is no internal limit, because no work goes on
+   * beyond it: they cannot be evicted, so further ones are refused. @internal
+   */
+  readonly ephemeralBytes?: number;
 }
 
 /** The host of such a node also runs its worker threads (`node/threads/`). */

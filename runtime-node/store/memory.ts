@@ -35,7 +35,7 @@ export function tuningWithin(limitBytes: number): Partial<FullTuning> {
 export function sharesWithin(
   limitBytes: number,
   isGuarded: boolean,
-): { readonly limits: Partial<InternalLimits> } {
+): { readonly limits: Partial<InternalLimits>; readonly ephemeralBytes?: number } {
   const limits = {
     leaseBytes: shareOf('leases', limitBytes),
     timerBytes: shareOf('timers', limitBytes),
@@ -43,9 +43,8 @@ export function sharesWithin(
     readValueBytes: shareOf('valuesForReads', limitBytes),
     sessionBytes: shareOf('sessions', limitBytes),
     scriptBytes: shareOf('scripts', limitBytes),
-    ...(isGuarded && { ephemeralBytes: shareOf('ephemeralEntries', limitBytes) }),
   };
-  return { limits };
+  return { limits, ...(isGuarded && { ephemeralBytes: shareOf('ephemeralEntries', limitBytes) }) };
 }
 
 /** About half of a key cache can be in the heap. A larger cache could fill it, and the node would refuse writes. */

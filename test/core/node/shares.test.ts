@@ -47,7 +47,8 @@ it('a read whose value does not fit beside those being loaded is refused before 
 it('ephemeral keys are refused beyond their share, and taken again when some are deleted', () => {
   const node = startReadyNode({
     partitions: 2,
-    ...limited({ ephemeralBytes: 100_000, deadEphemeralEntries: 1 }),
+    ...limited({ deadEphemeralEntries: 1 }),
+    ...({ ephemeralBytes: 100_000 } as object),
   });
   const write = (key: string) => node.answers.get(ask(node, ephemeral(set(key, text(10_000)))));
 
