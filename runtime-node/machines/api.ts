@@ -25,6 +25,8 @@ import { createHistogram } from '../support/histogram.js';
 import type { Log } from '../support/log.js';
 import { BadRequest } from '../support/problem.js';
 import { processFamilies } from '../support/process-metrics.js';
+import { withRefusal } from '../transport/refusal.js';
+import type { Transport } from '../transport/transport.js';
 
 export interface MachineContext extends AccessContext {
   readonly ask: (request: unknown) => Promise<unknown>;
@@ -48,6 +50,7 @@ export interface MachineApiOptions {
   readonly security: Security;
   readonly host: Host<unknown, unknown, unknown>;
   readonly own: MachineRoutes;
+  readonly transport: Pick<Transport<unknown>, 'tried' | 'whyRefused'>;
   /** The routes and metrics that every kind of machine has from its host. */
   readonly common: { readonly routes: RouteTable<Route<MachineContext>>; metrics(): readonly MetricFamily[] };
   readonly requestTimeoutMs: number;
@@ -55,7 +58,7 @@ export interface MachineApiOptions {
 }
 
 export async function createMachineApi(options: MachineApiOptions): Promise<Api> {
-  const { host, log, requestTimeoutMs, security, own, common, adminApiKeys } = options;
+  const { host, log, requestTimeoutMs, security, own, common, transport, adminApiKeys } = options;
   const guard = adminApiKeys && createAdminGuard(adminApiKeys, log, security.audit);
   const limits = openLimits(options.limits ?? {}, log);
   const { settings } = limits;
@@ -98,6 +101,14 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
       clearTimeout(timer);
       durations.add(performance.now() - startedAt);
     }
+  }
+
+  /** The transport counts all peers. So a machine that knows its voters decides by itself, and a refusal only explains. */
+  async function whyNotReady(): Promise<string | undefined> {
+    if (own.whyNotReady !== undefined)
+      return withRefusal(own.whyNotReady(host.state()), transport.whyRefused());
+    await transport.tried();
+    return transport.whyRefused();
   }
 
   function metrics(): string {
@@ -154,8 +165,8 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
     'GET /livez': { ...needs('open'), rest: () => () => 'ok\n' },
     'GET /readyz': {
       ...needs('open'),
-      rest: () => (_request, reply) => {
-        const reason = own.whyBusy?.() ?? own.whyNotReady?.(host.state());
+      rest: () => async (_request, reply) => {
+        const reason = own.whyBusy?.() ?? (await whyNotReady());
         return reply.code(reason === undefined ? 200 : 503).send(`${reason ?? 'ok'}\n`);
       },
     },

@@ -153,6 +153,7 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       security,
       host,
       own: hosting,
+      transport,
       common: {
         routes: upgradeRoutes({ node, upgrade, transport, hosting, patienceMs: requestTimeoutMs / 4 }),
         metrics: () => [...upgradeFamilies(upgrade.version()), ...heapFamilies(heap.status())],

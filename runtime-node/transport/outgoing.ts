@@ -45,6 +45,10 @@ export interface OutgoingOptions {
 export interface Outgoing {
   /** Whether the link is up, so that sending is useful. */
   isOpen(): boolean;
+  /** Why the peer and this node do not accept each other, by the last attempt; undefined if they do, or it did not answer. */
+  refusal(): string | undefined;
+  /** Resolves when the first attempt has ended, or the link is closed. */
+  readonly tried: Promise<void>;
   /** For how long the connection has been open; 0 when it is not open. */
   openMs(): number;
   holds(series: number): boolean;
@@ -86,6 +90,9 @@ export function openOutgoing(options: OutgoingOptions): Outgoing {
   /** The current problem, if any; `isLogged` says whether the log has a line about it. */
   let trouble: { readonly why: string; readonly since: number; readonly wasOpen: boolean } | undefined;
   let isLogged = false;
+  let refusal: string | undefined;
+  let endFirstAttempt: () => void;
+  const tried = new Promise<void>((resolve) => (endFirstAttempt = resolve));
 
   function tryOnce(): void {
     clearTimeout(retry);
@@ -106,8 +113,10 @@ export function openOutgoing(options: OutgoingOptions): Outgoing {
         attempts.delete(cancel);
         opened(connection, isPreviousProtocol(mine, connection.theirs) ? openPlainSending : openSending);
       },
-      failed(why) {
+      failed(why, isRefused) {
         attempts.delete(cancel);
+        refusal = isRefused ? `${where}: ${why}` : undefined;
+        endFirstAttempt();
         complain(why, false);
         if (attempts.size === 0) tryLater(delayMs);
       },
@@ -134,6 +143,8 @@ export function openOutgoing(options: OutgoingOptions): Outgoing {
     for (const cancel of attempts) cancel();
     attempts.clear();
     isSilent = false;
+    refusal = undefined;
+    endFirstAttempt();
     delayMs = options.firstDelayMs;
     logOpened();
   }
@@ -198,6 +209,8 @@ export function openOutgoing(options: OutgoingOptions): Outgoing {
   tryOnce();
   return {
     isOpen,
+    refusal: () => refusal,
+    tried,
     openMs: () => (isOpen() ? performance.now() - openedAt : 0),
     holds: (series) => sending?.holds(series) === true,
     queued: (series) => sending?.queued(series) ?? [],
@@ -209,6 +222,7 @@ export function openOutgoing(options: OutgoingOptions): Outgoing {
     },
     close() {
       isClosed = true;
+      endFirstAttempt();
       clearTimeout(retry);
       for (const cancel of attempts) cancel();
       sending?.close();

@@ -9,6 +9,7 @@ import { saySeldom } from '../support/rate-limited-log.js';
 import { versionConflict, type Hello } from './hello.js';
 import type { TransportOptions } from './options.js';
 import { openOutgoing, type Outgoing, type OutgoingOptions } from './outgoing.js';
+import { whyRefused } from './refusal.js';
 
 const MAX_QUEUED_BYTES = 256 << 20;
 const TWIN_INTERVAL_MS = 30_000;
@@ -31,6 +32,8 @@ export interface PeerLinks {
   renew(): void;
   /** The hello of the process that the open link to a peer reaches. */
   helloOf(peer: NodeId): Hello | undefined;
+  whyRefused(): string | undefined;
+  tried(): Promise<void>;
   close(): void;
 }
 
@@ -142,6 +145,8 @@ export function createPeerLinks<Message>(
   }
 
   return {
+    whyRefused: () => whyRefused(allLinks()),
+    tried: async () => void (await Promise.all(allLinks().map(({ tried }) => tried))),
     helloOf: (peer) => (outgoing.get(peer)?.link.isOpen() === true ? greetings.get(peer) : undefined),
     renew() {
       for (const { link } of outgoing.values()) link.close();

@@ -29,6 +29,13 @@ export function whyNotNode(socket: Socket, node: number): string | undefined {
   return `it says that it is node ${node}, but its certificate is that of node ${proven.join(', ')}`;
 }
 
+class Distrusted extends Error {}
+
+/** Whether a dialled socket has failed in the authentication, and not on the network. */
+export function isDistrust(error: NodeJS.ErrnoException): boolean {
+  return error instanceof Distrusted || error.code?.startsWith('ERR_SSL_') === true;
+}
+
 /** Calls `ready` once the peer is trusted. Otherwise the socket ends with an error. */
 export function dial(
   { host, port }: Address,
@@ -41,7 +48,7 @@ export function dial(
   const socket = connectTls({ ...handshake.client, socket: carrier }, () => {
     const why = distrust(handshake, socket);
     if (why === undefined) ready();
-    else socket.destroy(new Error(why));
+    else socket.destroy(new Distrusted(why));
   });
   carriers.set(socket, carrier);
   return socket;

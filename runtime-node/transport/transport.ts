@@ -46,6 +46,10 @@ export interface Transport<Message> extends TransportPort<Message> {
   followHellos(listener: (hello: Hello) => void): void;
   /** The hello of a peer to which this node is connected now. @internal */
   helloOf(peer: NodeId): Hello | undefined;
+  /** Why at least half of the nodes that answer, counting this one, do not talk to it; undefined if they do. @internal */
+  whyRefused(): string | undefined;
+  /** Resolves when each peer was tried once, so that `whyRefused` knows of it. @internal */
+  tried(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -173,6 +177,8 @@ export async function openTransport<Message>(
     },
     followHellos: (listener) => void (onHello = listener),
     helloOf: links.helloOf,
+    whyRefused: links.whyRefused,
+    tried: links.tried,
     send(to, messages) {
       if (to === node) return deliverToItself(messages);
       const link = links.to(to);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 import { releaseOf } from '../../core/versions/cluster-version.js';
+import { long } from '../tiers.js';
 import { machineCluster, type MachineCluster } from './machine-cluster.js';
 import { run } from './program.js';
 
@@ -74,17 +75,20 @@ test.each([
   },
 );
 
-test('nodes that 0.5.0 has cut off from those of 0.4.0 talk again, and each can still go back', async () => {
-  const cluster = await machineCluster('own.mjs', OWN);
-  await cluster.restart([1], 5);
-  await cluster.stop(1);
-  await cluster.restart([2], 6);
+long.it(
+  'nodes that 0.5.0 has cut off from those of 0.4.0 talk again, and each can still go back',
+  async () => {
+    const cluster = await machineCluster('own.mjs', OWN);
+    await cluster.restart([1], 5);
+    await cluster.stop(1);
+    await cluster.restart([2], 6);
 
-  await cluster.restart([1, 2], 'current');
+    await cluster.restart([1, 2], 'current');
 
-  expect(await cluster.ask(1, 7)).toBe('stored');
-  expect([formatOf(cluster, 1), formatOf(cluster, 2)]).toEqual([12, 13]);
-});
+    expect(await cluster.ask(1, 7)).toBe('stored');
+    expect([formatOf(cluster, 1), formatOf(cluster, 2)]).toEqual([12, 13]);
+  },
+);
 
 test('a wrapped machine of 0.4.0 finds whole lists, also those that 0.5.0 has stored by entry', async () => {
   const [plain, wrapped] = [await machineCluster('own.mjs', OWN), await machineCluster('wrapped.mjs', OWN)];
@@ -149,7 +153,7 @@ test('a replicated service is upgraded under load, goes back, takes a new node, 
   expect(await cluster.ask(3, { read: 'numbers' })).toEqual({ type: 'Done', value: numbers(count + 1) });
 });
 
-test('a node that has missed the finalization follows, also after a restart of the other', async () => {
+long.it('a node that has missed the finalization follows, also after a restart of the other', async () => {
   const cluster = await machineCluster('own.mjs', OWN);
   await cluster.restart([1, 2], 6);
   await cluster.restart([1], 'current');
@@ -168,7 +172,7 @@ test('a node that has missed the finalization follows, also after a restart of t
   expect(await cluster.ask(2, 1)).toBe('stored');
 });
 
-test.each([
+long.it.each([
   { program: 'own.mjs', release: 5, request: (number: number) => number },
   { program: 'own.mjs', release: 6, request: (number: number) => number },
   { program: 'replicated.mjs', release: 6, request: (number: number) => ({ command: { number } }) },

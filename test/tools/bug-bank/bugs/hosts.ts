@@ -48,6 +48,13 @@ export const HOSTS: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/replicated/host-facts.ts', 'fullAtBytes ?? stateBytes', 'stateBytes'),
     ),
   ],
+  'test/runtime-node/transport/refusal.test.ts': [
+    bug(
+      'one-stranger-unreadies-all',
+      'a refused node takes the others out of service',
+      edit('runtime-node/transport/refusal.ts', 'refusals.length > accepting', 'refusals.length > 0'),
+    ),
+  ],
   'test/upgrades/machines.long.test.ts': [
     bug(
       'pending-folder-gets-entries',
