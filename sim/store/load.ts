@@ -57,7 +57,7 @@ export function keyValueLoad(
     return memory;
   };
   return {
-    mayAskAgain: true,
+    mayAskAgain: recognizesRetries(settings),
     manual: manualRequest,
     finalReads: () => keys.map((key) => ({ key, input: { type: 'get' } })),
     ...(perform === undefined ? {} : { perform }),
@@ -108,6 +108,11 @@ export function keyValueLoad(
       return output;
     },
   };
+}
+
+/** Whether a client may repeat a write. A partition recognizes the request only within its retry window. */
+export function recognizesRetries({ tinyLimits = [] }: Pick<KeyValueSettings, 'tinyLimits'>): boolean {
+  return !tinyLimits.includes('retryWindow');
 }
 
 /**

@@ -28,6 +28,7 @@ export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeI
     voters,
     partitions: settings.partitions,
     ...settings.node,
+    ...(settings.internalLimits && { limits: settings.internalLimits }),
     ...(settings.savesTurns === true && { savesTurns: true }),
     ...(settings.usesBackgroundLane === true && { usesBackgroundLane: true }),
     ...(settings.months === true && { entities: { types: [ALARM] } }),
@@ -46,12 +47,14 @@ export function foundersOf(nodes: number): readonly NodeId[] {
 
 export function ruleSettingsOf(scenario: KeyValueScenario): RuleSettings {
   const { settings } = scenario;
+  const { maxHolds, maxHoldsPerHolder } = nodeOptionsOf(scenario, nodeId(1));
   return {
     partitions: settings.partitions,
     retryWindow: settings.node.retryWindow,
     snapshots: settings.node,
     // This may be undefined: a scenario that was saved before the setting existed lacks it.
     maxValueReads: (settings.node as Partial<NodeOptions>).maxValueReads,
+    maxHolds: Math.min(maxHolds, maxHoldsPerHolder || maxHolds),
     maxClockDriftPercent: settings.node.maxClockDriftPercent,
     clocks: settings.node.meta
       ? undefined

@@ -28,6 +28,7 @@ import { isNoticed } from './older-copies.js';
 import { createRangeHooks } from './ranges/run-hooks.js';
 import { describeReplicas, hashFinal, isSettled, type NodeWorld } from './replicas.js';
 import type { KeyValueScenario } from './settings.js';
+import { startSideClients } from './side-clients/side-clients.js';
 import { createThreadHooks } from './threads/run-hooks.js';
 import { clientEnvironmentOf } from './transactions/client-environment.js';
 import { leftBehind } from './transactions/left.js';
@@ -100,12 +101,14 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
     return backups?.around(withFeeds) ?? withFeeds;
   };
   const damage = (): string | undefined => settings.bitFlips && damageLeft(nodes());
+  const left = (healed: readonly NodeId[]): string | undefined =>
+    (own ?? settings.sideClients) && leftBehind(nodes(), healed, context.nowUs());
   const isLevel = (healed: readonly NodeId[]): boolean =>
     (watch === undefined
       ? isSettled(nodes(), healed, settings.partitions)
       : ranges.unsettled(nodes(), healed) === undefined) &&
     damage() === undefined &&
-    (ownWork === undefined || leftBehind(nodes(), healed, context.nowUs()) === undefined);
+    left(healed) === undefined;
   const hooks: NodeHooks = {
     observer: threads?.around(observer, withHostParts(NO_OBSERVER)) ?? withHostParts(observer),
     orders: {
@@ -125,7 +128,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
         ownWork = createTransactionLoad(
           clientEnvironmentOf(opened, scenario, context),
           transactions,
-          settings.node.shortCommits === 1,
+          settings,
         );
       }
       const perform = ownWork?.perform;
@@ -150,13 +153,13 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
         );
       if (settings.bitFlips !== undefined) startBitFlips(opened, scenario, settings.bitFlips);
       ranges.start(opened);
+      startSideClients(opened, scenario, context);
     },
     unfinished: () => (clients?.unfinished ?? 0) + (backups?.unfinished() ?? 0),
     settled: (healed) => threads?.unsettled(healed) === undefined && isLevel(healed),
     describe: (healed) => {
       const why = watch === undefined ? undefined : ranges.unsettled(nodes(), healed);
-      const left = ownWork === undefined ? undefined : leftBehind(nodes(), healed, context.nowUs());
-      return [damage(), why, left, threads?.unsettled(healed), describeReplicas(nodes(), healed)]
+      return [damage(), why, left(healed), threads?.unsettled(healed), describeReplicas(nodes(), healed)]
         .filter((words) => words !== undefined)
         .join('; ');
     },

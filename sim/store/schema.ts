@@ -2,6 +2,7 @@
 
 import type { Tunable } from '../../core/machine/tunable.js';
 import { nodeId } from '../../core/machine/units.js';
+import { INTERNAL_LIMIT_NAMES } from '../../core/settings/internal-limits.js';
 import { checkNodeOptions } from '../../core/settings/options.js';
 import {
   NODE_TUNING,
@@ -12,12 +13,14 @@ import {
 import { count, milliseconds } from '../scenario/fault-shapes.js';
 import type { SystemRules } from '../scenario/schema.js';
 import type { Shape } from '../scenario/shape.js';
+import { LIMIT_NAMES } from './limits/tiny-values.js';
 import { nodeOptionsOf } from './node-options.js';
 import { RANGES_SHAPE } from './ranges/settings.js';
 import {
   ALL_SERVICE_KINDS,
   ALL_TRANSACTION_KINDS,
   FLIPPED_RECORDS,
+  SIDE_CLIENT_NAMES,
   type KeyValueScenario,
   type KeyValueSettings,
   type NodeSettings,
@@ -147,6 +150,22 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
   },
   ranges: RANGES_SHAPE,
   threads: THREADS_SHAPE,
+  sideClients: {
+    type: 'list',
+    about: 'Clients that work beside those of the workload while the faults last.',
+    of: { type: 'choice', about: 'What the client does.', of: SIDE_CLIENT_NAMES },
+  },
+  internalLimits: {
+    type: 'record',
+    about: 'The internal limits that differ from their defaults. No server sets them.',
+    fields: Object.fromEntries(INTERNAL_LIMIT_NAMES.map((name) => [name, count('An internal limit.', 1)])),
+    optional: INTERNAL_LIMIT_NAMES,
+  },
+  tinyLimits: {
+    type: 'list',
+    about: 'The limits of the nodes that are tiny. The run reports which of them it reaches.',
+    of: { type: 'choice', about: 'A setting or an internal limit.', of: LIMIT_NAMES },
+  },
 };
 
 export const keyValueRules: SystemRules = {
@@ -167,6 +186,9 @@ export const keyValueRules: SystemRules = {
       'usesBackgroundLane',
       'ranges',
       'threads',
+      'sideClients',
+      'internalLimits',
+      'tinyLimits',
     ],
   },
   groups: (settings) => (settings as KeyValueSettings).partitions,

@@ -1,7 +1,9 @@
 /** The settings of the store's nodes and their clients in a run. */
 
+import type { InternalLimits } from '../../core/settings/internal-limits.js';
 import type { NodeOptions } from '../../core/settings/options.js';
 import type { Scenario } from '../scenario/scenario.js';
+import type { LimitName } from './limits/tiny-values.js';
 import type { RangeSettings } from './ranges/settings.js';
 import type { ThreadSettings } from './threads/settings.js';
 
@@ -45,6 +47,12 @@ export interface KeyValueSettings {
   readonly usesBackgroundLane?: boolean;
   /** The settings of the nodes' simulated threads. If absent, every node has one thread. */
   readonly threads?: ThreadSettings;
+  /** The clients that work beside those of the workload; absent for none. */
+  readonly sideClients?: readonly SideClientName[];
+  /** The internal limits of the nodes that differ from their defaults. */
+  readonly internalLimits?: Partial<InternalLimits>;
+  /** The limits in `node` and `internalLimits` that the storm has made tiny. The run reports which of them it reaches. */
+  readonly tinyLimits?: readonly LimitName[];
 }
 
 export interface TransactionSettings {
@@ -89,6 +97,17 @@ export const ALL_SERVICE_KINDS = [
   'lasting leases',
 ] as const;
 export type ServiceKind = (typeof ALL_SERVICE_KINDS)[number];
+
+export const SIDE_CLIENT_NAMES = [
+  'pairs',
+  'buckets',
+  'statements',
+  'names',
+  'erasures',
+  'history holds',
+  'inquiries',
+] as const;
+export type SideClientName = (typeof SIDE_CLIENT_NAMES)[number];
 
 export type NodeSettings = Omit<
   NodeOptions,

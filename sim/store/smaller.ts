@@ -1,5 +1,6 @@
 /** Simpler settings of the store, for shrinking: fewer groups and keys, and nodes that do fewer things at once. */
 
+import { withDefaultLimits } from './limits/tiny-limits.js';
 import { plainerThreads } from './threads/scenarios.js';
 import {
   TRANSACTION_KINDS,
@@ -14,7 +15,15 @@ export function smallerKeyValue(scenario: KeyValueScenario): readonly KeyValueSc
   const { settings } = scenario;
   // The `months` profile keeps its settings: with other bounds, sizes could grow without a leak.
   if (settings.months === true) return [];
-  const { partitions, keys, readPercent, specialReadPercent, services = 0, node } = settings;
+  const {
+    partitions,
+    keys,
+    readPercent,
+    specialReadPercent,
+    services = 0,
+    node,
+    sideClients = [],
+  } = settings;
   const { threads, ...oneThread } = settings;
   const change = (changed: Partial<KeyValueSettings>): KeyValueScenario => ({
     ...scenario,
@@ -25,6 +34,8 @@ export function smallerKeyValue(scenario: KeyValueScenario): readonly KeyValueSc
   return [
     ...(threads === undefined ? [] : [{ ...scenario, settings: oneThread }]),
     ...(threads === undefined ? [] : plainerThreads(threads).map((plainer) => change({ threads: plainer }))),
+    ...fewerTinyLimits(scenario),
+    ...sideClients.map((_, i) => change({ sideClients: sideClients.toSpliced(i, 1) })),
     ...fewerFlips(settings).map(change),
     ...plainerRanges(settings).map(change),
     ...(partitions > 1 ? [onePartition(scenario)] : []),
@@ -44,6 +55,16 @@ export function smallerKeyValue(scenario: KeyValueScenario): readonly KeyValueSc
     ...(node.maxInflightChunks > 1 ? [told({ maxInflightChunks: 1 })] : []),
     ...(node.maxUncommittedBytes < 1_000_000 ? [told({ maxUncommittedBytes: 1_000_000 })] : []),
   ];
+}
+
+/** Scenarios in which all tiny limits have their defaults, half of them, a quarter, and so on. */
+function fewerTinyLimits(scenario: KeyValueScenario): readonly KeyValueScenario[] {
+  const { tinyLimits = [] } = scenario.settings;
+  const fewer: KeyValueScenario[] = [];
+  for (let count = tinyLimits.length; count > 0; count >>>= 1)
+    for (let at = 0; at < tinyLimits.length; at += count)
+      fewer.push(withDefaultLimits(scenario, tinyLimits.slice(at, at + count)));
+  return fewer;
 }
 
 /** Settings without half of the bit flips, without a quarter, and so on. */

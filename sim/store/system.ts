@@ -2,6 +2,7 @@
 
 import { isStateKey } from '../../core/actors/background-writer/journal.js';
 import { radixGet } from '../../core/collections/radix-array.js';
+import type { NodeId } from '../../core/machine/units.js';
 import type { NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
 import type { Stored } from '../../core/messages/disk.js';
 import type { NodeMessage } from '../../core/messages/node-message.js';
@@ -15,6 +16,7 @@ import type { TraceLine } from '../trace/record.js';
 import type { NodeObserver } from './check/node-observer.js';
 import { checkingWaits } from './check/waiting-rules.js';
 import { MUST_REACH } from './check/raft/coverage-points.js';
+import { LIMIT_GOALS, withLimitGoals } from './limits/goals.js';
 import { bytesOf, kindOf } from './message-info.js';
 import { beginMonths } from './months/run-hooks.js';
 import { changesOf, nodeOptionsOf } from './node-options.js';
@@ -64,22 +66,28 @@ export function recordRun(
 export function keyValueSystem(
   makeMachine: (options: NodeOptions) => NodeMachine = createNode,
 ): KeyValueSystem {
+  const machineOf =
+    (scenario: KeyValueScenario) =>
+    (node: NodeId, version: number): NodeMachine => {
+      const options = { ...nodeOptionsOf(scenario, node), ...changesOf(scenario.settings, version) };
+      const { threads } = scenario.settings;
+      const makeMain = (given: NodeOptions): NodeMachine => checkingWaits(makeMachine(given));
+      return threads === undefined ? makeMain(options) : createThreadedNode(options, threads, makeMain);
+    };
   return {
     name: 'key-value',
     storm: stormScenario,
     flavours: FOCUSED_PROFILES.map((name) => (seed) => scenarioOf(name, seed)),
     sometimes: MUST_REACH,
+    rareGoals: LIMIT_GOALS,
     parcels: { kindOf, bytesOf },
     isState: isStateKey,
     smaller: smallerKeyValue,
     leads: (state, group) => radixGet(state.groups, group)?.raft.role === 'leader',
-    machineOf: (scenario) => (node, version) => {
-      const options = { ...nodeOptionsOf(scenario, node), ...changesOf(scenario.settings, version) };
-      const { threads } = scenario.settings;
-      const makeMain = (given: NodeOptions): NodeMachine => checkingWaits(makeMachine(given));
-      return threads === undefined ? makeMain(options) : createThreadedNode(options, threads, makeMain);
-    },
+    machineOf,
     begin: (scenario, context) =>
-      scenario.settings.months === true ? beginMonths(scenario, context) : beginRun(scenario, context),
+      scenario.settings.months === true
+        ? beginMonths(scenario, context)
+        : withLimitGoals(beginRun(scenario, context), scenario, context, machineOf),
   };
 }

@@ -8,7 +8,7 @@ import { keyOf } from '../system/accept.js';
 import { IMPURE } from '../system/guard.js';
 import { addOutcomes, type Outcome } from '../system/outcome.js';
 import { VACUOUS, type Report } from '../system/run.js';
-import type { Verdict } from '../system/system.js';
+import type { AnySystem, Verdict } from '../system/system.js';
 import { gapsInEvidence } from './evidence.js';
 import { gapsByOperator } from './unjudged.js';
 
@@ -54,6 +54,8 @@ export interface SweepReport extends Outcome {
   readonly guidedBlock?: number;
   /** The coverage points that some seed must reach; see `System.sometimes`. */
   readonly sometimes: readonly string[];
+  /** See `System.rareGoals`. @internal */
+  readonly rareGoals?: readonly string[];
   /** The system's accepted failures, each with its reason. */
   readonly accept?: Readonly<Record<string, string>>;
   /** Present if the sweep began with the comparison, the check that overlapping requests leave the same data as some serial order. */
@@ -185,7 +187,7 @@ export function createTally(start: SweepReport): {
       };
       for (const name of Object.keys(report.felt)) faultEffects.set(name, (faultEffects.get(name) ?? 0) + 1);
       for (const name of Object.keys(report.reached)) {
-        if (reached.size < MAX_REACHED || reached.has(name) || start.sometimes.includes(name))
+        if (reached.size < MAX_REACHED || reached.has(name) || isGoal(start, name))
           reached.set(name, (reached.get(name) ?? 0) + 1);
       }
       for (const [name, isDone] of Object.entries(report.checked ?? {}))
@@ -392,10 +394,23 @@ export function seedsDone({ verdicts }: SweepReport): number {
 
 /** From this number of seeds on, a required coverage point that no seed reached counts as untested. */
 export const ENOUGH_SEEDS = 200;
+/** The same for rare goals. */
+export const MANY_SEEDS = 2_000;
+
+/** The goals of a system, for the plan of its sweep. */
+export function goalsOf({ sometimes, rareGoals = [] }: AnySystem): Pick<SweepReport, 'sometimes'> {
+  return { sometimes, ...(rareGoals.length > 0 && { rareGoals }) };
+}
+
+function isGoal({ sometimes, rareGoals = [] }: SweepReport, name: string): boolean {
+  return sometimes.includes(name) || rareGoals.includes(name);
+}
 
 /** The required coverage points that no seed has reached. */
-export function neverReached({ sometimes, reached }: SweepReport): readonly string[] {
-  return sometimes.filter((name) => reached[name] === undefined);
+export function neverReached(report: SweepReport): readonly string[] {
+  const { sometimes, rareGoals = [], reached } = report;
+  const goals = seedsDone(report) < MANY_SEEDS ? sometimes : [...sometimes, ...rareGoals];
+  return goals.filter((name) => reached[name] === undefined);
 }
 
 /** The gaps in what the sweep has tested, each with its cause and remedy. */

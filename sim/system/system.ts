@@ -55,6 +55,8 @@ export interface System<Settings, State, Message, Request, Answer, Stored>
   readonly rules?: SystemRules;
   /** The goals that some run of a long enough sweep must reach, as named to `RunContext.reach`. */
   readonly sometimes: readonly string[];
+  /** Further goals, which only a sweep of `MANY_SEEDS` must reach. @internal */
+  readonly rareGoals?: readonly string[];
   /** Returns the function that builds each node's machine for a scenario. All nodes begin with version 0. */
   machineOf(scenario: Scenario<Settings>): MachineOf<State, Message, Request, Answer, Stored>;
   /** How the network sees messages; by default all are of one kind and 100 bytes. */

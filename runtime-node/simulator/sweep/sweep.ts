@@ -11,6 +11,7 @@ import { groupNameOf } from '../../../sim/sweep/groups.js';
 import {
   beginSweep,
   createTally,
+  goalsOf,
   isOfCalmRun,
   seedsDone,
   seedsToRun,
@@ -228,7 +229,7 @@ function startOf(system: AnySystem, options: SweepOptions): SweepReport {
     from,
     count: seeds,
     shard: options.shard ?? { index: 1, of: 1 },
-    sometimes: system.sometimes,
+    ...goalsOf(system),
     ...(system.accept && { accept: system.accept }),
     ...(options.guided === true && { guidedBlock: GUIDED_BLOCK }),
   });

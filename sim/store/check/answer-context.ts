@@ -36,6 +36,8 @@ export interface Served {
 export interface AnswerContext {
   nowUs(): number;
   readonly partitions: number;
+  /** The lowest limit on snapshot holds. */
+  readonly maxHolds: number;
   referenceOf(group: number): Reference;
   lastCommitted(group: number): number;
   /** Absent for a cluster without a partition map. */

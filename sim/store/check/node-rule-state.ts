@@ -43,6 +43,8 @@ export interface RuleSettings {
   readonly retryWindow?: number;
   readonly snapshots?: SnapshotLimits;
   readonly maxValueReads?: number | undefined;
+  /** The lower of the two limits on snapshot holds. */
+  readonly maxHolds?: number;
   /** See `NodeOptions`. */
   readonly maxClockDriftPercent: number;
   readonly clocks?: ClockLimits | undefined;
@@ -183,6 +185,7 @@ export function createNodeRuleState(
   const answers = createAnswerRules({
     nowUs: () => context.nowUs(),
     partitions,
+    maxHolds: settings.maxHolds ?? NODE_TUNING.maxHolds.default,
     referenceOf,
     ranges,
     lastCommitted: (group) => lastCommitted(historyOf(group)),

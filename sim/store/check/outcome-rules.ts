@@ -18,9 +18,11 @@ import {
   isInvalid,
   isOfRequest,
   isPutOff,
+  type Reference,
 } from './reference.js';
 import { floorNow, holdNow } from './reference/holds.js';
 import { wrongRangePage } from './reference/range-scans.js';
+import { stateAt } from './reference/timeline.js';
 import { isRefusedForSpace, placeInLog } from './space-rules.js';
 
 /** The locks of transactions only reduce contention. Correctness does not depend on which node grants them. */
@@ -135,6 +137,11 @@ export function checkOutcome(
   if (told.family === 'transaction' && told.refusal === 'rangeQuiesced' && !isLogged && !isRead(operation)) {
     if (reference.stages.length > 0) return context.reach('a commit met a moving range');
   }
+  if (told.family === 'hold' && told.code === HoldCode.limitReached && !isLogged) {
+    // The leader counts the holds in its log too.
+    const proposed = (turn.after(group)?.log.lastIndex ?? Infinity) - index;
+    if (isRelayed || countHolds(reference, index) + proposed >= context.maxHolds) return;
+  }
   const obstacle = keptAwayBy(operation, told);
   if (obstacle !== undefined && !isLogged) return context.reach(obstacle);
   if (isRead(operation)) {
@@ -150,6 +157,10 @@ export function checkOutcome(
   } else if (operation.type === 'SetFloor' && !isLogged) {
     checkKnownFloor(reference, node, operation, index);
   } else checkWritten(reference, node, requestId, index, told, operation);
+}
+
+function countHolds({ pasts }: Reference, index: number): number {
+  return [...pasts.holds.keys()].filter((id) => stateAt(pasts.holds, id, index)).length;
 }
 
 /** If a client is told that nothing was written, its request must not be in the log, where it could still be committed. */

@@ -160,6 +160,7 @@ export function entitySystem(
     ...(timeLimit && { timeLimit }),
     rules: entityRules(shape),
     sometimes: [],
+    rareGoals: [],
     extraWork: handlerWork,
     smaller: smallerEntities,
     smallStorms: (scenario) => smallStorms(shape, scenario),

@@ -6,6 +6,8 @@
 
 import { sizesOf } from '../../faults/storm.js';
 import { spread, takeTurns } from '../../faults/turns.js';
+import { withTinyLimits } from '../limits/tiny-limits.js';
+import { withSideClients } from '../side-clients/scenarios.js';
 import { withThreads } from '../threads/scenarios.js';
 import { withCutPromotion } from './cut-promotion.js';
 import { profileNames, profileScenario, withOptions, type ProfileName } from './services.js';
@@ -67,5 +69,9 @@ export function sweepScenario(seed: number): KeyValueScenario {
   const cutsPromotion = profile === 'membership' && sizesOf(seed)('with a cut promotion', [false, true]);
   const scenario = withLeadersTogether(withOptions(cutsPromotion ? withCutPromotion(drawn) : drawn));
   const addsThreads = sizesOf(seed)('with threads', [false, false, false, true]);
-  return addsThreads && scenario.settings.months !== true ? withThreads(scenario) : scenario;
+  const { months, transactions } = scenario.settings;
+  if (months === true) return scenario;
+  const threaded = addsThreads ? withThreads(scenario) : scenario;
+  // The strict checks of an orderly run allow no other clients, and no refusals.
+  return transactions?.orderly === true ? threaded : withTinyLimits(withSideClients(threaded));
 }

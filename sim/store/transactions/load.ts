@@ -12,9 +12,10 @@ import type { MicroOperation } from '../../check/isolation/history.js';
 import type { Client as Asker } from '../../workload/clients.js';
 import { drawBelow, drawOne, type Stream } from '../../world/chance.js';
 import { PropertyBroken } from '../../world/world.js';
-import { isRefused } from '../load.js';
+import { isRefused, recognizesRetries } from '../load.js';
 import {
   TRANSACTION_KINDS,
+  type KeyValueSettings,
   type SessionKind,
   type TransactionKind,
   type TransactionSettings,
@@ -70,8 +71,10 @@ const LONG_MS = 20_000;
 export function createTransactionLoad(
   environment: ClientEnvironment,
   settings: TransactionSettings,
-  hasShortCommits: boolean = false,
+  ofStore: Pick<KeyValueSettings, 'node' | 'tinyLimits'>,
 ): TransactionLoad {
+  const hasShortCommits = ofStore.node.shortCommits === 1;
+  const isLimited = (ofStore.node.maxTransactionMutations ?? 0) > 0;
   const front = settings.yielding === true ? watchTakeovers(environment) : environment;
   const attempts: Attempt[] = [];
   const watch = settings.orderly === true ? watchLocks(front.nowUs) : undefined;
@@ -121,7 +124,7 @@ export function createTransactionLoad(
         });
         return true;
       }
-      if (kind !== 'knots' && dice.below(100, 2) < 15) {
+      if (kind !== 'knots' && recognizesRetries(ofStore) && dice.below(100, 2) < 15) {
         plainly(front, { client, kind, dice, settings, name, open }, done);
         return true;
       }
@@ -138,7 +141,7 @@ export function createTransactionLoad(
         });
         return true;
       }
-      const work = { front, settings, client, kind, dice, name, number: count, open, stream };
+      const work = { front, settings, client, kind, dice, name, number: count, open, stream, isLimited };
       tryIt(watch === undefined ? work : { ...work, watch }, 0, done);
       return true;
     },
@@ -156,6 +159,7 @@ interface Work {
   readonly name: string;
   readonly number: number;
   readonly stream: Stream;
+  readonly isLimited: boolean;
   readonly watch?: LockWatch;
   readonly open: (client: Client, kind: TransactionKind, mode: TransactionMode, at?: Timestamp) => Attempt;
 }
@@ -195,6 +199,7 @@ function tryIt(work: Work, tries: number, done: () => void): void {
     },
     coordinatorKey: `c${client.number}`,
     ending,
+    isLimited: work.isLimited,
     dice: {
       below: (sides: number, salt: number) =>
         drawBelow(work.stream, sides, work.number * 16 + 1, salt + tries * 65_536),
@@ -209,7 +214,7 @@ function tryIt(work: Work, tries: number, done: () => void): void {
     if (attempt.ending === 'unknown') client.alias += 1;
     else front.reach(`${mode} transaction ${attempt.ending}`);
     const isWanted = attempt.ending === 'aborted' && !isPast && ending === 'commit';
-    if (isWanted && (settings.insists || tries < 2)) {
+    if (isWanted && ((settings.insists && !work.isLimited) || tries < 2)) {
       const pauseUs =
         5 * MS + drawBelow(work.stream, 40 * MS * Math.min(8, tries + 1), work.number * 16 + 2, tries);
       front.later(pauseUs, () => tryIt(work, tries + 1, done));

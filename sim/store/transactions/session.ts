@@ -29,6 +29,8 @@ export interface SessionPlan {
   /** How the client ends the session when its program has finished. */
   readonly ending: 'commit' | 'rollback' | 'abandon';
   readonly dice: Dice;
+  /** Whether the nodes limit the writes and locks of a transaction. */
+  readonly isLimited: boolean;
   /** The prefix of the ids of the session's operations, to which a number is added. */
   readonly name: string;
   /** Gets the outcome of every read and write. */
@@ -157,6 +159,8 @@ export function runSession(front: ClientEnvironment, plan: SessionPlan, done: ()
           refusals += 1;
           if (watch !== undefined) return 'again';
           return refusals > MAX_REFUSALS ? () => rollBack(handle) : 'again';
+        case SessionCode.mutationLimitReached:
+          return plan.isLimited ? () => rollBack(handle) : refused(operation.type, answer);
         case SessionCode.mustRetry:
           return 'again';
         case SessionCode.aborted:

@@ -32,6 +32,9 @@ describe('the default sweep', () => {
     ['short commits', ({ settings }) => settings.node.shortCommits],
     ['joined writes', ({ settings }) => settings.node.maxJoinedWrites],
     ['cold keys', ({ settings }) => settings.node.hotRevisions],
+    ['tiny limits', ({ settings }) => settings.tinyLimits],
+    ['scans in scripts', ({ settings }) => settings.sideClients?.includes('buckets')],
+    ['erasures', ({ settings }) => settings.sideClients?.includes('erasures')],
     ['faults at steps', ({ faults }) => rulesIn(faults).length],
   ])('has %s within its first 40 seeds', (_name, has) => {
     expect(FIRST.slice(0, 40).some(has)).toBe(true);
@@ -63,7 +66,9 @@ describe('the default sweep', () => {
   });
 
   it('has clients that work until the calm, asks every node then, and ends without waiting', () => {
-    const scenario = FIRST.find(({ seed }) => profileOfSeed(seed) === 'snapshots') as KeyValueScenario;
+    const drawn = FIRST.find(({ seed }) => profileOfSeed(seed) === 'snapshots') as KeyValueScenario;
+    // A run waits for the end of the sessions that side clients leave open.
+    const scenario = { ...drawn, settings: { ...drawn.settings, sideClients: [] } };
     const askedAtMs: number[] = [];
     const askedInCalm = new Set<number>();
     const ignore = (): void => undefined;

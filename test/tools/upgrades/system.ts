@@ -178,7 +178,9 @@ function begin(
     startClients(opened) {
       world = opened;
       const front = clientEnvironmentOf(opened, scenario, context);
-      transactions = settings.transactions && createTransactionLoad(front, settings.transactions, true);
+      transactions =
+        settings.transactions &&
+        createTransactionLoad(front, settings.transactions, { node: { ...settings.node, shortCommits: 1 } });
       clients = startClients(
         opened,
         scenario.workload,

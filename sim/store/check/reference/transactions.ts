@@ -22,6 +22,7 @@ import { floorsAt, untilOfKey, untilOfRange, type Floors } from './floors.js';
 import { isThere, publishKey, unlessRemoved, type Keys, type Moment } from './keys.js';
 import { canValidate, isWritable, ownsAt, type Owner } from './ownership.js';
 import { latest, put, stateAt, type Timeline } from './timeline.js';
+import type { Window } from './window.js';
 
 /** A part of a transaction that is prepared here. */
 export interface PreparedFact {
@@ -56,6 +57,7 @@ export interface HasFacts extends Owner {
   readonly keys: Keys;
   readonly floors: Timeline<Floors>;
   readonly transactions: TransactionFacts;
+  readonly window: Window;
 }
 
 /** The effect of a command of a transaction. */
@@ -85,9 +87,8 @@ export function writeTransaction(facts: HasFacts, course: Course, operation: Tra
   const { transaction } = operation;
   const { prepared, records } = facts.transactions;
   const part = latest(prepared, transaction) ?? undefined;
-  const { index, window } = course;
-  const newest = latest(records, transaction);
-  const record = newest !== undefined && isForgotten(newest, index, window) ? undefined : newest;
+  const { index } = course;
+  const record = unlessForgotten(facts, latest(records, transaction), index - 1);
   if ('writes' in operation && part === undefined && record === undefined) {
     const isServed =
       operation.writes.every(({ key }) => isWritable(facts, key)) &&
@@ -192,11 +193,15 @@ export function writeTransaction(facts: HasFacts, course: Course, operation: Tra
 }
 
 /**
- * Whether the record of a finished transaction may have been dropped. It is kept for the retry window, because until then a
- * delayed request of the transaction may still be accepted.
+ * The record, unless the partition has dropped it by the end of this entry. That of a finished transaction is kept for the retry
+ * window, because until then a delayed request of the transaction may still be accepted.
  */
-function isForgotten({ closed, closedAt }: RecordFact, index: number, window: number): boolean {
-  return closed && closedAt <= index - window;
+function unlessForgotten(
+  { window }: HasFacts,
+  record: RecordFact | undefined,
+  index: number,
+): RecordFact | undefined {
+  return record?.closed === true && record.closedAt <= (window.forgottenAt[index] ?? 0) ? undefined : record;
 }
 
 type Tellable = Exclude<keyof typeof TransactionCode, 'locked' | 'unlocked' | 'rolledBack' | 'alreadyLocked'>;
@@ -328,6 +333,8 @@ export function wrongTransactionRead(
   const { transaction } = operation;
   if (transaction.endsWith('.')) return undefined;
   const record = stateAt(facts.transactions.records, transaction, index);
+  if (code === TransactionCode.doesNotExist && unlessForgotten(facts, record, index) === undefined)
+    return undefined;
   const right = codeOf(record);
   if (code !== right) return `it was ${record?.state ?? 'not known'}`;
   const isTimely =

@@ -10,10 +10,12 @@ export interface Window {
   readonly marks: number[];
   /** All requests at or below this index are forgotten. */
   forgotten: number;
+  /** By log index: `forgotten` after that entry. */
+  readonly forgottenAt: number[];
 }
 
 export function createWindow(): Window {
-  return { writes: [0], marks: [], forgotten: 0 };
+  return { writes: [0], marks: [], forgotten: 0, forgottenAt: [0] };
 }
 
 /** Begins the next entry. Returns the number of earlier entries whose requests are still remembered. */
@@ -28,6 +30,7 @@ export function beginEntry(window: Window, size: number): number {
     (now - (writes[marks[0]] as number) >= size || marks[0] <= window.forgotten)
   )
     window.forgotten = Math.max(window.forgotten, marks.shift() as number);
+  window.forgottenAt.push(window.forgotten);
   return window.forgotten === 0 ? size : index - window.forgotten;
 }
 

@@ -1,0 +1,43 @@
+/** Gives a key a history, erases it as `wavetank erase` does, and looks for its old values. */
+
+import { revision } from '../../../core/machine/units.js';
+import { KeyValueCode, SetFlag } from '../../../core/operations/key-value-command.js';
+import { PropertyBroken } from '../../world/world.js';
+import { toBytes } from '../text.js';
+import { perform, type Round, type SideClient } from './round.js';
+
+const MAX_STEPS = 8;
+
+export const erasures: SideClient = {
+  workers: 1,
+  requests: 60,
+  pauses: 2,
+  *round({ name, oneOf, reach }) {
+    const key = `erased/${name}`;
+    let written: number | undefined;
+    for (let left = oneOf([0, 1, 3, 20]); left > 0; left -= 1) {
+      const conditions = { flags: SetFlag.set, compareValue: null, compareRevision: revision(0) };
+      const answer = yield* perform({ type: 'Set', key, value: toBytes(`${name}.${left}`), ...conditions });
+      if (answer?.family === undefined && answer?.code === KeyValueCode.set) written ??= answer.revision;
+      // A write without an answer could still arrive after the erasure.
+      else return;
+    }
+    if (!(yield* erase(key)) || written === undefined) return;
+    const old = yield* perform({ type: 'Get', key, revision: revision(written) });
+    if (old?.code === KeyValueCode.got)
+      throw new PropertyBroken(
+        'erased values are gone',
+        `revision ${written} of the erased key ${key} can be read`,
+      );
+    reach('a key was erased');
+  },
+};
+
+/** Whether the key and its history are gone. */
+export function* erase(key: string): Round<boolean> {
+  for (let step = 0; step < MAX_STEPS; step += 1) {
+    const answer = yield* perform({ type: 'Delete', key, erases: true }, true);
+    if (answer?.code === KeyValueCode.doesNotExist) return true;
+  }
+  return false;
+}

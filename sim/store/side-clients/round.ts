@@ -1,0 +1,63 @@
+/** The contract of a side client. It works in rounds, and a round is a generator of requests. */
+
+import { isClientAnswer, type NodeAnswer, type NodeRequest } from '../../../core/messages/admin.js';
+import type { NodeState } from '../../../core/node/state.js';
+import type { ClientAnswer, Operation } from '../../../core/operations/command.js';
+import { isUnknownOutcome } from '../../../core/operations/unknown-outcome.js';
+import { ScriptCode } from '../../../core/script/effects.js';
+import type { RunAnswer } from '../../../core/transactions/calls.js';
+import { PropertyBroken } from '../../world/world.js';
+import type { KeyValueSettings } from '../settings.js';
+import { toBytes } from '../text.js';
+
+/** Each request goes to a random node. Its answer is undefined if it does not come in time. */
+export type Round<Result = void> = Generator<NodeRequest, Result, NodeAnswer | undefined>;
+
+export interface RoundContext {
+  readonly settings: KeyValueSettings;
+  /** A name that no other round has. */
+  readonly name: string;
+  readonly below: (bound: number) => number;
+  readonly oneOf: <T>(choices: readonly T[]) => T;
+  /** The states of the nodes that are up. */
+  readonly states: () => readonly NodeState[];
+  readonly reach: (feature: string) => void;
+}
+
+export interface SideClient {
+  /** How many rounds run at the same time. */
+  readonly workers: number;
+  /** The longest pause between two rounds of a worker, in election timeouts. */
+  readonly pauses: number;
+  /** A worker begins no round after this number of requests, so that a long run does not become slow. */
+  readonly requests: number;
+  /** Whether all workers begin their rounds at the same moment and ask the same node, which then joins their writes. */
+  readonly isInBursts?: true;
+  /** Whether it writes many keys. */
+  readonly isBulky?: true;
+  readonly round: (context: RoundContext) => Round;
+}
+
+/** The rules of the nodes compare the answer with the reference model. */
+export function* perform(operation: Operation, isInternal?: true): Round<ClientAnswer | undefined> {
+  const answer = yield { operation, ...(isInternal && { isInternal }) };
+  if (answer === undefined || isClientAnswer(answer)) return answer;
+  throw nonsense(`${operation.type} is answered as if it were no operation`);
+}
+
+/** The answer of a script that has committed; undefined if it has not, or if that is not known. */
+export function* runScript(text: string): Round<RunAnswer | undefined> {
+  const answer = yield {
+    transaction: { type: 'RunScript', script: toBytes(text), parameters: [], priority: 'normal' },
+  };
+  if (answer === undefined) return undefined;
+  if (!('family' in answer) || answer.family !== 'script')
+    throw nonsense('a script is answered as if it were none');
+  if (answer.code === ScriptCode.invalidInput) throw nonsense(`a script is refused: ${answer.reason}`);
+  const hasCommitted = answer.code < ScriptCode.errored || answer.code === ScriptCode.doesNotExist;
+  return hasCommitted && !isUnknownOutcome(answer) ? answer : undefined;
+}
+
+export function nonsense(detail: string): PropertyBroken {
+  return new PropertyBroken('answers make sense', detail);
+}

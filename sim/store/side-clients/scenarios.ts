@@ -1,0 +1,63 @@
+/** Adds side clients to any scenario. Each is drawn alone, so the rest of the scenario stays as it is. */
+
+import { sizesOf } from '../../faults/storm.js';
+import { drawBelow, drawBetween, streamOf } from '../../world/chance.js';
+import type { OperatorCommand, RangeSettings } from '../ranges/settings.js';
+import { SIDE_CLIENT_NAMES, type KeyValueScenario, type SideClientName } from '../settings.js';
+import { BULK_KEYS, BULK_SPACE, bulkKey } from './buckets.js';
+import { SIDE_CLIENTS } from './side-clients.js';
+
+/** A scenario has each side client with a chance of 1 in this number. */
+const ONE_IN = 6;
+/** The few scenarios with key ranges get each more often. */
+const WITH_RANGES_ONE_IN = 3;
+/** A session that a side client has left is removed within this time. */
+const REAPING_MS = 40_000;
+
+export function withSideClients(scenario: KeyValueScenario): KeyValueScenario {
+  const { seed, settings, calm } = scenario;
+  const { node, ranges } = settings;
+  const isChosen = (name: SideClientName): boolean =>
+    drawBelow(streamOf(seed, 'size', `side client ${name}`), ranges ? WITH_RANGES_ONE_IN : ONE_IN, 0) === 0;
+  const sideClients = SIDE_CLIENT_NAMES.filter(isChosen);
+  if (sideClients.length === 0) return scenario;
+  // Many keys would make each run slow if every few entries were followed by a checkpoint in the smallest chunks.
+  const roomy = sideClients.some((name) => SIDE_CLIENTS[name].isBulky) && {
+    snapshotChunkBytes: Math.max(node.snapshotChunkBytes, 2_000),
+    snapshotEveryEntries: Math.max(node.snapshotEveryEntries, 20),
+    maxUncommittedBytes: Math.max(node.maxUncommittedBytes, 10_000),
+    ...(ranges && { rangeMoveBatchKeys: sizesOf(seed)('bulky batches', [16, 256]) }),
+  };
+  const joining = sideClients.includes('pairs') && {
+    shortCommits: 1,
+    maxJoinedWrites: Math.max(node.maxJoinedWrites ?? 1, 4),
+  };
+  return {
+    ...scenario,
+    settings: {
+      ...settings,
+      sideClients,
+      node: { ...node, ...roomy, ...joining },
+      ...(joining && { partitions: Math.max(settings.partitions, 2) }),
+      ...(ranges && sideClients.includes('buckets') && { ranges: withSplitBucket(scenario, ranges) }),
+    },
+    calm: { ...calm, limitMs: calm.limitMs + REAPING_MS },
+  };
+}
+
+function withSplitBucket({ seed, calm }: KeyValueScenario, ranges: RangeSettings): RangeSettings {
+  const stream = streamOf(seed, 'fault', 'splits of the bulky bucket');
+  const keySpace = BULK_SPACE;
+  const splits = [1, 2].map((nth): OperatorCommand => ({
+    type: 'SplitRange',
+    atMs: drawBetween(stream, calm.atMs >>> 2, calm.atMs - 1, nth, 1),
+    keySpace,
+    splitKey: bulkKey(drawBetween(stream, 1, BULK_KEYS - 1, nth, 2)),
+  }));
+  const commands: OperatorCommand[] = [
+    ...ranges.commands,
+    { type: 'RegisterKeySpace', atMs: 600, keySpace },
+    ...splits,
+  ];
+  return { ...ranges, commands: commands.sort((a, b) => a.atMs - b.atMs) };
+}
