@@ -55,6 +55,8 @@ interface Superseded {
 
 /** The context in which the model executes a log entry: its index, its timestamp, and the partition's clock and limits on history. */
 export interface Moment {
+  /** Whether the write shares its log entry with others. It then changes nothing if it is put off. */
+  readonly isJoined?: true;
   readonly index: number;
   readonly stampedAt: Timestamp;
   /** Returns the timestamp that a change would get now. */

@@ -171,7 +171,8 @@ function executeJoined(
       if (earlier !== undefined) effect = earlier;
       else if (keys?.every((key) => !written.has(key)) === true) {
         for (const key of keys) written.add(key);
-        effect = effectOf(reference, command, window, requestId !== undefined);
+        const moment = { ...momentOf(reference, index, command), isJoined: true } as const;
+        effect = effectOf(reference, command, window, requestId !== undefined, moment);
       }
     }
     parts.push({ ...effect, requestId, operation, ...(isMustRetry(effect.outcome) && { outcome: PUT_OFF }) });

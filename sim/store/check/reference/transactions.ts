@@ -121,7 +121,8 @@ export function writeTransaction(facts: HasFacts, course: Course, operation: Tra
     }
     case 'CommitAtOnce': {
       const { group, writes, reads, participants, notBefore, finishes } = operation;
-      if (finishes !== undefined)
+      const isPutOff = course.isJoined === true && record === undefined && isTooOld(course, operation);
+      if (finishes !== undefined && !isPutOff)
         writeTransaction(facts, course, { type: 'Finish', group, transaction: finishes });
       if (record?.state === 'committed') return told('committed', { at: record.at });
       if (record?.state === 'undecided') return told('errored');

@@ -6,6 +6,15 @@ const bug = bugsOf('node');
 
 export const LIMITS: readonly Bug[] = [
   bug(
+    'late-commit-finishes',
+    'a joined commit that is too old is put off, but the `Finish` that rides on it takes effect',
+    edit(
+      'core/partition/joined-writes.ts',
+      'const after = undoesFinish ?',
+      'const after = false && undoesFinish ?',
+    ),
+  ),
+  bug(
     'requests-unbounded',
     'a node takes on one request of a client more than it may',
     edit(
