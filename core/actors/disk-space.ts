@@ -9,6 +9,9 @@
 import { KeyValueCode, type Operation, type Outcome, type Work } from '../operations/command.js';
 import { RETENTION_POLICIES_KEY } from '../operations/hold-command.js';
 
+export const DISK_REMEDY =
+  'Make the disk larger, or remove keys, entities and runs, limit their history with `wavetank retention set`, and run `wavetank compact`';
+
 export function addsData(operation: Operation): boolean {
   switch (operation.type) {
     case 'Set':

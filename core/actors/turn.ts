@@ -120,6 +120,8 @@ export interface ConsensusView {
   readonly links: readonly Link[];
   /** The estimated memory of the entries of all groups, with the tables of their leaders. @internal */
   readonly keyBytes: number;
+  /** @internal */
+  readonly isDiskLow?: true | undefined;
 }
 
 /** A group of this node: its Raft state and the replicated state of its partition. */

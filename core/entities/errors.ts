@@ -1,6 +1,7 @@
 /** Errors of handlers that other code must recognize. An entity's record stores only the text of an error, so they have fixed prefixes. */
 
 const REFUSED = 'the workflow refuses it: ';
+const WAITS_FOR_ROOM = 'it waits for room: ';
 const LACKS_CODE = 'the code lacks a version: ';
 
 /**
@@ -13,6 +14,15 @@ export function refusedByRun(reason: string): string {
 
 export function isRefusedByRun(error: string): boolean {
   return error.startsWith(REFUSED);
+}
+
+/** The error for admitted work that a full disk or heap holds back. No handler has run. */
+export function waitsForRoom(reason: string): string {
+  return WAITS_FOR_ROOM + reason;
+}
+
+export function isWaitingForRoom(error: string): boolean {
+  return error.startsWith(WAITS_FOR_ROOM);
 }
 
 export function lacksCode(reason: string): string {

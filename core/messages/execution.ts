@@ -42,6 +42,8 @@ export interface EntityAddress {
    */
   readonly purpose: 'load' | 'rows' | 'write' | 'recall' | 'reply';
   readonly requestId: RequestId;
+  /** The actor has admitted this write although a disk or heap is full (`actors/entities/admission.ts`). */
+  readonly isAdmitted?: true;
 }
 
 export function sameAddress(a: ReplyAddress, b: ReplyAddress): boolean {

@@ -218,6 +218,13 @@ export type SearchGoesOn =
       /** Undefined for the first span of forgotten timers (`actors/entities/timer-spans.ts`). */
       readonly from: string | undefined;
     }
+  | {
+      readonly to: 'entities';
+      readonly type: 'FindEndedRuns';
+      readonly group: GroupId;
+      readonly term: Term;
+      readonly from: string;
+    }
   | FindReplies;
 
 /** Resumes the scan that removes the expired replies of idempotency keys in a partition's entities. */

@@ -304,6 +304,12 @@ export const NODE_TUNING = {
     least: 1,
     about: 'Messages that may wait for one entity. Beyond it, clients are told to retry.',
   },
+  entityReserveBytes: {
+    default: 64 << 20,
+    least: 0,
+    about:
+      'Bytes that admitted work of entities may write on a leader while a disk or heap is full. Half is for clean-ups, and one entity gets a 32nd. Keep it well below minFreeDiskBytes.',
+  },
   entityTimeLimitMs: {
     default: 100,
     least: 1,

@@ -6,6 +6,7 @@ import { beganWith, goOn, start, withCause } from './advance.js';
 import { control, refuse, type WorkflowControl } from './control.js';
 import { receiveAboutCycle, searchCycle } from './cycles.js';
 import { notifyParents } from './endings.js';
+import { expire } from './expiry.js';
 import { checkCleanUp } from './held-clean-up.js';
 import { originOfMessage } from './keys.js';
 import { endLingering } from './lingering.js';
@@ -45,10 +46,10 @@ export function receiveInWorkflow(handling: Handling, message: RunMessage): void
 }
 
 function receiveOwn(handling: Handling, message: OwnMessage): void {
-  const { run, context } = handling;
+  const { run } = handling;
   switch (message.type) {
     case 'Expire':
-      return context.destroy();
+      return expire(handling);
     case 'GoOn':
       return statusOf(run) === 'running' ? goOn(handling) : undefined;
     case 'StartChild':

@@ -75,7 +75,7 @@ export interface WorkflowDefinition<In, Out, Signal, Event = never> {
   readonly previous?: Readonly<
     Record<number, (flow: Flow<Signal, NoInfer<Event>>, input: never) => FlowStep<NoInfer<Out>>>
   >;
-  /** How long a run is kept after it is done or cancelled, before it is destroyed. By default it stays. */
+  /** How long a run is kept after it is done or cancelled, before it is destroyed. A new value also applies to earlier runs. By default it stays. */
   readonly keepMs?: number;
   /** The limit for its input, its output, each result, and its waiting signals together. Default 256 KiB, at most 4 MiB. */
   readonly maxBytes?: number;

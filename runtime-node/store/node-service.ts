@@ -10,6 +10,7 @@ import { NOTHING } from '../../core/machine/refusals.js';
 import { NO_NODE, type GroupId, type NodeId } from '../../core/machine/units.js';
 import type { AdminAnswer, AdminCommand, NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
 import { diskSilenceMs } from '../../core/node/disk-stall.js';
+import { fullNodeWarnings } from '../../core/node/full-warnings.js';
 import { describeNode, leaderHintOf, type GroupStatus } from '../../core/node/status.js';
 import type { ClientAnswer } from '../../core/operations/command.js';
 import { mapVersion } from '../../core/placement/partition-map.js';
@@ -223,6 +224,7 @@ export function createNodeService(
         ...lacking.map(({ reason }) => reason),
         ...(damage === '' ? [] : [damage]),
         ...(heap === undefined || heap.level === 'well' ? [] : [describeHeap(heap, HEAP_ADVICE)]),
+        ...(host === undefined ? [] : fullNodeWarnings(host.state(), options.node, host.now())),
       ];
       return {
         node: options.node,

@@ -1,4 +1,4 @@
-/** Real processes of releases 0.3.0 and 0.4.0 leave runs at every kind of stop. Half of them go on while the upgrade is pending, and half after it. */
+/** Real processes of releases 0.3.0 to 0.5.0 leave runs at every kind of stop. Half of them go on while the upgrade is pending, and half after it. */
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -26,7 +26,7 @@ const [order, bill] = ['order', 'bill'].map((name) =>
 ) as [Workflow, Workflow];
 type Workflow = ReturnType<typeof defineWorkflow<unknown, unknown, string>>;
 
-test.each([4, 5] as const)(
+test.each([4, 5, 6] as const)(
   'runs that the release of cluster version %i left at every kind of stop finish after a rolling upgrade, each charged once',
   { timeout: 900_000 },
   async (release) => {
@@ -67,8 +67,8 @@ test.each([4, 5] as const)(
       }
       if (OUTCOMES[stop].charged.includes('held')) await untilCharged(id, 'held');
       if (IN_RECEIVE.includes(stop)) await untilRun(id, WAITS);
-      // Release 0.4.0 waits for the call beside a branch that has thrown.
-      if (stop === 'failedInBranch' && release === 5) service.release(id);
+      // Since 0.4.0, a run waits for the call beside a branch that has thrown.
+      if (stop === 'failedInBranch' && release >= 5) service.release(id);
       if (FAILED.includes(stop)) await untilRun(id, { status: 'failed' });
       if (stop === 'stuckMessage') await untilRun(id, stuckFor('ledger'));
       if (stop === 'uncancellable') await runOf(id).cancel();

@@ -159,9 +159,12 @@ export function write(turn: Turn, own: Consensus, opened: OpenGroup, execution: 
   const ofMove = answerOfMove(turn, partition, execution);
   if (ofMove !== undefined)
     return answer(turn, execution, executed(ofMove, partition.applied, execution.basis));
-  const refusal =
-    refusedByDisk(turn, own, execution) ??
-    (execution.replyTo.type === 'Admin' ? undefined : refusedByHeap(turn, operation, raft.config));
+  const { replyTo } = execution;
+  const isAdmitted = replyTo.type === 'Entity' && replyTo.isAdmitted === true;
+  const refusal = isAdmitted
+    ? undefined
+    : (refusedByDisk(turn, own, execution) ??
+      (execution.replyTo.type === 'Admin' ? undefined : refusedByHeap(turn, operation, raft.config)));
   if (refusal !== undefined) {
     // Refuse for good only if no earlier attempt can still take effect, in an entry of an earlier leader or in a proposed batch.
     const isCurrent = partition.applied >= raft.termStart && !isJoinedInFlight(opened, execution);

@@ -19,6 +19,7 @@ import { groupView } from '../views.js';
 import {
   activationOf,
   changeActivation,
+  changePartition,
   ledPartition,
   type Call,
   type Entities,
@@ -85,7 +86,7 @@ export function submit(
   own: Entities,
   { group, key }: EntityPlace,
   purpose: EntityAddress['purpose'],
-  { requestId, basis }: Pick<Call, 'requestId' | 'basis'>,
+  { requestId, basis, isAdmitted }: Pick<Call, 'requestId' | 'basis'> & Pick<EntityAddress, 'isAdmitted'>,
   operation: GetOperation | ScanOperation | SetOperation,
   rows: readonly RowWrite[] = [],
   writtenAs: RequestId = requestId,
@@ -96,6 +97,7 @@ export function submit(
     term: ledPartition(own, group).term,
     purpose,
     requestId,
+    ...(isAdmitted && { isAdmitted }),
   };
   const execution = { group, requestId: writtenAs, basis, operation, replyTo };
   send(turn, {
@@ -126,16 +128,24 @@ export function finish(
   for (const replyTo of call.replyTo) answer(turn, { group: place.group, replyTo }, result);
 }
 
-/** Ends a call that had no effect. A client repeats its request; a timer fires again. */
+/** Ends a call that had no effect. A client repeats its request; a timer fires again.
+ * @param error if given, the timer is listed as stuck until then. */
 export function putOff(
   turn: Turn,
   own: Entities,
   place: EntityPlace,
   call: Call,
   result: ForwardResult,
+  error?: string,
 ): void {
   finish(turn, own, place, call, result);
   if (typeof call.message !== 'number') return;
   const at = turn.now.monotonic + turn.options.electionTimeoutMs;
-  wakeAt(own, place.group, at, { type: 'Timer', key: place.key, number: call.message });
+  const { group, key } = place;
+  const wakeUp = wakeAt(own, group, at, { type: 'Timer', key, number: call.message });
+  const { armed } = ledPartition(own, group);
+  const timers = mapGet(armed, key)?.map((timer) =>
+    timer.number === call.message ? { ...timer, wakeUp, ...(error !== undefined && { error }) } : timer,
+  );
+  if (timers !== undefined) changePartition(own, group, { armed: mapSet(armed, key, timers) });
 }

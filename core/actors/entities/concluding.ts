@@ -6,7 +6,7 @@
 import { equalBytes } from '../../collections/equal-bytes.js';
 import { fifoPop } from '../../collections/fifo.js';
 import { mapDelete, mapSet } from '../../collections/ordered-map.js';
-import { isLackOfCode } from '../../entities/errors.js';
+import { isLackOfCode, isWaitingForRoom } from '../../entities/errors.js';
 import { outboxChanges } from '../../entities/outbox-changes.js';
 import type { EntityRecord } from '../../entities/record.js';
 import { repliesOf } from '../../keys/row-keys.js';
@@ -22,11 +22,13 @@ import { divideRecord } from '../../wire/records/entity-rows.js';
 import { executed, overloaded } from '../answer.js';
 import type { Turn } from '../turn.js';
 import { groupView } from '../views.js';
-import { finish, forget, submit } from './calls.js';
+import type { Claim } from './admission.js';
+import { finish, forget, putOff, submit } from './calls.js';
 import { attemptFailed } from './courier.js';
 import { keepReply } from './kept-replies.js';
 import { noteLack } from './lacking.js';
 import { noteUndelivered } from './lines.js';
+import { useReserve } from './reserve.js';
 import {
   activationOf,
   changeActivation,
@@ -62,6 +64,8 @@ export interface JobResult {
   readonly refused?: { readonly code: KeyValueCode; readonly reason: string };
   /** See `EntityInput.onReplayLost`. */
   readonly hasLostReplay?: boolean;
+  /** Set while a disk or heap is full: what the write may use. */
+  readonly claim?: Claim;
 }
 
 /** How long a destroyed entity remembers which messages of other entities it has handled. */
@@ -72,7 +76,7 @@ export function conclude(
   turn: Turn,
   own: Entities,
   job: Job,
-  { record, refused, hasLostReplay }: JobResult,
+  { record, refused, hasLostReplay, claim }: JobResult,
 ): void {
   const { place, call, earlier, replays } = job;
   const head = headOf(own, place);
@@ -80,19 +84,20 @@ export function conclude(
   const error = refused?.reason ?? (record === head.record ? '' : (record.failure ?? record.error));
   if (isLackOfCode(error)) noteLack(own, place.key, `${describeEntityKey(place.key)}: ${error}`);
   // After a failed handler the replayed workflow cannot be reused, so its journal is replayed from the start.
-  const replayed =
-    (error === '' && !hasLostReplay) || refused?.code === KeyValueCode.invalidInput ? head.replayed : 0;
-  if (record !== head.record) return propose(turn, own, job, { ...head, replayed }, record);
+  const hasNotRun =
+    isWaitingForRoom(error) || (refused !== undefined && refused.code !== KeyValueCode.notSet);
+  const replayed = (error === '' && !hasLostReplay) || hasNotRun ? head.replayed : 0;
+  if (call.message === 0)
+    changePartition(own, place.group, {
+      unloaded: mapDelete(ledPartition(own, place.group).unloaded, place.key),
+    });
+  if (record !== head.record) return propose(turn, own, job, { ...head, replayed }, { record, claim });
   const queue = fifoPop(activationOf(own, place).queue);
   changeActivation(
     own,
     place,
     replayed === head.replayed ? { queue } : { queue, head: { ...head, replayed } },
   );
-  if (call.message === 0)
-    changePartition(own, place.group, {
-      unloaded: mapDelete(ledPartition(own, place.group).unloaded, place.key),
-    });
   if (refused !== undefined) return refuse(turn, own, job, refused);
   if (earlier === undefined) return forget(own, place, call);
   if (earlier !== 'kept') return recall(turn, own, place, call, earlier);
@@ -111,7 +116,7 @@ function propose(
   own: Entities,
   { place, call, ids }: Job,
   before: Head,
-  record: EntityRecord,
+  { record, claim }: { readonly record: EntityRecord; readonly claim: Claim | undefined },
 ): void {
   const { calls, queue, writing } = activationOf(own, place);
   const changes = outboxChanges(before.record.outbox, record.outbox);
@@ -139,16 +144,21 @@ function propose(
       ? entityNamed(turn.options.entities?.types, parseEntityKey(place.key).name)
       : undefined;
   const all = entity === undefined ? rows : [...rows, keepReply(turn, own, place, entity, call, head)];
+  if (claim !== undefined) useReserve(own, place.key, claim, bytesOf([write, ...all]));
   submit(
     turn,
     own,
     place,
     'write',
-    call,
+    claim === undefined ? call : { ...call, isAdmitted: true },
     expiresMs === undefined ? write : { ...write, expiresMs },
     all,
     failedAs,
   );
+}
+
+function bytesOf(writes: readonly Pick<SetOperation, 'value'>[]): number {
+  return writes.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
 }
 
 /**
@@ -190,7 +200,8 @@ function refuse(
   { code, reason }: NonNullable<JobResult['refused']>,
 ): void {
   const view = groupView(turn, place.group);
-  if (code === KeyValueCode.mustRetry) return finish(turn, own, place, call, overloaded(view, reason));
+  if (code === KeyValueCode.mustRetry)
+    return putOff(turn, own, place, call, overloaded(view, reason), reason);
   if (call.envelope?.from === '') attemptFailed(turn, own, place, call.envelope, reason);
   finish(turn, own, place, call, executed({ outcome: refusal(code), reason }, view.partition.applied));
 }

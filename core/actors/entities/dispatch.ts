@@ -3,7 +3,7 @@
 import { mapGet, mapSet } from '../../collections/ordered-map.js';
 import { utf8Bytes } from '../../data/utf8.js';
 import { storedReason } from '../../entities/encoding.js';
-import { isStopped, LOST } from '../../entities/record.js';
+import { isStopped, LOST, STOPPED } from '../../entities/record.js';
 import {
   DEFAULT_CONCURRENCY,
   optionsOfEffect,
@@ -37,6 +37,9 @@ import { wakeAt } from './timers.js';
 const MAX_OF_FAN_OUTS = 128;
 /** A message is reported as stuck after this number of deliveries that failed because of the cluster, not because of the user's code. */
 const STUCK_AFTER = 3;
+const EARLIER_ATTEMPT =
+  'the call is stopped, but the leader has changed, and an attempt of the earlier one may still run. ' +
+  "The run waits for it up to the effect's `timeoutMs`. To wait less, drop this call";
 
 function optionsOf({ options }: Turn, queue: string): RetryOptions {
   return optionsOfEffect(options.entities?.effects, queue);
@@ -90,7 +93,9 @@ function hasEnded(turn: Turn, own: Entities, place: EntityPlace, progress: Progr
   if (reason === undefined) return false;
   const waitMs = isKept ? 0 : timeOfEarlierAttempt(turn, progress);
   if (waitMs > 0) {
-    enter(own, place, progress, { phase: 'waiting', wakeUp: wakeIn(turn, own, place, item.id, waitMs) });
+    const wakeUp = wakeIn(turn, own, place, item.id, waitMs);
+    const error = item.deadline === STOPPED ? EARLIER_ATTEMPT : progress.error;
+    enter(own, place, progress, { phase: 'waiting', wakeUp, error });
     return true;
   }
   const wakeUp = wakeIn(turn, own, place, item.id, pauseAfter(failures + 1));

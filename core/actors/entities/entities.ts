@@ -21,6 +21,7 @@ import { whyFull } from '../mailbox.js';
 import type { Turn } from '../turn.js';
 import { groupView } from '../views.js';
 import { advance, enqueue, ownRequest } from './calls.js';
+import { searchEndedRuns } from './ended-runs.js';
 import { planFirstPass, removeExpired } from './kept-replies.js';
 import { observe } from './lines.js';
 import { loaded, rowsLoaded } from './loading.js';
@@ -62,6 +63,10 @@ export function receive(turn: Turn, own: Entities, message: ToEntities): void {
       if (radixGet(own.partitions, message.group)?.term !== message.term) return;
       if (message.from === undefined) return readTimerSpan(turn, own, message.group);
       return search(turn, own, message.group, message.from);
+    case 'FindEndedRuns':
+      if (radixGet(own.partitions, message.group)?.term === message.term)
+        searchEndedRuns(turn, own, message.group, message.from);
+      return;
     case 'FindReplies':
       if (radixGet(own.partitions, message.group)?.term === message.term)
         removeExpired(turn, own, message.group, message.pass);
@@ -118,6 +123,7 @@ function leadershipChanged(turn: Turn, own: Entities, group: GroupId, term: Term
 function search(turn: Turn, own: Entities, group: GroupId, from: string): void {
   searchTimers(turn, own, group, from);
   if (ledPartition(own, group).isSearched) planFirstPass(turn, own, group);
+  if (ledPartition(own, group).isSearched) searchEndedRuns(turn, own, group, ENTITY_KEY_PREFIX);
 }
 
 function execute(turn: Turn, own: Entities, execution: Execution): void {
@@ -219,6 +225,7 @@ function timerDue(turn: Turn, own: Entities): void {
 function wake(turn: Turn, own: Entities, group: GroupId, wakeUp: WakeUp): void {
   if (wakeUp.type === 'Search') return search(turn, own, group, wakeUp.from);
   if (wakeUp.type === 'Spans') return readTimerSpan(turn, own, group);
+  if (wakeUp.type === 'EndedRuns') return searchEndedRuns(turn, own, group, wakeUp.from);
   if (wakeUp.type === 'Replies') return removeExpired(turn, own, group, wakeUp.pass);
   const place = { group, key: wakeUp.key };
   switch (wakeUp.type) {

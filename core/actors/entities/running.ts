@@ -17,17 +17,21 @@ import { present } from '../../machine/assert.js';
 import { entityNamed, type Entity } from '../../machine/entity.js';
 import { wallMs, type GroupId } from '../../machine/units.js';
 import { KeyValueCode, type RequestId } from '../../operations/command.js';
-import { describeEntityKey, parseEntityKey } from '../../operations/entity-command.js';
+import { describeEntityKey, parseEntityKey, plainEnvelope } from '../../operations/entity-command.js';
 import { isEnabled } from '../../versions/cluster-version.js';
 import { findStoredRetry } from '../../wire/records/retry-blocks.js';
+import { lacksExpiry, withExpiry } from '../../workflows/expiry.js';
+import { codeOfWorkflow } from '../../workflows/workflow.js';
 import { newNumber, setAlarm } from '../alarms.js';
 import type { Turn } from '../turn.js';
 import { groupView } from '../views.js';
+import { claimOf } from './admission.js';
 import { advance } from './calls.js';
 import { conclude, type Job, type JobResult } from './concluding.js';
 import { mayHaveReply } from './kept-replies.js';
 import { observe } from './lines.js';
 import { tidyOutbox } from './progress.js';
+import { renewReserve, whatIsFull, whyNoRoom } from './reserve.js';
 import {
   activationOf,
   callOf,
@@ -51,6 +55,7 @@ export const MAX_INTERRUPTIONS = 3;
 
 export function runBatch(turn: Turn, own: Entities): void {
   own.nextRun = undefined;
+  renewReserve(turn, own);
   const places = takeReady(turn, own);
   const jobs = jobsOf(turn, own, places);
   const results = compute(turn, own, jobs);
@@ -191,6 +196,7 @@ function run(turn: Turn, own: Entities, job: Job, record: EntityRecord): JobResu
   const { name, id } = parseEntityKey(job.place.key);
   const entity = entityNamed(turn.options.entities?.types, name);
   if (entity !== undefined && job.replays !== undefined) replayAhead(entity, id, record, job.replays);
+  if (entity !== undefined && job.call.message === 0) return afterLoad(turn, job, entity, record);
   const input = inputOf(turn, job, record);
   if (input === undefined || entity === undefined) return { record };
   const outbox = record.outbox && tidyOutbox(outboxOf(own, job.place), record.outbox);
@@ -202,10 +208,46 @@ function run(turn: Turn, own: Entities, job: Job, record: EntityRecord): JobResu
   }
   const reason = whyForbidden(entity, before, input);
   if (reason !== undefined) return { record, refused: { code: KeyValueCode.invalidInput, reason } };
+  const full = whatIsFull(turn, job.place.group);
+  if (full === undefined) return handle(entity, record, before, input);
+  const claim = claimOf(entity, before, input);
+  const why = whyNoRoom(turn, own, { key: job.place.key, claim, full });
+  return why === undefined
+    ? { ...handle(entity, record, before, input), claim }
+    : heldBack(record, before, input, why);
+}
+
+/** @param before `record` with a tidy outbox. */
+function handle(entity: Entity, record: EntityRecord, before: EntityRecord, input: EntityInput): JobResult {
   if (!entity.isWorkflow) return resultOf(record, handleMessage(entity, before, input));
   let hasLostReplay = false;
   const after = handleMessage(entity, before, { ...input, onReplayLost: () => void (hasLostReplay = true) });
   return { ...resultOf(record, after), hasLostReplay };
+}
+
+/** A message for which there is no room comes again. But the result of an effect is stored, or the effect would run again. */
+function heldBack(record: EntityRecord, before: EntityRecord, input: EntityInput, reason: string): JobResult {
+  const { envelope } = input;
+  const call = envelope?.from === '' ? before.outbox?.find(({ id }) => id === envelope.id) : undefined;
+  if (call === undefined) return { record, refused: { code: KeyValueCode.mustRetry, reason } };
+  if (call.result !== undefined) return { record, refused: { code: KeyValueCode.notSet, reason } };
+  return { ...resultOf(record, failMessage(before, input, reason)), claim: 'free' };
+}
+
+/** Gives a run that has ended the timer for the `keepMs` of the deployed code, if it lacks that. */
+function afterLoad(turn: Turn, { place }: Job, entity: Entity, record: EntityRecord): JobResult {
+  const keepMs = codeOfWorkflow(entity)?.keepMs;
+  if (keepMs === undefined || !isEnabled(turn, 'entityRows') || !lacksExpiry(record, keepMs))
+    return { record };
+  const input = {
+    id: '',
+    message: new Uint8Array(0),
+    envelope: plainEnvelope('upkeep', ''),
+    wallMs: turn.now.wall,
+  };
+  const same = handleMessage(entity, record, input);
+  const timed = withExpiry(same, { keepMs, lastMessageAt: record.now }, leaseClockOf(turn, place.group));
+  return whatIsFull(turn, place.group) === undefined ? { record: timed } : { record: timed, claim: 'free' };
 }
 
 function isFull(turn: Turn, { isWorkflow }: Entity, { outbox = [] }: EntityRecord): boolean {

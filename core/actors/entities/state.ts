@@ -20,6 +20,7 @@ import type { GroupId, LogIndex, Revision, Term } from '../../machine/units.js';
 import type { ReplyAddress } from '../../messages/execution.js';
 import type { RequestId } from '../../operations/command.js';
 import { NO_ALARMS, type Alarms } from '../alarms.js';
+import type { Reserve } from './reserve.js';
 import { NOBODY_RESTS, withResting, type Resting } from './resting.js';
 import type { Timestamp } from '../../clock/hybrid-clock.js';
 import type { Envelope } from '../../operations/entity-command.js';
@@ -48,6 +49,8 @@ export interface Entities extends Alarms {
   /** The queues of effects and deliveries (`queues.ts`), by name. A queue exists only while it has running or waiting calls. */
   queues: OrderedMap<Queue>;
   resting: Resting<Head>;
+  /** Set while entities have written beside a full disk or heap. */
+  reserve?: Reserve | undefined;
   /** This turn's mutable copies of the partitions that it changes. Undefined between turns. */
   drafts: Map<GroupId, Draft> | undefined;
 }
@@ -103,6 +106,8 @@ export type WakeUp =
   | { readonly type: 'Search'; readonly from: string }
   /** The first span of `paged` is nearly due. */
   | { readonly type: 'Spans' }
+  /** Look for ended runs without timers (`ended-runs.ts`). */
+  | { readonly type: 'EndedRuns'; readonly from: string }
   | { readonly type: 'Replies'; readonly pass: ReplyPass }
   | { readonly type: 'Unpause'; readonly key: string };
 

@@ -1,18 +1,21 @@
 /**
  * The rules for low disk space. A leader whose disk has less than `minFreeDiskBytes` free refuses operations that add data. It
- * still serves reads, and operations that delete, release or extend something.
+ * still serves reads, and operations that delete, release or extend something, and the work that entities have admitted.
  *
  * The rules use the hosts' reports to their nodes, and not the nodes' own record of them.
  */
 
 import { radixFirstDifference, radixGet } from '../../../core/collections/radix-array.js';
+import { dataCodec } from '../../../core/data/codec.js';
 import type { NodeId } from '../../../core/machine/units.js';
 import { MAIN_THREAD } from '../../../core/messages/thread-post.js';
 import type { NodeEvent } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
 import type { Operation, Outcome } from '../../../core/operations/command.js';
+import { isEntityKey } from '../../../core/operations/entity-command.js';
 import { ROSTER_KEY } from '../../../core/placement/roster.js';
 import { decodeEntry } from '../../../core/wire/operations/command.js';
+import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { ThreadStep } from '../threads/machine.js';
 import type { NodeObserver } from './node-observer.js';
@@ -92,17 +95,23 @@ export function createSpaceRules(minFreeDiskBytes: number, taken?: () => ThreadS
 }
 
 /** Checks that no leader on this node has appended new data to its log. */
-function checkProposals(node: NodeId, before: NodeState, after: NodeState): void {
+export function checkProposals(
+  node: NodeId,
+  before: NodeState,
+  after: NodeState,
+  full: 'disk' | 'heap' = 'disk',
+): void {
   let id = radixFirstDifference(before.groups, after.groups, 0);
   for (; id !== undefined; id = radixFirstDifference(before.groups, after.groups, id + 1)) {
     const known = radixGet(before.groups, id)?.raft;
     const raft = radixGet(after.groups, id)?.raft;
     if (known === undefined || raft === undefined) continue;
-    const taken = proposedIn(known, raft).find(addsData);
+    const taken = proposedIn(known, raft).find((each) => addsData(each) && !isAdmitted(each));
     if (taken === undefined) continue;
     throw new PropertyBroken(
-      'no new data on a disk with little free space',
-      `group ${id}: its leader, node ${node}, takes ${taken.type}, but its disk has less than minFreeDiskBytes free`,
+      full === 'disk' ? 'no new data on a disk with little free space' : 'no new data in a full heap',
+      `group ${id}: its leader, node ${node}, takes ${taken.type}, but ` +
+        (full === 'disk' ? 'its disk has less than minFreeDiskBytes free' : 'its heap is full'),
     );
   }
 }
@@ -141,6 +150,19 @@ function addsData(operation: Operation): boolean {
       return false;
   }
 }
+
+/** Whether the operation writes the record of an entity after a timer, a result, a message of an entity, or an operator's command. */
+function isAdmitted(operation: Operation): boolean {
+  if (operation.type !== 'Set' || operation.value === null || !isEntityKey(operation.key)) return false;
+  const record = decodeEntityRecord(operation.value);
+  if (!record.ok) return false;
+  const { envelope, timer, message } = record.value;
+  if (envelope !== undefined || timer !== 0) return true;
+  const fields = dataCodec().decode(message);
+  return fields.ok && COMMANDS.some((field) => Object.hasOwn(fields.value ?? {}, field));
+}
+
+const COMMANDS = ['cancel', 'terminate', 'resume', 'accept'];
 
 /** Whether the outcome is a refusal for lack of space. Only operations that add data may get one. */
 export function isRefusedForSpace(operation: Operation, told: Outcome): boolean {

@@ -2,7 +2,7 @@
 
 import { decodeOrThrow, isDefaultCodec } from '../../../core/data/codec.js';
 import { hasRunHandler } from '../../../core/entities/call-results.js';
-import { isRefusedByRun } from '../../../core/entities/errors.js';
+import { isRefusedByRun, isWaitingForRoom } from '../../../core/entities/errors.js';
 import {
   isStopped,
   NO_ENTITY_RECORD,
@@ -14,6 +14,8 @@ import { entityNamed, type Entity } from '../../../core/machine/entity.js';
 import type { Result } from '../../../core/machine/target.js';
 import { describeEntityKey, parseEntityKey } from '../../../core/operations/entity-command.js';
 import { valuesEqual } from '../../../core/partition/value-reference.js';
+import { lacksExpiry } from '../../../core/workflows/expiry.js';
+import { codeOfWorkflow } from '../../../core/workflows/workflow.js';
 import { hashValue } from '../../trace/state-hash.js';
 import type { Inspector } from '../../system/inspector.js';
 import { placeInStack } from '../../world/place.js';
@@ -193,9 +195,9 @@ export function createHandlerRules(
       if (isErasure === true) return undefined;
       if (!hasRunHandler(record)) {
         const kept = record.outbox?.find(({ id }) => id === record.envelope?.id)?.result;
-        if (kept !== undefined)
+        if (kept !== undefined && !isWaitingForRoom(record.failure ?? ''))
           checkFailure(key, before, { ...record, message: kept.message, error: record.failure ?? '' });
-        checkUnchanged(before, record);
+        checkUnchanged(codesOf(key), before, record);
         return undefined;
       }
       const rerun = checkHandler(commit, before);
@@ -209,8 +211,17 @@ export function createHandlerRules(
   };
 }
 
-function checkUnchanged(before: EntityRecord, { state, timers }: EntityRecord): void {
-  if (!valuesEqual(before.state, state) || hashValue(before.timers) !== hashValue(timers))
+/** Without a message, only an ended run may get another timer: that for a new `keepMs`. */
+function checkUnchanged(
+  codes: readonly Entity[],
+  before: EntityRecord,
+  { state, timers }: EntityRecord,
+): void {
+  const keepMs = (code: Entity): number | undefined => codeOfWorkflow(code)?.keepMs;
+  const mayGetTimer = (code: Entity): boolean =>
+    keepMs(code) !== undefined && lacksExpiry(before, keepMs(code) ?? 0);
+  const hasOtherTimers = hashValue(before.timers) !== hashValue(timers) && !codes.some(mayGetTimer);
+  if (!valuesEqual(before.state, state) || hasOtherTimers)
     throw new PropertyBroken(LINEARIZABLE, 'the state has changed without a message');
 }
 

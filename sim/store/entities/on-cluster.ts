@@ -28,6 +28,7 @@ import { hearOrder, spaceReport, toCommand } from '../members.js';
 import { checkConvergence, describeReplicas, hashFinal, type NodeWorld } from '../replicas.js';
 import { watchCommits } from './commits.js';
 import { createEffectRules } from './effect-rules.js';
+import { createFullNodes } from './full-nodes.js';
 import { LONGEST_ATTEMPT_MS, spedUp } from './handlers.js';
 import { entityLoad, type EntityCall } from './load.js';
 import { checkTimestamps } from './restore-rules.js';
@@ -120,12 +121,15 @@ export function beginOnCluster(
       );
     }
   };
+  const full =
+    scenario.settings.full && createFullNodes(scenario.settings.full, scenario.settings, rules, context);
   const pages = createKeyPages();
   let subscribers: Subscribers | undefined;
   const commits = watchCommits(
     (commit) => {
       rules.committed(commit);
       subscribers?.committed(commit);
+      full?.committed(cluster, commit);
       if (takesBackups || backups === undefined || commit.record.outbox === undefined) return;
       takesBackups = true;
       backups.start(cluster);
@@ -177,8 +181,9 @@ export function beginOnCluster(
     synced: () => undefined,
     crashed: () => undefined,
   };
+  const watched = full?.watch(observer) ?? observer;
   return {
-    observer: backups?.around(observer) ?? observer,
+    observer: backups?.around(watched) ?? watched,
     orders: {
       toRequest: (wish) => ({ admin: toCommand(wish) }),
       hear: hearOrder,
@@ -198,6 +203,7 @@ export function beginOnCluster(
     },
     unfinished: () =>
       (clients?.unfinished ?? 0) +
+      Number(full?.unfinished() !== undefined) +
       (subscribers?.unfinished() ?? 0) +
       (takesBackups ? (backups?.unfinished() ?? 0) : 0),
     settled(healed) {
@@ -208,7 +214,11 @@ export function beginOnCluster(
       );
     },
     describe: (healed) =>
-      [rules.unfinished() ?? rules.awaitedTimer(end?.atUs ?? 0) ?? [], describeReplicas(nodes, healed)]
+      [
+        rules.unfinished() ?? rules.awaitedTimer(end?.atUs ?? 0) ?? [],
+        full?.unfinished() ?? [],
+        describeReplicas(nodes, healed),
+      ]
         .flat()
         .join('; '),
     judge() {

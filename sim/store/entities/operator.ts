@@ -41,6 +41,8 @@ export interface Operator {
   /** Called when a workflow has failed to handle an operator's message. The next planned action for it is then taken. */
   refused(key: string): void;
   sent(item: Outgoing): void;
+  /** Terminates a run, apart from the plan. */
+  terminate(key: string): void;
   /**
    * Whether a leadership transfer is planned for this workflow. Its effects then answer slowly, so that a call is likely to be
    * open during the transfer.
@@ -116,6 +118,7 @@ export function createOperator(actions: readonly OperatorAction[], host: Operato
       const isOwn = envelope?.kind === 'send' && envelope.from === '' && commands.has(envelope.id);
       isDisturbed ||= isOwn && !valuesEqual(before.state, state);
     },
+    terminate: (key) => take('terminate', key),
     refused: (key) => goOn(key, true),
     sent({ kind, to }) {
       if (isDisturbed) sent += 1;

@@ -51,7 +51,7 @@ export interface EntityRuleSettings
 export interface EntityRules {
   readonly histories: Histories;
   readonly answers: AnswerRules;
-  readonly operator: Pick<Operator, 'isDisturbed' | 'hasGivenUp'>;
+  readonly operator: Pick<Operator, 'isDisturbed' | 'hasGivenUp' | 'terminate'>;
   readonly line: MailRules['line'];
   readonly callers: Callers;
   readonly refused: CallerRules['refused'];
@@ -219,7 +219,7 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
       histories.about(key, () => {
         answers.committed(commit);
         const item = mail.committed(commit, before);
-        if (hasMessage || isErasure) timers.committed(commit, before);
+        if (hasMessage || isErasure || record.timersSet > before.timersSet) timers.committed(commit, before);
         const rerun = handlers.committed(commit, before, item);
         if (code.isWorkflow) status = laws.committed(commit, before, item, rerun).run?.status;
         if (hasMessage) access.committed(key, before, record);

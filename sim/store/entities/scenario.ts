@@ -15,6 +15,7 @@ import type { KeyValueSettings } from '../settings.js';
 import { underStorm } from '../storm-kinds.js';
 import { drawLogarithmic, streamOf } from '../../world/chance.js';
 import { withoutFaults } from '../../system/run.js';
+import { FULLNESS, type Fullness } from './full-nodes.js';
 import {
   ACTIONS,
   drawActions,
@@ -32,6 +33,7 @@ export interface EntitySettings extends KeyValueSettings {
   readonly speedUp: number;
   readonly withoutCluster?: boolean;
   readonly operator?: readonly OperatorAction[];
+  readonly full?: Fullness;
 }
 
 export type EntityScenario = Scenario<EntitySettings>;
@@ -65,8 +67,9 @@ const shapes: SystemRules = {
         about: 'One machine runs the handlers. A millisecond of the run is a second for them.',
       },
       operator: ACTIONS,
+      full: FULLNESS,
     },
-    optional: [...(ours.optional ?? []), 'withoutCluster', 'operator'],
+    optional: [...(ours.optional ?? []), 'withoutCluster', 'operator', 'full'],
   },
 };
 
@@ -150,6 +153,7 @@ export function entityStorm(
     paceMs: electionTimeoutMs,
     gapUnitMs: electionTimeoutMs,
   };
+  const what = pick('full', [undefined, undefined, undefined, undefined, 'disk', 'heap'] as const);
   const conditions = drawConditions(shape);
   const { faults, expect } = drawFaults(shape, stormMs, kinds);
   const storm = change<EntitySettings>({
@@ -166,6 +170,7 @@ export function entityStorm(
       speedUp: pick('speed-up', [1, 10, 100, 100, 1_000, 10_000]),
       ...(pick('backups', [false, true]) && { backups: true }),
       ...operatorOf(of, seed, false),
+      ...(what && { full: { what, atMs: Math.floor((stormMs * pick('full from', [3, 5, 7])) / 10) } }),
       node: {
         ...DEFAULT_TUNING,
         meta: false,
@@ -180,6 +185,7 @@ export function entityStorm(
         maxValueBytesInMemory: pick('value bytes', [0, 1 << 26]),
         forwardTimeoutMs: pick('forward timeout', [100, 700]),
         persistentRevisionCleanupMs: pick('cleanup', [500, 300_000, 300_000]),
+        entityReserveBytes: pick('reserve', [1 << 14, DEFAULT_TUNING.entityReserveBytes]),
         maxEntityMessages: pick('entity messages', [4, 4_096, 4_096]),
       },
     },
@@ -231,7 +237,7 @@ export function stormWithoutCluster(shape: EntityShape, seed: number): EntitySce
   const operations = (shape.operations ?? OPERATIONS) * (operated.operator ? 1 : pick('length', [2, 5, 10]));
   const operationsPerClient = Math.ceil(operations / clients);
   const { linger: _, ...plain } = storm;
-  const { backups: __, ...settings } = storm.settings;
+  const { backups: __, full: ___, ...settings } = storm.settings;
   return {
     ...plain,
     nodes: 1,

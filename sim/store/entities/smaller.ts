@@ -10,6 +10,8 @@ export function* smallerEntities(scenario: EntityScenario): Iterable<EntityScena
   const { settings } = scenario;
   for (const operator of fewerActions(settings.operator ?? []))
     yield { ...scenario, settings: { ...settings, operator } };
+  const { full, ...roomy } = settings;
+  if (full !== undefined) yield { ...scenario, settings: roomy };
   if (settings.withoutCluster !== true) yield* smallerKeyValue(scenario) as readonly EntityScenario[];
   else if (settings.keys > 1) yield { ...scenario, settings: { ...settings, keys: 1 } };
 }

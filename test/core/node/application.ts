@@ -43,6 +43,8 @@ export function startApplication(parts: readonly unknown[], options = {}, size =
 
   return {
     cluster,
+    /** To deploy other code, change this list and restart. */
+    types: entities.types,
     own,
     partition,
     request,

@@ -36,6 +36,7 @@ it.each(['before', 'after'])(
 
     app.cluster.pass(14_000);
     expect(attempted()).toEqual([]);
+    expect(app.stored('order/1').outbox?.[0]?.error).toContain('the leader has changed');
     app.cluster.pass(12_000);
     expect(attempted()).toEqual(['refund']);
   },

@@ -171,6 +171,47 @@ export const WORKFLOWS: readonly Bug[] = [
     ),
   ),
   bug(
+    'entity-admitted-work-refused',
+    'a full node refuses the writes of work that it has admitted',
+    edit('core/actors/consensus/execute.ts', 'replyTo.isAdmitted === true', 'replyTo.isAdmitted === null'),
+  ),
+  bug(
+    'entity-new-work-admitted',
+    'a full node takes the new work of clients',
+    edit(
+      'core/actors/entities/admission.ts',
+      "timer === undefined) return 'new';",
+      "timer === null) return 'new';",
+    ),
+  ),
+  bug(
+    'entity-reserve-not-counted',
+    'an endless run goes on writing on a full node',
+    edit(
+      'core/actors/entities/concluding.ts',
+      'if (claim !== undefined) useReserve',
+      'if (claim === null) useReserve',
+    ),
+  ),
+  bug(
+    'effect-result-lost-when-full',
+    'a result that finds no room is refused, so its effect runs again',
+    edit(
+      'core/actors/entities/running.ts',
+      'if (call === undefined) return { record, refused',
+      'if (call !== null) return { record, refused',
+    ),
+  ),
+  bug(
+    'run-ended-earlier-kept',
+    'a later `keepMs` does not remove a run that has ended before',
+    edit(
+      'core/actors/entities/ended-runs.ts',
+      'if (prefix === undefined) return;',
+      'if (prefix !== null) return;',
+    ),
+  ),
+  bug(
     'entity-reply-raises-floor',
     'the removal of a reply raises the first revision of new keys',
     edit('core/partition/dead/reclaim.ts', '    if (isReplyKey(key)) continue;\n', ''),
