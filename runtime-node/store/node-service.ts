@@ -25,6 +25,7 @@ import { SILENT_LOG, type Log } from '../support/log.js';
 import { metricsPage } from './metrics.js';
 import type { NodeHost } from './node-host.js';
 import { describeDamage } from './observe/damage-text.js';
+import { withRefusal } from '../transport/refusal.js';
 import { HEAP_ADVICE } from './observe/heap-guard.js';
 import type { DiskWatch } from './observe/disk-watch.js';
 import { lackingOn } from './observe/lacking-code.js';
@@ -69,6 +70,7 @@ export function createNodeService(
   clientUrlOf: (node: NodeId) => string | undefined,
   log: Log = SILENT_LOG,
   threads?: Pick<NodeThreads, 'direct' | 'families'>,
+  whyRefused?: () => string | undefined,
 ): NodeService {
   const startedAt = performance.now();
   const requests = createRequestMetrics();
@@ -151,6 +153,10 @@ export function createNodeService(
   }
 
   function whyNotReady(): string | undefined {
+    return withRefusal(whyNotServingClients(), whyRefused?.());
+  }
+
+  function whyNotServingClients(): string | undefined {
     if (isLeaving) return 'it is stopping, or leaving the cluster';
     if (host === undefined) return 'it is starting';
     if (localRole() === 'NotMember') return 'it is no member of the cluster';

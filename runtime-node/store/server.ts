@@ -194,7 +194,9 @@ async function openServices(opened: Opened): Promise<Services> {
     threads: nodeOptions.threads ?? 1,
     ...security.status(),
   });
-  const nodeService = createNodeService(nodeOptions, surroundings, opened.clientUrlOf, log, threads);
+  const nodeService = createNodeService(nodeOptions, surroundings, opened.clientUrlOf, log, threads, () =>
+    transport.whyRefused(),
+  );
   const watchSettings = watchSettingsOf(options.limits ?? {}, memoryLimit(options.memoryBytes));
   const watches = createWatchService(nodeService, nodeOptions, watchSettings, transport.relay);
   const backups =

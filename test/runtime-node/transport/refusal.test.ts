@@ -2,7 +2,12 @@
 
 import { expect, it, onTestFinished } from 'vitest';
 
-import { SILENT_LOG, startMachineServer, type ServerOptions } from '../../../runtime-node/index.js';
+import {
+  SILENT_LOG,
+  startMachineServer,
+  startServer,
+  type ServerOptions,
+} from '../../../runtime-node/index.js';
 import { createMachine, defineReplicated, defineSystem } from '../../../runtime-node/wavetank.js';
 import { freePorts } from '../../free-ports.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
@@ -19,6 +24,7 @@ const replicated = defineReplicated({ name: 'idle', initial: {}, apply: () => un
 const KINDS = {
   'an own machine': (options: ServerOptions) => startMachineServer(own, options),
   'a replicated service': (options: ServerOptions) => startMachineServer(replicated, options),
+  'the store': startServer,
 };
 type Kind = keyof typeof KINDS;
 
