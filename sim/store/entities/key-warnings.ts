@@ -7,12 +7,11 @@ import type { FakeAttempt } from './fakes.js';
 
 export interface KeyWarnings {
   attempted(attempt: FakeAttempt): void;
-  /** For a restore: a call that is made again may have another input, such as a later time. */
-  forget(): void;
   warnings(): readonly string[];
 }
 
-export function createKeyWarnings(effects: readonly Effect[]): KeyWarnings {
+/** @param isDisturbed whether the operator has interfered. After an erasure or a restore, an id is used again with another input. */
+export function createKeyWarnings(effects: readonly Effect[], isDisturbed: () => boolean): KeyWarnings {
   const warnings = new Set<string>();
   /** By named key: the first call that had it. */
   const calls = new Map<string, { readonly effect: string; readonly digest: string }>();
@@ -22,6 +21,7 @@ export function createKeyWarnings(effects: readonly Effect[]): KeyWarnings {
         return void warnings.add(
           `the keys of "${effect}" are guessed, so after a restore a call may act twice, or be skipped: give the effect \`idempotencyKey\``,
         );
+      if (isDisturbed()) return;
       const digest = digestOfData(decodeOrThrow(dataCodec(), input, 'the input'));
       const first = calls.get(key) ?? { effect, digest };
       calls.set(key, first);
@@ -34,7 +34,6 @@ export function createKeyWarnings(effects: readonly Effect[]): KeyWarnings {
         `${which} share a key, so a service acts only on the first: if each is to act, add what differs to \`idempotencyKey\``,
       );
     },
-    forget: () => calls.clear(),
     warnings: () => [...warnings],
   };
 }

@@ -118,7 +118,7 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
     nowUs: () => context.nowUs(),
     isUnderWay: (from, to) => mail.line(from, to).length > 0,
   });
-  const keys = createKeyWarnings(effects);
+  const keys = createKeyWarnings(effects, isDisturbed);
   const coverage = createCoverage((feature) => context.reach(feature));
   /** The newest steps of all entities and fakes. */
   const recent: (Commit | string)[] = [];
@@ -196,7 +196,6 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
     restore(commits) {
       histories.clear();
       laws.forget();
-      keys.forget();
       mail = createMailRules();
       timers = createTimerRules(settings, () => context.nowUs());
       for (const commit of commits) {
