@@ -2,6 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFailed, onTestFinished } from 'vitest';
 
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
@@ -58,17 +59,15 @@ it('an own machine with a full heap refuses requests, and is not ready', async (
         state: [...state, ...events.map(({ request }) => new Array(request << 17).fill(0.5))],
         effects: events.map(({ token }) => ({ type: 'Reply', token, answer: 'kept' })) }) }) })`,
   );
-  const liveMb = async () =>
-    Number(/^wavetank_heap_live_bytes (.*)/m.exec((await call(1, '/metrics')).text)?.[1]) / 2 ** 20;
-  await call(1, '/v1/ask', 45);
-  await expect.poll(liveMb).toBeGreaterThan(45);
 
-  // The node is filled to about 80 %.
-  await call(1, '/v1/ask', Math.floor(102 - (await liveMb())));
+  let answer = { status: 200, text: '' };
+  for (let i = 0; i < MOST_REQUESTS && answer.status === 200; i += 1) {
+    answer = await call(1, '/v1/ask', 1);
+    // The node looks at its heap once a second. A slower computer only adds less between two looks.
+    await sleep(150);
+  }
 
-  await expect
-    .poll(() => call(1, '/v1/ask', 0))
-    .toEqual({ status: 429, text: expect.stringContaining('is full (maxHeapPercent)') });
+  expect(answer).toEqual({ status: 429, text: expect.stringContaining('is full (maxHeapPercent)') });
   expect(await call(1, '/readyz')).toEqual({ status: 503, text: expect.stringContaining('heap') });
-  expect(cluster.logs()).toContain('heap-full');
+  await expect.poll(() => cluster.logs()).toContain('heap-full');
 });
