@@ -61,6 +61,7 @@ import { leaderBytes } from '../actors/table-bytes.js';
 import { addKeyBytes } from '../actors/consensus/state.js';
 import { writesApplied } from '../partition/write-count.js';
 import { joiningAlarm } from '../actors/gateway/joining.js';
+import { withinBytes } from '../actors/entities/resting.js';
 import { closeEntities } from '../actors/entities/state.js';
 
 /** The combined output of the groups of a turn. */
@@ -291,6 +292,7 @@ function onlyAppends({ options, outbox, threads, before, durableWrite }: NodeTur
 
 function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeState['lastWrite']): NodeState {
   const { gateway, consensus, writer, holds } = turn;
+  if (turn.entities !== undefined) turn.entities.resting = withinBytes(turn.entities.resting, turn.limits.restingBytes);
   const entities = turn.entities === undefined ? turn.before.entities : closeEntities(turn.entities);
   const state: { -readonly [Field in keyof NodeState]: NodeState[Field] } = {
     incarnation: turn.incarnation,

@@ -11,6 +11,10 @@ const LIMITS = {
   leaseBytes: 256 << 20,
   /** Likewise the timers of entities. Further ones stay in the records of their entities. */
   timerBytes: 256 << 20,
+  /** Idle entities with journals or long outboxes. The newest may exceed it. */
+  restingBytes: 128 << 20,
+  /** The total length of the scripts whose plans are cached. */
+  cachedScriptBytes: 4 << 20,
   /** The values that are being read from the disk for clients. A single read may exceed it. */
   readValueBytes: 1 << 30,
   /** The reads and writes of large sessions. A single session may exceed it. */

@@ -1,16 +1,21 @@
 /** The settings of the state machine that follow from the budget of a node's memory (`support/memory-budget.ts`). */
 
 import { SMALL_HOLDING_BYTES } from '../../core/actors/holdings.js';
-import type { InternalLimits } from '../../core/settings/internal-limits.js';
+import {
+  DEFAULT_LIMITS,
+  type InternalLimitName,
+  type InternalLimits,
+} from '../../core/settings/internal-limits.js';
 import { DEFAULT_TUNING, type FullTuning, type TunableName } from '../../core/settings/tuning.js';
 import type { Log } from '../support/log.js';
 import { shareOf, type Owner } from '../support/memory-budget.js';
 import { heapLimit } from '../support/memory-limit.js';
 
-/** The heap of a log entry, without its payload. */
-const LOG_ENTRY_BYTES = 400;
-/** Each partition has its own log. The share of the logs is divided among this number of busy ones. */
-const BUSY_LOGS = 8;
+/** The heap of a small record, such as a log entry without its payload. */
+const RECORD_BYTES = 400;
+const PLAN_BYTES_PER_CHARACTER = 50;
+/** If each partition has its own limit, the share is divided among this number of busy ones. */
+const BUSY_PARTITIONS = 8;
 
 /** Default settings that fit into the given memory. */
 export function tuningWithin(limitBytes: number): Partial<FullTuning> {
@@ -20,12 +25,13 @@ export function tuningWithin(limitBytes: number): Partial<FullTuning> {
   return {
     ...within('maxKeyBytesInMemory', 'keyCache'),
     ...within('maxValueBytesInMemory', 'valueCache'),
-    ...within('snapshotEveryEntries', 'logEntries', BUSY_LOGS * LOG_ENTRY_BYTES),
-    ...within('maxKeepEntries', 'logEntries', BUSY_LOGS * LOG_ENTRY_BYTES),
-    ...within('snapshotEveryValueBytes', 'logPayloads', BUSY_LOGS),
-    ...within('maxKeepBytes', 'logPayloads', BUSY_LOGS),
-    ...within('maxUncommittedBytes', 'logPayloads', BUSY_LOGS),
-    ...within('maxInflightBytes', 'logPayloads', 2 * BUSY_LOGS),
+    ...within('snapshotEveryEntries', 'logEntries', BUSY_PARTITIONS * RECORD_BYTES),
+    ...within('maxKeepEntries', 'logEntries', BUSY_PARTITIONS * RECORD_BYTES),
+    ...within('snapshotEveryValueBytes', 'logPayloads', BUSY_PARTITIONS),
+    ...within('maxKeepBytes', 'logPayloads', BUSY_PARTITIONS),
+    ...within('maxUncommittedBytes', 'logPayloads', BUSY_PARTITIONS),
+    ...within('maxInflightBytes', 'logPayloads', 2 * BUSY_PARTITIONS),
+    ...within('maxOpenReads', 'waitingOperations', 2 * RECORD_BYTES),
     ...within('maxSessions', 'sessions', SMALL_HOLDING_BYTES / 2),
     ...within('maxScripts', 'scripts', SMALL_HOLDING_BYTES),
   };
@@ -36,10 +42,16 @@ export function sharesWithin(
   limitBytes: number,
   isGuarded: boolean,
 ): { readonly limits: Partial<InternalLimits>; readonly ephemeralBytes?: number } {
+  const within = (name: InternalLimitName, owner: Owner, bytesOfEach?: number): Partial<InternalLimits> => ({
+    [name]: Math.min(DEFAULT_LIMITS[name], shareOf(owner, limitBytes, bytesOfEach)),
+  });
   const limits = {
+    ...within('restingBytes', 'idleEntities'),
+    ...within('cachedScriptBytes', 'scripts', PLAN_BYTES_PER_CHARACTER),
+    ...within('sequenceBlocks', 'sequenceBlocks', BUSY_PARTITIONS * RECORD_BYTES),
     leaseBytes: shareOf('leases', limitBytes),
     timerBytes: shareOf('timers', limitBytes),
-    unappliedEntries: shareOf('logEntries', limitBytes, BUSY_LOGS * LOG_ENTRY_BYTES),
+    unappliedEntries: shareOf('logEntries', limitBytes, BUSY_PARTITIONS * RECORD_BYTES),
     readValueBytes: shareOf('valuesForReads', limitBytes),
     sessionBytes: shareOf('sessions', limitBytes),
     scriptBytes: shareOf('scripts', limitBytes),

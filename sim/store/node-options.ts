@@ -64,7 +64,12 @@ export function ruleSettingsOf(scenario: KeyValueScenario): RuleSettings {
           slackMs: clockSlackOf(scenario),
         },
     leases: keepsToDrift(scenario) ? settings.node : undefined,
-    versions: [0, 1].map((version) => ({ ...settings.node, ...changesOf(settings, version) })),
+    versions: [0, 1].map((version) => ({
+      ...settings.node,
+      ...changesOf(settings, version),
+      partitions: settings.partitions,
+      limits: settings.internalLimits ?? {},
+    })),
   };
 }
 

@@ -32,14 +32,12 @@ export const NOBODY_RESTS: Resting<never> = {
   bytes: 0,
   added: 0,
 };
-export const MAX_RESTING_BYTES: number = 128 << 20;
 const DIGITS = 16;
 
 function nameOf({ group, key }: Place): string {
   return `${group}:${key}`;
 }
 
-/** Adds an entity to the cache, and evicts the oldest entries above the size limit. The new entry stays, whatever its size. */
 export function withResting<Head>(
   resting: Resting<Head>,
   place: Place,
@@ -47,15 +45,21 @@ export function withResting<Head>(
   bytes: number,
 ): Resting<Head> {
   const order = String(resting.added).padStart(DIGITS, '0');
-  let next: Resting<Head> = {
+  return {
     heads: mapSet(resting.heads, nameOf(place), { head, order, bytes }),
     order: mapSet(resting.order, order, nameOf(place)),
     bytes: resting.bytes + bytes,
     added: resting.added + 1,
   };
+}
+
+/** Evicts the oldest entries above the size limit. The newest stays, whatever its size. */
+export function withinBytes<Head>(resting: Resting<Head>, maxBytes: number): Resting<Head> {
+  if (resting.bytes <= maxBytes) return resting;
+  let next = resting;
   mapForEach(resting.order, (_, name) => {
-    if (next.bytes > MAX_RESTING_BYTES) next = without(next, name);
-    return next.bytes > MAX_RESTING_BYTES;
+    if (next.heads.size > 1) next = without(next, name);
+    return next.bytes > maxBytes;
   });
   return next;
 }

@@ -126,12 +126,15 @@ function requested(turn: Turn, own: Scripts, token: number, call: RunScript): vo
 /** The plan of a script of at most this size is kept until another short script arrives. */
 const SHORT_SCRIPT_BYTES = 1_024;
 
-function planOf({ now }: Turn, own: Scripts, { script, hash }: RunScript): PreparedScript {
+function planOf({ now, limits }: Turn, own: Scripts, { script, hash }: RunScript): PreparedScript {
   const { newest } = own;
   if (newest !== undefined && valuesEqual(newest.script, script))
     return { type: 'Prepared', plan: newest.plan };
   const wanted = { source: textOfBytes(script), now: now.monotonic, ...(hash !== undefined && { hash }) };
-  const { cache, prepared } = findPlan(own.plans, wanted);
+  const { cache, prepared } = findPlan(
+    { ...own.plans, limits: { ...own.plans.limits, maxSourceLength: limits.cachedScriptBytes } },
+    wanted,
+  );
   own.plans = cache;
   if (prepared.type === 'Prepared' && script.length <= SHORT_SCRIPT_BYTES)
     own.newest = { script: Uint8Array.from(script), plan: prepared.plan };

@@ -245,13 +245,13 @@ function scan(
   readGrpc: Read<ParsedRange> = read,
 ): Endpoint {
   const handlers = data(
-    (backend, request) => run(backend, read(request)),
+    (backend, request, isWanted) => run(backend, read(request), isWanted),
     json,
     (done) => {
       if (done.isTooLarge === true) throw new AnswerTooLarge(done.reason);
       return message(done);
     },
-    (backend, request) => run(backend, readGrpc(request)),
+    (backend, request, isWanted) => run(backend, readGrpc(request), isWanted),
   );
   return { ...handlers, operation: 'Scan' };
 }

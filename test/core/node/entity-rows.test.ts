@@ -6,7 +6,7 @@ import { ledPartition } from '../../../core/actors/entities/state.js';
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import { lackingCode, unhostedTypes } from '../../../core/actors/entities/lacking.js';
 import {
-  MAX_RESTING_BYTES,
+  withinBytes,
   NOBODY_RESTS,
   withResting,
   type Resting,
@@ -189,9 +189,9 @@ it('the message of an erasure stops the timers and the calls of an entity', () =
 it('the entities that rest in memory have a bound, and the oldest go first', () => {
   let resting: Resting<number> = NOBODY_RESTS;
   for (let i = 0; i < 10; i += 1)
-    resting = withResting(resting, { group: 1, key: `${i}` }, i, MAX_RESTING_BYTES / 4);
+    resting = withinBytes(withResting(resting, { group: 1, key: `${i}` }, i, 100), 400);
 
-  expect([resting.bytes, resting.heads.size, resting.order.size]).toEqual([MAX_RESTING_BYTES, 4, 4]);
+  expect([resting.bytes, resting.heads.size, resting.order.size]).toEqual([400, 4, 4]);
   expect(JSON.stringify(resting.order)).toContain('1:9');
 });
 

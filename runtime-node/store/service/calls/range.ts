@@ -9,6 +9,7 @@ import {
   type PageItem,
   type ScanOperation,
 } from '../../../../core/operations/key-value-command.js';
+import { refusalOf } from '../../../../core/operations/operation.js';
 import { MAX_PAGE_BYTES } from '../../../../core/partition/scan.js';
 import { headOf, partitionsOf, type PartitionMap } from '../../../../core/placement/partition-map.js';
 import { CLIENT_LIMITS } from '../../../http/limits.js';
@@ -18,6 +19,7 @@ import { limitsOf, requestOf, type ApiBackend } from '../backend.js';
 import { EPHEMERAL, PERSISTENT } from '../requests/request.js';
 import { encodeCursor } from '../requests/cursor.js';
 import type { Range, ParsedRange } from '../requests/range.js';
+import type { IsWanted } from './batch.js';
 import { pagesOf, type KeyCode, type SessionedPage } from './session.js';
 
 export interface RowsDone {
@@ -194,7 +196,7 @@ async function readPartitions(
   return { code: KeyValueCode.got, items, hasMore, nextCursor: null, next: undefined };
 }
 
-export async function doRange(backend: ApiBackend, asked: ParsedRange): Promise<RowsDone> {
+export async function doRange(backend: ApiBackend, asked: ParsedRange, isWanted?: IsWanted): Promise<RowsDone> {
   if (asked.type === 'RangeRefused') return noRows(KeyValueCode.invalidInput, asked.reason);
   const { maxPageRows } = limitsOf(backend);
   let { range } = asked;
@@ -207,12 +209,12 @@ export async function doRange(backend: ApiBackend, asked: ParsedRange): Promise<
     range.session === undefined
       ? (operation) => requestOf(backend, { operation })
       : pagesOf(backend, range.session);
-  return withSpace(backend, (space) => readRows(ask, range, space));
+  return withSpace(backend, (space) => readRows(whileWanted(ask, isWanted), range, space));
 }
 
 /** Returns at most 4,096 rows. A bucket without rows is reported as not existing. */
-export async function doBucket(backend: ApiBackend, asked: ParsedRange): Promise<RowsDone> {
-  return orNoBucket(await doRange(backend, asked));
+export async function doBucket(backend: ApiBackend, asked: ParsedRange, isWanted?: IsWanted): Promise<RowsDone> {
+  return orNoBucket(await doRange(backend, asked, isWanted));
 }
 
 export function orNoBucket(done: RowsDone): RowsDone {
@@ -220,10 +222,18 @@ export function orNoBucket(done: RowsDone): RowsDone {
   return isEmpty ? noRows(KeyValueCode.doesNotExist) : done;
 }
 
-export async function doScanAll(backend: ApiBackend, asked: ParsedRange): Promise<RowsDone> {
+export async function doScanAll(backend: ApiBackend, asked: ParsedRange, isWanted?: IsWanted): Promise<RowsDone> {
   if (asked.type === 'RangeRefused') return noRows(KeyValueCode.invalidInput, asked.reason);
   const ask: AskPage = (operation) => requestOf(backend, { operation });
-  return withSpace(backend, (space) => readAllRows(ask, asked.range, () => mapOf(backend), space));
+  return withSpace(backend, (space) => readAllRows(whileWanted(ask, isWanted), asked.range, () => mapOf(backend), space));
+}
+
+/** An overloaded node would otherwise spend its time on reads whose clients have given up. */
+function whileWanted(ask: AskPage, isWanted: IsWanted = () => true): AskPage {
+  return (operation) =>
+    isWanted()
+      ? ask(operation)
+      : Promise.resolve({ ...refusalOf(operation, 'mustRetry'), reason: 'nobody waits for the answer any more' });
 }
 
 function timeOf(at: Timestamp | undefined): { readonly at?: Timestamp } {

@@ -68,6 +68,15 @@ it('a read that gets no room in time is told to retry, and has asked for nothing
   expect(asked).toBe(1);
 });
 
+it('a read loads no further page when its client has gone', async () => {
+  let asked = 0;
+  const { backend } = backendWith(64 * MIB, (call) => ((asked += 1), Promise.resolve(pageFor(call, 1, VALUE))));
+
+  const { code } = await doRange(backend, RANGE, () => asked < 2);
+
+  expect([code, asked]).toEqual([KeyValueCode.mustRetry, 2]);
+});
+
 it('a page of tiny rows ends before their objects exceed the share', async () => {
   const { backend } = backendWith(400_000, (call) => Promise.resolve(pageFor(call, 512, new Uint8Array(1))));
 
