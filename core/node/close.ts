@@ -292,7 +292,8 @@ function onlyAppends({ options, outbox, threads, before, durableWrite }: NodeTur
 
 function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeState['lastWrite']): NodeState {
   const { gateway, consensus, writer, holds } = turn;
-  if (turn.entities !== undefined) turn.entities.resting = withinBytes(turn.entities.resting, turn.limits.restingBytes);
+  if (turn.entities !== undefined)
+    turn.entities.resting = withinBytes(turn.entities.resting, turn.limits.restingBytes);
   const entities = turn.entities === undefined ? turn.before.entities : closeEntities(turn.entities);
   const state: { -readonly [Field in keyof NodeState]: NodeState[Field] } = {
     incarnation: turn.incarnation,

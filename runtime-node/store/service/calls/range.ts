@@ -196,7 +196,11 @@ async function readPartitions(
   return { code: KeyValueCode.got, items, hasMore, nextCursor: null, next: undefined };
 }
 
-export async function doRange(backend: ApiBackend, asked: ParsedRange, isWanted?: IsWanted): Promise<RowsDone> {
+export async function doRange(
+  backend: ApiBackend,
+  asked: ParsedRange,
+  isWanted?: IsWanted,
+): Promise<RowsDone> {
   if (asked.type === 'RangeRefused') return noRows(KeyValueCode.invalidInput, asked.reason);
   const { maxPageRows } = limitsOf(backend);
   let { range } = asked;
@@ -213,7 +217,11 @@ export async function doRange(backend: ApiBackend, asked: ParsedRange, isWanted?
 }
 
 /** Returns at most 4,096 rows. A bucket without rows is reported as not existing. */
-export async function doBucket(backend: ApiBackend, asked: ParsedRange, isWanted?: IsWanted): Promise<RowsDone> {
+export async function doBucket(
+  backend: ApiBackend,
+  asked: ParsedRange,
+  isWanted?: IsWanted,
+): Promise<RowsDone> {
   return orNoBucket(await doRange(backend, asked, isWanted));
 }
 
@@ -222,10 +230,16 @@ export function orNoBucket(done: RowsDone): RowsDone {
   return isEmpty ? noRows(KeyValueCode.doesNotExist) : done;
 }
 
-export async function doScanAll(backend: ApiBackend, asked: ParsedRange, isWanted?: IsWanted): Promise<RowsDone> {
+export async function doScanAll(
+  backend: ApiBackend,
+  asked: ParsedRange,
+  isWanted?: IsWanted,
+): Promise<RowsDone> {
   if (asked.type === 'RangeRefused') return noRows(KeyValueCode.invalidInput, asked.reason);
   const ask: AskPage = (operation) => requestOf(backend, { operation });
-  return withSpace(backend, (space) => readAllRows(whileWanted(ask, isWanted), asked.range, () => mapOf(backend), space));
+  return withSpace(backend, (space) =>
+    readAllRows(whileWanted(ask, isWanted), asked.range, () => mapOf(backend), space),
+  );
 }
 
 /** An overloaded node would otherwise spend its time on reads whose clients have given up. */
@@ -233,7 +247,10 @@ function whileWanted(ask: AskPage, isWanted: IsWanted = () => true): AskPage {
   return (operation) =>
     isWanted()
       ? ask(operation)
-      : Promise.resolve({ ...refusalOf(operation, 'mustRetry'), reason: 'nobody waits for the answer any more' });
+      : Promise.resolve({
+          ...refusalOf(operation, 'mustRetry'),
+          reason: 'nobody waits for the answer any more',
+        });
 }
 
 function timeOf(at: Timestamp | undefined): { readonly at?: Timestamp } {

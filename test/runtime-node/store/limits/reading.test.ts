@@ -70,7 +70,10 @@ it('a read that gets no room in time is told to retry, and has asked for nothing
 
 it('a read loads no further page when its client has gone', async () => {
   let asked = 0;
-  const { backend } = backendWith(64 * MIB, (call) => ((asked += 1), Promise.resolve(pageFor(call, 1, VALUE))));
+  const { backend } = backendWith(
+    64 * MIB,
+    (call) => ((asked += 1), Promise.resolve(pageFor(call, 1, VALUE))),
+  );
 
   const { code } = await doRange(backend, RANGE, () => asked < 2);
 
