@@ -125,7 +125,9 @@ function unpackValues(
   const numbers = new Map<number, number>();
   for (const { number, wait } of packed.waits) {
     numbers.set(number, addWait(writer, wait));
-    if (wait.type === 'Read') all.waitingReads += 1;
+    if (wait.type !== 'Read') continue;
+    all.waitingReads += 1;
+    all.reservedBytes = (all.reservedBytes ?? 0) + (wait.reservedBytes ?? 0);
   }
   for (const { reference, waits } of packed.loads) {
     for (const old of waits) {

@@ -13,7 +13,7 @@ import type { NodeMessage } from '../../../core/messages/node-message.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
 import { entryAt } from '../../../core/raft/log.js';
 import { PropertyBroken } from '../../world/world.js';
-import { checkGroupMemory, checkNodeMemory, type Shares } from './memory-rules.js';
+import { checkGroupMemory, checkNodeMemory, checkReadMemory, type Shares } from './memory-rules.js';
 import { inherited, type ThreadTurn } from './thread-turn.js';
 
 const BOUNDS = [
@@ -78,6 +78,9 @@ export function checkNodeBounds(
 ): void {
   const { membership, coordination, scripts, acquiredHolds } = after;
   if (bounds.shares !== undefined) checkNodeMemory(node, before, after, bounds.shares);
+  // Each thread counts its own reads (`thread-rules.ts`).
+  if (bounds.shares !== undefined && thread === undefined)
+    checkReadMemory(node, before, after, bounds.shares);
   if (thread === undefined || after.openReads > inheritedReads(thread))
     atMostOn(node, bounds, 'maxOpenReads', after.openReads, 'open reads of');
   atMostOn(node, bounds, 'maxRequests', after.requestCount, 'requests of clients on');

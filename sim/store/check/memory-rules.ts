@@ -90,7 +90,6 @@ export function checkNodeMemory(
         `${scans} scans of scripts are under way on node ${node}, but scriptBytes is ${shares.scriptBytes}`,
     );
   }
-  if (after.values?.waits !== before?.values?.waits) checkReads(node, after, shares);
 }
 
 /** One holder may have any size while the others hold little. */
@@ -119,8 +118,13 @@ function checkHoldings(
 }
 
 /** A read that has begun may need further records, so only the bytes with which reads begin are limited. */
-function checkReads(node: number, { values }: NodeState, { readValueBytes }: Shares): void {
-  if (values === undefined) return;
+export function checkReadMemory(
+  node: number,
+  before: NodeState | undefined,
+  { values }: NodeState,
+  { readValueBytes }: Shares,
+): void {
+  if (values === undefined || values.waits === before?.values?.waits) return;
   const { waits, reservedBytes = 0 } = values;
   let all = 0;
   let ofPresent = 0;

@@ -235,14 +235,25 @@ function checkPlaces({ machines, toWorkers, toMain, groups }: ThreadedState, bro
 
 /** Checks that a thread's counters of memory and open reads, which enforce its limits, equal what its groups really hold. */
 function checkCounts({ groups, keyBytes, openReads, reads, values }: NodeState, broken: Broken): void {
-  const real = { keyBytes: 0, openReads: 0, heldBytes: 0, unwrittenBytes: 0, waitingReads: 0 };
+  const real = {
+    keyBytes: 0,
+    openReads: 0,
+    heldBytes: 0,
+    unwrittenBytes: 0,
+    waitingReads: 0,
+    reservedBytes: 0,
+  };
   radixForEach(reads, () => void (real.openReads += 1));
   radixForEach(groups, (group) => {
     real.keyBytes += group.keyBytes;
     real.openReads += group.paging?.waits.filter(({ work }) => work.type !== 'Search').length ?? 0;
   });
   if (values !== undefined) {
-    radixForEach(values.waits, ({ type }) => void (real.waitingReads += Number(type === 'Read')));
+    radixForEach(values.waits, (wait) => {
+      if (wait.type !== 'Read') return;
+      real.waitingReads += 1;
+      real.reservedBytes += wait.reservedBytes ?? 0;
+    });
     radixForEach(values.groups, ({ held }) =>
       radixForEach(held, ({ type, bytes }) => {
         real.heldBytes += bytes.length;
@@ -250,13 +261,14 @@ function checkCounts({ groups, keyBytes, openReads, reads, values }: NodeState, 
       }),
     );
   }
-  const { heldBytes = 0, unwrittenBytes = 0, waitingReads = 0 } = values ?? {};
+  const { heldBytes = 0, unwrittenBytes = 0, waitingReads = 0, reservedBytes = 0 } = values ?? {};
   for (const [name, counted] of Object.entries({
     keyBytes,
     openReads,
     heldBytes,
     unwrittenBytes,
     waitingReads,
+    reservedBytes,
   })) {
     const held = real[name as keyof typeof real];
     if (counted !== held)
