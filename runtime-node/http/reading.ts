@@ -30,7 +30,8 @@ interface Entry {
   readonly waiters: Set<() => void>;
 }
 
-const LONGEST_WAIT_MS = 5_000;
+/** Our client gives up an attempt after 3 s. After a longer wait, a node would only begin reads that nobody lets it end. */
+const LONGEST_WAIT_MS = 1_000;
 
 export function createReading(maxBytes: number): Reading {
   /** The reads that have asked for bytes, oldest first. */

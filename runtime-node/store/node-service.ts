@@ -11,6 +11,7 @@ import { NO_NODE, type GroupId, type NodeId } from '../../core/machine/units.js'
 import type { AdminAnswer, AdminCommand, NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
 import { diskSilenceMs } from '../../core/node/disk-stall.js';
 import { fullNodeWarnings } from '../../core/node/full-warnings.js';
+import type { NodeState } from '../../core/node/state.js';
 import { describeNode, leaderHintOf, type GroupStatus } from '../../core/node/status.js';
 import type { ClientAnswer } from '../../core/operations/command.js';
 import { mapVersion } from '../../core/placement/partition-map.js';
@@ -37,7 +38,7 @@ import { RouteProvenance, type ApiBackend, type RouteHint } from './service/back
 import { STOPPING } from './session-drain.js';
 import type { NodeThreads } from './threads/threads.js';
 import { clusterVersionOf } from './upgrades/node-upgrade.js';
-import { groupsToJoin } from '../../core/node/readiness.js';
+import { groupsToJoin, groupsToReplay } from '../../core/node/readiness.js';
 
 const LOOK_EVERY_MS = 50;
 
@@ -86,6 +87,8 @@ export function createNodeService(
   let initialized = false;
   /** Whether this node had a vote in all its partitions at the last check. */
   let wasReady = false;
+  /** The state when all partitions first had a leader, until the logs of that state are applied. */
+  let replay: NodeState | 'over' | undefined;
   let lookout: NodeJS.Timeout | undefined;
   /**
    * The last route hint (the leader's URL for clients) of each partition. The object is reused while its content is unchanged, so
@@ -166,6 +169,10 @@ export function createNodeService(
     if (why !== undefined) return why;
     groups();
     if (!initialized) return 'it is starting: some partitions have no leader yet';
+    replay ??= host.state();
+    const toReplay = replay === 'over' ? [] : groupsToReplay(replay, host.state());
+    if (toReplay.length > 0) return `it is starting: it still applies the log of ${describeGroups(toReplay)}`;
+    replay = 'over';
     const toJoin = groupsToJoin(options, host.state(), wasReady);
     wasReady = toJoin.length === 0;
     return wasReady ? undefined : `it is catching up, and has no vote yet in ${describeGroups(toJoin)}`;

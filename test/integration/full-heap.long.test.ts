@@ -1,4 +1,4 @@
-/** Real processes, of which one has a small heap. Leases with long names fill it quickly. */
+/** Real processes, of which one has a small heap. Leases with long names fill it quickly, because without sweeps none is paged. */
 
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
@@ -16,12 +16,17 @@ it.each([
   ['one thread', ['--threads', '1']],
   ['worker threads', ['--threads', '3', '--thread-balancing', 'workers']],
 ])(
-  'a node with %s warns, refuses new data, starts again, and can be freed',
+  'a node with %s warns, refuses new data, can be freed, and is ready again when it has replayed its log',
   { timeout: 600_000 },
   async (_, flags) => {
-    const cluster = await createRealCluster(1, 1, ['--partitions', '2', ...UNHURRIED_FLAGS, ...flags], {
-      nodeFlags: { 1: ['--max-old-space-size=128'] },
-    });
+    const cluster = await createRealCluster(
+      1,
+      1,
+      ['--partitions', '2', ...UNHURRIED_FLAGS, '--set', 'expirySweepMs=0', ...flags],
+      {
+        nodeFlags: { 1: ['--max-old-space-size=128'] },
+      },
+    );
     onTestFinished(() => cluster.destroy());
     const wavetank = async (...args: string[]) =>
       (await promisify(execFile)(process.execPath, [MAIN, ...args, '--endpoints', cluster.endpoints.join()]))
@@ -41,9 +46,6 @@ it.each([
     expect(await wavetank('status')).toMatch(/warning: node 1: the heap is .*wavetank retention set/);
     expect(cluster.logs()).toMatch(/heap-filling.*heap-full/s);
 
-    await cluster.kill(1);
-    cluster.start(1);
-    expect(await client.keys.getText(keyOf(0))).toBe('v');
     await wavetank('retention', 'set', 'k/', '--keep-revisions', '1', '--remove-after', '2h');
     await wavetank('compact');
     await together(async () => {
@@ -52,5 +54,20 @@ it.each([
     await wavetank('compact');
 
     await vi.waitFor(() => client.keys.set('again', 'v'), PATIENT);
+
+    await client.keys.setMany(Array.from({ length: 3_000 }, (_, i) => ({ key: keyOf(i), value: 'last' })));
+    const before = await cluster.status(1);
+    await cluster.kill(1);
+    cluster.start(1);
+    await vi.waitFor(async () => expect((await fetch(`${cluster.endpoints[0]}/readyz`)).ok).toBe(true), {
+      ...PATIENT,
+      interval: 10,
+    });
+
+    const lacking = (await cluster.status(1))?.groups.filter(
+      ({ applied }, i) => applied < (before?.groups[i]?.commit ?? Infinity),
+    );
+    expect(lacking).toEqual([]);
+    expect(await client.keys.getText(keyOf(0))).toBe('last');
   },
 );

@@ -37,6 +37,7 @@ function pageFor({ operation }: ClientCall, rows: number, value: Uint8Array): Cl
 const RANGE = { type: 'Range', range: { prefix: '', limit: Infinity } } as const;
 
 it('reads that need far more than the share together all end, and never hold much more than the share and one answer', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   let most = 0;
   const { backend, held } = backendWith(16 * MIB, async (call) => {
     most = Math.max(most, held());
@@ -59,7 +60,7 @@ it('a read that gets no room in time is told to retry, and has asked for nothing
   void doRange(backend, RANGE);
 
   const second = doRange(backend, RANGE);
-  await vi.advanceTimersByTimeAsync(5_000);
+  await vi.advanceTimersByTimeAsync(1_000);
 
   expect(await second).toMatchObject({
     code: KeyValueCode.mustRetry,
