@@ -101,6 +101,24 @@ describe.each([
   });
 });
 
+it('a paged lease counts from its own beginning, not from that of earlier ones', () => {
+  const node = startReadyNode({ ...limited({ leaseBytes: 1 }) });
+  for (const key of ['a', 'b', 'c', 'd']) {
+    ask(node, setFor(10_000, key));
+    pass(node, 3_000);
+  }
+
+  pass(node, 3_500);
+
+  const codes = ['a', 'b', 'c', 'd'].map((key) => node.answers.get(ask(node, get(key)))?.code);
+  expect(codes).toEqual([
+    KeyValueCode.doesNotExist,
+    KeyValueCode.doesNotExist,
+    KeyValueCode.got,
+    KeyValueCode.got,
+  ]);
+});
+
 it('a read does not show a key whose paged lease is over, although the sweep has not come to it', () => {
   const node = startReadyNode({ ...limited({ leaseBytes: 1 }) });
   execute(node, COUNT, (i) => setFor(10_000, nameOf(i)).operation);

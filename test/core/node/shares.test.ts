@@ -1,10 +1,8 @@
 /** Reads, sessions, scripts, ephemeral entries and logs stay within their shares of a node's memory. */
 
 import { describe, expect, it } from 'vitest';
-import { looseBytesOf } from '../../../core/collections/paged-map.js';
 import { KeyValueCode, type RunAnswer } from '../../../core/index.js';
 import { groupsToReplay } from '../../../core/node/readiness.js';
-import { measure } from '../../../core/partition/paging/paged-maps.js';
 import { ScriptCode } from '../../../core/script/effects.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
 import { Driver, put } from './driver.js';
@@ -36,6 +34,7 @@ it('a read whose value does not fit beside those being loaded is refused before 
   pass(node, 0);
 
   expect(loads).toBe(2);
+  expect(node.state.values?.reservedBytes).toBe(0);
   expect([...tokens, again].map((token) => node.answers.get(token)?.code)).toEqual([
     KeyValueCode.got,
     KeyValueCode.got,
@@ -87,6 +86,7 @@ it('a session that does not fit beside the others is aborted, but not a small on
 
   expect([alone, little, later].map(({ code }) => code)).toEqual(Array(3).fill(SessionCode.operated));
   expect(beside).toMatchObject({ code: SessionCode.aborted, reason: expect.stringContaining('overloaded') });
+  expect(driver.cluster.node(1).state.coordination?.holdings?.bytes).toBeLessThan(30_000);
   expect(driver.commit(1, second).code).toBe(SessionCode.aborted);
 });
 
@@ -188,10 +188,12 @@ describe('a long log', () => {
   });
 });
 
-it('a running checkpoint does not keep the objects of the keys that its partition has packed', () => {
+it('a new key leaves at most 2 objects, also while a checkpoint runs', () => {
   const node = startReadyNode({
     snapshotEveryEntries: 1_000,
     snapshotChunkBytes: 100,
+    // The retry records are objects until they fill a block.
+    retryWindow: 100,
     ...limited({ looseBytes: 200_000, packingRoundBytes: 50_000 }),
   });
   let written = 0;
@@ -203,12 +205,22 @@ it('a running checkpoint does not keep the objects of the keys that its partitio
     );
     for (let i = 0; i < 2 && node.underWay.length > 0; i += 1) node.complete();
   };
-  const looseInImage = () => node.state.writing.map(({ state }) => looseBytesOf(measure(state, 0).keys.root));
   while (node.state.writing.length === 0) write();
-  const [atFirst] = looseInImage();
+  const before = { objects: countObjects([node.state.writing, groupOf(node.state, 1).partition]), written };
 
-  for (let i = 0; i < 15; i += 1) write();
+  for (let i = 0; i < 6; i += 1) write();
 
-  expect(atFirst).toBeGreaterThan(100_000);
-  expect(looseInImage()).toEqual([0]);
+  const objects = countObjects([node.state.writing, groupOf(node.state, 1).partition]);
+  expect(node.state.writing).toHaveLength(1);
+  expect((objects - before.objects) / (written - before.written)).toBeLessThanOrEqual(2);
 });
+
+function countObjects(root: object): number {
+  const seen = new Set<object>([root]);
+  for (const object of seen) {
+    if (ArrayBuffer.isView(object)) continue;
+    for (const value of Object.values(object))
+      if (typeof value === 'object' && value !== null) seen.add(value as object);
+  }
+  return seen.size;
+}
