@@ -79,7 +79,6 @@ describe.each([
     const setAt = node.wall;
     execute(node, count, (i) => tell(i, lengthOf(i)).operation);
     pass(node, 5_000);
-    // A message must not start the forgotten timer of its entity again.
     execute(node, count, (i) => tell(i, -1).operation);
     const stoppedAt = node.wall;
     if (restarts) node = restarted(node);
@@ -121,12 +120,14 @@ it('a paged lease counts from its own beginning, not from that of earlier ones',
 
 it('a read does not show a key whose paged lease is over, although the sweep has not come to it', () => {
   const node = startReadyNode({ ...limited({ leaseBytes: 1 }) });
-  execute(node, COUNT, (i) => setFor(10_000, nameOf(i)).operation);
-  pass(node, 5_000);
-  const early = ask(node, get(nameOf(COUNT - 1)));
+  // The first lease takes all the room of the table.
+  ask(node, setFor(1_700, 'first'));
+  ask(node, setFor(300, 'paged'));
+  pass(node, 200);
+  const early = ask(node, get('paged'));
 
-  node.now += latest(5_000);
-  const late = ask(node, get(nameOf(COUNT - 1)));
+  pass(node, 400);
+  const late = ask(node, get('paged'));
 
   expect(node.answers.get(early)?.code).toBe(KeyValueCode.got);
   expect(node.answers.get(late)?.code).toBe(KeyValueCode.doesNotExist);

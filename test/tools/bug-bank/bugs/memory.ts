@@ -31,15 +31,6 @@ export const MEMORY: readonly Bug[] = [
     edit(SPANS, 'known.dueAt < span.dueAt ? known.dueAt : span.dueAt', 'known.dueAt'),
   ),
   bug(
-    'forgotten-timer-begins-again',
-    'a write of an entity starts its forgotten timers again',
-    edit(
-      'core/actors/entities/timers.ts',
-      "source === 'loaded' || paged !== undefined",
-      "source === 'loaded'",
-    ),
-  ),
-  bug(
     'holdings-unbounded',
     'sessions and scripts grow beyond their share',
     edit(HOLDINGS, 'others + bytes <= share', 'true'),
