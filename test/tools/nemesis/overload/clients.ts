@@ -13,6 +13,8 @@ import { Refused, WORKLOADS, type Round } from './workloads.js';
 export interface Clients {
   /** From now on these workloads have all their clients, and each other workload has one. */
   flood(names: readonly string[]): void;
+  /** Ends the floods, and waits until one more round of each workload has succeeded. Returns those for which none did in time. */
+  recover(): Promise<readonly string[]>;
   /** The rounds of each workload that have succeeded. */
   readonly done: Readonly<Record<string, number>>;
   /** The failed rounds, by the limit that the error names, or else by its code. */
@@ -23,6 +25,7 @@ export interface Clients {
 }
 
 const TIMEOUT_MS = 10_000;
+const RECOVER_WITHIN_MS = 300_000;
 const PAUSE_AFTER_REFUSAL_MS = 200;
 /** A workload that does not flood makes at most one round in this time. */
 const CALM_ROUND_MS = 4_000;
@@ -93,6 +96,15 @@ export function startClients(endpoints: readonly string[], seed: number, ledger:
 
   return {
     flood,
+    async recover() {
+      flood([]);
+      const before = { ...done };
+      const failing = (): readonly string[] =>
+        Object.keys(done).filter((name) => done[name] === before[name]);
+      const deadline = performance.now() + RECOVER_WITHIN_MS;
+      while (failing().length > 0 && performance.now() < deadline) await pause(PAUSE_AFTER_REFUSAL_MS);
+      return failing();
+    },
     done,
     refused,
     problems,

@@ -72,7 +72,9 @@ export async function testOverload(options: OverloadOptions): Promise<OverloadRe
     await pause(PHASE_MS / 2);
     const heaps = await Promise.all(cluster.endpoints.map(heapMbOf));
     peakHeapMb = Math.max(peakHeapMb, ...heaps);
-    tell?.(`${names.join(', ')}: heaps of ${heaps.join(', ')} MB${fault ? `; ${describeFault(fault)}` : ''}`);
+    tell?.(
+      `${names.join(', ')}: heaps of ${heaps.map((mb) => mb || '?').join(', ')} MB${fault ? `; ${describeFault(fault)}` : ''}`,
+    );
     if (fault !== undefined) {
       // A folder is emptied only when all members are complete. A flood might prevent that for ever.
       if (fault.type === 'Disk') clients.flood([]);
@@ -98,12 +100,11 @@ export async function testOverload(options: OverloadOptions): Promise<OverloadRe
         await runPhase(names, phase % PHASES_FOR_A_FAULT === 0 ? faultOf(seed, faults.length) : undefined);
       }
     } while (performance.now() - startedAt < forMs);
+    for (const name of await clients.recover())
+      problems.push(`no round of ${name} succeeds after the floods`);
     await clients.stop();
     await untilComplete(cluster, NODES);
     problems.push(...(await ledger.problems(client)));
-    await client.keys.delete('shared-small/0');
-    for (const name of floods ?? Object.keys(WORKLOADS))
-      if (clients.done[name] === 0) problems.push(`no round of ${name} has succeeded`);
   } catch (error) {
     problems.push(String(error));
   }
