@@ -38,6 +38,8 @@ export interface ClusterTime {
   readonly source: 'own' | 'majority' | 'relayed';
   /** When the own wall clock was first too far from the estimate; undefined while it is close. */
   readonly wrongSince: MonotonicMs | undefined;
+  /** Since when the reports have shown a time far before the estimate; undefined while they do not. @internal */
+  readonly behindSince?: MonotonicMs | undefined;
   /** The last period in which the clock was wrong. It is kept because it may end before anybody asks for the status. */
   readonly lastWrong?: { readonly since: MonotonicMs; readonly aheadMs: number };
 }
@@ -70,6 +72,8 @@ export interface ClockReading {
  * puts its clock furthest ahead counts, not the last one.
  */
 const REPORT_KEPT_MS = 2_000;
+
+const BEHIND_MS = 1_000;
 
 /** Older reports are ignored. */
 const REPORT_EXPIRES_MS = 10_000;
@@ -136,8 +140,25 @@ export function clockReported(
   const others = time.reports.filter(({ node, at }) => node !== from && isFresh(at, monotonic));
   const reports = [...others, report].sort((a, b) => a.node - b.node);
   const applied = rules();
-  const estimated = estimate(withFields(time, { reports, ownMs: now.wall - monotonic }), applied);
+  const reported = withFields(time, { reports, ownMs: now.wall - monotonic });
+  const estimated = unlessDelayed(reported, estimate(reported, applied), monotonic, applied);
   return compareOwnClock(estimated, now, applied.maxClockErrorMs);
+}
+
+/**
+ * A node that has stood still reads the messages that have waited for it, so all other clocks seem far behind. Fresh messages follow
+ * at once. So an estimate goes far back only after the reports have demanded that for `BEHIND_MS`.
+ */
+function unlessDelayed(
+  before: ClusterTime,
+  after: ClusterTime,
+  now: MonotonicMs,
+  { maxClockErrorMs }: ClockRules,
+): ClusterTime {
+  const { estimateMs, source, behindSince = now } = before;
+  const isFarBack = source !== 'own' && estimateMs - after.estimateMs > maxClockErrorMs / 2;
+  if (isFarBack && now - behindSince < BEHIND_MS) return withFields(before, { behindSince });
+  return after.behindSince === undefined ? after : withFields(after, { behindSince: undefined });
 }
 
 /**

@@ -14,6 +14,7 @@ import { createKeyPages } from './check/key-pages.js';
 import type { NodeObserver } from './check/node-observer.js';
 import { createNodeRules } from './check/node-rules.js';
 import type { Reference } from './check/reference.js';
+import { watchRightClocks } from './check/right-clocks.js';
 import { createSpaceRules } from './check/space-rules.js';
 import { watchStalls } from './check/stall-rules.js';
 import { createStamps } from './check/stamps.js';
@@ -74,7 +75,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
   const watch = settings.node.meta ? watchMembers(founders, forgetting.holders) : undefined;
   const shown = isChecked ? showMembers(rules, context, forgetting) : rules;
   const ofDisks = watchStalls(watch === undefined ? shown : watched(shown, watch), settings.node);
-  const members = ranges.around(space.watch(ofDisks));
+  const members = ranges.around(space.watch(watchRightClocks(ofDisks, scenario)));
   const { transactions: own } = settings;
   const owners = {
     nowUs: context.nowUs,
