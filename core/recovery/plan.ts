@@ -16,6 +16,7 @@ import {
   type PartitionMap,
 } from '../placement/partition-map.js';
 import { bestLog } from './best-log.js';
+import { brokenEntryOf, type BrokenEntry } from './broken-entry.js';
 import {
   loadCounters,
   skipCounters,
@@ -84,9 +85,11 @@ export interface PartitionReport {
   readonly source: number;
   /** Entries up to here are known to be committed. */
   readonly committed: LogIndex;
-  /** The last entry of the log, and the last one that is kept. They differ only with `isAtomic`. */
+  /** The last entry of the log, and the last one that is kept. They differ only with `isAtomic` or `broken`. */
   readonly last: LogIndex;
   readonly kept: LogIndex;
+  /** The entry before which the log is cut, because it cannot be applied. */
+  readonly broken?: BrokenEntry;
   /** The wall time of the newest change that is kept, in milliseconds; 0 for none. */
   readonly newestChangeMs: number;
 }
@@ -103,9 +106,10 @@ export function* planRecovery(folders: readonly Folder[], options: RecoveryOptio
   const found = [meta];
   for (const group of groupsOf(map, survivors))
     found.push(yield* replayAll(group, partitionRecord(map, group)?.founders));
+  const brokenEntries = new Map(found.map((each) => [each.group, brokenEntryOf(each, survivors)]));
   const partitions = found.filter((partition) => !isUnusedTarget(map, partition, found));
   const transactions = options.isAtomic ? yield* cutBack(partitions) : judgeTransactions(partitions);
-  const reports = partitions.map((partition) => reportOf(partition, map));
+  const reports = partitions.map((partition) => reportOf(partition, map, brokenEntries.get(partition.group)));
   const incomplete = partitions.filter((each) => !isComplete(each));
   const withEntities = ({ group }: Replayed): boolean => group !== META_GROUP && group <= map.pool;
   const doubts = yield* findMessagesInDoubt(
@@ -209,7 +213,7 @@ function isComplete({ log, through }: Replayed): boolean {
   return log.isComplete && through === log.raft.log.lastIndex;
 }
 
-function reportOf(partition: Replayed, map: PartitionMap): PartitionReport {
+function reportOf(partition: Replayed, map: PartitionMap, broken: BrokenEntry | undefined): PartitionReport {
   const { group, log, through, state } = partition;
   const { replicas = [] } = partitionRecord(map, group) ?? {};
   return {
@@ -222,6 +226,7 @@ function reportOf(partition: Replayed, map: PartitionMap): PartitionReport {
     committed: log.committed,
     last: log.raft.log.lastIndex,
     kept: through,
+    ...(broken && { broken }),
     newestChangeMs: state.lastModified.wall,
   };
 }

@@ -5,6 +5,7 @@ import type { Timestamp } from '../clock/hybrid-clock.js';
 import { mapForEach } from '../collections/ordered-map.js';
 import { PageFault, type Page } from '../collections/tree-node.js';
 import type { KeySpan } from '../keys/key-span.js';
+import { assert } from '../machine/assert.js';
 import { logIndex, type GroupId, type LogIndex } from '../machine/units.js';
 import type { Stored } from '../messages/disk.js';
 import {
@@ -35,7 +36,7 @@ import { isRecordOf, newRecords } from '../wire/records/history-records.js';
 import { withPageLoaded } from '../wire/records/leaf-pages.js';
 import { RETRY_CODEC } from '../wire/records/retry-blocks.js';
 import type { BestLog } from './best-log.js';
-import { damaged, type Folder } from './survivors.js';
+import { damaged, RecoveryRefused, type Folder } from './survivors.js';
 import { operationsIn } from '../operations/joined-writes.js';
 import { namedIn, soleOperationOf, type LogEntry } from '../operations/log-entry.js';
 import { entryOf } from '../operations/stored-forms.js';
@@ -59,6 +60,8 @@ export interface Replayed {
   readonly tuning: ReplayTuning;
   /** The last entry of the log that was applied. */
   readonly through: LogIndex;
+  /** The entry that cannot be applied, with the error. Every replica has stopped there. */
+  readonly broken?: { readonly index: LogIndex; readonly cause: string };
   state: PartitionState;
   /** The time of the newest change that is applied and known to be committed. */
   certainUntil: Timestamp;
@@ -80,12 +83,12 @@ export interface Sighting {
 }
 
 /**
- * Applies a log to its snapshot, up to the entry `through`.
+ * Applies a log to its snapshot, up to the entry `through`. It ends before an entry that cannot be applied.
  *
  * @throws RecoveryRefused for a folder that is damaged.
  */
 export function* replay(log: BestLog, through: LogIndex, tuning: ReplayTuning): Reading<Replayed> {
-  const { raft, survivor } = log;
+  const { raft } = log;
   const state = raft.snapshot?.state ?? EMPTY_PARTITION;
   const partition: Replayed = {
     group: raft.group,
@@ -103,23 +106,33 @@ export function* replay(log: BestLog, through: LogIndex, tuning: ReplayTuning): 
   for (const records of [state.transactions.open, state.transactions.closed]) mapForEach(records, see);
 
   for (let index = logIndex(state.applied + 1); index <= through; index = logIndex(index + 1)) {
-    const { payload } = entryAt(raft.log, index);
-    if (payload.length === 0) {
-      partition.state = applyNothing(partition.state, index, tuning.retryWindow);
-      continue;
+    try {
+      yield* applyStored(partition, index);
+    } catch (error) {
+      if (error instanceof RecoveryRefused) throw error;
+      // The entry may have been applied in part, so the log is applied again without it.
+      const before = yield* replay(log, logIndex(index - 1), tuning);
+      return { ...before, broken: { index, cause: error instanceof Error ? error.message : String(error) } };
     }
-    const entry = decodeEntry(payload);
-    if (!entry.ok)
-      throw damaged(survivor.folder.name, `entry ${index} of partition ${raft.group}: ${entry.reason}`);
-    const before = partition.state;
-    yield* applyNext(partition, entry.value);
-    if (index <= log.committed) partition.certainUntil = partition.state.lastModified;
-    for (const operation of operationsIn(namedIn(entry.value))) noteTransaction(partition, before, operation);
-    const { ranges, transfer } = partition.state.ownership ?? {};
-    if (transfer?.phase === 'ceded' && ranges !== before.ownership?.ranges)
-      partition.ceded.push({ span: transfer.span, move: transfer.move, state: before });
   }
   return partition;
+}
+
+function* applyStored(partition: Replayed, index: LogIndex): Reading<void> {
+  const { log, tuning, state: before } = partition;
+  const { payload } = entryAt(log.raft.log, index);
+  if (payload.length === 0) {
+    partition.state = applyNothing(before, index, tuning.retryWindow);
+    return;
+  }
+  const entry = decodeEntry(payload);
+  assert(entry.ok, () => `it cannot be read: ${entry.ok ? '' : entry.reason}`);
+  yield* applyNext(partition, entry.value);
+  if (index <= log.committed) partition.certainUntil = partition.state.lastModified;
+  for (const operation of operationsIn(namedIn(entry.value))) noteTransaction(partition, before, operation);
+  const { ranges, transfer } = partition.state.ownership ?? {};
+  if (transfer?.phase === 'ceded' && ranges !== before.ownership?.ranges)
+    partition.ceded.push({ span: transfer.span, move: transfer.move, state: before });
 }
 
 /**

@@ -215,7 +215,8 @@ export function startHost<State, Message, Request, Answer, Stored>(
 
   function fail(error: unknown, gathered: readonly HostEvent<Message, Request, Stored>[]): void {
     const reason = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-    const stack = error instanceof Error ? error.stack : undefined;
+    const origin = error instanceof Error && error.cause instanceof Error ? error.cause : error;
+    const stack = origin instanceof Error ? origin.stack : undefined;
     const counts: Record<string, number> = {};
     for (const { type } of gathered) counts[type] = (counts[type] ?? 0) + 1;
     die(`a turn failed: ${reason}`, { stack, events: counts });

@@ -38,7 +38,7 @@ const MAX_SKIP = 1e12;
 export function recoverCommand(): Command {
   return new Command('recover')
     .description(
-      'rebuild a cluster from its remaining data folders, after the loss of a majority or of all addresses',
+      'rebuild a cluster from its remaining data folders, after the loss of a majority or of all addresses, or if a log entry stops all nodes',
     )
     .argument('<folders...>', 'every data folder that is left; their nodes must be stopped')
     .option(

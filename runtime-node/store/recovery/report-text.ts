@@ -26,6 +26,7 @@ export function reportText(report: RecoveryReport): string {
       ['partition', 'voters left', 'log of', 'known committed', 'uncertain', 'newest change', 'result'],
       report.partitions.map(partitionRow),
     ),
+    ...report.partitions.map(brokenText),
     list('Key ranges whose last owner is lost', report.ranges, rangeText),
     ...transactionSections(report.transactions),
     ...messageSections(report.messages),
@@ -70,6 +71,19 @@ function partitionRow(partition: PartitionReport): readonly string[] {
     newestChangeMs === 0 ? '-' : new Date(newestChangeMs).toISOString(),
     (isComplete ? 'complete' : 'later writes may be lost') + cut,
   ];
+}
+
+function brokenText({ group, broken }: PartitionReport): string {
+  if (broken === undefined) return '';
+  const { index, cause, dropped } = broken;
+  return (
+    `Partition ${group} cannot apply its entry ${index}: ${printable(cause)}\n` +
+    list(
+      'Writes that are DROPPED with it',
+      dropped,
+      (each) => `entry ${each.index}: ${printable(each.write)}`,
+    )
+  );
 }
 
 function rangeText({ keySpace, start, end, result, asOfMs = 0 }: DamagedRange): string {
@@ -170,30 +184,45 @@ function verdict(report: RecoveryReport): string {
   const lost = lostText(report);
   if (isComplete) return 'No acknowledged write is lost: the folders are a majority in every partition.\n';
   const given = folders.filter(({ isOlderCopy }) => !isOlderCopy).map(({ node }) => node);
-  const missing = partitions
-    .filter((partition) => !partition.isComplete)
-    .flatMap(({ voters }) => voters.filter((node) => !given.includes(node)));
+  const broken = partitions.filter((partition) => partition.broken !== undefined);
+  const short = partitions.filter(
+    (partition) => !partition.isComplete && (partition.broken === undefined || !hasMajority(partition)),
+  );
+  const missing = short.flatMap(({ voters }) => voters.filter((node) => !given.includes(node)));
   const nodes = [...new Set(missing)].sort((a, b) => a - b);
   const mayCut = transactions.some(
     ({ fate, parts }) =>
       fate === 'torn' && parts.every(({ state, publishedAt }) => state !== 'published' || publishedAt > 0),
   );
-  return [
-    ...(lost === undefined
-      ? []
-      : [`DATA IS LOST: ${lost}. Add the folders of other nodes, or restore a backup.`]),
-    'ACKNOWLEDGED WRITES MAY BE LOST: the folders are no majority' +
-      (partitions.some((partition) => partition.isComplete) ? ' in some partitions.' : '.') +
-      (nodes.length === 0
-        ? ''
-        : ` Missing ${nodes.length === 1 ? 'is node' : 'are nodes'} ${listed(nodes)}.`),
-    'What was written after the newest change of a partition cannot be listed. Locks and sequences that were first used then begin anew.',
-    ...(mayCut
-      ? ['--atomic takes back the transactions that are cut in half, and the writes after them.']
-      : []),
-  ]
-    .map((line) => `${line}\n`)
-    .join('');
+  const ofBroken = broken.map(
+    ({ group, kept }) =>
+      `WRITES ARE DROPPED: partition ${group} ends with entry ${kept}. If the old nodes stopped at the next one, they have acknowledged ` +
+      'none of them. If they did not stop there, give their --set flags, and do not use this result.\n',
+  );
+  if (broken.length > 0 && short.length === 0 && lost === undefined) return ofBroken.join('');
+  return (
+    ofBroken.join('') +
+    [
+      ...(lost === undefined
+        ? []
+        : [`DATA IS LOST: ${lost}. Add the folders of other nodes, or restore a backup.`]),
+      'ACKNOWLEDGED WRITES MAY BE LOST: the folders are no majority' +
+        (partitions.some((partition) => partition.isComplete) ? ' in some partitions.' : '.') +
+        (nodes.length === 0
+          ? ''
+          : ` Missing ${nodes.length === 1 ? 'is node' : 'are nodes'} ${listed(nodes)}.`),
+      'What was written after the newest change of a partition cannot be listed. Locks and sequences that were first used then begin anew.',
+      ...(mayCut
+        ? ['--atomic takes back the transactions that are cut in half, and the writes after them.']
+        : []),
+    ]
+      .map((line) => `${line}\n`)
+      .join('')
+  );
+}
+
+function hasMajority({ present, voters }: PartitionReport): boolean {
+  return 2 * present.length > voters.length;
 }
 
 function quote(name: string): string {

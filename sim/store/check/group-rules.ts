@@ -1,5 +1,6 @@
 /** The rules for the groups that a step has changed: their Raft states, and what they have applied. */
 
+import { DISK_POLL_MS } from '../../../core/actors/consensus/applying.js';
 import { isStateLost } from '../../../core/actors/damage.js';
 import {
   emptyRadixArray,
@@ -174,14 +175,12 @@ function checkUpToDate(
   nowMs: number,
 ): void {
   if (partition.applied === raft.commit || isStateLost(raft)) return;
+  if ((alarmAt ?? Infinity) <= nowMs + DISK_POLL_MS) return;
   const disk =
     values === undefined || partition.paged === undefined ? undefined : radixGet(values.groups, raft.group);
   if (
     disk !== undefined &&
-    (disk.loading.root !== undefined ||
-      disk.damaged !== undefined ||
-      disk.readableFrom > durableWrite ||
-      (alarmAt ?? Infinity) <= nowMs)
+    (disk.loading.root !== undefined || disk.damaged !== undefined || disk.readableFrom > durableWrite)
   )
     return;
   throw new PropertyBroken(

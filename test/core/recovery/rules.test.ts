@@ -15,6 +15,7 @@ import {
 import { withFloorOf } from '../../../core/recovery/meta-group.js';
 import { planRecovery } from '../../../core/recovery/plan.js';
 import type { Folder } from '../../../core/recovery/survivors.js';
+import { reportText } from '../../../runtime-node/store/recovery/report-text.js';
 import { perform } from './simulated-disks.js';
 
 /** An operation, or a configuration; in term 1 unless it says so. */
@@ -77,6 +78,32 @@ const set = (key: string, value: string, term = 1): Line => ({
   flags: 0,
   compareValue: null,
   compareRevision: 0,
+});
+
+describe('a committed entry that cannot be applied', () => {
+  // It settles a transaction against the decision that the partition has recorded.
+  const contradiction = [
+    { type: 'Decide', group: 1, transaction: 't', decision: { type: 'Abort' } },
+    { type: 'Settle', group: 1, transaction: 't', decision: { type: 'Commit', at: stamp(100) } },
+  ];
+  const log = { lines: [set('k', 'before'), ...contradiction, set('k', 'after')], commit: 4 };
+
+  it('is dropped with all later entries of its partition, and the report lists their writes', () => {
+    const logs = { 1: log, 2: { lines: [set('other', 'kept')], commit: 1 } };
+
+    const { report, text } = recover([folder(1, logs), folder(2, logs)]);
+
+    expect([text(1, 'k'), text(2, 'other')]).toEqual(['before', 'kept']);
+    expect(report.isComplete).toBe(false);
+    expect(report.partitions[1]).toMatchObject({
+      kept: 2,
+      broken: { index: 3, dropped: [{ index: 3 }, { index: 4, write: 'set k' }] },
+    });
+    expect(reportText(report)).toMatch(
+      /Partition 1 cannot apply its entry 3: [^]*entry 4: set k[^]*WRITES ARE DROPPED/,
+    );
+    expect(reportText(report)).not.toContain('no majority');
+  });
 });
 
 describe('the log that is kept', () => {
