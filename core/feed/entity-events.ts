@@ -12,10 +12,14 @@ import { MAX_HISTORY } from '../partition/key-entry.js';
 import { decodeEntityRecord } from '../wire/records/entity-record.js';
 
 /**
- * A generator that yields reads that may run concurrently, and takes their outcomes in the same order. If one is refused, the
- * request fails.
+ * A generator that yields reads that may run concurrently, and takes their outcomes in the same order. One of several reads that is
+ * refused has the outcome undefined. If a single read is refused, the request fails.
  */
-export type Reading<Result> = Generator<readonly GetOperation[], Result, readonly KeyValueOutcome[]>;
+export type Reading<Result> = Generator<
+  readonly GetOperation[],
+  Result,
+  readonly (KeyValueOutcome | undefined)[]
+>;
 
 /** Limits of one answer. */
 const MAX_REVISIONS = 256;
@@ -103,10 +107,17 @@ function* read(key: string, revisions: readonly (number | undefined)[]): Reading
       ? { type: 'Get', key, tombstone: true }
       : { type: 'Get', key, revision: asRevision(revision) },
   );
-  return outcomes.map(({ value, revision }) => {
-    if (value === null) return { revision, record: undefined };
-    const record = decodeEntityRecord(value);
-    assert(record.ok, () => (record.ok ? '' : record.reason));
-    return { revision, record: record.value };
-  });
+  const found: Found[] = [];
+  for (const [place, outcome] of outcomes.entries()) {
+    // A busy node may never take all reads at once, so a refused one is repeated alone.
+    found.push(outcome === undefined ? yield* readOne(key, revisions[place]) : foundIn(outcome));
+  }
+  return found;
+}
+
+function foundIn({ value, revision }: KeyValueOutcome): Found {
+  if (value === null) return { revision, record: undefined };
+  const record = decodeEntityRecord(value);
+  assert(record.ok, () => (record.ok ? '' : record.reason));
+  return { revision, record: record.value };
 }

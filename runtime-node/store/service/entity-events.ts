@@ -59,8 +59,12 @@ export async function readPage(
   const reads = createEntityReads(node.request, entityKey(name, id));
   const reading = pageAfter(reads.key, after);
   let next = reading.next();
-  while (next.done !== true)
-    next = reading.next(await Promise.all(next.value.map((read) => reads.get(read))));
+  while (next.done !== true) {
+    const asked = next.value.map((read) => reads.get(read));
+    next = reading.next(
+      await Promise.all(asked.length === 1 ? asked : asked.map((one) => one.catch(() => undefined))),
+    );
+  }
   const page = next.value;
   // A page never continues past the entity's destruction, so authorizing one of its revisions covers all of them.
   await node.access.requireRevision(

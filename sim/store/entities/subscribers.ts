@@ -90,10 +90,10 @@ export function createSubscribers(around: SubscriberSurroundings): Subscribers {
     const healed = world.nodes.filter(({ calm }) => calm);
     const node = oneOf(healed.length > 0 ? healed : world.nodes);
     const reading = pageAfter(key, after);
-    const goOn = (given: readonly KeyValueOutcome[]): void => {
+    const goOn = (given: readonly (KeyValueOutcome | undefined)[]): void => {
       const next = reading.next(given);
       if (next.done === true) return end(next.value);
-      const outcomes: KeyValueOutcome[] = [];
+      const outcomes: (KeyValueOutcome | undefined)[] = next.value.map(() => undefined);
       let open = next.value.length;
       const fail = (): void => {
         if (open <= 0) return;
@@ -103,8 +103,9 @@ export function createSubscribers(around: SubscriberSurroundings): Subscribers {
       later(world.calm ? CALM_TIMEOUT_MS : TIMEOUT_MS, fail);
       next.value.forEach((operation, place) =>
         receiveRequest(world, node, { operation }, (answer) => {
-          if (!isClientAnswer(answer) || answer.code === KeyValueCode.mustRetry) return fail();
-          outcomes[place] = answer as KeyValueOutcome;
+          if (isClientAnswer(answer) && answer.code !== KeyValueCode.mustRetry)
+            outcomes[place] = answer as KeyValueOutcome;
+          else if (outcomes.length === 1) return fail();
           open -= 1;
           // Continue later, outside the step of the node.
           if (open === 0) later(0, () => goOn(outcomes));
