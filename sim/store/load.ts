@@ -82,7 +82,8 @@ export function keyValueLoad(
       };
     },
     toRequest: ({ key, input }, name) => ({
-      requestId: `c:${name}` as RequestId,
+      // The clients of entities have the same names.
+      requestId: `${settings.entities === true ? 'k' : 'c'}:${name}` as RequestId,
       operation: input.type === 'service' ? input.operation : toOperation({ key, input }),
       ...(input.type === 'service' && 'erases' in input.operation && { isInternal: true }),
     }),

@@ -150,6 +150,10 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
   },
   ranges: RANGES_SHAPE,
   threads: THREADS_SHAPE,
+  entities: {
+    type: 'truth',
+    about: 'The nodes host entities and workflows, which have clients of their own.',
+  },
   sideClients: {
     type: 'list',
     about: 'Clients that work beside those of the workload while the faults last.',
@@ -186,6 +190,7 @@ export const keyValueRules: SystemRules = {
       'usesBackgroundLane',
       'ranges',
       'threads',
+      'entities',
       'sideClients',
       'internalLimits',
       'tinyLimits',

@@ -47,6 +47,8 @@ export interface KeyValueSettings {
   readonly usesBackgroundLane?: boolean;
   /** The settings of the nodes' simulated threads. If absent, every node has one thread. */
   readonly threads?: ThreadSettings;
+  /** Whether the nodes host entities and workflows, which have clients of their own. */
+  readonly entities?: boolean;
   /** The clients that work beside those of the workload; absent for none. */
   readonly sideClients?: readonly SideClientName[];
   /** The internal limits of the nodes that differ from their defaults. */

@@ -35,6 +35,7 @@ export function smallerKeyValue(scenario: KeyValueScenario): readonly KeyValueSc
     ...(threads === undefined ? [] : [{ ...scenario, settings: oneThread }]),
     ...(threads === undefined ? [] : plainerThreads(threads).map((plainer) => change({ threads: plainer }))),
     ...fewerTinyLimits(scenario),
+    ...(settings.entities === true ? [change({ entities: false })] : []),
     ...sideClients.map((_, i) => change({ sideClients: sideClients.toSpliced(i, 1) })),
     ...fewerFlips(settings).map(change),
     ...plainerRanges(settings).map(change),

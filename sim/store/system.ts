@@ -23,6 +23,7 @@ import { changesOf, nodeOptionsOf } from './node-options.js';
 import { FOCUSED_PROFILES, scenarioOf } from './profiles/profiles.js';
 import { beginRun } from './run-hooks.js';
 import type { KeyValueScenario, KeyValueSettings } from './settings.js';
+import { hostedIn, withEntities } from './side-clients/entities.js';
 import { smallerKeyValue } from './smaller.js';
 import { stormScenario } from './storm.js';
 import { createThreadedNode } from './threads/machine.js';
@@ -69,7 +70,11 @@ export function keyValueSystem(
   const machineOf =
     (scenario: KeyValueScenario) =>
     (node: NodeId, version: number): NodeMachine => {
-      const options = { ...nodeOptionsOf(scenario, node), ...changesOf(scenario.settings, version) };
+      const options = {
+        ...nodeOptionsOf(scenario, node),
+        ...changesOf(scenario.settings, version),
+        ...hostedIn(scenario),
+      };
       const { threads } = scenario.settings;
       const makeMain = (given: NodeOptions): NodeMachine => checkingWaits(makeMachine(given));
       return threads === undefined ? makeMain(options) : createThreadedNode(options, threads, makeMain);
@@ -88,6 +93,11 @@ export function keyValueSystem(
     begin: (scenario, context) =>
       scenario.settings.months === true
         ? beginMonths(scenario, context)
-        : withLimitGoals(beginRun(scenario, context), scenario, context, machineOf),
+        : withLimitGoals(
+            withEntities(beginRun(scenario, context), scenario, context),
+            scenario,
+            context,
+            machineOf,
+          ),
   };
 }

@@ -148,6 +148,8 @@ export function createAnswerRules(context: AnswerContext): AnswerRules {
     waits(node, { group, replyTo, image, operation }, turn) {
       // A negative token marks a node's own request for a transaction. Its answer goes to no client.
       if (replyTo.type === 'Client' && replyTo.token < 0) return;
+      // A leader loads the record of an entity for itself.
+      if (replyTo.type === 'Entity') return;
       const known = askedAt(node, group, replyTo);
       if (known === undefined) {
         throw new PropertyBroken(

@@ -101,6 +101,8 @@ export function checkOutcome(
   turn: Served,
 ): void {
   const { operation, requestId } = known;
+  // The rules of entities check their answers.
+  if (operation.type === 'AskEntity') return;
   if (index > context.lastCommitted(group)) {
     throw new PropertyBroken(
       'answers are committed',

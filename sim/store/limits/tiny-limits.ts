@@ -26,6 +26,8 @@ export function withTinyLimits(scenario: KeyValueScenario): KeyValueScenario {
   if (oneIn === undefined) return scenario;
   let changed = scenario;
   for (const name of LIMIT_NAMES) {
+    // The clients of entities repeat their messages, and their rules find each outcome in the retry table.
+    if (name === 'retryWindow' && scenario.settings.entities === true) continue;
     const stream = streamOf(seed, 'size', `tiny ${name}`);
     if (drawBelow(stream, isOfRarePart(name, scenario) ? OF_RARE_PART_ONE_IN : oneIn, 0) > 0) continue;
     const tried = withTinyLimit(changed, name, drawOne(stream, tinyValuesOf(name), 1));

@@ -7,7 +7,7 @@
 import { sizesOf } from '../../faults/storm.js';
 import { spread, takeTurns } from '../../faults/turns.js';
 import { withTinyLimits } from '../limits/tiny-limits.js';
-import { withSideClients } from '../side-clients/scenarios.js';
+import { hostingEntities, withSideClients } from '../side-clients/scenarios.js';
 import { withThreads } from '../threads/scenarios.js';
 import { withCutPromotion } from './cut-promotion.js';
 import { profileNames, profileScenario, withOptions, type ProfileName } from './services.js';
@@ -73,5 +73,7 @@ export function sweepScenario(seed: number): KeyValueScenario {
   if (months === true) return scenario;
   const threaded = addsThreads ? withThreads(scenario) : scenario;
   // The strict checks of an orderly run allow no other clients, and no refusals.
-  return transactions?.orderly === true ? threaded : withTinyLimits(withSideClients(threaded));
+  return transactions?.orderly === true
+    ? threaded
+    : withTinyLimits(withSideClients(hostingEntities(threaded)));
 }

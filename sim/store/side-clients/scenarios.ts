@@ -3,7 +3,12 @@
 import { sizesOf } from '../../faults/storm.js';
 import { drawBelow, drawBetween, streamOf } from '../../world/chance.js';
 import type { OperatorCommand, RangeSettings } from '../ranges/settings.js';
-import { SIDE_CLIENT_NAMES, type KeyValueScenario, type SideClientName } from '../settings.js';
+import {
+  SIDE_CLIENT_NAMES,
+  type KeyValueScenario,
+  type NodeSettings,
+  type SideClientName,
+} from '../settings.js';
 import { BULK_KEYS, BULK_SPACE, bulkKey } from './buckets.js';
 import { SIDE_CLIENTS } from './side-clients.js';
 
@@ -21,11 +26,8 @@ export function withSideClients(scenario: KeyValueScenario): KeyValueScenario {
     drawBelow(streamOf(seed, 'size', `side client ${name}`), ranges ? WITH_RANGES_ONE_IN : ONE_IN, 0) === 0;
   const sideClients = SIDE_CLIENT_NAMES.filter(isChosen);
   if (sideClients.length === 0) return scenario;
-  // Many keys would make each run slow if every few entries were followed by a checkpoint in the smallest chunks.
   const roomy = sideClients.some((name) => SIDE_CLIENTS[name].isBulky) && {
-    snapshotChunkBytes: Math.max(node.snapshotChunkBytes, 2_000),
-    snapshotEveryEntries: Math.max(node.snapshotEveryEntries, 20),
-    maxUncommittedBytes: Math.max(node.maxUncommittedBytes, 10_000),
+    ...roomFor(node),
     ...(ranges && { rangeMoveBatchKeys: sizesOf(seed)('bulky batches', [16, 256]) }),
   };
   const joining = sideClients.includes('pairs') && {
@@ -42,6 +44,34 @@ export function withSideClients(scenario: KeyValueScenario): KeyValueScenario {
       ...(ranges && sideClients.includes('buckets') && { ranges: withSplitBucket(scenario, ranges) }),
     },
     calm: { ...calm, limitMs: calm.limitMs + REAPING_MS },
+  };
+}
+
+/** Lets the nodes of some scenarios host entities. Such a node has one thread. */
+export function hostingEntities(scenario: KeyValueScenario): KeyValueScenario {
+  const { seed, settings, calm } = scenario;
+  const isRare = settings.ranges !== undefined || settings.backups === true;
+  if (drawBelow(streamOf(seed, 'size', 'entities'), isRare ? WITH_RANGES_ONE_IN : ONE_IN, 0) > 0)
+    return scenario;
+  // The rules of entities expect revisions without gaps, which the removal of dead keys would cause.
+  if (settings.threads !== undefined || (settings.node.removeDeadEntriesAfterMs ?? 0) > 0) return scenario;
+  return {
+    ...scenario,
+    settings: {
+      ...settings,
+      entities: true,
+      node: { ...settings.node, ...roomFor(settings.node) },
+    },
+    calm: { ...calm, limitMs: 2 * calm.limitMs + REAPING_MS },
+  };
+}
+
+/** Much data would make each run slow if every few entries were followed by a checkpoint in the smallest chunks. */
+function roomFor(node: NodeSettings): Partial<NodeSettings> {
+  return {
+    snapshotChunkBytes: Math.max(node.snapshotChunkBytes, 2_000),
+    snapshotEveryEntries: Math.max(node.snapshotEveryEntries, 20),
+    maxUncommittedBytes: Math.max(node.maxUncommittedBytes, 10_000),
   };
 }
 

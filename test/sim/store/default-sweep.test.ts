@@ -35,6 +35,8 @@ describe('the default sweep', () => {
     ['tiny limits', ({ settings }) => settings.tinyLimits],
     ['scans in scripts', ({ settings }) => settings.sideClients?.includes('buckets')],
     ['erasures', ({ settings }) => settings.sideClients?.includes('erasures')],
+    ['entities', ({ settings }) => settings.entities],
+    ['entities beside ranges', ({ settings }) => settings.entities && settings.ranges],
     ['faults at steps', ({ faults }) => rulesIn(faults).length],
   ])('has %s within its first 40 seeds', (_name, has) => {
     expect(FIRST.slice(0, 40).some(has)).toBe(true);

@@ -62,6 +62,11 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'assertion of the machine',
   },
   {
+    scenario: 'late-short-commit',
+    mistakes: ['late-commit-finishes'],
+    breaks: 'assertion of the machine',
+  },
+  {
     scenario: 'lock-answer-lost',
     mistakes: ['release-overtakes-request'],
     breaks: 'locks end with their transactions',
@@ -77,6 +82,11 @@ export const GUARDS: readonly Guard[] = [
     scenario: 'page-of-earlier-run',
     mistakes: ['pages-of-earlier-run-kept'],
     breaks: 'nothing is left of old values',
+  },
+  {
+    scenario: 'pause-and-clock',
+    mistakes: ['pause-is-wrong-clock'],
+    breaks: 'a right clock is used',
   },
   {
     scenario: 'read-before-membership',

@@ -18,6 +18,8 @@ import {
   type Value,
 } from '../../../../core/operations/key-value-command.js';
 import type { StagedWrite } from '../../../../core/operations/transaction-command.js';
+import { isEntityKey } from '../../../../core/operations/entity-command.js';
+import { refusal } from '../../../../core/operations/operation.js';
 import { MAX_HISTORY, MAX_UNPAGED_HISTORY } from '../../../../core/partition/key-entry.js';
 import { isInBlocks, type HistoryPage } from '../../../../core/partition/mvcc/archived-revisions.js';
 import { openPageOf } from '../../../../core/partition/mvcc/block-pages.js';
@@ -114,12 +116,16 @@ function setKey(
 ): KeyValueOutcome {
   const there = isThere(now);
   const entry = unlessRemoved(now);
+  // The leader of a new entity predicts the revision of its record.
+  const absent = isEntityKey(key) ? moment.floors.firstRevision - 1 : -1;
   const asked = (flag: number): boolean => (flags & flag) === flag;
   const refused =
     (asked(SetFlag.ifExists) && !there) ||
     (asked(SetFlag.ifNotExists) && there) ||
     (asked(SetFlag.ifEqualToValue) && !sameBytes(there ? now.value : null, compareValue)) ||
-    (asked(SetFlag.ifEqualToRevision) && (entry?.revision ?? -1) !== compareRevision);
+    (asked(SetFlag.ifEqualToRevision) && (entry?.revision ?? absent) !== compareRevision);
+  // The leader handles the entity's message again.
+  if (refused && isEntityKey(key)) return refusal(KeyValueCode.mustRetry);
   if (refused) {
     return told(
       KeyValueCode.notSet,

@@ -37,6 +37,7 @@ import { endKey, trimKeys, writeKey, type Moment } from './keys.js';
 import { endLock, writeLock } from './locks.js';
 import { writeMove } from './moves.js';
 import { canValidate, isOlderThanRange, isWritable, ownsAllAt, ownsAt } from './ownership.js';
+import { writeRows } from './rows.js';
 import { createSequences, writeSequence } from './sequences.js';
 import type { Cluster, Effect, Part, Place, Reference } from './state.js';
 import { latest, put, stateAt } from './timeline.js';
@@ -221,8 +222,10 @@ function effectOfEntry(reference: Reference, entry: LogEntry, window: number): E
   if (entry.type === 'Reclaim') touched.push(...reclaimDead(reference, moment, entry.reclaim));
   if (entry.type !== 'Operations') return { ...NO_EFFECT, requestId, touched, first: index };
   if (entry.joinedIn === undefined) {
-    const { operation, take } = entry.operations[0] as Required<Named>;
+    const { operation, take, rows } = entry.operations[0] as Required<Named>;
     const effect = effectOf(reference, { ...entry, operation, take }, window, true, moment);
+    if (effect.outcome?.code === KeyValueCode.set)
+      touched.push(...writeRows(reference.keys, moment, rows ?? []));
     return { ...effect, touched: [...touched, ...effect.touched] };
   }
   const parts = executeJoined(reference, entry, entry.operations, window);

@@ -15,6 +15,20 @@ export const LIMITS: readonly Bug[] = [
     ),
   ),
   bug(
+    'subscriber-needs-all-reads',
+    'a subscriber begins again if one of its concurrent reads is refused',
+    edit(
+      'core/feed/entity-events.ts',
+      '  const found: Found[] = [];',
+      '  if (outcomes.includes(undefined)) return yield* read(key, revisions);\n  const found: Found[] = [];',
+    ),
+  ),
+  bug(
+    'pause-is-wrong-clock',
+    'after a pause, a node takes the old times in its waiting messages for the present',
+    edit('core/clock/cluster-time.ts', 'now - behindSince < BEHIND_MS', 'false'),
+  ),
+  bug(
     'requests-unbounded',
     'a node takes on one request of a client more than it may',
     edit(
