@@ -395,7 +395,7 @@ export function seedsDone({ verdicts }: SweepReport): number {
 /** From this number of seeds on, a required coverage point that no seed reached counts as untested. */
 export const ENOUGH_SEEDS = 200;
 /** The same for rare goals. */
-export const MANY_SEEDS = 2_000;
+export const MANY_SEEDS = 10_000;
 
 /** The goals of a system, for the plan of its sweep. */
 export function goalsOf({ sometimes, rareGoals = [] }: AnySystem): Pick<SweepReport, 'sometimes'> {

@@ -10,27 +10,30 @@ import { sizesOf } from '../../faults/storm.js';
 import { drawBelow, drawOne, streamOf } from '../../world/chance.js';
 import { nodeOptionsOf } from '../node-options.js';
 import type { KeyValueScenario } from '../settings.js';
-import { isOfRarePart } from './parts.js';
 import { isSetting, LIMIT_NAMES, tinyValuesOf, type LimitName } from './tiny-values.js';
 
 /** A limit is tiny with a chance of 1 in this number. Each seed draws one of these, and undefined stands for no tiny limit. */
 const ONE_IN = [undefined, undefined, 16, 8];
-/** Few seeds have a rare part of the store, so its limits need a higher chance there. */
-const OF_RARE_PART_ONE_IN = 3;
 /** Tiny batches and queues make a recovery this much slower. */
-const SLOWER = 4;
+const SLOWER = 3;
 
 export function withTinyLimits(scenario: KeyValueScenario): KeyValueScenario {
   const { seed } = scenario;
   const oneIn = sizesOf(seed)('tiny limits', ONE_IN);
   if (oneIn === undefined) return scenario;
+  const isDrawn = (name: LimitName): boolean =>
+    drawBelow(streamOf(seed, 'size', `tiny ${name}`), oneIn, 0) === 0;
+  return makeTiny(scenario, LIMIT_NAMES.filter(isDrawn));
+}
+
+/** Draws a tiny value for each of these limits. It leaves out those with which a node would not start. */
+export function makeTiny(scenario: KeyValueScenario, names: readonly LimitName[]): KeyValueScenario {
   let changed = scenario;
-  for (const name of LIMIT_NAMES) {
+  for (const name of names) {
     // The clients of entities repeat their messages, and their rules find each outcome in the retry table.
     if (name === 'retryWindow' && scenario.settings.entities === true) continue;
-    const stream = streamOf(seed, 'size', `tiny ${name}`);
-    if (drawBelow(stream, isOfRarePart(name, scenario) ? OF_RARE_PART_ONE_IN : oneIn, 0) > 0) continue;
-    const tried = withTinyLimit(changed, name, drawOne(stream, tinyValuesOf(name), 1));
+    const value = drawOne(streamOf(scenario.seed, 'size', `tiny ${name}`), tinyValuesOf(name), 1);
+    const tried = withTinyLimit(changed, name, value);
     if (checkNodeOptions(nodeOptionsOf(tried, nodeId(1))).length === 0) changed = tried;
   }
   return { ...changed, calm: { ...changed.calm, limitMs: SLOWER * changed.calm.limitMs } };

@@ -60,6 +60,12 @@ const OWN_VALUES: Readonly<Partial<Record<LimitName, readonly number[]>>> = {
   snapshotEveryEntries: [2, 5],
   snapshotChunkBytes: [80, 400],
   maxJoinedWrites: [2, 3],
+  maxSnapshotsSending: [1],
+  maxSnapshotsReceiving: [1],
+  maxSnapshotsWriting: [1],
+  maxHoldsPerHolder: [1],
+  // One entity gets a small part of it.
+  entityReserveBytes: [1 << 14],
   // The host may fill half of this list.
   damagedRecords: [2, 4],
   rangeSplitLoadMinQueueDepth: [0],

@@ -42,6 +42,7 @@ const SHARES: Readonly<Partial<Record<ProfileName, number>>> = {
   threads: 2,
   'dead-entries': 5,
   damage: 3,
+  limits: 16,
 };
 
 const profileTurns = takeTurns(
@@ -66,6 +67,7 @@ function withLeadersTogether(scenario: KeyValueScenario): KeyValueScenario {
 export function sweepScenario(seed: number): KeyValueScenario {
   const profile = profileOfSeed(seed);
   const drawn = profileScenario(profile, seed, pacesOfSeed(seed));
+  if (profile === 'limits') return drawn;
   const cutsPromotion = profile === 'membership' && sizesOf(seed)('with a cut promotion', [false, true]);
   const scenario = withLeadersTogether(withOptions(cutsPromotion ? withCutPromotion(drawn) : drawn));
   const addsThreads = sizesOf(seed)('with threads', [false, false, false, true]);

@@ -55,5 +55,6 @@ export const FOCUSED_PROFILES: readonly ProfileName[] = profileNames.filter(
       'threads',
       'dead-entries',
       'damage',
+      'limits',
     ].includes(name),
 );

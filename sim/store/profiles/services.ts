@@ -8,6 +8,7 @@ import { takeBackups, takeRangeBackups } from '../backups/scenarios.js';
 import { sizesOf, type FaultKind } from '../../faults/storm.js';
 import { STORM_KINDS, type StormKind } from '../../faults/storm-kinds.js';
 import { GENERIC_PROFILES } from '../../faults/generic-profiles.js';
+import { reachLimits } from '../limits/parts.js';
 import { monthsScenario } from '../months/scenario.js';
 import { placeReplicas, splitAndMerge, splitUnderTransactions } from '../ranges/scenarios.js';
 import { withThreads } from '../threads/scenarios.js';
@@ -223,6 +224,12 @@ const PROFILES = {
     about:
       'Other profiles in turn, with flipped bits in the old data of all nodes. No answer is wrong, and all damage is repaired.',
     change: ({ seed }): KeyValueScenario => flipBits(keepNoValues(oneOf(DAMAGE_BASES, seed))),
+  },
+  limits: {
+    about:
+      'One part of the store after the other is kept busy, and half of its limits, windows and caches are tiny.',
+    change: ({ seed }): KeyValueScenario => reachLimits(seed, (base) => profileScenario(base, seed)),
+    isPlanned: true,
   },
   months: {
     about:

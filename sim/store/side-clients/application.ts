@@ -26,7 +26,7 @@ const book = defineEffect({
 /** An input of this length is stored in a row of its own, and a result of it moves the steps of a run into its journal. */
 const LONG_TEXT = 600;
 /** A run keeps fewer steps than this in its state. */
-const MANY_STEPS = 14;
+const MANY_STEPS = 40;
 
 const leg = defineWorkflow({
   name: 'leg',
@@ -81,6 +81,7 @@ const BROADCAST = 20;
 
 const relay: Entity<Relay, Relayed, number, number> = defineEntity<Relay, Relayed, number, number>({
   name: 'relay',
+  idempotencyKeyMs: 1_000,
   initial: { open: 0, count: 0, alarm: 0 },
   receive(state, message, { id, now, reply, send, call, at, cancel, publish, destroy }) {
     state.count += 1;

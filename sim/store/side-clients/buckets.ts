@@ -19,8 +19,8 @@ function forAll(bucket: string, statement: (key: string) => string): string {
 }
 
 export const buckets: SideClient = {
-  workers: 1,
-  requests: 16,
+  workers: 2,
+  requests: 8,
   pauses: 4,
   isBulky: true,
   *round(context) {

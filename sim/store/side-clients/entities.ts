@@ -53,12 +53,22 @@ export function withEntities(store: NodeHooks, scenario: KeyValueScenario, conte
 function ofEntities(scenario: KeyValueScenario): EntityScenario {
   const { seed, calm, workload } = scenario;
   const { backups: _, ...settings } = scenario.settings;
+  // The reserve of entities counts only on a full node.
+  const fillsDisks = settings.tinyLimits?.includes('entityReserveBytes') === true;
   const operator = sizesOf(seed)('operator of workflows', [false, true])
     ? drawActions(seed, ['trip'], false)
     : [];
   return {
     ...scenario,
-    settings: { ...settings, keys: 3, readPercent: 10, variety: 1_000, speedUp: 1, operator },
+    settings: {
+      ...settings,
+      keys: 3,
+      readPercent: 10,
+      variety: 1_000,
+      speedUp: 1,
+      operator,
+      ...(fillsDisks && { full: { what: 'disk', atMs: calm.atMs >>> 1 } }),
+    },
     workload: {
       seed: seed + 1,
       clients: CLIENTS,

@@ -3,10 +3,11 @@
 import { PropertyBroken } from '../../world/world.js';
 import { toText } from '../text.js';
 import { setOperation } from '../transactions/programs.js';
-import { perform, runScript, type Round, type RoundContext, type SideClient } from './round.js';
+import { nonsense, perform, runScript, type Round, type RoundContext, type SideClient } from './round.js';
 
 const PAIRS = 24;
 const BUCKETS = 4;
+const SUMMANDS = 3_000;
 
 export const pairs: SideClient = {
   workers: 12,
@@ -14,9 +15,18 @@ export const pairs: SideClient = {
   pauses: 2,
   isInBursts: true,
   *round(context) {
+    if (context.below(6) === 0) yield* compute();
     for (let nth = 1; nth <= 3; nth += 1) yield* usePair(context, `${context.name}.${nth}`);
   },
 };
+
+/** A script that takes several turns. */
+function* compute(): Round {
+  const answer = yield* runScript(`let sum = 0 for n in 1..${SUMMANDS} do let sum = sum + n end return sum`);
+  const sum = answer && toText(answer.entries[0]?.value ?? null);
+  if (sum !== undefined && Number(sum) !== (SUMMANDS * (SUMMANDS + 1)) / 2)
+    throw nonsense(`a script has summed up to ${sum}`);
+}
 
 function* usePair({ below, reach }: RoundContext, value: string): Round {
   const pair = below(PAIRS);

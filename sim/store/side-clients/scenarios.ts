@@ -20,11 +20,19 @@ const WITH_RANGES_ONE_IN = 3;
 const REAPING_MS = 40_000;
 
 export function withSideClients(scenario: KeyValueScenario): KeyValueScenario {
+  const { seed, settings } = scenario;
+  const oneIn = settings.ranges === undefined ? ONE_IN : WITH_RANGES_ONE_IN;
+  const isChosen = (name: SideClientName): boolean =>
+    drawBelow(streamOf(seed, 'size', `side client ${name}`), oneIn, 0) === 0;
+  return addSideClients(scenario, SIDE_CLIENT_NAMES.filter(isChosen));
+}
+
+export function addSideClients(
+  scenario: KeyValueScenario,
+  sideClients: readonly SideClientName[],
+): KeyValueScenario {
   const { seed, settings, calm } = scenario;
   const { node, ranges } = settings;
-  const isChosen = (name: SideClientName): boolean =>
-    drawBelow(streamOf(seed, 'size', `side client ${name}`), ranges ? WITH_RANGES_ONE_IN : ONE_IN, 0) === 0;
-  const sideClients = SIDE_CLIENT_NAMES.filter(isChosen);
   if (sideClients.length === 0) return scenario;
   const roomy = sideClients.some((name) => SIDE_CLIENTS[name].isBulky) && {
     ...roomFor(node),
@@ -49,12 +57,17 @@ export function withSideClients(scenario: KeyValueScenario): KeyValueScenario {
 
 /** Lets the nodes of some scenarios host entities. Such a node has one thread. */
 export function hostingEntities(scenario: KeyValueScenario): KeyValueScenario {
-  const { seed, settings, calm } = scenario;
+  const { seed, settings } = scenario;
   const isRare = settings.ranges !== undefined || settings.backups === true;
   if (drawBelow(streamOf(seed, 'size', 'entities'), isRare ? WITH_RANGES_ONE_IN : ONE_IN, 0) > 0)
     return scenario;
   // The rules of entities expect revisions without gaps, which the removal of dead keys would cause.
   if (settings.threads !== undefined || (settings.node.removeDeadEntriesAfterMs ?? 0) > 0) return scenario;
+  return addEntities(scenario);
+}
+
+export function addEntities(scenario: KeyValueScenario): KeyValueScenario {
+  const { settings, calm } = scenario;
   return {
     ...scenario,
     settings: {
@@ -62,7 +75,7 @@ export function hostingEntities(scenario: KeyValueScenario): KeyValueScenario {
       entities: true,
       node: { ...settings.node, ...roomFor(settings.node) },
     },
-    calm: { ...calm, limitMs: 2 * calm.limitMs + REAPING_MS },
+    calm: { ...calm, limitMs: calm.limitMs + REAPING_MS },
   };
 }
 
