@@ -8,6 +8,7 @@
 
 import {
   bytesOfLease,
+  bytesOfLeases,
   lastMomentOf,
   withLease,
   withoutLease,
@@ -29,7 +30,7 @@ export function tableBytes(turn: Turn): number {
 
 /** The data partitions of the cluster, with those that splits have made. */
 export function partitionCount(turn: Turn): number {
-  if (turn.shared !== undefined) return turn.shared.partitions;
+  if (turn.shared !== undefined) return turn.shared.partitions ?? turn.options.partitions;
   return turn.published.hosting.state === undefined ? turn.options.partitions : countPartitions(mapOf(turn));
 }
 
@@ -50,7 +51,8 @@ export function withKeptLease(
   const now = turn.now.monotonic;
   const room = tableBytes(turn);
   const others = withoutLease(leases, space, name);
-  const { bytes, soonBytes } = others;
+  const bytes = bytesOfLeases(others);
+  const { soonBytes = 0 } = others;
   // Without sweeps nothing would read a span again.
   if (bytes - soonBytes + bytesOfLease(lease) <= room / 2 || space === 'hold' || expirySweepMs === 0)
     return withLease(others, lease);
@@ -67,7 +69,7 @@ export function withKeptLease(
 }
 
 /** When the first span is to be read again; undefined if there is none, or the table has no room for its leases. */
-export function nextSpanAt(turn: Turn, { paged, soonBytes }: Leases): MonotonicMs | undefined {
+export function nextSpanAt(turn: Turn, { paged, soonBytes = 0 }: Leases): MonotonicMs | undefined {
   if (paged?.nextEnd === undefined) return undefined;
   const room = tableBytes(turn);
   if (soonBytes >= room / 4) return undefined;
@@ -75,7 +77,7 @@ export function nextSpanAt(turn: Turn, { paged, soonBytes }: Leases): MonotonicM
 }
 
 /** Whether paged leases may wait for room in the table. Each lease must then be swept as soon as it ends. */
-export function isCrowded(turn: Turn, { paged, soonBytes }: Leases): boolean {
+export function isCrowded(turn: Turn, { paged, soonBytes = 0 }: Leases): boolean {
   return paged !== undefined && soonBytes >= tableBytes(turn) / 8;
 }
 

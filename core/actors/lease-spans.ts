@@ -123,5 +123,6 @@ function pagedOf({ leases }: Search): PagedLeases {
 
 function withoutEmptyIndex(leases: Leases): Leases {
   if (leases.paged?.nextEnd !== undefined) return leases;
-  return leases.armed.size === 0 ? NO_LEASES : { ...leases, paged: undefined };
+  const { paged: _, ...listed } = leases;
+  return leases.armed.size === 0 ? NO_LEASES : listed;
 }

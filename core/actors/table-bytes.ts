@@ -1,5 +1,6 @@
 /** The estimated memory of a leader's tables outside its partition. They cannot be evicted, so the cache of keys shrinks by this amount. */
 
+import { bytesOfLeases } from '../leases/leases.js';
 import type { LeaderView } from './turn.js';
 
 /** The bytes of the key-values actor and the locks actor. */
@@ -9,10 +10,10 @@ export function leaderBytes(keyValues: LeaderView | undefined, locks: LeaderView
 
 function bytesOf(tables: LeaderView | undefined): number {
   if (tables === undefined) return 0;
-  const { bytes, paged } = tables.leases;
-  return bytes + (paged?.bytes ?? 0) + ephemeralBytes(tables);
+  const { leases } = tables;
+  return bytesOfLeases(leases) + (leases.paged?.bytes ?? 0) + ephemeralBytes(tables);
 }
 
 export function ephemeralBytes(tables: LeaderView | undefined): number {
-  return tables === undefined ? 0 : tables.ephemeral.leases.bytes + (tables.ephemeral.bytes ?? 0);
+  return tables === undefined ? 0 : bytesOfLeases(tables.ephemeral.leases) + (tables.ephemeral.bytes ?? 0);
 }

@@ -75,8 +75,8 @@ export interface Shared {
   readonly fullHeaps?: readonly FullHeap[];
   /** Whether the cluster has a partition map. */
   readonly hasMap: boolean;
-  /** The number of data partitions. @internal */
-  readonly partitions: number;
+  /** The number of data partitions, if splits or merges have changed it. @internal */
+  readonly partitions?: number;
   readonly memory: MemoryLimits;
 }
 

@@ -14,6 +14,7 @@ import {
   mapSet,
   type OrderedMap,
 } from '../collections/ordered-map.js';
+import { withFields } from '../collections/with-fields.js';
 import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
 import type { Expiry } from '../operations/command.js';
 import type { Contents } from '../partition/contents.js';
@@ -32,11 +33,13 @@ export interface Leases {
   /** Upper bounds over all leases: `newest` of the log index that started them, `lastEnd` of their end time. Both are 0 without leases. */
   readonly newest: number;
   readonly lastEnd: number;
-  /** The estimated memory of `armed` and `byEnd`, and the part of it for leases with `isSoon`. */
-  readonly bytes: number;
-  readonly soonBytes: number;
-  /** The leases for which the table has no room; undefined for none. */
-  readonly paged: PagedLeases | undefined;
+  // The following fields are absent while they count nothing. Traces of earlier releases have the hash of each field.
+  /** What long names add to the memory of `armed` and `byEnd`. */
+  readonly longNameBytes?: number;
+  /** The memory of the leases with `isSoon`. */
+  readonly soonBytes?: number;
+  /** The leases for which the table has no room. */
+  readonly paged?: PagedLeases;
 }
 
 export interface ArmedLease extends Omit<Expiry, 'agoMs'> {
@@ -55,16 +58,30 @@ export const NO_LEASES: Leases = {
   postponed: 0,
   newest: 0,
   lastEnd: 0,
-  bytes: 0,
-  soonBytes: 0,
-  paged: undefined,
 };
 
+/** The memory of a lease whose name has up to `SHORT_NAME` characters. */
 const LEASE_BYTES = 400;
+const SHORT_NAME = 32;
 
 /** The name is in the lease, and in the keys of both maps. */
 export function bytesOfLease({ name }: ArmedLease): number {
-  return LEASE_BYTES + 3 * name.length;
+  return LEASE_BYTES + 3 * Math.max(0, name.length - SHORT_NAME);
+}
+
+/** The estimated memory of `armed` and `byEnd`. */
+export function bytesOfLeases({ armed, longNameBytes = 0 }: Leases): number {
+  return armed.size * LEASE_BYTES + longNameBytes;
+}
+
+/** Adds the optional fields to `next`: those of `before`, after this lease has come (1) or gone (-1). */
+function withCounts(next: Leases, before: Leases, lease: ArmedLease, sign: 1 | -1): Leases {
+  const bytes = bytesOfLease(lease);
+  const longNameBytes = (before.longNameBytes ?? 0) + sign * (bytes - LEASE_BYTES);
+  const soonBytes = (before.soonBytes ?? 0) + (lease.isSoon ? sign * bytes : 0);
+  const { paged } = before;
+  if (longNameBytes === 0 && soonBytes === 0 && paged === undefined) return next;
+  return withFields(next, { longNameBytes, soonBytes, ...(paged && { paged }) });
 }
 
 export type Space = Expiry['space'];
@@ -99,41 +116,34 @@ export function armedLease(leases: Leases, space: Space, name: string): ArmedLea
 }
 
 export function withLease(leases: Leases, lease: ArmedLease): Leases {
-  const { armed, byEnd, nextEnd, postponed, newest, lastEnd, bytes, soonBytes, paged } = withoutLease(
-    leases,
-    lease.space,
-    lease.name,
-  );
-  return {
+  const others = withoutLease(leases, lease.space, lease.name);
+  const { armed, byEnd, nextEnd, postponed, newest, lastEnd } = others;
+  const next = {
     armed: mapSet(armed, lease.space + lease.name, lease),
     byEnd: mapSet(byEnd, endKey(lease), lease),
     nextEnd: nextEnd !== undefined && nextEnd < dueAt(lease) ? nextEnd : dueAt(lease),
     postponed: lease.retryAt === undefined ? postponed : postponed + 1,
     newest: Math.max(newest, lease.armedAt),
     lastEnd: Math.max(lastEnd, lease.endsAt),
-    bytes: bytes + bytesOfLease(lease),
-    soonBytes: lease.isSoon ? soonBytes + bytesOfLease(lease) : soonBytes,
-    paged,
   };
+  return withCounts(next, others, lease, 1);
 }
 
 export function withoutLease(leases: Leases, space: Space, name: string): Leases {
   const known = armedLease(leases, space, name);
   if (known === undefined) return leases;
   if (leases.armed.size === 1 && leases.paged === undefined) return NO_LEASES;
-  const { nextEnd, postponed, newest, lastEnd, bytes, soonBytes, paged } = leases;
+  const { nextEnd, postponed, newest, lastEnd } = leases;
   const byEnd = mapDelete(leases.byEnd, endKey(known));
-  return {
+  const next = {
     armed: mapDelete(leases.armed, space + name),
     byEnd,
     nextEnd: nextEnd === dueAt(known) ? earliestIn(byEnd) : nextEnd,
     postponed: known.retryAt === undefined ? postponed : postponed - 1,
     newest,
     lastEnd,
-    bytes: bytes - bytesOfLease(known),
-    soonBytes: known.isSoon ? soonBytes - bytesOfLease(known) : soonBytes,
-    paged,
   };
+  return withCounts(next, leases, known, -1);
 }
 
 /**

@@ -93,7 +93,7 @@ export function notifyWorkers(turn: NodeTurn, own: OpenThreads, hasMoved: boolea
     ...(retention && { retention }),
     ...(fullHeaps && { fullHeaps }),
     hasMap,
-    partitions: partitionCount(turn),
+    ...(partitionCount(turn) !== turn.options.partitions && { partitions: partitionCount(turn) }),
     memory: partOf(main),
   };
   state.reportAt = monotonicMs(now.monotonic + options.heartbeatIntervalMs);

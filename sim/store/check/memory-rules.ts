@@ -6,7 +6,7 @@
 import { LITTLE_PART, type Holdings } from '../../../core/actors/holdings.js';
 import { mapForEach } from '../../../core/collections/ordered-map.js';
 import { radixForEach, radixGet, type RadixArray } from '../../../core/collections/radix-array.js';
-import { bytesOfLease, type Leases } from '../../../core/leases/leases.js';
+import { bytesOfLease, bytesOfLeases, type Leases } from '../../../core/leases/leases.js';
 import { bytesOfSpan, type PagedLeases } from '../../../core/leases/paged-leases.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
 import { MAX_PAGE_BYTES } from '../../../core/partition/scan.js';
@@ -31,7 +31,9 @@ export function checkGroupMemory(before: GroupState | undefined, after: GroupSta
   }
 }
 
-function checkLeases({ armed, bytes, paged }: Leases, shares: Shares, where: string): void {
+function checkLeases(leases: Leases, shares: Shares, where: string): void {
+  const { armed, paged } = leases;
+  const bytes = bytesOfLeases(leases);
   const room = shares.leaseBytes / (2 * shares.partitions);
   let all = 0;
   let kept = 0;
