@@ -74,7 +74,9 @@ export function createTransactionLoad(
   ofStore: Pick<KeyValueSettings, 'node' | 'tinyLimits'>,
 ): TransactionLoad {
   const hasShortCommits = ofStore.node.shortCommits === 1;
-  const isLimited = (ofStore.node.maxTransactionMutations ?? 0) > 0;
+  const isLimited =
+    (ofStore.node.maxTransactionMutations ?? 0) > 0 ||
+    ofStore.tinyLimits?.includes('transactionLocks') === true;
   const front = settings.yielding === true ? watchTakeovers(environment) : environment;
   const attempts: Attempt[] = [];
   const watch = settings.orderly === true ? watchLocks(front.nowUs) : undefined;

@@ -29,7 +29,7 @@ export interface SessionPlan {
   /** How the client ends the session when its program has finished. */
   readonly ending: 'commit' | 'rollback' | 'abandon';
   readonly dice: Dice;
-  /** Whether the nodes limit the writes and locks of a transaction. */
+  /** Whether a transaction may need more writes or locks than the nodes allow. */
   readonly isLimited: boolean;
   /** The prefix of the ids of the session's operations, to which a number is added. */
   readonly name: string;

@@ -4,6 +4,7 @@
  */
 
 import { compareTimestamps, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
+import { expiryOfReply, isReplyKey } from '../../../../core/keys/row-keys.js';
 import { NO_NODE } from '../../../../core/machine/units.js';
 import type { Command, Outcome } from '../../../../core/operations/command.js';
 import type { DeleteOperation } from '../../../../core/operations/key-value-command.js';
@@ -36,6 +37,21 @@ export function reclaimDead(
   const { index } = moment;
   for (const key of keys) {
     const now = latest(reference.keys, key);
+    // The kept reply of an entity is removed when the time in its key has passed. It raises no floor.
+    if (
+      isReplyKey(key) &&
+      now !== undefined &&
+      expiryOfReply(key) < Math.max(stripBeforeMs, removeBeforeMs)
+    ) {
+      put(reference.keys, key, index, {
+        ...now,
+        kept: [],
+        deleted: true,
+        mayBeGone: now.revision,
+        isRemoved: true,
+      });
+      continue;
+    }
     const death = now === undefined || now.isRemoved ? undefined : deathOf(now);
     if (now === undefined || death === undefined || isProtected(reference, moment, key, death)) continue;
     const bare = { ...now, kept: [], mayBeGone: now.revision - 1 };
