@@ -105,6 +105,7 @@ export const SIDE_CLIENT_NAMES = [
   'buckets',
   'statements',
   'names',
+  'crowds',
   'erasures',
   'history holds',
   'inquiries',

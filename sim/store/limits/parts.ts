@@ -16,6 +16,7 @@ export interface Part {
   readonly sideClients?: readonly SideClientName[];
   readonly hasEntities?: true;
   readonly node?: Partial<NodeSettings>;
+  readonly change?: (scenario: KeyValueScenario) => KeyValueScenario;
   readonly limits: readonly LimitName[];
 }
 
@@ -32,8 +33,8 @@ type Base =
   | 'hot-transactions'
   | 'transactions';
 
-/** Nothing refuses the overlapping commits of the side client `pairs`. */
-const MANY_COMMITS = {
+/** Nothing refuses the scripts of the side clients. */
+const UNREFUSED = {
   maxRequests: 100_000,
   maxScripts: 10_000,
   maxConcurrentScripts: 0,
@@ -44,7 +45,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   retries: {
     bases: ['mixed', 'transactions', 'range-transactions'],
     sideClients: ['pairs'],
-    node: MANY_COMMITS,
+    node: UNREFUSED,
     limits: ['retryWindow'],
   },
   snapshots: {
@@ -65,7 +66,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   pages: {
     bases: ['mixed', 'hot-keys'],
     sideClients: ['buckets', 'names'],
-    node: { maxKeyBytesInMemory: 3_000, maxValueBytesInMemory: 0, separateValuesFrom: 3 },
+    node: { maxKeyBytesInMemory: 3_000, maxValueBytesInMemory: 0, separateValuesFrom: 3, ...UNREFUSED },
     limits: [
       'writesPerTurn',
       'excessValueBytes',
@@ -82,7 +83,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   cache: {
     bases: ['mixed', 'hot-keys'],
     sideClients: ['buckets', 'names'],
-    node: { maxKeyBytesInMemory: 400_000, snapshotChunkBytes: 400, snapshotEveryEntries: 20 },
+    node: { maxKeyBytesInMemory: 400_000, snapshotChunkBytes: 400, snapshotEveryEntries: 20, ...UNREFUSED },
     limits: [
       'writeBackBytes',
       'deadLeafBytes',
@@ -96,8 +97,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   expiry: {
     bases: ['hot-keys'],
-    sideClients: ['buckets', 'names'],
-    node: { expirySweepMs: 100, maxJoinedWrites: 1 },
+    sideClients: ['buckets', 'crowds'],
+    node: { expirySweepMs: 100, maxJoinedWrites: 1, maxRequests: 100_000 },
     limits: [
       'leaseBytes',
       'leaseSearchEntries',
@@ -112,7 +113,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   'dead entries': {
     bases: ['mixed', 'hot-keys'],
     sideClients: ['buckets', 'names'],
-    node: { removeDeadEntriesAfterMs: 1, persistentRevisionCleanupMs: 100, expirySweepMs: 100 },
+    node: { removeDeadEntriesAfterMs: 1, persistentRevisionCleanupMs: 100, expirySweepMs: 100, ...UNREFUSED },
     limits: ['deadSearchLeaves', 'deadSearchNameBytes'],
   },
   history: {
@@ -133,16 +134,22 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'maxWaitingHolds',
     ],
   },
-  repair: { bases: ['damage'], limits: ['damagedRecords', 'recordsRepairedAtOnce', 'readsForPeers'] },
+  repair: {
+    bases: ['damage'],
+    sideClients: ['names'],
+    change: flipTogether,
+    limits: ['damagedRecords', 'recordsRepairedAtOnce', 'readsForPeers'],
+  },
   sequences: {
     bases: ['hot-sequences'],
-    sideClients: ['names'],
+    sideClients: ['names', 'crowds'],
+    node: { maxRequests: 100_000 },
     limits: ['sequenceBlocks', 'sequenceBlockSize', 'maxWaitingReservations'],
   },
   commits: {
     bases: ['mixed', 'transactions'],
     sideClients: ['pairs'],
-    node: MANY_COMMITS,
+    node: UNREFUSED,
     limits: [
       'waitingFinishes',
       'blockedScriptRuns',
@@ -167,8 +174,10 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   moves: {
     bases: ['ranges', 'range-transactions'],
-    sideClients: ['buckets', 'inquiries'],
+    sideClients: ['inquiries'],
+    node: { rangeMoveBatchKeys: 1, rangeMergeMinSize: 10, rangeSplitSettleWindowMs: 0 },
     limits: [
+      'rangeMoveQuiesceTtlMs',
       'copyRounds',
       'rangeMoveBatchKeys',
       'rangeMoveSettleTimeoutMs',
@@ -180,7 +189,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
     bases: ['ranges'],
     sideClients: ['inquiries'],
     node: {
-      rangeSplitThreshold: 4,
+      rangeSplitThreshold: 2,
+      rangeSplitSettleWindowMs: 300,
       rangeCollectionIntervalMs: 700,
       rangeSplitLoadThreshold: 3,
       rangeSplitLoadPollIntervalMs: 500,
@@ -191,7 +201,6 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'rangeSplitSettleWindowMs',
       'rangeSplitLoadMinQueueDepth',
       'rangeSplitLoadWindowMs',
-      'rangeMoveQuiesceTtlMs',
       'rangeMaxRangesPerKeySpace',
       'maxPartitions',
       'loadSampleEntries',
@@ -202,6 +211,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     bases: ['placement'],
     sideClients: ['inquiries'],
     node: { placementRebalancer: 1, replicationFactor: 3, leaderBalancer: 1 },
+    change: letNodeLeave,
     limits: ['maxReplicaMoves', 'deadNodeAfterMs', 'drainTimeoutMs', 'placementTransfers', 'maxPromotionLag'],
   },
   entities: {
@@ -236,13 +246,52 @@ export const PARTS: Readonly<Record<string, Part>> = {
 
 const partOfSeed = takeTurns('parts with limits', Object.values(PARTS));
 
-/** @param baseOf draws the scenario of another profile for this seed. */
-export function reachLimits(seed: number, baseOf: (base: Base) => KeyValueScenario): KeyValueScenario {
-  const pick = sizesOf(seed);
-  const { bases, sideClients = [], hasEntities, node, limits } = partOfSeed(seed);
-  const busy = addSideClients(baseOf(pick('base of the part', bases)), sideClients);
+/** The length of the fault phase, in election timeouts. Moves of ranges and replicas need this long. */
+const PACES = 30;
+
+/** Draws the scenario of another profile, with a fault phase of this length. */
+export type BaseOf = (base: Base, seed: number, paces: number) => KeyValueScenario;
+
+export function reachLimits(seed: number, baseOf: BaseOf): KeyValueScenario {
+  const part = partOfSeed(seed);
+  return makeTiny(busyIn(part, seed, baseOf), halfOf(part.limits, seed));
+}
+
+export function halfOf(limits: readonly LimitName[], seed: number): readonly LimitName[] {
+  const half = limits.filter((name) => sizesOf(seed)(`half of the limits: ${name}`, [false, true]));
+  return half.length > 0 ? half : limits;
+}
+
+export function busyIn(part: Part, seed: number, baseOf: BaseOf): KeyValueScenario {
+  const { bases, sideClients = [], hasEntities, node, change = (same) => same } = part;
+  const busy = addSideClients(baseOf(sizesOf(seed)('base of the part', bases), seed, PACES), sideClients);
   const whole = hasEntities ? addEntities(busy) : busy;
-  const tuned = { ...whole, settings: { ...whole.settings, node: { ...whole.settings.node, ...node } } };
-  const half = limits.filter((name) => pick(`half of the limits: ${name}`, [false, true]));
-  return makeTiny(tuned, half.length > 0 ? half : limits);
+  return change({ ...whole, settings: { ...whole.settings, node: { ...whole.settings.node, ...node } } });
+}
+
+const FLIPS_TOGETHER = 6;
+
+/** Several values of one node are damaged before its next check of the disk. */
+function flipTogether(scenario: KeyValueScenario): KeyValueScenario {
+  const { settings } = scenario;
+  const bitFlips = (settings.bitFlips ?? [])
+    .slice(-3)
+    .flatMap((flip) =>
+      Array.from(
+        { length: FLIPS_TOGETHER },
+        (_, i) => ({ ...flip, atMs: flip.atMs - i, in: 'value', restarts: false }) as const,
+      ),
+    );
+  return { ...scenario, settings: { ...settings, bitFlips } };
+}
+
+/** The node must first give its replicas to others. */
+function letNodeLeave(scenario: KeyValueScenario): KeyValueScenario {
+  const leave = {
+    type: 'Leave',
+    atMs: scenario.calm.atMs >>> 1,
+    node: scenario.nodes,
+    stopAfterMs: 2_000,
+  } as const;
+  return { ...scenario, faults: [...scenario.faults, leave].sort((a, b) => a.atMs - b.atMs) };
 }

@@ -66,8 +66,9 @@ function withLeadersTogether(scenario: KeyValueScenario): KeyValueScenario {
 /** The scenario of a seed in the default sweep. */
 export function sweepScenario(seed: number): KeyValueScenario {
   const profile = profileOfSeed(seed);
+  // This profile chooses its own length and options.
+  if (profile === 'limits') return profileScenario(profile, seed);
   const drawn = profileScenario(profile, seed, pacesOfSeed(seed));
-  if (profile === 'limits') return drawn;
   const cutsPromotion = profile === 'membership' && sizesOf(seed)('with a cut promotion', [false, true]);
   const scenario = withLeadersTogether(withOptions(cutsPromotion ? withCutPromotion(drawn) : drawn));
   const addsThreads = sizesOf(seed)('with threads', [false, false, false, true]);

@@ -228,7 +228,7 @@ const PROFILES = {
   limits: {
     about:
       'One part of the store after the other is kept busy, and half of its limits, windows and caches are tiny.',
-    change: ({ seed }): KeyValueScenario => reachLimits(seed, (base) => profileScenario(base, seed)),
+    change: ({ seed }): KeyValueScenario => reachLimits(seed, profileScenario),
     isPlanned: true,
   },
   months: {

@@ -12,15 +12,23 @@ export const erasures: SideClient = {
   workers: 1,
   requests: 60,
   pauses: 2,
-  *round({ name, oneOf, reach }) {
+  *round({ name, settings, below, oneOf, reach }) {
     const key = `erased/${name}`;
     let written: number | undefined;
     for (let left = oneOf([0, 1, 3, 20]); left > 0; left -= 1) {
       const conditions = { flags: SetFlag.set, compareValue: null, compareRevision: revision(0) };
       const answer = yield* perform({ type: 'Set', key, value: toBytes(`${name}.${left}`), ...conditions });
-      if (answer?.family === undefined && answer?.code === KeyValueCode.set) written ??= answer.revision;
       // A write without an answer could still arrive after the erasure.
-      else return;
+      if (answer?.family !== undefined || answer?.code !== KeyValueCode.set) return;
+      written ??= answer.revision;
+      // A hold refuses the erasure until its lease ends.
+      if (settings.node.meta && left <= 2 && below(2) === 0)
+        yield* perform({
+          type: 'AcquireHold',
+          holder: 'auditor',
+          timestamp: answer.lastModified,
+          leaseMs: 500,
+        });
     }
     if (!(yield* erase(key)) || written === undefined) return;
     const old = yield* perform({ type: 'Get', key, revision: revision(written) });
@@ -34,7 +42,7 @@ export const erasures: SideClient = {
 };
 
 /** Whether the key and its history are gone. */
-export function* erase(key: string): Round<boolean> {
+function* erase(key: string): Round<boolean> {
   for (let step = 0; step < MAX_STEPS; step += 1) {
     const answer = yield* perform({ type: 'Delete', key, erases: true }, true);
     if (answer?.code === KeyValueCode.doesNotExist) return true;

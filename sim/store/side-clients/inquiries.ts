@@ -23,12 +23,13 @@ export const inquiries: SideClient = {
     const answer = yield oneOf(INQUIRIES);
     const report = answer !== undefined && isAdminAnswer(answer) ? answer.report : undefined;
     if (report === undefined) return;
-    const { members, groups, leaderless } = report;
-    const led = members.reduce((sum, { leads }) => sum + leads, 0);
-    if (led + leaderless.length > groups)
+    const { members, groups, leaderless, unsettled } = report;
+    const silent = members.find(({ leads, alive }) => leads > 0 && !alive);
+    if (silent !== undefined) throw new PropertyBroken(TRUE, `node ${silent.node} leads, but did not answer`);
+    if (leaderless.length + unsettled.length > groups)
       throw new PropertyBroken(
         TRUE,
-        `of ${groups} groups, ${led} have a leader and ${leaderless.length} have none`,
+        `of ${groups} groups, ${leaderless.length} have no leader and ${unsettled.length} change their members`,
       );
     reach('the members were listed');
   },

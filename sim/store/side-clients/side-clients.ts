@@ -11,6 +11,7 @@ import type { NodeWorld } from '../replicas.js';
 import type { KeyValueScenario, SideClientName } from '../settings.js';
 import { clientEnvironmentOf } from '../transactions/client-environment.js';
 import { buckets } from './buckets.js';
+import { crowds } from './crowds.js';
 import { erasures } from './erasures.js';
 import { historyHolds } from './history-holds.js';
 import { inquiries } from './inquiries.js';
@@ -24,6 +25,7 @@ export const SIDE_CLIENTS: Readonly<Record<SideClientName, SideClient>> = {
   buckets,
   statements,
   names,
+  crowds,
   erasures,
   'history holds': historyHolds,
   inquiries,
@@ -41,7 +43,7 @@ export function startSideClients(world: NodeWorld, scenario: KeyValueScenario, c
   }
 }
 
-export function startWorker(
+function startWorker(
   world: NodeWorld,
   scenario: KeyValueScenario,
   context: RunContext,

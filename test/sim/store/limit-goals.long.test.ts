@@ -1,0 +1,29 @@
+/** Every limit of a node is reached in a storm, and work goes on. A new limit that fails here needs a place in `limits/parts.ts`. */
+
+import { expect, it } from 'vitest';
+import { run } from '../../../sim/index.js';
+import { goalOf } from '../../../sim/store/limits/goals.js';
+import { busyIn, halfOf, PARTS, type Part } from '../../../sim/store/limits/parts.js';
+import { makeTiny } from '../../../sim/store/limits/tiny-limits.js';
+import { LIMIT_NAMES } from '../../../sim/store/limits/tiny-values.js';
+import { profileScenario } from '../../../sim/store/profiles/services.js';
+
+const MAX_SEEDS = 60;
+const ofParts = Object.values(PARTS).flatMap(({ limits }) => limits);
+const others: Part = {
+  bases: ['mixed'],
+  sideClients: ['pairs', 'statements', 'inquiries'],
+  limits: LIMIT_NAMES.filter((name) => !ofParts.includes(name)),
+};
+
+it.each(Object.entries({ ...PARTS, others }))('the limits of %s', { timeout: 900_000 }, (_name, part) => {
+  let unreached = part.limits;
+
+  for (let seed = 1; seed <= MAX_SEEDS && unreached.length > 0; seed += 1) {
+    const { failure, reached } = run(makeTiny(busyIn(part, seed, profileScenario), halfOf(unreached, seed)));
+    expect(failure, `seed ${seed}`).toBeUndefined();
+    unreached = unreached.filter((name) => !(goalOf(name) in reached));
+  }
+
+  expect(unreached).toEqual([]);
+});
