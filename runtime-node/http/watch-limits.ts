@@ -86,8 +86,8 @@ export const WATCH_SETTINGS = {
 /** The limits of a node's watches. */
 export type WatchSettings = { readonly [Name in keyof typeof WATCH_SETTINGS]: number };
 
-/** The heap of an open watch with its stream. */
-const WATCH_BYTES = 4 << 10;
+/** The heap of an open watch, without its connection. */
+const WATCH_BYTES = 1 << 10;
 
 /** The defaults overridden by `asked`, and lowered to fit into `memoryBytes`. @throws RangeError */
 export function watchSettingsOf(asked: Partial<WatchSettings>, memoryBytes: number): WatchSettings {

@@ -29,7 +29,8 @@ export function tuningWithin(limitBytes: number): Partial<FullTuning> {
     ...within('maxKeepEntries', 'logEntries', BUSY_PARTITIONS * RECORD_BYTES),
     ...within('snapshotEveryValueBytes', 'logPayloads', BUSY_PARTITIONS),
     ...within('maxKeepBytes', 'logPayloads', BUSY_PARTITIONS),
-    ...within('maxUncommittedBytes', 'logPayloads', BUSY_PARTITIONS),
+    // A larger write than this waits until no other is uncommitted, so it is not divided as finely.
+    ...within('maxUncommittedBytes', 'logPayloads', 2),
     ...within('maxInflightBytes', 'logPayloads', 2 * BUSY_PARTITIONS),
     ...within('maxOpenReads', 'waitingOperations', 2 * RECORD_BYTES),
     ...within('maxSessions', 'sessions', SMALL_HOLDING_BYTES / 2),
