@@ -39,6 +39,13 @@ export const MESSAGE_ORDER: MessageOrder<NodeMessage> = {
         return false;
     }
   },
+  // A leader repeats its probe of a follower, with entries, at every heartbeat.
+  placeOf(message) {
+    if (message.type === 'MemberMessage') return MESSAGE_ORDER.placeOf?.(message.message);
+    if (message.type !== 'Group' || message.message.type !== 'Append') return undefined;
+    const { term, previousIndex, entries } = message.message;
+    return entries.length === 0 ? undefined : `${term}/${previousIndex}`;
+  },
   requestOf(message) {
     switch (message.type) {
       case 'MemberMessage':

@@ -17,7 +17,7 @@ const QUEUING_MS = 60;
 export interface Load {
   readonly pieces: readonly Uint8Array[];
   readonly bytes: number;
-  /** The request that it is, or answers. */
+  /** Names the request that it is, or answers, so that no copy is queued. */
   readonly request?: string;
 }
 

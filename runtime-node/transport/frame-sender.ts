@@ -29,7 +29,7 @@ export function createFrameSender<Message>(
       if ((series !== undefined && link.holds(series)) || order.isLarge(message)) {
         rest ??= messages.slice(0, at);
         const request = order.requestOf?.(message);
-        if (request === undefined) sendAlone(to, link, message, series ?? NO_SERIES);
+        if (request === undefined) sendOnce(to, link, message, series ?? NO_SERIES, order.placeOf?.(message));
         else sendIfRoom(to, link, message, request.isAnswer ? ANSWERS : REQUESTS, request.id);
       } else rest?.push(message);
     }
@@ -46,6 +46,18 @@ export function createFrameSender<Message>(
     const bytes = queued.reduce((sum, { load }) => sum + load.bytes, 0);
     if (bytes < maxRepeatedBytes && !queued.some(({ load }) => load.request === request))
       sendAlone(to, link, message, series, request);
+  }
+
+  /** Drops a message while an earlier copy of it is queued. */
+  function sendOnce(
+    to: NodeId,
+    link: Outgoing,
+    message: Message,
+    series: number,
+    place: string | undefined,
+  ): void {
+    if (place === undefined || !link.queued(series).some(({ load }) => load.request === place))
+      sendAlone(to, link, message, series, place);
   }
 
   function sendAlone(to: NodeId, link: Outgoing, message: Message, series: number, request?: string): void {

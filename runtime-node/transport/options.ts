@@ -66,6 +66,8 @@ export interface MessageOrder<Message> {
   readonly seriesOf: (message: Message) => number | undefined;
   /** Whether a message is large enough to delay small ones; an estimate is enough. */
   readonly isLarge: (message: Message) => boolean;
+  /** For a message of a series that is repeated until it is answered: what its copies have in common. @internal */
+  readonly placeOf?: (message: Message) => string | undefined;
   /** For a large request that is repeated until it is answered, and for a large answer to one: which it is. @internal */
   readonly requestOf?: (message: Message) => { readonly id: string; readonly isAnswer: boolean } | undefined;
 }

@@ -39,6 +39,7 @@ export async function openSharedTransport(options: TransportOptions<NodeMessage>
     order: {
       seriesOf: (message) => (isRelayed(message) ? undefined : order?.seriesOf(message)),
       isLarge: (message) => (isRelayed(message) ? isLarge(message) : order?.isLarge(message) === true),
+      placeOf: (message) => (isRelayed(message) ? undefined : order?.placeOf?.(message)),
       requestOf: (message) => (isRelayed(message) ? undefined : order?.requestOf?.(message)),
     },
   });

@@ -6,13 +6,14 @@ import { createFrameSender } from '../../../runtime-node/transport/frame-sender.
 import type { TransportOptions } from '../../../runtime-node/transport/options.js';
 import type { Outgoing } from '../../../runtime-node/transport/outgoing.js';
 
-it('large answers are queued once and within their share, and other large messages pass them', () => {
+it('repeated messages are queued once, and answers only within their share', () => {
   const encoded: string[] = [];
   const options = {
     codec: { encode: (messages: readonly string[]) => (encoded.push(...messages), new Uint8Array(100_000)) },
     order: {
       seriesOf: () => undefined,
       isLarge: () => true,
+      placeOf: (message: string) => message,
       requestOf: (message: string) =>
         message === 'append' ? undefined : { id: message, isAnswer: message !== 'write' },
     },
@@ -23,7 +24,7 @@ it('large answers are queued once and within their share, and other large messag
   const link = { ...queue, sendLarge: queue.add } as unknown as Outgoing;
   const send = createFrameSender(options as unknown as TransportOptions<string>, 1e9);
 
-  send(nodeId(2), link, ['a', 'a', 'b', 'c', 'write', 'write', 'append']);
+  send(nodeId(2), link, ['a', 'a', 'b', 'c', 'write', 'write', 'append', 'append']);
   while (queue.waitingBytes() > 300_000) queue.next(0);
   send(nodeId(2), link, ['b', 'c']);
 
