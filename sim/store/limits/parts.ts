@@ -39,6 +39,10 @@ const UNREFUSED = {
   maxScripts: 10_000,
   maxConcurrentScripts: 0,
   maxUnsettledTransactions: 16_384,
+  maxSessions: 100_000,
+  maxOpenReads: 1_000,
+  maxBlockedOperations: 1_000,
+  maxUncommittedBytes: 1 << 20,
 };
 
 export const PARTS: Readonly<Record<string, Part>> = {
@@ -46,6 +50,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     bases: ['mixed', 'transactions', 'range-transactions'],
     sideClients: ['pairs'],
     node: UNREFUSED,
+    change: withFewFaults,
     limits: ['retryWindow'],
   },
   snapshots: {
@@ -150,6 +155,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     bases: ['mixed', 'transactions'],
     sideClients: ['pairs'],
     node: UNREFUSED,
+    change: withFewFaults,
     limits: [
       'waitingFinishes',
       'blockedScriptRuns',
@@ -267,6 +273,11 @@ export function busyIn(part: Part, seed: number, baseOf: BaseOf): KeyValueScenar
   const busy = addSideClients(baseOf(sizesOf(seed)('base of the part', bases), seed, PACES), sideClients);
   const whole = hasEntities ? addEntities(busy) : busy;
   return change({ ...whole, settings: { ...whole.settings, node: { ...whole.settings.node, ...node } } });
+}
+
+/** Under all faults of a profile, few transactions commit, and so few of them meet each other. */
+function withFewFaults(scenario: KeyValueScenario): KeyValueScenario {
+  return { ...scenario, faults: scenario.faults.filter((_, i) => i % 4 === 3) };
 }
 
 const FLIPS_TOGETHER = 6;

@@ -55,7 +55,7 @@ export const LIMIT_NAMES: readonly LimitName[] = [
 /** The limits for which the values of their unit would allow no work, or would never be reached. */
 const OWN_VALUES: Readonly<Partial<Record<LimitName, readonly number[]>>> = {
   // A request is refused if this number of writes comes between its start and its entry.
-  retryWindow: [5, 8, 12, 30],
+  retryWindow: [6, 12, 16, 24],
   maxUncommittedBytes: [400, 1_000],
   snapshotEveryEntries: [2, 5],
   snapshotChunkBytes: [80, 400],

@@ -20,7 +20,9 @@ it.each(Object.entries({ ...PARTS, others }))('the limits of %s', { timeout: 900
   let unreached = part.limits;
 
   for (let seed = 1; seed <= MAX_SEEDS && unreached.length > 0; seed += 1) {
-    const { failure, reached } = run(makeTiny(busyIn(part, seed, profileScenario), halfOf(unreached, seed)));
+    // Some limits are only reached behind another tiny one.
+    const tiny = new Set([...halfOf(part.limits, seed), ...halfOf(unreached, seed)]);
+    const { failure, reached } = run(makeTiny(busyIn(part, seed, profileScenario), [...tiny]));
     expect(failure, `seed ${seed}`).toBeUndefined();
     unreached = unreached.filter((name) => !(goalOf(name) in reached));
   }
