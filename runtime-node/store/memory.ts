@@ -9,7 +9,7 @@ import {
 import { DEFAULT_TUNING, type FullTuning, type TunableName } from '../../core/settings/tuning.js';
 import type { Log } from '../support/log.js';
 import { shareOf, type Owner } from '../support/memory-budget.js';
-import { heapLimit } from '../support/memory-limit.js';
+import { heapLimit, physicalMemory } from '../support/memory-limit.js';
 
 /** The heap of a small record, such as a log entry without its payload. */
 const RECORD_BYTES = 400;
@@ -57,7 +57,7 @@ export function sharesWithin(
     sessionBytes: shareOf('sessions', limitBytes),
     scriptBytes: shareOf('scripts', limitBytes),
   };
-  return { limits, ...(isGuarded && { ephemeralBytes: shareOf('ephemeralEntries', limitBytes) }) };
+  return { limits, ...(isGuarded && { ephemeralBytes: shareOf('ephemeralEntries', physicalMemory()) }) };
 }
 
 /** About half of a key cache can be in the heap. A larger cache could fill it, and the node would refuse writes. */

@@ -25,7 +25,8 @@ const SHARES = {
   // The state machine. `store/memory.ts` turns these shares into its settings.
   keyCache: CACHE,
   valueCache: CACHE,
-  ephemeralEntries: { part: 1 / 2 },
+  /** Of the physical memory: their values are outside the heap, and a node may hold more of them than its budget. */
+  ephemeralEntries: { part: 3 / 4, afterBytes: BASE_BYTES, leastBytes: 64 << 20 },
   leases: { part: 1 / 16 },
   timers: { part: 1 / 16 },
   idleEntities: { part: 1 / 16 },

@@ -1,5 +1,6 @@
 /** The memory limit of this process. */
 
+import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 
 import { oldGenerationLimit } from './heap-size.js';
@@ -22,6 +23,11 @@ export function wholeHeap(): number {
 /** The bytes of long-lived objects at which the process ends: by V8, or by the kernel if the heap is too large for its container. */
 export function heapLimit(): number {
   return Math.min(oldGenerationLimit(), Math.floor(HEAP_PART_OF_CONTAINER * containerLimit()));
+}
+
+/** The memory of the container, or else of the computer. */
+export function physicalMemory(): number {
+  return Math.min(containerLimit(), totalmem());
 }
 
 function containerLimit(): number {
