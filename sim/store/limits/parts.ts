@@ -122,14 +122,18 @@ export const PARTS: Readonly<Record<string, Part>> = {
     limits: ['deadSearchLeaves', 'deadSearchNameBytes'],
   },
   history: {
-    bases: ['held-pasts'],
+    // Erasures succeed only without holds.
+    bases: ['held-pasts', 'mixed'],
     sideClients: ['erasures'],
     node: {
       persistentRevisionRetentionCount: 18,
       persistentRevisionCleanupMs: 300,
       versionsPerBlock: 4,
       hotRevisions: 1,
+      snapshotEveryEntries: 20,
+      snapshotPercentOfRecords: 0,
     },
+    change: withFewFaults,
     limits: [
       'historyPagesPerTurn',
       'blocksCleanedAtOnce',

@@ -9,11 +9,13 @@ import { defineWorkflow } from '../../../core/workflows/workflow.js';
 import type { WorldProperties } from '../entities/application.js';
 
 /** Its fake remembers the keys under which each step was asked for. */
-const book = defineEffect({
+const book: Effect<string, string, Map<string, Set<string>>> = defineEffect({
   name: 'book',
   timeoutMs: 300,
   concurrency: 2,
-  run: (step: string): Promise<string> => Promise.resolve(step),
+  run(step: string): never {
+    throw new Error(`only the fake may book ${step}`);
+  },
   fake: {
     initial: new Map<string, Set<string>>(),
     receive(keys, step, key): string {

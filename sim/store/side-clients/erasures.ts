@@ -9,20 +9,22 @@ import { perform, type Round, type SideClient } from './round.js';
 const MAX_STEPS = 8;
 
 export const erasures: SideClient = {
-  workers: 1,
-  requests: 60,
+  // The versions of several keys then share a block, which must be cleaned.
+  workers: 3,
+  requests: 40,
   pauses: 2,
+  isInBursts: true,
   *round({ name, settings, below, oneOf, reach }) {
     const key = `erased/${name}`;
     let written: number | undefined;
-    for (let left = oneOf([0, 1, 3, 20]); left > 0; left -= 1) {
+    for (let left = oneOf([0, 1, 3, 8, 20]); left > 0; left -= 1) {
       const conditions = { flags: SetFlag.set, compareValue: null, compareRevision: revision(0) };
       const answer = yield* perform({ type: 'Set', key, value: toBytes(`${name}.${left}`), ...conditions });
       // A write without an answer could still arrive after the erasure.
       if (answer?.family !== undefined || answer?.code !== KeyValueCode.set) return;
       written ??= answer.revision;
       // A hold refuses the erasure until its lease ends.
-      if (settings.node.meta && left <= 2 && below(2) === 0)
+      if (settings.node.meta && left <= 2 && below(5) === 0)
         yield* perform({
           type: 'AcquireHold',
           holder: 'auditor',
@@ -46,6 +48,7 @@ function* erase(key: string): Round<boolean> {
   for (let step = 0; step < MAX_STEPS; step += 1) {
     const answer = yield* perform({ type: 'Delete', key, erases: true }, true);
     if (answer?.code === KeyValueCode.doesNotExist) return true;
+    if (answer?.code === KeyValueCode.errored) break;
   }
   return false;
 }
