@@ -123,7 +123,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   history: {
     // Erasures succeed only without holds.
-    bases: ['held-pasts', 'mixed'],
+    bases: ['held-pasts', 'hot-keys'],
     sideClients: ['erasures'],
     node: {
       persistentRevisionRetentionCount: 18,
