@@ -61,7 +61,8 @@ function partitionRow(partition: PartitionReport): readonly string[] {
   const { group, present, voters, source, committed, last, kept, newestChangeMs, isComplete } = partition;
   if (partition.isLost)
     return [String(group), `0 of ${voters.length}`, '-', '-', '-', '-', 'LOST: no replica is left'];
-  const cut = kept < last ? `; entries ${kept + 1} to ${last} are dropped` : '';
+  const dropped = kept + 1 === last ? `entry ${last} is` : `entries ${kept + 1} to ${last} are`;
+  const cut = kept < last ? `; ${dropped} dropped` : '';
   return [
     String(group),
     `${present.length} of ${voters.length}`,

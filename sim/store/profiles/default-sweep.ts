@@ -69,7 +69,7 @@ export function sweepScenario(seed: number): KeyValueScenario {
   // This profile chooses its own length and options.
   if (profile === 'limits') return profileScenario(profile, seed);
   const drawn = profileScenario(profile, seed, pacesOfSeed(seed));
-  const cutsPromotion = profile === 'membership' && sizesOf(seed)('with a cut promotion', [false, true]);
+  const cutsPromotion = profile === 'membership' && sizesOf(seed)('with a cut promotion', [true, false]);
   const scenario = withLeadersTogether(withOptions(cutsPromotion ? withCutPromotion(drawn) : drawn));
   const addsThreads = sizesOf(seed)('with threads', [false, false, false, true]);
   const { months, transactions } = scenario.settings;

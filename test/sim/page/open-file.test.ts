@@ -110,7 +110,7 @@ it.each([
   ['it is empty', ''],
   ['was the file cut off', trace.slice(0, -30)],
   ['was the file cut off', trace.slice(0, 200)],
-  ['has format 9', withRow(0, { format: 9 })],
+  ['has format 99', withRow(0, { format: 99 })],
   ['line 8 of the trace is damaged', withRow(7, { saw: [{}] })],
   ['scenario.nodes', withRow(0, { scenario: { ...scenario, nodes: 1e9 } })],
   ['failure in its first line', withRow(0, { failure: { property: {} } })],

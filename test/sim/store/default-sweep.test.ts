@@ -68,7 +68,9 @@ describe('the default sweep', () => {
   });
 
   it('has clients that work until the calm, asks every node then, and ends without waiting', () => {
-    const drawn = FIRST.find(({ seed }) => profileOfSeed(seed) === 'snapshots') as KeyValueScenario;
+    const drawn = FIRST.find(
+      ({ seed, nodes }) => profileOfSeed(seed) === 'snapshots' && nodes >= 3,
+    ) as KeyValueScenario;
     // A run waits for the end of the sessions that side clients leave open.
     const scenario = { ...drawn, settings: { ...drawn.settings, sideClients: [] } };
     const askedAtMs: number[] = [];

@@ -33,7 +33,7 @@ it('the log names the entry, and `recover` keeps all before it', async () => {
     rmSync(target, { recursive: true, force: true });
   });
   for (const node of nodes) old.start(node);
-  await using client = createClient({ endpoints: old.endpoints, timeoutMs: 120_000 });
+  const client = createClient({ endpoints: old.endpoints, timeoutMs: 120_000 });
   await client.keys.set('before', 'kept');
 
   void client.keys.set('poison', 'x').catch(() => undefined);
@@ -41,6 +41,8 @@ it('the log names the entry, and `recover` keeps all before it', async () => {
     ...old.logs().matchAll(/partition 1 cannot apply its committed entry (\d+): a planted fault/g),
   ];
   await expect.poll(() => stops().length).toBeGreaterThan(0);
+  // It would repeat its write in the new cluster.
+  await client.close();
   // A node that has ended by itself makes `kill` throw.
   await Promise.allSettled(nodes.map((node) => old.kill(node)));
   const peers = ['--peers', `1=${old.peerAddress(1)}`, '--cluster', 'recovered'];
