@@ -214,7 +214,9 @@ function checkStep(
       const group = radixGet(before.groups, id);
       if (group === undefined) continue;
       coveragePoints.received(group.raft, message);
-      leases?.heard(node, id, message);
+      // A late copy of a heartbeat promises nothing, although the answer to its original may still wait for the disk.
+      const isOutdated = message.type === 'Heartbeat' && message.term < group.raft.term;
+      if (!isOutdated) leases?.heard(node, id, message);
       const known = heardBy(heard, id);
       if (known === undefined) heard.push({ id, messages: [{ from: event.from, message }] });
       else known.push({ from: event.from, message });

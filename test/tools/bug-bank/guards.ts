@@ -104,6 +104,11 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'locks end with their transactions',
   },
   { scenario: 'removed-leader', mistakes: ['removed-node-leads-on'], breaks: 'liveness' },
+  {
+    scenario: 'repeated-heartbeat',
+    mistakes: ['check-counts-outdated-heartbeat'],
+    breaks: 'promises are kept',
+  },
   { scenario: 'repeated-proposals', mistakes: ['retries-proposed-again'], breaks: 'liveness' },
   { scenario: 'replica-on-removed-node', mistakes: ['needed-replica-not-drained'], breaks: 'liveness' },
   {

@@ -39,6 +39,11 @@ export const FALSE_ALARMS: readonly Bug[] = [
     edit('sim/store/ranges/placed.ts', ' && !isAwaited', ''),
   ),
   falseAlarm(
+    'check-counts-outdated-heartbeat',
+    'a repeated heartbeat of an older term is expected to renew the promise of a voter',
+    edit('sim/store/check/node-rules.ts', 'if (!isOutdated) leases', 'leases'),
+  ),
+  falseAlarm(
     'check-expects-release-by-removed-node',
     'a node that has left the cluster is expected to release the locks of its transactions',
     edit('sim/store/transactions/lock-owners.ts', ' || isRemoved(state, stamp.node)', ''),
