@@ -139,13 +139,32 @@ export function putOff(
   error?: string,
 ): void {
   finish(turn, own, place, call, result);
-  if (typeof call.message !== 'number') return;
+  if (typeof call.message === 'number') fireAgain(turn, own, place, call.message, error);
+}
+
+/**
+ * Ends a call that has nothing to do. If it is a timer, a write that is not committed yet may have removed that. The write can still
+ * fail, so the timer runs on until the committed record lacks it.
+ */
+export function skip(turn: Turn, own: Entities, place: EntityPlace, call: Call): void {
+  forget(own, place, call);
+  const { armed } = ledPartition(own, place.group);
+  const timer = mapGet(armed, place.key)?.find(({ number }) => number === call.message);
+  if (timer !== undefined && activationOf(own, place).writing > 0) fireAgain(turn, own, place, timer.number);
+}
+
+function fireAgain(
+  turn: Turn,
+  own: Entities,
+  { group, key }: EntityPlace,
+  number: number,
+  error?: string,
+): void {
   const at = turn.now.monotonic + turn.options.electionTimeoutMs;
-  const { group, key } = place;
-  const wakeUp = wakeAt(own, group, at, { type: 'Timer', key, number: call.message });
+  const wakeUp = wakeAt(own, group, at, { type: 'Timer', key, number });
   const { armed } = ledPartition(own, group);
   const timers = mapGet(armed, key)?.map((timer) =>
-    timer.number === call.message ? { ...timer, wakeUp, ...(error !== undefined && { error }) } : timer,
+    timer.number === number ? { ...timer, wakeUp, ...(error !== undefined && { error }) } : timer,
   );
   if (timers !== undefined) changePartition(own, group, { armed: mapSet(armed, key, timers) });
 }

@@ -23,7 +23,7 @@ import { executed, overloaded } from '../answer.js';
 import type { Turn } from '../turn.js';
 import { groupView } from '../views.js';
 import type { Claim } from './admission.js';
-import { finish, forget, putOff, submit } from './calls.js';
+import { finish, putOff, skip, submit } from './calls.js';
 import { attemptFailed } from './courier.js';
 import { keepReply } from './kept-replies.js';
 import { noteLack } from './lacking.js';
@@ -99,7 +99,7 @@ export function conclude(
     replayed === head.replayed ? { queue } : { queue, head: { ...head, replayed } },
   );
   if (refused !== undefined) return refuse(turn, own, job, refused);
-  if (earlier === undefined) return forget(own, place, call);
+  if (earlier === undefined) return skip(turn, own, place, call);
   if (earlier !== 'kept') return recall(turn, own, place, call, earlier);
   const prefix = repliesOf(place.key, call.requestId);
   submit(turn, own, place, 'reply', call, { type: 'Scan', prefix, limit: MAX_REPLIES, mode: 'stale' });
