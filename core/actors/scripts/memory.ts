@@ -18,19 +18,23 @@ import { runWaiting, type ScriptRun, type Scripts } from './state.js';
 const ROW_BYTES = 400;
 
 /** Counts the memory of a script after a step. Returns the step, or the script's end if there is no room for it. */
-export function withinShare(turn: Turn, own: Scripts, number: number, step: ScriptStep): ScriptStep {
+export function withinShare(
+  turn: Turn,
+  own: Scripts,
+  number: number,
+  before: Evaluation,
+  step: ScriptStep,
+): ScriptStep {
   const share = turn.limits.scriptBytes;
   const bytes = step.type === 'Ended' ? 0 : step.evaluation.heldBytes;
-  if (step.type !== 'Ended' && !isEnding(step.evaluation) && !mayHold(own.holdings, number, bytes, share)) {
+  if (step.type !== 'Ended' && !mayHold(own.holdings, number, bytes, share)) {
+    // A commit that has been sent cannot be taken back, and a rollback frees the memory soon.
+    if (before.phase.type === 'Committing' || step.evaluation.phase.type === 'Discarding') return step;
     const outcome = { code: ScriptCode.mustRetry, entries: [], reason: noRoom(share) };
-    return withinShare(turn, own, number, { type: 'Ended', outcome, steps: step.evaluation.steps });
+    return withinShare(turn, own, number, before, { type: 'Ended', outcome, steps: step.evaluation.steps });
   }
   own.holdings = withHolding(own.holdings, number, bytes, share);
   return step;
-}
-
-function isEnding({ phase }: Evaluation): boolean {
-  return phase.type === 'Committing' || phase.type === 'Discarding';
 }
 
 /** Counts the rows that a scan has found so far. Returns the reason if there is no room for them. */

@@ -164,7 +164,7 @@ function answerOf({ code, entries, reason }: ScriptOutcome): RunAnswer {
 
 /** Handles the result of a step of the evaluator. */
 function stepped(turn: Turn, own: Scripts, number: number, run: ScriptRun, taken: ScriptStep): void {
-  const step = withinShare(turn, own, number, taken);
+  const step = withinShare(turn, own, number, run.evaluation, taken);
   switch (step.type) {
     case 'Ended': {
       const { handle, token } = run;

@@ -118,6 +118,11 @@ export const GUARDS: readonly Guard[] = [
   },
   { scenario: 'scan-time-ahead', mistakes: ['scan-time-refused'], breaks: 'answers make sense' },
   { scenario: 'scan-version-gone', mistakes: ['scan-not-restarted'], breaks: 'answers make sense' },
+  {
+    scenario: 'scripts-commit-together',
+    mistakes: ['commits-exceed-share'],
+    breaks: 'memory stays within its shares',
+  },
   { scenario: 'silent-after-purge', mistakes: ['check-ignores-purged-log'], breaks: 'what is due is done' },
   {
     scenario: 'stale-read-of-new-snapshot',
@@ -135,6 +140,7 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['check-forbids-tick-at-pre-vote'],
     breaks: 'a pre-vote changes nothing',
   },
+  { scenario: 'timer-behind-refused-write', mistakes: ['timer-lost-with-refused-write'], breaks: 'liveness' },
   { scenario: 'transaction-named-twice', mistakes: ['transaction-id-without-run'], breaks: 'isolation' },
   { scenario: 'transfer-target-without-vote', mistakes: ['heir-never-made'], breaks: 'liveness' },
   {

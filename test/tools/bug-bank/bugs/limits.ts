@@ -24,6 +24,20 @@ export const LIMITS: readonly Bug[] = [
     ),
   ),
   bug(
+    'timer-lost-with-refused-write',
+    'a timer is dropped because a write removes it, although that write is then refused',
+    edit('core/actors/entities/calls.ts', '.writing > 0) fireAgain', '.writing < 0) fireAgain'),
+  ),
+  bug(
+    'commits-exceed-share',
+    'a script that begins its commit is counted, but never refused',
+    edit(
+      'core/actors/scripts/memory.ts',
+      "  if (step.type !== 'Ended' && !mayHold(",
+      "  if (step.type !== 'Ended' && step.evaluation.phase.type !== 'Committing' && !mayHold(",
+    ),
+  ),
+  bug(
     'pause-is-wrong-clock',
     'after a pause, a node takes the old times in its waiting messages for the present',
     edit('core/clock/cluster-time.ts', 'now - behindSince < BEHIND_MS', 'false'),
