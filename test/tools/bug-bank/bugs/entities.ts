@@ -80,8 +80,8 @@ export const ENTITIES: readonly Bug[] = [
     'a timer whose write was refused is forgotten',
     edit(
       'core/actors/entities/calls.ts',
-      "if (typeof call.message !== 'number') return;",
-      'if (call.message !== undefined) return;',
+      "if (typeof call.message === 'number') fireAgain",
+      'if (call.message === undefined) fireAgain',
     ),
   ),
   bug(
