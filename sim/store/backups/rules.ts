@@ -17,6 +17,7 @@ import { decodePolicies } from '../../../core/partition/mvcc/policies.js';
 import { CLUSTER_VERSIONS } from '../../../core/versions/cluster-version.js';
 import { ownsKey } from '../../../core/partition/ranges/ownership.js';
 import { describeSpan, type KeySpan } from '../../../core/keys/key-span.js';
+import { isReplyKey } from '../../../core/keys/row-keys.js';
 import { rangesOf, type PartitionMap } from '../../../core/placement/partition-map.js';
 import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import { routeKey } from '../../../core/placement/routing.js';
@@ -223,7 +224,7 @@ function checkKeys(
         'backups have all earlier commits',
         `revision ${last.revision} of "${key}" is later than the backup`,
       );
-    const wrong = wrongKey(given, history, restored.get(key), firstRevision);
+    const wrong = (isReplyKey(key) ? wrongReply : wrongKey)(given, history, restored.get(key), firstRevision);
     if (wrong !== undefined) fail('restores equal the store', `the key "${key}" ${wrong}`);
   }
 }
@@ -245,6 +246,14 @@ function checkCounters(given: Case, reference: Reference, restored: RestoredPart
     const wrong = wrongSequence(given, reference, restored, name);
     if (wrong !== undefined) fail('restored sequences repeat nothing', `the sequence "${name}" ${wrong}`);
   }
+}
+
+/** The kept reply of an entity is removed while it is live, and raises no floor. A backup has it whole, or lacks it after that removal. */
+function wrongReply(given: Case, history: History, found: RestoredKey | undefined): string | undefined {
+  const isRemoved = history[lastWithin(history, given.backup.after)]?.state.isRemoved === true;
+  if (found === undefined && isRemoved) return undefined;
+  const live = history.filter(({ state }) => state.isRemoved !== true);
+  return wrongKey(given, live, found, 0);
 }
 
 function wrongKey(

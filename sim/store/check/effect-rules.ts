@@ -192,6 +192,8 @@ export function checkPreVoteChangesNothing(
   // A worker thread learns without an event that a write is durable. Work that waited for it goes on in this turn.
   const backgroundOf = (of: NodeState): number => of.diskWork?.background?.durable ?? of.durableWrite;
   if (state.durableWrite > before.durableWrite || backgroundOf(state) > backgroundOf(before)) return;
+  // Any turn of a group may give up a copy of the state that has stalled, and then drops its chunks.
+  if (before.receiving.some((one) => one.term === COPY_TERM && !state.receiving.includes(one))) return;
   // Any turn may evict values and pages to the disk: a thread's memory budget can shrink, and a storm can force packing.
   const isEviction = ({ changes }: Persist<Stored>): boolean =>
     changes.length > 0 &&

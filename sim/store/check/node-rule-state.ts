@@ -8,6 +8,7 @@ import { RETRY_WINDOW } from '../../../core/partition/retry-table.js';
 import { META_GROUP } from '../../../core/placement/roster.js';
 import type { RaftState } from '../../../core/raft/state.js';
 import { NODE_TUNING } from '../../../core/settings/tuning.js';
+import type { Pause } from '../../../core/raft/pause.js';
 import type { RunContext } from '../../system/system.js';
 import { createAnswerRules, type AnswerRules } from './answers.js';
 import { createClockRules, type ClockLimits, type ClockRules } from './clock-rules.js';
@@ -48,7 +49,7 @@ export interface RuleSettings {
   /** See `NodeOptions`. */
   readonly maxClockDriftPercent: number;
   readonly clocks?: ClockLimits | undefined;
-  /** Whether the disk of the node whose turn it is has little free space; absent for never. */
+  /** Whether the disk of the node whose turn it is has little free space, or it knows of a full heap; absent for never. */
   readonly isDiskLow?: () => boolean;
   /** For nodes with threads: the turn that is being checked. Its states include the groups of all threads. */
   readonly threadTurn?: (() => ThreadTurn) | undefined;
@@ -95,6 +96,8 @@ export interface Run {
   readonly quiescenceHistory: QuiescenceHistory;
   /** When the timer of each thread is due. */
   readonly alarmsMs: (number | undefined)[];
+  /** By group: the newest pause of the threads that it has left. It keeps that grace until its next heartbeat. */
+  readonly earlierPauses: Map<number, Pause>;
   /** The groups that the node was in before this start. */
   readonly known: ReadonlySet<number>;
   readonly startedMs: number;

@@ -32,7 +32,7 @@ import {
 import { checkTold, checkTurnedAway } from './raft/configurations.js';
 import { noteChange } from './raft/durable-view.js';
 import { checkAsks } from './raft/liveness-rules.js';
-import { checkKeepsLeader, isExcused, silenceCountsUntil } from './raft/pause-rules.js';
+import { checkKeepsLeader, isExcused, pauseOf, silenceCountsUntil } from './raft/pause-rules.js';
 import { checkQuiescenceHistory, createQuiescenceHistory, noteWaking } from './raft/quiescence.js';
 import { checkCare, checkHeard, noteLeaders, type Heard } from './raft/raft-history.js';
 import { checkRecovered } from './raft/recovery.js';
@@ -148,6 +148,7 @@ function checkStart(
     raftHistories: new Map(),
     quiescenceHistory: createQuiescenceHistory(),
     alarmsMs: [],
+    earlierPauses: new Map(),
     known,
     startedMs,
   });
@@ -277,6 +278,9 @@ function checkStep(
     const { quiescenceHistory } = runs.get(node) as Run;
     checkQuiescenceHistory(quiescenceHistory, node, step.state, turn, ofNode.electionTimeoutMs, reach);
   }
+  const pause = pauseOf(step.state);
+  if (pause !== undefined && nowMs < pause.graceUntil + ofNode.heartbeatIntervalMs)
+    for (const { group } of thread?.left ?? []) run.earlierPauses.set(group.raft.group, pause);
   // A node that has halted sends nothing, even if something is due.
   if (step.state.halted || (!timerFired && heard.length === 0)) return;
   const places = snapshots?.maxSnapshotsSending ?? Number.POSITIVE_INFINITY;
@@ -288,9 +292,14 @@ function checkStep(
       if (isExcused(step.state, known, nowMs, ofNode)) checkKeepsLeader(known, raft);
       else checkAsks(known, raft, nowMs, viewOf(node, id).purgedEnd);
     }
-    if (timerFired)
-      checkLeadership(contextOf(id), raft, silenceCountsUntil(step.state, nowMs, ofNode.heartbeatIntervalMs));
-    if (timerFired) leases?.checkHolder(historyOf(id), raft, nowMs);
+    if (timerFired) {
+      const untilMs = Math.min(
+        silenceCountsUntil(pause, nowMs, ofNode.heartbeatIntervalMs),
+        silenceCountsUntil(run.earlierPauses.get(id), nowMs, ofNode.heartbeatIntervalMs),
+      );
+      checkLeadership(contextOf(id), raft, untilMs);
+      leases?.checkHolder(historyOf(id), raft, nowMs);
+    }
     const said = heardBy(heard, id) ?? NOTHING_HEARD;
     checkCare(raftHistoryOf(node, id), raft, said, timerFired, nowMs, ofNode, isSending);
   });

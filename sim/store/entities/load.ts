@@ -10,6 +10,7 @@ import { draw, drawBelow, drawOne, streamOf } from '../../world/chance.js';
 import { PropertyBroken } from '../../world/world.js';
 import { CALLERS } from './callers.js';
 import { drawMessage, showEncoded } from './handlers.js';
+import { mayBeTrimmed } from './retention.js';
 import type { EntityRules } from './rules.js';
 import type { EntityScenario } from './scenario.js';
 import { isForbidden } from '../../../core/entities/authorize.js';
@@ -76,6 +77,14 @@ export function entityLoad(
   const drawAsk = createAsks(entities, scenario, rules);
   const ids = Array.from({ length: settings.keys }, (_, i) => `id-${i}`);
   const keys = entities.flatMap(({ name }) => ids.map((id) => entityKey(name, id)));
+  /** A reply is gone with the key of an entity that had no state. Without an idempotency key, retention removes it too. */
+  function mayLackReply(key: string, requestId: RequestId, operation: EntityCall['operation']): boolean {
+    if (rules.histories.wasRemovable(key, 0)) return true;
+    if (operation.type !== 'AskEntity' || operation.keepsReply) return false;
+    const history = rules.histories.of(key);
+    const commit = history.find((each) => each.requestId === requestId);
+    return commit !== undefined && mayBeTrimmed(settings.node, history, commit.revision);
+  }
   return {
     mayAskAgain: true,
     finalReads: () =>
@@ -111,8 +120,7 @@ export function entityLoad(
         rules.refused({ key, message, caller: operation.caller }, String(answer.reason));
         return true;
       }
-      // An error is allowed if the entity was ever without a state: its key may have been removed, and the reply with it.
-      if ('code' in answer && answer.code === KeyValueCode.errored && rules.histories.wasRemovable(key, 0))
+      if ('code' in answer && answer.code === KeyValueCode.errored && mayLackReply(key, requestId, operation))
         return true;
       const isRefused =
         'code' in answer &&

@@ -197,6 +197,7 @@ export function beginOnCluster(
       subscribers = createSubscribers({
         world,
         histories: rules.histories,
+        settings: scenario.settings.node,
         haveClientsFinished: () => clients?.unfinished === 0,
         reach: (feature) => context.reach(feature),
       });

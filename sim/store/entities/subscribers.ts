@@ -12,6 +12,7 @@ import type { RunContext } from '../../system/system.js';
 import { drawBelow, drawLogarithmic, streamOf } from '../../world/chance.js';
 import { callAt, receiveRequest } from '../../world/world.js';
 import type { NodeWorld } from '../replicas.js';
+import type { NodeSettings } from '../settings.js';
 import type { Commit } from './commits.js';
 import type { Histories } from './histories.js';
 import { checkPage, type PageRequest } from './subscription-rules.js';
@@ -25,6 +26,7 @@ export interface Subscribers {
 export interface SubscriberSurroundings extends Pick<RunContext, 'reach'> {
   readonly world: NodeWorld;
   readonly histories: Histories;
+  readonly settings: NodeSettings;
   haveClientsFinished(): boolean;
 }
 
@@ -62,7 +64,7 @@ export function createSubscribers(around: SubscriberSurroundings): Subscribers {
       const request = { key, after, known: histories.of(key).length };
       const isLast = around.haveClientsFinished();
       readPage(request, (page) => {
-        if (page !== undefined) checkPage(histories, request, page);
+        if (page !== undefined) checkPage(histories, around.settings, request, page);
         if (page === undefined || (!world.calm && below(LOST_ONE_IN) === 0)) {
           around.reach('a subscriber reconnects');
           return follow(key, after);

@@ -8,8 +8,10 @@ import { isDestroyed } from '../../../core/entities/record.js';
 import { FROM_THE_START } from '../../../core/feed/entity-events.js';
 import { valuesEqual } from '../../../core/partition/value-reference.js';
 import { PropertyBroken } from '../../world/world.js';
+import type { NodeSettings } from '../settings.js';
 import type { Commit } from './commits.js';
 import type { Histories } from './histories.js';
+import { mayBeTrimmed } from './retention.js';
 
 export const NO_GAPS = 'subscribers get each event once, and in order';
 
@@ -21,9 +23,14 @@ export interface PageRequest {
 }
 
 /** @throws PropertyBroken */
-export function checkPage(histories: Histories, request: PageRequest, page: EventPage<Uint8Array>): void {
+export function checkPage(
+  histories: Histories,
+  node: NodeSettings,
+  request: PageRequest,
+  page: EventPage<Uint8Array>,
+): void {
   const { key, after } = request;
-  const problem = problemWithPage(histories, request, page);
+  const problem = problemWithPage(histories, node, request, page);
   if (problem === undefined) return;
   histories.about(key, () => {
     const from = after === undefined ? 'the newest revision' : `revision ${after}`;
@@ -36,13 +43,15 @@ export function checkPage(histories: Histories, request: PageRequest, page: Even
 
 function problemWithPage(
   histories: Histories,
+  node: NodeSettings,
   { key, after, known }: PageRequest,
   { events, revision, isEnded, lost }: EventPage<Uint8Array>,
 ): string | undefined {
   const history = histories.of(key);
   if (revision >= history.length) return 'that revision is not committed';
-  if (lost !== undefined && !histories.wasRemovable(key, (after ?? known) + 1))
-    return `it is told wrongly that ${lost}`;
+  const mayBeLost =
+    histories.wasRemovable(key, (after ?? known) + 1) || mayBeTrimmed(node, history, revision + 1);
+  if (lost !== undefined && !mayBeLost) return `it is told wrongly that ${lost}`;
   if (revision < (after ?? FROM_THE_START)) return 'it must not go back';
   if (after === FROM_THE_START && lost !== undefined && events.length === 0) return undefined;
   const start = after === FROM_THE_START ? endOfEarlierLife(history, revision) : (after ?? revision);

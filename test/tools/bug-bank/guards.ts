@@ -140,6 +140,26 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['check-forbids-tick-at-pre-vote'],
     breaks: 'a pre-vote changes nothing',
   },
+  {
+    scenario: 'removed-reply-in-backup',
+    mistakes: ['check-expects-deleted-reply'],
+    breaks: 'restores equal the store',
+  },
+  {
+    scenario: 'stalled-copy-at-pre-vote',
+    mistakes: ['check-forbids-stalled-copy-at-pre-vote'],
+    breaks: 'a pre-vote changes nothing',
+  },
+  {
+    scenario: 'stalled-worker-returns-leader',
+    mistakes: ['check-forgets-pause-of-worker'],
+    breaks: 'leaders step down',
+  },
+  {
+    scenario: 'subscriber-behind-retention',
+    mistakes: ['check-expects-trimmed-events'],
+    breaks: 'subscribers get each event once, and in order',
+  },
   { scenario: 'timer-behind-refused-write', mistakes: ['timer-lost-with-refused-write'], breaks: 'liveness' },
   { scenario: 'transaction-named-twice', mistakes: ['transaction-id-without-run'], breaks: 'isolation' },
   { scenario: 'transfer-target-without-vote', mistakes: ['heir-never-made'], breaks: 'liveness' },

@@ -17,8 +17,7 @@ export function pauseOf(state: NodeState): Pause | undefined {
  *
  * @param slackMs how long after the grace the node may need to look at its peers.
  */
-export function silenceCountsUntil(state: NodeState, nowMs: number, slackMs = 0): number {
-  const pause = pauseOf(state);
+export function silenceCountsUntil(pause: Pause | undefined, nowMs: number, slackMs = 0): number {
   return pause !== undefined && nowMs < pause.graceUntil + slackMs ? pause.from : nowMs;
 }
 
@@ -29,7 +28,7 @@ export function isExcused(
   nowMs: number,
   { electionTimeoutMs }: GroupLimits,
 ): boolean {
-  const pausedMs = silenceCountsUntil(state, nowMs);
+  const pausedMs = silenceCountsUntil(pauseOf(state), nowMs);
   if (pausedMs === nowMs || raft.leader === 0) return false;
   if (raft.role !== 'leader') return pausedMs - raft.leaderHeardAt <= raft.electionPatienceMs;
   const heard = raft.peers.filter(({ heardAt }) => pausedMs - heardAt <= electionTimeoutMs);

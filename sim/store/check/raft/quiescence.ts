@@ -16,7 +16,7 @@ import type { Rest } from '../../../../core/raft/state.js';
 import { PropertyBroken } from '../../../world/world.js';
 import { broken } from './broken.js';
 import type { Raft } from './group-history.js';
-import { silenceCountsUntil } from './pause-rules.js';
+import { pauseOf, silenceCountsUntil } from './pause-rules.js';
 
 /** A quiescent replica has no pending work, and agrees with the other quiescent replicas of its group. */
 export function checkLevel(after: Raft, everywhere: readonly Raft[]): void {
@@ -145,7 +145,7 @@ export function checkQuiescenceHistory(
     if (!timerFired) return;
     const heard = raft.role === 'leader' ? quiescenceHistory.answersMs : quiescenceHistory.beatsMs;
     for (const peer of raft.role === 'leader' ? raft.rest.agreed : [raft.leader]) {
-      const silentMs = silenceCountsUntil(state, nowMs) - Math.max(known.atMs, heard.get(peer) ?? 0);
+      const silentMs = silenceCountsUntil(pauseOf(state), nowMs) - Math.max(known.atMs, heard.get(peer) ?? 0);
       if (silentMs <= electionTimeoutMs) continue;
       broken('nobody oversleeps', raft, `it sleeps although node ${peer} has been silent for ${silentMs} ms`);
     }

@@ -76,4 +76,24 @@ export const FALSE_ALARMS: readonly Bug[] = [
       'Infinity',
     ),
   ),
+  falseAlarm(
+    'check-forbids-stalled-copy-at-pre-vote',
+    'a node may not give up a stalled copy in the turn in which it receives a pre-vote request',
+    edit('sim/store/check/effect-rules.ts', '!state.receiving.includes(one)', 'false'),
+  ),
+  falseAlarm(
+    'check-forgets-pause-of-worker',
+    'a leader that has left a stalled thread is expected to step down before its next heartbeat',
+    edit('sim/store/check/node-rules.ts', 'run.earlierPauses.get(id)', 'undefined'),
+  ),
+  falseAlarm(
+    'check-expects-trimmed-events',
+    'a subscriber is expected to get events that retention has removed',
+    edit('sim/store/entities/retention.ts', '(count > 0 || ageMs > 0)', 'false'),
+  ),
+  falseAlarm(
+    'check-expects-deleted-reply',
+    'a backup is expected to have a deletion of a kept reply that was removed later',
+    edit('sim/store/backups/rules.ts', '(isReplyKey(key) ? wrongReply : wrongKey)', 'wrongKey'),
+  ),
 ];
