@@ -3,8 +3,10 @@
  * scenario that keeps this part busy, and makes half of the part's limits tiny.
  */
 
+import { present } from '../../../core/machine/assert.js';
 import { sizesOf } from '../../faults/storm.js';
 import { takeTurns } from '../../faults/turns.js';
+import type { Fault } from '../../scenario/fault.js';
 import type { KeyValueScenario, NodeSettings, SideClientName } from '../settings.js';
 import { addEntities, addSideClients } from '../side-clients/scenarios.js';
 import { makeTiny } from './tiny-limits.js';
@@ -63,10 +65,23 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'maxSnapshotsWriting',
       'maxKeepEntries',
       'maxKeepBytes',
-      'chunksCutPerTurn',
       'checkpointBytesPerTurn',
       'maxUncommittedBytes',
     ],
+  },
+  transfers: {
+    bases: ['snapshots'],
+    node: {
+      snapshotChunkBytes: 80,
+      maxInflightChunks: 1,
+      maxSnapshotsSending: 1,
+      maxSnapshotsReceiving: 1,
+      snapshotEveryEntries: 10,
+      keepEntries: 0,
+      maxKeepEntries: 0,
+    },
+    change: interruptTransfers,
+    limits: ['chunksCutPerTurn'],
   },
   pages: {
     bases: ['mixed', 'hot-keys'],
@@ -190,10 +205,14 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'rangeMoveQuiesceTtlMs',
       'copyRounds',
       'rangeMoveBatchKeys',
-      'rangeMoveSettleTimeoutMs',
       'rangeCommandTimeoutMs',
       'rangeRetireAfterMs',
     ],
+  },
+  'frozen ranges': {
+    bases: ['range-transactions'],
+    change: pauseWhenFrozen,
+    limits: ['rangeMoveSettleTimeoutMs'],
   },
   splits: {
     bases: ['ranges'],
@@ -282,6 +301,45 @@ export function busyIn(part: Part, seed: number, baseOf: BaseOf): KeyValueScenar
 /** Under all faults of a profile, few transactions commit, and so few of them meet each other. */
 function withFewFaults(scenario: KeyValueScenario): KeyValueScenario {
   return { ...scenario, faults: scenario.faults.filter((_, i) => i % 4 === 3) };
+}
+
+/** Two followers miss all writes. They then have their links in turns, so each takes the other's place, and later resumes its transfer. */
+function interruptTransfers(scenario: KeyValueScenario): KeyValueScenario {
+  const { settings, network, workload } = scenario;
+  const paceMs = settings.node.electionTimeoutMs;
+  const cut = (node: number, from: number, until: number): Fault => ({
+    type: 'Isolate',
+    atMs: from * paceMs,
+    untilMs: until * paceMs,
+    target: { node },
+  });
+  return {
+    ...scenario,
+    nodes: 5,
+    spares: 0,
+    settings: { ...settings, partitions: 1, services: 0, readPercent: 0 },
+    // A follower gets about ten chunks in one election timeout.
+    network: { ...network, minDelayUs: 40 * paceMs, maxDelayUs: 50 * paceMs, slowChance: 0, lossChance: 0 },
+    workload: { ...workload, clients: 6, operationsPerClient: 6, thinkMs: 1 },
+    faults: [cut(4, 0, 18), cut(5, 0, 21), cut(4, 19, 24), cut(5, 22, 27), cut(4, 25, PACES)],
+  };
+}
+
+/** The leader of each range stands still just after it has frozen the range. */
+function pauseWhenFrozen(scenario: KeyValueScenario): KeyValueScenario {
+  const { settings } = scenario;
+  const ranges = present(settings.ranges, () => 'only a scenario with key ranges freezes any');
+  const strikes = [1, 4, 2, 8].map(
+    (paces) =>
+      ({
+        atMs: 0,
+        after: 'frozen',
+        how: 'pause',
+        victim: 'actor',
+        downMs: paces * settings.node.electionTimeoutMs,
+      }) as const,
+  );
+  return withFewFaults({ ...scenario, settings: { ...settings, ranges: { ...ranges, strikes } } });
 }
 
 const FLIPS_TOGETHER = 6;

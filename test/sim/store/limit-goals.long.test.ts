@@ -9,8 +9,6 @@ import { LIMIT_NAMES } from '../../../sim/store/limits/tiny-values.js';
 import { profileScenario } from '../../../sim/store/profiles/services.js';
 
 const MAX_SEEDS = 60;
-/** These decide a single step of a rare event: a transfer that resumes, and a frozen range that stays busy. */
-const TOO_RARE = ['chunksCutPerTurn', 'rangeMoveSettleTimeoutMs'];
 const ofParts = Object.values(PARTS).flatMap(({ limits }) => limits);
 const others: Part = {
   bases: ['mixed'],
@@ -19,7 +17,7 @@ const others: Part = {
 };
 
 it.each(Object.entries({ ...PARTS, others }))('the limits of %s', { timeout: 900_000 }, (_name, part) => {
-  let unreached = part.limits.filter((name) => !TOO_RARE.includes(name));
+  let unreached = part.limits;
 
   for (let seed = 1; seed <= MAX_SEEDS && unreached.length > 0; seed += 1) {
     // Some limits are only reached behind another tiny one.
