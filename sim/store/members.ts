@@ -10,6 +10,7 @@ import { isMuted } from '../../core/actors/identity/state.js';
 import { radixFirstDifference, radixForEach, radixGet } from '../../core/collections/radix-array.js';
 import { NO_NODE, type NodeId } from '../../core/machine/units.js';
 import {
+  hostRequest,
   isAdminAnswer,
   type AdminAnswer,
   type AdminCommand,
@@ -203,6 +204,10 @@ const DISK_BYTES = Number.MAX_SAFE_INTEGER;
 export function spaceReport(isLow: boolean): NodeRequest {
   const freeBytes = isLow ? 0 : DISK_BYTES;
   return { admin: { type: 'ReportSpace', freeBytes, totalBytes: DISK_BYTES } };
+}
+
+export function heapReport(isFull: boolean): NodeRequest {
+  return hostRequest({ type: 'ReportHeap', isFull });
 }
 
 /** Refusals that are temporary, so that a retry may succeed. */

@@ -3,6 +3,7 @@
 import { nodeId, type NodeId } from '../../core/machine/units.js';
 import { MAX_HISTORY } from '../../core/partition/key-entry.js';
 import { DEFAULT_NODE_OPTIONS, type FullNodeOptions, type NodeOptions } from '../../core/settings/options.js';
+import type { ClusterVersion } from '../../core/versions/cluster-version.js';
 import type { Reclaims } from './check/histories.js';
 import type { RuleSettings } from './check/node-rule-state.js';
 import { clockSlackOf, keepsToDrift } from './leases.js';
@@ -29,6 +30,7 @@ export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeI
     partitions: settings.partitions,
     ...settings.node,
     ...(settings.internalLimits && { limits: settings.internalLimits }),
+    ...(settings.upgrade && { clusterVersion: settings.upgrade.from as ClusterVersion }),
     ...(settings.savesTurns === true && { savesTurns: true }),
     ...(settings.usesBackgroundLane === true && { usesBackgroundLane: true }),
     ...(settings.months === true && { entities: { types: [ALARM] } }),

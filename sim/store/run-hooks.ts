@@ -10,6 +10,7 @@ import { nodesInUse } from '../world/world.js';
 import { createBackupOperator } from './backups/operator.js';
 import { modelOfStore } from './backups/rules.js';
 import { damageLeft, startBitFlips } from './bit-flips.js';
+import { createHeapRules } from './check/heap-rules.js';
 import { createKeyPages } from './check/key-pages.js';
 import type { NodeObserver } from './check/node-observer.js';
 import { createNodeRules } from './check/node-rules.js';
@@ -23,9 +24,10 @@ import { judgeRun, type NodeHooks } from './final-checks.js';
 import { createForgetting, showMembers } from './identities.js';
 import { wallSpreadOf } from './leases.js';
 import { keyHistory, keyValueLoad, serviceHistory, type WorkInput, type WorkOutput } from './load.js';
-import { hearOrder, spaceReport, toCommand, watched, watchMembers } from './members.js';
+import { heapReport, hearOrder, spaceReport, toCommand, watched, watchMembers } from './members.js';
 import { foundersOf, nodeOptionsOf, ruleSettingsOf } from './node-options.js';
 import { isNoticed } from './older-copies.js';
+import { finalizingUpgrade } from './pending-upgrade.js';
 import { createRangeHooks } from './ranges/run-hooks.js';
 import { describeReplicas, hashFinal, isSettled, type NodeWorld } from './replicas.js';
 import type { KeyValueScenario } from './settings.js';
@@ -61,8 +63,10 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
   const nodes = (): NodeWorld['nodes'] => (world === undefined ? [] : nodesInUse(world));
   const { minFreeDiskBytes } = nodeOptionsOf(scenario, nodeId(1));
   const space = createSpaceRules(minFreeDiskBytes, threads?.taken);
+  const heaps = settings.fillsHeaps === true ? createHeapRules(threads !== undefined) : undefined;
+  const isFull = (): boolean => space.isLow() || heaps?.mayRefuse() === true;
   const ofNodes = createNodeRules(
-    { ...ruleSettingsOf(scenario), isDiskLow: space.isLow, threadTurn: threads?.turn },
+    { ...ruleSettingsOf(scenario), isDiskLow: isFull, threadTurn: threads?.turn },
     context,
     pages,
     references,
@@ -75,7 +79,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
   const watch = settings.node.meta ? watchMembers(founders, forgetting.holders) : undefined;
   const shown = isChecked ? showMembers(rules, context, forgetting) : rules;
   const ofDisks = watchStalls(watch === undefined ? shown : watched(shown, watch), settings.node);
-  const members = ranges.around(space.watch(watchRightClocks(ofDisks, scenario)));
+  const members = ranges.around(space.watch(watchRightClocks(heaps?.watch(ofDisks) ?? ofDisks, scenario)));
   const { transactions: own } = settings;
   const owners = {
     nowUs: context.nowUs,
@@ -121,7 +125,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
           : [...(watch?.electorates(wishes) ?? [founders]), ...ranges.electorates().map(forgetting.holders)],
       ...(isChecked ? { forgets } : {}),
     },
-    reportSpace: spaceReport,
+    reportSpace: heaps === undefined ? spaceReport : heapReport,
     startClients(opened) {
       world = opened;
       const { transactions } = settings;
@@ -195,5 +199,5 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
     }),
     finalHash: () => hashValue(pages.wholeNodes(nodes()).map(({ state }) => hashFinal(state))),
   };
-  return hooks;
+  return finalizingUpgrade(hooks, scenario, context);
 }

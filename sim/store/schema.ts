@@ -10,6 +10,7 @@ import {
   TUNABLE_NAMES,
   type TunableName,
 } from '../../core/settings/tuning.js';
+import { CLUSTER_VERSION } from '../../core/versions/cluster-version.js';
 import { count, milliseconds } from '../scenario/fault-shapes.js';
 import type { SystemRules } from '../scenario/schema.js';
 import type { Shape } from '../scenario/shape.js';
@@ -26,6 +27,10 @@ import {
   type NodeSettings,
 } from './settings.js';
 import { checkThreads, THREADS_SHAPE } from './threads/settings.js';
+import { checkHosted } from './side-clients/scenarios.js';
+
+/** The reference model lacks the rules of earlier cluster versions. */
+const OLDEST_MODELLED_VERSION = 6;
 
 /** The traces that the first release shipped lack these settings. They run with the defaults. */
 const ABSENT_FROM_OLD_TRACES: readonly TunableName[] = [
@@ -154,6 +159,15 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     type: 'truth',
     about: 'The nodes host entities and workflows, which have clients of their own.',
   },
+  fillsHeaps: { type: 'truth', about: 'The fault LowDisk fills the heap of its node instead.' },
+  upgrade: {
+    type: 'record',
+    about: 'The upgrade of the cluster is pending at first.',
+    fields: {
+      from: count('The cluster version at which it begins.', OLDEST_MODELLED_VERSION, CLUSTER_VERSION),
+      finalizeAtMs: milliseconds('From when on an operator tries to finalize it.'),
+    },
+  },
   sideClients: {
     type: 'list',
     about: 'Clients that work beside those of the workload while the faults last.',
@@ -191,6 +205,8 @@ export const keyValueRules: SystemRules = {
       'ranges',
       'threads',
       'entities',
+      'fillsHeaps',
+      'upgrade',
       'sideClients',
       'internalLimits',
       'tinyLimits',
@@ -201,6 +217,7 @@ export const keyValueRules: SystemRules = {
   orders: (settings) => ((settings as KeyValueSettings).node.meta ? 'members' : 'leaders'),
   check: (scenario) => [
     ...checkThreads((scenario.settings as KeyValueSettings).threads),
+    ...checkHosted(scenario.settings as KeyValueSettings),
     ...checkNodeOptions(nodeOptionsOf(scenario as KeyValueScenario, nodeId(1))).map((problem) => ({
       path: 'settings.node',
       seen: 'unsound',

@@ -49,6 +49,10 @@ export interface KeyValueSettings {
   readonly threads?: ThreadSettings;
   /** Whether the nodes host entities and workflows, which have clients of their own. */
   readonly entities?: boolean;
+  /** Whether the fault `LowDisk` fills the heap of its node instead. */
+  readonly fillsHeaps?: boolean;
+  /** The cluster begins at this earlier version, and an operator tries to finalize its upgrade from this time on. */
+  readonly upgrade?: { readonly from: number; readonly finalizeAtMs: number };
   /** The clients that work beside those of the workload; absent for none. */
   readonly sideClients?: readonly SideClientName[];
   /** The internal limits of the nodes that differ from their defaults. */
@@ -109,6 +113,7 @@ export const SIDE_CLIENT_NAMES = [
   'erasures',
   'history holds',
   'inquiries',
+  'diaries',
 ] as const;
 export type SideClientName = (typeof SIDE_CLIENT_NAMES)[number];
 

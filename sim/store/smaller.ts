@@ -25,6 +25,7 @@ export function smallerKeyValue(scenario: KeyValueScenario): readonly KeyValueSc
     sideClients = [],
   } = settings;
   const { threads, ...oneThread } = settings;
+  const { upgrade, ...finalized } = settings;
   const change = (changed: Partial<KeyValueSettings>): KeyValueScenario => ({
     ...scenario,
     settings: { ...settings, ...changed },
@@ -36,6 +37,7 @@ export function smallerKeyValue(scenario: KeyValueScenario): readonly KeyValueSc
     ...(threads === undefined ? [] : plainerThreads(threads).map((plainer) => change({ threads: plainer }))),
     ...fewerTinyLimits(scenario),
     ...(settings.entities === true ? [change({ entities: false })] : []),
+    ...(upgrade === undefined ? [] : [{ ...scenario, settings: finalized }]),
     ...sideClients.map((_, i) => change({ sideClients: sideClients.toSpliced(i, 1) })),
     ...fewerFlips(settings).map(change),
     ...plainerRanges(settings).map(change),

@@ -44,7 +44,7 @@ export interface AnswerContext {
   readonly ranges?: Pick<RangeRules, 'cluster' | 'spaces' | 'serving'>;
   /** Whether the clocks stay within the drift that leases assume. */
   readonly trustsLeases: boolean;
-  /** Whether the disk of the node whose turn it is has little free space. */
+  /** Whether the disk of the node whose turn it is has little free space, or it knows of a full heap. */
   isDiskLow(): boolean;
   /** Called when a leader answers a read from its own state. */
   shown(node: number, group: number, operation: Operation, shown: Shown): void;

@@ -5,17 +5,17 @@
 
 import { dataCodec, decodeOrThrow } from '../../../core/data/codec.js';
 import { SHARES } from '../../../core/actors/entities/reserve.js';
-import { nodeId, type NodeId } from '../../../core/machine/units.js';
-import { hostRequest, type NodeRequest } from '../../../core/messages/admin.js';
+import { nodeId } from '../../../core/machine/units.js';
 import { DEFAULT_TUNING } from '../../../core/settings/tuning.js';
 import { statusOf, type Run } from '../../../core/workflows/run-state.js';
 import { count } from '../../scenario/fault-shapes.js';
 import type { Shape } from '../../scenario/shape.js';
 import type { RunContext } from '../../system/system.js';
 import { ask, callAt } from '../../world/world.js';
+import { createHeapRules } from '../check/heap-rules.js';
 import type { NodeObserver } from '../check/node-observer.js';
-import { checkProposals, createSpaceRules } from '../check/space-rules.js';
-import { spaceReport } from '../members.js';
+import { createSpaceRules } from '../check/space-rules.js';
+import { heapReport, spaceReport } from '../members.js';
 import type { NodeWorld } from '../replicas.js';
 import type { KeyValueSettings } from '../settings.js';
 import type { Commit } from './commits.js';
@@ -46,8 +46,6 @@ export interface FullNodes {
 }
 
 const REPORT_EVERY_US = 1_000_000;
-/** A node forgets a report of its heap after 15 seconds. */
-const HEAP_KNOWN_MS = 10_000;
 /** After so many commits in the calm, the work counts as endless. */
 const MAX_COMMITS = 100;
 
@@ -58,15 +56,13 @@ export function createFullNodes(
   context: RunContext,
 ): FullNodes {
   const { minFreeDiskBytes, entityReserveBytes } = { ...DEFAULT_TUNING, ...settings.node };
-  const heapKnownUntil = new Map<NodeId, number>();
   let phase: 'before' | 'full' | 'over' = 'before';
   let commits = 0;
   let calmAtUs: number | undefined;
   let victim: string | undefined;
 
   function report(world: NodeWorld, isFull: boolean): void {
-    const request: NodeRequest =
-      what === 'disk' ? spaceReport(isFull) : hostRequest({ type: 'ReportHeap', isFull });
+    const request = what === 'disk' ? spaceReport(isFull) : heapReport(isFull);
     const nodes = what === 'disk' ? world.nodes.length : 1;
     for (let node = 1; node <= nodes; node += 1) ask(world, nodeId(node), request, () => undefined);
   }
@@ -108,25 +104,6 @@ export function createFullNodes(
     },
     unfinished: () =>
       phase === 'full' ? `the ${what} stays full until the admitted work has ended` : undefined,
-    watch: (observer) =>
-      createSpaceRules(minFreeDiskBytes).watch({
-        ...observer,
-        started(node, boot, step, version) {
-          heapKnownUntil.delete(node);
-          observer.started(node, boot, step, version);
-        },
-        stepped(node, before, turn, step, bent) {
-          let wasFull = turn.now.monotonic < (heapKnownUntil.get(node) ?? 0);
-          for (const event of turn.events) {
-            const admin = event.type === 'RequestReceived' && 'admin' in event.request && event.request.admin;
-            const heard = admin as { readonly type?: string; readonly isFull?: boolean };
-            if (heard.type !== 'ReportHeap') continue;
-            wasFull &&= heard.isFull === true;
-            heapKnownUntil.set(node, heard.isFull === true ? turn.now.monotonic + HEAP_KNOWN_MS : 0);
-          }
-          if (wasFull) checkProposals(node, before, step.state, 'heap');
-          observer.stepped(node, before, turn, step, bent);
-        },
-      }),
+    watch: (observer) => createSpaceRules(minFreeDiskBytes).watch(createHeapRules(false).watch(observer)),
   };
 }

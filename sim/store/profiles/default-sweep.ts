@@ -7,6 +7,7 @@
 import { sizesOf } from '../../faults/storm.js';
 import { spread, takeTurns } from '../../faults/turns.js';
 import { withTinyLimits } from '../limits/tiny-limits.js';
+import { withPendingUpgrade } from '../pending-upgrade.js';
 import { hostingEntities, withSideClients } from '../side-clients/scenarios.js';
 import { withThreads } from '../threads/scenarios.js';
 import { withCutPromotion } from './cut-promotion.js';
@@ -63,6 +64,14 @@ function withLeadersTogether(scenario: KeyValueScenario): KeyValueScenario {
   return { ...scenario, settings: { ...settings, node: { ...settings.node, leadersTogether: 1 } } };
 }
 
+/** In one of three scenarios with a meta partition, heaps become full instead of disks. */
+function withFullHeaps(scenario: KeyValueScenario): KeyValueScenario {
+  const { settings, seed, faults } = scenario;
+  const isChosen = sizesOf(seed)('with full heaps', [false, false, true]);
+  if (!isChosen || !settings.node.meta || faults.every(({ type }) => type !== 'LowDisk')) return scenario;
+  return { ...scenario, settings: { ...settings, fillsHeaps: true } };
+}
+
 /** The scenario of a seed in the default sweep. */
 export function sweepScenario(seed: number): KeyValueScenario {
   const profile = profileOfSeed(seed);
@@ -78,5 +87,5 @@ export function sweepScenario(seed: number): KeyValueScenario {
   // The strict checks of an orderly run allow no other clients, and no refusals.
   return transactions?.orderly === true
     ? threaded
-    : withTinyLimits(withSideClients(hostingEntities(threaded)));
+    : withTinyLimits(withSideClients(withFullHeaps(withPendingUpgrade(hostingEntities(threaded)))));
 }

@@ -12,11 +12,13 @@ import type { EntityScenario } from '../entities/scenario.js';
 import type { NodeHooks } from '../final-checks.js';
 import type { KeyValueScenario } from '../settings.js';
 import { ALWAYS, EFFECTS, ENTITY_TYPES, EVENTUALLY } from './application.js';
+import { DIARY_TYPES } from './diaries.js';
 
 const CLIENTS = 3;
 const MESSAGES_OF_A_CLIENT = 14;
 
 export function hostedIn({ settings }: KeyValueScenario): Pick<NodeOptions, 'entities'> {
+  if (settings.sideClients?.includes('diaries') === true) return { entities: { types: DIARY_TYPES } };
   return settings.entities === true ? { entities: { types: ENTITY_TYPES, effects: EFFECTS } } : {};
 }
 

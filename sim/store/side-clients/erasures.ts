@@ -1,6 +1,6 @@
 /** Gives a key a history, erases it as `wavetank erase` does, and looks for its old values. */
 
-import { revision } from '../../../core/machine/units.js';
+import { revision, type Revision } from '../../../core/machine/units.js';
 import { KeyValueCode, SetFlag } from '../../../core/operations/key-value-command.js';
 import { PropertyBroken } from '../../world/world.js';
 import { toBytes } from '../text.js';
@@ -33,22 +33,26 @@ export const erasures: SideClient = {
         });
     }
     if (!(yield* erase(key)) || written === undefined) return;
-    const old = yield* perform({ type: 'Get', key, revision: revision(written) });
-    if (old?.code === KeyValueCode.got)
-      throw new PropertyBroken(
-        'erased values are gone',
-        `revision ${written} of the erased key ${key} can be read`,
-      );
+    yield* expectErased(key, revision(written));
     reach('a key was erased');
   },
 };
 
 /** Whether the key and its history are gone. */
-function* erase(key: string): Round<boolean> {
+export function* erase(key: string, condition?: { readonly belowRevision: number }): Round<boolean> {
   for (let step = 0; step < MAX_STEPS; step += 1) {
-    const answer = yield* perform({ type: 'Delete', key, erases: true }, true);
+    const answer = yield* perform({ type: 'Delete', key, erases: true, ...condition }, true);
     if (answer?.code === KeyValueCode.doesNotExist) return true;
     if (answer?.code === KeyValueCode.errored) break;
   }
   return false;
+}
+
+export function* expectErased(key: string, written: Revision): Round {
+  const old = yield* perform({ type: 'Get', key, revision: written });
+  if (old?.code === KeyValueCode.got)
+    throw new PropertyBroken(
+      'erased values are gone',
+      `revision ${written} of the erased key ${key} can be read`,
+    );
 }

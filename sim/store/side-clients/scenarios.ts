@@ -1,11 +1,13 @@
 /** Adds side clients to any scenario. Each is drawn alone, so the rest of the scenario stays as it is. */
 
 import { sizesOf } from '../../faults/storm.js';
+import type { Problem } from '../../scenario/shape.js';
 import { drawBelow, drawBetween, streamOf } from '../../world/chance.js';
 import type { OperatorCommand, RangeSettings } from '../ranges/settings.js';
 import {
   SIDE_CLIENT_NAMES,
   type KeyValueScenario,
+  type KeyValueSettings,
   type NodeSettings,
   type SideClientName,
 } from '../settings.js';
@@ -22,7 +24,9 @@ const REAPING_MS = 40_000;
 export function withSideClients(scenario: KeyValueScenario): KeyValueScenario {
   const { seed, settings } = scenario;
   const oneIn = settings.ranges === undefined ? ONE_IN : WITH_RANGES_ONE_IN;
+  const mayHaveDiaries = settings.threads === undefined && settings.entities !== true;
   const isChosen = (name: SideClientName): boolean =>
+    (name !== 'diaries' || mayHaveDiaries) &&
     drawBelow(streamOf(seed, 'size', `side client ${name}`), oneIn, 0) === 0;
   return addSideClients(scenario, SIDE_CLIENT_NAMES.filter(isChosen));
 }
@@ -64,6 +68,17 @@ export function hostingEntities(scenario: KeyValueScenario): KeyValueScenario {
   // The rules of entities expect revisions without gaps, which the removal of dead keys would cause.
   if (settings.threads !== undefined || (settings.node.removeDeadEntriesAfterMs ?? 0) > 0) return scenario;
   return addEntities(scenario);
+}
+
+export function checkHosted({ entities, sideClients = [], threads }: KeyValueSettings): readonly Problem[] {
+  const given = [
+    entities === true && '`entities`',
+    sideClients.includes('diaries') && 'the side client `diaries`',
+    threads && '`threads`',
+  ].filter(Boolean);
+  if (given.length < 2) return [];
+  const advice = 'A node hosts one application, and then has one thread.';
+  return [{ path: 'settings', seen: given.join(' and '), expected: 'only one of them', advice }];
 }
 
 export function addEntities(scenario: KeyValueScenario): KeyValueScenario {

@@ -12,6 +12,7 @@ import type { KeyValueScenario, SideClientName } from '../settings.js';
 import { clientEnvironmentOf } from '../transactions/client-environment.js';
 import { buckets } from './buckets.js';
 import { crowds } from './crowds.js';
+import { diaries } from './diaries.js';
 import { erasures } from './erasures.js';
 import { historyHolds } from './history-holds.js';
 import { inquiries } from './inquiries.js';
@@ -29,6 +30,7 @@ export const SIDE_CLIENTS: Readonly<Record<SideClientName, SideClient>> = {
   erasures,
   'history holds': historyHolds,
   inquiries,
+  diaries,
 };
 
 const US_PER_MS = 1_000;

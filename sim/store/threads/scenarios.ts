@@ -22,7 +22,10 @@ export function withThreads(scenario: KeyValueScenario, most?: number): KeyValue
     crashEveryMs: isFaultless ? 0 : drawOne(stream, [0, 0, 15_000], 6),
     maxStallMs: drawOne(stream, [20, electionTimeoutMs >>> 1, 3 * electionTimeoutMs], 7),
   };
-  return { ...scenario, settings: { ...settings, threads } };
+  // A node with threads hosts no entities.
+  const { entities: _, sideClients, ...rest } = settings;
+  const others = sideClients && { sideClients: sideClients.filter((name) => name !== 'diaries') };
+  return { ...scenario, settings: { ...rest, ...others, threads } };
 }
 
 /** Simpler thread settings for shrinking, the most promising first. */

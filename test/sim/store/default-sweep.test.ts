@@ -9,6 +9,7 @@ import {
 } from '../../../sim/index.js';
 import { changesMembers, destroyed } from '../../../sim/scenario/fault.js';
 import { rulesIn } from '../../../sim/scenario/timed-rules.js';
+import { withThreads } from '../../../sim/store/threads/scenarios.js';
 
 const seeds = (count: number, step = 1): readonly number[] =>
   Array.from({ length: count }, (_, i) => 1 + i * step);
@@ -40,6 +41,27 @@ describe('the default sweep', () => {
     ['faults at steps', ({ faults }) => rulesIn(faults).length],
   ])('has %s within its first 40 seeds', (_name, has) => {
     expect(FIRST.slice(0, 40).some(has)).toBe(true);
+  });
+
+  it.each<[string, (settings: KeyValueScenario['settings']) => unknown]>([
+    ['an entity was erased', ({ sideClients }) => sideClients?.includes('diaries')],
+    ['an upgrade was finalized', ({ upgrade }) => upgrade],
+    ['new data refused for want of disk space', ({ fillsHeaps }) => fillsHeaps],
+  ])('reaches "%s" with the seeds that aim at it', (goal, aims) => {
+    const aimed = FIRST.filter(({ settings }) => aims(settings)).sort((a, b) => a.nodes - b.nodes);
+
+    expect(aimed.some((each) => goal in run(each).reached)).toBe(true);
+  });
+
+  it('hosts no entities where --threads adds threads', () => {
+    const hosting = FIRST.filter(
+      ({ settings }) => settings.entities ?? settings.sideClients?.includes('diaries'),
+    );
+    const threaded = hosting.map((each) => withThreads(each, 2));
+    const both = threaded.map((each) => ({ ...each, settings: { ...each.settings, entities: true } }));
+
+    expect(new Set(threaded.map((each) => parseScenario(each).ok))).toEqual(new Set([true]));
+    expect(new Set(both.map((each) => parseScenario(each).ok))).toEqual(new Set([false]));
   });
 
   it('overwrites a configuration within its first 150 seeds', () => {

@@ -6,9 +6,7 @@
 import { compareTimestamps, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
 import { expiryOfReply, isReplyKey } from '../../../../core/keys/row-keys.js';
 import { NO_NODE } from '../../../../core/machine/units.js';
-import type { Command, Outcome } from '../../../../core/operations/command.js';
-import type { DeleteOperation } from '../../../../core/operations/key-value-command.js';
-import { refusalOf } from '../../../../core/operations/operation.js';
+import type { Command } from '../../../../core/operations/command.js';
 import type { PartitionState } from '../../../../core/partition/partition.js';
 import {
   floorsAt,
@@ -19,7 +17,7 @@ import {
   untilOfKey,
   type Floors,
 } from './floors.js';
-import { unlessRemoved, type KeyFact, type Moment } from './keys.js';
+import type { KeyFact, Moment } from './keys.js';
 import { liesIn, ownsAt } from './ownership.js';
 import type { Place, Reference } from './state.js';
 import { latest, put } from './timeline.js';
@@ -78,32 +76,7 @@ export function reclaimDead(
   ];
 }
 
-/**
- * Executes the erasing part of a delete with `erases`, which drops the value and history of a dead key. Returns a refusal if a
- * hold, a write intent or a move protects the key. Otherwise returns undefined, and the ordinary delete follows.
- */
-export function eraseDead(
-  reference: Reference,
-  moment: Moment,
-  operation: DeleteOperation,
-): Outcome | undefined {
-  const { key } = operation;
-  const { floor } = moment;
-  const now = unlessRemoved(latest(reference.keys, key));
-  if (operation.erases !== true) return undefined;
-  reference.cluster.erased.add(key);
-  if (now === undefined) return undefined;
-  const death = deathOf(now);
-  if (floor !== undefined && (death === undefined || compareTimestamps(death, floor) > 0))
-    return refusalOf(operation, 'errored');
-  if (death === undefined) return undefined;
-  const hasRemains = now.kept.length > 0 || (now.value !== null && now.isStripped !== true);
-  if (hasRemains && isProtected(reference, moment, key, death)) return refusalOf(operation, 'mustRetry');
-  reclaimDead(reference, moment, { keys: [key], locks: [], stripBeforeMs: Infinity, removeBeforeMs: 0 });
-  return undefined;
-}
-
-function deathOf({ deleted, lastModified, lapsedAt }: KeyFact): Timestamp | undefined {
+export function deathOf({ deleted, lastModified, lapsedAt }: KeyFact): Timestamp | undefined {
   if (deleted) return lastModified;
   return lapsedAt.node === NO_NODE ? undefined : lapsedAt;
 }

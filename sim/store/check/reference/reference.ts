@@ -30,7 +30,8 @@ import { refusal, refusalOf } from '../../../../core/operations/operation.js';
 import { MAP_HEAD_KEY, type ChangeMapOperation } from '../../../../core/operations/range-command.js';
 import { TransactionCode, type ValidateOperation } from '../../../../core/operations/transaction-command.js';
 import { PropertyBroken } from '../../../world/world.js';
-import { eraseDead, reclaimDead } from './dead.js';
+import { reclaimDead } from './dead.js';
+import { eraseKey } from './erasure.js';
 import { floorsAt } from './floors.js';
 import { createHistories, endHold, floorNow, idOfHold, writeFloor, writeHold } from './holds.js';
 import { endKey, trimKeys, writeKey, type Moment } from './keys.js';
@@ -371,13 +372,14 @@ function write(
     case 'Set':
     case 'Delete':
     case 'Extend':
-      return only(
-        intentOf(reference, operation.key, moment.index) === undefined &&
-          isAdmitted(reference, operation, basis)
-          ? ((operation.type === 'Delete' ? eraseDead(reference, moment, operation) : undefined) ??
-              writeKey(reference.keys, moment, operation))
-          : refusalOf(operation, 'mustRetry'),
-      );
+      if (
+        intentOf(reference, operation.key, moment.index) !== undefined ||
+        !isAdmitted(reference, operation, basis)
+      )
+        return only(refusalOf(operation, 'mustRetry'));
+      return operation.type === 'Delete' && operation.erases === true
+        ? eraseKey(reference, moment, operation)
+        : only(writeKey(reference.keys, moment, operation));
     case 'AcquireLock':
     case 'ExtendLock':
     case 'ReleaseLock':

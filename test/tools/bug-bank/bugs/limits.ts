@@ -29,6 +29,11 @@ export const LIMITS: readonly Bug[] = [
     edit('core/actors/entities/calls.ts', '.writing > 0) fireAgain', '.writing < 0) fireAgain'),
   ),
   bug(
+    'own-full-heap-ignored',
+    'a leader tells its peers of its full heap, but goes on filling it',
+    edit('core/actors/membership/heap-reports.ts', '  noteHeap(turn, own, options.node, isFull);\n', ''),
+  ),
+  bug(
     'commits-exceed-share',
     'a script that begins its commit is counted, but never refused',
     edit(
