@@ -102,7 +102,7 @@ export const CLUSTER_VERSIONS = {
     dataFormat: 14,
     backupFormat: 7,
     features: [
-      // Effects name their idempotency keys, and a resumed run asks its failed children again.
+      // Effects name their idempotency keys, a resumed run asks its failed children again, and a later `keepMs` removes ended runs.
       'fourthRunRules',
     ],
   },

@@ -14,6 +14,7 @@ import { groupId, type GroupId, type Term } from '../../machine/units.js';
 import { sameAddress, type Execution, type ReplyAddress } from '../../messages/execution.js';
 import type { ToEntities } from '../../messages/to-entities.js';
 import { ENTITY_KEY_PREFIX, plainEnvelope, type Envelope } from '../../operations/entity-command.js';
+import { isEnabled } from '../../versions/cluster-version.js';
 import { takeDue } from '../alarms.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { whyNotHosted } from '../hosted.js';
@@ -113,6 +114,7 @@ function leadershipChanged(turn: Turn, own: Entities, group: GroupId, term: Term
     alarmAt: undefined,
     isSearched: false,
     unloaded: emptyOrderedMap(),
+    ...(!isEnabled(turn, 'fourthRunRules') && { beganPending: true }),
     epoch: undefined,
     courier: IDLE_COURIER,
     nextPass: undefined,

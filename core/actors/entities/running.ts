@@ -237,7 +237,7 @@ function heldBack(record: EntityRecord, before: EntityRecord, input: EntityInput
 /** Gives a run that has ended the timer for the `keepMs` of the deployed code, if it lacks that. */
 function afterLoad(turn: Turn, { place }: Job, entity: Entity, record: EntityRecord): JobResult {
   const keepMs = codeOfWorkflow(entity)?.keepMs;
-  if (keepMs === undefined || !isEnabled(turn, 'entityRows') || !lacksExpiry(record, keepMs))
+  if (keepMs === undefined || !isEnabled(turn, 'fourthRunRules') || !lacksExpiry(record, keepMs))
     return { record };
   const input = {
     id: '',
