@@ -1,7 +1,9 @@
 /** What only the host of a real node knows. It is in the node's state, so that a recording replays. */
 
 import type { ClusterVersion } from '../versions/cluster-version.js';
+import { bytesOf } from './contents.js';
 import type { HostReport } from './protocol.js';
+import type { Replica } from './replica.js';
 
 export interface HostFacts {
   /**
@@ -17,13 +19,16 @@ export interface Heap {
   readonly limitBytes: number;
   /** The size that the state had when the heap became full. Absent while the heap has room. */
   readonly fullAtBytes?: number;
+  /** The size that the kept replies had then. */
+  readonly replyBytes?: number;
 }
 
-export function withReport(facts: HostFacts, report: HostReport, stateBytes: number): HostFacts {
-  const { limitBytes, fullAtBytes } = facts.heap;
+export function withReport(facts: HostFacts, report: HostReport, replica: Replica | undefined): HostFacts {
+  const stateBytes = replica === undefined ? 0 : bytesOf(replica.contents);
+  const { limitBytes, fullAtBytes, replyBytes = replica?.sessions.table.bytes ?? 0 } = facts.heap;
   const { clusterVersion = facts.clusterVersion, isHeapFull = fullAtBytes !== undefined } = report;
   return {
     clusterVersion,
-    heap: { limitBytes, ...(isHeapFull && { fullAtBytes: fullAtBytes ?? stateBytes }) },
+    heap: { limitBytes, ...(isHeapFull && { fullAtBytes: fullAtBytes ?? stateBytes, replyBytes }) },
   };
 }

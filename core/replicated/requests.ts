@@ -10,7 +10,6 @@ import { entryAt } from '../raft/log.js';
 import { requestRead } from '../raft/read-index.js';
 import { propose, type Proposal } from '../raft/replication.js';
 import { codeAt, runRead } from './code.js';
-import { bytesOf } from './contents.js';
 import { whyNoLeader } from './founding.js';
 import { withReport } from './host-facts.js';
 import { encodeWithin, MAX_REQUEST_BYTES } from './limits.js';
@@ -40,11 +39,7 @@ export function requestReceived(work: Work, token: number, request: Request): vo
   const reply = (answer: Answer): void => void work.effects.push({ type: 'Reply', token, answer });
   if ('host' in request) {
     const facts = present(state.host, () => 'the host reports, but gave no facts at the start');
-    state.host = withReport(
-      facts,
-      request.host,
-      state.replica === undefined ? 0 : bytesOf(state.replica.contents),
-    );
+    state.host = withReport(facts, request.host, state.replica);
     return reply({ type: 'Done' });
   }
   if ('handOver' in request) return reply(handOver(work) ? retry('this node still leads') : { type: 'Done' });

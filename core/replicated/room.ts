@@ -1,8 +1,10 @@
 /**
  * How much a replicated state may hold, by the heaps of the nodes.
  *
- * Every member must apply all that the leader commits. So each message says how large its sender's heap is, and the leader writes the
- * limits of the smallest one into each entry. All replicas then refuse the same commands, whatever their own heaps are.
+ * Every member must apply all that the leader commits. So each message says whether its sender's heap is full, and the leader writes
+ * the resulting limits into each entry. All replicas then refuse the same commands, whatever their own heaps are.
+ *
+ * The size of a heap alone only causes a warning: a state may run well with less room than it would need at worst.
  */
 
 import type { Code } from './code.js';
@@ -11,28 +13,30 @@ import type { ReplicatedState } from './state.js';
 
 /** A snapshot keeps the entries that were replaced since, and a follower that catches up has its old state too. */
 const STATE_SHARE = 1 / 4;
-/** The replies that are kept for retries, and the log that is kept for a follower, each get this. */
+/** The log that is kept for a follower gets this. So do the replies that are kept for retries, even in a full heap. */
 export const SIDE_SHARE: number = 1 / 8;
-/** In election timeouts: how long the full heap of a silent member counts. Its size counts while it is a member. */
+/** In election timeouts: how long the full heap of a silent member counts. */
 const FULL_FOR = 15;
 
 export interface Room {
   readonly maxBytes: number;
   readonly maxSessionBytes: number;
+  /** The largest state with which the member with the smallest heap can always catch up. */
+  readonly safeBytes: number;
 }
 
 type Known = Pick<ReplicatedState, 'host' | 'heard' | 'replica' | 'tuning'>;
 
 /** The limits by all that this node knows. Only the leader hears every member. */
 export function roomOf({ maxBytes }: Code, state: Known, now: number): Room {
-  const room = { maxBytes, maxSessionBytes: state.tuning.maxSessionBytes };
-  const fit = ({ limitBytes, fullAtBytes = Infinity }: Heap, isRecent: boolean): void => {
-    room.maxBytes = Math.min(
-      room.maxBytes,
-      Math.floor(STATE_SHARE * limitBytes),
-      isRecent ? fullAtBytes : Infinity,
-    );
-    room.maxSessionBytes = Math.min(room.maxSessionBytes, Math.floor(SIDE_SHARE * limitBytes));
+  const room = { maxBytes, maxSessionBytes: state.tuning.maxSessionBytes, safeBytes: Infinity };
+  const fit = ({ limitBytes, fullAtBytes, replyBytes = 0 }: Heap, isRecent: boolean): void => {
+    room.safeBytes = Math.min(room.safeBytes, Math.floor(STATE_SHARE * limitBytes));
+    if (fullAtBytes === undefined || !isRecent) return;
+    room.maxBytes = Math.min(room.maxBytes, fullAtBytes);
+    // The replies only stop growing, because a retry whose reply is dropped takes effect again.
+    const keptBytes = Math.max(replyBytes, Math.floor(SIDE_SHARE * limitBytes));
+    room.maxSessionBytes = Math.min(room.maxSessionBytes, keptBytes);
   };
   if (state.host !== undefined) fit(state.host.heap, true);
   for (const { node } of state.replica?.roster ?? []) {

@@ -8,6 +8,9 @@ import { dropGenerations, dropLogBefore, put, type Stored } from './records.js';
 import type { Replica } from './replica.js';
 import type { Work, Writing } from './state.js';
 
+/** While the heap is full, a snapshot begins as soon as it frees this part of the state's size. */
+const PART_IN_FULL_HEAP = 1 / 32;
+
 /** Writes one part for each sync, and more if the log grows faster than that. */
 export function advanceSnapshot(work: Work): void {
   const { state } = work;
@@ -26,10 +29,13 @@ function isDue({ state, group }: Work, replica: Replica): boolean {
   // After an upgrade, a restart must not need the other version's code for long.
   if (last?.version !== replica.version || last.failedUpgrade?.version !== replica.failedUpgrade?.version)
     return true;
-  return (
-    state.logBytes >=
-    Math.max(state.tuning.snapshotAfterBytes, (bytesOf(replica.contents) + replica.sessions.table.bytes) / 2)
-  );
+  const { snapshotAfterBytes } = state.tuning;
+  const bytes = bytesOf(replica.contents) + replica.sessions.table.bytes;
+  if (state.host?.heap.fullAtBytes === undefined)
+    return state.logBytes >= Math.max(snapshotAfterBytes, bytes / 2);
+  // Refused commands fill the log too, and removed data stays in the heap as a part of the last snapshot.
+  const removedBytes = Math.max(0, bytesOf(last.contents) - bytesOf(replica.contents));
+  return state.logBytes + removedBytes >= Math.max(snapshotAfterBytes, bytes * PART_IN_FULL_HEAP);
 }
 
 export function beginSnapshot({ state, group }: Work, replica: Replica): void {

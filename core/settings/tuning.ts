@@ -213,7 +213,7 @@ export const NODE_TUNING = {
     least: 0,
     most: 100,
     about:
-      "Part of Node's heap that live objects may fill. Beyond it, writes that add data are refused, and an own machine refuses all requests. 0 for no limit, which is the default of an embedded node.",
+      "Part of Node's heap that live objects may fill. Beyond it, writes that add data are refused, and an own machine refuses all requests. 0 for no limit, which is the default of an embedded node. Unless it is set, own machines and replicated services refuse only within the last 5 MiB and 2.5 % of the heap, at most 32 MiB. Fast growth can overrun that.",
   },
   diskStallMs: {
     default: 10_000,

@@ -10,6 +10,7 @@ import { gauge, type MetricFamily } from '../support/exposition.js';
 import { observeLiveHeap, type LiveHeap } from '../support/live-heap.js';
 import type { Log } from '../support/log.js';
 import { heapLimit } from '../support/memory-limit.js';
+import type { Overflow } from './heap-overflow.js';
 
 export interface HeapStatus {
   /** The live objects of all threads. */
@@ -35,16 +36,21 @@ export interface HeapAdvice {
 export interface WatchedHeap {
   readonly heaps: readonly LiveHeap[];
   readonly limitBytes: number;
-  /** 0 only warns. */
+  /** 0 for no limit. */
   readonly maxPercent: number;
+  /** If given, a heap that is about to overflow is full too. */
+  readonly overflow?: Overflow | undefined;
 }
 
 export interface HeapWatch {
   readonly status: () => HeapStatus;
+  /** Notices an overflow that would come before the next regular look. It is cheap. */
+  readonly afterTurn: () => void;
   readonly stop: () => void;
 }
 
 const LOOK_EVERY_MS = 1_000;
+const OVERFLOW_LOOK_EVERY_MS = 5;
 /** The warning begins at this part of a full heap: by default at half of V8's limit. */
 const WARNING_PART = 5 / 7;
 /** A level ends below this part of the size at which it begins. */
@@ -56,14 +62,17 @@ const URGENT_PART = 1.05;
 
 /** Watches the heap of this thread, together with those of the node's worker threads. */
 export function watchOwnHeap(
-  { maxPercent, workers = [] }: { readonly maxPercent: number; readonly workers?: readonly LiveHeap[] },
+  {
+    workers = [],
+    ...limits
+  }: Pick<WatchedHeap, 'maxPercent' | 'overflow'> & { readonly workers?: readonly LiveHeap[] },
   guard: HeapGuard,
   log: Log,
 ): HeapWatch {
   const own = observeLiveHeap();
-  const watch = watchHeap({ heaps: [own, ...workers], limitBytes: heapLimit(), maxPercent }, guard, log);
+  const watch = watchHeap({ heaps: [own, ...workers], limitBytes: heapLimit(), ...limits }, guard, log);
   return {
-    status: watch.status,
+    ...watch,
     stop() {
       watch.stop();
       own.stop();
@@ -72,7 +81,7 @@ export function watchOwnHeap(
 }
 
 export function watchHeap(
-  { heaps, limitBytes, maxPercent }: WatchedHeap,
+  { heaps, limitBytes, maxPercent, overflow }: WatchedHeap,
   guard: HeapGuard,
   log: Log,
 ): HeapWatch {
@@ -80,12 +89,15 @@ export function watchHeap(
   const estimate = (): number => heaps.reduce((sum, heap) => sum + heap.estimate(), 0);
   let status: HeapStatus = { liveBytes: estimate(), limitBytes, level: 'well' };
   let collected = { at: 0, tookMs: 0 };
+  let nextOverflowLook = 0;
 
   function measure(): HeapStatus {
     const liveBytes = estimate();
     const reaches = (bytes: number, hasBefore: boolean): boolean =>
       liveBytes >= bytes * (hasBefore ? PART_TO_LEAVE : 1);
-    if (maxPercent > 0 && reaches(fullBytes, status.level === 'full'))
+    // This ends at the size at which it begins. Otherwise one peak would stop a program that runs just below it for ever.
+    const isNearOverflow = overflow !== undefined && liveBytes >= overflow.nearBytes;
+    if (isNearOverflow || (maxPercent > 0 && reaches(fullBytes, status.level === 'full')))
       return { liveBytes, limitBytes, level: 'full' };
     return {
       liveBytes,
@@ -101,6 +113,15 @@ export function watchHeap(
     // A full heap is collected too. A node that refuses writes makes little garbage, so V8 would find free room late.
     if (seen.level === 'full' && performance.now() >= collectAt) void confirm();
     else note(seen.level === 'full' && status.level !== 'full' ? { ...seen, level: 'filling' } : seen);
+  }
+
+  function afterTurn(): void {
+    if (overflow === undefined || status.level === 'full') return;
+    const now = performance.now();
+    if (now < Math.max(nextOverflowLook, collected.at + URGENT_REST_FACTOR * collected.tookMs)) return;
+    nextOverflowLook = now + OVERFLOW_LOOK_EVERY_MS;
+    // The collection waits until the turn has let go of the state before it.
+    if (overflow.usedBytes() >= overflow.nearBytes) queueMicrotask(() => void confirm());
   }
 
   async function confirm(): Promise<void> {
@@ -124,7 +145,7 @@ export function watchHeap(
   }
 
   const interval = setInterval(look, LOOK_EVERY_MS).unref();
-  return { status: () => status, stop: () => clearInterval(interval) };
+  return { status: () => status, afterTurn, stop: () => clearInterval(interval) };
 }
 
 const LOG_LEVELS = { well: 'info', filling: 'warn', full: 'error' } as const;

@@ -5,7 +5,7 @@ import type { Code } from '../../core/replicated/code.js';
 import { bytesOf } from '../../core/replicated/contents.js';
 import { whyNoLeader } from '../../core/replicated/founding.js';
 import { MAX_VALUE_BYTES } from '../../core/replicated/limits.js';
-import { roomOf } from '../../core/replicated/room.js';
+import { roomOf, type Room } from '../../core/replicated/room.js';
 import { nodeOf } from '../../core/replicated/roster.js';
 import type { ReplicatedState } from '../../core/replicated/state.js';
 import { gauge, type MetricFamily } from '../support/exposition.js';
@@ -51,8 +51,8 @@ export function replicatedMetrics(code: Code, state: ReplicatedState): readonly 
     ),
     gauge(
       'wavetank_replicated_state_limit_bytes',
-      'maxBytes of the definition, or what the heaps allow.',
-      limitOf(code, state),
+      'maxBytes of the definition, or what a full heap allows.',
+      roomNow(code, state).maxBytes,
     ),
     gauge(
       'wavetank_replicated_differs',
@@ -62,9 +62,9 @@ export function replicatedMetrics(code: Code, state: ReplicatedState): readonly 
   ];
 }
 
-function limitOf(code: Code, state: ReplicatedState): number {
+function roomNow(code: Code, state: ReplicatedState): Room {
   // The node's timer is never more than an election timeout from now.
-  return roomOf(code, state, state.timerAt ?? state.startedAt).maxBytes;
+  return roomOf(code, state, state.timerAt ?? state.startedAt);
 }
 
 /** Returns a function to call after each turn. It logs a lasting problem once a minute. */
@@ -96,7 +96,13 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
         `version ${replica.version} applies commands${replica.version < version ? `, until all nodes have version ${version}` : ''}`,
       );
     said.version = replica.version;
-    const maxBytes = limitOf(code, state);
+    const { maxBytes, safeBytes } = roomNow(code, state);
+    if (bytesOf(contents) > safeBytes)
+      report(
+        'warn',
+        'state-large-for-heap',
+        `the state has ${bytesOf(contents)} bytes. Beyond ${safeBytes}, the node with the smallest heap may run out of memory when it starts or catches up: remove data, or give each node a heap of eight times the state (NODE_OPTIONS=--max-old-space-size=MB)`,
+      );
     const cause = maxBytes < code.maxBytes ? 'the room in the heap of a node' : 'maxBytes';
     if (bytesOf(contents) >= NEARLY_FULL * maxBytes)
       report(

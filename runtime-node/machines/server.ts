@@ -7,6 +7,7 @@ import { codeIn } from '../../core/replicated/carried.js';
 import { MissingCode } from '../../core/replicated/code.js';
 import { CLUSTER_VERSION } from '../../core/versions/cluster-version.js';
 import type { AnySystem, System } from '../../sim/system/system.js';
+import { ownOverflow } from '../host/heap-overflow.js';
 import { heapFamilies, watchOwnHeap } from '../host/heap-watch.js';
 import { startHost } from '../host/host.js';
 import { systemCapture } from '../recorder/capture.js';
@@ -39,7 +40,7 @@ export interface MachineServerOptions extends ProcessOptions {
 
 interface HostTuning {
   readonly requestTimeoutMs?: number | undefined;
-  /** By default 0, which only warns, because the node shares the heap with your program. `wavetank serve` gives 70. */
+  /** The part of the heap from which the node refuses. By default it does so only when the heap is about to overflow. 0 only warns. */
   readonly maxHeapPercent?: number | undefined;
   readonly minFreeDiskBytes?: number | undefined;
 }
@@ -133,6 +134,7 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
     });
     parts.add('transport', () => transport.close());
     const machine = refusingBadRequests(hosting.machineAt(clusterVersion));
+    let afterTurn = (): void => undefined;
     const host: AnyHost = startHost({
       machine: recorder?.around(machine) ?? machine,
       ...(hasWholeLists ? withWholeLists({ stored, storage }) : { stored, storage }),
@@ -142,12 +144,18 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       watch(state) {
         const changed = hosting.watch?.(state);
         if (changed !== undefined) transport.setPeers(changed);
+        afterTurn();
       },
     });
     parts.add('host', host.stop);
-    const { requestTimeoutMs = DEFAULT_REQUEST_TIMEOUT_MS, maxHeapPercent = 0 } = options.tuning ?? {};
-    const heap = watchOwnHeap({ maxPercent: maxHeapPercent }, hosting.heapGuard(host), log);
+    const { requestTimeoutMs = DEFAULT_REQUEST_TIMEOUT_MS, maxHeapPercent } = options.tuning ?? {};
+    const heap = watchOwnHeap(
+      { maxPercent: maxHeapPercent ?? 0, overflow: maxHeapPercent === 0 ? undefined : ownOverflow() },
+      hosting.heapGuard(host),
+      log,
+    );
     parts.add('observers', heap.stop);
+    afterTurn = heap.afterTurn;
     const api = await createMachineApi({
       ...options,
       security,

@@ -21,24 +21,29 @@ const LARGEST_DEFAULT_YOUNG = 192 * MIB;
 const LARGE_HEAP = 4_096 * MIB;
 const PROBE_TIMEOUT_MS = 10_000;
 
-let known: number | undefined;
+let known: { readonly bytes: number | undefined } | undefined;
 
 /** In bytes, for the calling thread. */
 export function oldGenerationLimit(): number {
-  known ??= Math.floor(findOldGeneration(getHeapStatistics().heap_size_limit));
-  return known;
+  return knownOldGeneration() ?? Math.floor(getHeapStatistics().heap_size_limit * (1 - YOUNG_PART));
 }
 
-function findOldGeneration(total: number): number {
+/** Undefined where `oldGenerationLimit` is only a lower bound. */
+export function knownOldGeneration(): number | undefined {
+  known ??= { bytes: findOldGeneration(getHeapStatistics().heap_size_limit) };
+  return known.bytes;
+}
+
+function findOldGeneration(total: number): number | undefined {
   const old = sizeFlag('max-old-space-size');
   if (old !== undefined && isYoungSize(total - old)) return old;
   const semiSpace = sizeFlag('max-semi-space-size');
   if (semiSpace !== undefined && youngSize(semiSpace) < total) return total - youngSize(semiSpace);
-  if (sizeFlag('max-heap-size') === total) return total * (1 - YOUNG_PART);
+  if (sizeFlag('max-heap-size') === total) return undefined;
   if (isMainThread && total >= LARGE_HEAP) return total - LARGEST_DEFAULT_YOUNG;
   const youngMb = isMainThread ? defaultYoungMb() : resourceLimits.maxYoungGenerationSizeMb;
   const young = youngMb === undefined ? total : youngSize((youngMb * MIB) / SEMI_SPACES);
-  return young < total ? total - young : total * (1 - YOUNG_PART);
+  return young < total ? total - young : undefined;
 }
 
 /** The bytes of a flag in MiB. The last one counts, and the command line comes after `NODE_OPTIONS`. 0 means V8's default. */

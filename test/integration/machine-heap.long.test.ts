@@ -12,11 +12,11 @@ const PACKAGE = JSON.stringify(new URL('../../dist/runtime-node/wavetank.js', im
 const MOST_REQUESTS = 2_000;
 
 /** The last node has the small heap. */
-async function start(nodes: number, system: string) {
+async function start(nodes: number, system: string, flags: readonly string[] = []) {
   const file = join(await temporaryFolder(), 'system.mjs');
   writeFileSync(file, `import * as wavetank from ${PACKAGE}; export const system = ${system};`);
-  const nodeFlags = { [nodes]: ['--max-old-space-size=128'] };
-  const cluster = await createRealCluster(nodes, nodes, ['--system', file], { nodeFlags });
+  const nodeFlags = { [nodes]: ['--max-old-space-size=128', '--expose-gc'] };
+  const cluster = await createRealCluster(nodes, nodes, ['--system', file, ...flags], { nodeFlags });
   onTestFinished(() => cluster.destroy());
   onTestFailed(() => void process.stderr.write(cluster.logs() + cluster.describeProcesses()));
   async function call(node: number, path: string, body?: unknown) {
@@ -34,40 +34,72 @@ async function start(nodes: number, system: string) {
   return { cluster, call };
 }
 
-it('a replicated state stops growing where the smallest heap needs it', async () => {
-  const { cluster, call } = await start(
-    3,
-    `wavetank.defineReplicated({ name: 'notes', initial: { notes: new Map() },
-      apply: ({ notes }, size) => void (size === 0 ? notes.clear() : notes.set(notes.size, 'x'.repeat(size))) })`,
-  );
+type Call = Awaited<ReturnType<typeof start>>['call'];
 
-  let answer = { status: 200, text: '' };
-  for (let i = 0; i < MOST_REQUESTS && answer.status !== 422; i += 1)
-    answer = await call(1, '/v1/ask', { command: 1 << 20 });
+/** Repeats a request until its answer is the last. It rests longer than a node does after a collection, on any computer. */
+async function fill(call: Call, body: unknown, isLast: (answer: Awaited<ReturnType<Call>>) => boolean) {
+  for (let count = 1; ; count += 1) {
+    const began = performance.now();
+    const answer = await call(1, '/v1/ask', body);
+    if (isLast(answer) || count === MOST_REQUESTS) return { ...answer, count };
+    await sleep(100 + 5 * (performance.now() - began));
+  }
+}
 
-  expect(answer.text).toContain(`the heap of a node has room for ${32 << 20}`);
+const NOTES = `wavetank.defineReplicated({ name: 'notes', initial: { notes: new Map() },
+  apply: ({ notes }, size) => void (size === 0 ? notes.clear() : notes.set(notes.size, 'x'.repeat(size))) })`;
+
+/** Keeps the MiB that a request names, and answers with the live MiB before that. */
+const HOARD = `wavetank.defineSystem({ name: 'hoard', nodes: [1], settings: () => ({}), paceMs: () => 100, properties: () => [],
+  machine: () => ({ start: () => ({ state: [], effects: [] }), step: (state, { events }) => ({
+    effects: events.map(({ token, request: { measures } }) =>
+      ({ type: 'Reply', token, answer: measures ? (gc(), process.memoryUsage().heapUsed / 2 ** 20) : 0 })),
+    state: [...state, ...events.map(({ request: { adds } }) => new Array(adds << 17).fill(0.5))] }) }) })`;
+
+it('a replicated state of half the heap is only warned of', async () => {
+  const { cluster, call } = await start(1, NOTES);
+
+  for (let i = 0; i < 64; i += 1)
+    expect(await call(1, '/v1/ask', { command: 1 << 20 })).toMatchObject({ status: 200 });
+
+  await expect.poll(() => cluster.logs()).toContain('state-large-for-heap');
+});
+
+it('a replicated state stops growing where the smallest heap reaches maxHeapPercent', async () => {
+  const { cluster, call } = await start(3, NOTES, ['--set', 'maxHeapPercent=40']);
+
+  const answer = await fill(call, { command: 1 << 20 }, ({ status }) => status === 422);
+
+  expect(answer.text).toContain('the heap of a node has room for');
   await expect.poll(() => cluster.logs()).toContain('state-nearly-full');
   await expect.poll(() => call(3, '/v1/ask', { command: 0 })).toMatchObject({ status: 200 });
   await expect.poll(() => call(3, '/v1/ask', { command: 1 << 20 })).toMatchObject({ status: 200 });
 });
 
-it('an own machine with a full heap refuses requests, and is not ready', async () => {
-  const { cluster, call } = await start(
-    1,
-    `wavetank.defineSystem({ name: 'hoard', nodes: [1], settings: () => ({}), paceMs: () => 100, properties: () => [],
-      machine: () => ({ start: () => ({ state: [], effects: [] }), step: (state, { events }) => ({
-        state: [...state, ...events.map(({ request }) => new Array(request << 17).fill(0.5))],
-        effects: events.map(({ token }) => ({ type: 'Reply', token, answer: 'kept' })) }) }) })`,
-  );
+async function hoardAt82Percent(flags: readonly string[]) {
+  const node = await start(1, HOARD, flags);
+  const { text } = await node.call(1, '/v1/ask', { adds: 0, measures: true });
+  await node.call(1, '/v1/ask', { adds: Math.round(0.82 * 128 - Number(text)) });
+  await node.call(1, '/v1/ask', { adds: 0, measures: true });
+  return node;
+}
 
-  let answer = { status: 200, text: '' };
-  for (let i = 0; i < MOST_REQUESTS && answer.status === 200; i += 1) {
-    answer = await call(1, '/v1/ask', 1);
-    // The node looks at its heap once a second. A slower computer only adds less between two looks.
-    await sleep(150);
-  }
+it('an own machine with most of its heap in use is warned, and refuses only before an overflow', async () => {
+  const { cluster, call } = await hoardAt82Percent([]);
+  await expect.poll(() => cluster.logs()).toContain('heap-filling');
+  expect(await call(1, '/readyz')).toMatchObject({ status: 200 });
 
-  expect(answer).toEqual({ status: 429, text: expect.stringContaining('is full (maxHeapPercent)') });
-  expect(await call(1, '/readyz')).toEqual({ status: 503, text: expect.stringContaining('heap') });
+  const answer = await fill(call, { adds: 1 }, ({ status }) => status !== 200);
+
+  expect(answer).toMatchObject({ status: 429, text: expect.stringContaining('is full (maxHeapPercent)') });
+  expect(answer.count).toBeGreaterThan(10);
+});
+
+it('an own machine beyond a given maxHeapPercent refuses requests, and is not ready', async () => {
+  const { cluster, call } = await hoardAt82Percent(['--set', 'maxHeapPercent=70']);
+
   await expect.poll(() => cluster.logs()).toContain('heap-full');
+
+  expect(await call(1, '/v1/ask', { adds: 0 })).toMatchObject({ status: 429 });
+  expect(await call(1, '/readyz')).toEqual({ status: 503, text: expect.stringContaining('heap') });
 });

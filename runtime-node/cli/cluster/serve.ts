@@ -2,7 +2,6 @@
 
 import { Command } from 'commander';
 
-import { DEFAULT_MAX_HEAP_PERCENT } from '../../../core/machine/tunable.js';
 import type { ServerOptions } from '../../store/server-options.js';
 import { formatAddress, isEverywhere, type Address } from '../../support/address.js';
 import { reasonOf } from '../../support/reason.js';
@@ -126,8 +125,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     const machine = machineIn(service);
     if (machine !== undefined) {
       const { startMachineServer } = await import('../../machines/server.js');
-      const tuning = { maxHeapPercent: DEFAULT_MAX_HEAP_PERCENT, ...options.tuning };
-      const own = await startMachineServer(machine, { ...options, tuning });
+      const own = await startMachineServer(machine, options);
       return stopOnSignals(async (othersGoOn) => {
         if (othersGoOn) await own.handOver?.();
         await own.stop();

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
 
+import { codeIn } from '../../../core/replicated/carried.js';
 import { bytesOf } from '../../../core/replicated/contents.js';
+import { roomOf } from '../../../core/replicated/room.js';
 import { defined } from '../../defined.js';
 import { handCluster, map } from './cluster.js';
 
@@ -12,8 +14,8 @@ const REFUSED = {
 };
 const DONE = { type: 'Done' };
 
-function clusterWith(heaps: Record<number, number>) {
-  const cluster = handCluster(map, {}, 3, { 1: LARGE, 2: LARGE, 3: LARGE, ...heaps });
+function clusterWith(heaps: Record<number, number>, tuning = {}) {
+  const cluster = handCluster(map, tuning, 3, { 1: LARGE, 2: LARGE, 3: LARGE, ...heaps });
   let count = 0;
   return {
     ...cluster,
@@ -26,35 +28,57 @@ function clusterWith(heaps: Record<number, number>) {
   };
 }
 
-it.each([1, 3])(
-  'the smallest heap limits the state and the kept replies of all replicas, on node %d',
-  (small) => {
-    const cluster = clusterWith({ [small]: 40_000 });
+it.each([1, 3])('a small heap on node %d limits neither the state nor the kept replies', (small) => {
+  const cluster = clusterWith({ [small]: 4_000 });
 
-    const answers = Array.from({ length: 30 }, cluster.add);
-    cluster.run(500);
+  const answers = Array.from({ length: 30 }, cluster.add);
+  cluster.run(500);
 
-    expect(answers[0]).toMatchObject(DONE);
-    expect(answers.at(-1)).toMatchObject(REFUSED);
-    expect(bytesOf(cluster.replicaOf(2).contents)).toBeLessThanOrEqual(10_000);
-    expect(cluster.replicaOf(2).sessions.table.bytes).toBeLessThanOrEqual(5_000);
-    expect(new Set([1, 2, 3].map((node) => cluster.state(node).digest)).size).toBe(1);
-  },
-);
+  expect(answers).toMatchObject(answers.map(() => DONE));
+  expect(cluster.replicaOf(2).sessions.forgotten).toBe(0);
+  expect(roomOf(defined(codeIn(map)), cluster.state(1), 0).safeBytes).toBe(1_000);
+});
 
-it('a restart with a smaller heap applies the log as before, and commands can still remove data', () => {
-  const heaps = { 1: LARGE, 2: LARGE, 3: LARGE };
-  const cluster = handCluster(map, {}, 3, heaps);
-  for (const key of 'abc') cluster.ask({ command: [key, 'x'.repeat(1_000)] });
+it('the kept replies stop growing in a full heap, but do not shrink', () => {
+  const cluster = clusterWith({ 3: 4_000 });
+  Array.from({ length: 30 }, cluster.add);
+  const before = cluster.replicaOf(1).sessions.table.bytes;
+  cluster.report(3, true);
 
-  heaps[3] = 4_000;
+  for (let i = 0; i < 300; i += 1)
+    cluster.ask({ command: ['1', 'x'], idempotencyKey: `${i}`.padEnd(4 + ((i * 37) % 100), '-') });
+
+  expect(cluster.replicaOf(1).sessions.table.bytes).toBeLessThanOrEqual(before);
+  expect(cluster.replicaOf(1).sessions.table.bytes).toBeGreaterThan(0.9 * before);
+});
+
+it('a node that was full applies the log as before after a restart, and commands can remove data', () => {
+  const cluster = clusterWith({});
+  cluster.add();
+  cluster.report(3, true);
+
+  expect([cluster.add(), cluster.ask({ command: ['1'] })]).toMatchObject([REFUSED, DONE]);
   cluster.start(3);
   cluster.run(1_000);
 
-  expect(cluster.ask({ command: ['d', 'x'] })).toMatchObject(REFUSED);
-  expect(cluster.ask({ command: ['a'] })).toMatchObject(DONE);
-  cluster.run(500);
   expect(cluster.state(3).digest).toBe(cluster.state(1).digest);
+});
+
+it('a full heap soon lets go of refused commands, and of removed data', () => {
+  const cluster = clusterWith({}, { snapshotAfterBytes: 900 });
+  Array.from({ length: 20 }, cluster.add);
+  cluster.report(1, true);
+  const snapshot = () => defined(cluster.state(1).raft.snapshot);
+
+  for (let i = 0; i < 2; i += 1) {
+    cluster.add();
+    cluster.run(500);
+    expect(snapshot().index).toBe(cluster.state(1).applied);
+  }
+  cluster.ask({ command: ['1'] });
+  cluster.run(500);
+
+  expect(bytesOf(snapshot().state.contents)).toBe(bytesOf(cluster.replicaOf(1).contents));
 });
 
 it('a full follower stops the growth until it has room again', () => {
@@ -79,14 +103,14 @@ it('commands that add no entry cannot raise the limit of a full heap step by ste
   expect(answers).toMatchObject([DONE, REFUSED]);
 });
 
-it('a stopped member limits the state by its size, and no longer by being full', () => {
-  const cluster = clusterWith({ 3: 8_000 });
+it('a stopped member no longer limits the state by being full', () => {
+  const cluster = clusterWith({});
   cluster.report(3, true);
 
   cluster.stop(3);
   cluster.run(30_000);
 
-  expect([cluster.add(), cluster.add()]).toMatchObject([DONE, REFUSED]);
+  expect(cluster.add()).toMatchObject(DONE);
 });
 
 it('the machine knows when its upgrade is finalized, and keeps its other facts', () => {

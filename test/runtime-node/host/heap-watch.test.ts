@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { warnOfLargeCache, withCacheInHeap } from '../../../runtime-node/store/memory.js';
+import type { Overflow } from '../../../runtime-node/host/heap-overflow.js';
 import { watchHeap } from '../../../runtime-node/host/heap-watch.js';
 import { heapGuardOf } from '../../../runtime-node/store/observe/heap-guard.js';
 import { SILENT_LOG } from '../../../runtime-node/support/log.js';
@@ -22,10 +23,19 @@ function heapOf(live: number, garbage = 0, collectsMs = 0) {
   return heap;
 }
 
-function watched(heaps: ReturnType<typeof heapOf>[], maxPercent = 70) {
+function watched(heaps: ReturnType<typeof heapOf>[], maxPercent = 70, overflow?: Overflow) {
   const request = vi.fn().mockResolvedValue({});
-  const watch = watchHeap({ heaps, limitBytes: 100, maxPercent }, heapGuardOf({ request }), SILENT_LOG);
+  const watch = watchHeap(
+    { heaps, limitBytes: 100, maxPercent, overflow },
+    heapGuardOf({ request }),
+    SILENT_LOG,
+  );
   return {
+    turn: () =>
+      vi
+        .advanceTimersByTimeAsync(10)
+        .then(watch.afterTurn)
+        .then(() => vi.advanceTimersByTimeAsync(0)),
     reports: () => request.mock.calls.map(([{ admin }]) => admin.isFull),
     level: () => vi.advanceTimersByTimeAsync(1_000).then(() => watch.status().level),
   };
@@ -80,6 +90,29 @@ it('without a limit it only warns', async () => {
 
   expect(await watched([heap], 0).level()).toBe('filling');
   expect(heap.collect).not.toHaveBeenCalled();
+});
+
+it('without a limit, a guarded heap is full only while it is about to overflow', async () => {
+  const heap = heapOf(0);
+  const { level } = watched([heap], 0, { nearBytes: 95, usedBytes: heap.estimate });
+  const levels = [];
+
+  for (heap.live of [80, 94, 95, 94]) levels.push(await level());
+
+  expect(levels.join(' ')).toBe('filling filling full filling');
+});
+
+it('a turn notices a near overflow at once, and garbage is none', async () => {
+  const heap = heapOf(80, 10);
+  const { turn, reports } = watched([heap], 0, { nearBytes: 95, usedBytes: heap.estimate });
+
+  for (heap.garbage of [10, 16]) await turn();
+  expect(heap.collect).toHaveBeenCalledOnce();
+  expect(reports()).toEqual([]);
+  heap.live = 96;
+  await turn();
+
+  expect(reports()).toEqual([true]);
 });
 
 it.each([

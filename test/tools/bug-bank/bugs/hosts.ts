@@ -1,4 +1,4 @@
-/** Mistakes of the hosts of users' machines. No sweep runs a real host, so each is listed under its test. */
+/** Mistakes of the hosts of users' machines, and of pending upgrades. No sweep reaches them, so each is listed under its test. */
 
 import { bugsOf, edit, type Bug } from './bug.js';
 
@@ -40,12 +40,49 @@ export const HOSTS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'stopped-member-stays-full',
       'a stopped member whose heap was full blocks all growth',
-      edit(ROOM, 'isRecent ? fullAtBytes : Infinity', 'fullAtBytes'),
+      edit(ROOM, ' || !isRecent', ''),
+    ),
+    bug(
+      'small-heap-refuses',
+      'a state that fits is refused for the size of a heap',
+      edit(ROOM, 'room.safeBytes = Math', 'room.maxBytes = room.safeBytes = Math'),
+    ),
+    bug(
+      'full-heap-drops-replies',
+      'a full heap forgets most idempotency keys',
+      edit(ROOM, 'Math.max(replyBytes,', 'Math.min(replyBytes,'),
+    ),
+    bug(
+      'full-heap-keeps-log',
+      'refused commands overflow a full heap',
+      edit('core/replicated/snapshots.ts', '1 / 32', '1 / 2'),
+    ),
+    bug(
+      'full-heap-keeps-removed',
+      'removing data frees no heap',
+      edit('core/replicated/snapshots.ts', 'state.logBytes + removedBytes', 'state.logBytes'),
     ),
     bug(
       'full-limit-creeps',
       'the limit of a full heap rises with the state',
       edit('core/replicated/host-facts.ts', 'fullAtBytes ?? stateBytes', 'stateBytes'),
+    ),
+  ],
+  'test/core/node/ended-runs.test.ts': [
+    bug(
+      'pending-upgrade-removes-runs',
+      'a shorter `keepMs` removes runs while the cluster can still go back',
+      edit('core/actors/entities/running.ts', " || !isEnabled(turn, 'fourthRunRules')", ''),
+    ),
+    bug(
+      'ended-runs-searched-early',
+      'a later `keepMs` needs a restart after the upgrade',
+      edit('core/actors/entities/ended-runs.ts', "!isEnabled(turn, 'fourthRunRules')", 'false'),
+    ),
+    bug(
+      'pending-timer-stays',
+      'a run keeps the timer of an earlier `keepMs` after the upgrade',
+      edit('core/actors/entities/ended-runs.ts', 'beganPending || ', ''),
     ),
   ],
   'test/runtime-node/transport/refusal.test.ts': [

@@ -54,6 +54,20 @@ export const NODE_HEALTH: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/host/heap-watch.test.ts': [
     bug(
+      'peak-refuses-for-ever',
+      'a machine that runs just below an overflow stays refused after one peak',
+      edit(
+        'runtime-node/host/heap-watch.ts',
+        'liveBytes >= overflow.nearBytes',
+        "reaches(overflow.nearBytes, status.level === 'full')",
+      ),
+    ),
+    bug(
+      'overflow-seen-late',
+      'a heap overflows between two looks',
+      edit('runtime-node/host/heap-watch.ts', 'overflow.usedBytes() >= overflow.nearBytes', 'false'),
+    ),
+    bug(
       'garbage-fills-heap',
       'garbage counts as a full heap',
       edit('runtime-node/host/heap-watch.ts', 'await heap.collect()', 'await heap'),
