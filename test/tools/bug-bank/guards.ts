@@ -160,6 +160,7 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['check-expects-trimmed-events'],
     breaks: 'subscribers get each event once, and in order',
   },
+  { scenario: 'starved-subscriber', mistakes: ['subscriber-needs-all-reads'], breaks: 'liveness' },
   { scenario: 'timer-behind-refused-write', mistakes: ['timer-lost-with-refused-write'], breaks: 'liveness' },
   { scenario: 'transaction-named-twice', mistakes: ['transaction-id-without-run'], breaks: 'isolation' },
   { scenario: 'transfer-target-without-vote', mistakes: ['heir-never-made'], breaks: 'liveness' },
