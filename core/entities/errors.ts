@@ -1,8 +1,6 @@
-/** Errors of handlers that other code must recognize. An entity's record stores only the text of an error, so they have fixed prefixes. */
+/** Errors of handlers. An entity's record stores only the text of an error, so those that other code must recognize have fixed prefixes. */
 
 const REFUSED = 'the workflow refuses it: ';
-const WAITS_FOR_ROOM = 'it waits for room: ';
-const LACKS_CODE = 'the code lacks a version: ';
 
 /**
  * The error for a message that does not fit the state of a workflow run, such as `resume` for a run that has not failed. It is no
@@ -16,21 +14,13 @@ export function isRefusedByRun(error: string): boolean {
   return error.startsWith(REFUSED);
 }
 
-/** The error for admitted work that a full disk or heap holds back. No handler has run. */
+/** The error for admitted work that is held back for want of disk space or memory. */
 export function waitsForRoom(reason: string): string {
-  return WAITS_FOR_ROOM + reason;
-}
-
-export function isWaitingForRoom(error: string): boolean {
-  return error.startsWith(WAITS_FOR_ROOM);
+  return `it waits for room: ${reason}`;
 }
 
 export function lacksCode(reason: string): string {
-  return LACKS_CODE + reason;
-}
-
-export function isLackOfCode(error: string): boolean {
-  return error.startsWith(LACKS_CODE);
+  return `the code lacks a version: ${reason}`;
 }
 
 /** How the stored error of an `async` function begins. */

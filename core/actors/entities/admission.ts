@@ -39,8 +39,8 @@ export function claimOf(entity: Entity, before: EntityRecord, input: EntityInput
   return envelope?.kind === 'call' ? 'service' : 'admitted';
 }
 
-function claimOfRun({ state }: EntityRecord, { message, envelope, timer }: EntityInput): Claim | undefined {
-  const run: Run = state === null ? {} : fieldsOf(state);
+function claimOfRun(before: EntityRecord, { message, envelope, timer }: EntityInput): Claim | undefined {
+  const run = runIn(before);
   const status = statusOf(run);
   if (status === undefined) return undefined;
   const hasEnded = status === 'done' || status === 'cancelled';
@@ -53,6 +53,10 @@ function claimOfRun({ state }: EntityRecord, { message, envelope, timer }: Entit
   if (['cancel', 'terminate', 'resume', 'accept'].some((field) => field in fields)) return 'clean-up';
   const isOfClient = envelope === undefined && timer === undefined;
   return run.isCancelling && !isOfClient ? 'clean-up' : undefined;
+}
+
+export function runIn({ state }: EntityRecord): Run {
+  return state === null ? {} : fieldsOf(state);
 }
 
 function fieldsOf(bytes: Uint8Array): object {

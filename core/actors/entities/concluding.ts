@@ -6,14 +6,13 @@
 import { equalBytes } from '../../collections/equal-bytes.js';
 import { fifoPop } from '../../collections/fifo.js';
 import { mapDelete, mapSet } from '../../collections/ordered-map.js';
-import { isLackOfCode, isWaitingForRoom } from '../../entities/errors.js';
 import { outboxChanges } from '../../entities/outbox-changes.js';
 import type { EntityRecord } from '../../entities/record.js';
 import { repliesOf } from '../../keys/row-keys.js';
 import { entityNamed } from '../../machine/entity.js';
 import { revision } from '../../machine/units.js';
 import { KeyValueCode, SetFlag, type SetOperation } from '../../operations/command.js';
-import { describeEntityKey, parseEntityKey } from '../../operations/entity-command.js';
+import { parseEntityKey } from '../../operations/entity-command.js';
 import { describeOperation, refusal } from '../../operations/operation.js';
 import type { RetryRecord } from '../../partition/retry-table.js';
 import { isEnabled } from '../../versions/cluster-version.js';
@@ -26,7 +25,7 @@ import type { Claim } from './admission.js';
 import { finish, putOff, skip, submit } from './calls.js';
 import { attemptFailed } from './courier.js';
 import { keepReply } from './kept-replies.js';
-import { noteLack } from './lacking.js';
+import { noteLackOfVersion } from './lacking.js';
 import { noteUndelivered } from './lines.js';
 import { useReserve } from './reserve.js';
 import {
@@ -64,6 +63,8 @@ export interface JobResult {
   readonly refused?: { readonly code: KeyValueCode; readonly reason: string };
   /** See `EntityInput.onReplayLost`. */
   readonly hasLostReplay?: boolean;
+  /** Set if the message waits for room. Its handler has not failed. */
+  readonly isHeldBack?: true;
   /** Set while a disk or heap is full: what the write may use. */
   readonly claim?: Claim;
 }
@@ -76,17 +77,17 @@ export function conclude(
   turn: Turn,
   own: Entities,
   job: Job,
-  { record, refused, hasLostReplay, claim }: JobResult,
+  { record, refused, hasLostReplay, isHeldBack, claim }: JobResult,
 ): void {
   const { place, call, earlier, replays } = job;
   const head = headOf(own, place);
   if (replays !== undefined) return changeActivation(own, place, { head: { ...head, replayed: replays } });
   const error = refused?.reason ?? (record === head.record ? '' : (record.failure ?? record.error));
-  if (isLackOfCode(error)) noteLack(own, place.key, `${describeEntityKey(place.key)}: ${error}`);
+  const isFailure =
+    error !== '' && !isHeldBack && (refused === undefined || refused.code === KeyValueCode.notSet);
+  if (isFailure) noteLackOfVersion(turn, own, place.key, head.record);
   // After a failed handler the replayed workflow cannot be reused, so its journal is replayed from the start.
-  const hasNotRun =
-    isWaitingForRoom(error) || (refused !== undefined && refused.code !== KeyValueCode.notSet);
-  const replayed = (error === '' && !hasLostReplay) || hasNotRun ? head.replayed : 0;
+  const replayed = isFailure || hasLostReplay ? 0 : head.replayed;
   if (call.message === 0)
     changePartition(own, place.group, {
       unloaded: mapDelete(ledPartition(own, place.group).unloaded, place.key),

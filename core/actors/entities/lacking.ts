@@ -2,9 +2,22 @@
 
 import { mapForEach, mapGet, mapSet } from '../../collections/ordered-map.js';
 import { forEachLoaded } from '../../collections/paged-map.js';
-import { ENTITY_KEY_PREFIX, isEntityKey, parseEntityKey } from '../../operations/entity-command.js';
+import { lacksCode } from '../../entities/errors.js';
+import type { EntityRecord } from '../../entities/record.js';
+import { entityNamed } from '../../machine/entity.js';
+import {
+  describeEntityKey,
+  ENTITY_KEY_PREFIX,
+  isEntityKey,
+  parseEntityKey,
+} from '../../operations/entity-command.js';
 import type { Contents } from '../../partition/contents.js';
 import { isLive } from '../../partition/mvcc/key-history.js';
+import { RUN_IN_PREVIOUS } from '../../workflows/previous-code.js';
+import { statusOf } from '../../workflows/run-state.js';
+import { codeOfWorkflow } from '../../workflows/workflow.js';
+import type { Turn } from '../turn.js';
+import { runIn } from './admission.js';
 import type { Entities } from './state.js';
 
 export interface LackingCode {
@@ -18,6 +31,19 @@ export interface LackingCode {
 export function noteLack(own: Entities, key: string, reason: string): void {
   const { name } = parseEntityKey(key);
   if (mapGet(own.lacking, name) === undefined) own.lacking = mapSet(own.lacking, name, reason);
+}
+
+/** Records the lack if the record has a run that can go on, and its workflow no longer has the run's version. */
+export function noteLackOfVersion({ options }: Turn, own: Entities, key: string, record: EntityRecord): void {
+  const entity = entityNamed(options.entities?.types, parseEntityKey(key).name);
+  const code = entity && codeOfWorkflow(entity);
+  if (code === undefined) return;
+  const run = runIn(record);
+  const { version = 0 } = run;
+  const status = statusOf(run);
+  if (status === undefined || status === 'done' || status === 'cancelled' || version in code.runs) return;
+  const reason = lacksCode(`this run began with version ${version}: keep its ${RUN_IN_PREVIOUS}`);
+  noteLack(own, key, `${describeEntityKey(key)}: ${reason}`);
 }
 
 /** The types without code that the node has met in the partitions that it has led. Only a restart empties this list. */

@@ -229,9 +229,13 @@ function handle(entity: Entity, record: EntityRecord, before: EntityRecord, inpu
 function heldBack(record: EntityRecord, before: EntityRecord, input: EntityInput, reason: string): JobResult {
   const { envelope } = input;
   const call = envelope?.from === '' ? before.outbox?.find(({ id }) => id === envelope.id) : undefined;
-  if (call === undefined) return { record, refused: { code: KeyValueCode.mustRetry, reason } };
-  if (call.result !== undefined) return { record, refused: { code: KeyValueCode.notSet, reason } };
-  return { ...resultOf(record, failMessage(before, input, reason)), claim: 'free' };
+  if (call === undefined)
+    return { record, refused: { code: KeyValueCode.mustRetry, reason }, isHeldBack: true };
+  if (call.result !== undefined)
+    return { record, refused: { code: KeyValueCode.notSet, reason }, isHeldBack: true };
+  // Only the item gets the reason, because a `failure` means that the user's code has thrown.
+  const { failure: _, ...kept } = failMessage(before, input, reason);
+  return { ...resultOf(record, kept), claim: 'free', isHeldBack: true };
 }
 
 /** Gives a run that has ended the timer for the `keepMs` of the deployed code, if it lacks that. */

@@ -2,7 +2,7 @@
 
 import { decodeOrThrow, isDefaultCodec } from '../../../core/data/codec.js';
 import { hasRunHandler } from '../../../core/entities/call-results.js';
-import { isRefusedByRun, isWaitingForRoom } from '../../../core/entities/errors.js';
+import { isRefusedByRun } from '../../../core/entities/errors.js';
 import {
   isStopped,
   NO_ENTITY_RECORD,
@@ -195,8 +195,9 @@ export function createHandlerRules(
       if (isErasure === true) return undefined;
       if (!hasRunHandler(record)) {
         const kept = record.outbox?.find(({ id }) => id === record.envelope?.id)?.result;
-        if (kept !== undefined && !isWaitingForRoom(record.failure ?? ''))
-          checkFailure(key, before, { ...record, message: kept.message, error: record.failure ?? '' });
+        // A result that is kept without a failure waits for room.
+        if (kept !== undefined && record.failure !== undefined)
+          checkFailure(key, before, { ...record, message: kept.message, error: record.failure });
         checkUnchanged(codesOf(key), before, record);
         return undefined;
       }
