@@ -11,6 +11,8 @@ const LIMITS = {
   leaseBytes: 256 << 20,
   /** Likewise the timers of entities. Further ones stay in the records of their entities. */
   timerBytes: 256 << 20,
+  /** Likewise the undelivered messages and open calls of entities. Handlers that would add further ones wait. */
+  outboxBytes: 1 << 30,
   /** Idle entities with journals or long outboxes. The newest may exceed it. */
   restingBytes: 128 << 20,
   /** The total length of the scripts whose plans are cached. */
@@ -21,6 +23,10 @@ const LIMITS = {
   sessionBytes: 1 << 30,
   /** The variables and rows of large scripts, and likewise the pages of scans that are on their way to scripts. */
   scriptBytes: 1 << 30,
+  /** The plans of the long scripts that are running. The newest may exceed it. */
+  planBytes: 1 << 30,
+  /** The locks of transactions. One that is alone in a partition may exceed it. */
+  transactionLockBytes: 1 << 30,
 
   // Applying the log
   /** Writes that a partition with pages on the disk applies in one turn. */

@@ -1,6 +1,7 @@
 /** The settings of the state machine that follow from the budget of a node's memory (`support/memory-budget.ts`). */
 
 import { SMALL_HOLDING_BYTES } from '../../core/actors/holdings.js';
+import { PLAN_BYTES_PER_CHARACTER } from '../../core/actors/scripts/running-plans.js';
 import {
   DEFAULT_LIMITS,
   type InternalLimitName,
@@ -13,7 +14,6 @@ import { heapLimit, physicalMemory } from '../support/memory-limit.js';
 
 /** The heap of a small record, such as a log entry without its payload. */
 const RECORD_BYTES = 400;
-const PLAN_BYTES_PER_CHARACTER = 50;
 /** If each partition has its own limit, the share is divided among this number of busy ones. */
 const BUSY_PARTITIONS = 8;
 
@@ -52,10 +52,13 @@ export function sharesWithin(
     ...within('sequenceBlocks', 'sequenceBlocks', BUSY_PARTITIONS * RECORD_BYTES),
     leaseBytes: shareOf('leases', limitBytes),
     timerBytes: shareOf('timers', limitBytes),
+    outboxBytes: isGuarded ? shareOf('outboxes', limitBytes) : Number.MAX_SAFE_INTEGER,
     unappliedEntries: shareOf('logEntries', limitBytes, BUSY_PARTITIONS * RECORD_BYTES),
     readValueBytes: shareOf('valuesForReads', limitBytes),
     sessionBytes: shareOf('sessions', limitBytes),
     scriptBytes: shareOf('scripts', limitBytes),
+    planBytes: shareOf('runningPlans', limitBytes),
+    transactionLockBytes: shareOf('transactionLocks', limitBytes),
   };
   return { limits, ...(isGuarded && { ephemeralBytes: shareOf('ephemeralEntries', physicalMemory()) }) };
 }

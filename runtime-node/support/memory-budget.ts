@@ -2,8 +2,12 @@
  * The budget of a node's memory. Whatever grows with keys, clients or work has an owner here, and a share of the memory limit
  * (`memory-limit.ts`). The owner counts its bytes, and evicts, waits or refuses when its share is used up.
  *
- * A share is an upper limit, and many of its bytes are buffers outside the heap. The guard of the heap is the last defence if all
- * owners are full at once, and for the data that cannot be evicted.
+ * A share is an upper limit, and no reservation. The shares add up to more than three budgets, because each stage of a request must
+ * take the largest value alone: its body, its log entry, the queue for a peer, and its answer. Many of those bytes are buffers outside
+ * the heap. The guard of the heap is the last defence if many owners are full at once.
+ *
+ * Retry tables and the index of the pages have no share. They follow from the log, so a replica can neither refuse nor forget
+ * them. Only the guard stops their growth, because it reaches the leaders. A node runs one backup at a time, with fixed buffers.
  */
 
 interface Share {
@@ -29,6 +33,7 @@ const SHARES = {
   ephemeralEntries: { part: 3 / 4, afterBytes: BASE_BYTES, leastBytes: 64 << 20 },
   leases: { part: 1 / 16 },
   timers: { part: 1 / 16 },
+  outboxes: { part: 1 / 4 },
   idleEntities: { part: 1 / 16 },
   sequenceBlocks: { part: 1 / 32 },
   waitingOperations: { part: 1 / 32 },
@@ -37,6 +42,8 @@ const SHARES = {
   valuesForReads: { part: 1 / 8 },
   sessions: { part: 1 / 8 },
   scripts: { part: 1 / 16 },
+  runningPlans: { part: 1 / 16 },
+  transactionLocks: { part: 1 / 8 },
 
   // The client port. `http/heap.ts` and `http/watch-limits.ts` turn these shares into its limits.
   connections: { part: 1 / 16 },

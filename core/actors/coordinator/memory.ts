@@ -2,6 +2,7 @@
 
 import { radixGet } from '../../collections/radix-array.js';
 import { valueBytesIn } from '../../operations/operation.js';
+import type { LockNeed } from '../../operations/transaction-command.js';
 import type { SessionOperation } from '../../transactions/calls.js';
 import type { SessionState } from '../../transactions/session-state.js';
 import { heldBy, mayHold, withHolding } from '../holdings.js';
@@ -22,13 +23,25 @@ export function whyNoRoom(
   if (session?.phase.type !== 'Open') return undefined;
   const share = limits.sessionBytes;
   // A session keeps the name of each key that it has used. `bytesOf` counts only those that it has written.
-  const name = 'key' in operation ? operation.key.length : 0;
+  const name = 'key' in operation ? operation.key.length : bytesOfLockNames(session, operation);
   const value = operation.type === 'Set' ? valueBytesIn(operation) : 0;
   const bytes = Math.max(heldBy(own.holdings, number), bytesOf(session) + value) + name;
   if (!mayHold(own.holdings, number, bytes, share))
     return `overloaded: the transactions on this node have used up their ${share} bytes of memory`;
   own.holdings = withHolding(own.holdings, number, bytes, share);
   return undefined;
+}
+
+function bytesOfLockNames({ waits }: SessionState, operation: SessionOperation): number {
+  // A session that waits for its locks repeats the operation.
+  if (operation.type !== 'LockInTransaction' || waits !== undefined) return 0;
+  return [operation.need, ...(operation.also ?? [])].reduce((sum, need) => sum + lengthOf(need), 0);
+}
+
+function lengthOf(need: LockNeed): number {
+  if (need.type === 'KeyLock') return need.key.length;
+  if (need.type === 'PrefixLock') return need.prefix.length;
+  return need.prefix.length + (need.from?.key.length ?? 0) + (need.to?.key.length ?? 0);
 }
 
 function bytesOf({ stagedBytes, keys, ranges, locks, operations }: SessionState): number {

@@ -22,6 +22,8 @@ export type Claim =
   /** It can happen only once for each run, call or entity, or needs an operator each time. */
   | 'free';
 
+const COMMANDS = ['cancel', 'terminate', 'resume', 'accept'];
+
 export function claimOf(entity: Entity, before: EntityRecord, input: EntityInput): Claim {
   const { envelope, timer } = input;
   if (envelope?.kind === 'erase' || envelope?.kind === 'drop') return 'free';
@@ -50,9 +52,14 @@ function claimOfRun(before: EntityRecord, { message, envelope, timer }: EntityIn
   if (hasEnded && (timer !== undefined || type === 'ChildEnded')) return 'free';
   if (type === 'CancelChild' || type === 'ParentGone') return 'free';
   if (!hasEnded && ('terminate' in fields || ('cancel' in fields && !run.isCancelling))) return 'free';
-  if (['cancel', 'terminate', 'resume', 'accept'].some((field) => field in fields)) return 'clean-up';
+  if (COMMANDS.some((field) => field in fields)) return 'clean-up';
   const isOfClient = envelope === undefined && timer === undefined;
   return run.isCancelling && !isOfClient ? 'clean-up' : undefined;
+}
+
+export function isCommandToRun(message: Uint8Array): boolean {
+  const fields = fieldsOf(message);
+  return COMMANDS.some((field) => field in fields);
 }
 
 export function runIn({ state }: EntityRecord): Run {

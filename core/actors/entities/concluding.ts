@@ -7,7 +7,7 @@ import { equalBytes } from '../../collections/equal-bytes.js';
 import { fifoPop } from '../../collections/fifo.js';
 import { mapDelete, mapSet } from '../../collections/ordered-map.js';
 import { outboxChanges } from '../../entities/outbox-changes.js';
-import type { EntityRecord } from '../../entities/record.js';
+import type { EntityRecord, Outgoing } from '../../entities/record.js';
 import { repliesOf } from '../../keys/row-keys.js';
 import { entityNamed } from '../../machine/entity.js';
 import { revision } from '../../machine/units.js';
@@ -27,6 +27,7 @@ import { attemptFailed } from './courier.js';
 import { keepReply } from './kept-replies.js';
 import { noteLackOfVersion } from './lacking.js';
 import { noteUndelivered } from './lines.js';
+import { countItems } from './outbox-room.js';
 import { useReserve } from './reserve.js';
 import {
   activationOf,
@@ -65,6 +66,8 @@ export interface JobResult {
   readonly hasLostReplay?: boolean;
   /** Set if the message waits for room. Its handler has not failed. */
   readonly isHeldBack?: true;
+  /** The new items of the outbox, which leave less room for the later jobs of the batch. */
+  readonly added?: readonly Outgoing[];
   /** Set while a disk or heap is full: what the write may use. */
   readonly claim?: Claim;
 }
@@ -131,6 +134,7 @@ function propose(
     ...journalAfter(before, record),
   };
   noteUndelivered(own, place.group, changes.added, true);
+  countItems(own, place, changes.added, 1);
   changeActivation(own, place, {
     queue: fifoPop(queue),
     head,

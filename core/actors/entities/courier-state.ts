@@ -18,6 +18,14 @@ export interface Courier {
   readonly attempts: OrderedMap<EffectAttempt>;
   /** Those of them that the host must abort, and whose end it must still report (`losers.ts`). */
   readonly aborted?: OrderedMap<EffectAttempt>;
+  /** Of the items that are proposed or committed (`outbox-room.ts`). Absent until there is one. */
+  readonly memory?: OutboxMemory;
+}
+
+export interface OutboxMemory {
+  readonly bytes: number;
+  /** The part of `bytes` for calls of effects that have no result yet. */
+  readonly effectBytes: number;
 }
 
 export interface Outbox {

@@ -23,6 +23,7 @@ import type { Outbox, Progress } from './courier-state.js';
 import { backOff, dispatch, serveQueue } from './dispatch.js';
 import { lineOf, noteUndelivered, observe } from './lines.js';
 import { abortLoser, endLoser, isAwaitedLoser, markLoser, watchLoser } from './losers.js';
+import { areOutboxesCrowded, countItems } from './outbox-room.js';
 import {
   changeOutbox,
   enter,
@@ -38,6 +39,7 @@ import { cancelWakeUp, wakeAt } from './timers.js';
 
 /** If an entity gets no message for this long, its outbox is rewritten without the delivered items. */
 const UPKEEP_MS = 2_000;
+const CROWDED_UPKEEP_MS = 200;
 
 const NOTHING = emptyOrderedMap<never>();
 
@@ -54,10 +56,14 @@ export function outboxCommitted(
   const known = outboxOf(own, place);
   if (known === undefined && items.length === 0) return;
   const { added, changed, removed } = outboxChanges(known?.items, items);
-  cancelWakeUp(own, group, known?.upkeep);
+  const keepsUpkeep = source === 'loaded' && items.length > 0 && areOutboxesCrowded(turn, own, group);
+  const upkeep = keepsUpkeep ? known?.upkeep : undefined;
+  if (!keepsUpkeep) cancelWakeUp(own, group, known?.upkeep);
   const { progress = NOTHING, lines = NOTHING, outdated = NOTHING, rounds = NOTHING } = known ?? {};
-  const outbox: Outbox = { items, committedAt, progress, lines, outdated, rounds, upkeep: undefined };
+  const outbox: Outbox = { items, committedAt, progress, lines, outdated, rounds, upkeep };
   setOutbox(own, place, outbox);
+  countItems(own, place, added, 1);
+  countItems(own, place, removed, -1);
   for (const item of removed) remove(own, place, item);
   for (const item of changed) change(turn, own, place, item);
   noteUndelivered(own, group, added, true);
@@ -97,6 +103,8 @@ function endOfEarlierAttempts({ now, options }: Turn, { timeoutMs = 0 }: Outgoin
 function change(turn: Turn, own: Entities, place: EntityPlace, item: Outgoing): void {
   const known = progressOf(own, place, item.id) as Progress;
   const next = { ...known, item };
+  countItems(own, place, [known.item], -1);
+  countItems(own, place, [item], 1);
   // Whether the entity has stopped the effect or changed its deadline. A running attempt may still finish, unless its result is
   // no longer wanted.
   const isStopped =
@@ -162,10 +170,11 @@ function carryOn(turn: Turn, own: Entities, place: EntityPlace, { kind, to }: Ou
   if (first?.phase === 'behind') dispatch(turn, own, place, first);
 }
 
-function planUpkeep({ now }: Turn, own: Entities, place: EntityPlace): void {
+function planUpkeep(turn: Turn, own: Entities, place: EntityPlace): void {
   const outbox = outboxOf(own, place);
   if (outbox === undefined || outbox.upkeep !== undefined || outbox.outdated.size === 0) return;
-  const upkeep = wakeAt(own, place.group, now.monotonic + UPKEEP_MS, { type: 'Upkeep', key: place.key });
+  const waitMs = areOutboxesCrowded(turn, own, place.group) ? CROWDED_UPKEEP_MS : UPKEEP_MS;
+  const upkeep = wakeAt(own, place.group, turn.now.monotonic + waitMs, { type: 'Upkeep', key: place.key });
   changeOutbox(own, place, { upkeep });
 }
 

@@ -26,6 +26,7 @@ import { searchEndedRuns } from './ended-runs.js';
 import { planFirstPass, removeExpired } from './kept-replies.js';
 import { observe } from './lines.js';
 import { loaded, rowsLoaded } from './loading.js';
+import { areOutboxesCrowded } from './outbox-room.js';
 import { withoutPartition } from './resting.js';
 import { serveQueue } from './dispatch.js';
 import { isRepetition, OTHER_MESSAGE, recalled, replyLoaded, written } from './results.js';
@@ -245,13 +246,24 @@ function wake(turn: Turn, own: Entities, group: GroupId, wakeUp: WakeUp): void {
       return loserDue(turn, own, place, wakeUp.id);
     case 'Upkeep':
       upkeepDue(turn, own, place);
-      // Skip the extra write if the entity has pending messages, because handling them rewrites its outbox anyway.
-      if (activationOf(own, place).calls.size > 0) return;
+      if (willBeWritten(turn, own, place)) return;
       return enqueue(turn, own, place, { ...ownRequest(turn, own, place), ...UPKEEP });
     case 'Unpause':
       changeActivation(own, place, { waits: undefined });
       return advance(turn, own, place);
   }
+}
+
+/** Pending messages rewrite an outbox anyway, unless they may have to wait for room. */
+function willBeWritten(turn: Turn, own: Entities, place: EntityPlace): boolean {
+  const { calls, writing } = activationOf(own, place);
+  if (!areOutboxesCrowded(turn, own, place.group)) return calls.size > 0;
+  let isPlanned = writing > 0;
+  mapForEach(calls, (_, { envelope }) => {
+    isPlanned ||= envelope?.kind === 'upkeep';
+    return !isPlanned;
+  });
+  return isPlanned;
 }
 
 const UPKEEP = { message: new Uint8Array(0), envelope: plainEnvelope('upkeep', ''), replyTo: [] };

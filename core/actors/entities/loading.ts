@@ -2,7 +2,7 @@
 
 import { compareTimestamps, type Timestamp } from '../../clock/hybrid-clock.js';
 import { emptyFifo, fifoToArray } from '../../collections/fifo.js';
-import { NO_ENTITY_RECORD } from '../../entities/record.js';
+import { NO_ENTITY_RECORD, type EntityRecord, type Outgoing } from '../../entities/record.js';
 import { entityNamed } from '../../machine/entity.js';
 import type { ForwardResult } from '../../messages/node-message.js';
 import { KeyValueCode } from '../../operations/command.js';
@@ -79,10 +79,24 @@ function complete(turn: Turn, own: Entities, place: EntityPlace, loading: Loadin
     known !== undefined &&
     stored.rows === undefined &&
     compareTimestamps(known.committedAt, lastModified) === 0;
-  const { record, layout } = joinRecord(isKnown ? { ...stored, outbox: known.items } : stored, pages.flat());
+  const { record, layout } = joinRecord(
+    isKnown ? { ...stored, outbox: known.items } : withOwnItems(stored),
+    pages.flat(),
+  );
   const journalBytes = record.journal?.reduce((sum, row) => sum + row.length, 0) ?? 0;
   const head = { record, layout, revision, exists, journalBytes, replayed: 0 };
   activate(turn, own, place, head, lastModified);
+}
+
+/** Decoded items are views of their record. The courier keeps them, and must not keep the entity's state with them. */
+function withOwnItems(record: EntityRecord): EntityRecord {
+  const copyOf = (item: Outgoing): Outgoing => ({
+    ...item,
+    message: new Uint8Array(item.message),
+    next: item.next && new Uint8Array(item.next),
+    ...(item.result && { result: { ...item.result, message: new Uint8Array(item.result.message) } }),
+  });
+  return record.outbox === undefined ? record : { ...record, outbox: record.outbox.map(copyOf) };
 }
 
 function activate(turn: Turn, own: Entities, place: EntityPlace, head: Head, lastModified: Timestamp): void {

@@ -22,6 +22,7 @@ import type { Turn } from '../turn.js';
 import { finish, putOff } from './calls.js';
 import { outboxCommitted } from './courier.js';
 import { noteUndelivered } from './lines.js';
+import { countItems } from './outbox-room.js';
 import {
   activationOf,
   callOf,
@@ -71,6 +72,7 @@ export function written(
   // start.
   const committed = head === undefined && newest !== undefined ? { ...newest, replayed: 0 } : newest;
   changeActivation(own, place, { writing: activation.writing - 1, head, committed });
+  countItems(own, place, call.sent ?? [], -1);
   if (found === undefined) {
     if (call.sent !== undefined) noteUndelivered(own, place.group, call.sent, false);
     return putOff(turn, own, place, call, retryAfter(result));

@@ -11,6 +11,7 @@ import { whyForbidden } from '../../entities/authorize.js';
 import { failMessage, handleMessage, isRepeatedLater, withOutbox } from '../../entities/handle.js';
 import type { EntityInput } from '../../entities/input.js';
 import { idPrefix } from '../../entities/message-ids.js';
+import { outboxChanges } from '../../entities/outbox-changes.js';
 import { isOwnItem, type EntityRecord } from '../../entities/record.js';
 import { replayAhead } from '../../entities/workflow-host.js';
 import { present } from '../../machine/assert.js';
@@ -28,8 +29,10 @@ import { groupView } from '../views.js';
 import { claimOf } from './admission.js';
 import { advance } from './calls.js';
 import { conclude, type Job, type JobResult } from './concluding.js';
+import type { OutboxMemory } from './courier-state.js';
 import { mayHaveReply } from './kept-replies.js';
 import { observe } from './lines.js';
+import { whyOutboxesAreFull, withItems, type BatchMemory } from './outbox-room.js';
 import { tidyOutbox } from './progress.js';
 import { renewReserve, whatIsFull, whyNoRoom } from './reserve.js';
 import {
@@ -183,8 +186,17 @@ function compute(turn: Turn, own: Entities, jobs: readonly Job[]): readonly JobR
   const { timeLimit } = present(turn.options.entities, () => 'this node hosts no entities');
   const results: JobResult[] = [];
   const runFirst = (count: number): void => {
-    for (const job of jobs.slice(results.length, count))
-      results.push(run(turn, own, job, results[job.previous]?.record ?? headOf(own, job.place).record));
+    // An interruption may have left the sum unfinished, so each try computes it again.
+    const batch = new Map<GroupId, OutboxMemory>();
+    for (const [i, job] of jobs.slice(0, count).entries()) {
+      const { group, key } = job.place;
+      if (i === results.length)
+        results.push(
+          run(turn, own, job, results[job.previous]?.record ?? headOf(own, job.place).record, batch),
+        );
+      const { added } = results[i] as JobResult;
+      if (added !== undefined) batch.set(group, withItems(batch.get(group), key, added, 1));
+    }
   };
   const work = (): void => runFirst(jobs.length);
   if (timeLimit === undefined) work();
@@ -192,7 +204,7 @@ function compute(turn: Turn, own: Entities, jobs: readonly Job[]): readonly JobR
   return results;
 }
 
-function run(turn: Turn, own: Entities, job: Job, record: EntityRecord): JobResult {
+function run(turn: Turn, own: Entities, job: Job, record: EntityRecord, batch: BatchMemory): JobResult {
   const { name, id } = parseEntityKey(job.place.key);
   const entity = entityNamed(turn.options.entities?.types, name);
   if (entity !== undefined && job.replays !== undefined) replayAhead(entity, id, record, job.replays);
@@ -209,12 +221,39 @@ function run(turn: Turn, own: Entities, job: Job, record: EntityRecord): JobResu
   const reason = whyForbidden(entity, before, input);
   if (reason !== undefined) return { record, refused: { code: KeyValueCode.invalidInput, reason } };
   const full = whatIsFull(turn, job.place.group);
-  if (full === undefined) return handle(entity, record, before, input);
+  if (full === undefined)
+    return handleIfItFits(turn, own, job.place, { entity, record, before, input }, batch);
   const claim = claimOf(entity, before, input);
   const why = whyNoRoom(turn, own, { key: job.place.key, claim, full });
   return why === undefined
     ? { ...handle(entity, record, before, input), claim }
     : heldBack(record, before, input, why);
+}
+
+interface Handling {
+  readonly entity: Entity;
+  readonly record: EntityRecord;
+  readonly before: EntityRecord;
+  readonly input: EntityInput;
+}
+
+/** Runs the handler, and discards its result if the outboxes have no room for what it sends. */
+function handleIfItFits(
+  turn: Turn,
+  own: Entities,
+  { group }: EntityPlace,
+  { entity, record, before, input }: Handling,
+  batch: BatchMemory,
+): JobResult {
+  const result = handle(entity, record, before, input);
+  // Without rows, the result of an effect could not be kept.
+  if (result.record === record || input.hasRows !== true) return result;
+  const changes = outboxChanges(before.outbox, result.record.outbox);
+  if (changes.added.length === 0) return result;
+  const why = whyOutboxesAreFull(turn, own, group, input, changes, batch);
+  if (why === undefined || ['free', 'clean-up'].includes(claimOf(entity, before, input)))
+    return { ...result, added: changes.added };
+  return { ...heldBack(record, before, input, why), hasLostReplay: true };
 }
 
 /** @param before `record` with a tidy outbox. */

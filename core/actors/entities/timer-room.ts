@@ -16,7 +16,7 @@ import { groupView } from '../views.js';
 import { changePartition, ledPartition, type ArmedTimer, type Entities, type EntityPlace } from './state.js';
 
 /** The heap of a wake-up, with its part of `armed`. */
-const WAKE_UP_BYTES = 700;
+export const WAKE_UP_BYTES = 700;
 /** The part of the share that is for the spans. */
 const PART_OF_SPANS = 1 / 4;
 

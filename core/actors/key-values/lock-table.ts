@@ -37,6 +37,8 @@ export interface LockTable {
   readonly next: number;
   /** The number of held locks plus the number of locks that queue entries wait for. */
   readonly size: number;
+  /** The memory of long names, beyond `LOCK_BYTES`. Absent until there is one. */
+  readonly longNameBytes?: number;
   /** How many of the locks are of prefixes. */
   readonly prefixes: number;
   /**
@@ -91,6 +93,25 @@ export const NO_LOCKS: LockTable = {
   size: 0,
   prefixes: 0,
 };
+
+/** The heap of a lock or a claim with a short name, in all indexes. */
+export const LOCK_BYTES = 1_000;
+const SHORT_NAME = 128;
+
+export function bytesOfLocks(table: LockTable | undefined): number {
+  return table === undefined ? 0 : table.size * LOCK_BYTES + (table.longNameBytes ?? 0);
+}
+
+/** An entry has the bounds of its keys twice: in its name, and in its interval. */
+export function bytesOfName(name: string): number {
+  return 2 * Math.max(0, name.length - SHORT_NAME);
+}
+
+/** The table after an entry of this name has come (1) or gone (-1). */
+function withName(table: LockTable, name: string, sign: 1 | -1): LockTable {
+  const bytes = bytesOfName(name);
+  return bytes === 0 ? table : { ...table, longNameBytes: (table.longNameBytes ?? 0) + sign * bytes };
+}
 
 export function intervalOfKey(key: string): Interval {
   return { from: key, to: successor(key) };
@@ -159,7 +180,7 @@ export function lineUp(
   let { line } = table;
   for (const claim of claims) line = intervalAdded(line, claim.interval, claim.number, claim);
   return {
-    ...table,
+    ...withName(table, name, 1),
     line,
     places: mapSet(table.places, name, place),
     byEnd: withEnd(table.byEnd, undefined, place),
@@ -202,7 +223,7 @@ export function hold(
   const byEnd = withEnd(table.byEnd, old, lock);
   if (old !== undefined) return { ...table, held, locks, byEnd };
   return {
-    ...table,
+    ...withName(table, name, 1),
     held,
     locks,
     byEnd,
@@ -215,7 +236,7 @@ export function hold(
 export function withoutLock(table: LockTable, lock: HeldLock): LockTable {
   const { name, number, interval, type } = lock;
   return {
-    ...table,
+    ...withName(table, name, -1),
     held: intervalRemoved(table.held, interval.from, number),
     locks: mapDelete(table.locks, name),
     byEnd: mapDelete(table.byEnd, endOf(lock)),
@@ -229,7 +250,7 @@ export function withoutPlace(table: LockTable, place: Place): LockTable {
   let { line } = table;
   for (const claim of claims) line = intervalRemoved(line, claim.interval.from, claim.number);
   return {
-    ...table,
+    ...withName(table, name, -1),
     line,
     places: mapDelete(table.places, name),
     byEnd: mapDelete(table.byEnd, endOf(place)),

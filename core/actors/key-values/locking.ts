@@ -28,7 +28,15 @@ import { presentState } from '../leader-state.js';
 import type { Turn } from '../turn.js';
 import { ephemeralExpiriesFor, expiriesFor } from '../expiry.js';
 import { hasEnded, withEnded } from './ended-transactions.js';
-import { intervalOfKey, intervalWithin, NO_LOCKS, type HeldLock, type LockTable } from './lock-table.js';
+import { hasRoomForLocks } from './lock-room.js';
+import {
+  intervalOfKey,
+  intervalWithin,
+  NO_LOCKS,
+  withoutOver,
+  type HeldLock,
+  type LockTable,
+} from './lock-table.js';
 import type { KeyValues, KeyValuesState, TransactionLocks } from './state.js';
 import { lockAgainstRead, lockAgainstWrite, releaseLocks } from './transaction-locks.js';
 import { grantLocks, grantOf, takenOver } from './yielding-locks.js';
@@ -52,7 +60,10 @@ export function executeLocking(turn: Turn, own: KeyValues, operation: Transactio
   }
   const lost = refusedByTerm(own, operation);
   if (lost !== undefined) return lost;
-  const acquired = grantLocks(table, operation, now, turn.limits.transactionLocks);
+  const live = withoutOver(table, now);
+  // A table without room still renews its locks.
+  const maxLocks = hasRoomForLocks(turn, live, transaction) ? turn.limits.transactionLocks : live.size;
+  const acquired = grantLocks(live, operation, now, maxLocks);
   keep(own, operation, acquired.table);
   switch (acquired.type) {
     case 'Locked':
@@ -80,7 +91,7 @@ export function executeLocking(turn: Turn, own: KeyValues, operation: Transactio
     case 'Full':
       return {
         outcome: refusalOf(operation, 'mustRetry'),
-        reason: `this partition's leader keeps ${turn.limits.transactionLocks} locks and queued lock requests, and no more: retry it later`,
+        reason: `this partition's leader keeps ${maxLocks} locks and queued lock requests, and no more: retry it later`,
       };
   }
 }

@@ -59,7 +59,7 @@ export function whyRowsDoNotFit(
   return undefined;
 }
 
-function noRoom(share: number): string {
+export function noRoom(share: number): string {
   return `overloaded: the scripts on this node have used up their ${share} bytes of memory; ${NOTHING.written}: retry it later`;
 }
 

@@ -47,8 +47,9 @@ import { commitAnswered, commitDue } from './committing.js';
 import { EMPTY_LIST } from '../../collections/list.js';
 import type { AskerAnswer } from '../../messages/asking.js';
 import { valuesEqual } from '../../partition/value-reference.js';
-import { withinShare } from './memory.js';
+import { noRoom, withinShare } from './memory.js';
 import { reportedOutcome } from './outcome.js';
+import { isLongScript, runningPlan, withoutRun, withRun } from './running-plans.js';
 
 export function receive(turn: Turn, own: Scripts, message: ToScripts): void {
   dispatch(turn, own, message);
@@ -98,7 +99,12 @@ function requested(turn: Turn, own: Scripts, token: number, call: RunScript): vo
   }
   const full = whyFull(turn, 'scripts', own.count);
   if (full !== undefined) return refuse(ScriptCode.mustRetry, full);
-  const prepared = planOf(turn, own, call);
+  const { planBytes } = turn.limits;
+  const source = isLongScript(call.script, planBytes) ? textOfBytes(call.script) : undefined;
+  const plan = source === undefined ? undefined : runningPlan(own.runningPlans, source);
+  if (source !== undefined && plan === undefined && (own.runningPlans?.bytes ?? 0) >= planBytes)
+    return refuse(ScriptCode.mustRetry, noRoom(planBytes));
+  const prepared: PreparedScript = plan === undefined ? planOf(turn, own, call) : { type: 'Prepared', plan };
   if (prepared.type === 'Refused') return refuse(ScriptCode.errored, describeProblem(prepared.problem));
   const stamp = newTimestamp(turn);
   const step = startScript({
@@ -111,6 +117,7 @@ function requested(turn: Turn, own: Scripts, token: number, call: RunScript): vo
   if (step.type === 'Ended') return reply(turn, token, answerOf(step.outcome));
   const number = newNumber(own);
   own.count += 1;
+  if (source !== undefined) own.runningPlans = withRun(own.runningPlans, number, source, prepared.plan);
   const { evaluation } = step;
   const fields = { token, priority: call.priority, evaluation, waits: EMPTY_LIST, round: 0 };
   const first = step.type === 'Needs' ? { step, at: now.monotonic } : undefined;
@@ -170,6 +177,7 @@ function stepped(turn: Turn, own: Scripts, number: number, run: ScriptRun, taken
       const { handle, token } = run;
       own.runs = radixDelete(own.runs, number);
       own.count -= 1;
+      if (own.runningPlans !== undefined) own.runningPlans = withoutRun(own.runningPlans, number);
       own.alarms = withoutSpentAlarms(
         own.alarms,
         (id) =>

@@ -17,6 +17,7 @@ import type { Holdings } from '../holdings.js';
 import { send, type Turn } from '../turn.js';
 import type { Plan } from '../../script/plan.js';
 import type { KeyView } from '../../transactions/session-state.js';
+import type { RunningPlans } from './running-plans.js';
 
 /**
  * The state of the scripts actor. A script's transaction that waits for an admission slot is identified by the `CallSite` at
@@ -32,6 +33,8 @@ export interface Scripts extends Admissions<CallSite>, Finishing {
    */
   commits: RadixArray<ScriptCommit>;
   plans: PlanCache;
+  /** Absent until a long script runs. */
+  runningPlans?: RunningPlans;
   /** The most recent short script with its plan. Most clients send the same script again and again, and few send its hash. */
   newest: { readonly script: Uint8Array; readonly plan: Plan } | undefined;
   /** The number of slices (uninterrupted stretches of a script) that have run in this turn, and how many of them followed a pause. */

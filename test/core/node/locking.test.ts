@@ -16,6 +16,7 @@ import { call, ephemeral } from './operations.js';
 import {
   effectsOf,
   get,
+  limited,
   remove,
   set,
   startReadyCluster,
@@ -152,6 +153,21 @@ describe('a lock of a transaction', () => {
 
     expect(tell(lock('B', [key]))).toMatchObject({ code: TransactionCode.locked });
     expect(cluster.node(leader).state.requests.root).toBeUndefined();
+  });
+
+  it('is refused beyond the share of the memory, unless it is renewed or its transaction is alone', () => {
+    const { tell } = start(limited({ transactionLockBytes: 20_000 }));
+    const ask = (name: string, of: string) => tell(lock(name, [{ type: 'KeyLock', key: of }]))?.code;
+    const large = 'x'.repeat(1_500);
+
+    const granted = [ask('A', 'a'), ask('B', large), ask('B', `${large}2`), ask('A', 'a')];
+    const refused = [ask('A', 'c'), ask('B', 'c'), ask('C', 'c')];
+    tell(unlock('A'));
+    const alone = ask('B', 'c');
+    tell(unlock('B'));
+
+    expect(refused).toEqual(Array(3).fill(TransactionCode.mustRetry));
+    expect([...granted, alone, ask('C', 'c'), ask('D', 'd')]).toEqual(Array(7).fill(TransactionCode.locked));
   });
 
   long.it('is refused where there are too many', () => {

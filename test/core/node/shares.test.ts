@@ -90,6 +90,15 @@ it('a session that does not fit beside the others is aborted, but not a small on
   expect(driver.commit(1, second).code).toBe(SessionCode.aborted);
 });
 
+it('the names of its locks count towards the memory of a session', () => {
+  const driver = new Driver(1, { ...limited({ sessionBytes: 100_000 }) });
+  const need = { type: 'KeyLock', key: text(20_000) } as const;
+
+  driver.do(1, driver.start(1), { type: 'LockInTransaction', need, leaseMs: 0 });
+
+  expect(driver.cluster.node(1).state.coordination?.holdings?.bytes).toBeGreaterThanOrEqual(20_000);
+});
+
 describe('scripts', () => {
   function begin(node: TestNode, source: string): () => RunAnswer | undefined {
     const script = new TextEncoder().encode(source);
@@ -113,6 +122,23 @@ describe('scripts', () => {
       KeyValueCode.got,
     ]);
     expect(node.state.scripts?.holdings).toBeUndefined();
+  });
+
+  it('a long one is told to retry while other plans fill their share, unless its text is running', () => {
+    const node = startReadyNode({ ...limited({ planBytes: 80_000 }) });
+    const long = (name: string) => `let ${name} = "${text(1_100)}" sleep 500`;
+
+    const answers = [...['a', 'b', 'c', 'a'].map(long), 'sleep 500'].map((source) => begin(node, source));
+    pass(node, 1_000);
+
+    expect(answers.map((answer) => answer()?.code === ScriptCode.mustRetry)).toEqual([
+      false,
+      false,
+      true,
+      false,
+      false,
+    ]);
+    expect(node.state.scripts?.runningPlans?.bytes).toBe(0);
   });
 
   it('a scan waits for the room of its page', () => {
