@@ -4,7 +4,16 @@
  */
 
 import { LITTLE_PART, type Holdings } from '../../../core/actors/holdings.js';
-import { mapForEach } from '../../../core/collections/ordered-map.js';
+import {
+  bytesOfLocks,
+  bytesOfName,
+  LOCK_BYTES,
+  type LockTable,
+} from '../../../core/actors/key-values/lock-table.js';
+import { PLAN_BYTES_PER_CHARACTER } from '../../../core/actors/scripts/running-plans.js';
+import type { ScriptsState } from '../../../core/actors/scripts/state.js';
+import { ephemeralBytes } from '../../../core/actors/table-bytes.js';
+import { mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
 import { radixForEach, radixGet, type RadixArray } from '../../../core/collections/radix-array.js';
 import { bytesOfLease, bytesOfLeases, type Leases } from '../../../core/leases/leases.js';
 import { bytesOfSpan, type PagedLeases } from '../../../core/leases/paged-leases.js';
@@ -17,9 +26,10 @@ export interface Shares extends InternalLimits {
   readonly partitions: number;
   /** Without sweeps, a leader keeps all leases that it has begun. */
   readonly sweeps: boolean;
+  readonly ephemeralBytes?: number | undefined;
 }
 
-function demand(isKept: boolean, what: () => string): void {
+export function demand(isKept: boolean, what: () => string): void {
   if (!isKept) throw new PropertyBroken('memory stays within its shares', what());
 }
 
@@ -29,6 +39,43 @@ export function checkGroupMemory(before: GroupState | undefined, after: GroupSta
     if (leases !== undefined && leases !== before?.[owner]?.leases && shares.sweeps)
       checkLeases(leases, shares, `the leases of group ${after.raft.group} on node ${after.raft.self}`);
   }
+  for (const space of ['persistent', 'ephemeral'] as const) {
+    const table = after.keyValues?.locks?.[space];
+    const earlier = before?.keyValues?.locks?.[space];
+    if (table !== undefined && table !== earlier)
+      checkLocks(
+        earlier,
+        table,
+        shares,
+        `the locks of transactions in group ${after.raft.group} on node ${after.raft.self}`,
+      );
+  }
+}
+
+/** If the locks that stay fill the common half of the share, only a transaction that has them all gets further ones. */
+function checkLocks(before: LockTable | undefined, table: LockTable, shares: Shares, where: string): void {
+  let all = 0;
+  let kept = 0;
+  let hasGrown = false as boolean;
+  const holders = new Set<string>();
+  mapForEach(table.places, (name, { claims }) => {
+    all += claims.length * LOCK_BYTES + bytesOfName(name);
+  });
+  mapForEach(table.locks, (name, { number, transaction }) => {
+    const bytes = LOCK_BYTES + bytesOfName(name);
+    all += bytes;
+    holders.add(transaction);
+    if (before !== undefined && mapGet(before.locks, name)?.number === number) kept += bytes;
+    else hasGrown = before !== undefined && table.size > before.size;
+  });
+  demand(
+    all === bytesOfLocks(table),
+    () => `${where} take ${all} bytes, but ${bytesOfLocks(table)} are counted`,
+  );
+  demand(
+    !hasGrown || holders.size === 1 || kept < shares.transactionLockBytes / 2,
+    () => `${where} grow to ${all} bytes, but their share is ${shares.transactionLockBytes}`,
+  );
 }
 
 function checkLeases(leases: Leases, shares: Shares, where: string): void {
@@ -50,7 +97,7 @@ function checkLeases(leases: Leases, shares: Shares, where: string): void {
 }
 
 /** The rest of a span that is being read may exceed the room, and so may spans that cannot be joined any further. */
-function checkSpans({ spans, bytes, depth }: PagedLeases, room: number, where: string): void {
+export function checkSpans({ spans, bytes, depth }: PagedLeases, room: number, where: string): void {
   let all = 0;
   let largest = 0;
   mapForEach(spans, (_, span) => {
@@ -81,6 +128,7 @@ export function checkNodeMemory(
     );
   if (scripts !== undefined && scripts !== before?.scripts) {
     checkHoldings(scripts.holdings, scripts.runs, shares.scriptBytes, `the scripts of node ${node}`);
+    checkPlans(scripts, shares.planBytes, `the plans of node ${node}`);
     let scans = 0;
     radixForEach(
       scripts.runs,
@@ -92,6 +140,45 @@ export function checkNodeMemory(
         `${scans} scans of scripts are under way on node ${node}, but scriptBytes is ${shares.scriptBytes}`,
     );
   }
+}
+
+function checkPlans({ runningPlans, runs }: ScriptsState, share: number, who: string): void {
+  if (runningPlans === undefined) return;
+  const plans = new Map<object, number>();
+  radixForEach(runningPlans.sources, (source, number) => {
+    const run = radixGet(runs, number);
+    if (run !== undefined) plans.set(run.evaluation.plan, PLAN_BYTES_PER_CHARACTER * source.length);
+  });
+  const sizes = [...plans.values()];
+  const all = sizes.reduce((sum, bytes) => sum + bytes, 0);
+  demand(all === runningPlans.bytes, () => `${who} take ${all} bytes, but ${runningPlans.bytes} are counted`);
+  demand(all - Math.max(0, ...sizes) < share, () => `${who} take ${all} bytes, but their share is ${share}`);
+}
+
+/** A node whose ephemeral entries fill their share takes no further ones, except those of prepared transactions. */
+export function checkEphemeralMemory(
+  node: number,
+  before: NodeState | undefined,
+  after: NodeState,
+  { ephemeralBytes: share }: Shares,
+): void {
+  if (share === undefined || before === undefined || before.groups === after.groups) return;
+  let bytes = 0;
+  let added = 0;
+  radixForEach(before.groups, (group, id) => {
+    for (const owner of ['keyValues', 'locks'] as const) {
+      bytes += ephemeralBytes(group[owner]);
+      const earlier = group[owner]?.ephemeral.state;
+      const state = radixGet(after.groups, id)?.[owner]?.ephemeral.state;
+      if (earlier === undefined || state === undefined || earlier.transactions !== state.transactions)
+        continue;
+      added += state.keys.size + state.locks.size - earlier.keys.size - earlier.locks.size;
+    }
+  });
+  demand(
+    added <= 0 || bytes < share,
+    () => `node ${node} takes ephemeral entries beside ${bytes} bytes of them, but their share is ${share}`,
+  );
 }
 
 /** One holder may have any size while the others hold little. */

@@ -7,6 +7,7 @@ import { COMPARISONS } from './bugs/comparisons.js';
 import { REPLICATED } from './bugs/replicated.js';
 import { MACHINE_CHECKS } from './bugs/machine-checks.js';
 import { AGEING } from './bugs/packing.js';
+import { OUTBOXES } from './bugs/memory.js';
 import { PROJECT_FILES } from './bugs/project-files.js';
 import { READERS } from './bugs/readers.js';
 import { RECORDINGS } from './bugs/recordings.js';
@@ -21,8 +22,8 @@ const ALL = [
   ...Object.values(HOSTS).flat(),
   ...LEGAL,
   ...FALSE_ALARMS,
-  ...[AGEING, COMPARISONS, MACHINE_CHECKS, PROJECT_FILES, READERS, RECORDINGS, REPLICATED].flatMap((byTest) =>
-    Object.values(byTest).flat(),
+  ...[AGEING, COMPARISONS, MACHINE_CHECKS, OUTBOXES, PROJECT_FILES, READERS, RECORDINGS, REPLICATED].flatMap(
+    (byTest) => Object.values(byTest).flat(),
   ),
 ];
 const MOST_SEEDS = 60;

@@ -54,4 +54,79 @@ export const MEMORY: readonly Bug[] = [
     'a read loads its values although their share is used up',
     edit(READING, 'reserved + sizeOfAll(missing) <= limits.readValueBytes', 'limits.readValueBytes > 0'),
   ),
+  bug(
+    'timers-unbounded',
+    'a leader keeps all timers in its memory',
+    edit(
+      'core/actors/entities/timer-room.ts',
+      'wakeUps.size * WAKE_UP_BYTES <= room * (1 - PART_OF_SPANS)',
+      'room > 0',
+    ),
+  ),
+  bug(
+    'idle-entities-unbounded',
+    'no idle entity is evicted',
+    edit('core/actors/entities/resting.ts', 'resting.bytes <= maxBytes', 'maxBytes > 0'),
+  ),
+  bug(
+    'ephemeral-unbounded',
+    'ephemeral entries are taken beyond their share',
+    edit('core/actors/ephemeral-share.ts', 'if (bytes < share)', 'if (bytes >= 0)'),
+  ),
+  bug(
+    'outboxes-unbounded',
+    'clients and timers add to full outboxes',
+    edit('core/actors/entities/outbox-room.ts', '? bytes >= PART_OF_NEW_WORK * room', '? bytes < 0'),
+  ),
+  bug(
+    'proposed-items-stay-counted',
+    'an item of an outbox is still counted as proposed after its write',
+    edit('core/actors/entities/results.ts', 'countItems(own, place, call.sent ?? [], -1);', ''),
+  ),
+  bug(
+    'lock-tables-unbounded',
+    'transactions get locks beyond their share',
+    edit('core/actors/key-values/lock-room.ts', 'Math.max(bytes, beforeTurn) < half', 'beforeTurn >= 0'),
+  ),
+  bug(
+    'plans-unbounded',
+    'long scripts begin although their plans have no room',
+    edit('core/actors/scripts/scripts.ts', '?? 0) >= planBytes', '?? 0) < 0'),
+  ),
 ];
+
+/** These are listed under the test that finds them. */
+export const OUTBOXES: Readonly<Record<string, readonly Bug[]>> = {
+  'test/core/node/outbox-room.test.ts': [
+    bug(
+      'refusals-put-off-upkeep',
+      'each refused message delays the removal of the delivered ones for which it waits',
+      edit('core/actors/entities/courier.ts', "keepsUpkeep = source === 'loaded'", 'keepsUpkeep = false'),
+    ),
+    bug(
+      'calls-multiply',
+      'admitted work makes any number of calls',
+      edit('core/actors/entities/outbox-room.ts', 'effectBytes >= room', 'effectBytes < 0'),
+    ),
+    bug(
+      'batch-ignores-room',
+      'the handlers of a batch do not see what the earlier ones have sent',
+      edit('core/actors/entities/outbox-room.ts', 'batch.get(group) ?? ', ''),
+    ),
+    bug(
+      'timeout-waits-for-room',
+      'a timer that stops a call waits for the room of that call',
+      edit('core/actors/entities/outbox-room.ts', ' || changed.some(isGivenUp)', ''),
+    ),
+    bug(
+      'outbox-keeps-record',
+      'a loaded outbox keeps the bytes of its whole record',
+      edit('core/actors/entities/loading.ts', 'withOwnItems(stored)', 'stored'),
+    ),
+    bug(
+      'held-result-is-failure',
+      'a result that waits for room counts as an error of its handler',
+      edit('core/actors/entities/running.ts', '{ failure: _, ...kept }', 'kept'),
+    ),
+  ],
+};

@@ -198,8 +198,8 @@ export const WORKFLOWS: readonly Bug[] = [
     'a result that finds no room is refused, so its effect runs again',
     edit(
       'core/actors/entities/running.ts',
-      'if (call === undefined) return { record, refused',
-      'if (call !== null) return { record, refused',
+      'if (call === undefined)\n    return { record, refused',
+      'if (call !== null)\n    return { record, refused',
     ),
   ),
   bug(
