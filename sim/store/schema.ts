@@ -60,8 +60,9 @@ const tuning = Object.fromEntries(TUNABLE_NAMES.map((name) => [name, shapeOf(nam
   Shape
 >;
 
-const node: Readonly<Record<keyof NodeSettings, Shape>> = {
+const node: Readonly<Record<keyof NodeSettings | 'ephemeralBytes', Shape>> = {
   ...tuning,
+  ephemeralBytes: count('The memory for ephemeral keys and locks.', 1),
   meta: { type: 'truth', about: 'Whether the cluster keeps its roster, in a meta partition.' },
   checksIdentity: {
     type: 'truth',
@@ -81,7 +82,7 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     type: 'record',
     about: 'The settings of every node.',
     fields: node,
-    optional: ['checksIdentity', ...OPTIONAL_TUNABLES, ...ABSENT_FROM_OLD_TRACES],
+    optional: ['checksIdentity', 'ephemeralBytes', ...OPTIONAL_TUNABLES, ...ABSENT_FROM_OLD_TRACES],
   },
   keys: count('How many keys the clients share.', 1, 100_000),
   readPercent: count('The percentage of operations that are reads.', 0, 100),

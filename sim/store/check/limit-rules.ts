@@ -13,7 +13,14 @@ import type { NodeMessage } from '../../../core/messages/node-message.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
 import { entryAt } from '../../../core/raft/log.js';
 import { PropertyBroken } from '../../world/world.js';
-import { checkGroupMemory, checkNodeMemory, checkReadMemory, type Shares } from './memory-rules.js';
+import { checkEntityMemory } from './entity-memory-rules.js';
+import {
+  checkEphemeralMemory,
+  checkGroupMemory,
+  checkNodeMemory,
+  checkReadMemory,
+  type Shares,
+} from './memory-rules.js';
 import { inherited, type ThreadTurn } from './thread-turn.js';
 
 const BOUNDS = [
@@ -39,6 +46,8 @@ export type Bounds = Partial<Pick<NodeTuning, Bound | 'expirySweepMs'>> & {
   readonly partitions?: number;
   /** @internal */
   readonly limits?: Partial<InternalLimits>;
+  /** @internal */
+  readonly ephemeralBytes?: number;
   /** Set by `boundsOf`. @internal */
   readonly shares?: Shares;
 };
@@ -47,9 +56,15 @@ const PROPERTY = 'configured bounds are kept';
 
 /** Copies all bounds into an object with a fixed order of fields. */
 export function boundsOf(given: Bounds): Bounds {
-  const shares = { ...limitsOf(given), partitions: given.partitions ?? 1, sweeps: given.expirySweepMs !== 0 };
+  const shares = {
+    ...limitsOf(given),
+    partitions: given.partitions ?? 1,
+    sweeps: given.expirySweepMs !== 0,
+    ephemeralBytes: given.ephemeralBytes,
+  };
   return {
     ...Object.fromEntries(BOUNDS.map((name) => [name, given[name] ?? NODE_TUNING[name].default])),
+    expirySweepMs: given.expirySweepMs ?? NODE_TUNING.expirySweepMs.default,
     shares,
   };
 }
@@ -74,13 +89,17 @@ export function checkNodeBounds(
   before: NodeState | undefined,
   after: NodeState,
   bounds: Bounds,
+  nowMs: number,
   thread?: ThreadTurn,
 ): void {
   const { membership, coordination, scripts, acquiredHolds } = after;
   if (bounds.shares !== undefined) checkNodeMemory(node, before, after, bounds.shares);
   // Each thread counts its own reads (`thread-rules.ts`).
-  if (bounds.shares !== undefined && thread === undefined)
+  if (bounds.shares !== undefined && thread === undefined) {
     checkReadMemory(node, before, after, bounds.shares);
+    checkEphemeralMemory(node, before, after, bounds.shares);
+    checkEntityMemory(node, before, after, bounds.shares, nowMs + 2 * (bounds.expirySweepMs ?? 0));
+  }
   if (thread === undefined || after.openReads > inheritedReads(thread))
     atMostOn(node, bounds, 'maxOpenReads', after.openReads, 'open reads of');
   atMostOn(node, bounds, 'maxRequests', after.requestCount, 'requests of clients on');

@@ -240,7 +240,7 @@ function checkStep(
     runs.get(node)?.raftHistories.delete(raft.group);
   }
   if (isMain) clocks?.checkNode(node, step.state);
-  checkNodeBounds(node, before, step.state, limits.get(node) as NodeLimits, thread);
+  checkNodeBounds(node, before, step.state, limits.get(node) as NodeLimits, turn.now.monotonic, thread);
   const ofNode = limits.get(node) as GroupLimits;
   const run = runs.get(node) as Run;
   for (const { id, known, group } of changed) {

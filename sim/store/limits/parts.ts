@@ -119,6 +119,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     bases: ['hot-keys'],
     sideClients: ['buckets', 'crowds'],
     node: { expirySweepMs: 100, maxJoinedWrites: 1, maxRequests: 100_000 },
+    change: limitEphemeralData,
     limits: [
       'leaseBytes',
       'leaseSearchEntries',
@@ -178,6 +179,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     limits: [
       'waitingFinishes',
       'blockedScriptRuns',
+      'planBytes',
       'joinedBytes',
       'scriptSlicesPerTurn',
       'scriptsResumedPerTurn',
@@ -194,6 +196,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'priorityAgingMs',
       'maxQueuedAdmissions',
       'transactionLocks',
+      'transactionLockBytes',
       'endedTransactions',
     ],
   },
@@ -246,6 +249,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
   entities: {
     bases: ['mixed', 'hot-keys'],
     hasEntities: true,
+    // Only timers that are two sweeps away can stay on the disk.
+    node: { expirySweepMs: 100 },
     limits: [
       'maxEntityMessages',
       'entityWrites',
@@ -255,6 +260,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'wakeUpsPerTurn',
       'timerSearchKeys',
       'timerBytes',
+      'outboxBytes',
       'unloadedEntities',
     ],
   },
@@ -340,6 +346,13 @@ function pauseWhenFrozen(scenario: KeyValueScenario): KeyValueScenario {
       }) as const,
   );
   return withFewFaults({ ...scenario, settings: { ...settings, ranges: { ...ranges, strikes } } });
+}
+
+/** It is no internal limit, so `makeTiny` does not know it. */
+function limitEphemeralData(scenario: KeyValueScenario): KeyValueScenario {
+  if (sizesOf(scenario.seed)('room for ephemeral data', [false, true])) return scenario;
+  const node = { ...scenario.settings.node, ephemeralBytes: 3_000 };
+  return { ...scenario, settings: { ...scenario.settings, node } };
 }
 
 const FLIPS_TOGETHER = 6;
