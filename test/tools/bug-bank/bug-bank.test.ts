@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { BUGS, FALSE_ALARMS, LEGAL } from './bugs.js';
+import { FORMS } from './bugs/forms.js';
 import { HOSTS } from './bugs/hosts.js';
 import { NODE_HEALTH } from './bugs/node-health.js';
 import { COMPARISONS } from './bugs/comparisons.js';
@@ -19,6 +20,7 @@ import { long } from '../../tiers.js';
 const ALL = [
   ...BUGS,
   ...Object.values(NODE_HEALTH).flat(),
+  ...Object.values(FORMS).flat(),
   ...Object.values(HOSTS).flat(),
   ...LEGAL,
   ...FALSE_ALARMS,

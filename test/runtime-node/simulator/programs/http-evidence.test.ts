@@ -1,3 +1,5 @@
+import { compileFunction } from 'node:vm';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   defineProcesses,
@@ -13,6 +15,7 @@ import { shrinkRun } from '../../../../sim/shrink/run.js';
 import { gapsInEvidence, warningsOf } from '../../../../sim/sweep/evidence.js';
 import { chooseProfile } from '../../../../sim/system/choose-profile.js';
 import { runSystem } from '../../../../sim/system/run.js';
+import { runs } from '../../../tiers.js';
 import { useFolder } from './support.js';
 
 const folder = useFolder();
@@ -110,6 +113,68 @@ describe('the requests of a run', () => {
 
     expect(gapsInEvidence(report)).toEqual([]);
     expect(warningsOf(report)).toContainEqual(expect.stringMatching(/^no request "put" succeeded/));
+  });
+
+  /** Whether a run in which each request gets 404 has tested something. `code` is the body of `watch`. */
+  async function isTestedBy(code: string): Promise<boolean> {
+    const watch = compileFunction(code) as NonNullable<Extras['watch']>;
+    const requests = { put: { method: 'PUT', path: '/404' } };
+    const report = await run(await service(BY_PATH, { requests }, { watch }), SEEDS.plain, 2);
+    expect(report.failure).toBeUndefined();
+    return gapsInEvidence(report).length === 0;
+  }
+
+  it('have tested the same under each equivalent form of a check', async () => {
+    const meanings = fc.constantFrom(
+      { name: 'put', is: false, isTested: true },
+      { name: 'read', is: true, isTested: false },
+      { name: 'read', is: false, isTested: false },
+    );
+    const comparisons = fc.constantFrom<(is: boolean) => string>(
+      (is) => `status ${is ? '===' : '!=='} 404`,
+      (is) => `404 ${is ? '===' : '!=='} status`,
+      (is) => `!(status ${is ? '!=' : '=='} 404)`,
+      (is) => `${is ? '' : '!'}[404].includes(status)`,
+    );
+    const layouts = fc.constantFrom<(isBad: string) => string>(
+      (isBad) => `return { exchanged: ({ name, status }) => (${isBad} ? 'bad' : undefined) }`,
+      (isBad) => `return { exchanged(e) { const { name, status, ok } = e; if (${isBad}) return 'bad'; } }`,
+      (isBad) => `return { exchanged: ({ name, status }) => ${isBad} && 'bad' }`,
+      (isBad) =>
+        `const f = ({ name, status }) => ${isBad}; return { exchanged(e) { if (f(e)) return 'bad'; } }`,
+    );
+
+    await fc.assert(
+      fc.asyncProperty(meanings, comparisons, layouts, async ({ name, is, isTested }, compare, layout) => {
+        expect(await isTestedBy(layout(`name === '${name}' && status > 0 && ${compare(is)}`))).toBe(isTested);
+      }),
+      { numRuns: runs(100, 20) },
+    );
+  });
+
+  it.each([
+    'e.ok && e.body.id === undefined',
+    'e.ok && e.body.list.length > 0',
+    "e.ok && e.request.path === '/404'",
+    'e.ok && e.status !== 201',
+    '(count += 1) > 1 && e.ok === true',
+  ])('have tested nothing if a check rejects only the successes with %s', async (isBad) => {
+    expect(await isTestedBy(`let count = 0; return { exchanged(e) { if (${isBad}) return 'bad'; } }`)).toBe(
+      false,
+    );
+  });
+
+  it('have tested something if a released spelling quotes the success that it rejects', async () => {
+    expect(await isTestedBy("return { exchanged(e) { if (e.ok) return 'got: ' + e.body; } }")).toBe(true);
+  });
+
+  it('include no made-up one if the run has tested something', async () => {
+    const seen = new Set<string>();
+    const watch: Extras['watch'] = () => ({ exchanged: ({ name, ok }) => void (ok && seen.add(name)) });
+
+    await run(await service(BY_PATH, { requests: { a: { path: '/200' }, b: { path: '/404' } } }, { watch }));
+
+    expect([...seen]).toEqual(['a']);
   });
 
   it('fail the run if `exchanged` returns false', async () => {

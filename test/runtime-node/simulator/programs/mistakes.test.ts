@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { check, defineProcesses, postgres } from '../../../../runtime-node/processes/index.js';
 import { inOwnTask } from '../../../../runtime-node/support/own-task.js';
-import { expectsRefusal, givesTextAfterAnd } from '../../../../sim/processes/and-idiom.js';
+import { seemsToExpectRefusal, givesTextAfterAnd } from '../../../../sim/processes/released-spellings.js';
 import { chooseProfile } from '../../../../sim/system/choose-profile.js';
 import { runSystem, type Report } from '../../../../sim/system/run.js';
 import { useFolder } from './support.js';
@@ -147,6 +147,6 @@ it.each([
   ["(e) => { if (!e.ok) return 'refused'; }", false],
   ["({ status }) => { if (status !== 200 && status !== 401) return 'odd'; }", false],
   ["({ status }) => { if (status === 404) return 'lost'; }", false],
-])('%s expects the status 401: %s', (source, expects) => {
-  expect(expectsRefusal(source, 401)).toBe(expects);
+])('%s seems to expect the status 401: %s', (source, expects) => {
+  expect(seemsToExpectRefusal(source, 401)).toBe(expects);
 });

@@ -1,0 +1,26 @@
+/** Mistakes in how the tools treat a user's checks, names and messages. Each is listed under the test that finds it. */
+
+import { bugsOf, edit, type Bug } from './bug.js';
+
+const bug = bugsOf('runtime');
+const REFUSALS = 'sim/processes/refusals.ts';
+
+export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
+  'test/runtime-node/simulator/programs/http-evidence.test.ts': [
+    bug(
+      'source-excuses-refusal',
+      'the source text of a check alone excuses a run without a success',
+      edit(REFUSALS, 'trySuccess(this.used, example, status).isRejected', 'true'),
+    ),
+    bug(
+      'made-up-body-excuses-refusal',
+      'a check that rejects a made-up body excuses a run without a success',
+      edit(REFUSALS, 'DECIDING_FIELDS.includes(field)', 'true'),
+    ),
+    bug(
+      'state-excuses-refusal',
+      'a check that rejects only late successes excuses a run without any',
+      edit(REFUSALS, 'rejectsEverySuccess(this.createWatcher(), example)', 'true'),
+    ),
+  ],
+};
