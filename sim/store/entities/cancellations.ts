@@ -3,14 +3,17 @@
 import { dataCodec, decodeOrThrow } from '../../../core/data/codec.js';
 import { mixText } from '../../../core/data/digest.js';
 import type { EntityRecord } from '../../../core/entities/record.js';
-import type { Entity } from '../../../core/machine/entity.js';
+import type { Entity, TimeLimit } from '../../../core/machine/entity.js';
+import { parseEntityKey } from '../../../core/operations/entity-command.js';
+import type { WorkflowCode } from '../../../core/workflows/replay.js';
 import { statusOf, type Run } from '../../../core/workflows/run-state.js';
 import { codeOfWorkflow } from '../../../core/workflows/workflow.js';
 import { drawBelow, streamOf } from '../../world/chance.js';
+import { hasCleanUpAhead } from './clean-up.js';
 
 export interface CancelSettings {
   readonly seed: number;
-  readonly options: { readonly cancels?: boolean };
+  readonly options: { readonly cancels?: boolean; readonly timeLimit?: TimeLimit };
 }
 
 export const IS_CANCELLED = ': a run is cancelled';
@@ -21,13 +24,16 @@ const ONE_IN = 4;
 /** A workflow is cancelled after a random number of messages. The upper bound of that number is drawn from this list. */
 const SPANS = [2, 4, 8, 8, 64];
 
+/** Each search for a clean-up replays a run. After this many for a workflow, only a run that is due to be cancelled is searched. */
+const EARLY_SEARCHES = 16;
+
 /**
- * Whether the simulator cancels executions of this workflow. By default it does so only if the code has a `finally` block. Other
- * workflows were probably not written for cancellation, which would break their properties.
+ * Whether the simulator cancels executions of this workflow from the start. Undefined if it does so once it has found a
+ * clean-up. A workflow without one was probably not written for cancellation, which would break its properties.
  */
-export function isCancelled(entity: Entity, cancels: boolean | undefined): boolean {
-  const code = codeOfWorkflow(entity);
-  return code !== undefined && (cancels ?? /\bfinally\b/.test(String(code.runs[code.version])));
+function isCancelled(code: WorkflowCode, cancels: boolean | undefined): boolean | undefined {
+  // The word keeps the seeds of earlier releases. It can only add cancellations.
+  return cancels ?? (/\bfinally\b/.test(String(code.runs[code.version])) || undefined);
 }
 
 /**
@@ -40,25 +46,40 @@ export function createCancellations(
   reach: (feature: string) => void,
 ): (entity: Entity, key: string, record: EntityRecord) => void {
   const stream = streamOf(seed, 'cancellations');
-  const types = new Map<Entity, boolean>();
-  /** By the key of a workflow: the number of messages that its current execution has handled. */
-  const counts = new Map<string, number>();
-  return (entity, key, { state, envelope }) => {
-    if (!types.has(entity)) types.set(entity, isCancelled(entity, options.cancels));
-    const isChosen = types.get(entity) === true;
-    const isCommand = entity.isWorkflow && envelope?.kind === 'send' && envelope.from === '';
-    if (state === null || !(isChosen || isCommand)) return;
-    const run = decodeOrThrow(dataCodec<Run>(), state, 'its state');
-    const status = statusOf(run);
-    if (isCommand && (run.isCancelling || status === 'cancelled'))
-      reach(entity.name + (isChosen ? IS_CANCELLED : OPERATOR_CANCELS));
-    if (!isChosen) return;
-    if (status !== 'running') return void counts.delete(key);
+  const types = new Map<Entity, { isChosen: boolean | undefined; searches: number }>();
+  /**
+   * By the key of a workflow: the number of messages that its current execution has handled. Searched versions count apart, so
+   * that they do not move the cancellations of the others.
+   */
+  const ofChosen = new Map<string, number>();
+  const ofSearched = new Map<string, number>();
+
+  function isDueAfterMessage(counts: Map<string, number>, key: string): boolean {
     const count = counts.get(key) ?? 0;
     counts.set(key, count + 1);
     const name = mixText(0, key) >>> 0;
     const span = SPANS[drawBelow(stream, SPANS.length, name, 1)] as number;
-    if (drawBelow(stream, ONE_IN, name) !== 0 || drawBelow(stream, span, name, 2) !== count) return;
-    tell(key, CANCEL);
+    return drawBelow(stream, ONE_IN, name) === 0 && drawBelow(stream, span, name, 2) === count;
+  }
+
+  return (entity, key, { state, envelope, journal = [] }) => {
+    const code = codeOfWorkflow(entity);
+    if (code === undefined || state === null) return;
+    const type = types.get(entity) ?? { isChosen: isCancelled(code, options.cancels), searches: 0 };
+    types.set(entity, type);
+    const run = decodeOrThrow(dataCodec<Run>(), state, 'its state');
+    const status = statusOf(run);
+    const isCommand = envelope?.kind === 'send' && envelope.from === '';
+    if (isCommand && (run.isCancelling || status === 'cancelled'))
+      reach(entity.name + (type.isChosen === true ? IS_CANCELLED : OPERATOR_CANCELS));
+    const counts = type.isChosen === true && type.searches === 0 ? ofChosen : ofSearched;
+    if (status !== 'running') return void counts.delete(key);
+    const isDue = isDueAfterMessage(counts, key);
+    if (type.isChosen === undefined && (isDue || type.searches < EARLY_SEARCHES)) {
+      type.searches += 1;
+      const { id } = parseEntityKey(key);
+      if (hasCleanUpAhead(code, { id, run, journal }, options.timeLimit)) type.isChosen = true;
+    }
+    if (isDue && type.isChosen === true) tell(key, CANCEL);
   };
 }

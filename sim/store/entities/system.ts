@@ -71,7 +71,7 @@ export interface EntitySystemOptions extends FailureOptions {
   readonly operations?: number;
   /** Whether a handler may throw or exceed its size limit. By default that fails the run. */
   readonly mayFail?: boolean;
-  /** Whether runs of workflows are cancelled. By default, only workflows whose `run` has a `finally` block are. */
+  /** Whether runs of workflows are cancelled. By default, only workflows with steps in a `finally` block are. */
   readonly cancels?: boolean;
   /** Interrupts a handler that does not return. */
   readonly timeLimit?: TimeLimit;

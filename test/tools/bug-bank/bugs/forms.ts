@@ -23,4 +23,11 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       edit(REFUSALS, 'rejectsEverySuccess(this.createWatcher(), example)', 'true'),
     ),
   ],
+  'test/sim/store/entities/cancellations.test.ts': [
+    bug(
+      'clean-up-around-branches-missed',
+      'a called generator with a clean-up around its branches is never cancelled',
+      edit('sim/store/entities/clean-up.ts', 'takesStepOnReturn(group.owner)', 'false'),
+    ),
+  ],
 };

@@ -1,0 +1,65 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { defineWorkflow, type Flow } from '../../../../core/index.js';
+import { entitySystem } from '../../../../sim/arbitraries/index.js';
+import { runSystem } from '../../../../sim/index.js';
+import { chooseProfile } from '../../../../sim/system/choose-profile.js';
+
+type Code = (flow: Flow) => Generator;
+
+function runOf(run: Code, options = {}) {
+  const workflow = defineWorkflow({ name: 'w', run, messages: fc.constant({ start: 0 }) });
+  const system = chooseProfile(entitySystem([workflow], { operations: 40, ...options }), 'no-cluster');
+  const { failure, reached, hash } = runSystem(system, system.storm(1));
+  expect(failure).toBeUndefined();
+  return { hash, isCancelled: 'w: a run is cancelled' in reached };
+}
+
+function* work(flow: Flow) {
+  for (let step = 0; step < 4; step += 1) yield* flow.sleep(1_000);
+}
+
+function* tidy(flow: Flow) {
+  try {
+    yield* flow.all([work(flow)]);
+  } finally {
+    yield* flow.uncancellable(flow.sleep(1));
+  }
+}
+
+function* calling(flow: Flow) {
+  yield* tidy(flow);
+}
+
+function* catching(flow: Flow) {
+  try {
+    yield* work(flow);
+  } catch {
+    yield* flow.sleep(1);
+  }
+}
+
+it.each<Code>([calling, (flow) => tidy(flow), tidy.bind(undefined)])(
+  'a clean-up in a generator that `run` calls gives the same run as one in `run` (%#)',
+  (run) => {
+    expect(runOf(run)).toEqual({ hash: runOf(tidy).hash, isCancelled: true });
+  },
+);
+
+it('a clean-up in a branch is found, also after other steps', () => {
+  function* late(flow: Flow) {
+    yield* flow.sleep(1);
+    yield* flow.all([work(flow), tidy(flow)]);
+  }
+
+  expect(runOf(late).isCancelled).toBe(true);
+});
+
+it('the search changes no run of a workflow without a clean-up', () => {
+  expect(runOf(catching)).toEqual({ hash: runOf(catching, { cancels: false }).hash, isCancelled: false });
+});
+
+it('`cancels` overrides the search', () => {
+  expect(runOf(calling, { cancels: false }).isCancelled).toBe(false);
+  expect(runOf(work, { cancels: true }).isCancelled).toBe(true);
+});
