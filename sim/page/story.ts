@@ -3,6 +3,7 @@
  * stepping.
  */
 
+import { wordingOf } from '../scenario/wording.js';
 import { factsOfScenario, type TakenStep } from '../story/facts.js';
 import { trafficOf } from '../story/messages.js';
 import { reportOf } from '../story/report.js';
@@ -52,7 +53,7 @@ export function rowsSoFar({ timeline }: RunRecord, taken: readonly TakenStep[]):
   const traffic = { ...trafficOf(timeline), isLost: () => false, fateOf: () => undefined };
   const steps = stepEntries(timeline, traffic, facts, stepsOf(timeline, first, last, 'every field'));
   const told = steps.filter(({ atUs, parts }) => atUs > 0 || parts.join() !== 'starts');
-  return rowsOf([...scheduledFaults(facts), ...told]).slice(-MAX_STEPS);
+  return rowsOf([...scheduledFaults(facts, wordingOf(timeline.subject)), ...told]).slice(-MAX_STEPS);
 }
 
 /**

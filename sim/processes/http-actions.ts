@@ -13,6 +13,7 @@ import {
   type Message,
 } from '../protocols/http.js';
 import type { Action, Request } from '../story/actions.js';
+import { shapeOfHost } from '../story/repeats.js';
 import type { Timeline } from '../trace/timeline.js';
 import type { RecordedConnection } from './connections.js';
 import type { HostRequest, Origin, Trigger } from './protocol.js';
@@ -151,7 +152,7 @@ export class HttpActions {
     const text =
       order === undefined ? `sends ${whole} to ${server}` : namesServer ? `${whole} to ${server}` : whole;
     const made = actionAt(run, 'request', line + IN_STEP.output, client, who, text, {
-      shapes: [`${call.method} ${call.path} ${server}`],
+      shapes: [`${call.method} ${call.path} ${shapeOfHost(connection.server)}`],
       mayBeHeartbeat: order === undefined && !isWriting(call.method),
     });
     const request = Object.assign(order?.action ?? made, {
@@ -170,7 +171,7 @@ export class HttpActions {
     const got = toClient.arrivedIn(answer.end - 1);
     const sent = toClient.sentIn(answer.end - 1);
     const words = answerText(answer);
-    const shapes = [`${answer.status >= 500} ${answer.reason} ${server}`];
+    const shapes = [`${answer.status >= 500} ${answer.reason} ${shapeOfHost(connection.server)}`];
     const row =
       got === Infinity
         ? actionAt(run, 'answer', sent + IN_STEP.output, server, server, `answers ${words}`)

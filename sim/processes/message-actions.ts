@@ -5,6 +5,7 @@
 
 import { isWriting, requestLineOf } from '../protocols/http.js';
 import { trafficOf } from '../story/messages.js';
+import { shapeOfHost } from '../story/repeats.js';
 import { PIECE, type Entry } from '../story/rows.js';
 import type { Timeline } from '../trace/timeline.js';
 import { createSegmentWords } from './conversations.js';
@@ -34,14 +35,22 @@ export function messageSteps(
   const describe = createSegmentWords();
   /** The trace line in which each segment was first sent, and first received. A retransmission finds its key here. */
   const seen = new Map<string, number>();
-  function partOf(verb: string, segment: Segment, peer: string, fate: string, isDisturbed: boolean): Part {
+  function partOf(
+    verb: 'gets' | 'sends',
+    segment: Segment,
+    node: number,
+    fate: string,
+    isDisturbed: boolean,
+  ): Part {
     const request = requestLineOf(segment.data);
-    const plain = `${verb} ${describe(segment, 'no fates')} ${peer}`;
+    const peer = `${verb === 'gets' ? 'from' : 'to'} ${nameOf(node)}`;
+    const plain = describe(segment, 'no fates');
+    const shape = request === undefined ? plain : `${request.method} ${request.path}`;
     return {
       parts: [`${verb} ${describe(segment)} ${peer}${fate === '' ? '' : ` (${fate})`}`],
       traits: {
-        plain: [plain],
-        shapes: [request === undefined ? plain : `${verb} ${request.method} ${request.path} ${peer}`],
+        plain: [`${verb} ${plain} ${peer}`],
+        shapes: [`${verb} ${shape} ${shapeOfHost(node)}`],
         mayBeHeartbeat: !isWriting(request?.method),
         isDisturbed,
       },
@@ -65,7 +74,7 @@ export function messageSteps(
       if (sent !== undefined) sentIn.push(sent);
       const arrival = traffic.arrivalOf(line.n, i);
       const how = [sent === undefined ? [] : `step ${sent}`, arrival ?? []].flat().join(', ');
-      return partOf('gets', segment, `from ${nameOf(event.from)}`, how, arrival !== undefined);
+      return partOf('gets', segment, event.from, how, arrival !== undefined);
     });
     const sends = traffic.sentBy(line.n).flatMap((sent, i, all) => {
       const segment = sent.message as Segment;
@@ -79,7 +88,7 @@ export function messageSteps(
         isNew('gets', segment)
       )
         return [];
-      return partOf('sends', segment, `to ${nameOf(sent.to)}`, fate ?? '', fate !== undefined);
+      return partOf('sends', segment, sent.to, fate ?? '', fate !== undefined);
     });
     if (gets.length + sends.length > 0) steps.set(line.n, { gets, sends, sentIn });
   }

@@ -4,8 +4,10 @@
  */
 
 import type { Scenario } from '../scenario/scenario.js';
+import { readFault } from '../scenario/stored-faults.js';
+import { OF_NODES, ofHosts } from '../scenario/wording.js';
 import { describeConditions, describeDecision } from '../story/conditions.js';
-import { describeFault, withNames } from '../story/fault-words.js';
+import { formatFault } from '../story/fault-words.js';
 import { namesOf } from './cluster.js';
 import type { Shrunk } from './shrink.js';
 import { describeSize } from './size.js';
@@ -17,11 +19,12 @@ export function describeShrunk<S>(
 ): string {
   const { nodes, spares = 0, faults, calm, network } = scenario;
   const decisions = network.decisions?.list ?? [];
+  const say = names === undefined ? OF_NODES : ofHosts(names);
   const rows = [
     `from       ${describeSize(before, names === undefined)}`,
     `to         ${describeSize(size, names === undefined)}`,
     `after      ${runs} runs${unfinished ? ', which were all that it was given' : ''}`,
-    ...describeConditions(scenario),
+    ...describeConditions(scenario, say),
     '',
     names !== undefined
       ? `The hosts are ${names.join(', ')}.`
@@ -30,7 +33,7 @@ export function describeShrunk<S>(
       .slice(0, SHOWN)
       .map(
         (fault) =>
-          `  ${at(fault.atMs)} ${fault.atStep === undefined ? '' : 'or later: '}${describeFault(fault)}`,
+          `  ${at(fault.atMs)} ${fault.atStep === undefined ? '' : 'or later: '}${formatFault(readFault(fault), say)}`,
       ),
     ...(faults.length > SHOWN ? [`  … and ${faults.length - SHOWN} more faults`] : []),
     ...(faults.length === 0 && scenario.schedule === undefined && calm.heal !== 'quorum'
@@ -44,11 +47,11 @@ export function describeShrunk<S>(
       : [`  It follows a schedule of ${scenario.schedule.steps.length} steps.`]),
     `  ${at(calm.atMs)} calm`,
     ...(decisions.length === 0 ? [] : ['Messages with a fate of their own:']),
-    ...decisions.slice(0, SHOWN).map((decision) => `  ${describeDecision(decision)}`),
+    ...decisions.slice(0, SHOWN).map((decision) => `  ${describeDecision(decision, say)}`),
     ...(decisions.length > SHOWN ? [`  … and ${decisions.length - SHOWN} more`] : []),
   ];
   return [
-    ...rows.map((row) => withNames(row, names)),
+    ...rows,
     '',
     `broken     ${failure.property}, at ${Math.ceil(failure.atUs / 1_000)} ms`,
     failure.detail,

@@ -5,6 +5,7 @@
 
 import { nodeId } from '../../core/machine/units.js';
 import { machinesOf, type Decision, type Scenario } from '../scenario/scenario.js';
+import { OF_NODES, type Wording } from '../scenario/wording.js';
 import { EPOCH_MS } from '../world/clock.js';
 import { drawClock } from '../world/world.js';
 import { showData } from '../system/plain-subject.js';
@@ -20,14 +21,18 @@ const MAX_SETTINGS = 20;
  * Returns one labelled row for each topic, such as `network` or `disks`, or only for the topics in `only`. A probability of 0 is
  * not mentioned.
  */
-export function describeConditions(scenario: Scenario, only?: readonly string[]): readonly string[] {
+export function describeConditions(
+  scenario: Scenario,
+  say: Wording = OF_NODES,
+  only?: readonly string[],
+): readonly string[] {
   const { variant, settings, host, bends, calm } = scenario;
   const rows: Readonly<Record<string, readonly string[]>> = {
     variant: when(variant !== undefined, variant ?? ''),
     settings: describeSettings(settings),
     network: describeNetwork(scenario),
-    disks: describeDisks(scenario),
-    clocks: describeClocks(scenario),
+    disks: describeDisks(scenario, say),
+    clocks: describeClocks(scenario, say),
     steps: when(
       host.turnUs > 0,
       `each takes ${ms(host.turnUs)}, and what arrives meanwhile is handled together`,
@@ -75,19 +80,19 @@ function describeNetwork({ network }: Scenario): readonly string[] {
   ];
 }
 
-function describeDisks({ disk }: Scenario): readonly string[] {
+function describeDisks({ disk }: Scenario, say: Wording): readonly string[] {
   const { minSyncUs, maxSyncUs, slowChance, slowMaxSyncUs, failChance, readFailChance = 0 } = disk;
   return [
     `syncs take ${range(minSyncUs, maxSyncUs)}`,
     ...when(slowChance > 0, `${percent(slowChance)} take up to ${ms(slowMaxSyncUs)}`),
     ...when(failChance > 0, `${percent(failChance)} fail`),
     ...when(readFailChance > 0, `${percent(readFailChance)} of the reads fail`),
-    ...when(!disk.atomicWrites, 'a crash can leave half of a write'),
+    ...when(!disk.atomicWrites, `${say.aCrash} can leave half of a write`),
     ...when(!disk.checksums, 'damage is not noticed'),
   ];
 }
 
-function describeClocks(scenario: Scenario): readonly string[] {
+function describeClocks(scenario: Scenario, say: Wording): readonly string[] {
   return Array.from({ length: machinesOf(scenario) }, (_, i) => i + 1).flatMap((node) => {
     const { driftPpm, wallMs } = drawClock(scenario, nodeId(node));
     const offsetMs = wallMs - (scenario.epochMs ?? EPOCH_MS);
@@ -98,13 +103,13 @@ function describeClocks(scenario: Scenario): readonly string[] {
         `has its wall clock ${Math.abs(offsetMs)} ms ${offsetMs < 0 ? 'behind' : 'ahead'}`,
       ),
     ];
-    return when(errors.length > 0, `node ${node} ${errors.join(' and ')}`);
+    return when(errors.length > 0, `${say.member(node)} ${errors.join(' and ')}`);
   });
 }
 
 /** Describes a scenario's decision about one message: that the message is lost, or after which delays its copies arrive. */
-export function describeDecision({ from, to, kind, nth, arriveUs }: Decision): string {
-  const who = (node: number): string => (node === 0 ? 'the clients' : `node ${node}`);
+export function describeDecision({ from, to, kind, nth, arriveUs }: Decision, say: Wording): string {
+  const who = (node: number): string => (node === 0 ? 'the clients' : say.member(node));
   const fate =
     arriveUs.length === 0 ? 'is lost' : `arrives after ${arriveUs.map(ms).join(' and again after ')}`;
   return `the ${ordinal(nth)} ${kind} from ${who(from)} to ${who(to)} ${fate}`;

@@ -1,39 +1,48 @@
 /**
- * Shortens a check's message for the report. The full message also quotes the states of nodes and the last steps, for callers
- * that print no report. The report lists the steps itself, so the quotes are removed.
+ * A check's message for the report. A failure's detail also quotes the states of nodes and the last steps, for callers that print
+ * no report. The report lists the steps itself, so it leaves the quotes out. It shortens our own texts, but never the user's.
  */
 
-import { stateInFailure } from '../system/properties.js';
+import { OF_NODES, wordingOf } from '../scenario/wording.js';
+import { quoteStates } from '../system/properties.js';
 import { lastLine, stateAt } from '../trace/timeline.js';
 import type { Failure } from '../world/world.js';
-import { scaled } from './fault-entries.js';
 import { atMost, oneLine, describeMs } from './rows.js';
 import type { WatchedRun } from './watch.js';
 
-const [MAX_LINES, MAX_LINE_CHARS] = [20, 600];
+const MAX_LINES = 20;
+const MAX_LINE_CHARS = 600;
+/** The checker of histories does not know that its times are microseconds. Its text may reach us through a user's judge. */
+const TIME_OF_CHECKER = /(?<= was answered at )\d+(?=, before any other was invoked\. None can:)/;
 
-export function shortDetail({ timeline, facts }: WatchedRun, { detail }: Failure): readonly string[] {
-  const states = detail.includes('node 1: ')
-    ? detail.lastIndexOf(stateInFailure(1, stateAt(timeline, 1, lastLine(timeline))))
-    : -1;
-  const lines = (states < 0 ? detail : detail.slice(0, states))
+export function shortDetail(run: WatchedRun, failure: Failure): readonly string[] {
+  const { subject } = run.timeline;
+  const { narration, message } = run.facts;
+  const known = message !== undefined && failure.detail.startsWith(message.detail) ? message : undefined;
+  const text =
+    (known?.detail === failure.detail
+      ? known.words?.(wordingOf(subject, narration?.timeScale))
+      : undefined) ?? withoutQuotes(run, failure);
+  const hasPrograms = subject.names !== undefined;
+  const mayBeOfUser = !hasPrograms && (narration !== undefined || subject.learn !== undefined);
+  const isOfUser = failure.operations === undefined && (known?.isOfUser ?? mayBeOfUser);
+  const lines = text
+    .replace(TIME_OF_CHECKER, (us) => describeMs(Number(us) / 1_000))
     .split('\n')
-    // For entities, drop the indented lines, which quote their last steps. Keep the stack frames, which are indented too.
-    .filter((line) => facts.narration === undefined || !/^ {2}(?! *at )/.test(line))
-    .map((line) =>
-      facts.stall === undefined
-        ? line
-        : line.replace(/^[^:]*/, (when) => scaled(when, facts.narration?.timeScale ?? 1)),
-    )
-    // The history checker prints times in microseconds. Convert them to milliseconds.
-    .map((line) =>
-      line.replace(/(?<= was answered at )\d+(?=, before)/, (us) => describeMs(Number(us) / 1_000)),
-    )
-    .map((line) => oneLine(line, MAX_LINE_CHARS).trimEnd())
+    .map((line) => oneLine(line, isOfUser ? Infinity : MAX_LINE_CHARS).trimEnd())
     .filter((line) => line !== '');
-  if (timeline.subject.names !== undefined)
-    return atMost(withoutInnards(lines), MAX_LINES, 'lines with --verbose');
-  return atMost(lines, MAX_LINES, 'lines with --verbose');
+  if (isOfUser) return lines;
+  return atMost(hasPrograms ? withoutInnards(lines) : lines, MAX_LINES, 'lines with --verbose');
+}
+
+function withoutQuotes({ timeline, facts }: WatchedRun, failure: Failure): string {
+  if (facts.narration?.withoutQuotes !== undefined) return facts.narration.withoutQuotes(failure);
+  const { detail } = failure;
+  // Quoting large states is slow.
+  if (!detail.includes(`${OF_NODES.member(1)}: `)) return detail;
+  const last = lastLine(timeline);
+  const quote = quoteStates(timeline.nodes.map((id) => ({ id, state: stateAt(timeline, id, last) })));
+  return detail.endsWith(quote) ? detail.slice(0, detail.length - quote.length) : detail;
 }
 
 /** Shortens a printed error. It keeps only the fields `code`, `detail` and `cause`, and only the first stack frame in a package. */

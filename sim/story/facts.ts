@@ -6,7 +6,7 @@
 import type { Operation } from '../check/linearizability/history.js';
 import type { Fault, PlannedOperation, Scenario } from '../scenario/scenario.js';
 import type { ScheduledStep } from '../scenario/schedule.js';
-import type { Narration } from '../system/narration.js';
+import type { FailureMessage, Narration } from '../system/narration.js';
 import type { AnyEvent } from '../trace/any-machine.js';
 
 export interface InjectedFault {
@@ -50,6 +50,7 @@ export interface RunFacts {
   readonly divergence?: number | undefined;
   readonly history?: readonly Operation<unknown, unknown>[] | undefined;
   readonly narration?: Narration | undefined;
+  readonly message?: FailureMessage | undefined;
 }
 
 /** The facts that follow from the scenario alone, without running it. */

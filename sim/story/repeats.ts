@@ -41,6 +41,11 @@ export function shapeOf(entry: Entry): string {
   return `${entry.who} ${shapesOf(entry).join()}`;
 }
 
+/** Stands for a host in `Traits.shapes`, so that its name has no effect on which rows are alike. `shapesOf` keeps its number. */
+export function shapeOfHost(node: number): string {
+  return `from ${node}`;
+}
+
 export function withoutFates({ parts, traits }: Entry): readonly string[] {
   return traits?.plain ?? parts;
 }

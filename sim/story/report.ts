@@ -1,6 +1,7 @@
 /** The report of a failure, as plain data. The terminal, a test and the page show the same one. */
 
 import type { Scenario } from '../scenario/scenario.js';
+import { wordingOf } from '../scenario/wording.js';
 import { isLimit } from '../system/cost-limits.js';
 import type { System } from '../system/system.js';
 import { lastLine, stateAt } from '../trace/timeline.js';
@@ -8,7 +9,6 @@ import type { Failure } from '../world/world.js';
 import { programRunOf } from './actions.js';
 import { describeConditions } from './conditions.js';
 import { shortDetail } from './detail.js';
-import { withNames } from './fault-words.js';
 import { narratedStory } from './narrated.js';
 import { programStory } from './programs.js';
 import { many, oneLine, rowsOf, type Story, type StoryRow } from './rows.js';
@@ -81,7 +81,7 @@ export function reportOf(run: WatchedRun, failure: Failure): FailureReport {
   // Only the settings of a user's own machine are shown by default. Those of the store and of the hosts of entities are internal.
   const isOwn = facts.narration === undefined && subject.learn !== undefined;
   const conditions = (only?: readonly string[]): readonly string[] =>
-    describeConditions(scenario, only).map((line) => withNames(line, subject.names));
+    describeConditions(scenario, wordingOf(subject), only);
   return {
     seed: scenario.seed,
     property: failure.property,
@@ -134,7 +134,7 @@ function sizeOf({ timeline, facts: { narration, injected } }: WatchedRun): strin
   const { nodes, subject, moments, trace } = timeline;
   const count = injected.length + (narration?.steps.filter(({ step }) => step === undefined).length ?? 0);
   const faults = count === 0 ? '' : `, ${many(count, 'fault')}`;
-  const members = many(nodes.length, subject.names === undefined ? 'node' : 'host');
+  const members = many(nodes.length, wordingOf(subject).noun);
   if (narration !== undefined)
     return `${many(narration.steps.filter(({ step }) => step !== undefined).length, 'step')}${nodes.length > 1 ? ` on ${members}` : ''}${faults}`;
   const calmUs = trace.header.scenario.calm.atMs * 1_000;

@@ -1,5 +1,6 @@
 /** Describes a short interval of a run as report rows: its faults, its steps, and the steps that received their messages. */
 
+import { wordingOf } from '../scenario/wording.js';
 import { lastLine, type Timeline } from '../trace/timeline.js';
 import { programRunOf } from './actions.js';
 import type { InjectedFault } from './facts.js';
@@ -47,7 +48,7 @@ export function describeSpan(
       .filter(({ atUs }) => isInside(atUs))
       .slice(0, MAX_STEPS)
       .map(({ fault, node, atUs, afterLine = 0 }) =>
-        entryAt(atUs, afterLine + 0.5, FAULT, [formatFault(fault, node)]),
+        entryAt(atUs, afterLine + 0.5, FAULT, [formatFault(fault, wordingOf(timeline.subject), node)]),
       ),
     ...stepEntries(timeline, traffic, facts, [...new Set([...among(own), ...effects.slice(0, MAX_STEPS)])]),
   ]);

@@ -3,7 +3,7 @@
 import { isInBackground } from '../../core/wal/write-order.js';
 import type { Persist } from '../../core/machine/machine.js';
 import { machinesOf, type Fault, type PlannedOperation, type Scenario } from '../scenario/scenario.js';
-import type { Narration } from '../system/narration.js';
+import type { FailureMessage, Narration } from '../system/narration.js';
 import { withDrawnFaults } from '../system/pin.js';
 import { subjectOf } from '../system/plain-subject.js';
 import type { AnyRunListener } from '../system/run-listener.js';
@@ -54,7 +54,13 @@ export function watchRun<Settings, S, M, Q, A, D>(
   const unsynced = new Map<number, readonly { readonly effect: Persist<unknown>; readonly n: number }[]>();
   const lostWrites = new Map<number, readonly number[]>();
   const plain = marksVariant ? followPlainSystem(system, scenario, () => lines.length) : undefined;
-  const seen: { hooks?: Hooks; world?: AnyWorld; narration?: Narration; thrown?: RunFacts['thrown'] } = {};
+  const seen: {
+    hooks?: Hooks;
+    world?: AnyWorld;
+    narration?: Narration;
+    message?: FailureMessage;
+    thrown?: RunFacts['thrown'];
+  } = {};
 
   function add(after: unknown, events: Moment['events'], effects: Moment['effects']): void {
     const line = lines.at(-1) as TraceLine;
@@ -117,7 +123,13 @@ export function watchRun<Settings, S, M, Q, A, D>(
     listeners: [listener],
     machineOf,
     wrapMachine: mayThrow ? notingThrows((thrown) => (seen.thrown = thrown)) : undefined,
-    narration: { line: () => lines.length, hear: (narration) => void (seen.narration = narration) },
+    narration: {
+      line: () => lines.length,
+      hear: (narration) => void (seen.narration = narration),
+      explain(message) {
+        seen.message = message;
+      },
+    },
   });
 
   const { hooks, world, narration, thrown } = seen;
@@ -162,6 +174,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
       divergence: plain?.divergence(),
       history: hooks?.history?.(),
       narration,
+      message: seen.message,
     },
     ...(marksVariant &&
       subject.notesOf !== undefined && { plain: watchRun(given, withoutVariant(scenario)) }),

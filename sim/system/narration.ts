@@ -3,12 +3,17 @@
  * code: the report of entities shows their messages, and not the Raft steps beneath.
  */
 
+import type { Wording } from '../scenario/wording.js';
+import type { Failure } from '../world/world.js';
+
 export interface Narration {
   /** The milliseconds that pass for the user's code in one millisecond of the run. */
   readonly timeScale: number;
   readonly steps: readonly NarratedStep[];
   /** Describes the work that is not finished. */
   waits(): readonly string[];
+  /** The failure's detail without the steps that the system has quoted in it. */
+  withoutQuotes?(failure: Failure): string;
 }
 
 export interface NarratedStep {
@@ -31,4 +36,15 @@ export interface NarrationListener {
   /** The number of lines that the run's trace has now. */
   line(): number;
   hear(narration: Narration): void;
+  /** Called where a failure's detail is written. The last call counts. */
+  explain(message: FailureMessage): void;
+}
+
+/** What the writer of a failure's detail knows about it. It is no part of the `Failure`, because traces store that. */
+export interface FailureMessage {
+  readonly detail: string;
+  /** Whether it has a text of the user's check. A report then shows all of it. */
+  readonly isOfUser: boolean;
+  /** Builds the same text in the wording of a report. */
+  readonly words?: (say: Wording) => string;
 }

@@ -331,13 +331,14 @@ function memberOf<S, M, Q, A, D>(
 
 function wordsOf<S, M, Q, A, D>(verdict: boolean | string, world: World<S, M, Q, A, D>): string {
   const words = typeof verdict === 'string' ? `${verdict}. ` : '';
-  const states = world.nodes.map(({ id, state }) => stateInFailure(id, state)).join('; ');
-  return `${words}${states}`;
+  return words + quoteStates(world.nodes);
 }
 
-/** Formats the state of a node for the message of a broken property. */
-export function stateInFailure(node: number, state: unknown): string {
-  return `node ${node}: ${state === undefined ? 'down' : inWords(state, LONGEST_STATE)}`;
+/** The states of the nodes, with which the detail of a broken property ends. */
+export function quoteStates(nodes: readonly { readonly id: number; readonly state: unknown }[]): string {
+  return nodes
+    .map(({ id, state }) => `node ${id}: ${state === undefined ? 'down' : inWords(state, LONGEST_STATE)}`)
+    .join('; ');
 }
 
 const LONGEST_STATE = 300;

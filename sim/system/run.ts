@@ -15,6 +15,7 @@ import { withCurrentFaults } from '../scenario/stored-faults.js';
 import { createStepFaults } from '../faults/step-faults.js';
 import { createStepKinds } from '../faults/step-kinds.js';
 import { scheduleFaults, scheduleLosses, inject } from '../faults/inject.js';
+import { OF_NODES, type Wording } from '../scenario/wording.js';
 import { LEFT_OUT } from '../schedule/follow.js';
 import { hashText } from '../trace/state-hash.js';
 import { scheduleBranch, type Branch } from '../world/branch.js';
@@ -31,6 +32,7 @@ import {
 } from '../world/world.js';
 import { acceptedAs } from './accept.js';
 import type { Costs } from './costs.js';
+import type { FailureMessage } from './narration.js';
 import type { Outcome } from './outcome.js';
 import {
   toolMembersOf,
@@ -343,10 +345,11 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
       : stalled && scenario.expect === 'refusal'
         ? 'more was destroyed than the system claims to survive, and it went silent'
         : undefined;
+    if (stalled) setup.narration?.explain(ended);
     let failure =
       world.failure ??
       (stalled && excuse === undefined
-        ? (hooks.explainStall?.() ?? { property: 'liveness', detail: ended, atUs: world.nowUs })
+        ? (hooks.explainStall?.() ?? { property: 'liveness', detail: ended.detail, atUs: world.nowUs })
         : undefined);
     let verdict: Verdict = failure !== undefined ? 'invalid' : outOfBudget() ? 'unknown' : 'valid';
     if (verdict === 'valid') ({ verdict, failure } = hooks.judge());
@@ -416,21 +419,27 @@ function stallOf<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
   isComplete: () => boolean,
   healed: Parameters<RunHooks<S, M, Q, A, D>['settled']>[0],
-): string | undefined {
+): FailureMessage | undefined {
   if (world.failure !== undefined) return undefined;
   const isLate = world.nowUs > (calm.atMs + calm.limitMs) * US_PER_MS;
   const isStalled = !isLate && nextTime(world.queue) === undefined && !isComplete();
   if (!isLate && !isStalled) return undefined;
-  const when = isStalled
-    ? `at ${Math.floor(world.nowUs / US_PER_MS)} ms, when no event is left (no message, timer or write)`
-    : `${calm.limitMs} ms after the faults ended`;
+  const nowMs = Math.floor(world.nowUs / US_PER_MS);
+  const when = (say: Wording): string =>
+    isStalled
+      ? `at ${say.ms(nowMs)}, when no event is left (no message, timer or write)`
+      : `${say.ms(calm.limitMs)} after the faults ended`;
   const unfinished = hooks.unfinished();
   const unmet = unfinished > 0 ? undefined : hooks.unmet?.(healed);
-  if (unmet !== undefined)
-    return `"${unmet.name}" does not hold ${when}${unmet.words === undefined ? '' : `: ${unmet.words}`}`;
-  return unfinished > 0
-    ? `${unfinished === 1 ? '1 client still waits' : `${unfinished} clients still wait`} ${when}: ${hooks.describe(healed)}`
-    : `the replicas have not converged ${when}: ${hooks.describe(healed)}`;
+  const what = unmet === undefined ? describeWaiting(unfinished) : `"${unmet.name}" does not hold`;
+  const why = unmet === undefined ? hooks.describe(healed) : unmet.words;
+  const words = (say: Wording): string => `${what} ${when(say)}${why === undefined ? '' : `: ${why}`}`;
+  return { detail: words(OF_NODES), isOfUser: unmet !== undefined, words };
+}
+
+function describeWaiting(clients: number): string {
+  if (clients <= 0) return 'the replicas have not converged';
+  return clients === 1 ? '1 client still waits' : `${clients} clients still wait`;
 }
 
 /** Folds every step into a running hash: which node, when, how many events and effects. */

@@ -2,7 +2,7 @@
 
 import type { Scenario } from '../scenario/scenario.js';
 import { faultsOfRun } from '../story/watch.js';
-import { describeFault, withNames } from '../story/fault-words.js';
+import { describeFault } from '../story/fault-words.js';
 import { describeSpan } from '../story/span.js';
 import { subjectOf } from '../system/plain-subject.js';
 import type { System } from '../system/system.js';
@@ -78,16 +78,12 @@ function describeInputs(
 }
 
 /** Describes for each fault, and each message with an explicit delay or loss, whether the property still breaks without it. */
-export function describeSuspects(
-  { tried, untried }: Suspects,
-  property: string,
-  names?: readonly string[],
-): string {
+export function describeSuspects({ tried, untried }: Suspects, property: string): string {
   if (tried.length === 0) return 'The scenario lists no fault before the failure, and no named message.';
   const rows = tried.map(({ text, atUs, without }) => {
     const verdict = without === property ? 'not needed' : 'needed';
     const other = without === null || without === property ? '' : ` (without it "${without}" breaks)`;
-    return `  ${verdict.padEnd(10)} ${(atUs === undefined ? '' : describeTime(atUs)).padStart(13)}  ${withNames(text, names)}${other}`;
+    return `  ${verdict.padEnd(10)} ${(atUs === undefined ? '' : describeTime(atUs)).padStart(13)}  ${text}${other}`;
   });
   const more = untried === 0 ? [] : [`  … and ${untried} more, which were not tried`];
   return ['The same run without one fault or named message at a time:', ...rows, ...more].join('\n');

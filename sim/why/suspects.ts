@@ -5,10 +5,13 @@
 
 import type { Scenario } from '../scenario/scenario.js';
 import { isFault, type ScheduledStep } from '../scenario/schedule.js';
+import { readFault } from '../scenario/stored-faults.js';
+import { wordingOf } from '../scenario/wording.js';
+import { subjectOf } from '../system/plain-subject.js';
 import { runSystem } from '../system/run.js';
 import type { System } from '../system/system.js';
 import { describeDecision } from '../story/conditions.js';
-import { describeFault } from '../story/fault-words.js';
+import { formatFault } from '../story/fault-words.js';
 import { faultTimes } from './fault-times.js';
 
 /** A possible cause of a failure: a fault, or the explicit delay or loss of one message. */
@@ -49,6 +52,7 @@ export function findSuspects<Settings, S, M, Q, A, D>(
 ): Suspects {
   const { faults, network, schedule } = scenario;
   const { decisions } = network;
+  const say = wordingOf(subjectOf(system, scenario));
   const brokenIn = (other: Scenario<Settings>): string | null =>
     runSystem(system, other).failure?.property ?? null;
   if (schedule !== undefined) {
@@ -70,14 +74,14 @@ export function findSuspects<Settings, S, M, Q, A, D>(
   const ofFaults = injected.slice(-MAX_TRIED).map(({ atUs, place }) => ({
     text: faults
       .slice(place, place + 1)
-      .map(describeFault)
+      .map((fault) => formatFault(readFault(fault), say))
       .join(),
     atUs,
     without: brokenIn({ ...scenario, faults: faults.toSpliced(place, 1) }),
   }));
   const ofMessages =
     decisions?.list.slice(0, MAX_TRIED).map((decision, place) => ({
-      text: describeDecision(decision),
+      text: describeDecision(decision, say),
       without: brokenIn({
         ...scenario,
         network: { ...network, decisions: { ...decisions, list: decisions.list.toSpliced(place, 1) } },

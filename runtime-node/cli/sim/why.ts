@@ -65,7 +65,7 @@ async function why(file: string | undefined, given: WhyFlags, command: Command):
     if (flags.json === true) return JSON.stringify({ fails: true, ...found, suspects, scenario });
     return [
       describeProbability(found, scenario, recordSystem(system, scenario).lines, system),
-      describeSuspects(suspects, found.failure.property, system.subject?.names),
+      describeSuspects(suspects, found.failure.property),
     ].join('\n\n');
   });
   process.stdout.write(`${text}\n`);

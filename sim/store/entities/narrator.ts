@@ -22,6 +22,7 @@ import { fasterTime, showCaller, showEncoded } from './handlers.js';
 import type { Histories } from './histories.js';
 import { sentBy } from './mail-rules.js';
 import type { HostAction } from './operator.js';
+import { withoutQuotes, type WorldChecks } from './quotes.js';
 
 export interface Narrator extends FakeNarrator {
   handled(key: string, before: EntityRecord, record: EntityRecord): void;
@@ -43,7 +44,11 @@ const [MAX_CHANGES, MAX_OUTPUTS, MAX_VALUE_CHARS] = [10, 6, 160];
 /** Creates the recorder of steps; returns undefined if this run is not recorded for a report. */
 export function createNarrator(
   context: ToolContext,
-  { speedUp, usPerMs }: { readonly speedUp: number; readonly usPerMs: number },
+  {
+    speedUp,
+    usPerMs,
+    options,
+  }: { readonly speedUp: number; readonly usPerMs: number; readonly options: WorldChecks },
   histories: Histories,
 ): Narrator | undefined {
   const { listener } = context;
@@ -56,6 +61,9 @@ export function createNarrator(
   const calls = new Map<string, { readonly name: string; readonly origin: number | undefined }>();
   /** By effect and input: the last step that called it. */
   const callers = new Map<string, number>();
+  /** The entities that have got a message, which may not be committed. */
+  const asked = new Set<string>();
+  let changes = 0;
   let count = 0;
   const timeOf = (now: number): number => fasterTime(now, speedUp) - EPOCH_MS;
 
@@ -195,10 +203,18 @@ export function createNarrator(
     return [...open, ...atMost(timers, MAX_OUTPUTS, 'timers')].map(withTypesInFront);
   }
 
-  listener.hear({ timeScale: (speedUp * 1_000) / usPerMs, steps, waits });
+  listener.hear({
+    timeScale: (speedUp * 1_000) / usPerMs,
+    steps,
+    waits,
+    withoutQuotes: (failure) =>
+      withoutQuotes(failure, histories, options, { keys: [...asked, ...histories.all.keys()], changes }),
+  });
   return {
     handled(key, before, record) {
       const { envelope, error } = record;
+      asked.add(key);
+      if (hasRunHandler(record) && histories.of(key).at(-1)?.record === record) changes += 1;
       if (envelope !== undefined && error === '')
         arrived.add(`${envelope.from} ${envelope.id} ${envelope.kind}`);
       for (const item of sentBy(before, record)) origins.set(nameOf(key, item), count + 1);
@@ -211,20 +227,25 @@ export function createNarrator(
         envelope && originOf(key, envelope),
       );
     },
-    refused: (key, message, caller) =>
+    refused(key, message, caller) {
+      asked.add(key);
       add(describeEntityKey(key), undefined, () => [
         show(key, message) + showCaller(caller),
         'is refused by authorize',
-      ]),
+      ]);
+    },
     operated: (type, key) => add('operator', undefined, () => [ACTION_WORDS[type](describeEntityKey(key))]),
     attempted: (attempt, number, fault) =>
       addAttempt(FAULT, attempt, (what) => [`attempt ${number} of ${attempt.effect} ${what} ${fault}`]),
-    received: (attempt, before, after, outcome) =>
+    received(attempt, before, after, outcome) {
+      const hasThrown = typeof outcome === 'string' && after === before;
+      if (!hasThrown) changes += 1;
       addAttempt(attempt.effect, attempt, (what) => [
         what,
         ...describeChanges(before, after),
         typeof outcome === 'string' ? `fails: ${outcome}` : `answers ${showPlain(outcome)}`,
-      ]),
+      ]);
+    },
   };
 }
 

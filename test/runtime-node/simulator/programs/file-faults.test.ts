@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { check, defineProcesses } from '../../../../runtime-node/processes/index.js';
 import type { Fault } from '../../../../sim/scenario/fault.js';
-import { withNames } from '../../../../sim/story/fault-words.js';
+import { ofHosts } from '../../../../sim/scenario/wording.js';
 import { useFolder, valuesOf } from './support.js';
 
 const folder = useFolder();
@@ -44,7 +44,7 @@ it.each([
   ['sets child to idle', 'has only idle children'],
   ['sets file to constructor', 'sets file to constructor'],
 ])('a fault at the step "%s" is told with "%s"', (kind, words) => {
-  expect(withNames(`when node 1 ${kind} for the 2nd time`, ['a'])).toBe(`when a ${words} for the 2nd time`);
+  expect(ofHosts(['a']).step(kind)).toBe(words);
 });
 
 describe('a full disk', () => {

@@ -10,7 +10,7 @@ import { storyOf } from '../../story/systems.js';
 type Message = { type: 'Order' } | { type: 'Due' } | { type: 'Sent'; result: unknown };
 
 /** An order is mailed after a second, and that breaks the invariant. */
-function shopWith(isMailBroken: boolean): EntitySystem {
+function shopWith(isMailBroken: boolean, inWorld?: string, inEntity: string | false = false): EntitySystem {
   const mail = defineEffect({
     name: 'mail',
     timeoutMs: 100,
@@ -33,9 +33,11 @@ function shopWith(isMailBroken: boolean): EntitySystem {
       else state.isSent = true;
     },
     messages: fc.constant<Message>({ type: 'Order' }),
-    invariants: { 'nothing is sent': ({ isSent }) => !isSent },
+    invariants: { 'nothing is sent': ({ isSent }) => !isSent || inEntity },
   });
-  return entitySystem([shop, mail]);
+  return entitySystem([shop, mail], {
+    always: { 'no letter': ({ fake }) => fake(mail).letters === 0 || (inWorld ?? true) },
+  });
 }
 
 function oneOrder(system: EntitySystem, profile: string): ReturnType<typeof storyOf> {
@@ -67,6 +69,19 @@ it.each(['cluster', 'no-cluster'])(
     expect(rows[1]?.atMs).toBeGreaterThanOrEqual(dueMs);
     expect(atMs).toBe(rows[3]?.atMs);
     expect(detail).toEqual([`${rows[0]?.who}: the invariant does not hold`]);
+  },
+);
+
+it.each(['cluster', 'no-cluster'])(
+  '%s: the message of a check is shown whole, without our quotes',
+  (profile) => {
+    const lines = ['after 5 ms', ...Array.from({ length: 30 }, (_, n) => `  state  ${n}`)];
+
+    const ofWorld = oneOrder(shopWith(false, lines.join('\n')), profile).report;
+    const ofEntity = oneOrder(shopWith(false, undefined, lines.join('\n')), profile).report;
+
+    expect(ofWorld.detail).toEqual(lines);
+    expect(ofEntity.detail).toEqual([`${ofEntity.rows[0]?.who}: after 5 ms`, ...lines.slice(1)]);
   },
 );
 

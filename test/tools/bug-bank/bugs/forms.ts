@@ -30,4 +30,16 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/store/entities/clean-up.ts', 'takesStepOnReturn(group.owner)', 'false'),
     ),
   ],
+  'test/runtime-node/simulator/programs/wording.test.ts': [
+    bug(
+      'host-name-makes-heartbeats',
+      'the messages to a host with the name `ping` are folded as heartbeats',
+      edit('sim/processes/message-actions.ts', 'shapeOfHost(node)', 'peer'),
+    ),
+    bug(
+      'message-of-user-cut',
+      "a report shortens the user's message",
+      edit('sim/story/detail.ts', 'if (isOfUser) return lines;', ''),
+    ),
+  ],
 };
