@@ -3,6 +3,7 @@
 import type { Scenario } from '../scenario/scenario.js';
 import { isAboutCosts } from '../system/cost-limits.js';
 import { medianOf, type Costs } from '../system/costs.js';
+import { formOf } from '../system/form-of.js';
 import { runSystem } from '../system/run.js';
 import { SIZED_STORM, type WithSizedStorm } from '../system/storms.js';
 import type { AnySystem, Verdict } from '../system/system.js';
@@ -82,7 +83,7 @@ export function measureCosts(system: AnySystem, run: CostRun): CostRow {
   const scenario = costScenario(system, run);
   const { verdict, failure, excuse, endedBy, costs } = runSystem(
     system,
-    system.withoutPurityChecks?.(scenario) ?? scenario,
+    formOf(system).sweeping.withoutPurityChecks?.(scenario) ?? scenario,
   );
   if (costs === undefined) throw new Error(`the runs of "${system.name}" do not count their costs`);
   const [accepted] = Object.keys(endedBy ?? {});

@@ -7,6 +7,7 @@
 
 import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { Scenario } from '../scenario/scenario.js';
+import { formOf } from '../system/form-of.js';
 import { subjectOf } from '../system/plain-subject.js';
 import { judge } from '../system/properties.js';
 import type { Cluster, Property } from '../system/property.js';
@@ -105,7 +106,7 @@ export function systemModel<Settings, State, Message, Request, Answer, Stored>(
     describeMessage: (message) => subject.describeMessage(message),
     describeRequest: (request) => subject.describeRequest?.(request) ?? JSON.stringify(request),
   };
-  const leftOut = system.leftOutOfExploration?.(scenario.settings) ?? [];
+  const leftOut = formOf(system).exploring.leftOutOfExploration?.(scenario.settings) ?? [];
   const explored = properties.filter(({ name }) => leftOut.every((each) => each.name !== name));
   return {
     ...machineModel(spec),

@@ -5,6 +5,7 @@ import type { Trial } from '../schedule/follow.js';
 import { nearestMessage } from '../schedule/mail.js';
 import { optionsAt, type Standstill } from '../schedule/options.js';
 import type { TakenStep } from '../story/facts.js';
+import { formOf } from '../system/form-of.js';
 import { subjectOf } from '../system/plain-subject.js';
 import type { AnyRunListener } from '../system/run-listener.js';
 import { beginRun } from '../system/run.js';
@@ -16,7 +17,7 @@ import { rowsSoFar } from './story.js';
 /** @param dropped the serial numbers of the messages that the user has dropped. */
 export function handRun(system: AnySystem, scenario: Scenario, dropped: ReadonlySet<number>): Run {
   const { record, observer } = observeRecord(scenario, subjectOf(system, scenario));
-  const { surround = (run) => run() } = system;
+  const { surround } = formOf(system);
   const idle = { record, approach: () => false, work: () => undefined };
   const taken: TakenStep[] = [];
   const paused: { standstill?: Standstill } = {};

@@ -6,7 +6,7 @@ import { atMost, oneLine, rowsOf } from '../story/rows.js';
 import { describeTimers, stepEntries } from '../story/step-words.js';
 import { stepsOf } from '../story/steps.js';
 import type { WatchedRun } from '../story/watch.js';
-import { toolMembersOf } from '../system/run-listener.js';
+import { formOf } from '../system/form-of.js';
 import type { AnySystem } from '../system/system.js';
 import type { Timeline } from '../trace/timeline.js';
 import { lastChangesOf } from './last-changes.js';
@@ -21,7 +21,7 @@ export function machineReport(report: FailureReport, run: WatchedRun, system: An
     ...report,
     rows,
     verbose: { ...report.verbose, ...(rows.length < all.length && { rows: all }) },
-    advice: toolMembersOf(system).hintFor?.(report.property),
+    advice: formOf(system).showing.hintFor?.(report.property),
   };
 }
 

@@ -8,6 +8,7 @@ import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import type { Shape } from '../scenario/shape.js';
 import { parseTrace } from '../store/defaults.js';
 import { openRecording } from '../store/recording.js';
+import { formOf } from '../system/form-of.js';
 import { subjectOf } from '../system/plain-subject.js';
 import type { AnySystem } from '../system/system.js';
 import type { TraceLine } from '../trace/record.js';
@@ -81,7 +82,7 @@ function openTrace(text: string, systems: readonly AnySystem[]): Omit<Opened, 't
 
   const isExplored = String(about).startsWith('exploration:');
   const system = systems
-    .flatMap((one) => (isExplored ? [one.abstraction ?? one] : [one]))
+    .flatMap((one) => (isExplored ? [formOf(one).exploring.abstraction ?? one] : [one]))
     .find(({ name }) => name === scenario.system);
   if (system === undefined) {
     const run = replayedRun(trace, undefined);

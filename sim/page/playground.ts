@@ -3,6 +3,7 @@
 import { DEFAULT_TUNING } from '../../core/settings/tuning.js';
 import type { Scenario } from '../scenario/scenario.js';
 import type { KeyValueScenario, NodeSettings } from '../store/settings.js';
+import { formOf } from '../system/form-of.js';
 import { withoutFaults } from '../system/run.js';
 import type { AnySystem } from '../system/system.js';
 
@@ -86,7 +87,7 @@ export function slowCluster({
 }
 
 export function playgroundOf(system: AnySystem, plan: Pick<ClusterPlan, 'nodes' | 'seed'>): Scenario {
-  if (system.name === 'key-value') return slowCluster({ ...plan, clients: 1 });
+  if (formOf(system).hasKeys) return slowCluster({ ...plan, clients: 1 });
   const quiet = withoutFaults(system.storm(plan.seed ?? 1));
   return {
     ...quiet,

@@ -1,5 +1,6 @@
 /** Puts the frame of a run together. */
 
+import { formOf } from '../system/form-of.js';
 import { describeInput } from '../trace/line-text.js';
 import { stateAt } from '../trace/timeline.js';
 import { activeFaults } from './active-faults.js';
@@ -114,8 +115,11 @@ function controlsAt(
     canFinish: schedule === undefined ? isOpenEnded && !isCalm : branch.run.hand !== undefined,
     canStepByHand: system.rules?.hasSchedules === true,
     canUndo: canUndo(branch),
-    requests:
-      system.name === 'key-value' ? 'keys' : (system.ask ?? system.entities) === undefined ? 'none' : 'drawn',
+    requests: formOf(system).hasKeys
+      ? 'keys'
+      : (system.ask ?? system.entities) === undefined
+        ? 'none'
+        : 'drawn',
     canChangeMembers: system.rules?.orders?.(settings) === 'members',
     faults: activeFaults(timeline, atUs),
     nextId: Math.max(0, ...asks.map(({ id }) => id)) + 1,

@@ -1,5 +1,6 @@
 /** The selected step as it is shown beside the story of a failure: its event, and the state of its node. */
 
+import { formOfSubject } from '../system/form-of.js';
 import { actorsOf } from '../system/plain-subject.js';
 import { atMost, oneLine } from '../story/rows.js';
 import { describeTimers, shortened } from '../story/step-words.js';
@@ -18,7 +19,8 @@ export function selectedStep(
   nodes: readonly NodePicture[],
 ): SelectedStep | undefined {
   const { subject } = timeline;
-  const [step] = n < 1 || subject.names !== undefined ? [] : stepsOf(timeline, n, n, 'every field');
+  const [step] =
+    n < 1 || formOfSubject(subject).shows === 'actions' ? [] : stepsOf(timeline, n, n, 'every field');
   if (step === undefined) return undefined;
   const { line, after, events, effects } = step.moment;
   const before = stateBefore(timeline, line.node, n);

@@ -1,6 +1,7 @@
 /** A run that the simulator makes while the user watches. */
 
 import type { Scenario } from '../scenario/scenario.js';
+import { formOf } from '../system/form-of.js';
 import { subjectOf } from '../system/plain-subject.js';
 import type { AnyRunListener } from '../system/run-listener.js';
 import { beginRun } from '../system/run.js';
@@ -15,7 +16,7 @@ const SLICE_US = 50_000;
 export function simulatedRun(system: AnySystem, scenario: Scenario, toEnd: boolean): Run {
   const { record, observer } = observeRecord(scenario, subjectOf(system, scenario));
   const { lines } = record.timeline.trace;
-  const surround = system.surround ?? ((run) => run());
+  const { surround } = formOf(system);
   const nowUs = (): number => run.world.nowUs;
   const listener: AnyRunListener = {
     ...observer(nowUs),

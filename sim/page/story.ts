@@ -3,7 +3,6 @@
  * stepping.
  */
 
-import { wordingOf } from '../scenario/wording.js';
 import { factsOfScenario, type TakenStep } from '../story/facts.js';
 import { trafficOf } from '../story/messages.js';
 import { reportOf } from '../story/report.js';
@@ -12,6 +11,7 @@ import { scheduledFaults } from '../story/scheduled-faults.js';
 import { stepEntries } from '../story/step-words.js';
 import { stepsOf } from '../story/steps.js';
 import { watchRun, type WatchedRun } from '../story/watch.js';
+import { wordingOf } from '../system/form-of.js';
 import type { AnySystem } from '../system/system.js';
 import type { Trace } from '../trace/replay.js';
 import type { Failure } from '../world/world.js';

@@ -7,6 +7,7 @@ import { recordSteps } from '../shrink/schedule/record.js';
 import { withRequestNumbersFor } from '../shrink/schedule/search.js';
 import { baseOf } from '../shrink/schedule/shrink.js';
 import { equalMessage, scenarioOf } from '../shrink/schedule/trial.js';
+import { formOf } from '../system/form-of.js';
 import { beginRun } from '../system/run.js';
 import type { AnySystem } from '../system/system.js';
 
@@ -36,7 +37,7 @@ export function takeOver(
     throw new Error('Only a system of defineSystem can be stepped through by hand.');
   const base = baseOf(scenario);
   if (n === 0) return withSteps(base, []);
-  const { surround = (run) => run() } = system;
+  const { surround } = formOf(system);
   return surround(() => {
     const isScheduled = scenario.schedule !== undefined && atUs < scenario.calm.atMs * 1_000 - 1;
     const { steps: recorded = [], messages = new Map<number, unknown>() } = isScheduled

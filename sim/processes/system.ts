@@ -145,6 +145,7 @@ export function processSystem(plan: ProcessPlan): ProcessSystem {
     subject: {
       ...subject,
       ...ofPrograms,
+      form: 'programs',
       names,
       background,
       stopInProgram,

@@ -129,6 +129,7 @@ export function replicatedSubject(
   ];
   return {
     ...plain,
+    form: 'replicated',
     fields: [...RAFT_FIELDS, ...own],
     messageTypes: MESSAGE_TYPES,
     describeState,

@@ -7,6 +7,7 @@ import type { Scenario } from '../scenario/scenario.js';
 import { withCurrentFaults } from '../scenario/stored-faults.js';
 import { watchRun, type WatchedRun } from '../story/watch.js';
 import { isAboutCosts } from '../system/cost-limits.js';
+import { formOf } from '../system/form-of.js';
 import { operationsOf, pinFaults } from '../system/pin.js';
 import type { AnySystem, System } from '../system/system.js';
 import { createBudget, scheduleBudget, timedBudget, type Budget, type Limits } from './budget.js';
@@ -160,7 +161,8 @@ function asShortSchedule(
   { onProgress }: ShrinkOptions<unknown>,
   budget: Budget,
 ): Result | undefined {
-  const { uncheckedMachineOf, surround = (run) => run() } = system;
+  const { shrinking, surround } = formOf(system);
+  const { uncheckedMachineOf } = shrinking;
   const sizeOfSteps = ({ taken, failure }: Failing): Size =>
     sizeOf(scenarioOf(taken), { ...failure, events: taken.events });
   for (const tried of [

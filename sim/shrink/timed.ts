@@ -1,6 +1,7 @@
 /** Shrinks the timed faults and the operations of a scenario. Every candidate is a whole simulation. */
 
 import type { Decision, Scenario } from '../scenario/scenario.js';
+import { formOf } from '../system/form-of.js';
 import { operationsOf, pinFaults } from '../system/pin.js';
 import type { RunListener } from '../system/run-listener.js';
 import { runListened, runSystem } from '../system/run.js';
@@ -17,9 +18,10 @@ export function shrinkTimed<Settings, S, M, Q, A, D>(
   options: ShrinkOptions<Settings>,
   budget: Budget,
 ): Shrunk<Settings> | undefined {
+  const { uncheckedMachineOf } = formOf(system).shrinking;
   const quick =
-    system.uncheckedMachineOf &&
-    shrinkQuickly({ ...system, machineOf: system.uncheckedMachineOf }, pinned, failure, options, budget);
+    uncheckedMachineOf &&
+    shrinkQuickly({ ...system, machineOf: uncheckedMachineOf }, pinned, failure, options, budget);
   const confirmed = quick && failureOf(system, quick.scenario);
   if (quick === undefined || confirmed === undefined || !isSameFailure(failure, confirmed))
     return shrinkWith(system, pinned, failure, options, budget);
@@ -67,7 +69,8 @@ function shrinkWith<Settings, S, M, Q, A, D>(
   options: ShrinkOptions<Settings>,
   budget: Budget,
 ): Shrunk<Settings> {
-  const { smaller, smallStorms, sizes, allows, paceMs } = system;
+  const { smaller, sizes, allows, paceMs } = system;
+  const { smallStorms } = formOf(system).shrinking;
   // The run that has shown the failure counts against the budget.
   budget.spend(failure.events ?? 0);
   return shrinkBy(scenario, failure, (candidate) => failureOf(system, candidate, budget), {
@@ -114,7 +117,7 @@ export function failureOf<Settings, S, M, Q, A, D>(
   scenario: Scenario<Settings>,
   budget?: Budget,
 ): Found | undefined {
-  const { extraWork } = system;
+  const { extraWork } = formOf(system).shrinking;
   let extra = 0;
   const counter: RunListener<S, M, Q, A, D> | undefined = extraWork && {
     // Reset the count when the run begins again after an interruption by `timeLimit`. Interruptions depend on the computer's

@@ -3,6 +3,7 @@
  * the old and the new state share their unchanged objects.
  */
 
+import { declaresFields } from '../system/forms.js';
 import { pathTo, show, type PathStep, type Unfold } from '../trace/show.js';
 import type { TraceSubject } from '../trace/subject.js';
 import { actorsOf } from '../system/plain-subject.js';
@@ -74,10 +75,6 @@ export function changesIn(before: unknown, after: unknown, unfold: Unfold): read
   const walk: Walk = { unfold, changes: [], prefix };
   compare(walk, { path: '', field: '', keys: [] }, before, after);
   return walk.changes;
-}
-
-export function declaresFields(subject: TraceSubject): boolean {
-  return subject.learn === undefined && subject.fields.length > 0;
 }
 
 function compare(walk: Walk, place: Place, before: unknown, after: unknown): void {

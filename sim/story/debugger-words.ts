@@ -1,5 +1,6 @@
 /** Gives the debugger the words of failure reports for the steps of a user's machine. */
 
+import { formOfSubject } from '../system/form-of.js';
 import type { CommandSubject } from '../trace/subject.js';
 import { hasStates, momentAt, type Timeline } from '../trace/timeline.js';
 import { trafficOf } from './messages.js';
@@ -8,8 +9,7 @@ import { stepsOf } from './steps.js';
 
 export function withStoryWords(timeline: Timeline): Timeline {
   const subject: CommandSubject = timeline.subject;
-  if (subject.names !== undefined || (subject.learn === undefined && subject.callsIn === undefined))
-    return timeline;
+  if (!formOfSubject(subject).tellsSteps(subject)) return timeline;
   // A recording may lack the nodes that got a message.
   const traffic = { ...trafficOf(timeline), ...(subject.nodes && { isLost: () => false }) };
   return {

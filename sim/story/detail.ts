@@ -3,7 +3,8 @@
  * no report. The report lists the steps itself, so it leaves the quotes out. It shortens our own texts, but never the user's.
  */
 
-import { OF_NODES, wordingOf } from '../scenario/wording.js';
+import { OF_NODES } from '../scenario/wording.js';
+import { formOfSubject, wordingOf } from '../system/form-of.js';
 import { quoteStates } from '../system/properties.js';
 import { lastLine, stateAt } from '../trace/timeline.js';
 import type { Failure } from '../world/world.js';
@@ -23,16 +24,20 @@ export function shortDetail(run: WatchedRun, failure: Failure): readonly string[
     (known?.detail === failure.detail
       ? known.words?.(wordingOf(subject, narration?.timeScale))
       : undefined) ?? withoutQuotes(run, failure);
-  const hasPrograms = subject.names !== undefined;
-  const mayBeOfUser = !hasPrograms && (narration !== undefined || subject.learn !== undefined);
-  const isOfUser = failure.operations === undefined && (known?.isOfUser ?? mayBeOfUser);
+  const { details } = formOfSubject(subject);
+  const isOfUser =
+    failure.operations === undefined && (known?.isOfUser ?? details === 'messages of the user');
   const lines = text
     .replace(TIME_OF_CHECKER, (us) => describeMs(Number(us) / 1_000))
     .split('\n')
     .map((line) => oneLine(line, isOfUser ? Infinity : MAX_LINE_CHARS).trimEnd())
     .filter((line) => line !== '');
   if (isOfUser) return lines;
-  return atMost(hasPrograms ? withoutInnards(lines) : lines, MAX_LINES, 'lines with --verbose');
+  return atMost(
+    details === 'printed errors' ? withoutInnards(lines) : lines,
+    MAX_LINES,
+    'lines with --verbose',
+  );
 }
 
 function withoutQuotes({ timeline, facts }: WatchedRun, failure: Failure): string {

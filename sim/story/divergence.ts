@@ -6,6 +6,7 @@
 import type { Step } from '../../core/machine/machine.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { fingerprint } from '../system/fingerprint.js';
+import { formOf } from '../system/form-of.js';
 import type { AnySystem } from '../system/system.js';
 import type { AnyMachine } from '../trace/any-machine.js';
 import type { Observer } from '../world/world.js';
@@ -26,7 +27,7 @@ interface Follower extends Pick<
  * @param line gives the number of the step that is observed.
  */
 export function followPlainSystem(system: AnySystem, scenario: Scenario, line: () => number): Follower {
-  const machineOf = system.uncheckedMachineOf?.(withoutVariant(scenario));
+  const machineOf = formOf(system).shrinking.uncheckedMachineOf?.(withoutVariant(scenario));
   const machines = new Map<number, AnyMachine | undefined>();
   let found: number | undefined;
   const outcomeOf = ({ state, effects }: Step<unknown, unknown>): number => fingerprint([state, effects]);

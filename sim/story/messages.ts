@@ -1,5 +1,6 @@
 /** Finds the messages whose delivery was unusual: lost, late, duplicated or overtaken. */
 
+import { formOfSubject } from '../system/form-of.js';
 import { findCauses, type Sent } from '../trace/causes.js';
 import { lastLine, momentAt, type Timeline } from '../trace/timeline.js';
 
@@ -44,7 +45,7 @@ export function trafficOf(timeline: Timeline): Traffic {
     sentUs < scheduledUs
       ? delayUs > minDelayUs + LATE_US
       : delayUs > lateUs ||
-        (timeline.subject.names === undefined && delayUs > LATE_TIMES * maxDelayUs + LATE_US);
+        (formOfSubject(timeline.subject).shows === 'states' && delayUs > LATE_TIMES * maxDelayUs + LATE_US);
   const isLost = ({ n, receipts }: Sent): boolean =>
     receipts.length === 0 &&
     neverLoses !== true &&

@@ -1,8 +1,8 @@
 /** The report of a failure, as plain data. The terminal, a test and the page show the same one. */
 
 import type { Scenario } from '../scenario/scenario.js';
-import { wordingOf } from '../scenario/wording.js';
 import { isLimit } from '../system/cost-limits.js';
+import { formOfSubject, wordingOf } from '../system/form-of.js';
 import type { System } from '../system/system.js';
 import { lastLine, stateAt } from '../trace/timeline.js';
 import type { Failure } from '../world/world.js';
@@ -78,8 +78,7 @@ export function reportOf(run: WatchedRun, failure: Failure): FailureReport {
   const hasStory = !isLimit(failure.property);
   const { entries, leftOut } = ofPrograms ?? (hasStory ? storyOf(run) : NO_STORY);
   const last = entries.findLast(({ atUs }) => atUs === failure.atUs);
-  // Only the settings of a user's own machine are shown by default. Those of the store and of the hosts of entities are internal.
-  const isOwn = facts.narration === undefined && subject.learn !== undefined;
+  const { showsSettings } = formOfSubject(subject);
   const conditions = (only?: readonly string[]): readonly string[] =>
     describeConditions(scenario, wordingOf(subject), only);
   return {
@@ -89,7 +88,7 @@ export function reportOf(run: WatchedRun, failure: Failure): FailureReport {
     detail: [...shortDetail(run, failure), ...(ofPrograms?.detail ?? [])],
     size: sizeOf(run),
     conditions: hasStory
-      ? conditions(isOwn ? ['settings', 'clocks'] : nodes.length > 1 ? ['clocks'] : [])
+      ? conditions(showsSettings ? ['settings', 'clocks'] : nodes.length > 1 ? ['clocks'] : [])
       : [],
     rows: rowsOf(entries),
     leftOut,

@@ -1,6 +1,6 @@
 /** Describes a short interval of a run as report rows: its faults, its steps, and the steps that received their messages. */
 
-import { wordingOf } from '../scenario/wording.js';
+import { wordingOf } from '../system/form-of.js';
 import { lastLine, type Timeline } from '../trace/timeline.js';
 import { programRunOf } from './actions.js';
 import type { InjectedFault } from './facts.js';

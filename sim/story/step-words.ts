@@ -1,10 +1,11 @@
 /** Describes a step of a machine: its inputs, the changes of its state, and its writes, answers and messages. */
 
+import { declaresFields } from '../system/forms.js';
 import { showData } from '../system/plain-subject.js';
 import { findCauses, linesBehind, requestOf, type Sent } from '../trace/causes.js';
 import type { Moment, SystemSubject } from '../trace/subject.js';
 import { momentAt, stateBefore, type Timeline } from '../trace/timeline.js';
-import { declaresFields, type StateChange } from './changes.js';
+import { type StateChange } from './changes.js';
 import { actorsOf } from '../system/plain-subject.js';
 import { describeChanges } from './described.js';
 import type { RunFacts } from './facts.js';

@@ -1,11 +1,12 @@
 /** The steps of a run for a failure report, each with its state changes and with the disk sync that completes its write. */
 
+import { declaresFields } from '../system/forms.js';
 import { findCauses } from '../trace/causes.js';
 import type { TraceLine } from '../trace/record.js';
 import type { Moment } from '../trace/subject.js';
 import { momentAt, stateBefore, type Timeline } from '../trace/timeline.js';
 import { bookkeepingFields } from './bookkeeping.js';
-import { changesOf, declaresFields, isTimer, type StateChange, type Timer } from './changes.js';
+import { changesOf, isTimer, type StateChange, type Timer } from './changes.js';
 import { actorsOf } from '../system/plain-subject.js';
 import { isHidden } from './hidden-fields.js';
 

@@ -1,5 +1,6 @@
 /** Lists the operations and nodes that still wait at the end of a stalled run, and what they wait for. */
 
+import { formOfSubject } from '../system/form-of.js';
 import { showData } from '../system/plain-subject.js';
 import { lastLine, momentAt, type Timeline } from '../trace/timeline.js';
 import type { Failure } from '../world/world.js';
@@ -21,7 +22,8 @@ export function waitsOf(run: WatchedRun, failure: Failure): readonly string[] {
   const { stall, narration } = run.facts;
   if (stall === undefined) return [];
   const waits =
-    narration?.waits() ?? (run.timeline.subject.names === undefined ? ofNodes(run, failure) : ofHosts(run));
+    narration?.waits() ??
+    (formOfSubject(run.timeline.subject).shows === 'states' ? ofNodes(run, failure) : ofHosts(run));
   return atMost(waits, MAX_WAITS, 'of these').map((text) => oneLine(text));
 }
 

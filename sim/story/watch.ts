@@ -3,6 +3,7 @@
 import { isInBackground } from '../../core/wal/write-order.js';
 import type { Persist } from '../../core/machine/machine.js';
 import { machinesOf, type Fault, type PlannedOperation, type Scenario } from '../scenario/scenario.js';
+import { formOf, formOfSubject } from '../system/form-of.js';
 import type { FailureMessage, Narration } from '../system/narration.js';
 import { withDrawnFaults } from '../system/pin.js';
 import { subjectOf } from '../system/plain-subject.js';
@@ -43,6 +44,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
 ): WatchedRun {
   const system = given as unknown as AnySystem;
   const subject = subjectOf(system, scenario);
+  const { shows } = formOfSubject(subject);
   const nodes = Array.from({ length: machinesOf(scenario) }, (_, i) => i + 1);
   const linesOf = new Map<number, number[]>(nodes.map((node) => [node, []]));
   const lines: TraceLine[] = [];
@@ -118,7 +120,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
   const machineOf = subject.tellingMachineOf?.(scenario);
   // Only the state machines that a user wrote are expected to throw. This wrapper records the step, and `guard.ts` turns the
   // exception into a failure.
-  const mayThrow = machineOf === undefined && system.uncheckedMachineOf !== undefined;
+  const mayThrow = machineOf === undefined && formOf(system).shrinking.uncheckedMachineOf !== undefined;
   const { failure = null, events } = runListened(system, scenario, {
     listeners: [listener],
     machineOf,
@@ -139,7 +141,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
     failure?.property === 'liveness' ||
     system.properties?.some(({ type, name }) => type === 'eventually' && name === failure?.property) === true;
   const stall = !isStall ? undefined : (hooks?.unfinished() ?? 0) > 0 ? 'clients' : 'nodes';
-  const hasStates = narration === undefined && subject.notesOf === undefined;
+  const hasStates = narration === undefined && shows === 'states';
   const header = {
     wavetank: 'trace',
     format: TRACE_FORMAT,
@@ -176,8 +178,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
       narration,
       message: seen.message,
     },
-    ...(marksVariant &&
-      subject.notesOf !== undefined && { plain: watchRun(given, withoutVariant(scenario)) }),
+    ...(marksVariant && shows === 'actions' && { plain: watchRun(given, withoutVariant(scenario)) }),
   };
 }
 
@@ -240,7 +241,7 @@ function unlevelSince(
   scenario: Scenario,
   unhealed: readonly number[],
 ): number | undefined {
-  const { surround = (run) => run() } = system;
+  const { surround } = formOf(system);
   let since: number | undefined;
   let [lines, wasLevel] = [0, false];
   surround(() => {
@@ -255,7 +256,7 @@ function unlevelSince(
     };
     const run = beginRun(system, scenario, {
       listeners: [{ checked }],
-      machineOf: system.uncheckedMachineOf?.(scenario),
+      machineOf: formOf(system).shrinking.uncheckedMachineOf?.(scenario),
       // Stop once the clients are done. The first run stalled, so the nodes do not converge after that.
       endsUnsettled: true,
     });

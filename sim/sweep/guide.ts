@@ -14,6 +14,7 @@
 
 import { changesMembers, type Fault } from '../scenario/fault.js';
 import type { Scenario } from '../scenario/scenario.js';
+import { formOf } from '../system/form-of.js';
 import type { Report } from '../system/run.js';
 import type { System } from '../system/system.js';
 import { draw, drawBelow, drawChance, drawOne, streamOf, type Stream } from '../world/chance.js';
@@ -75,7 +76,7 @@ export function createGuide<Settings, S, M, Q, A, D>(
   const plain = new Map<string, Feature<Settings>>();
   const combined = new Map<string, Feature<Settings>>();
   const memories: Memory<Settings>[] = [];
-  const arms: readonly Arm<Settings>[] = (system.flavours ?? []).map((storm) => ({
+  const arms: readonly Arm<Settings>[] = (formOf(system).sweeping.flavours ?? []).map((storm) => ({
     storm,
     runs: 0,
     paid: 0,

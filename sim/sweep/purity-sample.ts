@@ -7,6 +7,7 @@
  */
 
 import type { Scenario } from '../scenario/scenario.js';
+import { formOf } from '../system/form-of.js';
 import { addOutcomes } from '../system/outcome.js';
 import type { RunSetup } from '../system/run-listener.js';
 import { runListened } from '../system/run.js';
@@ -33,9 +34,8 @@ export function runSampled<Settings, S, M, Q, A, D>(
   { recheckPercent, from }: Sampling,
   setupOf: () => RunSetup<S, M, Q, A, D> = () => ({}),
 ): SeedResult {
-  // Systems of programs (which have a `firstProfile`) have no checks of purity. So their first seed is always run twice, and even
-  // a short sweep tests determinism.
-  const isFirst = system.firstProfile !== undefined && scenario.seed === from && recheckPercent > 0;
+  const { mayBeImpure, sweeping } = formOf(system);
+  const isFirst = mayBeImpure && scenario.seed === from && recheckPercent > 0;
   const run = (chosen: Scenario<Settings>): SeedResult => {
     const setup = setupOf();
     const { inspector } = setup;
@@ -43,10 +43,10 @@ export function runSampled<Settings, S, M, Q, A, D>(
     const report = { ...plain, ...(inspector && addOutcomes(plain, inspector.outcome(plain))) };
     return withRecheck(system, chosen, report, isFirst ? 100 : recheckPercent);
   };
-  if (system.withoutPurityChecks === undefined) return run(scenario);
+  if (sweeping.withoutPurityChecks === undefined) return run(scenario);
   const { seed } = scenario;
   const isChosen = (seed >= from && seed < from + PURITY_SAMPLE.first) || seed % PURITY_SAMPLE.oneOf === 0;
-  const quick = isChosen ? undefined : run(system.withoutPurityChecks(scenario));
+  const quick = isChosen ? undefined : run(sweeping.withoutPurityChecks(scenario));
   if (quick !== undefined && passes(quick)) return quick;
   const checked = { ...run(scenario), isPurityChecked: true };
   if (quick === undefined || !passes(checked)) return checked;

@@ -2,6 +2,7 @@
 
 import { suggest } from '../scenario/shape.js';
 import { chooseVariant } from './choose-variant.js';
+import { formOf } from './form-of.js';
 import type { AnySystem, System } from './system.js';
 import type { Scenario } from '../scenario/scenario.js';
 
@@ -37,5 +38,5 @@ export function scenarioOfSeed<Settings, S, M, Q, A, D>(
   system: System<Settings, S, M, Q, A, D>,
   seed: number,
 ): Scenario<Settings> {
-  return system.sweepStorm?.(seed) ?? system.storm(seed);
+  return formOf(system).sweeping.sweepStorm?.(seed) ?? system.storm(seed);
 }

@@ -2,6 +2,7 @@
 
 import type { Scenario } from '../scenario/scenario.js';
 import { suggest } from '../scenario/shape.js';
+import { formOf } from './form-of.js';
 import type { System } from './system.js';
 
 /**
@@ -24,7 +25,8 @@ export function chooseVariant<Settings, S, M, Q, A, D>(
   const of =
     (storm: (seed: number) => Scenario<Settings>) =>
     (seed: number): Scenario<Settings> => ({ ...storm(seed), variant });
-  const { flavours, profiles } = system;
+  const { profiles } = system;
+  const { flavours } = formOf(system).sweeping;
   return {
     ...system,
     storm: of((seed) => system.storm(seed)),

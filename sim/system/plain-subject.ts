@@ -15,6 +15,7 @@ import type { Contents, Moment, StateField, SystemSubject } from '../trace/subje
 import { unfoldCollection } from '../trace/unfold.js';
 import type { Codec } from '../world/encoding.js';
 import { fingerprint } from './fingerprint.js';
+import { formOf } from './form-of.js';
 import type { System } from './system.js';
 import type { Scenario } from '../scenario/scenario.js';
 
@@ -65,7 +66,7 @@ export function plainSubject<Settings, State, Message, Request, Answer, Stored>(
   ];
   return {
     ...createNotation(script),
-    ...(system.surround === undefined ? {} : { surround: system.surround }),
+    surround: formOf(system).surround,
     machineOf: ({ scenario }, node, version) =>
       system.machineOf(scenario as Parameters<typeof system.machineOf>[0])(
         nodeId(node),
@@ -284,5 +285,7 @@ export function subjectOf<Settings, S, M, Q, A, D>(
   system: System<Settings, S, M, Q, A, D>,
   scenario?: Scenario<Settings>,
 ): SystemSubject {
-  return (scenario && system.subjectFor?.(scenario)) ?? system.subject ?? plainSubject(system);
+  return (
+    (scenario && formOf(system).showing.subjectFor?.(scenario)) ?? system.subject ?? plainSubject(system)
+  );
 }

@@ -56,10 +56,6 @@ export interface ToolMembers {
   readonly hintFor?: (property: string) => string | undefined;
 }
 
-export function toolMembersOf(system: object): ToolMembers {
-  return system;
-}
-
 /** The context that `System.begin` gets. Only our own systems use these members. */
 export interface ToolContext extends RunContext {
   readonly accept?: FailureOptions['accept'];

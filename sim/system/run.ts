@@ -32,15 +32,10 @@ import {
 } from '../world/world.js';
 import { acceptedAs } from './accept.js';
 import type { Costs } from './costs.js';
+import { formOf } from './form-of.js';
 import type { FailureMessage } from './narration.js';
 import type { Outcome } from './outcome.js';
-import {
-  toolMembersOf,
-  withListeners,
-  type RunListener,
-  type RunSetup,
-  type ToolContext,
-} from './run-listener.js';
+import { withListeners, type RunListener, type RunSetup, type ToolContext } from './run-listener.js';
 import { createStepCoverage } from './step-coverage.js';
 import type { System, RunHooks, Verdict } from './system.js';
 
@@ -139,7 +134,7 @@ export function runListened<Settings, State, Message, Request, Answer, Stored>(
     const report = runOnce(system, scenario, setup);
     return isVacuous(report) ? withVacuity(report, runOnce(system, withoutFaults(scenario), {})) : report;
   };
-  return system.surround === undefined ? run() : system.surround(run);
+  return formOf(system).surround(run);
 }
 
 /**
@@ -189,7 +184,7 @@ function runOnce<Settings, State, Message, Request, Answer, Stored>(
   scenario: Scenario<Settings>,
   setup: RunSetup<State, Message, Request, Answer, Stored>,
 ): Report {
-  const { timeLimit } = system;
+  const { timeLimit } = formOf(system).running;
   if (timeLimit !== undefined && (setup.mayRestart ?? setup.listeners === undefined)) {
     const sliced = beginRun(system, scenario, setup);
     if (advanceInSlices(sliced, timeLimit)) return sliced.report();
@@ -241,7 +236,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   setup: RunSetup<State, Message, Request, Answer, Stored> = {},
 ): OpenRun<State, Message, Request, Answer, Stored> {
   const { wrapMachine, branch } = setup;
-  const { listenerOf, variables } = toolMembersOf(system);
+  const { listenerOf, variables, isState } = formOf(system).running;
   // The system's listener comes last, so that the others have recorded a step at which it ends the run.
   const own = listenerOf?.(scenario) as RunListener<State, Message, Request, Answer, Stored> | undefined;
   const listeners = [...(setup.listeners ?? []), ...(own === undefined ? [] : [own])];
@@ -271,7 +266,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
       : (node, version) => wrapMachine(machineOf(node, version), node, version),
     withListeners(withTally(hooks.observer, tally, nowUs), listeners),
     system.parcels,
-    system.isState,
+    isState,
   );
   if (branch !== undefined) scheduleBranch(world, branch);
   scheduleLosses(world);

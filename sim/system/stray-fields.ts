@@ -5,6 +5,7 @@
 
 import type { UnknownField } from '../../core/machine/definition-fields.js';
 import { distance } from '../scenario/shape.js';
+import { formOf } from './form-of.js';
 import type { AnySystem } from './system.js';
 
 /** Maps the text of each remedy to the names of the misplaced fields for which it is printed. */
@@ -56,7 +57,7 @@ export function refusing<Any extends Pick<AnySystem, 'abstraction'>>(
   const refuse = (): never => {
     throw new TypeError(mistake);
   };
-  const { abstraction } = system;
+  const { abstraction } = formOf(system).exploring;
   return {
     ...system,
     begin: refuse,

@@ -19,6 +19,8 @@ import type { Failure } from '../world/world.js';
  * machine.
  */
 export interface TraceSubject {
+  /** Only `formOfSubject` reads it. @internal */
+  readonly form?: FormType;
   /** The machine of a node of the trace's cluster, in one of its versions. */
   machineOf(header: TraceHeader<Scenario>, node: number, version: number): AnyMachine;
   /** The input of a start. @throws Error when the line cannot be read. */
@@ -105,6 +107,9 @@ export interface TraceSubject {
   /** Rows on the whole cluster at the end of a failing run. The state of a node that is down is undefined. */
   describeCluster?(nodes: readonly number[], stateOf: (node: number) => unknown): readonly string[];
 }
+
+/** The forms of system that Wavetank simulates. `system/forms.ts` says how the tools treat each. */
+export type FormType = 'store' | 'machine' | 'replicated' | 'entities' | 'programs';
 
 /** The adapter of a machine that calls the user's code for the commands of its log. */
 export interface CommandSubject extends TraceSubject {

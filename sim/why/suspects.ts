@@ -6,7 +6,7 @@
 import type { Scenario } from '../scenario/scenario.js';
 import { isFault, type ScheduledStep } from '../scenario/schedule.js';
 import { readFault } from '../scenario/stored-faults.js';
-import { wordingOf } from '../scenario/wording.js';
+import { wordingOf } from '../system/form-of.js';
 import { subjectOf } from '../system/plain-subject.js';
 import { runSystem } from '../system/run.js';
 import type { System } from '../system/system.js';

@@ -15,6 +15,7 @@ import { modelNamed } from '../../../sim/store/models/named-models.js';
 import { DEFAULT_NODE_BOUND, traceOf, type NodeBound } from '../../../sim/store/models/node-model.js';
 import { DEFAULT_RAFT_BOUND, type RaftBound } from '../../../sim/store/models/raft/raft-model.js';
 import { DEFAULT_TRANSACTION_BOUND } from '../../../sim/store/models/transactions/model.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import { sourceFor } from '../../modules/trace-source.js';
 import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
@@ -235,8 +236,9 @@ async function systemSubject(file: string, flags: ExploreFlags, command: Command
   } catch (error) {
     return refuseArguments(command, reasonOf(error));
   }
-  const system = whole.abstraction ?? withExploredStepLimit(whole);
-  const isAbstract = whole.abstraction !== undefined;
+  const { abstraction } = formOf(whole).exploring;
+  const system = abstraction ?? withExploredStepLimit(whole);
+  const isAbstract = abstraction !== undefined;
   const { bounds, ...base } = isAbstract ? ABSTRACT_BOUND : DEFAULT_SYSTEM_BOUND;
   const bound: SystemBound = {
     ...base,
@@ -259,7 +261,7 @@ async function systemSubject(file: string, flags: ExploreFlags, command: Command
     settings: { ...(flags.variant === undefined ? {} : { variant: flags.variant }), ...bound },
     use: (body) => {
       const run = (): ReturnType<typeof body> => body(systemModel(system, bound));
-      return system.surround === undefined ? run() : system.surround(run);
+      return formOf(system).surround(run);
     },
     traceText: (actions, breach, traceFile) => {
       const { scenario, lines } = recordWay(system, bound, actions as Parameters<typeof recordWay>[2]);

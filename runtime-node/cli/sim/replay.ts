@@ -9,6 +9,7 @@ import type { OpenedRecording } from '../../../sim/recording/open.js';
 import { DEFAULT_MAX_EVENTS } from '../../../sim/recording/window.js';
 import { buildTimeline, parseTrace } from '../../../sim/store/defaults.js';
 import { openRecording } from '../../../sim/store/recording.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import { subjectOf } from '../../../sim/system/plain-subject.js';
 import { openSession } from '../../../sim/trace/debugger/session.js';
 import { tolerantSubject, withRecordedEvents } from '../../../sim/trace/old-trace.js';
@@ -209,7 +210,8 @@ async function openTrace(file: string, named: string | undefined, command: Comma
   try {
     const systemFile = named ?? systemFileOf(file, header);
     const whole = await loadSystem(systemFile);
-    const system = whole.abstraction?.name === header.scenario.system ? whole.abstraction : whole;
+    const { abstraction } = formOf(whole).exploring;
+    const system = abstraction?.name === header.scenario.system ? abstraction : whole;
     if (system.name !== header.scenario.system) {
       throw new Error(
         `${file} is of the system "${header.scenario.system}", but ${systemFile} exports "${system.name}"`,

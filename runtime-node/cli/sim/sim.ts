@@ -7,6 +7,7 @@ import { scenarioJsonSchema } from '../../../sim/store/defaults.js';
 import { runOnceOrTwice } from '../../../sim/sweep/determinism.js';
 import { linesOfRun } from '../../../sim/sweep/evidence.js';
 import { failureOfSeed, type SeedResult, type Shard, type SweepFailure } from '../../../sim/sweep/report.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import { warningLines } from '../../../sim/system/outcome.js';
 import { pinFaults } from '../../../sim/system/pin.js';
 import { systemsOf } from '../../../sim/system/rules.js';
@@ -201,7 +202,7 @@ async function runOne(flags: SimFlags, command: Command): Promise<number> {
       : readScenario(flags.scenario, system, command, flags.variant);
   // A plain run comes first, because only that has the time limit that detects an endless step. The later runs then get a time
   // limit for each step.
-  if (system.timeLimit !== undefined && (flags.save ?? flags.trace) !== undefined)
+  if (formOf(system).running.timeLimit !== undefined && (flags.save ?? flags.trace) !== undefined)
     await inOwnTask(() => runSystem(system, drawn));
   // The saved scenario lists the faults that were injected at steps.
   const scenario =

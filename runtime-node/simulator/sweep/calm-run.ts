@@ -8,6 +8,7 @@ import { KEEPS_RUNNING } from '../../../sim/processes/lives.js';
 import { NO_SERVER_ERROR } from '../../../sim/processes/request-tally.js';
 import { failureOfSeed, type SweepPlan } from '../../../sim/sweep/report.js';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import type { RequestCounts } from '../../../sim/system/outcome.js';
 import { runSystem } from '../../../sim/system/run.js';
 import type { AnySystem } from '../../../sim/system/system.js';
@@ -46,7 +47,9 @@ export async function runCalm(
   { profile, from }: SweepPlan,
   keepGoing: boolean,
 ): Promise<CalmRun | undefined> {
-  const calm = system.profiles?.find(({ name }) => name === system.firstProfile && name !== profile);
+  const calm = system.profiles?.find(
+    ({ name }) => name === formOf(system).sweeping.firstProfile && name !== profile,
+  );
   if (calm === undefined) return undefined;
   // Drawing a scenario of programs may itself need a run.
   const scenario = await inOwnTask(() => calm.storm(from));

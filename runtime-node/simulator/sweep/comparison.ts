@@ -31,6 +31,7 @@ import { atMost, many } from '../../../sim/story/rows.js';
 import { failureOfSeed, type SweepReport } from '../../../sim/sweep/report.js';
 import { keyOf } from '../../../sim/system/accept.js';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import { addOutcomes } from '../../../sim/system/outcome.js';
 import { runSystem, type Report } from '../../../sim/system/run.js';
 import type { AnySystem } from '../../../sim/system/system.js';
@@ -91,7 +92,7 @@ export async function runComparison(
   phase: PhaseOptions,
 ): Promise<SweepReport> {
   const options = comparisonOf(system);
-  const calm = system.profiles?.find(({ name }) => name === system.firstProfile);
+  const calm = system.profiles?.find(({ name }) => name === formOf(system).sweeping.firstProfile);
   if (options === undefined || calm === undefined || start.profile !== ALL_PROFILES) return start;
   const base = await inOwnTask(() => calm.storm(start.from));
   const pool = phase.createPool();

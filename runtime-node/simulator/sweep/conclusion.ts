@@ -2,6 +2,7 @@
 
 import { failureText } from '../../../sim/story/report-text.js';
 import type { SweepReport } from '../../../sim/sweep/report.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import type { Findings } from './findings.js';
 import { describeReport } from './report-text.js';
@@ -43,5 +44,11 @@ export function concludeSweep(
     findings.again,
     failures.length === 0 && worst !== undefined ? [worst.failure] : failures,
   );
-  return [...stories, ...told, ...coverage, summary, ...(system.remarks?.(report.reached) ?? [])].join('\n');
+  return [
+    ...stories,
+    ...told,
+    ...coverage,
+    summary,
+    ...(formOf(system).sweeping.remarks?.(report.reached) ?? []),
+  ].join('\n');
 }

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { basename, dirname } from 'node:path';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import type { ReportCommand } from '../../../sim/story/report.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import { runSystem } from '../../../sim/system/run.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 
@@ -12,7 +13,7 @@ const NOT_IGNORED = 1;
 
 /** A line for the report of a failure, if git would commit its file. */
 export function cautionAboutGit(file: string, system: AnySystem): readonly ReportCommand[] {
-  if (!hasPrograms(system)) return [];
+  if (!formOf(system).hasPrivateData) return [];
   const { status } = spawnSync('git', ['check-ignore', '--quiet', '--', basename(file)], {
     cwd: dirname(file),
     stdio: 'ignore',
@@ -24,13 +25,9 @@ export function cautionAboutGit(file: string, system: AnySystem): readonly Repor
 
 /** A trace has no warnings, such as that a program has read `.env`. So the scenario runs again. */
 export function warningsOfExport(scenario: Scenario, system: AnySystem): readonly string[] {
-  if (!hasPrograms(system) || scenario.system !== system.name) return [];
+  if (!formOf(system).hasPrivateData || scenario.system !== system.name) return [];
   return [
     ...(runSystem(system, scenario).warnings ?? []),
     'the file holds the requests, rows and log lines of the run, with any tokens and secrets in them. Read it before you share it.',
   ];
-}
-
-function hasPrograms({ subject }: AnySystem): boolean {
-  return subject !== undefined && 'readActions' in subject;
 }

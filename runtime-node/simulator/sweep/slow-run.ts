@@ -4,6 +4,7 @@ import { performance } from 'node:perf_hooks';
 import type { HostEvent } from '../../../core/machine/machine.js';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { many, oneLine } from '../../../sim/story/rows.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import { beginRun } from '../../../sim/system/run.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 
@@ -34,7 +35,7 @@ export function whereTimeGoes(
   const measure = (): void => {
     const begunAt = nowMs();
     const look = (): void => void (steppedAt = nowMs());
-    const run = beginRun(system, system.withoutPurityChecks?.(scenario) ?? scenario, {
+    const run = beginRun(system, formOf(system).sweeping.withoutPurityChecks?.(scenario) ?? scenario, {
       wrapMachine: (machine) => ({
         ...machine,
         step(state, turn) {
@@ -59,8 +60,7 @@ export function whereTimeGoes(
     spent.judge = nowMs() - endedAt;
     spent.all = nowMs() - begunAt;
   };
-  if (system.surround === undefined) measure();
-  else system.surround(measure);
+  formOf(system).surround(measure);
 
   const share = (ms: number): string => `${Math.round((100 * ms) / (spent.all || 1))} %`;
   const [[kind, worst] = ['', { ms: 0, steps: 1 }]] = [...kinds].sort(([, a], [, b]) => b.ms - a.ms);

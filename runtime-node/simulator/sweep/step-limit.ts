@@ -6,6 +6,7 @@
  */
 
 import inspector from 'node:inspector';
+import { formOf } from '../../../sim/system/form-of.js';
 import { restoringOutside } from '../../../sim/system/impurity.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { PropertyBroken } from '../../../sim/world/world.js';
@@ -33,8 +34,9 @@ export function withExploredStepLimit(system: AnySystem, limitMs = LIMIT_MS): An
 }
 
 function limitedSystem(system: AnySystem, limitMs: number, isExplored: boolean): AnySystem {
+  const { sweeping, shrinking } = formOf(system);
   // No limit under a debugger, where a step may be paused for any time.
-  if (system.deployment === undefined || inspector.url() !== undefined) return system;
+  if (!sweeping.timesSteps || inspector.url() !== undefined) return system;
   const limit = timeLimitOf(limitMs);
   const completes = (work: () => void): boolean => restoringOutside(() => limit(work));
   let limitsEachStep = isExplored;
@@ -79,7 +81,7 @@ function limitedSystem(system: AnySystem, limitMs: number, isExplored: boolean):
   return {
     ...system,
     machineOf: limiting((scenario) => system.machineOf(scenario)),
-    ...(system.uncheckedMachineOf && { uncheckedMachineOf: limiting(system.uncheckedMachineOf) }),
+    ...(shrinking.uncheckedMachineOf && { uncheckedMachineOf: limiting(shrinking.uncheckedMachineOf) }),
     timeLimit(slice) {
       if (limitsEachStep) {
         slice();

@@ -21,6 +21,7 @@ import {
   type SweepReport,
 } from '../../../sim/sweep/report.js';
 import { ALL_PROFILES, scenarioOfSeed } from '../../../sim/system/choose-profile.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import { addOutcomes } from '../../../sim/system/outcome.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { packageVersion } from '../../support/version.js';
@@ -81,7 +82,7 @@ export async function runSweep(system: AnySystem, given: SweepOptions): Promise<
   const saved = startOf(system, options);
   options.onStanding?.(() => ({
     report: { ...saved, count: options.seeds ?? 0 },
-    firstProfile: system.firstProfile,
+    firstProfile: formOf(system).sweeping.firstProfile,
   }));
   const calm = await runCalm(system, saved, keepGoing);
   const start = {
@@ -173,7 +174,7 @@ async function runSeeds(system: AnySystem, options: SweepOptions, start: SweepRe
   let savedAt = 0;
   let isOver = false;
   let heard = 0;
-  let mayExplainTime = options.quiet !== true && system.deployment !== undefined;
+  let mayExplainTime = options.quiet !== true && formOf(system).sweeping.timesSteps;
   const hear: Hear = (result, scenario, place) => {
     const failure = tally.add(result);
     heardAt = realMs();
@@ -200,7 +201,7 @@ async function runSeeds(system: AnySystem, options: SweepOptions, start: SweepRe
     }
   };
 
-  const perTask = keepGoing && seconds === Infinity && system.firstProfile === undefined ? SEEDS_PER_TASK : 1;
+  const perTask = keepGoing && seconds === Infinity && !formOf(system).hasSlowRuns ? SEEDS_PER_TASK : 1;
   const pool = poolOf(system, options, start, Math.min(jobs, Math.ceil(seeds / perTask)));
   try {
     if (options.guided === true) await runGuided(pool, system, start, () => !isOver, hear);

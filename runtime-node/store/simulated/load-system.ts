@@ -5,6 +5,7 @@ import { keyValueRules } from '../../../sim/store/schema.js';
 import type { KeyValueScenario } from '../../../sim/store/settings.js';
 import { keyValueSystem } from '../../../sim/store/system.js';
 import { ALL_PROFILES, narrowSystem } from '../../../sim/system/choose-profile.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { withThreads } from '../../../sim/store/threads/scenarios.js';
 import { MAX_THREADS } from '../../../sim/store/threads/settings.js';
@@ -45,7 +46,7 @@ export async function loadSystem(
       threads === undefined ? draw(seed) : withThreads(draw(seed), threads);
   const ours = keyValueSystem();
   const storm = threaded((seed) => scenarioOf(profile, seed));
-  const flavours = (ours.flavours ?? []).map(threaded);
+  const flavours = (formOf(ours).sweeping.flavours ?? []).map(threaded);
   const system = { ...ours, subject: keyValueSubject, rules: keyValueRules, storm, flavours };
   // A guided search chooses among the profiles itself only if none was requested.
   return (profile === ALL_PROFILES ? system : { ...system, flavours: [] }) as unknown as AnySystem;

@@ -1,5 +1,6 @@
 /** Writes a run with its states and its failure report as JSON. */
 
+import { formOfSubject } from '../../system/form-of.js';
 import type { AnyEffect, AnyEvent } from '../../trace/any-machine.js';
 import type { Moment } from '../../trace/subject.js';
 import { drawingOf } from '../cluster-picture.js';
@@ -69,7 +70,7 @@ export function exportRun({ title, run, origin }: Opened, maxBytes: number = MAX
     ...(after !== undefined && {
       // The state of a program is its whole process, so it is not exported. Only its text summary is, in `looks`.
       after: {
-        state: pool.add(subject.names === undefined ? after : { event: line.n }),
+        state: pool.add(formOfSubject(subject).shows === 'states' ? after : { event: line.n }),
         looks: pool.add(looksOf(line.node, after)),
       },
     }),

@@ -156,7 +156,9 @@ export function entitySystem(
     ],
     remarks: (reached) => entityRemarks({ entities, effects, kinds: options.kinds ?? {} }, reached),
     subjectFor: ({ settings }) =>
-      settings.withoutCluster === true ? handlerSubject(handlers, entities) : undefined,
+      settings.withoutCluster === true
+        ? { ...handlerSubject(handlers, entities), form: 'entities' }
+        : undefined,
     ...(timeLimit && { timeLimit }),
     rules: entityRules(shape),
     sometimes: [],
@@ -168,6 +170,7 @@ export function entitySystem(
     machineOf,
     subject: {
       ...keyValueSubject,
+      form: 'entities',
       surround: guardOutside,
       machineOf: ({ scenario }, node, version) =>
         machineOf(scenario as EntityScenario)(nodeId(node), version),

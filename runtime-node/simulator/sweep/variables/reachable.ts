@@ -7,8 +7,9 @@ import inspector from 'node:inspector';
 import { isAbsolute } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { types } from 'node:util';
+import { formOf } from '../../../../sim/system/form-of.js';
 import type { ModuleVariables, SavedObject } from '../../../../sim/system/module-variables.js';
-import { toolMembersOf, type ToolMembers } from '../../../../sim/system/run-listener.js';
+import type { ToolMembers } from '../../../../sim/system/run-listener.js';
 import type { AnySystem } from '../../../../sim/system/system.js';
 import { isInPackage } from '../../../modules/local-imports.js';
 import { withScopes, type ScopesOf } from '../../programs/node-internals/closure-scopes.js';
@@ -33,7 +34,7 @@ interface Bindings {
 
 /** Call it before the first run. A system that is no user's machine is returned unchanged, as is any under a debugger. */
 export function withModuleVariables(system: AnySystem): AnySystem {
-  const { machineCode } = toolMembersOf(system);
+  const { machineCode } = formOf(system).sweeping;
   if (machineCode === undefined || inspector.url() !== undefined) return system;
   const added: ToolMembers = { variables: variablesOf(machineCode) };
   return { ...system, ...added };

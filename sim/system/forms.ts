@@ -1,0 +1,104 @@
+/**
+ * The five forms of system, and all that the tools do differently for them. A tool asks the form, and never guesses it from a
+ * member that happens to be there. For a new difference, add a member to `Form`: the compiler then names each form.
+ */
+
+import { OF_NODES, ofHosts, type Wording } from '../scenario/wording.js';
+import type { FormType, TraceSubject } from '../trace/subject.js';
+
+export interface Form {
+  readonly type: FormType;
+  wording(subject: TraceSubject): Wording;
+  /** What the tools show of a step: how it changes its node's state, or what the programs on its host do. */
+  readonly shows: 'states' | 'actions';
+  /** What a failure's detail holds, unless its writer says otherwise (`FailureMessage`). */
+  readonly details: 'messages of the user' | 'our texts' | 'printed errors';
+  /** Whether the settings of a scenario are the user's, so that each report shows them. */
+  readonly showsSettings: boolean;
+  /** Whether the page shows the timers of a node. */
+  readonly showsTimers: boolean;
+  /** Whether the debugger describes a step in the words of reports. */
+  tellsSteps(subject: TraceSubject): boolean;
+  /** Whether the page offers requests for keys. */
+  readonly hasKeys: boolean;
+  /** Whether the files of a run can hold real rows and tokens. */
+  readonly hasPrivateData: boolean;
+  /** Whether nothing checks that steps are pure. A sweep then runs its first seed twice. */
+  readonly mayBeImpure: boolean;
+  /** Whether a run takes so long that a worker gets one seed at a time. */
+  readonly hasSlowRuns: boolean;
+}
+
+/** Whether the adapter lists the fields of its states, and does not learn them from a trace. */
+export function declaresFields(subject: TraceSubject): boolean {
+  return subject.learn === undefined && subject.fields.length > 0;
+}
+
+export const FORMS: { readonly [Type in FormType]: Form & { readonly type: Type } } = {
+  store: {
+    type: 'store',
+    wording: () => OF_NODES,
+    shows: 'states',
+    details: 'our texts',
+    showsSettings: false,
+    showsTimers: false,
+    tellsSteps: () => false,
+    hasKeys: true,
+    hasPrivateData: false,
+    mayBeImpure: false,
+    hasSlowRuns: false,
+  },
+  machine: {
+    type: 'machine',
+    wording: () => OF_NODES,
+    shows: 'states',
+    details: 'messages of the user',
+    showsSettings: true,
+    showsTimers: true,
+    tellsSteps: () => true,
+    hasKeys: false,
+    hasPrivateData: false,
+    mayBeImpure: false,
+    hasSlowRuns: false,
+  },
+  replicated: {
+    type: 'replicated',
+    wording: () => OF_NODES,
+    shows: 'states',
+    details: 'messages of the user',
+    showsSettings: false,
+    showsTimers: false,
+    tellsSteps: () => true,
+    hasKeys: false,
+    hasPrivateData: false,
+    mayBeImpure: false,
+    hasSlowRuns: false,
+  },
+  entities: {
+    type: 'entities',
+    wording: () => OF_NODES,
+    shows: 'states',
+    details: 'messages of the user',
+    showsSettings: false,
+    showsTimers: false,
+    // On the cluster, the steps are those of the store's nodes.
+    tellsSteps: (subject) => !declaresFields(subject),
+    hasKeys: false,
+    hasPrivateData: false,
+    mayBeImpure: false,
+    hasSlowRuns: false,
+  },
+  programs: {
+    type: 'programs',
+    wording: ({ names = [] }) => ofHosts(names),
+    shows: 'actions',
+    details: 'printed errors',
+    showsSettings: true,
+    showsTimers: false,
+    tellsSteps: () => false,
+    hasKeys: false,
+    hasPrivateData: true,
+    mayBeImpure: true,
+    hasSlowRuns: true,
+  },
+};
