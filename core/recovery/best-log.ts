@@ -29,6 +29,8 @@ export interface BestLog extends Replica {
   readonly isComplete: boolean;
   /** No folder has a replica, and the partition may have had data. */
   readonly isLost: boolean;
+  /** The replicas in the other folders. */
+  readonly others: readonly Replica[];
 }
 
 interface Replica {
@@ -65,7 +67,8 @@ export function bestLog(
   const best = replicas
     .filter(({ raft }) => termAt(raft.log, committed) === termAt(surest.raft.log, committed))
     .reduce((a, b) => (compareLogs(b, a) > 0 ? b : a));
-  for (const other of replicas) if (other !== best) checkAgreement(best, other);
+  const others = replicas.filter((other) => other !== best);
+  for (const other of others) checkAgreement(best, other);
 
   const { config } = best.raft;
   const isAhead = ({ groups }: Survivor): boolean => {
@@ -81,6 +84,7 @@ export function bestLog(
     replicas.every((other) => compareLogs(best, other) >= 0);
   return {
     ...best,
+    others,
     committed,
     voters: votersOf(config),
     present: votersOf(config).filter(isPresent),

@@ -8,10 +8,10 @@ import { operationsIn } from '../operations/joined-writes.js';
 import { namedIn } from '../operations/log-entry.js';
 import { isRead } from '../operations/operation-table.js';
 import { describeOperation } from '../operations/operation.js';
-import { entryAt } from '../raft/log.js';
+import { entryAt, termAt } from '../raft/log.js';
 import { decodeEntry } from '../wire/operations/command.js';
-import type { Replayed } from './replay.js';
-import { RecoveryRefused, type Survivor } from './survivors.js';
+import { replay, type Reading, type Replayed } from './replay.js';
+import { damaged, RecoveryRefused } from './survivors.js';
 
 export interface BrokenEntry {
   readonly index: LogIndex;
@@ -21,21 +21,28 @@ export interface BrokenEntry {
   readonly dropped: readonly { readonly index: LogIndex; readonly write: string }[];
 }
 
-/** @throws RecoveryRefused if another replica has a snapshot that includes the entry. Later writes may then be acknowledged. */
-export function brokenEntryOf(
-  { broken, group, log }: Replayed,
-  survivors: readonly Survivor[],
-): BrokenEntry | undefined {
+/** @throws RecoveryRefused if the cause may be in the chosen folder alone. Later writes may then be acknowledged. */
+export function* brokenEntryOf({ broken, group, log, tuning }: Replayed): Reading<BrokenEntry | undefined> {
   if (broken === undefined) return undefined;
-  const beyond = survivors.find(
-    ({ groups }) => (groups.get(group)?.image.snapshot?.index ?? 0) >= broken.index,
-  );
-  if (beyond !== undefined) {
+  const { name } = log.survivor.folder;
+  const { term, payload } = entryAt(log.raft.log, broken.index);
+  const entry = `entry ${broken.index} of partition ${group}`;
+  let hasCopy = false;
+  for (const other of log.others) {
+    if ((other.raft.snapshot?.index ?? 0) < broken.index) {
+      if (termAt(other.raft.log, broken.index) !== term) continue;
+      hasCopy = true;
+      const replayed = yield* replay({ ...log, ...other }, broken.index, tuning);
+      if (replayed.broken !== undefined) continue;
+    }
     throw new RecoveryRefused(
-      `entry ${broken.index} of partition ${group} cannot be applied to the state in ${log.survivor.folder.name} (${broken.cause}), ` +
-        `but ${beyond.folder.name} has applied it. Give the --set flags of the old nodes, or leave out ${log.survivor.folder.name}`,
+      `${entry} cannot be applied to the state in ${name} (${broken.cause}), ` +
+        `but ${other.survivor.folder.name} gets past it. Give the --set flags of the old nodes, or leave out ${name}`,
     );
   }
+  // `bestLog` has checked that a copy has the same bytes.
+  if (!hasCopy && payload.length > 0 && !decodeEntry(payload).ok)
+    throw damaged(name, `${entry}: ${broken.cause}`);
   const dropped: BrokenEntry['dropped'][number][] = [];
   for (let { index } = broken; index <= log.raft.log.lastIndex; index = logIndex(index + 1))
     for (const write of writesIn(entryAt(log.raft.log, index).payload)) dropped.push({ index, write });

@@ -106,7 +106,8 @@ export function* planRecovery(folders: readonly Folder[], options: RecoveryOptio
   const found = [meta];
   for (const group of groupsOf(map, survivors))
     found.push(yield* replayAll(group, partitionRecord(map, group)?.founders));
-  const brokenEntries = new Map(found.map((each) => [each.group, brokenEntryOf(each, survivors)]));
+  const brokenEntries = new Map<GroupId, BrokenEntry | undefined>();
+  for (const each of found) brokenEntries.set(each.group, yield* brokenEntryOf(each));
   const partitions = found.filter((partition) => !isUnusedTarget(map, partition, found));
   const transactions = options.isAtomic ? yield* cutBack(partitions) : judgeTransactions(partitions);
   const reports = partitions.map((partition) => reportOf(partition, map, brokenEntries.get(partition.group)));

@@ -60,7 +60,7 @@ export interface Replayed {
   readonly tuning: ReplayTuning;
   /** The last entry of the log that was applied. */
   readonly through: LogIndex;
-  /** The entry that cannot be applied, with the error. Every replica has stopped there. */
+  /** The entry that cannot be applied, with the error. `brokenEntryOf` checks whether the other replicas stop there too. */
   readonly broken?: { readonly index: LogIndex; readonly cause: string };
   state: PartitionState;
   /** The time of the newest change that is applied and known to be committed. */

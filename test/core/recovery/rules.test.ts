@@ -5,6 +5,8 @@ import { describe, expect, it } from 'vitest';
 import {
   EMPTY_PARTITION,
   encodeCommand,
+  groupId,
+  logIndex,
   mapGet,
   ROSTER_KEY,
   simpleConfiguration,
@@ -12,13 +14,16 @@ import {
   type Command,
   type PartitionState,
 } from '../../../core/index.js';
+import { bestLog } from '../../../core/recovery/best-log.js';
+import { brokenEntryOf } from '../../../core/recovery/broken-entry.js';
 import { withFloorOf } from '../../../core/recovery/meta-group.js';
 import { planRecovery } from '../../../core/recovery/plan.js';
-import type { Folder } from '../../../core/recovery/survivors.js';
+import { replay } from '../../../core/recovery/replay.js';
+import { survivorsOf, type Folder } from '../../../core/recovery/survivors.js';
 import { reportText } from '../../../runtime-node/store/recovery/report-text.js';
 import { perform } from './simulated-disks.js';
 
-/** An operation, or a configuration; in term 1 unless it says so. */
+/** An operation, a payload, or a configuration; in term 1 unless it says so. */
 type Line = Record<string, unknown> & { term?: number; config?: unknown };
 interface Log {
   lines: Line[];
@@ -35,6 +40,7 @@ function folder(
 ): Folder {
   const stored: unknown[] = Object.entries(logs).flatMap(([group, { lines, commit = 0 }]) => {
     const entries = lines.map(({ term = 1, config, ...operation }, i) => {
+      if ('payload' in operation) return { term, ...operation };
       if (config !== undefined) return { term, payload: new Uint8Array(), config };
       const command = { requestId: `r${term}-${i}`, basis: 0, stampedAt: stamp(100 + i), operation };
       return { term, payload: encodeCommand(command as unknown as Command) };
@@ -60,8 +66,9 @@ function folder(
   } as Folder;
 }
 
+const tuning = { retryWindow: 1_000, separateValuesFrom: 512, hotRevisions: 1 };
+
 function recover(folders: Folder[], isAtomic = false) {
-  const tuning = { retryWindow: 1_000, separateValuesFrom: 512, hotRevisions: 1 };
   const { partitions, report } = perform(planRecovery(folders, { tuning, skip: 1_000, isAtomic }));
   const text = (group: number, key: string) => {
     const value = mapGet((partitions[group]?.state ?? EMPTY_PARTITION).keys, key)?.value;
@@ -103,6 +110,29 @@ describe('a committed entry that cannot be applied', () => {
       /Partition 1 cannot apply its entry 3: [^]*entry 4: set k[^]*WRITES ARE DROPPED/,
     );
     expect(reportText(report)).not.toContain('no majority');
+  });
+
+  it('is refused if only the state of the chosen folder is the cause', () => {
+    const logOf = (lines: Line[]) =>
+      bestLog(groupId(1), survivorsOf([1, 2].map((node) => folder(node, { 1: { lines, commit: 4 } }))));
+    // Only the snapshot of the first folder has the decision.
+    const { state } = perform(replay(logOf(log.lines), logIndex(2), tuning));
+    const sound = logOf(log.lines.with(1, set('k', 'second')));
+    const raft = { ...sound.raft, snapshot: { index: 2, term: 1, state } as never };
+
+    const replayed = perform(replay({ ...sound, raft }, logIndex(4), tuning));
+
+    expect(() => perform(brokenEntryOf(replayed))).toThrow(/entry 3 .* but f2 gets past it.* leave out f1/);
+  });
+
+  it('is damage if it is unreadable, unless another folder has the same bytes', () => {
+    const lines = [set('k', 'before'), { payload: Uint8Array.of(255, 255) }, set('k', 'after')];
+    const upTo = (node: number, commit: number) =>
+      folder(node, { 1: { lines: lines.slice(0, commit), commit } });
+
+    expect(() => recover([upTo(1, 3)])).toThrow('f1 is damaged: entry 2 of partition 1');
+    expect(() => recover([upTo(1, 3), upTo(2, 1)])).toThrow('f1 is damaged');
+    expect(recover([upTo(1, 3), upTo(2, 2)]).report.partitions[1]?.broken?.index).toBe(2);
   });
 });
 
