@@ -1,20 +1,20 @@
 /** The idempotency key that an effect names for a call. The service gets it unchanged, so it depends on nothing that a restore changes. */
 
-import type { Effect } from '../machine/effect.js';
+import { namesItsKey, type Effect } from '../machine/effect.js';
 
 /** The limit of the common payment services. */
 export const MAX_NAMED_KEY: number = 255;
 
 /**
- * Undefined for an effect without `idempotencyKey`.
+ * Undefined for an effect that names no key.
  *
  * @param isEnabled false while the upgrade is pending: a leader of an earlier release would give the call another key.
  * @throws Error
  */
 export function namedKey(effect: Effect, input: unknown, isEnabled: boolean): string | undefined {
-  if (effect.idempotencyKey === undefined) return undefined;
+  if (!namesItsKey(effect)) return undefined;
   if (!isEnabled) throw new Error(whyNoNamedKey(effect.name));
-  const key: unknown = effect.idempotencyKey(input);
+  const key: unknown = effect.idempotencyKey?.(input);
   if (typeof key === 'string' && key !== '' && key.length <= MAX_NAMED_KEY && key.isWellFormed()) return key;
   const got = typeof key === 'string' ? `a text of ${key.length}` : `a value of the type ${typeof key}`;
   throw new Error(

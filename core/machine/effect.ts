@@ -1,7 +1,13 @@
 /** Effects: how a user's code calls a service outside the cluster. */
 
 import { isDraftable, type Draft } from 'immer';
-import { carrying, unknownFields, problemWithCount, problemWithTypeName } from './definition-fields.js';
+import {
+  carrying,
+  unknownFields,
+  problemWithCount,
+  problemWithTypeName,
+  type UnknownField,
+} from './definition-fields.js';
 import { OF_THIS_RELEASE } from './release.js';
 import type { Target } from './target.js';
 
@@ -33,7 +39,7 @@ export interface EffectDefinition<In, Out, Fake> {
    * restore. It must be pure, and give 1 to 255 characters. Without it, a key is the same only for the attempts of one call.
    */
   idempotencyKey?(input: NoInfer<In>): string;
-  /** For programs of release 0.5.0: the part of the input from which a workflow guesses a key. Use `idempotencyKey` instead. */
+  /** For programs of release 0.5.0: the part of the input from which a workflow guesses a key. Replace it with `idempotencyKey`, which is ignored beside it. */
   identity?(input: NoInfer<In>): unknown;
   /** Runs on a node, after the call is committed. If it throws, it is tried again with the same `key`. */
   run(input: In, attempt: { readonly key: string; readonly signal: Signal }): Promise<Out>;
@@ -108,13 +114,16 @@ export function defineEffect<In, Out, Fake>(
   if (problem !== undefined) throw new TypeError(`defineEffect ${JSON.stringify(given.name)}: ${problem}`);
   const effect: Effect<In, Out, Fake> = {
     ...given,
-    ...carrying([
-      ...unknownFields(`effect "${given.name}"`, given, FIELDS),
-      ...unknownFields(`the fake of "${given.name}"`, given.fake, ['initial', 'receive']),
-      ...unknownFields(`the backoff of "${given.name}"`, given.backoff ?? {}, ['firstMs', 'maxMs']),
-    ]),
+    ...carrying(
+      [
+        ...unknownFields(`effect "${given.name}"`, given, FIELDS).map(asReleased),
+        ...unknownFields(`the fake of "${given.name}"`, given.fake, ['initial', 'receive']),
+        ...unknownFields(`the backoff of "${given.name}"`, given.backoff ?? {}, ['firstMs', 'maxMs']),
+      ],
+      warningsOfKey(given),
+    ),
     // A node of an earlier release would ignore the key. This mark makes it refuse the effect.
-    ...(given.idempotencyKey !== undefined && OF_THIS_RELEASE),
+    ...(namesItsKey(given) && OF_THIS_RELEASE),
     kind: 'effect',
     within(ms) {
       if (!(ms >= 1 && ms <= Number.MAX_SAFE_INTEGER / 2))
@@ -126,6 +135,27 @@ export function defineEffect<In, Out, Fake>(
   return effect;
 }
 
+type KeyFields = Pick<EffectDefinition<never, unknown, unknown>, 'name' | 'idempotencyKey' | 'identity'>;
+
+/** An effect of release 0.5.0 may have its own field `idempotencyKey`. It keeps its guessed keys. */
+export function namesItsKey({ idempotencyKey, identity }: KeyFields): boolean {
+  return typeof idempotencyKey === 'function' && identity === undefined;
+}
+
+function warningsOfKey(effect: KeyFields): readonly string[] {
+  if (effect.idempotencyKey === undefined || namesItsKey(effect)) return [];
+  const remedy =
+    typeof effect.idempotencyKey === 'function'
+      ? 'remove identity'
+      : 'give a function that takes the input, such as `({ invoice }) => invoice`';
+  return [`effect "${effect.name}": idempotencyKey is ignored, so the keys are guessed; ${remedy}`];
+}
+
+/** A sweep refuses a field that is nearly an unused one. But a name like `idempotencyKey` was free in release 0.5.0. */
+function asReleased(field: UnknownField): UnknownField {
+  return { ...field, unused: field.unused.filter((name) => name !== 'idempotencyKey') };
+}
+
 function problemWithEffect<In, Out, Fake>({
   name,
   timeoutMs,
@@ -135,7 +165,6 @@ function problemWithEffect<In, Out, Fake>({
   attempts = 1,
   backoff = {},
   stopMs = 0,
-  idempotencyKey,
   identity,
 }: EffectDefinition<In, Out, Fake>): string | undefined {
   if (typeof backoff !== 'object' || backoff === null) return 'backoff must be { firstMs, maxMs }';
@@ -148,10 +177,6 @@ function problemWithEffect<In, Out, Fake>({
   if (problem !== undefined) return problem;
   if (!Number.isInteger(stopMs) || stopMs < 0 || stopMs > timeoutMs)
     return `stopMs must be a whole number from 0 to timeoutMs, but is ${stopMs}`;
-  if (idempotencyKey !== undefined && typeof idempotencyKey !== 'function')
-    return 'idempotencyKey must be a function that takes the input, such as `({ invoice }) => invoice`';
-  if (idempotencyKey !== undefined && identity !== undefined)
-    return 'identity has no effect beside idempotencyKey: remove it';
   if (identity !== undefined && typeof identity !== 'function')
     return 'identity must be a function that takes the input, such as `({ invoice }) => invoice`';
   if (typeof run !== 'function') return 'run must be an async function (input, { key, signal })';

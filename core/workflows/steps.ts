@@ -5,7 +5,7 @@ import { LAST_DATE } from '../entities/context.js';
 import { encodeWithin } from '../entities/encoding.js';
 import { namedKey } from '../entities/named-key.js';
 import type { WorkflowHost } from '../entities/workflow-host.js';
-import { isEffect, type Effect } from '../machine/effect.js';
+import { isEffect, namesItsKey, type Effect } from '../machine/effect.js';
 import type { EntityAtId, HandlerContext } from '../machine/entity.js';
 import { isPromise } from '../machine/promise.js';
 import type { Result } from '../machine/target.js';
@@ -239,7 +239,7 @@ function perform(handling: Handling, replay: Replay, step: OpenStep): void {
 
 /** A step that begins again keeps its first key, named or guessed, whatever code is deployed by now. */
 function namedKeyOf({ host }: Handling, step: OpenStep, effect: Effect, input: unknown): string | undefined {
-  if (step.startedAt === undefined && effect.idempotencyKey !== undefined)
+  if (step.startedAt === undefined && namesItsKey(effect))
     step.key ??= namedKey(effect, keptInput(input).input, host.hasFourthRules);
   return step.key;
 }

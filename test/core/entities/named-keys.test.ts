@@ -3,6 +3,8 @@
 import { expect, it } from 'vitest';
 import { MAX_NAMED_KEY } from '../../../core/entities/named-key.js';
 import { defineEffect, defineEntity, type Flow } from '../../../core/index.js';
+import { unknownFieldsOf, warningsOf } from '../../../core/machine/definition-fields.js';
+import { mistakeAmong } from '../../../sim/system/stray-fields.js';
 import { a, runOf, started, workflow, type TestRun } from './run-driver.js';
 
 const naming = (idempotencyKey: (input: unknown) => unknown) =>
@@ -99,8 +101,19 @@ it.each([undefined, 7, '', '\ud800', 'x'.repeat(MAX_NAMED_KEY + 1)])('the key %j
 });
 
 it.each([
-  [{ idempotencyKey: 'invoice' }, 'idempotencyKey must be a function'],
-  [{ idempotencyKey: String, identity: String }, 'identity has no effect'],
-])('an effect with %o is refused', (fields, problem) => {
-  expect(() => defineEffect({ ...a, ...fields } as never)).toThrow(problem);
+  [{ idempotencyKey: 'X-Request-Id' }, {}, 'give a function'],
+  [{ idempotencyKey: String }, { identity: String }, 'remove identity'],
+  [{ idempotency: true }, {}, 'unknown field'],
+])('an effect of 0.5.0 with its own field %o keeps its keys, and gets a warning', (own, rest, warning) => {
+  const plain = defineEffect({ ...a, ...rest } as never);
+  const effect = defineEffect({ ...a, ...rest, ...own } as never);
+  const entity = runOf(till(effect), { isBeforeFourthRules: true });
+
+  entity.ask(7);
+
+  expect(effect).toMatchObject(own);
+  expect(entity.open()).toHaveLength(2);
+  expect(keysOf(started(paying(effect)))).toEqual([keysOf(started(paying(plain)))[0]]);
+  expect(warningsOf(effect)).toEqual([expect.stringContaining(warning)]);
+  expect(mistakeAmong(unknownFieldsOf(effect))).toBeUndefined();
 });
