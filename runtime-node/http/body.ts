@@ -97,26 +97,39 @@ export function acceptJsonBodies(
     function end(): void {
       transfer.complete();
       try {
-        if (lifter === undefined) return finish(null, admitted(textOf(pieces.all)));
+        if (lifter === undefined) return admit(pieces.all);
         const { chunks: rest, strings } = lifter.end();
         largeStrings.set(payload, strings);
-        finish(null, admitted(textOf(rest)));
+        admit(rest);
       } catch (error) {
         if (!(error instanceof BadRequest)) throw error;
         finish(error);
       }
     }
-    function admitted(text: string): string {
-      if (text.length <= FEW_ELEMENTS_BYTES) return text;
-      const reservation = parsing.take(
-        parsedJsonBytes(text, isData ? OBJECT_BYTES : ROW_BYTES, parsing.maxBytes),
-        // The text stays until the answer, beside the strings that are parsed from it.
-        2 * text.length,
-      );
-      if (reservation.type !== 'Reserved')
-        throw new BadRequest(reservation.reason, reservation.type === 'Full' ? 503 : 413);
+    function admit(chunks: readonly Buffer[]): void {
+      const text = textOf(chunks);
+      if (text.length <= FEW_ELEMENTS_BYTES) return finish(null, text);
+      const bytes = parsedJsonBytes(text, isData ? OBJECT_BYTES : ROW_BYTES, parsing.maxBytes);
+      // The text stays until the answer, beside the strings that are parsed from it.
+      const textBytes = 2 * text.length;
+      const taken = parsing.take(bytes, textBytes);
+      if (taken.type === 'Reserved') {
+        reservations.set(payload, taken);
+        return finish(null, text);
+      }
+      const room = taken.type === 'Full' ? parsing.wait(bytes, textBytes) : undefined;
+      if (room === undefined) throw new BadRequest(taken.reason, taken.type === 'Full' ? 503 : 413);
+      payload.removeListener('error', fail).on('error', ignore);
+      // The text is made again, so that it takes no heap meanwhile.
+      void room.then((reservation) => resume(chunks, reservation));
+    }
+    function resume(chunks: readonly Buffer[], reservation: Reservation): void {
+      if (payload.socket.destroyed) {
+        reservation.release();
+        return finish(new BadRequest(`the client has gone; ${NOTHING.executed}`));
+      }
       reservations.set(payload, reservation);
-      return text;
+      finish(null, textOf(chunks));
     }
     function fail(error: Error): void {
       finish(new BadRequest(`the body was cut off: ${error.message}`));

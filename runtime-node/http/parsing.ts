@@ -14,6 +14,11 @@ export interface Parsing {
    * @param textBytes the memory of its strings, if it is JSON. A request is never too large because of them.
    */
   take(bytes: number, textBytes?: number): Reservation | NoCapacity;
+  /**
+   * Queues a request for which `take` had no room. Clients do not repeat every write after a refusal, so a burst must wait.
+   * Undefined if the request has many elements, or the queue is full.
+   */
+  wait(bytes: number, textBytes: number): Promise<Reservation> | undefined;
   held(): number;
 }
 
@@ -47,9 +52,23 @@ const PART_FOR_SMALL = 1 / 4;
 
 const FREE: Reservation = { type: 'Reserved', release: () => undefined, isHeld: () => false };
 
+/** A waiting body is outside the heap. The queue takes as many as would fill four fifths of the memory if they were parsed. */
+const PART_FOR_WAITING = 4;
+/** Counted for each waiting request, so that their objects take only a small part of the heap. */
+const WAITER_BYTES = 64 << 10;
+
+interface Room {
+  readonly most: number;
+  held: number;
+  /** Oldest first. */
+  readonly waiters: Set<{ readonly bytes: number; readonly begin: () => void }>;
+}
+
 export function createParsing(maxBytes: number): Parsing {
-  const large = { most: maxBytes, held: 0 };
-  const small = { most: Math.max(FREE_BYTES, maxBytes * PART_FOR_SMALL), held: 0 };
+  const large: Room = { most: maxBytes, held: 0, waiters: new Set() };
+  const small: Room = { most: Math.max(FREE_BYTES, maxBytes * PART_FOR_SMALL), held: 0, waiters: new Set() };
+  const roomFor = (bytes: number): Room => (bytes <= FREE_BYTES ? small : large);
+  let waitingBytes = 0;
   return {
     maxBytes,
     held: () => large.held + small.held,
@@ -60,24 +79,52 @@ export function createParsing(maxBytes: number): Parsing {
           `at ${ROW_BYTES} for a row and ${ELEMENT_BYTES} for a field; ${NOTHING.executed}: send fewer at a time`;
         return { type: 'TooLarge', reason };
       }
-      let own = bytes + textBytes;
+      const own = bytes + textBytes;
       if (own <= FREE_BYTES && textBytes === 0) return FREE;
-      const room = own <= FREE_BYTES ? small : large;
-      if (room.held > 0 && room.held + own > room.most) {
+      const room = roomFor(own);
+      if (room.waiters.size > 0 || !fits(room, own)) {
         const reason =
           `the ${room === large ? 'large ' : ''}requests of this node would take more than ${Math.floor(room.most)} bytes together (maxParsedBytes); ` +
           `${NOTHING.executed}: retry it later`;
         return { type: 'Full', reason };
       }
-      room.held += own;
-      return {
-        type: 'Reserved',
-        isHeld: () => own > 0,
-        release() {
-          room.held -= own;
-          own = 0;
-        },
-      };
+      return reserve(room, own);
+    },
+    wait(bytes, textBytes) {
+      const counted = WAITER_BYTES + textBytes;
+      if (bytes > FREE_BYTES || waitingBytes + counted > PART_FOR_WAITING * maxBytes) return undefined;
+      waitingBytes += counted;
+      const own = bytes + textBytes;
+      const room = roomFor(own);
+      return new Promise((resolve) => {
+        const begin = (): void => {
+          waitingBytes -= counted;
+          resolve(reserve(room, own));
+        };
+        room.waiters.add({ bytes: own, begin });
+      });
+    },
+  };
+}
+
+function fits({ held, most }: Room, bytes: number): boolean {
+  return held === 0 || held + bytes <= most;
+}
+
+function reserve(room: Room, bytes: number): Reservation {
+  let own = bytes;
+  room.held += own;
+  return {
+    type: 'Reserved',
+    isHeld: () => own > 0,
+    release() {
+      room.held -= own;
+      own = 0;
+      for (const waiter of room.waiters) {
+        if (!fits(room, waiter.bytes)) return;
+        room.waiters.delete(waiter);
+        waiter.begin();
+      }
     },
   };
 }

@@ -95,6 +95,24 @@ describe('the memory for parsed requests', () => {
     expect(types).toEqual(['Reserved', 'Full', 'Reserved', 'Reserved', 'Full']);
   });
 
+  it('lets a bounded number of requests wait, in their order', async () => {
+    const parsing = createParsing(MIB);
+    const first = parsing.take(0, MIB / 2);
+    const order: number[] = [];
+
+    const waits = [0, 1, 2, 3].map(async (i) => {
+      const reservation = await parsing.wait(0, MIB);
+      if (reservation !== undefined) order.push(i);
+      reservation?.release();
+    });
+    const overtaking = parsing.take(0, 1).type;
+    if (first.type === 'Reserved') first.release();
+    await Promise.all(waits);
+
+    expect([overtaking, order, parsing.held()]).toEqual(['Full', [0, 1, 2], 0]);
+    expect([parsing.take(0, MIB).type, parsing.wait(0, MIB)]).toEqual(['Reserved', expect.any(Promise)]);
+  });
+
   it('follows the memory limit, and holds the largest batch of Kahuna in 256 MiB', () => {
     const { maxParsedBytes } = limitsWithin(256 * MIB, { maxParsedBytes: 1 << 30 });
 

@@ -1,0 +1,38 @@
+import { once } from 'node:events';
+import { request } from 'node:http';
+import type { Socket } from 'node:net';
+import { fastify } from 'fastify';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { acceptJsonBodies } from '../../../../runtime-node/http/body.js';
+import { openLimits } from '../../../../runtime-node/http/client-port.js';
+import { SILENT_LOG } from '../../../../runtime-node/support/log.js';
+
+it('a small body waits for room, and is dropped if its client has gone by then', async () => {
+  const limits = openLimits({ maxParsedBytes: 1 << 20 }, SILENT_LOG);
+  const wait = vi.spyOn(limits.parsing, 'wait');
+  const app = fastify({ forceCloseConnections: true });
+  onTestFinished(() => app.close().then(() => limits.close()));
+  const bodies = acceptJsonBodies(app, limits);
+  const handled: unknown[] = [];
+  app.post('/', ({ raw, body }) => {
+    bodies.answered(raw);
+    return handled.push(body);
+  });
+  const url = await app.listen({ host: '127.0.0.1', port: 0 });
+  const post = { method: 'POST', headers: { 'content-type': 'application/json' } };
+  const [gone, patient] = ['1'.padEnd(5_000), '2'.padEnd(5_000)];
+  const others = limits.parsing.take(0, 1 << 20);
+
+  const leaving = request(url, post)
+    .on('error', () => undefined)
+    .end(gone);
+  const [socket] = (await once(app.server, 'connection')) as [Socket];
+  const answer = fetch(url, { ...post, body: patient });
+  await Promise.race([answer, vi.waitUntil(() => wait.mock.calls.length === 2, 60_000)]);
+  leaving.destroy();
+  await expect.poll(() => socket.destroyed).toBe(true);
+  if (others.type === 'Reserved') others.release();
+
+  expect((await answer).status).toBe(200);
+  expect([handled, limits.parsing.held()]).toEqual([[patient], 0]);
+});
