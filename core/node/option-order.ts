@@ -18,6 +18,7 @@ const WITHOUT_DEFAULTS: Partial<Record<keyof FullNodeOptions, undefined>> = {
   clusterVersion: undefined,
   limits: undefined,
   ephemeralBytes: undefined,
+  sessionValueBytes: undefined,
   savesTurns: undefined,
   usesBackgroundLane: undefined,
 };

@@ -60,6 +60,8 @@ export interface NodeOptions extends NodeTuning {
    * beyond it: they cannot be evicted, so further ones are refused. @internal
    */
   readonly ephemeralBytes?: number;
+  /** The bytes of written values that fill `sessionBytes`; absent for as many. Values are outside the heap, so more may fit. @internal */
+  readonly sessionValueBytes?: number;
 }
 
 /** The host of such a node also runs its worker threads (`node/threads/`). */

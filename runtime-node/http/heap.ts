@@ -1,6 +1,7 @@
 /** Lowers limits for a small heap: requests and answers in memory must leave enough for the node itself. */
 
 import { shareOf, type Owner } from '../support/memory-budget.js';
+import { physicalMemory } from '../support/memory-limit.js';
 import { DEFAULT_CLIENT_LIMITS, type ClientLimitName, type ClientLimits } from './limits.js';
 import { ROW_BYTES } from './parsing.js';
 
@@ -31,7 +32,7 @@ export function withinHeap(
 }
 
 /** The heap of an open connection with its request. */
-const CONNECTION_BYTES = 4 << 10;
+const CONNECTION_BYTES = 8 << 10;
 
 /** The limits of the client port for the given amount of memory. */
 export function limitsWithin(limitBytes: number, asked: Partial<ClientLimits>): ClientLimits {
@@ -41,10 +42,23 @@ export function limitsWithin(limitBytes: number, asked: Partial<ClientLimits>): 
   return {
     ...DEFAULT_CLIENT_LIMITS,
     maxConnections: within('maxConnections', 'connections', CONNECTION_BYTES),
-    maxReceivingBytes: within('maxReceivingBytes', 'receivedRequests'),
+    maxReceivingBytes: Math.min(
+      DEFAULT_CLIENT_LIMITS.maxReceivingBytes,
+      shareOf('receivedRequests', physicalMemory()),
+    ),
     maxBatchRowsWaiting: within('maxBatchRowsWaiting', 'waitingRows', ROW_BYTES),
     maxSendingBytes: within('maxSendingBytes', 'unreadAnswers'),
     ...asked,
     maxParsedBytes: Math.min(maxParsedBytes, shareOf('parsedRequests', limitBytes)),
   };
+}
+
+/** The heap that the objects of a row of an answer take. */
+export const ROW_OBJECT_BYTES = 400;
+
+/** The most rows of one answer. An operator who gives `maxResponseBytes` has chosen the only limit. */
+export function responseRowsWithin(limitBytes: number, asked: Partial<ClientLimits>): number {
+  return asked.maxResponseBytes === undefined
+    ? shareOf('rowsOfOneAnswer', limitBytes, ROW_OBJECT_BYTES)
+    : Infinity;
 }

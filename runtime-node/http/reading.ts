@@ -40,7 +40,11 @@ export function createReading(maxBytes: number): Reading {
   let waiting = 0;
 
   function hasRoom(entry: Entry): boolean {
-    return held < maxBytes || (entry.loading === 0 && entries.values().next().value === entry);
+    return held < maxBytes || (entry.loading === 0 && isOldest(entry));
+  }
+
+  function isOldest(entry: Entry): boolean {
+    return entries.values().next().value === entry;
   }
 
   function beginMore(): void {
@@ -67,7 +71,10 @@ export function createReading(maxBytes: number): Reading {
         held += bytes;
         leave(true);
       };
-      const timeout = setTimeout(leave, LONGEST_WAIT_MS, false);
+      const timeout = setTimeout(() => {
+        // The oldest read waits only for its own pages, so a retry would end the same way.
+        if (!isOldest(entry)) leave(false);
+      }, LONGEST_WAIT_MS);
       entries.add(entry);
       entry.waiters.add(begin);
       waiting += 1;

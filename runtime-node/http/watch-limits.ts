@@ -87,7 +87,7 @@ export const WATCH_SETTINGS = {
 export type WatchSettings = { readonly [Name in keyof typeof WATCH_SETTINGS]: number };
 
 /** The heap of an open watch, without its connection. */
-const WATCH_BYTES = 1 << 10;
+const WATCH_BYTES = 6 << 10;
 
 /** The defaults overridden by `asked`, and lowered to fit into `memoryBytes`. @throws RangeError */
 export function watchSettingsOf(asked: Partial<WatchSettings>, memoryBytes: number): WatchSettings {

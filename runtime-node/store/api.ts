@@ -18,6 +18,7 @@ import { refuseForeignPages } from '../http/foreign-pages.js';
 import type { ClientLimits } from '../http/limits.js';
 import { listenForClients, type Api } from '../http/listening.js';
 import { NO_SCHEMAS } from '../http/no-schemas.js';
+import { responseRowsWithin } from '../http/heap.js';
 import { createReading } from '../http/reading.js';
 import { restOnHttp2 } from '../http/rest-on-http2.js';
 import { createSend } from '../http/send.js';
@@ -98,6 +99,7 @@ export async function createApi(
   const { turns, settings } = limits;
   const reading = createReading(shareOf('rowsOfReads', memoryLimit(memoryBytes)));
   const { maxRequestsUnderWay, maxResponseBytes } = settings;
+  const maxResponseRows = responseRowsWithin(memoryLimit(), asked);
   const large = takingTurns((call) => node.request(call));
   const backend: ApiBackend = {
     ...node,
@@ -105,7 +107,7 @@ export async function createApi(
     underWay: () => node.underWay() + large.waiting(),
     limits: settings,
     authorizer: createAuthorizer(hosted),
-    admission: { turns, reading, maxRequestsUnderWay, maxResponseBytes },
+    admission: { turns, reading, maxRequestsUnderWay, maxResponseBytes, maxResponseRows },
   };
   const open = security?.gate === undefined ? withoutCaller(backend) : backend;
   const serve: RequestListener = (request, response) => void app.server.emit('request', request, response);

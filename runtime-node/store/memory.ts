@@ -14,6 +14,9 @@ import { heapLimit, physicalMemory } from '../support/memory-limit.js';
 
 /** The heap of a small record, such as a log entry without its payload. */
 const RECORD_BYTES = 400;
+/** The heap of a session that has written one key, and of a running script without variables. */
+const SESSION_BYTES = 4 << 10;
+const SCRIPT_BYTES = 5 << 10;
 /** If each partition has its own limit, the share is divided among this number of busy ones. */
 const BUSY_PARTITIONS = 8;
 
@@ -33,8 +36,8 @@ export function tuningWithin(limitBytes: number): Partial<FullTuning> {
     ...within('maxUncommittedBytes', 'logPayloads', 2),
     ...within('maxInflightBytes', 'logPayloads', 2 * BUSY_PARTITIONS),
     ...within('maxOpenReads', 'waitingOperations', 2 * RECORD_BYTES),
-    ...within('maxSessions', 'sessions', SMALL_HOLDING_BYTES / 2),
-    ...within('maxScripts', 'scripts', SMALL_HOLDING_BYTES),
+    ...within('maxSessions', 'openSessions', SESSION_BYTES),
+    ...within('maxScripts', 'openScripts', SCRIPT_BYTES + SMALL_HOLDING_BYTES),
   };
 }
 
@@ -42,25 +45,36 @@ export function tuningWithin(limitBytes: number): Partial<FullTuning> {
 export function sharesWithin(
   limitBytes: number,
   isGuarded: boolean,
-): { readonly limits: Partial<InternalLimits>; readonly ephemeralBytes?: number } {
+): {
+  readonly limits: Partial<InternalLimits>;
+  readonly ephemeralBytes?: number;
+  readonly sessionValueBytes?: number;
+} {
   const within = (name: InternalLimitName, owner: Owner, bytesOfEach?: number): Partial<InternalLimits> => ({
     [name]: Math.min(DEFAULT_LIMITS[name], shareOf(owner, limitBytes, bytesOfEach)),
   });
+  const guarded = (owner: Owner): number =>
+    isGuarded ? shareOf(owner, limitBytes) : Number.MAX_SAFE_INTEGER;
   const limits = {
     ...within('restingBytes', 'idleEntities'),
     ...within('cachedScriptBytes', 'scripts', PLAN_BYTES_PER_CHARACTER),
     ...within('sequenceBlocks', 'sequenceBlocks', BUSY_PARTITIONS * RECORD_BYTES),
     leaseBytes: shareOf('leases', limitBytes),
     timerBytes: shareOf('timers', limitBytes),
-    outboxBytes: isGuarded ? shareOf('outboxes', limitBytes) : Number.MAX_SAFE_INTEGER,
+    outboxBytes: guarded('outboxes'),
     unappliedEntries: shareOf('logEntries', limitBytes, BUSY_PARTITIONS * RECORD_BYTES),
     readValueBytes: shareOf('valuesForReads', limitBytes),
-    sessionBytes: shareOf('sessions', limitBytes),
-    scriptBytes: shareOf('scripts', limitBytes),
-    planBytes: shareOf('runningPlans', limitBytes),
-    transactionLockBytes: shareOf('transactionLocks', limitBytes),
+    sessionBytes: guarded('sessions'),
+    scriptBytes: guarded('scripts'),
+    planBytes: guarded('runningPlans'),
+    transactionLockBytes: guarded('transactionLocks'),
   };
-  return { limits, ...(isGuarded && { ephemeralBytes: shareOf('ephemeralEntries', physicalMemory()) }) };
+  if (!isGuarded) return { limits };
+  return {
+    limits,
+    ephemeralBytes: shareOf('ephemeralEntries', physicalMemory()),
+    sessionValueBytes: shareOf('sessionValues', physicalMemory()),
+  };
 }
 
 /** About half of a key cache can be in the heap. A larger cache could fill it, and the node would refuse writes. */

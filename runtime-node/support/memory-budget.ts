@@ -2,7 +2,7 @@
  * The budget of a node's memory. Whatever grows with keys, clients or work has an owner here, and a share of the memory limit
  * (`memory-limit.ts`). The owner counts its bytes, and evicts, waits or refuses when its share is used up.
  *
- * A share is an upper limit, and no reservation. The shares add up to more than three budgets, because each stage of a request must
+ * A share is an upper limit, and no reservation. The shares add up to several budgets, because each stage of a request must
  * take the largest value alone: its body, its log entry, the queue for a peer, and its answer. Many of those bytes are buffers outside
  * the heap. The guard of the heap is the last defence if many owners are full at once.
  *
@@ -25,6 +25,15 @@ const BASE_BYTES = 256 << 20;
 /** A cache is small, because keys may be in memory three times: in the state, in the last checkpoint, and as garbage. */
 const CACHE: Share = { part: 1 / 10, afterBytes: BASE_BYTES, leastBytes: 8 << 20 };
 
+/**
+ * All the heap that a nearly empty node leaves free. It is for what a client cannot get by waiting, so the limit lies where that
+ * owner alone would end the node.
+ */
+const FREE_HEAP: Share = { part: 1, afterBytes: 96 << 20, leastBytes: 32 << 20 };
+
+/** Clients repeat a transaction only a few times. So sessions and their locks together may take most of a large heap. */
+const TRANSACTIONS: Share = { part: 1 / 3, afterBytes: 112 << 20, leastBytes: 16 << 20 };
+
 const SHARES = {
   // The state machine. `store/memory.ts` turns these shares into its settings.
   keyCache: CACHE,
@@ -40,21 +49,27 @@ const SHARES = {
   logEntries: { part: 1 / 16 },
   logPayloads: { part: 1 / 4 },
   valuesForReads: { part: 1 / 8 },
-  sessions: { part: 1 / 8 },
+  openSessions: FREE_HEAP,
+  sessions: TRANSACTIONS,
+  /** Of the physical memory. A commit copies them into the log, and for each peer. */
+  sessionValues: { part: 1 / 4 },
+  openScripts: FREE_HEAP,
   scripts: { part: 1 / 16 },
   runningPlans: { part: 1 / 16 },
-  transactionLocks: { part: 1 / 8 },
+  transactionLocks: TRANSACTIONS,
 
   // The client port. `http/heap.ts` and `http/watch-limits.ts` turn these shares into its limits.
-  connections: { part: 1 / 16 },
-  /** The largest body must fit. Its large values are decoded into buffers while it arrives. */
+  connections: FREE_HEAP,
+  /** Of the physical memory: a body is outside the heap until it is parsed. */
   receivedRequests: { part: 1 / 2 },
   parsedRequests: { part: 1 / 5 },
   waitingRows: { part: 1 / 16 },
   rowsOfReads: { part: 1 / 8 },
+  /** The oldest read may exceed `rowsOfReads`. */
+  rowsOfOneAnswer: FREE_HEAP,
   /** The largest value must fit in base64, with the rest of its answer. */
   unreadAnswers: { part: 1 / 5, leastBytes: 96 << 20 },
-  openWatches: { part: 1 / 16 },
+  openWatches: FREE_HEAP,
   unreadChanges: { part: 1 / 8 },
   recentChanges: { part: 1 / 64 },
   heldChanges: { part: 1 / 8 },

@@ -14,7 +14,7 @@ const ENTRY_BYTES = 400;
 
 /** Counts an operation before it runs. Returns the reason for an abort if there is no room for it. */
 export function whyNoRoom(
-  { limits }: Turn,
+  { limits, options }: Turn,
   own: Coordinator,
   number: number,
   operation: SessionOperation,
@@ -22,10 +22,12 @@ export function whyNoRoom(
   const session = radixGet(own.sessions, number);
   if (session?.phase.type !== 'Open') return undefined;
   const share = limits.sessionBytes;
-  // A session keeps the name of each key that it has used. `bytesOf` counts only those that it has written.
+  // A session keeps the name of each key that it has used. `stagedBytes` has only those that it has written.
   const name = 'key' in operation ? operation.key.length : bytesOfLockNames(session, operation);
   const value = operation.type === 'Set' ? valueBytesIn(operation) : 0;
-  const bytes = Math.max(heldBy(own.holdings, number), bytesOf(session) + value) + name;
+  const weight = share / (options.sessionValueBytes ?? share);
+  const staged = Math.ceil(weight * (session.stagedBytes + value));
+  const bytes = Math.max(heldBy(own.holdings, number), bytesOf(session) + staged) + name;
   if (!mayHold(own.holdings, number, bytes, share))
     return `overloaded: the transactions on this node have used up their ${share} bytes of memory`;
   own.holdings = withHolding(own.holdings, number, bytes, share);
@@ -44,6 +46,6 @@ function lengthOf(need: LockNeed): number {
   return need.prefix.length + (need.from?.key.length ?? 0) + (need.to?.key.length ?? 0);
 }
 
-function bytesOf({ stagedBytes, keys, ranges, locks, operations }: SessionState): number {
-  return stagedBytes + ENTRY_BYTES * (keys.size + ranges.size + locks.size + operations.size);
+function bytesOf({ keys, ranges, locks, operations }: SessionState): number {
+  return ENTRY_BYTES * (keys.size + ranges.size + locks.size + operations.size);
 }

@@ -60,6 +60,8 @@ export interface Admission {
   readonly reading: Reading;
   readonly maxRequestsUnderWay: number;
   readonly maxResponseBytes: number;
+  /** Absent for no limit. @internal */
+  readonly maxResponseRows?: number;
 }
 
 /**

@@ -99,6 +99,19 @@ it('the names of its locks count towards the memory of a session', () => {
   expect(driver.cluster.node(1).state.coordination?.holdings?.bytes).toBeGreaterThanOrEqual(20_000);
 });
 
+it('the values of sessions may exceed their share of the heap, but not that of the physical memory', () => {
+  const driver = new Driver(1, {
+    ...limited({ sessionBytes: 100_000 }),
+    ...({ sessionValueBytes: 1_000_000 } as object),
+  });
+
+  const codes = ['a', 'b', 'c', 'd'].map(
+    (key) => driver.do(1, driver.start(1), put(key, text(300_000))).code,
+  );
+
+  expect(codes).toEqual([...Array<number>(3).fill(SessionCode.operated), SessionCode.aborted]);
+});
+
 describe('scripts', () => {
   function begin(node: TestNode, source: string): () => RunAnswer | undefined {
     const script = new TextEncoder().encode(source);

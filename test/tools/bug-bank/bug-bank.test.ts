@@ -12,6 +12,7 @@ import { OUTBOXES } from './bugs/memory.js';
 import { PROJECT_FILES } from './bugs/project-files.js';
 import { READERS } from './bugs/readers.js';
 import { RECORDINGS } from './bugs/recordings.js';
+import { RELEASED } from './bugs/released.js';
 import { applyEdits, hunt, transpile } from './mutant.js';
 import { sweep } from './sweep.js';
 import { readSample } from './sample.js';
@@ -24,9 +25,17 @@ const ALL = [
   ...Object.values(HOSTS).flat(),
   ...LEGAL,
   ...FALSE_ALARMS,
-  ...[AGEING, COMPARISONS, MACHINE_CHECKS, OUTBOXES, PROJECT_FILES, READERS, RECORDINGS, REPLICATED].flatMap(
-    (byTest) => Object.values(byTest).flat(),
-  ),
+  ...[
+    AGEING,
+    COMPARISONS,
+    MACHINE_CHECKS,
+    OUTBOXES,
+    PROJECT_FILES,
+    READERS,
+    RECORDINGS,
+    RELEASED,
+    REPLICATED,
+  ].flatMap((byTest) => Object.values(byTest).flat()),
 ];
 const MOST_SEEDS = 60;
 const upTo = (count: number): readonly number[] => Array.from({ length: count }, (_, i) => i + 1);

@@ -12,6 +12,7 @@ import {
 import { refusalOf } from '../../../../core/operations/operation.js';
 import { MAX_PAGE_BYTES } from '../../../../core/partition/scan.js';
 import { headOf, partitionsOf, type PartitionMap } from '../../../../core/placement/partition-map.js';
+import { ROW_OBJECT_BYTES } from '../../../http/heap.js';
 import { CLIENT_LIMITS } from '../../../http/limits.js';
 import type { Read } from '../../../http/reading.js';
 import { mapOf } from '../../ranges/service.js';
@@ -58,14 +59,12 @@ function withSpace(
   work: (space: AnswerSpace) => Promise<RowsDone>,
 ): Promise<RowsDone> {
   if (admission === undefined) return work(answerSpace());
-  const { reading, maxResponseBytes: most } = admission;
-  return reading.run((read) => work({ most, used: 0, rowsLeft: reading.maxBytes / ROW_OBJECT_BYTES, read }));
+  const { reading, maxResponseBytes: most, maxResponseRows: rowsLeft = Infinity } = admission;
+  return reading.run((read) => work({ most, used: 0, rowsLeft, read }));
 }
 
 /** The estimated size of a row's revision and timestamps, in addition to its key and value. */
 const ROW_BYTES = 64;
-/** The heap that the objects of a row take. */
-const ROW_OBJECT_BYTES = 400;
 
 /** Asks a node for one page of a scan. */
 export type AskPage = (operation: ScanOperation) => Promise<ClientAnswer | SessionedPage>;
@@ -141,7 +140,7 @@ function takeRows(items: PageItem[], more: readonly PageItem[], space: AnswerSpa
 function tooManyBytes({ most, rowsLeft }: AnswerSpace): string {
   const excess =
     rowsLeft < 1
-      ? 'are too many for the memory of this node'
+      ? 'are too many for the memory of this node, unless maxResponseBytes is set'
       : `have more than ${most} bytes, and one answer holds no more (maxResponseBytes)`;
   return `the keys with this prefix ${excess}: read them in pages, as a range (get-by-range, \`wavetank range\`)`;
 }

@@ -69,6 +69,16 @@ it('a read that gets no room in time is told to retry, and has asked for nothing
   expect(asked).toBe(1);
 });
 
+it('a read of many partitions waits for its own pages without a time limit', async () => {
+  vi.useFakeTimers();
+  const slowPage = () => new Promise<object>((resolve) => setTimeout(resolve, 700, {}));
+
+  const pages = createReading(MIB).run((read) => Promise.all([1, 2, 3].map(() => read.load(MIB, slowPage))));
+  await vi.runAllTimersAsync();
+
+  expect(await pages).toEqual([{}, {}, {}]);
+});
+
 it('a read loads no further page when its client has gone', async () => {
   let asked = 0;
   const { backend } = backendWith(
@@ -81,12 +91,13 @@ it('a read loads no further page when its client has gone', async () => {
   expect([code, asked]).toEqual([KeyValueCode.mustRetry, 2]);
 });
 
-it('a page of tiny rows ends before their objects exceed the share', async () => {
+it('a page of tiny rows may exceed the share, and ends at the most rows of an answer', async () => {
   const { backend } = backendWith(400_000, (call) => Promise.resolve(pageFor(call, 512, new Uint8Array(1))));
+  const admission = { ...backend.admission, maxResponseRows: 2_000 };
 
-  const { items, hasMore } = await doRange(backend, RANGE);
+  const { items, hasMore } = await doRange({ ...backend, admission }, RANGE);
 
-  expect([items.length, hasMore]).toEqual([1_000, true]);
+  expect([items.length, hasMore]).toEqual([2_000, true]);
 });
 
 it('a batch stops reading large values while an older read has used up the share', async () => {
