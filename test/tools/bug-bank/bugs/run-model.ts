@@ -142,7 +142,7 @@ export const RUN_HOSTING: readonly Bug[] = [
   bug(
     'run-repeated-step-renamed',
     'a step that begins again gets the key that new code names',
-    edit('core/workflows/steps.ts', 'step.startedAt === undefined && effect', 'effect'),
+    edit('core/workflows/steps.ts', 'step.startedAt === undefined && namesItsKey', 'namesItsKey'),
   ),
   bug(
     'effect-named-key-while-pending',
