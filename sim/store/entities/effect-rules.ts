@@ -1,7 +1,7 @@
 /** The rules for attempts of effects: each comes after the commit of its call, and keeps its idempotency key. Only a named key may be shared. */
 
 import type { EffectAttempt } from '../../../core/actors/entities/courier-state.js';
-import type { Effect } from '../../../core/machine/effect.js';
+import { namesItsKey, type Effect } from '../../../core/machine/effect.js';
 import { describeEntityKey } from '../../../core/operations/entity-command.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { Histories } from './histories.js';
@@ -31,7 +31,7 @@ export function createEffectRules(
     if (earlier === idempotencyKey) return;
     if (earlier !== undefined)
       throw new PropertyBroken(STABLE_KEY, `${call} had the key ${earlier}, and now has ${idempotencyKey}`);
-    const isNamed = effects.find(({ name }) => name === effect)?.idempotencyKey !== undefined;
+    const isNamed = effects.some((each) => each.name === effect && namesItsKey(each));
     if (keys.has(idempotencyKey) && !isNamed)
       throw new PropertyBroken(STABLE_KEY, `${call} has the key of another call`);
     if (!histories.of(key).some(({ record }) => record.outbox?.some((item) => item.id === id)))

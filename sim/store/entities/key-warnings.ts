@@ -1,7 +1,7 @@
 /** The warnings about the idempotency keys of effects: a key that the author has not named, and one that two different calls share. */
 
 import { dataCodec, decodeOrThrow } from '../../../core/data/codec.js';
-import type { Effect } from '../../../core/machine/effect.js';
+import { namesItsKey, type Effect } from '../../../core/machine/effect.js';
 import { digestOfData } from '../../../core/workflows/step-identity.js';
 import type { FakeAttempt } from './fakes.js';
 
@@ -17,7 +17,7 @@ export function createKeyWarnings(effects: readonly Effect[], isDisturbed: () =>
   const calls = new Map<string, { readonly effect: string; readonly digest: string }>();
   return {
     attempted({ effect, input, key }) {
-      if (effects.find(({ name }) => name === effect)?.idempotencyKey === undefined)
+      if (!effects.some((each) => each.name === effect && namesItsKey(each)))
         return void warnings.add(
           `the keys of "${effect}" are guessed, so after a restore a call may act twice, or be skipped: give the effect \`idempotencyKey\``,
         );

@@ -8,7 +8,7 @@ import { dataCodec, decodeOrThrow } from '../../../core/data/codec.js';
 import { isSameData, isSameMessage } from '../../../core/entities/client-message.js';
 import { outboxChanges } from '../../../core/entities/outbox-changes.js';
 import { LOST, NO_ENTITY_RECORD, type EntityRecord, type Outgoing } from '../../../core/entities/record.js';
-import type { Effect } from '../../../core/machine/effect.js';
+import { namesItsKey, type Effect } from '../../../core/machine/effect.js';
 import type { Entity } from '../../../core/machine/entity.js';
 import type { Result } from '../../../core/machine/target.js';
 import { describeEntityKey, isEntityKey, parseEntityKey } from '../../../core/operations/entity-command.js';
@@ -127,7 +127,7 @@ export function createRunLaws(around: LawSurroundings): RunLaws {
     const step = `step ${place}, the call of ${to} with ${showEncoded(codeOf(to), message)},`;
     if ((keyOfStep.get(name) ?? key) !== key)
       throw new PropertyBroken(SAME_KEY, `${step} begins again with another key, so it acts twice`);
-    if ((stepOfKey.get(key) ?? name) !== name && effectNamed(to)?.idempotencyKey === undefined)
+    if ((stepOfKey.get(key) ?? name) !== name && !namesItsKey(effectNamed(to) ?? { name: to }))
       throw new PropertyBroken(SAME_KEY, `${step} has the key of another step, so it does not act`);
     keyOfStep.set(name, key);
     stepOfKey.set(key, name);
