@@ -25,10 +25,11 @@ export function brokenLinksOf(page: string): readonly string[] {
     .map(({ target, anchor }) => `${page}: ${target}${anchor ? `#${anchor}` : ''}`);
 }
 
-/** The anchors of the headings, as GitHub makes them. A repeated heading gets a number. */
+/** The anchors of the headings, as GitHub makes them, and those of `<a id>`. A repeated heading gets a number. */
 export function anchorsOf(page: string): readonly string[] {
   const counts = new Map<string, number>();
-  return [...proseOf(page).matchAll(/^#+ (.*)/gm)].map(([, title = '']) => {
+  const prose = proseOf(page);
+  const ofHeadings = [...prose.matchAll(/^#+ (.*)/gm)].map(([, title = '']) => {
     const anchor = title
       .toLowerCase()
       .replace(/[^\w -]/g, '')
@@ -37,6 +38,7 @@ export function anchorsOf(page: string): readonly string[] {
     counts.set(anchor, count + 1);
     return count === 0 ? anchor : `${anchor}-${count}`;
   });
+  return [...ofHeadings, ...(prose.match(/(?<=<a id=")[^"]+/g) ?? [])];
 }
 
 function proseOf(page: string): string {

@@ -100,6 +100,6 @@ A node consists of actors, and one is enough. An actor has an \`initial\` state 
 - Handlers must be pure: no \`Math.random\`, \`Date.now\`, \`setTimeout\`, \`async\` or variable outside the state. Take \`context.random(n)\` and
   \`context.now\`.
 
-The manual has more on [machines and actors](node_modules/wavetank/sim/docs/own-machine.md#2-or-with-actors),
+The manual has more on [machines and actors](node_modules/wavetank/sim/docs/own-machine.md#1-with-actors),
 [reading a failure](node_modules/wavetank/sim/docs/failures.md) and [the page](node_modules/wavetank/sim/docs/page.md).
 `;
