@@ -2,13 +2,16 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
+import { FRAMEWORK } from '../project/folders.js';
 import { anchorsOf, brokenLinksOf, linksOf } from './links.js';
 
 const ROOT = join(import.meta.dirname, '../..');
 const INDEX = join(ROOT, 'runtime-node/docs/README.md');
 const REFERENCE = join(ROOT, 'runtime-node/docs/reference.md');
 const ARCHITECTURE = join(ROOT, 'core/docs/architecture.md');
-const FILES = ['core', 'sim', 'runtime-node', 'test', 'traces'].flatMap((part) =>
+const PARTS = ['core', 'sim', 'runtime-node'];
+const READMES = PARTS.map((part) => `${part}/README.md`);
+const FILES = [...PARTS, 'test', 'traces'].flatMap((part) =>
   readdirSync(join(ROOT, part), { recursive: true, encoding: 'utf8' }).map((name) => join(part, name)),
 );
 /** The task of an exercise becomes the README of a student's project, and is no page of the manual. */
@@ -20,7 +23,13 @@ describe('the manual', () => {
   });
 
   it('has a link to every page in one of its indexes', () => {
-    const indexes = [INDEX, REFERENCE, ARCHITECTURE, join(ROOT, 'runtime-node/docs/reference/typescript.md')];
+    const indexes = [
+      INDEX,
+      REFERENCE,
+      ARCHITECTURE,
+      join(ROOT, 'runtime-node/docs/reference/typescript.md'),
+      ...READMES.map((page) => join(ROOT, page)),
+    ];
     const linked = new Set([INDEX, ...indexes.flatMap(linksOf).map(({ target }) => target)]);
 
     expect(PAGES.length).toBeGreaterThan(30);
@@ -37,16 +46,21 @@ describe('the manual', () => {
     expect(words(['README.md', ...written])).toBeLessThanOrEqual(90_000);
   });
 
-  it('has a row for each source folder in the architecture', () => {
-    const rows = readFileSync(ARCHITECTURE, 'utf8').match(/(?<=^\| `)[\w-]+\/[\w/-]+/gm) ?? [];
-    const parents = ['core', 'sim', 'runtime-node', 'runtime-node/simulator'];
-    const folders = parents.flatMap((parent) =>
+  it.each(PARTS)('lists the folders of %s in its README, the framework apart from the store', (part) => {
+    const foldersIn = (parent: string): readonly string[] =>
       readdirSync(join(ROOT, parent), { withFileTypes: true })
         .filter((entry) => entry.isDirectory() && entry.name !== 'docs')
-        .map(({ name }) => `${parent}/${name}`),
-    );
+        .map(({ name }) => `${parent}/${name}`)
+        .flatMap((folder) => (folder === 'runtime-node/simulator' ? foldersIn(folder) : folder));
+    const folders = [...foldersIn(part)].sort();
+    const isFramework = (folder: string): boolean =>
+      FRAMEWORK.some((each) => `${folder}/`.startsWith(`${each}/`));
 
-    expect([...rows].sort()).toEqual(folders.filter((folder) => !parents.includes(folder)).sort());
+    const listed = readFileSync(join(ROOT, part, 'README.md'), 'utf8')
+      .split('## The store')
+      .map((section) => (section.match(/(?<=^- `)[\w/-]+/gm) ?? []).map((name) => `${part}/${name}`).sort());
+
+    expect(listed).toEqual([folders.filter(isFramework), folders.filter((folder) => !isFramework(folder))]);
   });
 
   it('keeps the pages that releases have named in messages, and in the files of their users', () => {
@@ -64,10 +78,10 @@ describe('the manual', () => {
     expect(anchorsOf(join(ROOT, 'sim/docs/own-machine.md'))).toContain('2-or-with-actors');
   });
 
-  it('has no page between the source files', () => {
+  it('has no page between the source files, except the README of each part', () => {
     expect(
       PAGES.filter((page) => !/^(\w[\w-]*\/docs|runtime-node\/examples|test|traces)\//.test(page)),
-    ).toEqual([]);
+    ).toEqual(READMES);
   });
 
   it('has every page that source files, help texts and manifests name', () => {
