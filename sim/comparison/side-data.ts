@@ -1,6 +1,11 @@
 /**
  * Recognizes the data that a request writes beside its work: logs, logins and counters of use. A correct service may write them
- * outside its transaction. What the data does decides.
+ * outside its transaction. What the data does decides:
+ *
+ * - A write is on a best-effort basis if the request still succeeds when that write fails.
+ * - A counter of use is written with the same statement by a GET of the same path, or by an invalid copy of the request.
+ * - A journal is a table to which at least five routes, and half of all that write, only append.
+ * - The rules for logs and logins stand at their functions.
  *
  * Release 0.4.0 also excused tables by their names, and what other recorded requests write too. A system without the option
  * `strict` keeps those excuses (`isLenient`) where the data does not contradict them, and gets a warning.

@@ -1,6 +1,24 @@
 /**
  * What the judges of trials share. Each compares the data that a trial leaves with the data that the same service leaves when it
- * gets the requests one at a time. A difference that a correct service may also show is a warning.
+ * gets the requests one at a time. A difference that a correct service may also show is a warning:
+ *
+ * - Overlapping requests deadlock or get 500. Or both succeed where one should be refused, but the data is right.
+ * - Two tables, or the columns of one row, show different orders. Or the requests choose their rows at random. Or a refused
+ *   request leaves work that a serial order leaves too.
+ * - A retry completes half-done work. Or nothing is left, and the retry fails.
+ * - A job mends wrong data within six minutes, or half-done work within an hour.
+ * - A write is lost after an answer of 202 or a redirect, or beside a write to another table that is no log.
+ * - After a fault, a mail is missing or doubled, an outside call is missing or unusual, only Valkey keys differ, or an unread
+ *   table has extra rows. Or the service repeats a call that it also makes for a refused request.
+ * - A killed job is lost, because only a timer in memory starts it, or its queue gives it up.
+ * - An update is lost in a log, or in a Valkey key that expires within six minutes.
+ *
+ * These findings rest on a judgement, and fail only with the option `strict`:
+ *
+ * - Nothing finishes a killed job of a durable queue, or a job doubles only a call, a mail or unread rows.
+ * - A request ignores a failed update, and then stores that it is done.
+ * - Overlapping requests both send a stored value to an outside service and replace it.
+ * - Only a table with the name of a log or of logins differs, or a write that other recorded requests share.
  */
 
 import type { Knowledge } from '../scenario/comparison.js';

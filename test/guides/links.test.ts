@@ -63,6 +63,17 @@ describe('the manual', () => {
     expect(listed).toEqual([folders.filter(isFramework), folders.filter((folder) => !isFramework(folder))]);
   });
 
+  it('has the same medians next to etcd in the README as on the page on performance', () => {
+    const page = readFileSync(join(ROOT, 'runtime-node/docs/performance.md'), 'utf8');
+    const [, ...cells] = /1,500 puts a second: median *\|(.*)\|(.*)\|(.*)\|/.exec(page) ?? [];
+    const [etcd, together, spread] = cells.map((cell) => Math.round(parseFloat(cell)));
+
+    const readme = readFileSync(join(ROOT, 'README.md'), 'utf8').replaceAll('\n', ' ');
+
+    expect(readme).toContain(`takes ${spread} ms, or ${together} ms with all leaders on one node`);
+    expect(readme).toContain(`etcd takes ${etcd} ms`);
+  });
+
   it('keeps the pages that releases have named in messages, and in the files of their users', () => {
     const named = [
       ...'failures http-service own-machine page postgres programs request-replay two-commands'

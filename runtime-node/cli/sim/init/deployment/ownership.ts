@@ -8,7 +8,10 @@ export const SERVER_NAME = /^(?:web|api|app|server|backend|service|svc|http)$/;
 export const WORKER_NAME =
   /(?:^|[^a-z])(?:worker|job|queue|consumer|cron|clock|scheduler|relay|outbox|processor|background)s?(?![a-z])/i;
 
-/** One entry for each process of the project, with the file that gives it the most replicas. */
+/**
+ * One entry for each process of the project, with the file that gives it the most replicas. A process is the project's if it is
+ * built from its folder, if its image is named after the package, or if its name and port fit.
+ */
 export function ownProcesses(project: Project, port: number, all: readonly Found[]): readonly Found[] {
   const builtImages = all.filter((each) => isBuiltHere(project, each)).map(imageName);
   const isOwn = (each: Found): boolean =>
