@@ -9,7 +9,8 @@ import { runSystem } from '../system/run.js';
 import type { System } from '../system/system.js';
 import type { Attempt, ClientsPlan, RunningClients } from './clients.js';
 import type { Environment, HostRequest, HostState, Segment } from './protocol.js';
-import { createProcessHooks, type ProcessChecks } from './run-hooks.js';
+import { createProcessHooks } from './run-hooks.js';
+import type { ProcessChecks } from './run-state.js';
 
 type Hosts = System<Environment, HostState, Segment, HostRequest, never, string>;
 type Plan = ProcessChecks & { readonly clients: ClientsPlan; readonly prepare: () => void };

@@ -17,7 +17,7 @@ import { drawRestarts, drawSessionFaults, type DatabaseFaults } from './database
 import { drawFileFaults } from './file-faults.js';
 import { drawServiceFaults } from './outside-services.js';
 import { HOST_FAULTS, type Environment, type HostFaultKind } from './protocol.js';
-import type { ProcessChecks } from './run-hooks.js';
+import type { ProcessChecks } from './run-state.js';
 import { drawSocketFaults } from './socket-faults.js';
 
 export interface ProcessStormPlan {

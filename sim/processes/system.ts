@@ -25,7 +25,8 @@ import type {
   Segment,
 } from './protocol.js';
 import { isRunNotice } from './protocol.js';
-import { createProcessHooks, type ProcessChecks } from './run-hooks.js';
+import { createProcessHooks } from './run-hooks.js';
+import type { ProcessChecks } from './run-state.js';
 import { inSituation } from './situations.js';
 import { createStartTimes } from './start-time.js';
 import { readHostRequest } from './stored-requests.js';

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { realpath } from 'node:fs/promises';
 import { inspect } from 'node:util';
 import { NODE_PROGRAM_FAULTS } from '../../../sim/processes/protocol.js';
-import type { Monitor } from '../../../sim/processes/run-hooks.js';
+import type { Monitor } from '../../../sim/processes/run-state.js';
 import type { ServiceFaultKind } from '../../../sim/scenario/fault.js';
 import { reasonOf } from '../../support/reason.js';
 import { localFilesOf } from '../../modules/local-imports.js';
