@@ -9,6 +9,9 @@
  */
 
 import { KeyValueCode, type Batch, type Named, type Operation, type Outcome } from './command.js';
+import type { HandledFields } from './handled-fields.js';
+import type { KeyValueWrite } from './key-value-command.js';
+import type { LockWrite } from './lock-command.js';
 import { refusal } from './operation.js';
 import type { JoinableOperation, JoinedAnswer } from './transaction-command.js';
 
@@ -60,3 +63,16 @@ export const PUT_OFF: JoinedAnswer = { outcome: refusal(KeyValueCode.mustRetry) 
 export function wasPutOff({ outcome }: JoinedAnswer): boolean {
   return outcome.code === KeyValueCode.mustRetry;
 }
+
+/** A new field may keep a write out of a batch, as `erases` does. A large one counts in `actors/joinable.ts`. */
+export type Handled = HandledFields<
+  KeyValueWrite | LockWrite,
+  {
+    Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
+    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'ephemeral';
+    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
+    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
+    ReleaseLock: 'resource' | 'owner' | 'ephemeral';
+  }
+>;

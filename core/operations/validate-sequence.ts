@@ -4,6 +4,7 @@
  */
 
 import { utf8Bytes } from '../data/utf8.js';
+import type { HandledFields } from './handled-fields.js';
 import type {
   CreateSequenceOperation,
   ReserveSequenceOperation,
@@ -93,3 +94,15 @@ function problemWithNumber(
   const range = least === -Infinity ? 'within ±(2^53 - 1)' : `from ${least} to ${most}`;
   return `${what} must be a whole number ${range}, but is ${value}`;
 }
+
+/** A new field needs a check, unless a client may send any value of its type. */
+export type Handled = HandledFields<
+  SequenceOperation,
+  {
+    CreateSequence: 'name' | 'initialValue' | 'increment' | 'maxValue' | 'blockSize';
+    UpdateSequence: 'name' | 'currentValue' | 'increment' | 'initialValue' | 'maxValue' | 'blockSize';
+    ReserveSequence: 'name' | 'count' | 'idempotencyKey';
+    DeleteSequence: 'name';
+    GetSequence: 'name';
+  }
+>;

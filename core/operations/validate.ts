@@ -3,6 +3,7 @@
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import { isRowKey } from '../keys/row-keys.js';
 import { OWN_REQUEST_ID_PREFIX, type Batch, type Operation, type RequestId } from './command.js';
+import type { HandledFields } from './handled-fields.js';
 import {
   ALL_SET_FLAGS,
   MAX_EXPIRES_MS,
@@ -176,3 +177,33 @@ function problemWithTime(at: Timestamp | undefined, statement: true | undefined)
 function tooLarge(field: string, bytes: number): string {
   return `${field} has ${bytes} bytes; at most ${MAX_VALUE_BYTES} are allowed`;
 }
+
+/** A new field needs a check, unless a client may send any value of its type. */
+export type Handled = HandledFields<
+  KeyValueWrite | KeyRead | ScanOperation | LockOperation,
+  {
+    Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
+    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'ephemeral';
+    Get: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+    Exists: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+    Scan:
+      | 'prefix'
+      | 'group'
+      | 'afterMove'
+      | 'inRange'
+      | 'isOwnTime'
+      | 'countsDead'
+      | 'from'
+      | 'to'
+      | 'limit'
+      | 'at'
+      | 'statement'
+      | 'mode'
+      | 'ephemeral';
+    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
+    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
+    ReleaseLock: 'resource' | 'owner' | 'ephemeral';
+    GetLock: 'resource' | 'ephemeral';
+  }
+>;

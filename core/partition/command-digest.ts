@@ -4,12 +4,13 @@ import type { Timestamp } from '../clock/hybrid-clock.js';
 import { EMPTY_LIST } from '../collections/list.js';
 import { mixBytes, mixNumber, mixText } from '../data/digest.js';
 import type { LogIndex } from '../machine/units.js';
+import type { HandledFields } from '../operations/handled-fields.js';
 import type { HoldOutcome } from '../operations/hold-command.js';
 import type { Operation, Outcome, RequestId } from '../operations/command.js';
 import type { LogEntry, Stamped } from '../operations/log-entry.js';
-import { SetFlag, type KeyValueOutcome } from '../operations/key-value-command.js';
-import type { LockOutcome } from '../operations/lock-command.js';
-import type { SequenceOutcome } from '../operations/sequence-command.js';
+import { SetFlag, type KeyValueOutcome, type KeyValueWrite } from '../operations/key-value-command.js';
+import type { LockOutcome, LockWrite } from '../operations/lock-command.js';
+import type { SequenceOutcome, SequenceWrite } from '../operations/sequence-command.js';
 import type { StagedWrite, TransactionOutcome } from '../operations/transaction-command.js';
 import { nameIn } from '../operations/operation-table.js';
 
@@ -171,3 +172,30 @@ function mixTransactionOutcome(
 function mixTimestamp(digest: number, { node, wall, counter }: Timestamp): number {
   return mixNumber(mixNumber(mixNumber(digest, wall), counter), node);
 }
+
+/** `mixOperation` needs each field that the outcome does not reflect. Without the field, the digest must stay the same. */
+export type Handled = HandledFields<
+  KeyValueWrite | LockWrite | SequenceWrite,
+  {
+    Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
+    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'ephemeral';
+    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
+    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
+    ReleaseLock: 'resource' | 'owner' | 'ephemeral';
+    CreateSequence: 'name' | 'initialValue' | 'increment' | 'maxValue' | 'blockSize';
+    UpdateSequence: 'name' | 'currentValue' | 'increment' | 'initialValue' | 'maxValue' | 'blockSize';
+    ReserveSequence: 'name' | 'count' | 'idempotencyKey';
+    DeleteSequence: 'name';
+  }
+>;
+
+/** The same holds for `mixWrite`. */
+export type HandledInCommit = HandledFields<
+  StagedWrite,
+  {
+    Set: 'key' | 'value' | 'revisions' | 'noRevision' | 'expiresMs';
+    Delete: 'key' | 'revisions';
+    Extend: 'key' | 'expiresMs';
+  }
+>;

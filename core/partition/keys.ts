@@ -9,6 +9,7 @@ import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapGet, mapSet } from '../collections/ordered-map.js';
 import { logIndex, revision, type LogIndex } from '../machine/units.js';
 import type { Expiry } from '../operations/command.js';
+import type { HandledFields } from '../operations/handled-fields.js';
 import type { Stamped } from '../operations/log-entry.js';
 import { isEntityKey } from '../operations/entity-command.js';
 import type { KeyEntry, KeyVersion } from '../operations/entries.js';
@@ -327,3 +328,15 @@ function outcomeOf(
   if (version === undefined || version.expires.node === 0) return outcome;
   return { ...outcome, expires: version.expires };
 }
+
+/** A new field takes effect here. A condition belongs in `conditions.ts`, which transactions share. */
+export type Handled = HandledFields<
+  KeyValueWrite | KeyRead,
+  {
+    Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
+    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'ephemeral';
+    Get: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+    Exists: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+  }
+>;

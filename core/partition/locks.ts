@@ -9,6 +9,7 @@ import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapGet, mapSet } from '../collections/ordered-map.js';
 import { logIndex, type LogIndex } from '../machine/units.js';
 import type { Expiry } from '../operations/command.js';
+import type { HandledFields } from '../operations/handled-fields.js';
 import type { Stamped } from '../operations/log-entry.js';
 import { endOfLease, nextStamp, type Answer, type Change, type Contents } from './contents.js';
 import { valuesEqual } from './value-reference.js';
@@ -17,6 +18,7 @@ import {
   type AcquireLockOperation,
   type ExtendLockOperation,
   type GetLockOperation,
+  type LockOperation,
   type LockOutcome,
   type LockWrite,
   type ReleaseLockOperation,
@@ -149,3 +151,14 @@ function grant(code: LockCode, { fencingToken, expires }: LockEntry): LockOutcom
 function nothing(code: LockCode): LockOutcome {
   return { family: 'lock', code, fencingToken: 0, owner: null, expires: ZERO_TIMESTAMP };
 }
+
+/** A new field takes effect here. */
+export type Handled = HandledFields<
+  LockOperation,
+  {
+    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
+    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
+    ReleaseLock: 'resource' | 'owner' | 'ephemeral';
+    GetLock: 'resource' | 'ephemeral';
+  }
+>;

@@ -8,6 +8,7 @@
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import { bucketNamed, keySpaceOf } from '../keys/partition-of-key.js';
 import type { KeyEntry, KeyVersion } from '../operations/entries.js';
+import type { HandledFields } from '../operations/handled-fields.js';
 import {
   KeyValueCode,
   RESERVED_KEY_PREFIX,
@@ -155,3 +156,24 @@ function itemOf(
   const item = { key, value: shownValue(value, valueOf), revision, lastModified };
   return expires.node === 0 ? item : { ...item, expires };
 }
+
+/** A new field takes effect here. */
+export type Handled = HandledFields<
+  ScanOperation,
+  {
+    Scan:
+      | 'prefix'
+      | 'group'
+      | 'afterMove'
+      | 'inRange'
+      | 'isOwnTime'
+      | 'countsDead'
+      | 'from'
+      | 'to'
+      | 'limit'
+      | 'at'
+      | 'statement'
+      | 'mode'
+      | 'ephemeral';
+  }
+>;

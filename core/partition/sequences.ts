@@ -11,6 +11,7 @@ import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapDelete, mapGet, mapSet } from '../collections/ordered-map.js';
 import type { LogIndex } from '../machine/units.js';
 import type { SequenceTake } from '../operations/command.js';
+import type { HandledFields } from '../operations/handled-fields.js';
 import type { Stamped } from '../operations/log-entry.js';
 import { nextStamp, type Answer, type Change, type Contents } from './contents.js';
 import { withRetention } from './contents.js';
@@ -27,6 +28,7 @@ import {
   type GetSequenceOperation,
   type ReserveSequenceOperation,
   type SequenceAllocation,
+  type SequenceOperation,
   type SequenceOutcome,
   type SequenceRecord,
   type SequenceWrite,
@@ -210,3 +212,15 @@ function withEntry(
 function outcomeOf(code: SequenceCode, record: SequenceRecord | null = null): SequenceOutcome {
   return { family: 'sequence', code, record, allocation: null };
 }
+
+/** A new field takes effect here. */
+export type Handled = HandledFields<
+  SequenceOperation,
+  {
+    CreateSequence: 'name' | 'initialValue' | 'increment' | 'maxValue' | 'blockSize';
+    UpdateSequence: 'name' | 'currentValue' | 'increment' | 'initialValue' | 'maxValue' | 'blockSize';
+    ReserveSequence: 'name' | 'count' | 'idempotencyKey';
+    DeleteSequence: 'name';
+    GetSequence: 'name';
+  }
+>;

@@ -7,10 +7,12 @@
 
 import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { revision } from '../machine/units.js';
+import type { HandledFields } from '../operations/handled-fields.js';
 import {
   KeyValueCode,
   SetFlag,
   type KeyValueOutcome,
+  type KeyValueWrite,
   type PageItem,
   type SetOperation,
   type Value,
@@ -198,3 +200,13 @@ export function observationOf({ key, base }: KeyView): Observation {
   const observation = { type: 'Key', key, exists: base.exists, revision: revision(base.revision) } as const;
   return base.unwritten === undefined ? observation : { ...observation, at: base.unwritten.at };
 }
+
+/** A new field must work in a transaction too. If the commit needs it, add it to `StagedWrite`. */
+export type Handled = HandledFields<
+  KeyValueWrite,
+  {
+    Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
+    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'ephemeral';
+  }
+>;

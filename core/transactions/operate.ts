@@ -6,10 +6,12 @@
 import { compareTimestamps } from '../clock/hybrid-clock.js';
 import { mapDelete, mapForEach, mapGet, mapSet } from '../collections/ordered-map.js';
 import { unreachable } from '../machine/assert.js';
+import type { HandledFields } from '../operations/handled-fields.js';
 import {
   KeyValueCode,
   type ExistsOperation,
   type GetOperation,
+  type KeyRead,
   type KeyValueOutcome,
   type PageOutcome,
   type ScanOperation,
@@ -562,3 +564,12 @@ function conclude(
     kind === 'transient' ? mapDelete(session.operations, id) : mapSet(session.operations, id, done);
   if (session.pending === 0) drained(turn);
 }
+
+/** A transaction makes its own read of a key, which has only the fields that `readKey` passes on. */
+export type Handled = HandledFields<
+  KeyRead,
+  {
+    Get: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+    Exists: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+  }
+>;

@@ -2,11 +2,14 @@
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import { nodeId, revision, wallMs, type GroupId } from '../machine/units.js';
+import type { HandledFields } from '../operations/handled-fields.js';
 import {
   KeyValueCode,
   SetFlag,
+  type KeyRead,
   type KeyValueOperation,
   type KeyValueOutcome,
+  type KeyValueWrite,
   type PageItem,
   type PageOutcome,
   type ScanOperation,
@@ -287,3 +290,15 @@ function needOf(lock: ScriptLock): LockNeed {
     ? { type: 'KeyLock', key: lock.key }
     : { type: 'PrefixLock', prefix: `${lock.bucket}/` };
 }
+
+/** A script can set only the fields that are copied here. */
+export type Handled = HandledFields<
+  KeyValueWrite | KeyRead,
+  {
+    Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
+    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'ephemeral';
+    Get: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+    Exists: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+  }
+>;

@@ -4,10 +4,12 @@ import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import type { Revision } from '../../core/machine/units.js';
 import {
   SetFlag,
+  type KeyRead,
   type ReadMode,
   type SetOperation,
   type SpecialReadMode,
 } from '../../core/operations/command.js';
+import type { HandledFields } from '../../core/operations/handled-fields.js';
 import type { CallOptions } from './call-options.js';
 import { atOf, bytesOf, type Moment, type ValueInput } from './values.js';
 
@@ -113,3 +115,13 @@ export function setOperation(
     ...spaceOf(options),
   };
 }
+
+/** A new field needs an option, unless only nodes set it. */
+export type Handled = HandledFields<
+  SetOperation | KeyRead,
+  {
+    Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
+    Get: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+    Exists: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+  }
+>;

@@ -1,7 +1,14 @@
 /** Key/values, one at a time: reads, writes with conditions, times to live; with helpers for text and JSON. */
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
-import { KeyValueCode, type KeyValueOutcome, type Value } from '../../core/operations/command.js';
+import {
+  KeyValueCode,
+  type DeleteOperation,
+  type ExtendOperation,
+  type KeyValueOutcome,
+  type Value,
+} from '../../core/operations/command.js';
+import type { HandledFields } from '../../core/operations/handled-fields.js';
 import type { WatchScope } from '../../core/watches/frames.js';
 import type { CallOptions } from './call-options.js';
 import {
@@ -186,3 +193,9 @@ interface Changed {
 function infoOf({ revision, lastModified, expires }: KeyValueOutcome): KeyInfo {
   return { revision, lastModified, ...(expires === undefined ? {} : { expires }) };
 }
+
+/** A new field needs an option, unless only nodes set it. */
+export type Handled = HandledFields<
+  DeleteOperation | ExtendOperation,
+  { Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral'; Extend: 'key' | 'expiresMs' | 'ephemeral' }
+>;

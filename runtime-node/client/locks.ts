@@ -2,7 +2,8 @@
 
 import { randomBytes } from 'node:crypto';
 
-import { LockCode } from '../../core/operations/lock-command.js';
+import type { HandledFields } from '../../core/operations/handled-fields.js';
+import { LockCode, type LockOperation } from '../../core/operations/lock-command.js';
 import { afterPossibleEffect, WavetankError, type WavetankErrorCode } from './error.js';
 import { spaceOf } from './key-options.js';
 import {
@@ -171,3 +172,14 @@ function refusal(ask: PointRequest, settled: Settled<PointRequest>): WavetankErr
     isOutcomeUnknown: settled.wasUncertain,
   });
 }
+
+/** A new field needs an option, unless only nodes set it. */
+export type Handled = HandledFields<
+  LockOperation,
+  {
+    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
+    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
+    ReleaseLock: 'resource' | 'owner' | 'ephemeral';
+    GetLock: 'resource' | 'ephemeral';
+  }
+>;

@@ -2,7 +2,13 @@
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import type { Revision } from '../../core/machine/units.js';
-import { KeyValueCode, type Value } from '../../core/operations/command.js';
+import {
+  KeyValueCode,
+  type DeleteOperation,
+  type KeyRead,
+  type Value,
+} from '../../core/operations/command.js';
+import type { HandledFields } from '../../core/operations/handled-fields.js';
 import type { CallOptions } from './call-options.js';
 import { isWavetankError } from './error.js';
 import { setOperation, spaceOf, type SpaceOptions, type WriteOptions } from './key-options.js';
@@ -194,3 +200,13 @@ function rowsOf({ items }: BatchRequest, { rows }: BatchOutcome): readonly ItemR
     return { key, outcome: OUTCOMES[code] ?? 'errored', revision, lastModified };
   });
 }
+
+/** A new field needs an option, unless only nodes set it. */
+export type Handled = HandledFields<
+  DeleteOperation | KeyRead,
+  {
+    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
+    Get: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+    Exists: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+  }
+>;

@@ -1,7 +1,10 @@
 /** The REST route of each request, with its body and the reader of its answer. */
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
-import type { ReadMode } from '../../core/operations/command.js';
+import type { KeyRead, KeyValueWrite, ReadMode } from '../../core/operations/command.js';
+import type { HandledFields } from '../../core/operations/handled-fields.js';
+import type { LockOperation } from '../../core/operations/lock-command.js';
+import type { SequenceOperation } from '../../core/operations/sequence-command.js';
 import type { BatchRequest, ClientRequest, RangeReadRequest, RowsRequest, SessionRequest } from './port.js';
 import { batchReader, readHold, readKeyValue, readLock, readPage, readSequence } from './rest-answers.js';
 import { base64, timestampJson, type Fields } from './rest-fields.js';
@@ -192,3 +195,27 @@ function modeBody({ mode, statement }: { readonly mode?: ReadMode; readonly stat
   if (statement) return { readMode: STATEMENT_SNAPSHOT };
   return mode === undefined ? {} : { readMode: mode };
 }
+
+/** A new field goes into the body, also that of a batch. Only nodes set `erases`, `belowRevision` and `tombstone`. */
+export type Handled = HandledFields<
+  KeyValueWrite | KeyRead | RowsRequest | RangeReadRequest | LockOperation | SequenceOperation,
+  {
+    Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
+    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'ephemeral';
+    Get: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+    Exists: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+    Bucket: 'prefix' | 'at' | 'ephemeral' | 'mode' | 'statement';
+    ScanAll: 'prefix' | 'at' | 'ephemeral' | 'mode' | 'statement';
+    Range: 'prefix' | 'from' | 'to' | 'limit' | 'at' | 'ephemeral' | 'mode' | 'statement' | 'cursor';
+    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
+    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
+    ReleaseLock: 'resource' | 'owner' | 'ephemeral';
+    GetLock: 'resource' | 'ephemeral';
+    CreateSequence: 'name' | 'initialValue' | 'increment' | 'maxValue' | 'blockSize';
+    UpdateSequence: 'name' | 'currentValue' | 'increment' | 'initialValue' | 'maxValue' | 'blockSize';
+    ReserveSequence: 'name' | 'count' | 'idempotencyKey';
+    DeleteSequence: 'name';
+    GetSequence: 'name';
+  }
+>;

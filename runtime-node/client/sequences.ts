@@ -1,8 +1,10 @@
 /** Sequences: ascending numbers, each of which is handed out once. */
 
+import type { HandledFields } from '../../core/operations/handled-fields.js';
 import {
   SequenceCode,
   type SequenceAllocation,
+  type SequenceOperation,
   type SequenceRecord,
 } from '../../core/operations/sequence-command.js';
 import type { CallOptions } from './call-options.js';
@@ -197,3 +199,15 @@ function refusal(ask: PointRequest, settled: Settled<PointRequest>): WavetankErr
     isOutcomeUnknown: wasUncertain,
   });
 }
+
+/** A new field needs an option, unless only nodes set it. */
+export type Handled = HandledFields<
+  SequenceOperation,
+  {
+    CreateSequence: 'name' | 'initialValue' | 'increment' | 'maxValue' | 'blockSize';
+    UpdateSequence: 'name' | 'currentValue' | 'increment' | 'initialValue' | 'maxValue' | 'blockSize';
+    ReserveSequence: 'name' | 'count' | 'idempotencyKey';
+    DeleteSequence: 'name';
+    GetSequence: 'name';
+  }
+>;

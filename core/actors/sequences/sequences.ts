@@ -24,6 +24,7 @@ import { logIndex, type LogIndex } from '../../machine/units.js';
 import type { Execution } from '../../messages/execution.js';
 import type { ToSequences } from '../../messages/to-sequences.js';
 import type { Outcome, SequenceTake } from '../../operations/command.js';
+import type { HandledFields } from '../../operations/handled-fields.js';
 import {
   blockLeft,
   planReservation,
@@ -264,3 +265,9 @@ function withoutOneBlock(blocks: OrderedMap<SequenceBlocks>, after: string): Ord
   if (idle === undefined) mapForEach(blocks, visit);
   return idle === undefined ? blocks : mapDelete(blocks, idle);
 }
+
+/** A new field must also hold for values that come from a block, without a log entry. */
+export type Handled = HandledFields<
+  ReserveSequenceOperation,
+  { ReserveSequence: 'name' | 'count' | 'idempotencyKey' }
+>;

@@ -4,6 +4,7 @@ import { compareTimestamps, type Timestamp } from '../../clock/hybrid-clock.js';
 import { mapGet, mapSet } from '../../collections/ordered-map.js';
 import { assert, present } from '../../machine/assert.js';
 import type { LogIndex, Revision } from '../../machine/units.js';
+import type { HandledFields } from '../../operations/handled-fields.js';
 import type { Stamped } from '../../operations/log-entry.js';
 import type { KeyEntry } from '../../operations/entries.js';
 import type { StagedWrite } from '../../operations/transaction-command.js';
@@ -99,3 +100,13 @@ function newVersion(
     }
   }
 }
+
+/** A new field takes effect here. */
+export type Handled = HandledFields<
+  StagedWrite,
+  {
+    Set: 'key' | 'value' | 'revisions' | 'noRevision' | 'expiresMs';
+    Delete: 'key' | 'revisions';
+    Extend: 'key' | 'expiresMs';
+  }
+>;

@@ -3,6 +3,7 @@
 import { ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
 import type { KeyBound } from '../../keys/key-span.js';
 import type { Revision } from '../../machine/units.js';
+import type { HandledFields } from '../../operations/handled-fields.js';
 import type { Value } from '../../operations/key-value-command.js';
 import type { LockNeed, Observation, RangeLock, StagedWrite } from '../../operations/transaction-command.js';
 import { keepable, malformed, positive, type Reader, type Writer } from '../fields.js';
@@ -156,3 +157,13 @@ function readNeed(reader: Reader): LockNeed {
       return malformed(reader, `LockNeed.type ${number} is unknown`);
   }
 }
+
+/** A new field must be copied to and from `WriteFields`. */
+export type Handled = HandledFields<
+  StagedWrite,
+  {
+    Set: 'key' | 'value' | 'revisions' | 'noRevision' | 'expiresMs';
+    Delete: 'key' | 'revisions';
+    Extend: 'key' | 'expiresMs';
+  }
+>;

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { ZERO_TIMESTAMP, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
 import type { ClientAnswer } from '../../../../core/operations/command.js';
+import type { HandledFields } from '../../../../core/operations/handled-fields.js';
 import {
   KeyValueCode,
   type PageItem,
@@ -264,3 +265,24 @@ export function noRows(code: KeyCode, reason?: string): RowsDone {
   const why = reason === undefined ? {} : { reason };
   return { code, ...why, items: [], hasMore: false, nextCursor: null, next: undefined };
 }
+
+/** A new field that clients set is read in `requests/range.ts`, and copied here into the scan of each page. */
+export type Handled = HandledFields<
+  ScanOperation,
+  {
+    Scan:
+      | 'prefix'
+      | 'group'
+      | 'afterMove'
+      | 'inRange'
+      | 'isOwnTime'
+      | 'countsDead'
+      | 'from'
+      | 'to'
+      | 'limit'
+      | 'at'
+      | 'statement'
+      | 'mode'
+      | 'ephemeral';
+  }
+>;

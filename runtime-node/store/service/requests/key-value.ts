@@ -8,10 +8,13 @@
 
 import type { Timestamp } from '../../../../core/clock/hybrid-clock.js';
 import type { Revision } from '../../../../core/machine/units.js';
+import type { HandledFields } from '../../../../core/operations/handled-fields.js';
 import {
   SetFlag,
+  type KeyRead,
   type KeyValueOperation,
   type KeyValueRead,
+  type KeyValueWrite,
 } from '../../../../core/operations/key-value-command.js';
 import { INT32, INT64, LIFETIME, type RequestReader } from '../request-reader.js';
 import {
@@ -124,3 +127,15 @@ function finish(
   if (session === undefined || refusal !== undefined) return parsedUnless(refusal, operation, requestId);
   return { type: 'InSession', session, operation };
 }
+
+/** A new field is read here, unless only nodes set it. For gRPC, it also needs a number in `grpc/protos`. */
+export type Handled = HandledFields<
+  KeyValueWrite | KeyRead,
+  {
+    Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
+    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'ephemeral';
+    Get: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+    Exists: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+  }
+>;

@@ -1,5 +1,6 @@
 /** Parses a lock request into an operation. An omitted owner counts as an empty one, which is refused. */
 
+import type { HandledFields } from '../../../../core/operations/handled-fields.js';
 import type { LockOperation } from '../../../../core/operations/lock-command.js';
 import { LIFETIME, type RequestReader } from '../request-reader.js';
 import {
@@ -61,3 +62,14 @@ function problemWithLock(operation: LockOperation): string | undefined {
     return `expiresMs must be 1 or more, but is ${operation.expiresMs}`;
   return undefined;
 }
+
+/** A new field is read here, unless only nodes set it. For gRPC, it also needs a number in `grpc/protos`. */
+export type Handled = HandledFields<
+  LockOperation,
+  {
+    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
+    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
+    ReleaseLock: 'resource' | 'owner' | 'ephemeral';
+    GetLock: 'resource' | 'ephemeral';
+  }
+>;

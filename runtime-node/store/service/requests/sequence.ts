@@ -4,6 +4,8 @@
  */
 
 import type { Operation } from '../../../../core/operations/command.js';
+import type { HandledFields } from '../../../../core/operations/handled-fields.js';
+import type { SequenceOperation } from '../../../../core/operations/sequence-command.js';
 import { INT32, INT64, type RequestReader } from '../request-reader.js';
 import { parsedUnless, PERSISTENT, readDurability, readRequestId, type ParsedRequest } from './request.js';
 
@@ -79,3 +81,15 @@ function finish(reader: RequestReader, operation: Operation, problem?: string): 
       : `sequences are persistent: durability must be ${PERSISTENT}, but is ${durability}`;
   return parsedUnless(reason, operation, readRequestId(reader));
 }
+
+/** A new field is read here, unless only nodes set it. For gRPC, it also needs a number in `grpc/protos`. */
+export type Handled = HandledFields<
+  SequenceOperation,
+  {
+    CreateSequence: 'name' | 'initialValue' | 'increment' | 'maxValue' | 'blockSize';
+    UpdateSequence: 'name' | 'currentValue' | 'increment' | 'initialValue' | 'maxValue' | 'blockSize';
+    ReserveSequence: 'name' | 'count' | 'idempotencyKey';
+    DeleteSequence: 'name';
+    GetSequence: 'name';
+  }
+>;
