@@ -6,9 +6,11 @@ import type { KeyBound } from '../../../../core/keys/key-span.js';
 import { NO_NODE, type Revision } from '../../../../core/machine/units.js';
 import type { Outcome, Trim } from '../../../../core/operations/command.js';
 import type { KeptValue, KeyEntry, KeyVersion } from '../../../../core/operations/entries.js';
+import type { HandledFields } from '../../../../core/operations/handled-fields.js';
 import {
   KeyValueCode,
   SetFlag,
+  type KeyRead,
   type KeyValueOutcome,
   type KeyValueRead,
   type KeyValueWrite,
@@ -494,3 +496,29 @@ function isAfter(key: string, bound: KeyBound | undefined): boolean {
 function isBefore(key: string, bound: KeyBound | undefined): boolean {
   return bound === undefined || key < bound.key || (bound.inclusive && key === bound.key);
 }
+
+/** The model repeats the effect of a new field. A workload must send it too. */
+export type Handled = HandledFields<
+  KeyValueWrite | KeyRead | ScanOperation,
+  {
+    Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
+    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'ephemeral';
+    Get: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+    Exists: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
+    Scan:
+      | 'prefix'
+      | 'group'
+      | 'afterMove'
+      | 'inRange'
+      | 'isOwnTime'
+      | 'countsDead'
+      | 'from'
+      | 'to'
+      | 'limit'
+      | 'at'
+      | 'statement'
+      | 'mode'
+      | 'ephemeral';
+  }
+>;

@@ -2,9 +2,11 @@
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
 import type { Outcome } from '../../../../core/operations/command.js';
+import type { HandledFields } from '../../../../core/operations/handled-fields.js';
 import {
   LockCode,
   type GetLockOperation,
+  type LockOperation,
   type LockOutcome,
   type LockWrite,
 } from '../../../../core/operations/lock-command.js';
@@ -127,3 +129,14 @@ export function wrongLockRead(
     : code === LockCode.lockDoesNotExist && fencingToken === 0 && owner === null;
   return same ? undefined : `it was ${describeLock(fact)}`;
 }
+
+/** The model repeats the effect of a new field. A workload must send it too. */
+export type Handled = HandledFields<
+  LockOperation,
+  {
+    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
+    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
+    ReleaseLock: 'resource' | 'owner' | 'ephemeral';
+    GetLock: 'resource' | 'ephemeral';
+  }
+>;

@@ -5,10 +5,12 @@
 
 import { compareTimestamps, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
 import type { SequenceTake } from '../../../../core/operations/command.js';
+import type { HandledFields } from '../../../../core/operations/handled-fields.js';
 import {
   SequenceCode,
   type ReserveSequenceOperation,
   type SequenceAllocation,
+  type SequenceOperation,
   type SequenceOutcome,
   type SequenceRecord,
   type SequenceWrite,
@@ -319,3 +321,15 @@ export function describeSequence(record: SequenceRecord, keyed: readonly Keyed[]
 function describeStamp({ wall, counter, node }: Timestamp): string {
   return `${wall}.${counter}.${node}`;
 }
+
+/** The model repeats the effect of a new field. A workload must send it too. */
+export type Handled = HandledFields<
+  SequenceOperation,
+  {
+    CreateSequence: 'name' | 'initialValue' | 'increment' | 'maxValue' | 'blockSize';
+    UpdateSequence: 'name' | 'currentValue' | 'increment' | 'initialValue' | 'maxValue' | 'blockSize';
+    ReserveSequence: 'name' | 'count' | 'idempotencyKey';
+    DeleteSequence: 'name';
+    GetSequence: 'name';
+  }
+>;
