@@ -2,8 +2,16 @@
 
 import { emptyFifo } from '../collections/fifo.js';
 import { emptyOrderedMap } from '../collections/ordered-map.js';
+import { assert } from '../machine/assert.js';
 import type { Boot, HostEvent, InspectedTurn, Machine, Step } from '../machine/machine.js';
-import { groupId, monotonicMs, NO_NODE, writeNumber, type NodeId } from '../machine/units.js';
+import {
+  groupId,
+  monotonicMs,
+  NO_NODE,
+  writeNumber,
+  type NodeId,
+  type WriteNumber,
+} from '../machine/units.js';
 import { DEFAULT_RAFT_OPTIONS } from '../raft/defaults.js';
 import { writesCompleted } from '../raft/durability.js';
 import { newestPause } from '../raft/pause.js';
@@ -183,13 +191,20 @@ function step(
     if (event.type === 'MessageReceived') messageReceived(work, event.message);
     else if (event.type === 'RequestReceived') requestReceived(work, event.token, event.request);
     else if (event.type === 'TimerFired') hasTimerFired = true;
-    else if (event.type === 'WriteCompleted') {
-      work.state.durableWrite = event.write;
-      writesCompleted(work.group, event.write);
-    }
+    else if (event.type === 'WriteCompleted') writeCompleted(work, event.write);
   }
   if (hasTimerFired) tick(work.group);
   return close(work, before, hasTimerFired);
+}
+
+/** Every vote and answer waits for this number. A report covers all earlier writes, so a late one changes nothing. */
+function writeCompleted({ state, group }: Work, write: WriteNumber): void {
+  assert(
+    write <= state.lastWrite,
+    () => `the host reports write ${write} durable, but only ${state.lastWrite} were issued`,
+  );
+  state.durableWrite = Math.max(state.durableWrite, write);
+  writesCompleted(group, write);
 }
 
 function messageReceived(

@@ -101,17 +101,19 @@ export function restoreRecords(stored: readonly StoredRecord<Stored>[]): Restore
     );
   const { generation = 0, firstRecord = 0, parts: count = 0 } = head ?? {};
   const parts = all('Part').filter((each) => each.generation === generation);
-  assert(parts.length === count, () => `the snapshot has ${count} parts, but ${parts.length} are stored`);
-  const state = parts.reduce<Replica | undefined>((soFar, { part }) => joinPart(soFar, part), undefined);
-
-  const entries: Entry[] = [];
+  const state = joinParts(parts, count);
   const records = all('Log').filter(({ number }) => number >= firstRecord);
-  for (const record of records) {
-    const kept = record.firstIndex - 1 - (head?.place.index ?? 0);
-    assert(kept <= entries.length, () => `the log has a gap before index ${record.firstIndex}`);
-    entries.length = Math.max(0, kept);
-    for (const entry of record.entries.slice(Math.max(0, -kept))) entries.push(entry);
-  }
+  const baseIndex = head?.place.index ?? 0;
+  const entries = joinLog(records, { firstRecord, baseIndex });
+  const lastIndex = baseIndex + entries.length;
+  assert(
+    self !== undefined || (vote === undefined && lastIndex === 0),
+    () => 'a vote or a log is stored, but not the member to which it belongs',
+  );
+  assert(
+    (applied?.index ?? 0) <= lastIndex,
+    () => `index ${applied?.index} was applied, but the stored log ends at ${lastIndex}`,
+  );
   const nextGeneration = (all('Part').at(-1)?.generation ?? 0) + 1;
   return {
     self,
@@ -127,4 +129,32 @@ export function restoreRecords(stored: readonly StoredRecord<Stored>[]): Restore
     nextGeneration,
     cleanUp: nextGeneration > generation + 1 ? [dropGenerations(generation + 1, nextGeneration)] : [],
   };
+}
+
+function joinParts(parts: readonly Extract<Stored, { type: 'Part' }>[], count: number): Replica | undefined {
+  assert(parts.length === count, () => `the snapshot has ${count} parts, but ${parts.length} are stored`);
+  return parts.reduce<Replica | undefined>((soFar, { number, part }, place) => {
+    assert(number === place, () => `part ${number} of the snapshot is stored in place of part ${place}`);
+    return joinPart(soFar, part);
+  }, undefined);
+}
+
+/** The entries after the snapshot, which ends at `baseIndex`. */
+function joinLog(
+  records: readonly Extract<Stored, { type: 'Log' }>[],
+  { firstRecord, baseIndex }: { readonly firstRecord: number; readonly baseIndex: number },
+): readonly Entry[] {
+  const entries: Entry[] = [];
+  for (const [place, record] of records.entries()) {
+    // A lost record leaves no gap in the indexes if it only replaced entries.
+    assert(
+      record.number === firstRecord + place,
+      () => `record ${firstRecord + place} of the log is missing: the next stored one is ${record.number}`,
+    );
+    const kept = record.firstIndex - 1 - baseIndex;
+    assert(kept <= entries.length, () => `the log has a gap before index ${record.firstIndex}`);
+    entries.length = Math.max(0, kept);
+    for (const entry of record.entries.slice(Math.max(0, -kept))) entries.push(entry);
+  }
+  return entries;
 }

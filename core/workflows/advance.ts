@@ -8,6 +8,7 @@
 import { isSameData } from '../entities/client-message.js';
 import { storedReason, textOf } from '../entities/encoding.js';
 import type { Result } from '../machine/target.js';
+import { rethrowAssertion } from './assertions.js';
 import { endStep, failureOf, runReady, type Failure } from './branches.js';
 import { checked, end, endWithoutCleanUp, fail, finish, leaveSteps } from './endings.js';
 import { watchCleanUp } from './held-clean-up.js';
@@ -71,6 +72,7 @@ export function goOn(handling: Handling, event?: RunEvent, throws: boolean = fal
     const failure = failureOf(replay.branches);
     if (failure !== undefined) throw failure.thrown;
   } catch (error) {
+    rethrowAssertion(error);
     // The code once got through the recorded steps without an error. If it throws among them now, the code has changed.
     const hasSteps = host.journal.length > 0 || Object.keys(run.steps ?? {}).length > 0;
     if (error instanceof WrongCode || throws || !host.hasRows) throw error;
@@ -127,6 +129,7 @@ export function goOnFrom(
     if (outcome === 'cancelled' && run.lingering === undefined) return end(handling, 'cancelled');
     if (typeof outcome === 'object' && 'output' in outcome) return finish(handling, outcome.output);
   } catch (error) {
+    rethrowAssertion(error);
     stopSpared(handling, replay);
     if (throws || !host.hasRows) throw error;
     return fail(handling, error);

@@ -12,6 +12,7 @@
  * 0.3.0 (`Run.rules`) the branch only stops, and stays broken until the run is cancelled.
  */
 
+import { assertOfRun } from './assertions.js';
 import type { FlowStep, GroupStep, SingleStep } from './flow.js';
 import { claimStep } from './second-use.js';
 import type { Measured } from './step-identity.js';
@@ -135,7 +136,9 @@ export function failureOf({ outcome, broken }: Branches): Failure | undefined {
   return typeof outcome === 'object' && 'thrown' in outcome ? outcome : broken[0];
 }
 
-export function endStep(all: Branches, { place, branch }: OpenStep, value: unknown, at: number): void {
+export function endStep(all: Branches, step: OpenStep, value: unknown, at: number): void {
+  const { place, branch } = step;
+  assertOfRun(branch.waitsFor === step, () => `step ${place} ends, but its branch does not wait for it`);
   all.open.delete(place);
   resume(all, branch, branch.cancellation === 'due' ? 'cancelled' : { value }, at);
 }
@@ -169,6 +172,11 @@ function resume(all: Branches, branch: Branch, given: Given, at: number): void {
 }
 
 function advance(all: Branches, { branch, given }: Resumption): void {
+  assertOfRun(
+    !branch.isOver && branch.waitsFor === undefined,
+    () =>
+      `the code is resumed before step ${branch.prefix}${branch.steps}, but it ${branch.isOver ? 'has ended' : 'still waits'}`,
+  );
   all.now = branch.now;
   let next: IteratorResult<unknown>;
   try {
@@ -228,6 +236,7 @@ function startGroup(all: Branches, owner: Branch, { step: kind, steps }: GroupSt
 }
 
 function endBranch(all: Branches, branch: Branch, end: Given): void {
+  assertOfRun(!branch.isOver, () => `the branch "${branch.prefix}" ends twice`);
   branch.isOver = true;
   const { group } = branch;
   if (group === undefined) {
@@ -249,6 +258,10 @@ function endBranch(all: Branches, branch: Branch, end: Given): void {
 }
 
 function endGroup(all: Branches, { kind, owner, branches, winner, error, isBroken }: Group): void {
+  assertOfRun(
+    branches.every(({ isOver }) => isOver),
+    () => `step ${owner.prefix}${owner.steps - 1} ends before one of its branches`,
+  );
   const at = branches.reduce((last, { now }) => Math.max(last, now), owner.now);
   const isCancelled = isBroken || (owner.cancellation === 'due' && kind !== 'uncancellable');
   if (error !== undefined && (!isCancelled || error.isLate)) {

@@ -3,6 +3,7 @@
 import { storedReason, textOf } from '../entities/encoding.js';
 import { refusedByRun } from '../entities/errors.js';
 import { goOn, goOnFrom, replayOf, type RunEvent } from './advance.js';
+import { rethrowAssertion } from './assertions.js';
 import { failureOf, isCancellationAhead } from './branches.js';
 import { end, endWithoutCleanUp } from './endings.js';
 import { goOnAfterFailure } from './failed-children.js';
@@ -105,6 +106,7 @@ function explainCancelling(handling: Handling): void {
   try {
     replay = replayOf(handling);
   } catch (error) {
+    rethrowAssertion(error);
     return handling.host.warn(storedReason(`the run was cancelled before, and is stuck: ${textOf(error)}`));
   }
   handling.host.remember(replay);
@@ -153,6 +155,7 @@ function cancelFailed(handling: Handling, reason: string): void {
     replay = replayOf(handling);
     checkInputs(replay, run);
   } catch (error) {
+    rethrowAssertion(error);
     if (!run.isUnwound || run.isCancelling) return cannot(`its clean-up cannot run: ${textOf(error)}`);
     giveUp(handling, reason);
     return host.warn(
@@ -196,6 +199,7 @@ function accept(handling: Handling, which: string): void {
   try {
     replay = replayOf(handling);
   } catch (error) {
+    rethrowAssertion(error);
     return refuse(handling, `only another input can be accepted, but ${textOf(error)}`);
   }
   const changed = unacceptedInputs(replay, run);

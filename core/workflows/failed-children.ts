@@ -6,6 +6,7 @@
  */
 
 import { goOn, replayOf } from './advance.js';
+import { rethrowAssertion } from './assertions.js';
 import type { Branch } from './branches.js';
 import { checkInputs, replayed, type Replay } from './replay.js';
 import { goOnLater, type Handling } from './steps.js';
@@ -46,7 +47,8 @@ function replayWith(
     const replay = replayed(code, context.id, { ...run, askedAgain }, host.journal, undefined);
     checkInputs(replay, run);
     return replay;
-  } catch {
+  } catch (error) {
+    rethrowAssertion(error);
     return undefined;
   }
 }

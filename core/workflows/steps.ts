@@ -11,6 +11,7 @@ import { isPromise } from '../machine/promise.js';
 import type { Result } from '../machine/target.js';
 import { entityKey } from '../operations/entity-command.js';
 import { MAX_EXPIRES_MS } from '../operations/key-value-command.js';
+import { assertOfRun } from './assertions.js';
 import { failureOf, type OpenStep } from './branches.js';
 import { keptInput, ownCodecOf, quickDigest, refuseHuge } from './inputs.js';
 import { hasRequests, keyOfEffect, newRequest, originOfChild } from './keys.js';
@@ -83,6 +84,10 @@ export const CANCELLED_BY_PARENT: string = 'its parent has cancelled it';
  */
 export function takeSteps(handling: Handling, replay: Replay): { readonly input: unknown } | undefined {
   const { run, host } = handling;
+  assertOfRun(
+    replay.isCurrent && replay.branches.ready.length === 0,
+    () => `${replay.path} takes new steps before its code has got all recorded results`,
+  );
   delete run.hasUnseenEnds;
   let mayBegin = testToBegin(run, replay);
   const most = host.hasRunRules ? STEPS_AT_ONCE : STEPS_BEFORE_RUN_RULES;
@@ -146,6 +151,7 @@ export function goOnLater({ context }: Handling, ms: number): void {
 function begin(handling: Handling, replay: Replay, step: OpenStep): void {
   const { run, context, host } = handling;
   const { place, wanted, startedAt = context.now } = step;
+  assertOfRun(!step.isBegun, () => `step ${place} of ${replay.path} begins while it is under way`);
   const factor = run.isCancelling ? CLEAN_UP_FACTOR : 1;
   if (replay.reached.size > factor * MAX_STEPS || (run.journalBytes ?? 0) > factor * MAX_JOURNAL_BYTES)
     throw new Error(

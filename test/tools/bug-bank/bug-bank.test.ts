@@ -4,6 +4,7 @@ import { BUGS, FALSE_ALARMS, LEGAL } from './bugs.js';
 import { FORMS } from './bugs/forms.js';
 import { HOSTS } from './bugs/hosts.js';
 import { NODE_HEALTH } from './bugs/node-health.js';
+import { ASSERTIONS } from './bugs/assertions.js';
 import { COMPARISONS } from './bugs/comparisons.js';
 import { REPLICATED } from './bugs/replicated.js';
 import { MACHINE_CHECKS } from './bugs/machine-checks.js';
@@ -23,6 +24,7 @@ const ALL = [
   ...Object.values(NODE_HEALTH).flat(),
   ...Object.values(FORMS).flat(),
   ...Object.values(HOSTS).flat(),
+  ...Object.values(ASSERTIONS).flat(),
   ...LEGAL,
   ...FALSE_ALARMS,
   ...[

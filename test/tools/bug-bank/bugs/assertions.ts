@@ -1,0 +1,47 @@
+/** Missing assertions, and mistakes in their handling. Each is listed under its test. */
+
+import { bugsOf, edit, type Bug } from './bug.js';
+
+const bug = bugsOf('state machine');
+
+export const ASSERTIONS: Readonly<Record<string, readonly Bug[]>> = {
+  'test/core/replicated/disk.test.ts': [
+    bug(
+      'replicated-lost-identity',
+      'a log without its member is used',
+      edit('core/replicated/records.ts', '(vote === undefined && lastIndex === 0)', 'true'),
+    ),
+    bug(
+      'replicated-lost-record',
+      'a missing record of the log is not noticed',
+      edit('core/replicated/records.ts', 'record.number === firstRecord + place', 'true'),
+    ),
+    bug(
+      'replicated-lost-tail',
+      'a node starts without entries that it has applied',
+      edit('core/replicated/records.ts', '(applied?.index ?? 0) <= lastIndex', 'true'),
+    ),
+    bug(
+      'replicated-unissued-write',
+      'a write counts as durable before it is issued',
+      edit('core/replicated/machine.ts', 'write <= state.lastWrite', 'true'),
+    ),
+    bug(
+      'replicated-late-report',
+      'a late report lowers the durable write',
+      edit('core/replicated/machine.ts', 'Math.max(state.durableWrite, write)', 'write'),
+    ),
+  ],
+  'test/core/entities/run-assertions.test.ts': [
+    bug(
+      'assertion-fails-run',
+      'an assertion of Wavetank fails the run',
+      edit('core/workflows/assertions.ts', 'error instanceof ImpossibleRun', 'false'),
+    ),
+    bug(
+      'step-ends-twice',
+      'a step can end twice',
+      edit('core/workflows/branches.ts', 'branch.waitsFor === step', 'true'),
+    ),
+  ],
+};
