@@ -14,6 +14,7 @@ import { entityNamed, type Entity } from '../../../core/machine/entity.js';
 import type { Result } from '../../../core/machine/target.js';
 import { describeEntityKey, parseEntityKey } from '../../../core/operations/entity-command.js';
 import { valuesEqual } from '../../../core/partition/value-reference.js';
+import { rethrowAssertion } from '../../../core/workflows/assertions.js';
 import { lacksExpiry } from '../../../core/workflows/expiry.js';
 import { codeOfWorkflow } from '../../../core/workflows/workflow.js';
 import { hashValue } from '../../trace/state-hash.js';
@@ -117,6 +118,7 @@ export function createHandlerRules(
     const results = (): readonly EntityRecord[] =>
       codes.map((entity) => handleChecked(entity, before, input));
     const expected = results();
+    rethrowAssertion(thrown);
     const used = codes.find((_, i) => isSameResult(expected[i] as EntityRecord, record));
     if (used === undefined) {
       const remedy = 'A handler must not depend on a variable outside of its state';
@@ -182,6 +184,7 @@ export function createHandlerRules(
       const entity = entityNamed(types, name) as Entity;
       handleChecked(entity, before, { ...input, types, onThrown: (what) => void (thrown = what) });
     }
+    rethrowAssertion(thrown);
     throw new PropertyBroken(
       isEndless ? TERMINATES : SUCCEEDS,
       `the ${envelope?.kind} of ${from} is stuck: ${error}${placeOfThrown(thrown)}`,
