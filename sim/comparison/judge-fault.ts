@@ -9,6 +9,7 @@ import {
   nearest,
   NOT_DONE,
   ONCE,
+  outcomeNamed,
   TWICE,
   warning,
   type FAILURES,
@@ -29,7 +30,7 @@ export function judgeFault(
   if (!outcome.isReached || first === undefined) return undefined;
   const hasKey = requests[0]?.idempotencyKey !== undefined;
   const all = [outcome, ...references.map((each) => each.outcome)];
-  const once = references.find(({ name }) => name === ONCE)?.outcome ?? outcome;
+  const once = outcomeNamed(references, ONCE);
   const kinds = new Map(
     all.flatMap((each) => Object.entries(each.changes)).map(([table, { kind }]) => [table, kind]),
   );

@@ -1,5 +1,6 @@
 /** Judges a fault in the background job that a request has caused. The job must be taken up again, and must not double its work. */
 
+import { present } from '../../core/machine/assert.js';
 import type { Trial } from '../scenario/comparison.js';
 import type { Outcome } from './outcome.js';
 import { differingTables, surplus, timeless, viewOf, type View } from './rows.js';
@@ -16,7 +17,7 @@ export function judgeJob(
   const { polled = [], beforeRetry } = outcome;
   const view = (of: Outcome, changes = of.changes): View =>
     viewOf(timeless(of), lasting(changes), rules.noise);
-  const usual = (references[0] as Reference).outcome;
+  const usual = present(references[0], () => 'the fault of a job is judged without a reference').outcome;
   const [own, once, atFault] = [view(outcome), view(usual), view(outcome, beforeRetry)];
   const differing = differingTables(own, once).filter(
     (table) =>

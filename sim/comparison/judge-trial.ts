@@ -3,6 +3,7 @@
  * work, and not a background job that mends it later.
  */
 
+import { assert } from '../../core/machine/assert.js';
 import { WAIT_MS, type Trial } from '../scenario/comparison.js';
 import { ask, REPEATS, trialOf, type Asking } from './asking.js';
 import { judgeFault } from './judge-fault.js';
@@ -24,6 +25,7 @@ import { probeSideData } from './side-probes.js';
 import {
   NOT_DONE,
   ONCE,
+  outcomeNamed,
   TWICE,
   warning,
   type Failure,
@@ -57,6 +59,7 @@ interface Serial {
 const isFaultOfJob = ({ type, at }: Trial): boolean => type === 'fault' && at?.of === 'job';
 
 export function* judgeTrial(trial: Trial, outcome: Outcome, rules: Learning): Asking<Judged> {
+  assert(outcome.isReached, () => `a trial is judged, but its ${trial.type} has not happened`);
   const serials = serialsOf(trial, outcome);
   const references = yield* referencesOf(serials, 0);
   const allowed = [...references];
@@ -66,7 +69,7 @@ export function* judgeTrial(trial: Trial, outcome: Outcome, rules: Learning): As
       serials.filter((each) => each.trial.calls.length > 0),
       round,
     )) {
-      const before = references.find(({ name }) => name === again.name)?.outcome as Outcome;
+      const before = outcomeNamed(references, again.name);
       for (const name of noiseBetween(before, again.outcome)) rules.noise.add(name);
       // A repeat also counts as an allowed result, unless state that earlier trials left in the service's memory may have changed
       // it.

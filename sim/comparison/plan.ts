@@ -5,6 +5,7 @@
  */
 
 import { groupBy } from '../../core/collections/group-by.js';
+import { assert } from '../../core/machine/assert.js';
 import type { Call, Experiment, RequestStep } from '../scenario/comparison.js';
 import {
   accessesOf,
@@ -386,6 +387,9 @@ function inBatches(groups: readonly (readonly Planned[])[]): Plan['batches'] {
     else if (shared.length > 0) batches.push((open = { batch: shared, work }).batch);
     batches.push(...group.filter(({ isFresh }) => isFresh).map((each) => [each]));
   }
+  const planned = groups.flat().length;
+  const batched = batches.flat().length;
+  assert(batched === planned, () => `${planned} experiments are planned, but the batches have ${batched}`);
   return batches;
 }
 

@@ -1,5 +1,6 @@
 /** Chooses the statements at which a request or a job is held back or interrupted. */
 
+import { present } from '../../core/machine/assert.js';
 import type { StatementName } from '../scenario/comparison.js';
 import { conflict, type Footprint, type Statement } from './outcome.js';
 
@@ -60,7 +61,8 @@ export function holdsOf(
       holds.add(read);
       read = undefined;
     }
-    if (commits && !writes && hasLock) holds.add(points[place - 1] as Point);
+    if (commits && !writes && hasLock)
+      holds.add(present(points[place - 1], () => 'a lock is held before the first statement'));
     if (place === points.length - 1) break;
     if (commits && (writes ? meets(each, other) : hasLock)) {
       holds.add(each);

@@ -1,5 +1,6 @@
 /** Lists the trials of an experiment. It first sends the requests one at a time, to see their statements in this start state. */
 
+import { assert } from '../../core/machine/assert.js';
 import {
   MAX_REPEATS,
   WAIT_MS,
@@ -28,6 +29,11 @@ const OF_VALUES = /^2[23]/;
 
 export function* listTrials(experiment: Screened, noise: ReadonlySet<string>): Asking<TrialList> {
   const { type, calls } = experiment;
+  const needed = type === 'faults' || type === 'job faults' ? 1 : 2;
+  assert(
+    calls.length === needed,
+    () => `the experiment "${type}" has ${calls.length} requests instead of ${needed}`,
+  );
   if (type === 'job faults') return yield* jobFaultsOf(experiment);
   if (type === 'faults')
     return yield* faultsOf(yield* withFittingIds(experiment, [...calls, ...calls]), calls);

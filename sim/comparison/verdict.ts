@@ -21,6 +21,7 @@
  * - Only a table with the name of a log or of logins differs, or a write that other recorded requests share.
  */
 
+import { present } from '../../core/machine/assert.js';
 import type { Knowledge } from '../scenario/comparison.js';
 import type { Answer, Changes, Outcome, TableChange } from './outcome.js';
 
@@ -71,6 +72,13 @@ export interface Rules extends Omit<Knowledge, 'noise'> {
 
 export const warning = (text: string): Verdict => ({ level: 'warning', text });
 export const severityOf = ({ limited }: Failure): number => limited?.severity ?? SEVERITY.worst;
+
+export function outcomeNamed(references: readonly Reference[], name: string): Outcome {
+  return present(
+    references.find((each) => each.name === name),
+    () => `a trial is judged without the reference "${name}"`,
+  ).outcome;
+}
 
 export function nearest(differences: readonly (readonly string[])[]): readonly string[] {
   return differences.toSorted((a, b) => a.length - b.length)[0] ?? [];

@@ -1,5 +1,7 @@
 /** Reads the requests and answers of HTTP/1 from the bytes of a connection. */
 
+import { assertProgress } from './progress.js';
+
 export interface HttpCall extends Message {
   readonly method: string;
   readonly path: string;
@@ -46,6 +48,7 @@ export function httpCalls(toServer: string, toClient: string): readonly HttpCall
   const calls: HttpCall[] = [];
   for (let at = 0; at < toServer.length;) {
     const { start, end, head, body, isCut } = messageAt(toServer, at, () => 'none by default');
+    assertProgress(toServer, at, end);
     const [, method = head.slice(0, 8), path = '…'] = REQUEST.exec(head) ?? [];
     calls.push({ start, end, method, path, head, body, isCut });
     at = end;
@@ -55,6 +58,7 @@ export function httpCalls(toServer: string, toClient: string): readonly HttpCall
     const { start, end, head, body, isCut } = messageAt(toClient, at, (text) =>
       call.method === 'HEAD' || /^\S+ (1\d\d|204|304)/.test(text) ? 'none' : 'until the end by default',
     );
+    assertProgress(toClient, at, end);
     const { status = 0, reason = '' } = statusLineOf(head) ?? {};
     at = end;
     if (status >= 100 && status < 200 && status !== SWITCHING) continue;

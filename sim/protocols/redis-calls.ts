@@ -1,5 +1,7 @@
 /** Pairs the commands of one connection to Redis with their replies, for the comparison and stories. */
 
+import { assert } from '../../core/machine/assert.js';
+import { assertProgress } from './progress.js';
 import { isList, readResp, stringsIn, type Reply } from './resp.js';
 
 export interface Command {
@@ -70,6 +72,7 @@ export class RedisReader {
         continue;
       }
       if (call === undefined) continue;
+      assert(call.answer === undefined, () => `the command at offset ${call.start} gets a second reply`);
       Object.assign(call, { reply: value, answer });
       answered += 1;
     }
@@ -104,6 +107,7 @@ class ValueReader {
     let at = 0;
     for (let next; (next = readResp(text, at)) !== undefined; at = next.end) {
       const { value, end } = next;
+      assertProgress(text, at, end);
       values.push({ value, start: this.#offset + at, end: this.#offset + end, bytes: text.slice(at, end) });
     }
     this.#rest = text.slice(at);

@@ -5,6 +5,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import { brotliDecompressSync, unzipSync } from 'node:zlib';
+import { assert } from '../../../core/machine/assert.js';
 import { embeddedValues, unescaped } from './embedded-values.js';
 import { MAX_BODY_BYTES, MAX_DEPTH, type RequestLine } from './format.js';
 import { kindOf, kindsAt, kindsInPath } from './id-kinds.js';
@@ -69,6 +70,7 @@ export function linkedRequests(exchanges: readonly Exchange[]): readonly Request
   const linker = new Linker();
   const lines = exchanges.map((exchange, number) => {
     const line = linker.request(exchange);
+    assert(!linker.used.has(number), () => `request ${nameOf(number)} has a link to its own answer`);
     linker.learn(exchange, number);
     return line;
   });

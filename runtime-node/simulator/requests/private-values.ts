@@ -8,6 +8,7 @@
  */
 
 import { createHmac } from 'node:crypto';
+import { present } from '../../../core/machine/assert.js';
 import { withoutLinks } from './links.js';
 import { isRecord } from './text.js';
 
@@ -86,7 +87,9 @@ export function hider(
     return `<private:${name}${form}>`;
   };
   const hideValues = (text: string): string =>
-    text.replace(literal, (match) => mark(...(forms.get(match) as [string, string])));
+    text.replace(literal, (match) =>
+      mark(...present(forms.get(match), () => 'a private value was found, but has no mark')),
+    );
   const hideSignature = (token: string, start: string, data: string, rest: string): string => {
     for (const [name, value] of values)
       for (const kind of SIGNATURES) {

@@ -1,5 +1,6 @@
 /** Reads `wavetank.requests.jsonl`. The error for a malformed file names the line and the cause. */
 
+import { ImpossibleState } from '../../../core/machine/assert.js';
 import { suggest } from '../../../sim/scenario/shape.js';
 import { reasonOf } from '../../support/reason.js';
 import { problemWithAnswer } from '../programs/outside/answers.js';
@@ -132,7 +133,8 @@ export function parseRequestFile(text: string, file: string): RequestFile {
         tables = undefined;
       }
     } catch (error) {
-      throw error instanceof BadFile ? error : new BadFile(file, index + 1, reasonOf(error));
+      if (error instanceof BadFile || error instanceof ImpossibleState) throw error;
+      throw new BadFile(file, index + 1, reasonOf(error));
     }
   }
   if (count === 0)

@@ -3,6 +3,7 @@
  * numbers in which it exists.
  */
 
+import { assert } from '../../../core/machine/assert.js';
 import type { RecordedTables, Row, Table, TableChange } from './format.js';
 import { shown } from './text.js';
 
@@ -31,6 +32,10 @@ export class TableHistory {
     for (const [key, { clear, remove = [], add = [] }] of changes) {
       const table = this.#table(key);
       const end = (version: Version): void => {
+        assert(
+          version.until === Infinity,
+          () => `change ${number} removes a row of ${shown(key)} that change ${version.until} has removed`,
+        );
         version.until = number;
         table.live.delete(version);
       };

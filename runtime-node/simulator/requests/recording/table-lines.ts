@@ -1,5 +1,6 @@
 /** Turns the tables that were read before each request into the `tables` lines of a request file. */
 
+import { assert } from '../../../../core/machine/assert.js';
 import type { Row, TableChange } from '../format.js';
 import { difference, rowOf } from './rows.js';
 
@@ -53,6 +54,11 @@ export function tableChanges(): (tables: Tables) => Record<string, TableChange> 
       const { columns, rows } = state;
       const isSameShape = before?.columns.join('\0') === columns.join('\0');
       const { remove, add } = difference(before?.rows ?? [], rows);
+      const count = (before?.rows.length ?? 0) - remove.length + add.length;
+      assert(
+        count === rows.length,
+        () => `the change of ${key} leaves ${count} rows, but ${rows.length} were read`,
+      );
       const clear = !isSameShape || remove.length + add.length > rows.length;
       const parsed = (records: readonly string[]): readonly Row[] =>
         records.map((record) => rowOf(columns, record));
