@@ -18,10 +18,13 @@ interface LinkAssumptions {
 }
 
 const CUTS: readonly Disruption[] = ['isolation', 'partition', 'one-way cut', 'cut link'];
-/** The disruptions and faults that delay a message, or the step that handles it. */
-const DELAYS: readonly (Disruption | Fault['type'])[] = [
-  ...(['late messages', 'late copies', 'pause', 'pause of several', 'slow disk'] as const),
-  ...(['Lag', 'SlowLink', 'Throttle', 'Pause', 'SlowNode', 'SlowDisk', 'StuckDisk'] as const),
+/** The disruptions that delay a message, or the step that handles it. */
+const DELAYS: readonly Disruption[] = [
+  'late messages',
+  'late copies',
+  'pause',
+  'pause of several',
+  'slow disk',
 ];
 /** With a fixed link delay, a client's message and a sync take this many microseconds for each millisecond of that delay. */
 const QUICK_US_PER_MS = 1;
@@ -59,7 +62,7 @@ function withFixedDelay<Settings>(scenario: Scenario<Settings>, linkMs: number):
   // If links never lose messages, drop the faults that cut links. With a fixed delay, they cannot hold messages back either.
   const mayCut = network.neverLoses !== true;
   const faults = scenario.faults.flatMap((fault): readonly Fault[] => {
-    if (DELAYS.includes(fault.type) || (!mayCut && kindOf(fault).cuts !== undefined)) return [];
+    if (kindOf(fault).delays || (!mayCut && kindOf(fault).cuts !== undefined)) return [];
     if (fault.type !== 'Squall') return [fault];
     const { lateTypes: _, ...squall } = fault;
     const kept = withDisruptions({ ...squall, duplicateChance: 0, maxDelayUs: 0 }, (each) =>

@@ -3,6 +3,7 @@
  * `unknown`. A warning names a part that it left untested.
  */
 
+import { familyOf, type FaultFamily } from '../scenario/fault-kinds.js';
 import { many } from '../story/rows.js';
 import { costsLine, type Costs } from '../system/costs.js';
 import {
@@ -23,14 +24,11 @@ const MAY_SEE_NOTHING = ['watch.logLine', 'watch.ended'];
 const REDIRECT = /^3(?!04)\d\d$/;
 const NO_REFUSAL = /^(?![234]\d\d$)/;
 /** Families of faults. One kind often has no effect by chance, but a whole family without effect says something about the system. */
-const FAMILIES: readonly (readonly [kinds: RegExp, words: string])[] = [
-  [
-    /^(Isolate|Deafen|Mute|Split|Partial|Bridge|Flap|Squall|Lag|SlowLink|Throttle)$/,
-    'no fault of the network met a message',
-  ],
-  [/^SessionFault/, 'no fault of a session met a statement'],
-  [/^ServiceFault/, 'no fault of an outside service met a request'],
-];
+const FAMILIES: Readonly<Record<FaultFamily, string>> = {
+  network: 'no fault of the network met a message',
+  session: 'no fault of a session met a statement',
+  'outside service': 'no fault of an outside service met a request',
+};
 
 /** Lists the gaps in what a sweep has tested. Each is a reason for the verdict `unknown`. */
 export function gapsInEvidence(outcome: Outcome): readonly string[] {
@@ -165,8 +163,8 @@ function faultLines(outcome: Outcome & { readonly felt?: object }): readonly str
   if (Object.keys(effects).length === 0 && Object.keys(felt).length > 0) return [];
   const all = Object.entries(effects).toSorted(([, a], [, b]) => b - a);
   const effective = all.filter(([, count]) => count > 0).map(([kind, count]) => `${kind} ${count}`);
-  const idle = FAMILIES.flatMap(([kinds, words]) => {
-    const injected = all.filter(([kind]) => kinds.test(kind));
+  const idle = Object.entries(FAMILIES).flatMap(([family, words]) => {
+    const injected = all.filter(([kind]) => familyOf(kind) === family);
     return injected.length > 0 && injected.every(([, count]) => count === 0) ? `; ${words}` : [];
   });
   return [
