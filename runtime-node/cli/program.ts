@@ -4,6 +4,7 @@ import { Command } from 'commander';
 
 import { packageVersion } from '../support/version.js';
 import { cleanValues } from './shared/flag-values.js';
+import { limitHelpWidth } from './shared/help-width.js';
 
 type Loaders = Readonly<Record<string, () => Promise<Command>>>;
 
@@ -12,19 +13,23 @@ const GROUPS: Readonly<Record<string, Loaders>> = {
   'Find bugs:': {
     init: async () => (await import('./sim/init/command.js')).initCommand(),
     sim: async () => (await import('./sim/sim.js')).simCommand(),
-    merge: async () => (await import('./sim/merge.js')).mergeCommand(),
     explore: async () => (await import('./sim/explore.js')).exploreCommand(),
-    costs: async () => (await import('./sim/costs.js')).costsCommand(),
-    grade: async () => (await import('./sim/grade.js')).gradeCommand(),
-    gallery: async () => (await import('./sim/gallery.js')).galleryCommand(),
     check: async () => (await import('./sim/check.js')).checkCommand(),
-    'sim-scale': async () => (await import('./sim/sim-scale.js')).simScaleCommand(),
   },
   'Understand a failure:': {
     shrink: async () => (await import('./sim/shrink.js')).shrinkCommand(),
     replay: async () => (await import('./sim/replay.js')).replayCommand(),
     why: async () => (await import('./sim/why.js')).whyCommand(),
     view: async () => (await import('./sim/view.js')).viewCommand(),
+  },
+  'Measure and report:': {
+    merge: async () => (await import('./sim/merge.js')).mergeCommand(),
+    costs: async () => (await import('./sim/costs.js')).costsCommand(),
+    'sim-scale': async () => (await import('./sim/sim-scale.js')).simScaleCommand(),
+  },
+  'Learn:': {
+    gallery: async () => (await import('./sim/gallery.js')).galleryCommand(),
+    grade: async () => (await import('./sim/grade.js')).gradeCommand(),
   },
   'Start a project or a local cluster:': {
     new: async () => (await import('./sim/new.js')).newCommand(),
@@ -103,5 +108,6 @@ export async function createProgram(args: readonly string[] = []): Promise<Comma
       root.addCommand((await load()).helpGroup(heading).showHelpAfterError(AFTER_ERRORS).exitOverride());
     }
   }
+  limitHelpWidth(root);
   return root;
 }

@@ -94,8 +94,9 @@ export function simCommand(): Command {
     .addHelpText(
       'after',
       `
-A seed decides everything: the cluster, its clients, every fault and every delay. The same seed prints the same
-hash every time, everywhere.
+A seed decides everything: the cluster, its clients, every fault and every delay. The same seed
+prints the same hash on every computer. For programs, the versions of Node and of the database
+matter too.
 
 ${profileHelp()}
 

@@ -1,5 +1,5 @@
 import { CommanderError } from 'commander';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { COMMANDS, createProgram } from '../../../runtime-node/cli/program.js';
 import { exitCodeOf } from '../../../runtime-node/cli/shared/refuse.js';
@@ -31,6 +31,26 @@ it('the help begins with the commands that find and explain bugs', async () => {
   const { output } = await run('--help');
 
   expect(output.match(/^\w.*:$/gm)?.slice(0, 3)).toEqual(['Options:', 'Find bugs:', 'Understand a failure:']);
+});
+
+it('lists only commands that find bugs under that heading, and has 100 columns', async () => {
+  const { output } = await run('--help');
+
+  const group = output.split('\n\n').find((part) => part.startsWith('Find bugs:'));
+  expect(group?.match(/(?<=^ {2})\S+/gm)).toEqual(['init', 'sim', 'explore', 'check']);
+  expect(output.split('\n').filter(({ length }) => length > 100)).toEqual([]);
+});
+
+it('wraps the notes of each command at 100 columns', async () => {
+  const { commands } = await createProgram();
+  const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  onTestFinished(() => write.mockRestore());
+
+  for (const command of commands.flatMap((each) => [each, ...each.commands])) command.outputHelp();
+
+  const output = write.mock.calls.map(([text]) => text).join('');
+  expect(output).toMatch(/^Exit codes: /m);
+  expect(output.match(/^\S.{100,}/gm)).toBeNull();
 });
 
 const PEERS = '1=127.0.0.1:2075,2=127.0.0.1:2085,3=127.0.0.1:2095';
