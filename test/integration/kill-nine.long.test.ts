@@ -3,7 +3,7 @@
  * same checker as in the simulator.
  */
 
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { partitionOfKey } from '../../core/index.js';
 import { checkLinearizable, explainCounterexample, keyValueModel } from '../../sim/index.js';
 import { startRealClients } from './real-clients.js';
@@ -11,6 +11,7 @@ import { createRealCluster, type RealCluster } from './real-cluster.js';
 
 const PARTITIONS = 8;
 const NODES = [1, 2, 3];
+const PATIENCE = { timeout: 120_000 };
 
 let cluster: RealCluster | undefined;
 
@@ -44,39 +45,30 @@ test('killed leaders and a killed cluster lose nothing that was acknowledged', a
   await expectAllToAgree(running);
 });
 
-async function leaderOfKey(running: RealCluster, key: string): Promise<number> {
+function leaderOfKey(running: RealCluster, key: string): Promise<number> {
   const group = partitionOfKey(key, PARTITIONS);
-  for (;;) {
+  return vi.waitFor(async () => {
     for (const node of NODES) {
       const report = await running.status(node);
       if (report?.groups.some((known) => known.group === group && known.role === 'leader')) return node;
     }
-    await pause();
-  }
+    throw new Error(`no node leads partition ${group}`);
+  }, PATIENCE);
 }
 
 /** Waits until every replica has applied everything, then compares what they hold. */
 async function expectAllToAgree(running: RealCluster): Promise<void> {
-  for (;;) {
+  const digests = await vi.waitFor(async () => {
     const reports = await Promise.all(NODES.map((node) => running.status(node)));
-    const level = Array.from({ length: PARTITIONS }, (_, i) => i + 1).every((group) => {
+    for (let group = 1; group <= PARTITIONS; group += 1) {
       const known = reports.map((report) => report?.groups.find((each) => each.group === group));
-      const [first] = known;
-      return (
-        first !== undefined &&
-        known.every((each) => each?.applied === first.lastIndex && each.applied === each.lastIndex)
+      const lastIndex = known[0]?.lastIndex;
+      expect(known, `the replicas of partition ${group} have not caught up`).toMatchObject(
+        NODES.map(() => ({ applied: lastIndex, lastIndex })),
       );
-    });
-    if (level) {
-      const digests = reports.map((report) => report?.groups.map(({ group, digest }) => [group, digest]));
-      expect(digests[1]).toEqual(digests[0]);
-      expect(digests[2]).toEqual(digests[0]);
-      return;
     }
-    await pause();
-  }
-}
-
-function pause(): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, 50));
+    return reports.map((report) => report?.groups.map(({ group, digest }) => [group, digest]));
+  }, PATIENCE);
+  expect(digests[1]).toEqual(digests[0]);
+  expect(digests[2]).toEqual(digests[0]);
 }

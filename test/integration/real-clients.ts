@@ -14,6 +14,7 @@ const CLIENTS = 6;
 const KEYS = 4;
 const ATTEMPT_MS = 2_000;
 const PAUSE_MS = 50;
+const GIVE_UP_MS = 300_000;
 
 /**
  * Starts clients that work until they are stopped.
@@ -92,12 +93,14 @@ async function askUntilAnswered(
   key: string,
   input: KeyValueInput,
 ): Promise<KeyValueOutput> {
-  for (let attempt = 0; ; attempt += 1) {
+  const deadline = performance.now() + GIVE_UP_MS;
+  for (let attempt = 0; performance.now() < deadline; attempt += 1) {
     const endpoint = endpoints[(client + number + attempt) % endpoints.length] as string;
     const answer = await ask(endpoint, client, number, key, input);
     if (answer !== undefined) return answer;
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
   }
+  throw new Error(`no node has answered client ${client} about ${key} within ${GIVE_UP_MS} ms`);
 }
 
 interface ApiAnswer {
