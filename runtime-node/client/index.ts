@@ -52,6 +52,7 @@ export type {
 } from './many-keys.js';
 export type { Partitioning } from './partitioning.js';
 export type { Page, RangeOptions, Ranges, Row, RowsOptions } from './ranges.js';
+export { createReplicatedClient, type ReplicatedClient } from './replicated-client.js';
 export type { RunOptions, Script, ScriptResult, Scripts } from './scripts.js';
 export type { CreateSequenceOptions, ReserveOptions, Sequences, UpdateSequenceOptions } from './sequences.js';
 export type { SessionKeys } from './session-needs.js';

@@ -2,9 +2,9 @@
 
 import { readValue } from '../../core/data/tagged-json.js';
 import { codeIn } from '../../core/replicated/carried.js';
+import type { ReplicatedTypes } from '../../core/replicated/client-types.js';
 import { encodeWithin } from '../../core/replicated/limits.js';
 import type { Answer, Outcome } from '../../core/replicated/protocol.js';
-import type { Replicated } from '../../sim/replicated/definition.js';
 import type { CallOptions } from './call-options.js';
 import type { ClientOptions } from './client.js';
 import { createBatches, MAX_COMMAND_BYTES } from './command-batches.js';
@@ -36,19 +36,54 @@ const FRESH_INDEX_MS = 5_000;
 /** A node refuses a request that is nested more than 100 levels deep, and with it the other commands of its batch. */
 const DEEPEST = 90;
 
+type Connection = Pick<ClientOptions, 'endpoints' | 'tls' | 'token' | 'timeoutMs'>;
+
 /**
- * Creates a client of a running cluster of `defineReplicated`.
+ * Creates a client of a running cluster of `defineReplicated`. Give it the system. Production code can give only the `version` of the
+ * definition for which it was written, and `typeof system` as the type argument. It then loads neither the definition nor the simulator.
  *
- * @throws TypeError for another kind of system, for no endpoint, or one that is no URL.
+ * @throws TypeError for another kind of system, for a bad version, for no endpoint, or one that is no URL.
  */
+export function createReplicatedClient<
+  System extends ReplicatedTypes = ReplicatedTypes<
+    unknown,
+    unknown,
+    unknown,
+    Record<string, (state: never, input: unknown) => unknown>
+  >,
+>(
+  options: Pick<ClientOptions, 'endpoints' | 'tls' | 'token' | 'timeoutMs'> & { readonly version: number },
+): System extends ReplicatedTypes<unknown, infer Command, infer Reply, infer Reads, infer Input>
+  ? ReplicatedClient<Command | Input, Reply, Reads>
+  : never;
 export function createReplicatedClient<State, Command, Reply, Reads, Input>(
-  system: Replicated<State, Command, Reply, Reads, Input>,
+  system: ReplicatedTypes<State, Command, Reply, Reads, Input>,
   options: Pick<ClientOptions, 'endpoints' | 'tls' | 'token' | 'timeoutMs'>,
-): ReplicatedClient<Command | Input, Reply, Reads> {
-  const code = codeIn(system);
-  if (code === undefined)
-    throw new TypeError('createReplicatedClient takes what defineReplicated gave, and then { endpoints }');
-  const { name: operation, version } = code;
+): ReplicatedClient<Command | Input, Reply, Reads>;
+export function createReplicatedClient(
+  first: ReplicatedTypes | (Connection & { readonly version: number }),
+  options?: Connection,
+): ReplicatedClient<unknown, unknown, unknown> {
+  const code = codeIn(first);
+  if (code !== undefined && options !== undefined) return connect(code.name, code.version, options);
+  if (options !== undefined || typeof first !== 'object' || first === null || !('endpoints' in first))
+    throw new TypeError(
+      'createReplicatedClient takes what defineReplicated gave, and then { endpoints }; or only { endpoints, version }',
+    );
+  // No default is safe: the version decides whether the cluster migrates a command.
+  if (!Number.isSafeInteger(first.version) || first.version < 1)
+    throw new TypeError(
+      `createReplicatedClient: version must be a whole number of 1 or more, but is ${JSON.stringify(first.version)}. Give that of the definition, or 1 if it has none`,
+    );
+  return connect('replicated service', first.version, first);
+}
+
+/** @param operation the name of the service in errors. */
+function connect<Reads>(
+  operation: string,
+  version: number,
+  options: Connection,
+): ReplicatedClient<unknown, unknown, Reads> {
   const { timeoutMs: defaultMs = 10_000 } = options;
   const nodes = openMachineNodes(options);
   let known = { index: 0, at: -Infinity };
@@ -90,38 +125,42 @@ export function createReplicatedClient<State, Command, Reply, Reads, Input>(
     }
   });
 
-  function encode(value: unknown, name: string): string {
-    try {
-      const text = encodeWithin(value, name, MAX_COMMAND_BYTES, 'send less at once');
-      readValue(text, DEEPEST);
-      return text;
-    } catch (error) {
-      throw new WavetankError({ operation, code: 'invalidInput', reason: (error as Error).message });
-    }
-  }
-
-  function valueOf(answer: Answer): never {
-    if (answer.type === 'Refused')
-      throw new WavetankError({ operation, code: answer.code, reason: answer.reason });
-    return ('value' in answer ? answer.value : undefined) as never;
-  }
-
   return {
     async send(command, { idempotencyKey, ...call } = {}) {
-      const text = encode(command, 'the command');
-      if (idempotencyKey === undefined) return valueOf(await enqueue(text, call));
+      const text = encode(operation, command, 'the command');
+      if (idempotencyKey === undefined) return valueOf(operation, await enqueue(text, call));
       return valueOf(
+        operation,
         await ask(
-          `{"command":${text},"idempotencyKey":${encode(idempotencyKey, 'idempotencyKey')},"version":${version}}`,
+          `{"command":${text},"idempotencyKey":${encode(operation, idempotencyKey, 'idempotencyKey')},"version":${version}}`,
           call,
         ),
       );
     },
     read: async (read, ...[input, call]) =>
-      valueOf(await ask(encode({ read, input, version }, 'the read'), call ?? {}, true)),
+      valueOf(
+        operation,
+        await ask(encode(operation, { read, input, version }, 'the read'), call ?? {}, true),
+      ),
     close: nodes.close,
     [Symbol.asyncDispose]: nodes.close,
   };
+}
+
+function encode(operation: string, value: unknown, name: string): string {
+  try {
+    const text = encodeWithin(value, name, MAX_COMMAND_BYTES, 'send less at once');
+    readValue(text, DEEPEST);
+    return text;
+  } catch (error) {
+    throw new WavetankError({ operation, code: 'invalidInput', reason: (error as Error).message });
+  }
+}
+
+function valueOf(operation: string, answer: Answer): never {
+  if (answer.type === 'Refused')
+    throw new WavetankError({ operation, code: answer.code, reason: answer.reason });
+  return ('value' in answer ? answer.value : undefined) as never;
 }
 
 function hear(_status: number, body: string): Heard<Answer> | undefined {

@@ -9,6 +9,7 @@ import {
 } from '../../core/machine/definition-fields.js';
 import { problemWithSchema, type Schema } from '../../core/machine/standard-schema.js';
 import { codeIn } from '../../core/replicated/carried.js';
+import type { ReplicatedTypes } from '../../core/replicated/client-types.js';
 import type { Code, CommandContext } from '../../core/replicated/code.js';
 import { bytesOf, closeContents, isPlainObject, type OpenState } from '../../core/replicated/contents.js';
 import { MAX_STATE_BYTES } from '../../core/replicated/limits.js';
@@ -76,7 +77,8 @@ export interface Replicated<
   Reply = unknown,
   Reads = unknown,
   Input = never,
-> extends AnySystem {
+>
+  extends AnySystem, ReplicatedTypes<State, Command, Reply, Reads, Input> {
   /** For unit tests of its functions, and as the base of a next version. It lacks the migrations, which must not run again. */
   readonly definition: ReplicatedDefinition<State, Command, Reply, Reads, Input>;
 }

@@ -10,6 +10,7 @@ const NAMES = {
   'wavetank-facts': ['note', 'reach', 'record'],
   'wavetank-client': [
     ...['EffectError', 'WavetankError', 'changeMembers', 'createClient', 'createMachineClient'],
+    'createReplicatedClient',
     ...['defineEffect', 'defineEntity', 'defineWorkflow', 'isWavetankError', 'listMembers', 'transferLeader'],
   ],
   'wavetank-client/browser': ['createBrowserClient'],

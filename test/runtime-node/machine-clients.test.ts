@@ -128,3 +128,31 @@ it('a client sends the input of a schema, and `apply` gets its output', async ()
   // @ts-expect-error the schema takes a number
   await expect(client.send({ by: '1' })).rejects.toMatchObject({ code: 'invalidInput' });
 });
+
+it('a client without the definition has its types, and its version decides whether a command is migrated', async () => {
+  const system = defineReplicated({
+    name: 'sum',
+    version: 2,
+    initial: { sum: 0 },
+    apply: (state, by: number) => (state.sum += by),
+    reads: { sum: (state) => state.sum },
+    migrateCommand: (old) => 100 * Number(old),
+  });
+  const endpoints = await serve(system, 1);
+  await using client = createReplicatedClient<typeof system>({ endpoints, timeoutMs, version: 2 });
+  await using older = createReplicatedClient({ endpoints, timeoutMs, version: 1 });
+
+  expect((await client.send(1)) satisfies number).toBe(1);
+  expect([await older.send(1), await older.read('sum')]).toEqual([101, 101]);
+  expect((await client.read('sum')) satisfies number).toBe(101);
+  // @ts-expect-error there is no such read
+  await expect(client.read('other')).rejects.toThrow('has no read "other"');
+  // @ts-expect-error a command is a number
+  await expect(client.send(Symbol())).rejects.toMatchObject({ code: 'invalidInput' });
+});
+
+it.each([undefined, 0, 1.5, '1'])('a client without the definition refuses the version %o', (version) => {
+  expect(() =>
+    createReplicatedClient({ endpoints: [`http://${host}:1`], version: version as number }),
+  ).toThrow('Give that of the definition');
+});
