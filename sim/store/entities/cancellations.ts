@@ -14,6 +14,14 @@ import { hasCleanUpAhead } from './clean-up.js';
 export interface CancelSettings {
   readonly seed: number;
   readonly options: { readonly cancels?: boolean; readonly timeLimit?: TimeLimit };
+  /** Without it, no clean-up is searched. */
+  readonly cleanUps?: CleanUps;
+}
+
+/** The names of the workflows in which the search has found a clean-up. See `trial-cancellations.ts`. */
+export interface CleanUps {
+  readonly found: Set<string>;
+  readonly areCancelled: boolean;
 }
 
 export const IS_CANCELLED = ': a run is cancelled';
@@ -28,7 +36,7 @@ const SPANS = [2, 4, 8, 8, 64];
 const EARLY_SEARCHES = 16;
 
 /**
- * Whether the simulator cancels executions of this workflow from the start. Undefined if it does so once it has found a
+ * Whether the simulator cancels executions of this workflow. Undefined if that depends on the search for a
  * clean-up. A workflow without one was probably not written for cancellation, which would break its properties.
  */
 function isCancelled(code: WorkflowCode, cancels: boolean | undefined): boolean | undefined {
@@ -41,7 +49,7 @@ function isCancelled(code: WorkflowCode, cancels: boolean | undefined): boolean 
  * message may be lost.
  */
 export function createCancellations(
-  { seed, options }: CancelSettings,
+  { seed, options, cleanUps }: CancelSettings,
   tell: (key: string, message: Uint8Array) => void,
   reach: (feature: string) => void,
 ): (entity: Entity, key: string, record: EntityRecord) => void {
@@ -65,20 +73,25 @@ export function createCancellations(
   return (entity, key, { state, envelope, journal = [] }) => {
     const code = codeOfWorkflow(entity);
     if (code === undefined || state === null) return;
-    const type = types.get(entity) ?? { isChosen: isCancelled(code, options.cancels), searches: 0 };
+    const isFound = cleanUps?.found.has(entity.name) === true;
+    const type = types.get(entity) ?? {
+      isChosen:
+        isCancelled(code, options.cancels) ?? (cleanUps?.areCancelled === false ? undefined : isFound),
+      searches: 0,
+    };
     types.set(entity, type);
     const run = decodeOrThrow(dataCodec<Run>(), state, 'its state');
     const status = statusOf(run);
     const isCommand = envelope?.kind === 'send' && envelope.from === '';
     if (isCommand && (run.isCancelling || status === 'cancelled'))
       reach(entity.name + (type.isChosen === true ? IS_CANCELLED : OPERATOR_CANCELS));
-    const counts = type.isChosen === true && type.searches === 0 ? ofChosen : ofSearched;
+    const counts = type.isChosen === true ? ofChosen : ofSearched;
     if (status !== 'running') return void counts.delete(key);
     const isDue = isDueAfterMessage(counts, key);
-    if (type.isChosen === undefined && (isDue || type.searches < EARLY_SEARCHES)) {
+    if (type.isChosen === undefined && !isFound && (isDue || type.searches < EARLY_SEARCHES)) {
       type.searches += 1;
       const { id } = parseEntityKey(key);
-      if (hasCleanUpAhead(code, { id, run, journal }, options.timeLimit)) type.isChosen = true;
+      if (hasCleanUpAhead(code, { id, run, journal }, options.timeLimit)) cleanUps?.found.add(entity.name);
     }
     if (isDue && type.isChosen === true) tell(key, CANCEL);
   };

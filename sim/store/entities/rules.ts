@@ -4,7 +4,7 @@
  */
 
 import { hasRunHandler } from '../../../core/entities/call-results.js';
-import { createCancellations } from './cancellations.js';
+import { createCancellations, type CleanUps } from './cancellations.js';
 import type { Effect } from '../../../core/machine/effect.js';
 import type { TimeLimit } from '../../../core/machine/entity.js';
 import { describeEntityKey, plainEnvelope, type Envelope } from '../../../core/operations/entity-command.js';
@@ -35,6 +35,7 @@ import { createTimerRules, type TimerRules, type TimerSettings } from './timer-r
 export interface EntityRuleSettings
   extends HandlerSettings, TimerSettings, Pick<FakeSurroundings, 'seed' | 'isCalm' | 'later'> {
   readonly effects: readonly Effect[];
+  readonly cleanUps?: CleanUps;
   readonly actions: readonly OperatorAction[];
   /** Sends an operator's message to a workflow, without delay if `isAtOnce`. It may be lost. */
   readonly tell: (key: string, message: Uint8Array, envelope: Envelope, isAtOnce: boolean) => void;

@@ -21,12 +21,14 @@ import { isReference } from '../../../core/partition/value-reference.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import { failureOptionsOf, type FailureOptions } from '../../system/accept.js';
 import { guardOutside } from '../../system/impurity.js';
+import { runSystem } from '../../system/run.js';
 import { refusing } from '../../system/stray-fields.js';
 import type { AnySystem, System } from '../../system/system.js';
 import { nodeOptionsOf } from '../node-options.js';
 import { keyValueSystem } from '../system.js';
 import { keyValueSubject } from '../trace/key-value-subject.js';
 import { entityAbstraction } from './abstraction.js';
+import type { CleanUps } from './cancellations.js';
 import { isolated, outermostOnly, showEncoded, spedUp } from './handlers.js';
 import {
   ENTITY_PROFILES,
@@ -49,6 +51,7 @@ import { beginOnCluster } from './on-cluster.js';
 import { entityRemarks } from './remarks.js';
 import { handlerSubject } from './handler-subject.js';
 import { handlerWork, smallerEntities, smallStorms } from './smaller.js';
+import { withTrialCancellations } from './trial-cancellations.js';
 import { handlerMachine } from './without-cluster.js';
 
 /** The result of `entitySystem`: a system for `check`, `runSystem` and `--system`. */
@@ -71,7 +74,7 @@ export interface EntitySystemOptions extends FailureOptions {
   readonly operations?: number;
   /** Whether a handler may throw or exceed its size limit. By default that fails the run. */
   readonly mayFail?: boolean;
-  /** Whether runs of workflows are cancelled. By default, only workflows with steps in a `finally` block are. */
+  /** Whether runs of workflows are cancelled. By default, those with a `finally` block are. If it is not in `run` itself, what a cancellation breaks is only a warning. */
   readonly cancels?: boolean;
   /** Interrupts a handler that does not return. */
   readonly timeLimit?: TimeLimit;
@@ -120,6 +123,12 @@ export function entitySystem(
       entities: { types, effects, timeLimit: isolated(timeLimit) },
     });
   };
+  const beginWith =
+    (cleanUps: CleanUps): EntitySystem['begin'] =>
+    (scenario, context) =>
+      scenario.settings.withoutCluster === true
+        ? (beginWithoutCluster(scenario, context, { versions, effects, options, cleanUps }) as never)
+        : beginOnCluster(scenario, context, { versions: versionsOf(scenario), effects, options, cleanUps });
   const system: EntitySystem = {
     ...keyValueSystem(),
     ...carrying(strayOptions(options)),
@@ -183,9 +192,10 @@ export function entitySystem(
     entities,
     effects,
     begin: (scenario, context) =>
-      scenario.settings.withoutCluster === true
-        ? (beginWithoutCluster(scenario, context, { versions, effects, options }) as never)
-        : beginOnCluster(scenario, context, { versions: versionsOf(scenario), effects, options }),
+      withTrialCancellations(context, {
+        begin: (cleanUps) => beginWith(cleanUps)(scenario, context),
+        runAgain: (cleanUps) => runSystem({ ...system, begin: beginWith(cleanUps) }, scenario),
+      }),
   };
   return refusing(system, mistakeInChecks([...parts, ...previous], options));
 }

@@ -1,16 +1,20 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { defineWorkflow, type Flow } from '../../../../core/index.js';
-import { entitySystem } from '../../../../sim/arbitraries/index.js';
+import { entitySystem, type EntityWorld } from '../../../../sim/arbitraries/index.js';
 import { runSystem } from '../../../../sim/index.js';
 import { chooseProfile } from '../../../../sim/system/choose-profile.js';
 
 type Code = (flow: Flow) => Generator;
 
-function runOf(run: Code, options = {}) {
+function reportOf(run: Code, options = {}, profile = 'no-cluster') {
   const workflow = defineWorkflow({ name: 'w', run, messages: fc.constant({ start: 0 }) });
-  const system = chooseProfile(entitySystem([workflow], { operations: 40, ...options }), 'no-cluster');
-  const { failure, reached, hash } = runSystem(system, system.storm(1));
+  const system = chooseProfile(entitySystem([workflow], { operations: 40, ...options }), profile);
+  return runSystem(system, system.storm(1));
+}
+
+function runOf(run: Code, options = {}) {
+  const { failure, reached, hash } = reportOf(run, options);
   expect(failure).toBeUndefined();
   return { hash, isCancelled: 'w: a run is cancelled' in reached };
 }
@@ -40,9 +44,9 @@ function* catching(flow: Flow) {
 }
 
 it.each<Code>([calling, (flow) => tidy(flow), tidy.bind(undefined)])(
-  'a clean-up in a generator that `run` calls gives the same run as one in `run` (%#)',
+  'a clean-up in a generator that `run` calls is tested, and the scenario keeps its hash (%#)',
   (run) => {
-    expect(runOf(run)).toEqual({ hash: runOf(tidy).hash, isCancelled: true });
+    expect(runOf(run)).toEqual({ hash: runOf(run, { cancels: false }).hash, isCancelled: true });
   },
 );
 
@@ -62,4 +66,30 @@ it('the search changes no run of a workflow without a clean-up', () => {
 it('`cancels` overrides the search', () => {
   expect(runOf(calling, { cancels: false }).isCancelled).toBe(false);
   expect(runOf(work, { cancels: true }).isCancelled).toBe(true);
+});
+
+const noRunIs = (unwanted: string) => ({
+  [`no run is ${unwanted}`]: ({ states }: EntityWorld) =>
+    [...states({ name: 'w', initial: { status: '' } }).values()].every(({ status }) => status !== unwanted),
+});
+
+it.each(['always', 'eventually'])('an `%s` that only an unasked cancellation breaks is a warning', (kind) => {
+  const options = { [kind]: noRunIs('cancelled') };
+
+  const { verdict, warnings } = reportOf(calling, options);
+
+  expect(verdict).toBe('valid');
+  expect(warnings).toEqual([expect.stringMatching(/^"no run is cancelled" is broken .*`cancels: true`/)]);
+  expect(reportOf(calling, { ...options, cancels: true }).failure?.property).toBe('no run is cancelled');
+  expect(reportOf(tidy, options).failure?.property).toBe('no run is cancelled');
+});
+
+it('a property that is broken without cancellations too still fails', () => {
+  expect(reportOf(calling, { eventually: { wrong: () => false } }).failure?.property).toBe('wrong');
+});
+
+it('a scenario on the cluster keeps its hash too', () => {
+  const { hash } = reportOf(calling, { cancels: false }, 'calm');
+
+  expect(reportOf(calling, {}, 'calm')).toMatchObject({ verdict: 'valid', hash });
 });

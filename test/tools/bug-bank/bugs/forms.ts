@@ -25,6 +25,11 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/sim/store/entities/cancellations.test.ts': [
     bug(
+      'unasked-cancellation-decides',
+      'a cancellation that nobody asked for changes a saved scenario, and fails a correct program',
+      edit('sim/store/entities/cancellations.ts', 'cleanUps?.found.add(entity.name)', 'type.isChosen = true'),
+    ),
+    bug(
       'clean-up-around-branches-missed',
       'a called generator with a clean-up around its branches is never cancelled',
       edit('sim/store/entities/clean-up.ts', 'takesStepOnReturn(group.owner)', 'false'),
