@@ -38,6 +38,10 @@ export interface EntityDefinition<State, Message, Reply, Context = EntityContext
   /** For the simulator: the callers that send the messages. */
   readonly callers?: Arbitrary<Caller>;
   /** For the simulator: the conditions that must hold after every message, by name. A text instead of `false` says what is wrong. */
+  readonly always?: Readonly<
+    Record<string, (state: State, step: EntityStep<State, Message, Reply>) => boolean | string>
+  >;
+  /** The earlier name of `always`. */
   readonly invariants?: Readonly<
     Record<string, (state: State, step: EntityStep<State, Message, Reply>) => boolean | string>
   >;
@@ -185,7 +189,7 @@ export function defineEntity<State, Message, Reply = undefined, Event = never>(
 
 const FIELDS = [
   ...['name', 'initial', 'receive', 'schema', 'authorize', 'idempotencyKeyMs', 'version', 'migrate', 'codec'],
-  ...['maxBytes', 'messages', 'callers', 'invariants'],
+  ...['maxBytes', 'messages', 'callers', 'always', 'invariants'],
 ];
 const YEAR_MS = 366 * 86_400_000;
 

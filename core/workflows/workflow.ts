@@ -87,6 +87,16 @@ export interface WorkflowDefinition<In, Out, Signal, Event = never> {
   /** For the simulator: the messages that clients send. */
   readonly messages?: Arbitrary<WorkflowMessage<NoInfer<In>, NoInfer<Signal>>>;
   /** For the simulator: the conditions that must hold after every message to a run that has started. A text instead of `false` says what is wrong. */
+  readonly always?: Readonly<
+    Record<
+      string,
+      (
+        run: WorkflowState<NoInfer<In>, NoInfer<Out>>,
+        step: { readonly before: Partial<WorkflowState<NoInfer<In>, NoInfer<Out>>>; readonly now: number },
+      ) => boolean | string
+    >
+  >;
+  /** The earlier name of `always`. */
   readonly invariants?: Readonly<
     Record<
       string,
@@ -99,7 +109,7 @@ export interface WorkflowDefinition<In, Out, Signal, Event = never> {
 }
 
 const FIELDS =
-  'name schema signalSchema authorize idempotencyKeyMs run version previous keepMs maxBytes readInputs messages callers invariants'.split(
+  'name schema signalSchema authorize idempotencyKeyMs run version previous keepMs maxBytes readInputs messages callers always invariants'.split(
     ' ',
   );
 
@@ -126,7 +136,7 @@ export function defineWorkflow<In, Out, Signal = never, Event = never>(
     maxBytes = DEFAULT_MAX_BYTES,
     messages,
   } = definition;
-  const { authorize, idempotencyKeyMs, callers, invariants, readInputs } = definition;
+  const { authorize, idempotencyKeyMs, callers, always, invariants, readInputs } = definition;
   const problem = problemWithWorkflow(definition);
   if (problem !== undefined) throw new TypeError(`defineWorkflow ${JSON.stringify(name)}: ${problem}`);
   const code = {
@@ -162,6 +172,7 @@ export function defineWorkflow<In, Out, Signal = never, Event = never>(
     ...(idempotencyKeyMs !== undefined && { idempotencyKeyMs }),
     ...(callers !== undefined && { callers }),
     ...(messages !== undefined && { messages }),
+    ...(always !== undefined && { always }),
     ...(invariants !== undefined && { invariants }),
   } as object as EntityDefinition<object, never, unknown, unknown>);
   return {

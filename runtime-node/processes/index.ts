@@ -1,7 +1,8 @@
 /** `wavetank/processes`: runs ordinary async programs in the simulator. */
 
 export type { HttpExchange, HttpRequest } from '../../sim/processes/clients.js';
-export type { Fact, Watcher } from '../../sim/processes/watcher.js';
+export type { Fact, Observed, ProgramChecks } from '../../sim/processes/observed.js';
+export type { Watcher } from '../../sim/processes/watcher.js';
 export type { ProcessSystem } from '../../sim/processes/system.js';
 export { cluster } from '../store/simulated/cluster.js';
 export { check, type CheckOptions } from '../simulator/check/check-programs.js';

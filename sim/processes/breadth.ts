@@ -120,7 +120,7 @@ export class ProcessBreadth {
         );
     for (const [name, isOrdinary] of this.#notFound)
       doubts.set(
-        `the request "${name}" got HTTP 404 only after a restart, so data may have been lost. Let \`watch.exchanged\` report that (\`ok\` is false for it), or add 404 to the request's \`status\``,
+        `the request "${name}" got HTTP 404 only after a restart, so data may have been lost. Let \`always\` report that (\`ok\` is false for it), or add 404 to the request's \`status\``,
         isOrdinary,
       );
     return {

@@ -8,7 +8,7 @@ export const NO_NESTED_BEGIN = 'no BEGIN inside a transaction';
 export const VALID_QUERIES = 'the queries of the system are valid';
 export const COMES_BACK = 'the database starts again';
 const ONLY_DEFAULTS =
-  'the system has no property of its own, so only the default ones of Postgres were checked. Add `never` to postgres(), or `watch`';
+  'the system has no property of its own, so only the default ones of Postgres were checked. Add `always` to postgres(), or to defineProcesses';
 
 interface Known {
   /** Undefined while the server is down. */

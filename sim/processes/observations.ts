@@ -46,7 +46,8 @@ export class Observations {
       case 'Ended':
         return this.ended(process);
       case 'Log':
-        if (!watcher.has('logLine') || process === this.clientsHost) return;
+        if (!watcher.has('logLine') && watcher.named === undefined) return;
+        if (process === this.clientsHost) return;
         for (const text of notice.text.split('\n')) watcher.tell('logLine', this.#factOf({ text }, process));
         return;
       case 'Failed':
@@ -101,6 +102,7 @@ export class Observations {
       ...(watcher.has('exchanged') && { 'watch.exchanged': this.#hasExchanges }),
       // `logLine` always counts as checked, because a property may demand that nothing is logged.
       ...(watcher.has('logLine') && { 'watch.logLine': true }),
+      ...watcher.named?.checked(),
       ...(watcher.has('note') && { 'watch.note': this.#hasFacts }),
       ...(watcher.has('mailReceived') && { 'watch.mailReceived': this.#hasMails }),
       ...(watcher.has('requestReceived') && { 'watch.requestReceived': this.#hasServiceRequests }),

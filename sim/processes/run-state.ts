@@ -14,6 +14,7 @@ import { Deployments } from './deployments.js';
 import type { FailedStarts } from './failed-starts.js';
 import { GoingOn } from './going-on.js';
 import { Lives } from './lives.js';
+import { NamedChecks, type ChecksByKind } from './named-checks.js';
 import { Observations } from './observations.js';
 import type { Environment, HostFaultKind } from './protocol.js';
 import { Refusals } from './refusals.js';
@@ -36,6 +37,7 @@ export interface ProcessChecks extends BreadthPlan {
   readonly clients?: ClientsPlan | undefined;
   /** Warnings about the definition. */
   readonly warnings: readonly string[];
+  readonly named?: ChecksByKind | undefined;
   readonly watch: ((env: Environment) => Watcher) | undefined;
   readonly judge: ((history: readonly Operation<unknown, unknown>[]) => Judgement) | undefined;
 }
@@ -94,7 +96,8 @@ export function openRun(
   const createWatcher = (): Watcher => (watch === undefined ? {} : watch(scenario.settings));
   const made = createWatcher();
   const refusals = new Refusals(made, createWatcher);
-  const watcher = new Watching(made, judge !== undefined, warn, failByUser, inspector);
+  const named = checks.named && new NamedChecks(checks.named, scenario.settings, context, warn);
+  const watcher = new Watching(made, judge !== undefined, warn, failByUser, inspector, named);
   const lives = names.map((name) => new Lives(name, paceMs));
   const describeHost = (node: number, sentAtMs?: number): string => lives[node - 1]?.describe(sentAtMs) ?? '';
   const clientsHost = plan && names[plan.node - 1];
@@ -116,7 +119,7 @@ export function openRun(
     lives,
     wire: new Wire(names, describeHost),
     tally: plan && new RequestTally(plan, scenario, describeHost, fail),
-    databases: new DatabaseChecks(names, watch !== undefined || judge !== undefined),
+    databases: new DatabaseChecks(names, (watch ?? judge ?? named) !== undefined),
     breadth: new ProcessBreadth(checks, clientsHost),
   };
 }

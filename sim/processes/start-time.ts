@@ -69,7 +69,13 @@ function measure(hosts: Hosts, plan: Plan, scenario: Scenario<Environment>, limi
   };
   const start: ClientsPlan['start'] = (world, run, listener) =>
     (clients = plan.clients.poll(world, run, { ...listener, attempted }));
-  const checks = { ...plan, watch: undefined, judge: undefined, clients: { ...plan.clients, start } };
+  const checks = {
+    ...plan,
+    named: undefined,
+    watch: undefined,
+    judge: undefined,
+    clients: { ...plan.clients, start },
+  };
   const isReady = (): boolean => clients?.isDone() === true;
   const begin: Hosts['begin'] = (run, context) => {
     plan.prepare();

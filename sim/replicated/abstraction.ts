@@ -7,15 +7,18 @@ import { readValue, writeValue } from '../../core/data/tagged-json.js';
 import type { Machine } from '../../core/machine/machine.js';
 import { nodeId } from '../../core/machine/units.js';
 import { closeContents, type OpenState } from '../../core/replicated/contents.js';
+import { ONLY_SIM } from '../explore/system-checks.js';
+import { namesIn } from '../system/checks.js';
 import { defineSystem } from '../system/define.js';
 import { showData } from '../system/plain-subject.js';
 import type { AnySystem } from '../system/system.js';
 import { AUTHORED } from '../world/authored.js';
 import { EPOCH_MS } from '../world/clock.js';
 import { failureBy, type Failure } from '../world/world.js';
+import { checkInvariants } from './checks.js';
 import type { TestedCode } from './definition.js';
 import { drawCommand, SEEDS } from './draw.js';
-import { checkInvariants, followCall, PURE, REPLIES, SURVIVES } from './model.js';
+import { followCall, PURE, REPLIES, SURVIVES } from './model.js';
 import { applyAlone } from './script.js';
 import { shown } from './words.js';
 
@@ -35,14 +38,15 @@ const DRAWS = 200;
 const [SAMPLES_OF_A_TYPE, SAMPLES_WITHOUT_TYPE] = [2, 5];
 
 export function replicatedAbstraction(code: TestedCode): AnySystem {
-  const names = [PURE, SURVIVES, REPLIES, AUTHORED, ...Object.keys(code.definition.invariants ?? {})];
+  const { invariants, always, eventually, sometimes, atEnd } = code.definition;
+  const names = [PURE, SURVIVES, REPLIES, AUTHORED, ...namesIn(invariants, always)];
   const first: Alone = {
     state: writeValue(code.definition.initial),
     now: EPOCH_MS,
     allowed: 0,
     broken: undefined,
   };
-  return defineSystem<{ readonly choices: readonly Choice[] }, Alone, Choice, null, never, never>({
+  const system = defineSystem<{ readonly choices: readonly Choice[] }, Alone, Choice, null, never, never>({
     name: `${code.name} without a cluster`,
     nodes: [1],
     settings: (below) => ({
@@ -55,9 +59,9 @@ export function replicatedAbstraction(code: TestedCode): AnySystem {
     paceMs: () => 100,
     machine: ({ settings }) => alone(code, first, settings.choices),
     clients: { ask: () => null },
-    properties: ({ always }) =>
+    properties: (make) =>
       names.map((name) =>
-        always(
+        make.always(
           name,
           ({ up }) => up.find(({ state }) => state.broken?.property === name)?.state.broken?.detail ?? true,
         ),
@@ -68,6 +72,11 @@ export function replicatedAbstraction(code: TestedCode): AnySystem {
       state: ({ state }) => showData(readValue(state), 600),
     },
   }) as unknown as AnySystem;
+  return {
+    ...system,
+    leftOutOfExploration: () =>
+      namesIn(eventually, sometimes, atEnd).map((name) => ({ name, why: ONLY_SIM })),
+  };
 }
 
 function alone(

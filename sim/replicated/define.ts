@@ -9,6 +9,7 @@ import type { Answer, Request } from '../../core/replicated/protocol.js';
 import { isPartKey, type Stored } from '../../core/replicated/records.js';
 import type { Message, ReplicatedState } from '../../core/replicated/state.js';
 import { failureOptionsOf } from '../system/accept.js';
+import { namesIn } from '../system/checks.js';
 import { defineSystem } from '../system/define.js';
 import { plainSubject } from '../system/plain-subject.js';
 import type { ToolMembers } from '../system/run-listener.js';
@@ -101,6 +102,7 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
     ...(checksNode && { withoutPurityChecks }),
     ...carryingCode(code),
     machineOf,
+    sometimes: namesIn(definition.sometimes),
     sizes: [1, 3, 5],
     isState: isPartKey,
     rules: { ...base.rules, hasSchedules: false, orders: () => 'members' },

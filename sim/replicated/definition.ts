@@ -14,6 +14,7 @@ import type { Code, CommandContext } from '../../core/replicated/code.js';
 import { bytesOf, closeContents, isPlainObject, type OpenState } from '../../core/replicated/contents.js';
 import { MAX_STATE_BYTES } from '../../core/replicated/limits.js';
 import { FAILURE_OPTIONS, type FailureOptions } from '../system/accept.js';
+import { CHECK_KINDS, problemWithAddedChecks } from '../system/checks.js';
 import type { AnySystem } from '../system/system.js';
 
 /** The reads of a replicated state machine, by name. Each may take one input. */
@@ -51,8 +52,23 @@ export interface ReplicatedDefinition<State, Command, Reply, Reads, Input = neve
     Record<string, Arbitrary<unknown> | ((state: NoInfer<State>) => Arbitrary<unknown>)>
   >;
   /** For the simulator: the conditions that must hold after every command, by name. A text instead of `false` says what is wrong. */
-  readonly invariants?: Readonly<
+  readonly always?: Readonly<
     // A method's parameters are checked less strictly, so that a next version can take over the invariants.
+    Record<
+      string,
+      {
+        holds(state: NoInfer<State>, step: NoInfer<CommandStep<State, Command, Reply>>): boolean | string;
+      }['holds']
+    >
+  >;
+  /** For the simulator: the conditions that must hold once the faults have ended and all commands are applied. */
+  readonly eventually?: Readonly<Record<string, { holds(state: NoInfer<State>): boolean | string }['holds']>>;
+  /** For the simulator: the goals that must hold after some command of a sweep. */
+  readonly sometimes?: Readonly<Record<string, { holds(state: NoInfer<State>): boolean | string }['holds']>>;
+  /** For the simulator: the conditions on the last state. Only commands change a state, so this equals `eventually`. */
+  readonly atEnd?: Readonly<Record<string, { holds(state: NoInfer<State>): boolean | string }['holds']>>;
+  /** The earlier name of `always`. */
+  readonly invariants?: Readonly<
     Record<
       string,
       {
@@ -103,7 +119,7 @@ const FIELDS = [
     'migrate',
     'migrateCommand',
   ],
-  ...['commands', 'inputs', 'invariants', ...FAILURE_OPTIONS],
+  ...['commands', 'inputs', ...CHECK_KINDS, 'invariants', ...FAILURE_OPTIONS],
 ];
 
 /** @throws TypeError that says what is wrong with the definition. */
@@ -159,6 +175,7 @@ function problemWith(definition: AnyDefinition): string | undefined {
   if (unread !== undefined) return `inputs has "${unread}", but reads has not`;
   return (
     problemWithTypeName(name) ??
+    problemWithAddedChecks('the definition', definition, CHECK_KINDS) ??
     problemWithSchema(definition.schema, 'schema') ??
     problemWithCount('version', version, Number.MAX_SAFE_INTEGER) ??
     problemWithCount('maxBytes', maxBytes, MAX_STATE_BYTES) ??

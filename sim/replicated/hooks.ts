@@ -8,6 +8,7 @@ import type { Applied } from '../../core/replicated/replica.js';
 import type { Message, ReplicatedState } from '../../core/replicated/state.js';
 import type { Operation } from '../check/linearizability/history.js';
 import type { Scenario } from '../scenario/scenario.js';
+import { namesIn } from '../system/checks.js';
 import { sizeOfData } from '../system/costs.js';
 import type { NarratedStep } from '../system/narration.js';
 import { addOutcomes } from '../system/outcome.js';
@@ -107,6 +108,7 @@ export function beginReplicated(
     scenario,
     context,
   );
+  const { invariants, always, eventually, atEnd } = code.definition;
   const untried = Object.keys(code.definition.reads ?? {}).filter(
     (name) => !drawnReads(code.definition).includes(name),
   );
@@ -142,6 +144,14 @@ export function beginReplicated(
       [hooks.describe(nodes), ...[...states].map(([node, state]) => `node ${node}: ${describeNode(state)}`)]
         .filter(Boolean)
         .join('; '),
+    judge() {
+      for (const goal of oracle.reached) context.reach(goal);
+      const judgement = hooks.judge();
+      // A cluster that has lost more than it can survive may never apply the remaining commands.
+      if (judgement.verdict !== 'valid' || hooks.unfinished() > 0) return judgement;
+      const failure = failureBy(() => oracle.judgeEnd(), context.nowUs());
+      return failure === undefined ? judgement : { verdict: 'invalid', failure };
+    },
     checked: () => ({
       ...hooks.checked?.(),
       ...Object.fromEntries(
@@ -149,7 +159,7 @@ export function beginReplicated(
           ONCE,
           CHANGES,
           ...(scenario.nodes > 1 ? [AGREE] : []),
-          ...Object.keys(code.definition.invariants ?? {}),
+          ...namesIn(invariants, always, eventually, atEnd),
         ].map((name) => [name, oracle.judged.has(name)]),
       ),
       ...(code.previous && { [MIGRATES]: first !== code && oracle.latest.code === code }),

@@ -12,7 +12,7 @@ import type { Applied } from '../../core/replicated/replica.js';
 import { thawedCopy } from '../system/freeze.js';
 import { ImpureCall, withoutOutside } from '../system/impurity.js';
 import { showData } from '../system/plain-subject.js';
-import { callAuthored, thrownInWords, whyNotTrue } from '../world/authored.js';
+import { thrownInWords } from '../world/authored.js';
 import { PropertyBroken } from '../world/world.js';
 import type { TestedCode } from './definition.js';
 import { differences } from './words.js';
@@ -153,31 +153,6 @@ export function doneOf(outcome: Outcome): string | undefined {
   return outcome.type === 'Done' ? encodeDone(outcome.value, Infinity) : undefined;
 }
 
-function commandOf(code: TestedCode, { command, clientVersion }: AppliedCommand): unknown {
+export function commandOf(code: TestedCode, { command, clientVersion }: AppliedCommand): unknown {
   return admitCommand(code, readValue(command), clientVersion);
-}
-
-/** Returns the names of the invariants that it has checked. Those that take the step do not apply to a migration. @throws PropertyBroken */
-export function checkInvariants(code: TestedCode, call: Applied): readonly string[] {
-  const outcome = call.type === 'Command' ? (readValue(call.outcome) as Outcome) : undefined;
-  if (outcome?.type === 'Refused') return [];
-  const invariants = Object.entries(code.definition.invariants ?? {}).filter(
-    ([, holds]) => call.type === 'Command' || holds.length < 2,
-  );
-  for (const [name, holds] of invariants) {
-    const what = `the invariant "${name}"`;
-    // Each invariant gets its own copies, because it may sort or otherwise change them.
-    const step =
-      call.type === 'Command'
-        ? {
-            before: openContents(call.before),
-            command: commandOf(code, call),
-            reply: outcome?.value,
-            now: call.now,
-          }
-        : (undefined as never);
-    const result = callAuthored(what, () => holds(openContents(call.after), step), name);
-    if (result !== true) throw new PropertyBroken(name, whyNotTrue(what, result));
-  }
-  return invariants.map(([name]) => name);
 }

@@ -13,8 +13,9 @@ import type { Operation } from '../check/linearizability/history.js';
 import { thawedCopy } from '../system/freeze.js';
 import { thrownInWords } from '../world/authored.js';
 import { PropertyBroken } from '../world/world.js';
+import { checkInvariants, checkLastState, noteGoals } from './checks.js';
 import type { TestedCode } from './definition.js';
-import { checkInvariants, doneOf, followCall, readModel, type ModelResult } from './model.js';
+import { doneOf, followCall, readModel, type ModelResult } from './model.js';
 import { describeOutcome, shown } from './words.js';
 
 export const LINEARIZABLE = 'linearizability';
@@ -32,6 +33,8 @@ export class Oracle {
   /** By the name of a property: how often it was checked. */
   readonly judged = new Map<string, number>();
   readonly warnings = new Set<string>();
+  /** The goals of `sometimes` that have held. */
+  readonly reached = new Set<string>();
   /** The highest index that any node has applied. */
   applied = 0;
   readonly #points: Point[] = [];
@@ -90,6 +93,7 @@ export class Oracle {
     this.#noteThrown('a command', result);
     this.#points.push({ atUs, code, state: result.state });
     for (const name of checkInvariants(code, call)) this.#count(name);
+    noteGoals(code, result.state, this.reached);
     if (call.type !== 'Command') return;
     const id = [call.session?.id, call.session?.number, call.place].join();
     if (this.#effects.has(id))
@@ -100,6 +104,12 @@ export class Oracle {
     this.#effects.set(id, { atUs, done: result.done });
     if (result.done !== undefined) this.#count(ONCE);
     if (digestOf(call.before) !== digestOf(call.after)) this.#count(CHANGES);
+  }
+
+  /** @throws PropertyBroken */
+  judgeEnd(): void {
+    const { code, state } = this.latest;
+    for (const name of checkLastState(code, state)) this.#count(name);
   }
 
   /** Checks an answered operation. @throws PropertyBroken */

@@ -13,8 +13,9 @@ import { guardOutside } from '../system/impurity.js';
 import { runListened, withoutFaults } from '../system/run.js';
 import type { System } from '../system/system.js';
 import { failureBy } from '../world/world.js';
+import { checkInvariants } from './checks.js';
 import type { TestedCode } from './definition.js';
-import { checkInvariants, followCall, withoutClocks, type AppliedCommand } from './model.js';
+import { followCall, withoutClocks, type AppliedCommand } from './model.js';
 import { PACE_MS, type ScriptedCommand, type Settings } from './storms.js';
 
 const MAX_TRIES = 2_000;

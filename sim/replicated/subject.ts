@@ -14,7 +14,7 @@ import { drawRaft } from '../trace/drawing.js';
 import type { CommandSubject, Moment, SizeField, StateField, SystemSubject } from '../trace/subject.js';
 import { failureBy } from '../world/world.js';
 import type { TestedCode } from './definition.js';
-import { checkInvariants } from './model.js';
+import { checkInvariants } from './checks.js';
 import { describeCall, describeOutcome, shown } from './words.js';
 
 const MAX_STATE_CHARS = 600;

@@ -7,10 +7,11 @@
 import type { Added } from '../../core/machine/added.js';
 import { joinLists } from '../../core/machine/list-records.js';
 import type { Operation } from '../check/linearizability/history.js';
-import { callAuthored, inWords, whyNotTrue } from '../world/authored.js';
+import { inWords } from '../world/authored.js';
 import { readDisk } from '../world/disk.js';
 import { callAt, PropertyBroken, type SimNode, type World } from '../world/world.js';
 import { NO_PROPERTY } from './breadth.js';
+import { resultOf } from './checks.js';
 import { takesCosts } from './cost-limits.js';
 import { costsLine, typeRows, type Costs } from './costs.js';
 import { problemWithProperty } from './definition-checks.js';
@@ -279,20 +280,12 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
   };
 }
 
-/**
- * Evaluates a property. For a `sometimes` property, undefined, null and 0 count as false, because `?.` and `&&` give them.
- *
- * @throws PropertyBroken when the property itself throws, or returns anything else than a boolean or a string.
- */
+/** @throws PropertyBroken as `resultOf` does. */
 export function judge<State, Stored>(
   { type, name, holds }: Property<State, Stored>,
   cluster: Cluster<State, Stored>,
 ): boolean | string {
-  const what = `the property "${name}"`;
-  const result: unknown = callAuthored(what, () => holds(cluster), name);
-  if (typeof result === 'boolean' || typeof result === 'string') return result;
-  if (type === 'sometimes' && !result) return false;
-  throw new PropertyBroken(name, whyNotTrue(what, result));
+  return resultOf({ kind: type, name }, () => holds(cluster));
 }
 
 /** As `judge`, but outside the steps of a run, where nothing would catch an exception. An exception counts as false, with its message. */

@@ -5,16 +5,30 @@
 
 import type { UnknownField } from '../../core/machine/definition-fields.js';
 import { distance } from '../scenario/shape.js';
+import { areChecks } from './checks.js';
 import { formOf } from './form-of.js';
 import type { AnySystem } from './system.js';
 
 /** Maps the text of each remedy to the names of the misplaced fields for which it is printed. */
 export type Places = Readonly<Record<string, readonly string[]>>;
 
-/** Describes the first field that is a mistake. Undefined if all fields are the user's own. */
-export function mistakeAmong(fields: readonly UnknownField[], places: Places = {}): string | undefined {
-  for (const { owner, field, unused } of fields.filter(({ isRead }) => !isRead)) {
-    const meant = unused.find((name) => isNearly(field, name));
+/**
+ * Describes the first field that is a mistake. Undefined if all fields are the user's own.
+ *
+ * @param added the kinds of check that an earlier release lacked here. Only a field with checks counts as their misspelling.
+ */
+export function mistakeAmong(
+  fields: readonly UnknownField[],
+  places: Places = {},
+  added: readonly string[] = [],
+): string | undefined {
+  for (const { owner, field, unused, value } of fields.filter(({ isRead }) => !isRead)) {
+    const hasChecks = (): boolean => areChecks(value) && Object.keys(value).length > 0;
+    const isMeant = (name: string): boolean =>
+      added.includes(name)
+        ? (isNearly(field, name) || isNearly(field.toLowerCase(), name.toLowerCase())) && hasChecks()
+        : isNearly(field, name);
+    const meant = [...unused, ...added].find(isMeant);
     const remedy =
       Object.keys(places).find((each) => places[each]?.includes(field) === true) ??
       (meant && `Did you mean "${meant}"? If the field is your own, rename it`);

@@ -23,14 +23,6 @@ export function callAuthored<Result>(what: string, call: () => Result, property 
   }
 }
 
-/** The failure message for a user's condition that has returned anything but `true`. */
-export function whyNotTrue(what: string, result: unknown): string {
-  if (typeof result === 'string') return result;
-  return result === false
-    ? `${what} does not hold`
-    : `${what} returns ${inWords(result)}, but must return true, false, or a text that says what is wrong`;
-}
-
 /** Describes a thrown value, with the first frame of its stack if it has one. */
 export function thrownInWords(error: unknown): string {
   if (!(error instanceof Error)) return inWords(error);

@@ -175,6 +175,10 @@ describe('the properties in SQL', () => {
   });
 
   it.each<[PostgresOptions, string | undefined]>([
+    [{ always: { x: 'select n > 0 as holds, * from t' } }, undefined],
+    [{ always: { x: 'select n > 1, * from t' } }, 'always x'],
+    [{ always: { x: 'select nullif(n, 1) > 0 from t' } }, 'always x'],
+    [{ always: { x: 'select n from t' } }, 'the queries of the system are valid'],
     [{ never: { x: 'select sum(n) > 9 from t' } }, undefined],
     [{ never: { x: 'select null from t' } }, 'never x'],
     [{ never: { x: 'select nullif(n, 1) as q from t' } }, 'never x'],

@@ -82,6 +82,7 @@ const PLACES = {
     'never',
     'always',
     'eventually',
+    'atEnd',
     'accept',
   ],
   'Give it to each program or database in `processes`': ['faults'],

@@ -2,10 +2,12 @@
 
 import { warningAbout } from '../../../core/machine/definition-fields.js';
 import type { Operation } from '../../../sim/check/linearizability/history.js';
+import type { ProgramChecks } from '../../../sim/processes/observed.js';
 import { HOST_FAULTS, type Environment } from '../../../sim/processes/protocol.js';
 import type { Watcher } from '../../../sim/processes/watcher.js';
 import { processSystem, type ProcessSystem } from '../../../sim/processes/system.js';
 import { failureOptionsOf, type FailureOptions } from '../../../sim/system/accept.js';
+import { namesIn } from '../../../sim/system/checks.js';
 import type { Judgement } from '../../../sim/workload/workload.js';
 import { withComparison } from '../comparison/system.js';
 import { databaseOf } from '../databases/database.js';
@@ -26,6 +28,7 @@ export interface ProcessesDefinition<
   Noted = Readonly<Record<string, unknown>>,
   Input = unknown,
   Output = unknown,
+  Goals = readonly string[],
 > extends FailureOptions {
   readonly name: string;
   /** The programs, by the names of their hosts. They reach each other under these names. */
@@ -34,12 +37,18 @@ export interface ProcessesDefinition<
   readonly paceMs?: number;
   /** How long the programs have to finish after the faults, at least 4 times `paceMs`. Default six minutes, or 120 times `paceMs` if that is longer. */
   readonly finishWithinMs?: number;
-  /** Makes the checker of the facts that the programs report, once for each run. It gets the variables of `env`. */
+  /** The properties that must hold at every moment. */
+  readonly always?: ProgramChecks<Noted>;
+  /** The properties that must become true after the faults. A run waits for them, up to `finishWithinMs`. */
+  readonly eventually?: ProgramChecks<Noted>;
+  /** The properties that must hold when a run has ended. */
+  readonly atEnd?: ProgramChecks<Noted>;
+  /** The earlier form of those checks. It makes a checker once for each run. It gets the variables of `env`. */
   readonly watch?: (env: Environment) => Watcher<Noted>;
   /** Judges the calls that the programs made through `record`, and the requests of `httpClients`, for instance with `linearizable`. Times are virtual microseconds. */
   readonly judge?: (history: readonly Operation<Input, Output>[]) => Judgement;
-  /** The goals of `reach` that some run of a sweep must reach. */
-  readonly sometimes?: readonly string[];
+  /** The goals that some run of a sweep must reach: checks by name, or a list of the names that programs pass to `reach`. */
+  readonly sometimes?: Goals;
   /** Draws variables for all programs of a run: `below(name, n)` gives a whole number from [0, n). */
   readonly env?: (below: (name: string, n: number) => number) => Environment;
   /** Named variants of the system, such as known bugs. All programs get the variables of the selected variant. */
@@ -60,10 +69,12 @@ const MAX_STEPS = 10_000_000;
  * @throws TypeError that says what is wrong with the definition.
  */
 export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input = unknown, Output = unknown>(
-  definition: ProcessesDefinition<Noted, Input, Output>,
+  definition: ProcessesDefinition<Noted, Input, Output, readonly string[] | ProgramChecks<Noted>>,
 ): ProcessSystem {
   const { name, processes, paceMs = 1_000, sometimes = [], env = () => ({}), variants } = definition;
-  const { watch, judge, finishWithinMs } = definition as ProcessesDefinition;
+  const { always, eventually, atEnd, watch, judge, finishWithinMs } = definition as ProcessesDefinition;
+  const goals = Array.isArray(sometimes) ? undefined : (sometimes as ProgramChecks);
+  const named = { always, eventually, sometimes: goals, atEnd };
   const ownFields = checkFields(definition);
   const problem = problemWith(processes, paceMs, finishWithinMs);
   if (problem !== undefined) throw new TypeError(`defineProcesses of "${name}": ${problem}`);
@@ -114,7 +125,8 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
     background: programs.flatMap(({ service }, place) =>
       service?.isUnderTest === false || databases[place] !== undefined ? [place + 1] : [],
     ),
-    sometimes,
+    sometimes: goals === undefined ? (sometimes as readonly string[]) : namesIn(goals),
+    named: namesIn(...Object.values(named)).length > 0 ? named : undefined,
     env,
     variants,
     watch: watch ?? undefined,

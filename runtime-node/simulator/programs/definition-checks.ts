@@ -3,9 +3,10 @@
 import { unknownFields, type UnknownField } from '../../../core/machine/definition-fields.js';
 import { WATCHER_METHODS } from '../../../sim/processes/watcher.js';
 import { FAILURE_OPTIONS, problemWithFailureOptions } from '../../../sim/system/accept.js';
+import { areChecks, problemWithAddedChecks } from '../../../sim/system/checks.js';
 import { mistakeAmong } from '../../../sim/system/stray-fields.js';
 import { inWords } from '../../../sim/world/authored.js';
-import { isListOf, isRecordOf, type Rules } from './option-rules.js';
+import { isRecordOf, type Rules } from './option-rules.js';
 
 const isFunction = (value: unknown): boolean => typeof value === 'function';
 const FORMS: Rules = {
@@ -15,8 +16,8 @@ const FORMS: Rules = {
   ],
   judge: [isFunction, 'a function of the history'],
   sometimes: [
-    isListOf((goal) => typeof goal === 'string'),
-    'a list of the goals that programs pass to `reach`',
+    (value) => (Array.isArray(value) ? value.every((goal) => typeof goal === 'string') : areChecks(value)),
+    'a list of the goals that programs pass to `reach`, or functions by name',
   ],
   env: [isFunction, "a function such as () => ({ MODE: 'fast' })"],
   variants: [
@@ -24,12 +25,20 @@ const FORMS: Rules = {
     "variants by name, such as { bug: { about: '…', env: { BUG: '1' } } }",
   ],
 };
-const FIELDS = ['name', 'processes', 'paceMs', 'finishWithinMs', ...FAILURE_OPTIONS, ...Object.keys(FORMS)];
+const ADDED = ['always', 'eventually', 'atEnd'] as const;
+const FIELDS = [
+  'name',
+  'processes',
+  'paceMs',
+  'finishWithinMs',
+  ...FAILURE_OPTIONS,
+  ...Object.keys(FORMS),
+  ...ADDED,
+];
 const PLACES = {
   'Give it to postgres()': ['never', 'observe', 'allow'],
-  'Give it to postgres(), or write `unfinished` in `watch`': ['eventually'],
-  'Programs are checked by `watch`, `judge`, and the queries of postgres()': [
-    ...['always', 'invariant', 'invariants', 'properties', 'checks'],
+  'Programs are checked by `always`, `eventually`, `sometimes` and `atEnd`': [
+    ...['invariant', 'invariants', 'properties', 'checks'],
   ],
   'It is a method of what `watch` returns': WATCHER_METHODS,
   'Give it to each program or database in `processes`': ['faults', 'mayThrow', 'maxSteps', 'lagMs'],
@@ -62,7 +71,8 @@ export function checkFields(definition: Given): readonly UnknownField[] {
     if (value !== undefined && !fits(value))
       throw new TypeError(`${owner}: ${field} is ${inWords(value, 80)}, but must be ${wanted}.`);
   }
-  const problem = problemWithFailureOptions(definition);
+  const problem =
+    problemWithFailureOptions(definition) ?? problemWithAddedChecks('the definition', definition, ADDED);
   if (problem !== undefined) throw new TypeError(`${owner}: ${problem}`);
   const strays = [
     ...unknownFields(owner, definition, FIELDS),
@@ -70,7 +80,7 @@ export function checkFields(definition: Given): readonly UnknownField[] {
       unknownFields(`the variant "${name}" in ${owner}`, variant, ['about', 'env']),
     ),
   ];
-  const mistake = mistakeAmong(strays, PLACES);
+  const mistake = mistakeAmong(strays, PLACES, ADDED);
   if (mistake !== undefined) throw new TypeError(mistake);
   return strays;
 }

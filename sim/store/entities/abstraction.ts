@@ -14,17 +14,20 @@ import type { HostEffect, Machine } from '../../../core/machine/machine.js';
 import { nodeId } from '../../../core/machine/units.js';
 import { valuesEqual } from '../../../core/partition/value-reference.js';
 import { ONLY_SIM } from '../../explore/system-checks.js';
+import { CHECK_KINDS, namesIn } from '../../system/checks.js';
 import { AUTHORED } from '../../world/authored.js';
 import { defineSystem } from '../../system/define.js';
 import type { System } from '../../system/system.js';
 import { EPOCH_MS } from '../../world/clock.js';
 import { failureBy, PropertyBroken, type Failure } from '../../world/world.js';
+import type { WorldChecks } from './application.js';
 import { allowsMessage } from './caller-rules.js';
 import { drawCaller } from './callers.js';
 import {
   checkInvariants,
   drawMessage,
   handleChecked,
+  invariantNames,
   isExcused,
   isolated,
   PURE,
@@ -60,9 +63,7 @@ interface Mail {
   readonly text: string;
 }
 
-interface Options {
-  readonly always?: object;
-  readonly eventually?: object;
+interface Options extends WorldChecks {
   readonly mayFail?: boolean;
   readonly timeLimit?: TimeLimit;
 }
@@ -78,13 +79,7 @@ export function entityAbstraction(
   options: Options,
 ): System<Settings, Alone, Mail, null, never, never> {
   const entities = all.filter(({ messages }) => messages !== undefined);
-  const names = new Set([
-    PURE,
-    TERMINATES,
-    SUCCEEDS,
-    AUTHORED,
-    ...entities.flatMap(({ invariants = {} }) => Object.keys(invariants)),
-  ]);
+  const names = new Set([PURE, TERMINATES, SUCCEEDS, AUTHORED, ...entities.flatMap(invariantNames)]);
   const system = defineSystem<Settings, Alone, Mail, null, never, never>({
     name: `${name} without a cluster`,
     nodes: [1],
@@ -113,14 +108,12 @@ export function entityAbstraction(
   return {
     ...system,
     leftOutOfExploration({ entity }) {
-      const own = Object.keys(entities[entity]?.invariants ?? {});
+      const own = invariantNames(entities[entity] as Entity);
       const ofOthers = all.flatMap((other) => {
         const why = entities.includes(other) ? `another --seed may choose "${other.name}"` : ONLY_SIM;
-        return Object.keys(other.invariants ?? {}).flatMap((name) =>
-          own.includes(name) ? [] : { name, why },
-        );
+        return invariantNames(other).flatMap((name) => (own.includes(name) ? [] : { name, why }));
       });
-      const ofAll = Object.keys({ ...options.always, ...options.eventually });
+      const ofAll = [...new Set(namesIn(...CHECK_KINDS.map((kind) => options[kind])))];
       return [...ofOthers, ...ofAll.flatMap((name) => (own.includes(name) ? [] : { name, why: ONLY_SIM }))];
     },
   };

@@ -8,9 +8,9 @@ import type { EntityRecord } from '../../../core/entities/record.js';
 import type { Entity } from '../../../core/machine/entity.js';
 import { parseEntityKey } from '../../../core/operations/entity-command.js';
 import { statusOf, type Run } from '../../../core/workflows/run-state.js';
+import { checksIn, demand, resultOf, type CheckKind } from '../../system/checks.js';
 import type { Inspector } from '../../system/inspector.js';
-import { callAuthored, whyNotTrue } from '../../world/authored.js';
-import { PropertyBroken } from '../../world/world.js';
+import { callAuthored } from '../../world/authored.js';
 
 /** The state of the application that the properties of `entitySystem` see. They must not change it. */
 export interface EntityWorld {
@@ -26,12 +26,16 @@ export interface EntityWorld {
 /** Properties by name. A property may return a string instead of `false`, to say what is wrong. */
 export type WorldProperties = Readonly<Record<string, (world: EntityWorld) => boolean | string>>;
 
+export type WorldChecks = { readonly [Kind in CheckKind]?: WorldProperties };
+
 export interface Application {
   committed(entity: Entity, key: string, record: EntityRecord): void;
   /** Whether every workflow that has started has ended. */
   isFinished(): boolean;
   /** @throws PropertyBroken with the name of the property. */
   check(properties: WorldProperties | undefined, isQuiet: boolean, hasTimers: boolean): void;
+  /** Whether a `sometimes` holds now. @throws PropertyBroken */
+  reaches(name: string, holds: WorldProperties[string], isQuiet: boolean, hasTimers: boolean): boolean;
 }
 
 /** @param fakeOf returns the state of an effect's fake (its simulated outside service); undefined if the system has no such effect. */
@@ -68,7 +72,19 @@ export function createApplication(
     return value as Value;
   }
 
+  function worldOf(isQuiet: boolean, hasTimers: boolean): EntityWorld {
+    catchUp();
+    return {
+      states: ({ name }) => known(states.get(name), name),
+      fake: ({ name }) => known(fakeOf(name), name),
+      isQuiet: isQuiet && running.size === 0,
+      hasTimers,
+    };
+  }
+
   return {
+    reaches: (name, holds, isQuiet, hasTimers) =>
+      resultOf({ kind: 'sometimes', name }, () => holds(worldOf(isQuiet, hasTimers))) === true,
     committed: (entity, key, record) => void changed.set(key, { entity, record }),
     isFinished() {
       catchUp();
@@ -76,19 +92,12 @@ export function createApplication(
     },
     check(properties, isQuiet, hasTimers) {
       if (properties === undefined) return;
-      catchUp();
-      const world: EntityWorld = {
-        states: ({ name }) => known(states.get(name), name),
-        fake: ({ name }) => known(fakeOf(name), name),
-        isQuiet: isQuiet && running.size === 0,
-        hasTimers,
-      };
-      for (const [name, holds] of Object.entries(properties)) {
+      const world = worldOf(isQuiet, hasTimers);
+      for (const [name, holds] of checksIn(properties)) {
         inspector?.see({ name: `the property "${name}"`, parameters: ['world'] }, holds, [
           { ...world, states: [...states.values()] },
         ]);
-        const verdict = callAuthored('the property', () => holds(world), name);
-        if (verdict !== true) throw new PropertyBroken(name, whyNotTrue('the property', verdict));
+        demand({ kind: 'always', name, what: 'the property' }, () => holds(world));
       }
     },
   };

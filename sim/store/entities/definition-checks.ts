@@ -10,13 +10,13 @@ import {
 } from '../../../core/machine/definition-fields.js';
 import type { Entity } from '../../../core/machine/entity.js';
 import { FAILURE_OPTIONS, problemWithFailureOptions } from '../../system/accept.js';
+import { CHECK_KINDS, problemWithAddedChecks, problemWithChecks } from '../../system/checks.js';
 import { mistakeAmong } from '../../system/stray-fields.js';
 import { inWords } from '../../world/authored.js';
 
 const OPTIONS = [
   'previous',
-  'always',
-  'eventually',
+  ...CHECK_KINDS,
   'kinds',
   'operations',
   'mayFail',
@@ -24,21 +24,16 @@ const OPTIONS = [
   'timeLimit',
   ...FAILURE_OPTIONS,
 ];
-const ELSEWHERE = ['never', 'sometimes', 'atEnd', 'properties', 'invariant'];
+const ADDED = ['sometimes', 'atEnd'] as const;
+const ELSEWHERE = ['never', 'properties', 'invariant'];
 const OF_PARTS = {
-  'Give it to entitySystem, in its second argument': [
-    'always',
-    'eventually',
-    'mayFail',
-    'kinds',
-    'keepGoing',
-  ],
-  'Only entities and workflows have `invariants`. Give entitySystem a property in `always`': ['invariants'],
-  'An entity has `invariants`, and entitySystem takes `always` and `eventually`': ELSEWHERE,
+  'Give it to entitySystem, in its second argument': [...CHECK_KINDS, 'mayFail', 'kinds', 'keepGoing'],
+  'Only entities and workflows have checks. Give entitySystem a property in `always`': ['invariants'],
+  'An entity has `always`, and entitySystem takes `always`, `eventually`, `sometimes` and `atEnd`': ELSEWHERE,
 };
 const OF_OPTIONS = {
   'Put it into the definition of the entity': ['invariant', 'invariants', 'messages', 'callers'],
-  'An entity has `invariants`, and entitySystem takes `always` and `eventually`': ELSEWHERE,
+  'An entity has `always`, and entitySystem takes `always`, `eventually`, `sometimes` and `atEnd`': ELSEWHERE,
   'Give it to `check`, or to the command': ['seeds', 'profile'],
 };
 
@@ -56,11 +51,16 @@ export function mistakeInChecks(
     mistakeAmong(
       parts.flatMap(unknownFieldsOf).filter((stray) => !isOwnData(stray)),
       OF_PARTS,
+      ['always'],
     ),
-    mistakeAmong(strayOptions(options), OF_OPTIONS),
+    mistakeAmong(strayOptions(options), OF_OPTIONS, ADDED),
     problemWithFailureOptions(options)?.replace(/^/, 'entitySystem: '),
-    ...parts.map((part) => problemWithNamed(`\`invariants\` of "${part.name}"`, (part as Entity).invariants)),
-    ...['always', 'eventually'].map((name) => problemWithNamed(`\`${name}\` of entitySystem`, given[name])),
+    ...parts.map((part) =>
+      problemWithChecks(`\`invariants\` of "${part.name}"`, (part as Entity).invariants),
+    ),
+    ...['always', 'eventually'].map((name) => problemWithChecks(`\`${name}\` of entitySystem`, given[name])),
+    ...parts.map((part) => problemWithAddedChecks(`"${part.name}"`, part, ['always'])),
+    problemWithAddedChecks('entitySystem', options, ADDED),
     ...['mayFail', 'cancels'].map((name) =>
       typeof (given[name] ?? false) === 'boolean'
         ? undefined
@@ -75,16 +75,4 @@ function isOwnData({ field, value }: UnknownField): boolean {
     (each) => typeof each === 'function' || 'holds' in Object(each),
   );
   return field === 'properties' && !hasCode && !(value instanceof Map);
-}
-
-/**
- * Describes why `conditions` is not an object of named functions; undefined if it is. A function, a Map or a promise has no
- * enumerable entries, so no condition in it would be called.
- */
-function problemWithNamed(what: string, conditions: unknown): string | undefined {
-  if (conditions === undefined) return undefined;
-  const hasEntries = /^\[object (Object|Array|Module)]$/.test(Object.prototype.toString.call(conditions));
-  if (hasEntries && Object.values(conditions as object).every((each) => typeof each === 'function'))
-    return undefined;
-  return `${what} is ${inWords(conditions, 80)}, but must have functions by name, such as { 'no debt': (…) => … }.`;
 }

@@ -27,6 +27,7 @@ import {
   checkInvariants,
   fasterTime,
   handleChecked,
+  invariantNames,
   isExcused,
   placeOfThrown,
   PURE,
@@ -71,8 +72,7 @@ export function createHandlerRules(
   inspector?: Inspector,
 ): HandlerRules {
   const mayFail = (): boolean => options.mayFail === true || isDisturbed();
-  const namesOf = ({ invariants = {} }: Entity): readonly string[] => Object.keys(invariants);
-  const judged = new Map((versions.at(-1) ?? []).flatMap(namesOf).map((name) => [name, 0]));
+  const judged = new Map((versions.at(-1) ?? []).flatMap(invariantNames).map((name) => [name, 0]));
 
   /**
    * Runs the handler again on the previous record, compares the result with the committed one, and checks the entity's
@@ -143,7 +143,7 @@ export function createHandlerRules(
       });
     if (error !== '' || record.state === null || isDisturbed()) return rerun;
     const code = codeOf(key, record);
-    for (const name of namesOf(code)) judged.set(name, (judged.get(name) ?? 0) + 1);
+    for (const name of invariantNames(code)) judged.set(name, (judged.get(name) ?? 0) + 1);
     checkInvariants(code, before, record, fasterTime(now, speedUp), inspector);
     return rerun;
   }

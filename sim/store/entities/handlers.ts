@@ -14,8 +14,9 @@ import type { EntityInput } from '../../../core/entities/input.js';
 import type { EntityRecord } from '../../../core/entities/record.js';
 import { MAX_EXPIRES_MS, type Value } from '../../../core/operations/key-value-command.js';
 import { statusOf, type Parent, type Run } from '../../../core/workflows/run-state.js';
+import { checksIn, demand, namesIn } from '../../system/checks.js';
 import type { Inspector } from '../../system/inspector.js';
-import { callAuthored, whyNotTrue } from '../../world/authored.js';
+import { callAuthored } from '../../world/authored.js';
 import { ImpureCall, restoringOutside, withoutOutside } from '../../system/impurity.js';
 import { showData } from '../../system/plain-subject.js';
 import { EPOCH_MS } from '../../world/clock.js';
@@ -126,6 +127,10 @@ export function callPure<Result>(call: () => Result): Result {
   }
 }
 
+export function invariantNames({ invariants, always }: Entity): readonly string[] {
+  return namesIn(invariants, always);
+}
+
 /** @throws PropertyBroken with the name of the invariant. */
 export function checkInvariants(
   entity: Entity,
@@ -134,8 +139,9 @@ export function checkInvariants(
   now: number,
   inspector?: Inspector,
 ): void {
-  const { invariants, codec } = entity;
-  if (invariants === undefined) return;
+  const { codec } = entity;
+  const invariants = [entity.invariants, entity.always].flatMap(checksIn);
+  if (invariants.length === 0) return;
   const [state, step] = callAuthored(
     'the codec',
     () =>
@@ -152,7 +158,7 @@ export function checkInvariants(
   );
   // A workflow may get a signal before it has started. Its invariants do not apply yet.
   if (entity.isWorkflow && statusOf(state as Run) === undefined) return;
-  for (const [name, holds] of Object.entries(invariants)) {
+  for (const [name, holds] of invariants) {
     inspector?.see(
       {
         name: `the invariant "${name}" of "${entity.name}"`,
@@ -162,8 +168,7 @@ export function checkInvariants(
       holds,
       [state, step],
     );
-    const verdict = callAuthored('the invariant', () => holds(state, step), name);
-    if (verdict !== true) throw new PropertyBroken(name, whyNotTrue('the invariant', verdict));
+    demand({ kind: 'always', name, what: 'the invariant' }, () => holds(state, step));
   }
 }
 

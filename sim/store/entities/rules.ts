@@ -4,6 +4,7 @@
  */
 
 import { hasRunHandler } from '../../../core/entities/call-results.js';
+import { checksIn, namesIn } from '../../system/checks.js';
 import { createCancellations, type CleanUps } from './cancellations.js';
 import type { Effect } from '../../../core/machine/effect.js';
 import type { TimeLimit } from '../../../core/machine/entity.js';
@@ -13,7 +14,7 @@ import type { ToolContext } from '../../system/run-listener.js';
 import type { RunContext, Verdict } from '../../system/system.js';
 import { failureBy, PropertyBroken, type Failure } from '../../world/world.js';
 import { createAnswerRules, type AnswerRules } from './answer-rules.js';
-import { createApplication, type WorldProperties } from './application.js';
+import { createApplication, type WorldChecks, type WorldProperties } from './application.js';
 import { createCallerRules, type CallerRules } from './caller-rules.js';
 import { createCallers, type Callers } from './callers.js';
 import type { Commit } from './commits.js';
@@ -40,12 +41,10 @@ export interface EntityRuleSettings
   /** Sends an operator's message to a workflow, without delay if `isAtOnce`. It may be lost. */
   readonly tell: (key: string, message: Uint8Array, envelope: Envelope, isAtOnce: boolean) => void;
   readonly perform: (type: HostAction, key: string) => void;
-  readonly options: {
+  readonly options: WorldChecks & {
     readonly mayFail?: boolean;
     readonly timeLimit?: TimeLimit;
     readonly cancels?: boolean;
-    readonly always?: WorldProperties;
-    readonly eventually?: WorldProperties;
   };
 }
 
@@ -75,7 +74,7 @@ export interface EntityRules {
   /** Describes a message, a call or an attempt that the run still waits for. */
   unfinished(): string | undefined;
   stall(): Failure | undefined;
-  /** Checks the user's properties at the end of the run: `always`, and `eventually` if the application is idle. */
+  /** Checks the user's properties at the end of the run: `always`, `atEnd`, and `eventually` if the application is idle. */
   judge(): { readonly verdict: Verdict; readonly failure: Failure | undefined };
   checked(): Readonly<Record<string, boolean>>;
   outcome(): Outcome;
@@ -85,7 +84,7 @@ const ID_DIGITS = 9;
 
 export function createEntityRules(settings: EntityRuleSettings, context: RunContext): EntityRules {
   const { versions, effects, speedUp } = settings;
-  const { mayFail = false, always, eventually } = settings.options;
+  const { mayFail = false, always, eventually, sometimes, atEnd } = settings.options;
   const histories = createHistories(versions, speedUp);
   const { codeOf } = histories;
   const answers = createAnswerRules(histories);
@@ -132,13 +131,21 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
   });
   const application = createApplication(versions.at(-1) ?? [], (name) => fakes.stateOf(name), inspector);
   const isQuiet = (): boolean => mail.isQuiet() && fakes.isQuiet();
+  const goals = new Map(checksIn(sometimes));
   let isJudged = false;
+  let hasEnded = false;
   let steps = 0;
 
   function noteStep(step: Commit | string): void {
     if (recent.push(step) > STEPS_SHOWN) recent.shift();
     if (!isDisturbed()) steps += 1;
     checkWorld(always);
+    if (isDisturbed()) return;
+    for (const [name, holds] of goals) {
+      if (!application.reaches(name, holds, isQuiet(), timers.hasTimers())) continue;
+      goals.delete(name);
+      context.reach(name);
+    }
   }
 
   /** Checks the user's properties over all entities. A failure's text gets the last steps of all entities. */
@@ -242,6 +249,8 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
         isJudged = !isDisturbed() && isQuiet() && application.isFinished();
         checkWorld(always);
         if (isJudged) checkWorld(eventually);
+        hasEnded = !isDisturbed();
+        checkWorld(atEnd);
       }, context.nowUs());
       return { verdict: failure === undefined ? 'valid' : 'invalid', failure };
     },
@@ -250,6 +259,7 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
       ...(!isDisturbed() && {
         ...Object.fromEntries(Object.keys(always ?? {}).map((name) => [name, histories.all.size > 0])),
         ...Object.fromEntries(Object.keys(eventually ?? {}).map((name) => [name, isJudged])),
+        ...Object.fromEntries(namesIn(atEnd).map((name) => [name, hasEnded])),
         ...coverage.timers(),
       }),
     }),
@@ -260,11 +270,10 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
         { warnings: keys.warnings() },
         { judged: Object.fromEntries(Object.keys(always ?? {}).map((name) => [name, steps])) },
         { judged: Object.fromEntries(Object.keys(eventually ?? {}).map((name) => [name, Number(isJudged)])) },
+        { judged: Object.fromEntries(namesIn(atEnd).map((name) => [name, Number(hasEnded)])) },
         isDisturbed()
           ? {
-              unjudged: Object.fromEntries(
-                Object.keys({ ...always, ...eventually }).map((name) => [name, 1]),
-              ),
+              unjudged: Object.fromEntries(namesIn(always, eventually, atEnd).map((name) => [name, 1])),
             }
           : {},
       ),

@@ -20,6 +20,7 @@ import { describeEntityKey, parseEntityKey } from '../../../core/operations/enti
 import { isReference } from '../../../core/partition/value-reference.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import { failureOptionsOf, type FailureOptions } from '../../system/accept.js';
+import { namesIn } from '../../system/checks.js';
 import { guardOutside } from '../../system/impurity.js';
 import { runSystem } from '../../system/run.js';
 import { refusing } from '../../system/stray-fields.js';
@@ -65,6 +66,10 @@ export interface EntitySystemOptions extends FailureOptions {
   readonly always?: WorldProperties;
   /** The properties that must hold at the end of a run, when no message or call is under way. */
   readonly eventually?: WorldProperties;
+  /** The goals that must hold after some commit of a sweep. */
+  readonly sometimes?: WorldProperties;
+  /** The properties that must hold at the end of a run, also if a workflow still waits. */
+  readonly atEnd?: WorldProperties;
   /** By the name of an entity: all kinds of its messages and timers. A sweep names those that it never reached. */
   readonly kinds?: Readonly<Record<string, readonly string[]>>;
   /**
@@ -170,7 +175,7 @@ export function entitySystem(
         : undefined,
     ...(timeLimit && { timeLimit }),
     rules: entityRules(shape),
-    sometimes: [],
+    sometimes: namesIn(options.sometimes),
     rareGoals: [],
     extraWork: handlerWork,
     smaller: smallerEntities,

@@ -179,3 +179,13 @@ it('a report numbers each command with its line in the trace, and has the same c
     0,
   );
 });
+
+it('after a migration, an `always` applies unless it reads its step, however it is written', () => {
+  const next = { version: 2, previous: first, migrate: () => ({ ...base.initial, total: -1 }) };
+
+  const reading = reportOf({ ...next, always: { timed: (...given) => given[1].now > 0 } });
+  const declaring = reportOf({ ...next, always: { positive: ({ total }, _step) => total >= 0 } });
+
+  expect(reading.verdict).toBe('valid');
+  expect(declaring.failure?.property).toBe('positive');
+});

@@ -202,11 +202,11 @@ describe('entities', () => {
   } as never);
 
   it.each<[string, readonly object[], object]>([
-    ['An entity has `invariants`', [entity({ invariant: never })], {}],
-    ['An entity has `invariants`', [entity({ properties: never })], {}],
+    ['An entity has `always`', [entity({ invariant: never })], {}],
+    ['An entity has `always`', [entity({ properties: never })], {}],
     ['Did you mean "authorize"?', [entity({ authorise: ask })], {}],
-    ['Give it to entitySystem', [entity({ always: never })], {}],
-    ['Only entities and workflows have `invariants`', [entity(), effect], {}],
+    ['Give it to entitySystem', [entity({ eventually: never })], {}],
+    ['Only entities and workflows have checks', [entity(), effect], {}],
     ['functions by name', [entity({ invariants: never.p })], {}],
     ['functions by name', [entity()], { always: new Map(Object.entries(never)) }],
     ['Did you mean "eventually"?', [entity()], { eventualy: never }],

@@ -31,7 +31,9 @@ export interface PostgresOptions extends DatabaseOptions {
   readonly variables?: Readonly<Record<string, string>>;
   /** A program that runs after the schema, such as your migrations; or a list, which runs in order. It gets `DATABASE_URL`. It runs again when a file that it has read changes. */
   readonly prepare?: Program | readonly Program[];
-  /** Named queries that must not return a row after any commit, nor at the end. */
+  /** Named queries whose first column must be true in every row, after each commit and at the end. A failure shows the other columns too. */
+  readonly always?: Readonly<Record<string, string>>;
+  /** The earlier form of `always`: named queries that must not return a row after any commit, nor at the end. */
   readonly never?: Readonly<Record<string, string>>;
   /** Named queries that must return a row when the faults are over. */
   readonly eventually?: Readonly<Record<string, string>>;
@@ -65,6 +67,7 @@ const RULES: Rules = {
     (value) => [value].flat().every((each) => Object.hasOwn(Object(each) as object, 'bundle')),
     'the result of `await program(FILE)`, or a list of those',
   ],
+  always: [isRecordOf(isText), "queries by name, such as { 'no debt': 'select balance >= 0 from accounts' }"],
   never: QUERIES,
   eventually: QUERIES,
   observe: QUERIES,

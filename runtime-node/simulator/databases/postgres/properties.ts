@@ -27,6 +27,7 @@ const MAX_ROWS_CHARS = 400;
  * the session was ended.
  */
 const MAY_PASS = /^(55P03|42P01|42703|42883|42704|3F000|0A000|40...|57...|08...)$/;
+const WRONG_TYPE = '42804';
 const AGAIN_MS = { first: 10, most: 1_000 };
 
 /** A query, and its results since the server started. */
@@ -151,14 +152,17 @@ export class Properties {
 
   #explain(query: Watched, { code, message }: ServerError): void {
     query.problem = `${query.kind} "${query.name}" fails with ${code}: ${message}`;
+    if (query.kind === 'always' && code === WRONG_TYPE)
+      query.problem += '. Its first column must be a condition, as in `select balance >= 0, * from accounts`';
     if (!MAY_PASS.test(code)) this.#fail(VALID_QUERIES, query.problem);
   }
 
   #see(query: Watched, json: string | null): void {
     const { kind, name } = query;
     const isNew = query.json !== json;
-    if (isNew && (kind === 'eventually' || kind === 'never')) {
-      const holds = (json === null) === (kind === 'never');
+    const isInvariant = kind === 'always' || kind === 'never';
+    if (isNew && (kind === 'eventually' || isInvariant)) {
+      const holds = (json === null) === isInvariant;
       const rows = json?.slice(0, MAX_ROWS_CHARS) ?? '';
       this.life.explain({ type: 'Checked', property: `${kind} ${name}`, sql: query.sql, holds, rows });
     }
@@ -173,8 +177,8 @@ export class Properties {
       );
     // Show the server's JSON text, not the parsed rows: parsing would lose one of two columns with the same name, as in a
     // self-join.
-    else if (kind === 'never' && rows.length > 0)
-      this.#fail(`never ${name}`, oneLine(text.replaceAll(/\},\s+\{/g, '},{'), MAX_ROWS_CHARS));
+    else if (isInvariant && rows.length > 0)
+      this.#fail(`${kind} ${name}`, oneLine(text.replaceAll(/\},\s+\{/g, '},{'), MAX_ROWS_CHARS));
     else if (rows.length > MAX_OBSERVED_ROWS)
       this.#fail(
         VALID_QUERIES,

@@ -1,6 +1,6 @@
 /** The SQL that the simulator sends for a user's query. */
 
-export const QUERY_KINDS = ['never', 'eventually', 'observe'] as const;
+export const QUERY_KINDS = ['never', 'eventually', 'observe', 'always'] as const;
 
 export interface Query {
   /** Users cannot give the kind `prepared`: it is the simulator's own query that lists prepared transactions. */
@@ -17,7 +17,7 @@ const CONDITIONS = `'?column?', 'exists', 'bool_or', 'bool_and', 'every'`;
 /**
  * Wraps a query so that it returns one value: its rows as JSON. A row whose only column is false or NULL is dropped. A `never`
  * query drops it only if the column is a condition, because a false or NULL from a table may be the violation that the query
- * looks for.
+ * looks for. An `always` query keeps the rows whose first column is not true.
  */
 export function rowsAsJson(query: Query): string {
   const isCondition = ` and key in (${CONDITIONS}) and pg_typeof(wavetank_first) = 'boolean'::regtype`;
@@ -27,7 +27,9 @@ export function rowsAsJson(query: Query): string {
   return aggregated(
     query,
     `select wavetank_row from (${rows}) q (wavetank_row, wavetank_first)`,
-    `not exists (select from json_each(wavetank_row) having count(*) = 1 and bool_and(${isNotTrue}))`,
+    query.kind === 'always'
+      ? 'wavetank_first is not true'
+      : `not exists (select from json_each(wavetank_row) having count(*) = 1 and bool_and(${isNotTrue}))`,
   );
 }
 

@@ -12,6 +12,7 @@ import {
   type HttpExchange,
   type RunningClients,
 } from '../../../../sim/processes/clients.js';
+import { CheckBroken } from '../../../../sim/processes/named-checks.js';
 import type { Scenario } from '../../../../sim/scenario/scenario.js';
 import { isInBursts, scheduleOperations } from '../../../../sim/workload/clients.js';
 import { callAuthored } from '../../../../sim/world/authored.js';
@@ -358,12 +359,13 @@ export class Driver implements RunningClients {
       this.listener.exchanged(exchange);
     } catch (error) {
       if (!(error instanceof PropertyBroken)) throw error;
+      const onlyWarns = !this.settings.isOverlapChosen && !(error instanceof CheckBroken);
       // A rate limit may count by address, so the tabs of one client can get another client refused.
       const hasTabs = this.scenario.workload.logins !== undefined;
-      if (exchange.status === 429 && hasTabs && !this.settings.isOverlapChosen)
+      if (exchange.status === 429 && hasTabs && onlyWarns)
         return this.listener.warn(`"${error.property}" ${RATE_LIMIT_WARNING}`);
       if (!client.hasOverlapped) throw error;
-      if (!this.settings.isOverlapChosen) return this.listener.warn(`"${error.property}" ${OVERLAP_WARNING}`);
+      if (onlyWarns) return this.listener.warn(`"${error.property}" ${OVERLAP_WARNING}`);
       throw new PropertyBroken(error.property, `${error.message}\nClient ${client.number} ${OVERLAP_HINT}`);
     }
   }

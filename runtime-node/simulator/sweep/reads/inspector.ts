@@ -25,6 +25,7 @@ interface Question {
 }
 
 const FINE: Read = { type: 'Fine' };
+const NAMES_OF_REQUESTS = ['exchange.name', 'seen.exchanges[].name'];
 const MAX_ANALYSES = 500;
 /** Every object is checked for a field, but only a sample of those that lack it is described. */
 const SAMPLE = { firstCalls: 32, thenEvery: 32, objects: 16 };
@@ -35,13 +36,15 @@ export function createInspector(): Inspector {
   const open = new WeakMap<object, { questions: readonly Question[] }>();
   const reads = new Map<string, Read>();
   const warnings = new Set<string>();
-  const requestNames = new Set<string>();
+  /** By the name of a request: a check that compares with it. */
+  const requestNames = new Map<string, string>();
 
   function begin(site: CheckSite, code: object): readonly Question[] {
     const { reads: all, premises, lostReport } = analyse(code);
     if (site.reportsByText === true && lostReport !== undefined) warnings.add(`${site.name} ${lostReport}`);
     for (const { path, texts } of all)
-      if (inWords(site, path) === 'exchange.name') for (const text of texts) requestNames.add(text);
+      if (NAMES_OF_REQUESTS.includes(inWords(site, path)))
+        for (const text of texts) requestNames.set(text, site.name);
     return [
       ...all.flatMap((read) => [...fieldQuestion(site, read), ...listQuestion(site, read)]),
       ...(site.hasPremises === true ? premises.map((premise) => premiseQuestion(site, premise)) : []),
@@ -63,10 +66,10 @@ export function createInspector(): Inspector {
     outcome({ requests = {} }): Outcome {
       const names = Object.keys(requests);
       const strangers = [...requestNames]
-        .filter((name) => !names.includes(name))
+        .filter(([name]) => !names.includes(name))
         .map(
-          (name) =>
-            `watch.exchanged compares \`name\` with ${JSON.stringify(name)}, but the requests are ${names.join(', ')}`,
+          ([name, check]) =>
+            `${check} compares \`name\` with ${JSON.stringify(name)}, but the requests are ${names.join(', ')}`,
         );
       return { reads: Object.fromEntries(reads), warnings: [...warnings, ...strangers] };
     },

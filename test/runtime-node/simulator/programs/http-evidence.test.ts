@@ -352,6 +352,18 @@ describe('several open requests of one client', () => {
     ]);
   });
 
+  it('fail an `always`, which no released program has', async () => {
+    const server = await folder.program(`import { createServer } from 'node:http'; let count = 0;
+      createServer(async (_, response) => { response.writeHead(++count > 5 ? 429 : 200); await sleep(50); count -= 1; response.end(); }).listen(80);`);
+    const system = defineProcesses({
+      name: 'limited',
+      processes: { server, clients: httpClients({ url: 'http://server', requests: { get: { path: '/' } } }) },
+      always: { 'nobody is refused': ({ exchanges }) => exchanges.at(-1)?.status !== 429 },
+    });
+
+    expect((await run(system, SEEDS.burst)).failure?.property).toBe('nobody is refused');
+  });
+
   it('may meet a rate limit, which fails only a system that has asked for them', async () => {
     const limited = `response.writeHead(++count > 5 ? 429 : 200); await sleep(50); count -= 1; response.end();`;
     const watch: Extras['watch'] = () => ({

@@ -35,6 +35,23 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/store/entities/clean-up.ts', 'takesStepOnReturn(group.owner)', 'false'),
     ),
   ],
+  'test/runtime-node/simulator/programs/vocabulary.test.ts': [
+    bug(
+      'check-not-called-again',
+      'a check of programs keeps its first result',
+      edit('sim/processes/named-checks.ts', 'this.#changed(list);', ''),
+    ),
+    bug(
+      'empty-list-counts-as-checked',
+      'a check of programs that had no input counts as checked',
+      edit('sim/processes/named-checks.ts', 'hasInput(check) ? check.calls : 0', 'check.calls'),
+    ),
+    bug(
+      'end-of-entities-unchecked',
+      '`atEnd` of entities is never called',
+      edit('sim/store/entities/rules.ts', 'checkWorld(atEnd);', ''),
+    ),
+  ],
   'test/runtime-node/simulator/programs/wording.test.ts': [
     bug(
       'host-name-makes-heartbeats',
