@@ -63,7 +63,7 @@ export const jobQueue = defineEntity<Queue, Message, number | undefined>({
         worker: fc.constantFrom('a', 'b'),
       }),
     ),
-  invariants: {
+  always: {
     'ids are unique': ({ jobs }) => new Set(jobs.map(({ id }) => id)).size === jobs.length,
     'only Done removes a job': ({ jobs }, { before, message }) =>
       message.type === 'Done' || jobs.length >= before.jobs.length,

@@ -69,7 +69,7 @@ export const ledger = defineEntity<Ledger, Message, number | 'done' | 'refused'>
       fc.record({ type: fc.constant('Hold'), from: account, to: account, cents }),
       fc.record({ type: fc.constant('Capture'), id: fc.integer({ min: next - 2, max: next }) }),
     ),
-  invariants: {
+  always: {
     'no balance is negative': ({ balances }) => [...balances.values()].every((balance) => balance >= 0n),
     'money is conserved': ({ deposited, balances, holds }) => {
       const amounts = [...balances.values(), ...[...holds.values()].map((hold) => hold.cents)];

@@ -29,7 +29,7 @@ export const rateLimiter = defineEntity<Limiter, { readonly permits: number }, b
   },
 
   messages: fc.record({ permits: fc.integer({ min: 1, max: 3 }) }),
-  invariants: {
+  always: {
     'no minute has more permits than the limit': ({ given }, { now }) =>
       given.filter((at) => at > now - WINDOW_MS).length <= LIMIT,
   },

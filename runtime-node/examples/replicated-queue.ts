@@ -48,7 +48,7 @@ export const system = defineReplicated({
       fc.record({ type: fc.constant('Finish'), id: fc.constantFrom(0, ...jobs.keys()), worker }),
     ),
   inputs: { job: fc.nat(20) },
-  invariants: {
+  always: {
     'only its worker finishes a job': (_, { before, command }) =>
       command.type !== 'Finish' || before.jobs.get(command.id)?.worker === command.worker,
   },

@@ -14,7 +14,7 @@ function sink(): FactSink | undefined {
   return (globalThis as { readonly [SINK]?: FactSink })[SINK];
 }
 
-/** Passes a fact to the `watch` of the system. It is an object of plain data. Faults may be injected right after a fact with a `type`. */
+/** Passes a fact to the checks of the system. It is an object of plain data. Faults may be injected right after a fact with a `type`. */
 export function note(fact: object): void {
   sink()?.note(fact);
 }

@@ -45,7 +45,7 @@ it(
       edit('server.ts', 'boolean = false', 'boolean = true');
       const report = await run(TEST);
       expect(report).toMatch(
-        /broken +never a lost update.*server#1 .*at server\.ts:\d+.*server#2 .*commit.*exit 1$/s,
+        /broken +always no update is lost.*server#1 .*at server\.ts:\d+.*server#2 .*commit.*exit 1$/s,
       );
       expect(report.match(/\bat server\.ts/g)?.length).toBeLessThanOrEqual(25);
       expect(await run(`wavetank why ${SMALL}.json --system system.ts --runs 4`)).toMatch(

@@ -60,7 +60,7 @@ export const account = defineEntity<Account, Message, boolean>({
     { weight: 60, arbitrary: fc.record({ type: fc.constant('Transfer'), to: someId, cents: someCents }) },
     { weight: 1, arbitrary: fc.constant({ type: 'Close' } as const) },
   ),
-  invariants: { 'no account is overdrawn': ({ balance }) => balance >= 0 },
+  always: { 'no account is overdrawn': ({ balance }) => balance >= 0 },
 });
 
 // For the simulator, which only the file of the system loads.

@@ -32,7 +32,7 @@ export const room = defineEntity<{ lines: Line[] }, Line | 'expire', undefined, 
   },
   messages: fc.record({ user: someUser, text: fc.string({ minLength: 1 }) }),
   callers: fc.record({ user: someUser }),
-  invariants: {
+  always: {
     'the newest line is the last': ({ lines }, { message }) =>
       message === 'expire' || lines.at(-1)?.text === message.text,
     'nobody posts as another user': ({ lines }, { caller }) =>

@@ -18,16 +18,21 @@ export const system = defineProcesses<Noted>({
   processes: { alice: worker, bob: worker, counter, ...(await cluster(3)) },
   // The length of the lease.
   paceMs: 1_000,
-  watch() {
-    const idle = new Set(['alice', 'bob']);
-    return {
-      note(fact) {
-        if (fact.type === 'incremented') idle.delete(fact.process);
-        const isLost = fact.type === 'written' && fact.to !== fact.from + 1;
-        return isLost ? `no update is lost: ${fact.to} was written over ${fact.from}` : undefined;
-      },
-      ended: (process) => void (/^(alice|bob)$/.test(process) && idle.add(process)),
-      unfinished: () => (idle.size > 0 ? `no increment by ${[...idle].join(' and ')}` : undefined),
-    };
+  always: {
+    'no update is lost'({ facts }) {
+      const last = facts.at(-1);
+      return (
+        last?.type !== 'written' || last.to === last.from + 1 || `${last.to} was written over ${last.from}`
+      );
+    },
+  },
+  eventually: {
+    'each worker increments after its last start': ({ facts, exits }) =>
+      ['alice', 'bob'].every((worker) => {
+        const sinceMs = exits.findLast(({ process }) => process === worker)?.atMs ?? 0;
+        return facts.some(
+          ({ type, process, atMs }) => type === 'incremented' && process === worker && atMs > sinceMs,
+        );
+      }),
   },
 });

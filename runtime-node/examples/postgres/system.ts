@@ -12,9 +12,9 @@ export const system = defineProcesses({
       prepare: await program(new URL('./migrate.ts', import.meta.url)),
       // Use those of your production. Without this one, a client that vanishes keeps its locks for two hours.
       settings: { idle_in_transaction_session_timeout: '5s' },
-      never: {
-        'a lost update': `select * from accounts
-          where balance <> (select coalesce(sum(amount), 0) from deposits where account = accounts.id)`,
+      always: {
+        'no update is lost': `select balance = (select coalesce(sum(amount), 0) from deposits where account = accounts.id)
+          as holds, * from accounts`,
       },
     }),
     server: await program(new URL('./server.ts', import.meta.url), { env }),

@@ -218,9 +218,9 @@ function ownClients(guess: Guess): readonly string[] {
     '      },',
     '    }),',
     '  },',
-    '  // watch: () => ({',
-    "  //   exchanged: ({ name, status }) => (name === 'read' && status === 404 ? 'no item is lost' : undefined),",
-    '  // }),',
+    '  // always: {',
+    "  //   'no item is lost': ({ exchanges }) => !exchanges.some(({ name, status }) => name === 'read' && status === 404),",
+    '  // },',
   ];
 }
 
@@ -253,7 +253,7 @@ function postgresLines(guess: Guess, host: string, file: (path: string) => strin
       : []),
     '      // `settings` should be those of your production. Without this one, the locks of a lost client stay for hours.',
     '      settings: { tcp_keepalives_idle: 60 },',
-    "      // never: { 'a negative balance': 'select * from accounts where balance < 0' },",
+    "      // always: { 'no debt': 'select balance >= 0, * from accounts' },",
     '    }),',
   ];
 }

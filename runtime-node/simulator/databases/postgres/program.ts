@@ -33,7 +33,7 @@ export interface PostgresOptions extends DatabaseOptions {
   readonly prepare?: Program | readonly Program[];
   /** Named queries whose first column must be true in every row, after each commit and at the end. A failure shows the other columns too. */
   readonly always?: Readonly<Record<string, string>>;
-  /** The earlier form of `always`: named queries that must not return a row after any commit, nor at the end. */
+  /** The earlier form of `always`: named queries that must not return a row after any commit, nor at the end. An unnamed condition counts as a row only if it is true. */
   readonly never?: Readonly<Record<string, string>>;
   /** Named queries that must return a row when the faults are over. */
   readonly eventually?: Readonly<Record<string, string>>;

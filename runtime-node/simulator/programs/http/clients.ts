@@ -107,7 +107,7 @@ type Settled = Omit<HttpClientsOptions, 'login'> &
 const optionsOf = new WeakMap<Bundle, Settled>();
 
 /**
- * Concurrent HTTP clients, as a host for `processes`. `exchanged` of `watch` sees each request with its answer, and `judge` gets their
+ * Concurrent HTTP clients, as a host for `processes`. A check's `exchanges` has each request with its answer, and `judge` gets their
  * history. The run fails unless the service answers again after the faults.
  *
  * @throws TypeError that says what is wrong with an option.

@@ -32,7 +32,7 @@ export interface HttpServiceOptions extends OutsideServiceOptions {
 
 /**
  * An HTTP server with given answers, as a host for `processes`. It listens on the ports 80 and 443, with or without TLS.
- * `requestReceived` of `watch` sees each request that it carries out. A request without a route fails the run.
+ * A check's `serviceRequests` has each request that it carries out. A request without a route fails the run.
  *
  * @throws TypeError that says what is wrong with an option.
  */

@@ -11,16 +11,8 @@ export const system = defineProcesses<Noted>({
     stock: await program(new URL('./stock.ts', import.meta.url), { faults: [] }),
   },
   paceMs: 5_000,
-  watch() {
-    let isDone = false;
-    return {
-      note(fact) {
-        isDone = fact.type === 'done';
-        return fact.type === 'failed' ? `no request fails: ${fact.error}` : undefined;
-      },
-      unfinished: () => (isDone ? undefined : 'the shop has not made all its requests'),
-    };
-  },
+  always: { 'no request fails': ({ facts }) => facts.find((fact) => fact.type === 'failed')?.error ?? true },
+  eventually: { 'the shop makes all its requests': ({ facts }) => facts.at(-1)?.type === 'done' },
   variants: {
     'keep-alive-race': {
       about: 'trusts that an idle connection is still open',

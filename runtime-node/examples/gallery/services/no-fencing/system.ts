@@ -16,10 +16,12 @@ export const system = defineProcesses<{ type: 'written'; from: number; to: numbe
   },
   // The length of the lease.
   paceMs: 1_000,
-  watch: () => ({
-    note: ({ from, to }) =>
-      to === from + 1 ? undefined : `no increment is lost: ${to} was written over ${from}`,
-  }),
+  always: {
+    'no increment is lost'({ facts }) {
+      const wrong = facts.find(({ from, to }) => to !== from + 1);
+      return wrong === undefined || `${wrong.to} was written over ${wrong.from}`;
+    },
+  },
   variants: {
     'no-fencing': { about: 'the counter ignores the token of the lock', env: { BUG: 'no-fencing' } },
   },

@@ -16,8 +16,9 @@ export const system = defineProcesses({
       },
     }),
   },
-  watch: () => ({
-    logLine: ({ text }) => (text.includes('is damaged') ? `the settings can be read: ${text}` : undefined),
-  }),
+  always: {
+    'the settings can be read': ({ logLines }) =>
+      logLines.find(({ text }) => text.includes('is damaged'))?.text ?? true,
+  },
   variants: { 'torn-file': { about: 'overwrites its file in place', env: { BUG: 'torn-file' } } },
 });
