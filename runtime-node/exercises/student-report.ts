@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Operation } from '../../sim/check/linearizability/history.js';
 import type { FailureReport } from '../../sim/story/report.js';
 import { counted, type StoryRow } from '../../sim/story/rows.js';
+import { partOfRequest } from '../../sim/story/step-words.js';
 import type { WatchedRun } from '../../sim/story/watch.js';
 import { isLimit } from '../../sim/system/cost-limits.js';
 import type { Moment } from '../../sim/trace/subject.js';
@@ -28,7 +29,7 @@ export function studentReport(report: FailureReport, run: WatchedRun): FailureRe
     detail: report.detail.map((line) => withNode(line, history)),
     rows: [
       ...startsOf(rows, run),
-      ...rows.map((row) => withId(row, row.step === undefined ? undefined : ids.get(row.step))),
+      ...rows.map((row) => withId(row, row.step === undefined ? undefined : ids.get(row.step), run)),
     ],
     leftOut: [
       ...counted(report.rows.length - rows.length, 'final read', 'with the same answer as before'),
@@ -47,11 +48,12 @@ function withNode(line: string, history: History): string {
   });
 }
 
-function withId(row: StoryRow, id: number | undefined): StoryRow {
-  if (id === undefined) return row;
+function withId(row: StoryRow, id: number | undefined, { timeline }: WatchedRun): StoryRow {
+  if (id === undefined || row.step === undefined) return row;
+  const asked = partOfRequest(momentAt(timeline, row.step));
   return {
     ...row,
-    parts: row.parts.map((part) => (part.startsWith('is asked ') ? `${part} (#${id})` : part)),
+    parts: row.parts.map((part, place) => (place === asked ? `${part} (#${id})` : part)),
   };
 }
 

@@ -3,7 +3,6 @@
  * no report. The report lists the steps itself, so it leaves the quotes out. It shortens our own texts, but never the user's.
  */
 
-import { OF_NODES } from '../scenario/wording.js';
 import { formOfSubject, wordingOf } from '../system/form-of.js';
 import { quoteStates } from '../system/properties.js';
 import { lastLine, stateAt } from '../trace/timeline.js';
@@ -30,21 +29,19 @@ export function shortDetail(run: WatchedRun, failure: Failure): readonly string[
   const lines = text
     .replace(TIME_OF_CHECKER, (us) => describeMs(Number(us) / 1_000))
     .split('\n')
-    .map((line) => oneLine(line, isOfUser ? Infinity : MAX_LINE_CHARS).trimEnd())
-    .filter((line) => line !== '');
-  if (isOfUser) return lines;
+    .map((line) => oneLine(line, isOfUser ? Infinity : MAX_LINE_CHARS).trimEnd());
+  if (isOfUser) return lines.slice(0, lines.findLastIndex((line) => line !== '') + 1);
+  const filled = lines.filter((line) => line !== '');
   return atMost(
-    details === 'printed errors' ? withoutInnards(lines) : lines,
+    details === 'printed errors' ? withoutInnards(filled) : filled,
     MAX_LINES,
     'lines with --verbose',
   );
 }
 
-function withoutQuotes({ timeline, facts }: WatchedRun, failure: Failure): string {
-  if (facts.narration?.withoutQuotes !== undefined) return facts.narration.withoutQuotes(failure);
-  const { detail } = failure;
-  // Quoting large states is slow.
-  if (!detail.includes(`${OF_NODES.member(1)}: `)) return detail;
+/** A saved trace has only the detail. So this builds the quote of a machine's states again, and takes it off. */
+function withoutQuotes({ timeline }: WatchedRun, { detail }: Failure): string {
+  if (!formOfSubject(timeline.subject).quotesStates) return detail;
   const last = lastLine(timeline);
   const quote = quoteStates(timeline.nodes.map((id) => ({ id, state: stateAt(timeline, id, last) })));
   return detail.endsWith(quote) ? detail.slice(0, detail.length - quote.length) : detail;

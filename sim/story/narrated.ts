@@ -3,6 +3,7 @@
  * plus the last steps of the entities that the failure's message names.
  */
 
+import { assert } from '../../core/machine/assert.js';
 import type { Narration } from '../system/narration.js';
 import type { Timeline } from '../trace/timeline.js';
 import type { RunFacts } from './facts.js';
@@ -15,6 +16,9 @@ const MAX_CAUSES = 8;
 
 export function narratedStory(timeline: Timeline, facts: RunFacts, { steps }: Narration): Story {
   const [headline = ''] = timeline.trace.header.failure?.detail.split('\n', 1) ?? [];
+  // One pass from the end finds all causes only if each comes before its effect.
+  for (const { step = Infinity, sentIn = 0 } of steps)
+    assert(sentIn <= step, () => `step ${step} gets a message that the later step ${sentIn} sends`);
   const last = steps.at(-1);
   const words = new Set(valuesIn(headline));
   const isNamed = (who: string): boolean =>

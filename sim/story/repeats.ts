@@ -38,12 +38,12 @@ export function withoutRetries({ trace, subject }: Timeline, entries: readonly E
 
 /** A key for grouping similar rows. It ignores whether messages were lost or late, values, and all numbers except those of nodes. */
 export function shapeOf(entry: Entry): string {
-  return `${entry.who} ${shapesOf(entry).join()}`;
+  return `${entry.who} ${entry.traits?.senders?.join() ?? ''} ${shapesOf(entry).join()}`;
 }
 
-/** Stands for a host in `Traits.shapes`, so that its name has no effect on which rows are alike. `shapesOf` keeps its number. */
+/** Stands for a host in `Traits.shapes`, so that its name has no effect on which rows are alike. It has no digit, so `shapesOf` keeps it. */
 export function shapeOfHost(node: number): string {
-  return `from ${node}`;
+  return `<${'#'.repeat(node)}>`;
 }
 
 export function withoutFates({ parts, traits }: Entry): readonly string[] {
@@ -51,7 +51,5 @@ export function withoutFates({ parts, traits }: Entry): readonly string[] {
 }
 
 function shapesOf(entry: Entry): readonly string[] {
-  return (entry.traits?.shapes ?? withoutFates(entry)).map((part) =>
-    part.replaceAll(/(?<!from )\b\w*\d\w*/g, '0'),
-  );
+  return (entry.traits?.shapes ?? withoutFates(entry)).map((part) => part.replaceAll(/\b\w*\d\w*/g, '0'));
 }

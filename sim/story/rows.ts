@@ -1,5 +1,7 @@
 /** The rows in which a failure report shows the steps of a run (its "story"), as data and as text. */
 
+import { assert } from '../../core/machine/assert.js';
+
 /** A step, a fault, or a remark between steps. */
 export interface StoryRow {
   /** The number of the step. Absent for a fault or a remark. */
@@ -35,8 +37,10 @@ export interface Entry extends StoryRow {
   readonly traits?: Traits;
 }
 
-/** What the search for repeated steps needs to know about a step of a program. */
+/** What the search for repeated steps needs to know about a step. */
 export interface Traits {
+  /** For a machine: the nodes whose messages it gets. */
+  readonly senders?: readonly number[];
   /** The parts without remarks on how messages have travelled. */
   readonly plain?: readonly string[];
   /** The parts without the user's values too. */
@@ -70,6 +74,11 @@ export function entryAt(atUs: number, place: number, who: string, parts: readonl
 
 /** Converts entries to rows in time order, and cuts long texts. */
 export function rowsOf(entries: readonly Entry[]): readonly StoryRow[] {
+  for (const { atUs, place, who } of entries)
+    assert(
+      !Number.isNaN(atUs) && !Number.isNaN(place),
+      () => `a row of "${who}" cannot be ordered: its time is ${atUs}, and its place ${place}`,
+    );
   return entries
     .toSorted((a, b) => a.atUs - b.atUs || a.place - b.place)
     .map(({ atUs: _atUs, place: _place, isCutByEnd: _isCut, traits: _traits, ...row }) => ({

@@ -3,6 +3,7 @@
 import { declaresFields } from '../system/forms.js';
 import { showData } from '../system/plain-subject.js';
 import { findCauses, linesBehind, requestOf, type Sent } from '../trace/causes.js';
+import { withoutLabel } from '../trace/host-words.js';
 import type { Moment, SystemSubject } from '../trace/subject.js';
 import { momentAt, stateBefore, type Timeline } from '../trace/timeline.js';
 import { type StateChange } from './changes.js';
@@ -45,6 +46,9 @@ export function stepEntries(
     ).map((part) => shortened(part, step.moment.after));
     return {
       step: n,
+      traits: {
+        senders: step.moment.events.flatMap((event) => (event.type === 'MessageReceived' ? event.from : [])),
+      },
       sentIn:
         findCauses(timeline).ofEvents[n - 1]?.flatMap((cause) => (cause.type === 'Sent' ? cause.n : [])) ??
         [],
@@ -61,7 +65,7 @@ export function thrownEntries({ subject, trace }: Timeline, { thrown }: RunFacts
     if (event.type === 'MessageReceived')
       return `gets ${subject.describeMessage(event.message)} from ${event.from}`;
     const text = (subject as Partial<SystemSubject>).describeEvent?.(event) ?? event.type;
-    return event.type === 'RequestReceived' ? `is asked ${withoutToken(text)}` : text;
+    return event.type === 'RequestReceived' ? `is asked ${withoutLabel(event, text)}` : text;
   });
   const parts = inputs.length === 0 ? ['starts'] : inputs.map(withTypesInFront);
   return [
@@ -109,7 +113,7 @@ function describeInputs(context: StepContext, { moment, timers }: StoryStep): re
     const cause = findCauses(timeline).ofEvents[line.n - 1]?.[i];
     const origin = describeSteps(context, cause === undefined ? [] : linesBehind(cause));
     if (event.type === 'TimerFired' && timers.length > 0) return describeTimers(timers);
-    if (event.type === 'RequestReceived') return `is asked ${withoutToken(line.saw[i] ?? '')}`;
+    if (event.type === 'RequestReceived') return `is asked ${withoutLabel(event, line.saw[i] ?? '')}`;
     if (event.type === 'WriteCompleted' && origin !== '') return `syncs what it wrote in ${origin}`;
     if (event.type !== 'MessageReceived') return line.saw[i] ?? '';
     const how = [origin || 'no step sent it in this form', traffic.arrivalOf(line.n, i) ?? []]
@@ -216,7 +220,7 @@ function describeOutputs(context: StepContext, { line, effects }: Moment): reado
   });
   const others = effects.flatMap((effect) => {
     if (effect.type !== 'Reply') return effect.type === 'Halt' ? subject.describeEffect(effect) : [];
-    const answer = withoutToken(subject.describeEffect(effect));
+    const answer = withoutLabel(effect, subject.describeEffect(effect));
     const asked = requestOf(findCauses(timeline), line.n, effect.token);
     if (asked === undefined) return `answers ${answer}`;
     const request = momentAt(timeline, asked);
@@ -226,11 +230,20 @@ function describeOutputs(context: StepContext, { line, effects }: Moment): reado
   return [...atMost(others, MAX_OUTPUTS, 'answers'), ...atMost(sends, MAX_OUTPUTS, 'messages')];
 }
 
+/** The place of a step's first request among the parts of its row; -1 if the row does not show it. */
+export function partOfRequest({ events }: Moment): number {
+  return atMost(
+    events.map(({ type }) => type),
+    MAX_INPUTS,
+    'inputs',
+  ).indexOf('RequestReceived');
+}
+
 /** The requests of a step, or only the one with this token. */
 export function requestsIn({ line, events }: Moment, token?: number): readonly string[] {
   return events.flatMap((event, i) =>
     event.type === 'RequestReceived' && event.token === (token ?? event.token) && 'saw' in line
-      ? withoutToken(line.saw[i] ?? '')
+      ? withoutLabel(event, line.saw[i] ?? '')
       : [],
   );
 }
@@ -242,10 +255,6 @@ export function describeTimers(timers: readonly unknown[]): string {
 function describeSteps({ rows }: StepContext, lines: readonly number[]): string {
   const steps = [...new Set(lines.map((n) => rows.get(n) ?? n))];
   return steps.length === 0 ? '' : `${steps.length === 1 ? 'step' : 'steps'} ${steps.join(', ')}`;
-}
-
-function withoutToken(text: string): string {
-  return text.replace(/^(client request|reply) \d+: /, '');
 }
 
 /** Shortens the text of a message. If a machine has only one actor, its address is left out. */

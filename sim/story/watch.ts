@@ -1,5 +1,6 @@
 /** Runs a scenario and records everything that its failure report needs. The same run can produce the lines of its trace. */
 
+import { assert, present } from '../../core/machine/assert.js';
 import { isInBackground } from '../../core/wal/write-order.js';
 import type { Persist } from '../../core/machine/machine.js';
 import { machinesOf, type Fault, type PlannedOperation, type Scenario } from '../scenario/scenario.js';
@@ -67,7 +68,14 @@ export function watchRun<Settings, S, M, Q, A, D>(
   function add(after: unknown, events: Moment['events'], effects: Moment['effects']): void {
     const line = lines.at(-1) as TraceLine;
     const { n, node } = line;
-    const own = linesOf.get(node) ?? [];
+    assert(
+      n === moments.length + 1,
+      () => `line ${n} follows ${moments.length} steps, but a story finds a step by its line`,
+    );
+    const own = present(
+      linesOf.get(node),
+      () => `node ${node} takes a step, but the scenario has ${nodes.length}`,
+    );
     moments.push({ line, before: moments[(own.at(-1) ?? 0) - 1]?.after, after, events, effects });
     own.push(n);
     for (const effect of effects)

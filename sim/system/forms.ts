@@ -13,6 +13,8 @@ export interface Form {
   readonly shows: 'states' | 'actions';
   /** What a failure's detail holds, unless its writer says otherwise (`FailureMessage`). */
   readonly details: 'messages of the user' | 'our texts' | 'printed errors';
+  /** Whether the detail of a broken property ends with the states of the nodes. */
+  readonly quotesStates: boolean;
   /** Whether the settings of a scenario are the user's, so that each report shows them. */
   readonly showsSettings: boolean;
   /** Whether the page shows the timers of a node. */
@@ -40,6 +42,7 @@ export const FORMS: { readonly [Type in FormType]: Form & { readonly type: Type 
     wording: () => OF_NODES,
     shows: 'states',
     details: 'our texts',
+    quotesStates: false,
     showsSettings: false,
     showsTimers: false,
     tellsSteps: () => false,
@@ -53,6 +56,7 @@ export const FORMS: { readonly [Type in FormType]: Form & { readonly type: Type 
     wording: () => OF_NODES,
     shows: 'states',
     details: 'messages of the user',
+    quotesStates: true,
     showsSettings: true,
     showsTimers: true,
     tellsSteps: () => true,
@@ -66,6 +70,7 @@ export const FORMS: { readonly [Type in FormType]: Form & { readonly type: Type 
     wording: () => OF_NODES,
     shows: 'states',
     details: 'messages of the user',
+    quotesStates: false,
     showsSettings: false,
     showsTimers: false,
     tellsSteps: () => true,
@@ -79,6 +84,7 @@ export const FORMS: { readonly [Type in FormType]: Form & { readonly type: Type 
     wording: () => OF_NODES,
     shows: 'states',
     details: 'messages of the user',
+    quotesStates: false,
     showsSettings: false,
     showsTimers: false,
     // On the cluster, the steps are those of the store's nodes.
@@ -93,6 +99,7 @@ export const FORMS: { readonly [Type in FormType]: Form & { readonly type: Type 
     wording: ({ names = [] }) => ofHosts(names),
     shows: 'actions',
     details: 'printed errors',
+    quotesStates: false,
     showsSettings: true,
     showsTimers: false,
     tellsSteps: () => false,

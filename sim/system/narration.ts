@@ -4,7 +4,6 @@
  */
 
 import type { Wording } from '../scenario/wording.js';
-import type { Failure } from '../world/world.js';
 
 export interface Narration {
   /** The milliseconds that pass for the user's code in one millisecond of the run. */
@@ -12,8 +11,6 @@ export interface Narration {
   readonly steps: readonly NarratedStep[];
   /** Describes the work that is not finished. */
   waits(): readonly string[];
-  /** The failure's detail without the steps that the system has quoted in it. */
-  withoutQuotes?(failure: Failure): string;
 }
 
 export interface NarratedStep {
@@ -45,6 +42,19 @@ export interface FailureMessage {
   readonly detail: string;
   /** Whether it has a text of the user's check. A report then shows all of it. */
   readonly isOfUser: boolean;
-  /** Builds the same text in the wording of a report. */
+  /** Whether the steps of the narration explain the failure. */
+  readonly isNarrated?: boolean;
+  /** Builds the text in the wording of a report, without the steps and states that the detail quotes. */
   readonly words?: (say: Wording) => string;
+}
+
+/** Makes a failure's detail from a check's message and our quote of the last steps. A report gets the message alone. */
+export function withSteps(
+  listener: NarrationListener | undefined,
+  message: string,
+  steps: readonly string[],
+): string {
+  const detail = [message, ...steps].join('\n');
+  listener?.explain({ detail, isOfUser: true, isNarrated: true, words: () => message });
+  return detail;
 }

@@ -111,7 +111,13 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
     begin(scenario, context) {
       const hooks = system.begin(scenario, context);
       let world: World<State, Message, Request, Answer, Stored> | undefined;
-      const { inspector } = context as ToolContext;
+      const { inspector, listener } = context as ToolContext;
+      const withStates = (verdict: boolean | string, before = ''): string => {
+        const isText = typeof verdict === 'string';
+        const detail = before + (isText ? `${verdict}. ` : '') + quoteStates(world?.nodes ?? []);
+        listener?.explain({ detail, isOfUser: true, words: () => before + (isText ? `${verdict}.` : '') });
+        return detail;
+      };
       const inspect = (
         { name, holds, withHistory }: Property<State, Stored>,
         cluster: Cluster<State, Stored>,
@@ -165,7 +171,7 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
         for (const property of invariants) {
           inspect(property, cluster);
           const verdict = judge(property, cluster);
-          if (verdict !== true) throw new PropertyBroken(property.name, wordsOf(verdict, world));
+          if (verdict !== true) throw new PropertyBroken(property.name, withStates(verdict));
         }
         for (const property of goals) {
           const { name } = property;
@@ -221,16 +227,18 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
             const counts = costs === undefined ? [] : [`${costsLine(costs)}.`, ...typeRows(costs)];
             return {
               property: property.name,
-              detail: [...counts, wordsOf(verdict, world)].join('\n'),
+              detail: withStates(verdict, [...counts, ''].join('\n')),
               atUs: context.nowUs(),
             };
           }
           const restless = stays.find(({ staying }) => staying.isRestless(context.nowUs()));
           if (restless === undefined) return undefined;
           const { property, staying } = restless;
-          const detail =
+          const detail = withStates(
+            staying.lastVerdict,
             `it became true again and again after the faults, but did not stay true for ${staying.lastsUs / 1_000} ms. ` +
-            `If it need not, give \`eventually\` { staysForPaces: 0 }. ${wordsOf(staying.lastVerdict, world)}`;
+              `If it need not, give \`eventually\` { staysForPaces: 0 }. `,
+          );
           return { property: property.name, detail, atUs: context.nowUs() };
         },
         // Add the properties to `checked` only if the system lists its own checks there. Otherwise the list would look complete
@@ -320,11 +328,6 @@ function memberOf<S, M, Q, A, D>(
   writes: WriteProgress | undefined,
 ): Member<S, D> {
   return { id, state: state as S, writes, stored: () => joinLists(readDisk(disk)).records };
-}
-
-function wordsOf<S, M, Q, A, D>(verdict: boolean | string, world: World<S, M, Q, A, D>): string {
-  const words = typeof verdict === 'string' ? `${verdict}. ` : '';
-  return words + quoteStates(world.nodes);
 }
 
 /** The states of the nodes, with which the detail of a broken property ends. */

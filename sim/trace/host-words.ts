@@ -15,7 +15,7 @@ export function formatEvent<M, Q, A, D>(words: Words<M, Q, A, D>, event: HostEve
     case 'MessageReceived':
       return `from ${event.from}: ${words.message(event.message)}`;
     case 'RequestReceived':
-      return `client request ${event.token}: ${words.request(event.request)}`;
+      return labelOf(event) + words.request(event.request);
     case 'TimerFired':
       return 'timer';
     case 'WriteCompleted':
@@ -40,8 +40,23 @@ export function formatEffect<M, Q, A, D>(words: Words<M, Q, A, D>, effect: HostE
     case 'SetTimer':
       return `timer at ${effect.at}`;
     case 'Reply':
-      return `reply ${effect.token}: ${words.answer(effect.answer)}`;
+      return labelOf(effect) + words.answer(effect.answer);
     case 'Halt':
       return `halt: ${effect.reason}`;
   }
+}
+
+interface WithToken {
+  readonly type: 'RequestReceived' | 'Reply';
+  readonly token: number;
+}
+
+function labelOf({ type, token }: WithToken): string {
+  return `${type === 'Reply' ? 'reply' : 'client request'} ${token}: `;
+}
+
+/** The description of a request or an answer alone. A trace stores it with its label, which a user's adapter may lack. */
+export function withoutLabel(of: WithToken, text: string): string {
+  const label = labelOf(of);
+  return text.startsWith(label) ? text.slice(label.length) : text;
 }

@@ -4,6 +4,7 @@ import { NO_ENTITY_RECORD, type EntityRecord } from '../../../core/entities/reco
 import { present } from '../../../core/machine/assert.js';
 import { entityNamed, type Entity } from '../../../core/machine/entity.js';
 import { describeEntityKey, parseEntityKey } from '../../../core/operations/entity-command.js';
+import { withSteps, type NarrationListener } from '../../system/narration.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { Commit } from './commits.js';
 import { showEncoded, showStep } from './handlers.js';
@@ -29,7 +30,11 @@ export interface Histories {
 export const STEPS_SHOWN = 12;
 
 /** @param versions the entities of each version of the nodes, the oldest first. */
-export function createHistories(versions: readonly (readonly Entity[])[], speedUp: number): Histories {
+export function createHistories(
+  versions: readonly (readonly Entity[])[],
+  speedUp: number,
+  listener?: NarrationListener,
+): Histories {
   const all = new Map<string, Commit[]>();
   const historyOf = (key: string): Commit[] => all.get(key) ?? [];
   const codes = new Map(
@@ -59,7 +64,7 @@ export function createHistories(versions: readonly (readonly Entity[])[], speedU
       const state = `  state  ${showEncoded(codeOf(key, last), last.state, 600)}`;
       throw new PropertyBroken(
         error.property,
-        [`${describeEntityKey(key)}: ${error.message}`, ...steps, state].join('\n'),
+        withSteps(listener, `${describeEntityKey(key)}: ${error.message}`, [...steps, state]),
       );
     }
   }

@@ -22,7 +22,6 @@ import { fasterTime, showCaller, showEncoded } from './handlers.js';
 import type { Histories } from './histories.js';
 import { sentBy } from './mail-rules.js';
 import type { HostAction } from './operator.js';
-import { withoutQuotes, type WorldChecks } from './quotes.js';
 
 export interface Narrator extends FakeNarrator {
   handled(key: string, before: EntityRecord, record: EntityRecord): void;
@@ -44,11 +43,7 @@ const [MAX_CHANGES, MAX_OUTPUTS, MAX_VALUE_CHARS] = [10, 6, 160];
 /** Creates the recorder of steps; returns undefined if this run is not recorded for a report. */
 export function createNarrator(
   context: ToolContext,
-  {
-    speedUp,
-    usPerMs,
-    options,
-  }: { readonly speedUp: number; readonly usPerMs: number; readonly options: WorldChecks },
+  { speedUp, usPerMs }: { readonly speedUp: number; readonly usPerMs: number },
   histories: Histories,
 ): Narrator | undefined {
   const { listener } = context;
@@ -61,9 +56,6 @@ export function createNarrator(
   const calls = new Map<string, { readonly name: string; readonly origin: number | undefined }>();
   /** By effect and input: the last step that called it. */
   const callers = new Map<string, number>();
-  /** The entities that have got a message, which may not be committed. */
-  const asked = new Set<string>();
-  let changes = 0;
   let count = 0;
   const timeOf = (now: number): number => fasterTime(now, speedUp) - EPOCH_MS;
 
@@ -207,14 +199,10 @@ export function createNarrator(
     timeScale: (speedUp * 1_000) / usPerMs,
     steps,
     waits,
-    withoutQuotes: (failure) =>
-      withoutQuotes(failure, histories, options, { keys: [...asked, ...histories.all.keys()], changes }),
   });
   return {
     handled(key, before, record) {
       const { envelope, error } = record;
-      asked.add(key);
-      if (hasRunHandler(record) && histories.of(key).at(-1)?.record === record) changes += 1;
       if (envelope !== undefined && error === '')
         arrived.add(`${envelope.from} ${envelope.id} ${envelope.kind}`);
       for (const item of sentBy(before, record)) origins.set(nameOf(key, item), count + 1);
@@ -228,7 +216,6 @@ export function createNarrator(
       );
     },
     refused(key, message, caller) {
-      asked.add(key);
       add(describeEntityKey(key), undefined, () => [
         show(key, message) + showCaller(caller),
         'is refused by authorize',
@@ -238,8 +225,6 @@ export function createNarrator(
     attempted: (attempt, number, fault) =>
       addAttempt(FAULT, attempt, (what) => [`attempt ${number} of ${attempt.effect} ${what} ${fault}`]),
     received(attempt, before, after, outcome) {
-      const hasThrown = typeof outcome === 'string' && after === before;
-      if (!hasThrown) changes += 1;
       addAttempt(attempt.effect, attempt, (what) => [
         what,
         ...describeChanges(before, after),

@@ -5,6 +5,7 @@
 
 import { hasRunHandler } from '../../../core/entities/call-results.js';
 import { checksIn, namesIn } from '../../system/checks.js';
+import { withSteps } from '../../system/narration.js';
 import { createCancellations, type CleanUps } from './cancellations.js';
 import type { Effect } from '../../../core/machine/effect.js';
 import type { TimeLimit } from '../../../core/machine/entity.js';
@@ -85,10 +86,10 @@ const ID_DIGITS = 9;
 export function createEntityRules(settings: EntityRuleSettings, context: RunContext): EntityRules {
   const { versions, effects, speedUp } = settings;
   const { mayFail = false, always, eventually, sometimes, atEnd } = settings.options;
-  const histories = createHistories(versions, speedUp);
+  const { inspector, listener } = context as ToolContext;
+  const histories = createHistories(versions, speedUp, listener);
   const { codeOf } = histories;
   const answers = createAnswerRules(histories);
-  const { inspector } = context as ToolContext;
   let commands = 0;
   const command = (key: string, message: Uint8Array, isAtOnce: boolean): string => {
     const id = String((commands += 1)).padStart(ID_DIGITS, '0');
@@ -160,7 +161,7 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
           ? `  ${step}`
           : `  ${describeEntityKey(step.key)}: ${showStep(codeOf(step.key, step.record), step.record)}`,
       );
-      throw new PropertyBroken(error.property, [error.message, ...steps].join('\n'));
+      throw new PropertyBroken(error.property, withSteps(listener, error.message, steps));
     }
   }
 

@@ -10,6 +10,7 @@ import { defineSystem, runSystem, type AnySystem } from '../../../../sim/index.j
 import { MAX_OBSERVATIONS, NamedChecks } from '../../../../sim/processes/named-checks.js';
 import type { Observed } from '../../../../sim/processes/observed.js';
 import { defineReplicated } from '../../../../sim/replicated/define.js';
+import { reportFailure } from '../../../../sim/story/report.js';
 import { CHECK_KINDS } from '../../../../sim/system/checks.js';
 import { chooseProfile } from '../../../../sim/system/choose-profile.js';
 import { useFolder } from './support.js';
@@ -95,6 +96,17 @@ describe.each(Object.entries(FORMS))('%s', (_form, make) => {
 
     expect(failure?.property).toBe(kind === 'always' ? 'it' : undefined);
   });
+
+  it.each(['always', 'atEnd'])(
+    'a report has the whole message of `%s`, and none of our quotes',
+    async (kind) => {
+      const system = make(kind, () => 'first\n\n  state  node 1: x\nlast') as AnySystem;
+
+      const report = await inOwnTask(() => reportFailure(system, calm(system)));
+
+      expect(report?.detail).toEqual(['first', '', '  state  node 1: x', expect.stringMatching(/^last\.?$/)]);
+    },
+  );
 
   it('`sometimes` is a goal, which only true reaches', async () => {
     const system = make('sometimes', (count) => count === 2);

@@ -58,7 +58,7 @@ it('renaming a host changes nothing else in a report', async () => {
 });
 
 it('the message of a watcher is shown whole, also if it is long or looks like a printed error', async () => {
-  const lines = ['[a] {', ...Array.from({ length: 30 }, (_, n) => `  field: ${n}`), '}', 'x'.repeat(900)];
+  const lines = ['[a] {', ...Array.from({ length: 30 }, (_, n) => `  field: ${n}`), '}', '', 'x'.repeat(900)];
 
   expect((await reportWith(NEUTRAL, [], lines.join('\n'))).detail).toEqual(lines);
 });

@@ -61,7 +61,7 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'message-of-user-cut',
       "a report shortens the user's message",
-      edit('sim/story/detail.ts', 'if (isOfUser) return lines;', ''),
+      edit('sim/story/detail.ts', 'if (isOfUser) return', 'if (false) return'),
     ),
   ],
 };
