@@ -4,7 +4,6 @@ import type { Scenario } from '../../sim/scenario/scenario.js';
 import { suggest } from '../../sim/scenario/shape.js';
 import { chooseProfile } from '../../sim/system/choose-profile.js';
 import type { Definition } from '../../sim/system/define.js';
-import type { ToolMembers } from '../../sim/system/run-listener.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { inWords } from '../../sim/world/authored.js';
 import { defineSystem } from '../store/systems.js';
@@ -103,7 +102,7 @@ function stageSystem(
     return { ...scenario, budgets: { ...scenario.budgets, maxEvents } };
   };
   const kinds = profiles.map((profile) => chooseProfile(system, profile));
-  const forTools: ToolMembers = {
+  const forTools: Pick<AnySystem, 'listenerOf' | 'hintFor'> = {
     listenerOf: messageLimitsOf,
     hintFor: (property) => hintFor(stage, property),
   };

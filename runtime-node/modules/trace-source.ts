@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, relative, resolve, sep } from 'node:path';
 import type { Scenario } from '../../sim/scenario/scenario.js';
+import { STORE_SYSTEM } from '../../sim/system/forms.js';
 import type { SystemSource } from '../../sim/trace/record.js';
 import { localFilesOf } from './local-imports.js';
 
@@ -35,7 +36,7 @@ export function sourceFor(
  */
 export function systemFileOf(traceFile: string, { scenario, source }: Origin): string | undefined {
   if (source === undefined) {
-    if (scenario.system === 'key-value') return undefined;
+    if (scenario.system === STORE_SYSTEM) return undefined;
     if (scenario.system === RUNTIME_SYSTEM) return RUNTIME_SYSTEM;
     throw new Error(
       `${traceFile} is of the system "${scenario.system}", and does not say which file exports that; name it with --system FILE`,

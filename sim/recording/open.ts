@@ -1,6 +1,7 @@
 /** Opens the files of a recording, of one node or of several, as one trace. */
 
 import type { Scenario } from '../scenario/scenario.js';
+import { STORE_SYSTEM } from '../system/forms.js';
 import type { AnySystem } from '../system/system.js';
 import { TRACE_FORMAT, type TraceHeader } from '../trace/record.js';
 import type { Trace } from '../trace/replay.js';
@@ -159,5 +160,5 @@ function kindOf(header: SegmentHeader): string {
 }
 
 function systemOf({ machine }: SegmentHeader): string {
-  return machine.type === 'System' ? machine.name : 'key-value';
+  return machine.type === 'System' ? machine.name : STORE_SYSTEM;
 }

@@ -11,8 +11,8 @@ import type { Message, ReplicatedState } from '../../core/replicated/state.js';
 import { failureOptionsOf } from '../system/accept.js';
 import { namesIn } from '../system/checks.js';
 import { defineSystem } from '../system/define.js';
+import { formOf } from '../system/form-of.js';
 import { plainSubject } from '../system/plain-subject.js';
-import type { ToolMembers } from '../system/run-listener.js';
 import { SIZED_STORM, type WithSizedStorm } from '../system/storms.js';
 import { refusing } from '../system/stray-fields.js';
 import type { System } from '../system/system.js';
@@ -95,8 +95,8 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
       settles: ({ type }) => type !== 'Retry',
     },
     properties: () => [],
-  }) as Required<ReplicatedSystem & ToolMembers>;
-  const machineOf = checksNode ? base.machineOf : base.uncheckedMachineOf;
+  }) as Required<ReplicatedSystem>;
+  const machineOf = (checksNode ? undefined : formOf(base).shrinking.uncheckedMachineOf) ?? base.machineOf;
   const system: ReplicatedSystem = {
     ...base,
     ...(checksNode && { withoutPurityChecks }),

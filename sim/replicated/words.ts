@@ -36,8 +36,10 @@ export function describeCall(call: Applied): readonly string[] {
       ? []
       : differences(openContents(call.before), openContents(call.after));
   if (call.type === 'Migration') return [`migrates from version ${call.from} to ${call.version}`, ...changes];
+  const outcome = readValue(call.outcome) as Outcome;
   return [
-    `applies ${shown(readValue(call.command))} → ${describeOutcome(readValue(call.outcome) as Outcome)}`,
+    `applies ${shown(readValue(call.command))}`,
+    outcome.type === 'Done' ? `answers ${shown(outcome.value)}` : `refuses it (${outcome.reason})`,
     ...changes,
   ];
 }

@@ -2,6 +2,7 @@
 
 import { DEFAULT_NODE_OPTIONS } from '../../core/settings/options.js';
 import { drawConditions, drawFaults, sizesOf } from '../faults/storm.js';
+import { STORE_SYSTEM } from '../system/forms.js';
 import { withTrueDrift } from './leases.js';
 import {
   SERVICE_KINDS,
@@ -111,7 +112,7 @@ function stormOver(seed: number, nodes: number, spares = 0): KeyValueScenario {
   const apart = pick('values apart', [false, false, false, false, true]);
   const readFailChance = apart ? pick('failed read chance', [0, 5_000, 40_000]) : 0;
   return withTrueDrift({
-    system: 'key-value',
+    system: STORE_SYSTEM,
     seed,
     nodes,
     ...(spares === 0 ? {} : { spares }),

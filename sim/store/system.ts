@@ -10,6 +10,7 @@ import type { NodeMachine } from '../../core/node/host.js';
 import { createNode } from '../../core/node/node.js';
 import type { NodeState } from '../../core/node/state.js';
 import type { NodeOptions } from '../../core/settings/options.js';
+import { STORE_SYSTEM } from '../system/forms.js';
 import { runSystem, type Report } from '../system/run.js';
 import type { System } from '../system/system.js';
 import type { TraceLine } from '../trace/record.js';
@@ -80,7 +81,7 @@ export function keyValueSystem(
       return threads === undefined ? makeMain(options) : createThreadedNode(options, threads, makeMain);
     };
   return {
-    name: 'key-value',
+    name: STORE_SYSTEM,
     storm: stormScenario,
     flavours: FOCUSED_PROFILES.map((name) => (seed) => scenarioOf(name, seed)),
     sometimes: MUST_REACH,

@@ -5,6 +5,7 @@
 
 import type { StatementState } from '../protocols/postgres-statements.js';
 import type { Command } from '../protocols/redis-calls.js';
+import { formOfSubject } from '../system/form-of.js';
 import type { TraceSubject } from '../trace/subject.js';
 import type { Timeline } from '../trace/timeline.js';
 import type { RunFacts } from './facts.js';
@@ -156,6 +157,8 @@ const runs = new WeakMap<Timeline, ProgramRun>();
 
 /** The actions of a run of programs, cached for each timeline. Undefined for a run of state machines or entities. */
 export function programRunOf(timeline: Timeline, facts: RunFacts): ProgramRun | undefined {
+  if (formOfSubject(timeline.subject).shows !== 'actions') return undefined;
+  // A user's own adapter may name hosts without reading their actions.
   const run =
     runs.get(timeline) ?? (timeline.subject as Partial<ProgramSubject>).readActions?.(timeline, facts);
   if (run !== undefined) runs.set(timeline, run);

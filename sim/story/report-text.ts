@@ -1,5 +1,6 @@
 /** The report of a failure as text. Scripts read its lines `seed` and `broken`. */
 
+import { HOUR_MS } from '../scenario/wording.js';
 import type { FailureReport } from './report.js';
 import { labelled, rowsText, describeMs } from './rows.js';
 
@@ -8,14 +9,13 @@ export function failureText(report: FailureReport, isVerbose: boolean = false): 
   const { detail, conditions } = isVerbose ? verbose : report;
   return [
     ...labelled('seed', [String(seed)]),
-    ...labelled('broken', [`${property}, at ${describeMs(atMs)}`, ...detail]),
+    ...labelled('broken', [`${property}, at ${Math.ceil(atMs)} ms`, ...detail]),
+    ...labelled('time', atMs < HOUR_MS ? [] : [describeMs(atMs)]),
     ...(shrinking === undefined
       ? labelled('run', [size])
       : labelled('shrunk', [
           `to ${size}, from ${shrinking.from}`,
-          // The report of programs (which has `verbose.rows`) needs no such warning, because it shows only the relevant rows
-          // anyway.
-          ...(shrinking.unfinished && verbose.rows === undefined
+          ...(shrinking.unfinished
             ? ['The budget for shrinking ran out, so some steps may play no part.']
             : []),
         ])),

@@ -47,7 +47,7 @@ export interface FailureReport {
 export interface Shrinking {
   /** A description of the size before shrinking. */
   readonly from: string;
-  /** Whether shrinking stopped because its budget ran out. */
+  /** Whether the budget for shrinking ran out, so that the rows may have steps that play no part. */
   readonly unfinished: boolean;
 }
 
@@ -135,7 +135,7 @@ function sizeOf({ timeline, facts: { narration, injected } }: WatchedRun): strin
   const faults = count === 0 ? '' : `, ${many(count, 'fault')}`;
   const members = many(nodes.length, wordingOf(subject).noun);
   if (narration !== undefined)
-    return `${many(narration.steps.filter(({ step }) => step !== undefined).length, 'step')}${nodes.length > 1 ? ` on ${members}` : ''}${faults}`;
+    return `${many(narration.steps.filter(({ step }) => step !== undefined).length, formOfSubject(subject).counts)}${nodes.length > 1 ? ` on ${members}` : ''}${faults}`;
   const calmUs = trace.header.scenario.calm.atMs * 1_000;
   const calm = moments.filter(({ line }) => line.at >= calmUs).length;
   if (calm === 0 || calm === moments.length) return `${many(moments.length, 'step')} on ${members}${faults}`;

@@ -1,6 +1,7 @@
 /** The rows in which a failure report shows the steps of a run (its "story"), as data and as text. */
 
 import { assert } from '../../core/machine/assert.js';
+import { inUnits } from '../scenario/wording.js';
 
 /** A step, a fault, or a remark between steps. */
 export interface StoryRow {
@@ -111,7 +112,7 @@ export function counted(count: number, noun: string, rest: string): readonly str
 }
 
 export function describeMs(ms: number): string {
-  return `${Math.ceil(ms)} ms`;
+  return inUnits(Math.ceil(ms));
 }
 
 export function rowsText(

@@ -123,7 +123,7 @@ function describeInputs(context: StepContext, { moment, timers }: StoryStep): re
   });
   return [
     ...atMost(inputs, MAX_INPUTS, 'inputs'),
-    ...(line.turn.bent ?? []).map((point) => `bends ${point}`),
+    ...(line.turn.bent ?? []).map((point) => `takes the rare branch "${point}"`),
   ];
 }
 
@@ -201,22 +201,17 @@ function describeOutputs(context: StepContext, { line, effects }: Moment): reado
   }
   const sends = [...alike].map(([text, all]) => {
     const isTold = ({ receipts }: Sent): boolean => receipts.some((n) => rows.has(n));
-    const lost = all.filter((sent) => traffic.isLost(sent)).map((sent) => sent.to);
-    const to = all
-      .filter((sent) => !traffic.isLost(sent))
-      .map((sent) => {
-        const fate = isTold(sent) || !context.tellsFates ? undefined : traffic.fateOf(sent);
-        return fate === undefined ? sent.to : `${sent.to} (${fate})`;
-      });
-    const targets = Object.entries({ to, 'in vain to': lost }).flatMap(([how, nodes]) =>
-      nodes.length === 0 ? [] : `${how} ${nodes.join(', ')}`,
-    );
+    const targets = all.map((sent) => {
+      if (traffic.isLost(sent)) return `${sent.to} (never arrives)`;
+      const fate = isTold(sent) || !context.tellsFates ? undefined : traffic.fateOf(sent);
+      return fate === undefined ? sent.to : `${sent.to} (${fate})`;
+    });
     const isHeld = effects.some(
       (effect) =>
         effect.type === 'Send' && effect.after !== undefined && effect.messages.includes(all[0]?.message),
     );
     // If the report shows the row that receives a message, that row has the contents, and the sender's row has only the type.
-    return `sends ${all.some(isTold) ? subject.messageType(all[0]?.message) : text} ${targets.join(', ')}${isHeld ? ' once synced' : ''}`;
+    return `sends ${all.some(isTold) ? subject.messageType(all[0]?.message) : text} to ${targets.join(', ')}${isHeld ? ' once synced' : ''}`;
   });
   const others = effects.flatMap((effect) => {
     if (effect.type !== 'Reply') return effect.type === 'Halt' ? subject.describeEffect(effect) : [];

@@ -45,7 +45,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
 ): WatchedRun {
   const system = given as unknown as AnySystem;
   const subject = subjectOf(system, scenario);
-  const { shows } = formOfSubject(subject);
+  const { shows, narrates } = formOfSubject(subject);
   const nodes = Array.from({ length: machinesOf(scenario) }, (_, i) => i + 1);
   const linesOf = new Map<number, number[]>(nodes.map((node) => [node, []]));
   const lines: TraceLine[] = [];
@@ -142,14 +142,17 @@ export function watchRun<Settings, S, M, Q, A, D>(
     },
   });
 
-  const { hooks, world, narration, thrown } = seen;
+  const { hooks, world, message, thrown } = seen;
+  // The store hosts entities in some seeds. Their steps explain only their own failures.
+  const isNarrated = narrates || (message?.isNarrated === true && message.detail === failure?.detail);
+  const narration = isNarrated ? seen.narration : undefined;
   const faulty = world?.calm === true ? world.nodes.filter(({ calm, idle }) => !calm && !idle) : [];
   const unhealed = faulty.map(({ id }) => id);
   const isStall =
     failure?.property === 'liveness' ||
     system.properties?.some(({ type, name }) => type === 'eventually' && name === failure?.property) === true;
   const stall = !isStall ? undefined : (hooks?.unfinished() ?? 0) > 0 ? 'clients' : 'nodes';
-  const hasStates = narration === undefined && shows === 'states';
+  const hasStates = !isNarrated && shows === 'states';
   const header = {
     wavetank: 'trace',
     format: TRACE_FORMAT,
@@ -184,7 +187,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
       divergence: plain?.divergence(),
       history: hooks?.history?.(),
       narration,
-      message: seen.message,
+      message,
     },
     ...(marksVariant && shows === 'actions' && { plain: watchRun(given, withoutVariant(scenario)) }),
   };

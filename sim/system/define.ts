@@ -28,7 +28,6 @@ import { always, atEnd, eventually, sometimes, withProperties, type PropertyMake
 import type { Property } from './property.js';
 import { rulesFor } from './rules.js';
 import { createRunHooks, drawOperation } from './run-hooks.js';
-import type { ToolMembers } from './run-listener.js';
 import { defaultStorm, profilesOf, sizedStorm, type StormPlan } from './storms.js';
 import { refusing } from './stray-fields.js';
 import type { System, Variant } from './system.js';
@@ -238,10 +237,9 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
       ),
   };
   const subject = plainSubject(plain, definition);
-  const forTools: ToolMembers = { machineCode: versions };
   const system = {
     ...plain,
-    ...forTools,
+    machineCode: versions,
     ...sizedStorm(plan),
     subject,
     ...carrying(strayFieldsOf(definition), warnings),

@@ -1,12 +1,11 @@
 /**
- * Finds the form of a system or a trace. Only this file reads the `ToolHints` and `ToolMembers` of a system, and a test checks
+ * Finds the form of a system or a trace. Only this file reads the `ToolHints` of a system, and a test checks
  * that. They stay members of the system, because released programs copy systems and replace them.
  */
 
-import type { Wording } from '../scenario/wording.js';
+import { inUnits, type Wording } from '../scenario/wording.js';
 import type { CommandSubject, TraceSubject } from '../trace/subject.js';
-import { FORMS, type Form } from './forms.js';
-import type { ToolMembers } from './run-listener.js';
+import { FORMS, STORE_SYSTEM, type Form } from './forms.js';
 import type { System, ToolHints } from './system.js';
 
 /** Each of these members must be named, also if the system lacks it. */
@@ -17,11 +16,11 @@ export interface SystemForm<Settings, S, M, Q, A, D> extends Form {
   /** Wraps a whole run. */
   readonly surround: <Result>(run: () => Result) => Result;
   readonly running: Listed<
-    ToolHints<Settings, S, M, Q, A, D> & ToolMembers,
+    ToolHints<Settings, S, M, Q, A, D>,
     'timeLimit' | 'isState' | 'listenerOf' | 'variables'
   >;
   readonly sweeping: Listed<
-    ToolHints<Settings, S, M, Q, A, D> & ToolMembers,
+    ToolHints<Settings, S, M, Q, A, D>,
     'sweepStorm' | 'flavours' | 'firstProfile' | 'withoutPurityChecks' | 'remarks' | 'machineCode'
   > & {
     /** Whether steps call the user's code without a time limit of their own. */
@@ -32,11 +31,11 @@ export interface SystemForm<Settings, S, M, Q, A, D> extends Form {
     'uncheckedMachineOf' | 'smallStorms' | 'extraWork'
   >;
   readonly exploring: Listed<ToolHints<Settings, S, M, Q, A, D>, 'abstraction' | 'leftOutOfExploration'>;
-  readonly showing: Listed<ToolHints<Settings, S, M, Q, A, D> & ToolMembers, 'subjectFor' | 'hintFor'>;
+  readonly showing: Listed<ToolHints<Settings, S, M, Q, A, D>, 'subjectFor' | 'hintFor'>;
 }
 
 export function formOf<Settings, S, M, Q, A, D>(
-  system: Partial<System<Settings, S, M, Q, A, D>> & ToolMembers,
+  system: Partial<System<Settings, S, M, Q, A, D>>,
 ): SystemForm<Settings, S, M, Q, A, D> {
   const { name, subject, timeLimit, isState, listenerOf, variables, flavours, firstProfile, machineCode } =
     system;
@@ -44,7 +43,7 @@ export function formOf<Settings, S, M, Q, A, D>(
   const ofSubject = subject === undefined ? FORMS.store : formOfSubject(subject);
   return {
     // A system that is written by hand may have no adapter, or one like the store's.
-    ...(ofSubject.type === 'store' && name !== 'key-value' ? FORMS.machine : ofSubject),
+    ...(ofSubject.type === 'store' && name !== STORE_SYSTEM ? FORMS.machine : ofSubject),
     surround: (run) => (system.surround === undefined ? run() : system.surround(run)),
     running: { timeLimit, isState, listenerOf, variables },
     sweeping: {
@@ -73,5 +72,5 @@ export function formOfSubject(subject: CommandSubject): Form {
 /** @param timeScale the milliseconds that pass for the user's code in one millisecond of the run. */
 export function wordingOf(subject: TraceSubject, timeScale: number = 1): Wording {
   const wording = formOfSubject(subject).wording(subject);
-  return timeScale === 1 ? wording : { ...wording, ms: (length) => `${Math.round(length * timeScale)} ms` };
+  return timeScale === 1 ? wording : { ...wording, ms: (length) => inUnits(Math.round(length * timeScale)) };
 }

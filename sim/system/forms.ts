@@ -6,6 +6,9 @@
 import { OF_NODES, ofHosts, type Wording } from '../scenario/wording.js';
 import type { FormType, TraceSubject } from '../trace/subject.js';
 
+/** The name by which scenarios, traces and reports refer to the store. */
+export const STORE_SYSTEM = 'key-value';
+
 export interface Form {
   readonly type: FormType;
   wording(subject: TraceSubject): Wording;
@@ -15,6 +18,12 @@ export interface Form {
   readonly details: 'messages of the user' | 'our texts' | 'printed errors';
   /** Whether the detail of a broken property ends with the states of the nodes. */
   readonly quotesStates: boolean;
+  /** Whether a report shows the calls of the user's code (`Narration`), and not the steps of the nodes that host it. */
+  readonly narrates: boolean;
+  /** Whether a report shows only the rows that matter, however well the run was shrunk. */
+  readonly selectsRows: boolean;
+  /** What the size of a narrated run counts. The rows of a replicated service have the numbers of the nodes' steps. */
+  readonly counts: 'step' | 'command';
   /** Whether the settings of a scenario are the user's, so that each report shows them. */
   readonly showsSettings: boolean;
   /** Whether the page shows the timers of a node. */
@@ -43,6 +52,9 @@ export const FORMS: { readonly [Type in FormType]: Form & { readonly type: Type 
     shows: 'states',
     details: 'our texts',
     quotesStates: false,
+    narrates: false,
+    selectsRows: false,
+    counts: 'step',
     showsSettings: false,
     showsTimers: false,
     tellsSteps: () => false,
@@ -57,6 +69,9 @@ export const FORMS: { readonly [Type in FormType]: Form & { readonly type: Type 
     shows: 'states',
     details: 'messages of the user',
     quotesStates: true,
+    narrates: false,
+    selectsRows: false,
+    counts: 'step',
     showsSettings: true,
     showsTimers: true,
     tellsSteps: () => true,
@@ -71,6 +86,9 @@ export const FORMS: { readonly [Type in FormType]: Form & { readonly type: Type 
     shows: 'states',
     details: 'messages of the user',
     quotesStates: false,
+    narrates: true,
+    selectsRows: false,
+    counts: 'command',
     showsSettings: false,
     showsTimers: false,
     tellsSteps: () => true,
@@ -85,6 +103,9 @@ export const FORMS: { readonly [Type in FormType]: Form & { readonly type: Type 
     shows: 'states',
     details: 'messages of the user',
     quotesStates: false,
+    narrates: true,
+    selectsRows: false,
+    counts: 'step',
     showsSettings: false,
     showsTimers: false,
     // On the cluster, the steps are those of the store's nodes.
@@ -100,6 +121,9 @@ export const FORMS: { readonly [Type in FormType]: Form & { readonly type: Type 
     shows: 'actions',
     details: 'printed errors',
     quotesStates: false,
+    narrates: false,
+    selectsRows: true,
+    counts: 'step',
     showsSettings: true,
     showsTimers: false,
     tellsSteps: () => false,

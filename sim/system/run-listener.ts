@@ -1,7 +1,7 @@
 /** The hooks by which our tools observe and control a run, without changing the system. */
 
 import type { Machine } from '../../core/machine/machine.js';
-import type { Decision, Fault, Scenario } from '../scenario/scenario.js';
+import type { Decision, Fault } from '../scenario/scenario.js';
 import type { Trial } from '../schedule/follow.js';
 import type { Branch } from '../world/branch.js';
 import type { MachineOf, Observer, World, WorldListener } from '../world/world.js';
@@ -9,7 +9,7 @@ import type { FailureOptions } from './accept.js';
 import type { ModuleVariables } from './module-variables.js';
 import type { NarrationListener } from './narration.js';
 import type { Inspector } from './inspector.js';
-import type { RunContext, RunHooks } from './system.js';
+import type { RunContext, RunHooks } from './hooks.js';
 
 /** A listener sees each start, step, sync and crash before the system's own checks do. */
 export interface RunListener<S, M, Q, A, D> extends Partial<Observer<S, M, Q, A, D>>, WorldListener<A> {
@@ -42,18 +42,6 @@ export interface RunSetup<S, M, Q, A, D> {
   readonly narration?: NarrationListener;
   readonly trial?: Trial;
   readonly inspector?: Inspector | undefined;
-}
-
-/** The members that our tools add to a `System`. */
-export interface ToolMembers {
-  /** The user's functions that make the machines. */
-  readonly machineCode?: readonly object[];
-  /** The variables that this code can reach. */
-  readonly variables?: ModuleVariables;
-  /** Makes a listener for each run of the system. It may end the run with `PropertyBroken`. */
-  readonly listenerOf?: (scenario: Scenario) => AnyRunListener;
-  /** A teacher's hint for a broken property. */
-  readonly hintFor?: (property: string) => string | undefined;
 }
 
 /** The context that `System.begin` gets. Only our own systems use these members. */

@@ -7,23 +7,21 @@ import type { DataCodec } from '../../core/data/codec.js';
 import type { AnyEntity } from '../../core/machine/entity.js';
 import type { Machine, Step } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
-import type { Operation } from '../check/linearizability/history.js';
 import type { Assumptions } from '../faults/assumptions.js';
-import type { Orders } from '../faults/operator.js';
-import type { Fault, Scenario } from '../scenario/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import type { SystemRules } from '../scenario/schema.js';
 import type { SystemSubject } from '../trace/subject.js';
 import type { Workload } from '../workload/workload.js';
 import type { MessageInfo } from '../world/network.js';
-import type { Failure, MachineOf, Observer, World } from '../world/world.js';
+import type { MachineOf } from '../world/world.js';
 import type { FailureOptions } from './accept.js';
-import type { Costs } from './costs.js';
-import type { Outcome } from './outcome.js';
+import type { RunContext, RunHooks, Verdict } from './hooks.js';
+import type { ModuleVariables } from './module-variables.js';
 import type { Property } from './property.js';
 import type { AnyEffect } from '../../core/machine/effect.js';
+import type { AnyRunListener } from './run-listener.js';
 
-/** The result of a run or a sweep. `unknown` is not a pass: it means, for example, that a checker ran out of its budget. */
-export type Verdict = 'valid' | 'invalid' | 'unknown';
+export type { RunContext, RunHooks, Verdict };
 
 /** All that the simulator knows of a system under test. `defineSystem` makes one. */
 export interface System<Settings, State, Message, Request, Answer, Stored>
@@ -85,6 +83,14 @@ export interface System<Settings, State, Message, Request, Answer, Stored>
  * @opaque
  */
 export interface ToolHints<Settings, State, Message, Request, Answer, Stored> {
+  /** The user's functions that make the machines. */
+  readonly machineCode?: readonly object[];
+  /** The variables that this code can reach. */
+  readonly variables?: ModuleVariables;
+  /** Makes a listener for each run of the system. It may end the run with `PropertyBroken`. */
+  readonly listenerOf?: (scenario: Scenario) => AnyRunListener;
+  /** A teacher's hint for a broken property. */
+  readonly hintFor?: (property: string) => string | undefined;
   /**
    * The properties that an exploration with these settings does not check.
    *
@@ -205,52 +211,4 @@ export interface Profile<Settings> {
   /** A description of the profile, in a sentence. */
   readonly about: string;
   storm(seed: number): Scenario<Settings>;
-}
-
-/** The clock and the coverage counter that the checks of a run may use. */
-export interface RunContext {
-  nowUs(): number;
-  /** Counts a coverage point as reached, both alone and in combination with each fault that is active now. */
-  reach(feature: string): void;
-}
-
-/** The clients and checks of one run. `System.begin` makes them, and the simulator calls them. */
-export interface RunHooks<State, Message, Request, Answer, Stored> {
-  readonly observer: Observer<State, Message, Request, Answer, Stored>;
-  /** The requests by which a simulated operator changes members and leaders; absent if the system has none. */
-  readonly orders?: Orders<Request, Answer>;
-  /** Makes the request that tells a node whether its disk has little free space; absent if nodes do not need that. */
-  readonly reportSpace?: (isLow: boolean) => Request;
-  /**
-   * Makes the request that tells a machine of the start or the end of a fault that the machine applies itself. Returns undefined
-   * for faults that the simulator applies.
-   */
-  readonly passFault?: (fault: Fault, isOver: boolean) => Request | undefined;
-  /** Starts the simulated clients. */
-  startClients(world: World<State, Message, Request, Answer, Stored>): void;
-  /** The number of clients that still have something to do. */
-  unfinished(): number;
-  /** Whether the healed nodes have converged. */
-  settled(nodes: readonly NodeId[]): boolean;
-  /** Asked whenever the run is otherwise complete. False keeps it going, for instance for a last check that this call begins. @internal */
-  mayEnd?(): boolean;
-  /** Says how the nodes differ, if they have not converged. */
-  describe(nodes: readonly NodeId[]): string;
-  /** Judges what the clients saw and what the nodes hold at the end of a run in which nothing broke. */
-  judge(): { readonly verdict: Verdict; readonly failure: Failure | undefined };
-  /** Explains the failure of a run that did not complete, if there is a better explanation than a stall. */
-  explainStall?(): Failure | undefined;
-  /** The operations of the clients so far, for `atEnd` properties. */
-  history?(): readonly Operation<unknown, unknown>[];
-  /** For each check, by name: whether the run gave it anything to check. Called after `judge`. */
-  checked?(): Readonly<Record<string, boolean>>;
-  operations(): { readonly asked: number; readonly answered: number };
-  /** The costs of the run so far. @internal */
-  costs?(): Costs;
-  /** The first `eventually` property that does not hold, and what it says, if nothing else keeps the run from its end. @internal */
-  unmet?(nodes: readonly NodeId[]): { readonly name: string; readonly words: string | undefined } | undefined;
-  /** The counts and warnings of programs. */
-  outcome?(): Outcome;
-  /** A hash of all that the nodes hold at the end. */
-  finalHash(): number;
 }

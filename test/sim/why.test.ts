@@ -42,7 +42,7 @@ it('the probability jumps when the fault is injected, long before the failure sh
 });
 
 it('the probability jumps at the message that is lost', () => {
-  expect(explain(lossy).cause).toMatch(/from 0 % to 100 %[^]*sends Keep \{.*\} in vain to 2/);
+  expect(explain(lossy).cause).toMatch(/from 0 % to 100 %[^]*sends Keep \{.*\} to 2 \(never arrives\)/);
 });
 
 it('a jump without a fault or an unusual message is told as such', () => {

@@ -71,7 +71,7 @@ Change only \`solution.ts\`. \`exercise.ts\` has the stages and their checks. Ea
 stage gives its points if all of its runs pass. The same solution and seeds always get the same grade. \`grade\` does not check types.
 
 After a failure, \`grade\` shrinks the run, and prints its steps. A number such as \`#3\` names an operation of a client, both in the
-timeline at the top and in the step that gets it. A message that is sent "in vain" never arrives. Below the steps are two commands and a hint:
+timeline at the top and in the step that gets it. Below the steps are two commands and a hint:
 
 - \`look\` opens the run in your browser, where you go through it step by step and see the state of each node.
 - \`again\` repeats the run with your current code.

@@ -488,7 +488,7 @@ function describeSettings(settings: Readonly<Record<string, unknown>>): string {
     .map(([name, value]) =>
       value === true
         ? name
-        : `${name} ${typeof value === 'object' ? JSON.stringify(value) : String(value as string | number)}`,
+        : `${name === 'lapses' ? 'lease expiries' : name} ${typeof value === 'object' ? JSON.stringify(value) : String(value as string | number)}`,
     )
     .join(', ');
 }

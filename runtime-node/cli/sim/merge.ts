@@ -3,6 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { Command } from 'commander';
 import { mergeSweeps, remainingSeeds, verdictOf, type SweepFailure } from '../../../sim/sweep/report.js';
+import { STORE_SYSTEM } from '../../../sim/system/forms.js';
 import { reasonOf } from '../../support/reason.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { SIM_EXIT_CODES } from '../../simulator/sweep/report-text.js';
@@ -39,7 +40,7 @@ Example:
         return refuseArguments(command, reasonOf(error));
       }
       // The user's system file may have another path on this computer, so print a placeholder for it.
-      const system = merged.system === 'key-value' ? {} : { system: `FILE-OF-${merged.system}` };
+      const system = merged.system === STORE_SYSTEM ? {} : { system: `FILE-OF-${merged.system}` };
       const again = (failure: SweepFailure): string =>
         againBySeed(failure, {
           ...system,

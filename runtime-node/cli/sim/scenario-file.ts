@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { parseJsonFile } from '../../../core/data/json-file.js';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
+import { STORE_SYSTEM } from '../../../sim/system/forms.js';
 import { RUNTIME_SYSTEM, systemFileOf, type Origin } from '../../modules/trace-source.js';
 import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
@@ -19,7 +20,7 @@ import { loadSystem } from '../../store/simulated/load-system.js';
 export function readScenario(file: string, system: AnySystem, command: Command, variant?: string): Scenario {
   try {
     return loadScenario(file, system, variant, (named) =>
-      named === 'key-value' ? 'leave out --system' : 'name the file that exports it with --system FILE',
+      named === STORE_SYSTEM ? 'leave out --system' : 'name the file that exports it with --system FILE',
     );
   } catch (error) {
     if (!(error instanceof BadFile)) throw error;
@@ -93,8 +94,8 @@ function guardAgainstStore(command: Command, isJson: boolean): void {
 function isOfStore(scenarioFile: string): boolean {
   try {
     const text = readTextFile(scenarioFile);
-    const { system = 'key-value' } = headerIn(text)?.scenario ?? (parseJsonFile(text) as Partial<Scenario>);
-    return system === 'key-value' || system === RUNTIME_SYSTEM;
+    const { system = STORE_SYSTEM } = headerIn(text)?.scenario ?? (parseJsonFile(text) as Partial<Scenario>);
+    return system === STORE_SYSTEM || system === RUNTIME_SYSTEM;
   } catch {
     // The code that reads the scenario reports the problem with the file.
     return false;

@@ -97,7 +97,7 @@ function print(
       : [{ label: 'again', command: againByFile(file, failure, { profile: ALL_PROFILES, ...flags }) }];
   const outcome = isAboutCosts(system, failure.property)
     ? { size: `${told.size}. It is not shrunk, because a smaller run has other costs` }
-    : { shrinking: shrinkingOf(shrunk) };
+    : { shrinking: shrinkingOf(shrunk, system) };
   const report = { ...told, ...outcome, commands: [...again, ...told.commands] };
   const text =
     flags.json === true

@@ -132,7 +132,7 @@ function withoutFiles({ system, options }: Test, finding: Finding): FailureRepor
     : shrinkFor(options, system, scenario, `seed ${scenario.seed}`);
   return {
     ...reportRun(finding.failure, shrunk?.scenario ?? scenario, system, undefined, shrunk?.run),
-    ...(shrunk && { shrinking: shrinkingOf(shrunk) }),
+    ...(shrunk && { shrinking: shrinkingOf(shrunk, system) }),
     commands: [againOf(finding.failure)],
   };
 }

@@ -18,6 +18,7 @@ import { watchRun, type WatchedRun } from '../../../sim/story/watch.js';
 import { SAME_TWICE, type SweepFailure } from '../../../sim/sweep/report.js';
 import { keyOf } from '../../../sim/system/accept.js';
 import { isAboutCosts } from '../../../sim/system/cost-limits.js';
+import { formOf } from '../../../sim/system/form-of.js';
 import { pinFaults } from '../../../sim/system/pin.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { quoted } from '../../support/quoted.js';
@@ -98,7 +99,7 @@ export function explainFailure(
       : []),
     ...cautionAboutGit(trace.file, system),
   ];
-  const shrinking = shrunk && { shrinking: shrinkingOf(shrunk) };
+  const shrinking = shrunk && { shrinking: shrinkingOf(shrunk, system) };
   return { name: told, report: { ...report, ...shrinking, commands }, run: trace.run };
 }
 
@@ -132,18 +133,20 @@ export function reportRun(
 
 const NOT_REPEATED = 'a second run does not fail. Look for state that outlives a run';
 
-export function shrinkingOf({
-  before: { operations, faults, events = 0 },
-  size,
-  unfinished,
-}: Shrunk<unknown>): Shrinking {
+export function shrinkingOf(
+  { before: { operations, faults, events = 0 }, size, unfinished }: Shrunk<unknown>,
+  system: AnySystem,
+): Shrinking {
   const counts = Object.entries({
     event: events > (size.events ?? 0) ? events : 0,
     operation: events > (size.events ?? 0) || operations > size.operations ? operations : 0,
     fault: faults,
   });
   const from = counts.flatMap(([noun, count]) => (count === 0 ? [] : many(count, noun)));
-  return { from: from.join(', ') || many(events, 'event'), unfinished };
+  return {
+    from: from.join(', ') || many(events, 'event'),
+    unfinished: unfinished && !formOf(system).selectsRows,
+  };
 }
 
 /**

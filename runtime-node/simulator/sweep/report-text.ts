@@ -29,15 +29,15 @@ export function describeReport(
     ...(verdict === 'invalid' ? [] : [`seed       ${seed}`]),
     ...(profile === undefined ? [] : [`profile    ${profile}`]),
     `verdict    ${colour(verdict)}`,
-    `events     ${events}`,
+    `events     ${events} (inputs of nodes; a replay counts their steps)`,
     `operations ${operations} (${answered} answered)`,
     `virtual    ${virtualMs} ms`,
     ...(realMs === undefined ? [] : [`real       ${realMs} ms`]),
     `hash       ${hash}`,
     ...(verdict === 'invalid' ? [] : [...checksThat(true, 'checked   '), ...checksThat(false, 'unchecked ')]),
-    ...(excuse === undefined ? [] : [`excuse     ${excuse}`]),
+    ...(excuse === undefined ? [] : [`note       ${excuse}`]),
   ];
   if (failure?.verdict === 'unknown' && excuse === undefined)
-    lines.push(`excuse     ${failure.property}: ${failure.detail}`);
+    lines.push(`note       ${failure.property}: ${failure.detail}`);
   return lines.join('\n');
 }

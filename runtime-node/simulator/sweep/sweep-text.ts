@@ -7,13 +7,14 @@ import {
   remainderOfComparison,
 } from '../../../sim/comparison/summary.js';
 import { many } from '../../../sim/story/rows.js';
-import { evidenceLines, warningsOf } from '../../../sim/sweep/evidence.js';
+import { evidenceLines, gapsInEvidence, warningsOf } from '../../../sim/sweep/evidence.js';
 import { acceptedLines, groupNameOf, groupsOf } from '../../../sim/sweep/groups.js';
 import { PURITY_SAMPLE } from '../../../sim/sweep/purity-sample.js';
 import { IMPURE } from '../../../sim/system/guard.js';
 import { warningLines } from '../../../sim/system/outcome.js';
 import {
   isOfCalmRun,
+  neverChecked,
   neverReached,
   seedsDone,
   untestedBy,
@@ -111,9 +112,23 @@ function verdictLine(report: SweepReport): string {
   const remainder = verdict === 'invalid' ? undefined : remainderOfComparison(report.comparison);
   const counts = `${many(valid + invalid + unknown, 'seed')}, ${invalid} failed, ${unknown} unknown`;
   const replay = report.comparison?.replay;
-  return [`${verdict}: ${found}${counts}${calm}`, replay && describeReplay(replay), remainder]
+  const isUnexplained = verdict === 'unknown' && unknown === 0 && early.length === 0;
+  return [
+    `${verdict}: ${found}${counts}${calm}`,
+    isUnexplained && whyUnknown(report),
+    replay && describeReplay(replay),
+    remainder,
+  ]
     .filter(Boolean)
     .join('; ');
+}
+
+/** Why a sweep is `unknown` although none of its seeds is. Later lines have the details. */
+function whyUnknown(report: SweepReport): string | undefined {
+  if (gapsInEvidence(report).length > 0) return 'too few requests succeeded';
+  if (untestedBy(report).length > 0) return 'a part is untested';
+  if (neverChecked(report).length > 0) return 'a check had nothing to look at';
+  return neverReached(report).length > 0 ? 'a goal was never reached' : undefined;
 }
 
 function checksOf({ checked = {}, judged = {} }: SweepReport): readonly string[] {

@@ -226,7 +226,7 @@ describe('wavetank sim', () => {
     const { exitCode, output } = await wavetank('sim', '--system', file, '--seeds', '1');
 
     expect(exitCode).toBe(3);
-    expect(output).toContain('excuse     the checker of the history ran out of its budget');
+    expect(output).toContain('note       the checker of the history ran out of its budget');
     expect(output).toContain(`reproduce  npx wavetank sim --seed 1 --system ${file}`);
   });
 

@@ -65,7 +65,7 @@ describe('where a story leads', () => {
     const { focus, run, report } = storyOf(system, quiet(system, [100, 200, 300], { faults: [isolation] }));
 
     expect(focus).toMatch(
-      /201 ms node 1 .* to 2, in vain to 3 \^ what must hold in the end never holds again/,
+      /201 ms node 1 .* to 2, 3 \(never arrives\) \^ what must hold in the end never holds again/,
     );
     expect(run).toContain('log: [1001] → [1001, 1003]');
     expect(run).toMatch(/1300 ms +the calm begins/);
@@ -242,7 +242,7 @@ describe('what a story tells', () => {
 
     expect(run.match(/node \d starts.*/g)).toEqual([
       'node 1 starts; sends Ping to 3',
-      'node 2 starts; sends Ping in vain to 3',
+      'node 2 starts; sends Ping to 3 (never arrives)',
       'node 3 starts; sends Ping to 3',
     ]);
   });

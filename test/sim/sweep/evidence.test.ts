@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { describeSweep } from '../../../runtime-node/simulator/sweep/sweep-text.js';
 import { evidenceLines, gapsInEvidence, warningsOf } from '../../../sim/sweep/evidence.js';
 import { beginSweep, verdictOf } from '../../../sim/sweep/report.js';
 import {
@@ -15,7 +16,7 @@ function write(succeeded: number, status = '400', example = 'refused'): RequestC
   return { ...count, underFaults: count, writesUnderFaults: count, misses };
 }
 
-function verdictWith(outcome: Outcome) {
+function sweepWith(outcome: Outcome) {
   const plan = {
     version: '',
     system: 's',
@@ -25,8 +26,16 @@ function verdictWith(outcome: Outcome) {
     shard: { index: 1, of: 1 },
     sometimes: [],
   };
-  return verdictOf({ ...beginSweep(plan), verdicts: { valid: 1, invalid: 0, unknown: 0 }, ...outcome });
+  return { ...beginSweep(plan), verdicts: { valid: 1, invalid: 0, unknown: 0 }, ...outcome };
 }
+
+const verdictWith = (outcome: Outcome) => verdictOf(sweepWith(outcome));
+
+it('says in its first line why a sweep of valid seeds is unknown', () => {
+  expect(describeSweep(sweepWith({ requests: { spend: write(0) } }), () => '')).toMatch(
+    /^unknown: 1 seed, 0 failed, 0 unknown; too few requests succeeded\n/,
+  );
+});
 
 it('has no verdict if a write is always refused and no table of a query changes, but only warns of either', () => {
   const requests = { search: write(5), spend: write(0) };

@@ -6,11 +6,14 @@ import { defineEntity } from '../../../core/index.js';
 import { entitySystem } from '../../../sim/store/entities/system.js';
 import { keyValueSystem } from '../../../sim/store/system.js';
 import { keyValueSubject } from '../../../sim/store/trace/key-value-subject.js';
+import { reportFailure } from '../../../sim/story/report.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
 import { formOf, formOfSubject } from '../../../sim/system/form-of.js';
 import { plainSubject, subjectOf } from '../../../sim/system/plain-subject.js';
+import { always, withProperties } from '../../../sim/system/properties.js';
 
 const ROOT = join(import.meta.dirname, '../../..');
+const SHARED_NAMES = 'surround|timeLimit|variables|isState|remarks';
 const store = keyValueSystem();
 const plain = plainSubject(store);
 
@@ -55,6 +58,11 @@ it('no tool reads a hint of a system, or guesses its form', () => {
   );
   const guesses = [
     new RegExp(`(?<!\`)\\bsystem\\??\\.(${hints})\\b`),
+    // Under any other name too, unless other objects have such a member.
+    new RegExp(
+      `(?<!\\b(running|sweeping|shrinking|exploring|showing|options)|\\.)\\.(?<!\`System\\.)(?!${SHARED_NAMES})(${hints})\\b`,
+    ),
+    /[!=]== 'key-value'/,
     new RegExp(`\\b(${hints})\\b.*\\} = system;`),
     /subject\??\.(names|notesOf|callsIn) [!=]== undefined|system\.name [!=]== 'key-value'/,
   ];
@@ -70,4 +78,16 @@ it('no tool reads a hint of a system, or guesses its form', () => {
   });
 
   expect(guessing).toEqual([join('sim', 'system', 'form-of.ts')]);
+});
+
+it('a failure of the store is told by its nodes, also in a seed with entities', () => {
+  const storm = store.storm(1);
+  const failing = withProperties({ ...store, subject: keyValueSubject }, [always('wrong', () => false)]);
+
+  const report = reportFailure(failing, { ...storm, settings: { ...storm.settings, entities: true } });
+
+  expect(report).toMatchObject({
+    detail: [],
+    size: expect.stringMatching(/^1 step on/) as unknown,
+  });
 });

@@ -66,7 +66,7 @@ export interface HttpClientsOptions {
   readonly final?: Requests;
   /** How many clients send at once. Default 3. */
   readonly clients?: number;
-  /** Whether a client has several open requests in some seeds: two, as from two tabs, or a burst. Default: true, unless `clients` is 1. */
+  /** Whether a client has several open requests in some seeds: two, as from two tabs, or a burst. Default: true, unless `clients` is 1. Unless it is set, `watch.exchanged` only warns for such a client, or at status 429 in such a seed. */
   readonly overlap?: boolean;
   /** How often a request is retried after no answer, or after a status of 500 or above. Default 0. */
   readonly retries?: number;

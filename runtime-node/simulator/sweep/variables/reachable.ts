@@ -9,7 +9,6 @@ import { pathToFileURL } from 'node:url';
 import { types } from 'node:util';
 import { formOf } from '../../../../sim/system/form-of.js';
 import type { ModuleVariables, SavedObject } from '../../../../sim/system/module-variables.js';
-import type { ToolMembers } from '../../../../sim/system/run-listener.js';
 import type { AnySystem } from '../../../../sim/system/system.js';
 import { isInPackage } from '../../../modules/local-imports.js';
 import { withScopes, type ScopesOf } from '../../programs/node-internals/closure-scopes.js';
@@ -36,7 +35,7 @@ interface Bindings {
 export function withModuleVariables(system: AnySystem): AnySystem {
   const { machineCode } = formOf(system).sweeping;
   if (machineCode === undefined || inspector.url() !== undefined) return system;
-  const added: ToolMembers = { variables: variablesOf(machineCode) };
+  const added = { variables: variablesOf(machineCode) };
   return { ...system, ...added };
 }
 

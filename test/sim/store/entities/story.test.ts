@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { defineEffect } from '../../../../core/machine/effect.js';
 import { defineEntity } from '../../../../core/machine/entity.js';
 import { entitySystem, type EntitySystem } from '../../../../sim/store/entities/system.js';
+import { describeMs } from '../../../../sim/story/rows.js';
 import { chooseProfile } from '../../../../sim/system/choose-profile.js';
 import { withoutFaults } from '../../../../sim/system/run.js';
 import { storyOf } from '../../story/systems.js';
@@ -61,7 +62,7 @@ it.each(['cluster', 'no-cluster'])(
     const dueMs = (rows[0]?.atMs ?? 0) + 1_000;
 
     expect(rows.map(({ parts }) => parts.join('; '))).toEqual([
-      `Order; sets timer Due, due at ${dueMs} ms`,
+      `Order; sets timer Due, due at ${describeMs(dueMs)}`,
       'timer Due; calls mail with "hello"',
       `"hello" with key 1 (step ${call}); letters: 0 → 1; answers true`,
       `Sent {result: {ok: true, value: true}} from the effect of step ${call}; isSent: false → true`,

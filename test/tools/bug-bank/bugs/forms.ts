@@ -52,6 +52,13 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/store/entities/rules.ts', 'checkWorld(atEnd);', ''),
     ),
   ],
+  'test/sim/system/forms.test.ts': [
+    bug(
+      'store-told-by-entities',
+      'a failure of the store is told by the steps of unrelated entities',
+      edit('sim/story/watch.ts', 'isNarrated ? seen.narration : undefined', 'seen.narration'),
+    ),
+  ],
   'test/runtime-node/simulator/programs/wording.test.ts': [
     bug(
       'host-name-makes-heartbeats',

@@ -1,0 +1,60 @@
+/** What a system and the simulator give each other for one run. */
+
+import type { NodeId } from '../../core/machine/units.js';
+import type { Operation } from '../check/linearizability/history.js';
+import type { Orders } from '../faults/operator.js';
+import type { Fault } from '../scenario/scenario.js';
+import type { Failure, Observer, World } from '../world/world.js';
+import type { Costs } from './costs.js';
+import type { Outcome } from './outcome.js';
+
+/** The result of a run or a sweep. `unknown` is not a pass: it means, for example, that a checker ran out of its budget. */
+export type Verdict = 'valid' | 'invalid' | 'unknown';
+
+/** The clock and the coverage counter that the checks of a run may use. */
+export interface RunContext {
+  nowUs(): number;
+  /** Counts a coverage point as reached, both alone and in combination with each fault that is active now. */
+  reach(feature: string): void;
+}
+
+/** The clients and checks of one run. `System.begin` makes them, and the simulator calls them. */
+export interface RunHooks<State, Message, Request, Answer, Stored> {
+  readonly observer: Observer<State, Message, Request, Answer, Stored>;
+  /** The requests by which a simulated operator changes members and leaders; absent if the system has none. */
+  readonly orders?: Orders<Request, Answer>;
+  /** Makes the request that tells a node whether its disk has little free space; absent if nodes do not need that. */
+  readonly reportSpace?: (isLow: boolean) => Request;
+  /**
+   * Makes the request that tells a machine of the start or the end of a fault that the machine applies itself. Returns undefined
+   * for faults that the simulator applies.
+   */
+  readonly passFault?: (fault: Fault, isOver: boolean) => Request | undefined;
+  /** Starts the simulated clients. */
+  startClients(world: World<State, Message, Request, Answer, Stored>): void;
+  /** The number of clients that still have something to do. */
+  unfinished(): number;
+  /** Whether the healed nodes have converged. */
+  settled(nodes: readonly NodeId[]): boolean;
+  /** Asked whenever the run is otherwise complete. False keeps it going, for instance for a last check that this call begins. @internal */
+  mayEnd?(): boolean;
+  /** Says how the nodes differ, if they have not converged. */
+  describe(nodes: readonly NodeId[]): string;
+  /** Judges what the clients saw and what the nodes hold at the end of a run in which nothing broke. */
+  judge(): { readonly verdict: Verdict; readonly failure: Failure | undefined };
+  /** Explains the failure of a run that did not complete, if there is a better explanation than a stall. */
+  explainStall?(): Failure | undefined;
+  /** The operations of the clients so far, for `atEnd` properties. */
+  history?(): readonly Operation<unknown, unknown>[];
+  /** For each check, by name: whether the run gave it anything to check. Called after `judge`. */
+  checked?(): Readonly<Record<string, boolean>>;
+  operations(): { readonly asked: number; readonly answered: number };
+  /** The costs of the run so far. @internal */
+  costs?(): Costs;
+  /** The first `eventually` property that does not hold, and what it says, if nothing else keeps the run from its end. @internal */
+  unmet?(nodes: readonly NodeId[]): { readonly name: string; readonly words: string | undefined } | undefined;
+  /** The counts and warnings of programs. */
+  outcome?(): Outcome;
+  /** A hash of all that the nodes hold at the end. */
+  finalHash(): number;
+}
