@@ -2,6 +2,7 @@
 
 import { readValue } from '../../core/data/tagged-json.js';
 import type { Step } from '../../core/machine/machine.js';
+import { openContents } from '../../core/replicated/contents.js';
 import type { Answer, Request } from '../../core/replicated/protocol.js';
 import type { Stored } from '../../core/replicated/records.js';
 import type { Applied } from '../../core/replicated/replica.js';
@@ -198,6 +199,7 @@ function narrator({ timeScale, script }: Settings, context: ToolContext): (call:
       sentIn: undefined,
       who: 'cluster',
       parts: () => describeCall(call),
+      states: () => ({ before: openContents(call.before), after: openContents(call.after) }),
     });
   };
 }

@@ -30,6 +30,8 @@ export interface Form {
   readonly showsTimers: boolean;
   /** Whether the debugger describes a step in the words of reports. */
   tellsSteps(subject: TraceSubject): boolean;
+  /** What the page lists beside the story of a failure. */
+  readonly lists: 'nodes' | 'entities' | 'last actions';
   /** Whether the page offers requests for keys. */
   readonly hasKeys: boolean;
   /** Whether the files of a run can hold real rows and tokens. */
@@ -58,6 +60,7 @@ export const FORMS: { readonly [Type in FormType]: Form & { readonly type: Type 
     showsSettings: false,
     showsTimers: false,
     tellsSteps: () => false,
+    lists: 'nodes',
     hasKeys: true,
     hasPrivateData: false,
     mayBeImpure: false,
@@ -75,6 +78,7 @@ export const FORMS: { readonly [Type in FormType]: Form & { readonly type: Type 
     showsSettings: true,
     showsTimers: true,
     tellsSteps: () => true,
+    lists: 'nodes',
     hasKeys: false,
     hasPrivateData: false,
     mayBeImpure: false,
@@ -92,6 +96,7 @@ export const FORMS: { readonly [Type in FormType]: Form & { readonly type: Type 
     showsSettings: false,
     showsTimers: false,
     tellsSteps: () => true,
+    lists: 'nodes',
     hasKeys: false,
     hasPrivateData: false,
     mayBeImpure: false,
@@ -110,6 +115,7 @@ export const FORMS: { readonly [Type in FormType]: Form & { readonly type: Type 
     showsTimers: false,
     // On the cluster, the steps are those of the store's nodes.
     tellsSteps: (subject) => !declaresFields(subject),
+    lists: 'entities',
     hasKeys: false,
     hasPrivateData: false,
     mayBeImpure: false,
@@ -127,6 +133,7 @@ export const FORMS: { readonly [Type in FormType]: Form & { readonly type: Type 
     showsSettings: true,
     showsTimers: false,
     tellsSteps: () => false,
+    lists: 'last actions',
     hasKeys: false,
     hasPrivateData: true,
     mayBeImpure: true,

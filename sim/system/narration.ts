@@ -26,6 +26,8 @@ export interface NarratedStep {
   readonly who: string;
   /** Describes the step. It is called only for the steps that the report shows. */
   parts(): readonly string[];
+  /** The state of `who` around the step, for the page. */
+  readonly states?: (() => { readonly before: unknown; readonly after: unknown }) | undefined;
 }
 
 /** Receives the narration. Only a run that is made for a report has a listener, so a sweep keeps no steps. */

@@ -64,6 +64,7 @@ export function createNarrator(
     now: number | undefined,
     parts: () => readonly string[],
     sentIn?: number,
+    states?: NarratedStep['states'],
   ): void => {
     const atUs = context.nowUs();
     steps.push({
@@ -74,6 +75,7 @@ export function createNarrator(
       sentIn,
       who,
       parts: () => parts().map(withTypesInFront),
+      states,
     });
   };
 
@@ -81,6 +83,9 @@ export function createNarrator(
     const code = histories.codesOf(key).at(-1);
     return code === undefined || bytes.length === 0 ? showPlain(bytes) : showEncoded(code, bytes);
   }
+
+  const stateIn = (key: string, record: EntityRecord): unknown =>
+    record.state === null ? undefined : stateOf(histories.codeOf(key, record), record);
 
   const originOf = (key: string, { from, id, kind }: Envelope): number | undefined =>
     origins.get(from === '' ? `${key} ${id} effect` : `${from} ${id} ${kind}`);
@@ -213,6 +218,7 @@ export function createNarrator(
         record.now,
         () => [describeInput(key, before, record), ...describeResults(key, before, record)],
         envelope && originOf(key, envelope),
+        () => ({ before: stateIn(key, before), after: stateIn(key, record) }),
       );
     },
     refused(key, message, caller) {
