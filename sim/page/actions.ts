@@ -184,7 +184,7 @@ export const ACTIONS_SHAPE: Shape = {
       ...Object.fromEntries(NODE_ACTIONS.map((type) => [type, shapeOf(type, { node })])),
       Cut: shapeOf('Cut', { node, other: node }),
       Skip: shapeOf('Skip', { step: count('A step of the schedule, by its id.', 1) }),
-      ByHand: shapeOf('ByHand', { n: count('An event, by its number.') }),
+      ByHand: shapeOf('ByHand', { n: count('A step, by its number.') }),
       Take: shapeOf('Take', { keep: count('The number of steps that stay.'), steps: stepsShape }),
       Drop: shapeOf('Drop', { message: count('A message, by its number.', 1) }),
       Wait: shapeOf('Wait', {}),

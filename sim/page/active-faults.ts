@@ -3,17 +3,23 @@
 import type { Fault, Target } from '../scenario/scenario.js';
 import { kindOf } from '../scenario/fault-kinds.js';
 import { readFault } from '../scenario/stored-faults.js';
-import { describeFault } from '../story/fault-words.js';
+import type { Wording } from '../scenario/wording.js';
+import { formatFault } from '../story/fault-words.js';
+import { wordingOf } from '../system/form-of.js';
 import { stateAt, type Timeline } from '../trace/timeline.js';
 import type { ActiveFault, ClusterPicture } from './protocol.js';
 import { countWhile } from './run.js';
 
-export function activeFaults(timeline: Timeline, atUs: number): readonly ActiveFault[] {
+export function activeFaults(
+  timeline: Timeline,
+  atUs: number,
+  say: Wording = wordingOf(timeline.subject),
+): readonly ActiveFault[] {
   return faultsOf(timeline).flatMap((fault, place) => {
     if (!('untilMs' in fault) || atUs < fault.atMs * 1_000 || atUs >= fault.untilMs * 1_000) return [];
     const node = 'target' in fault ? targetNode(timeline, fault.target, fault.atMs) : undefined;
     if ('target' in fault && node === undefined) return [];
-    return [{ fault: place, type: fault.type, node, text: describe(fault, node) }];
+    return [{ fault: place, type: fault.type, node, text: describe(fault, node, say) }];
   });
 }
 
@@ -54,21 +60,22 @@ function cuts(
   return isCut !== undefined && (isCut(fault, a, b, target) || isCut(fault, b, a, target));
 }
 
-function describe(fault: Fault, node: number | undefined): string {
+function describe(fault: Fault, node: number | undefined, say: Wording): string {
+  const member = say.member(node ?? 0);
   switch (fault.type) {
     case 'Crash':
     case 'Signal':
     case 'Failover':
-      return `Node ${node} is down`;
+      return `${member} is down`;
     case 'Isolate':
-      return `Node ${node} is isolated`;
+      return `${member} is isolated`;
     case 'Partial':
-      return `Cut: link ${fault.pairs.map((pair) => pair.join('–')).join(', ')}`;
+      return `cut: link ${fault.pairs.map((pair) => pair.map((end) => say.label(end)).join('–')).join(', ')}`;
     case 'SlowDisk':
-      return `Each sync of node ${node} takes ${fault.syncMs} ms longer`;
+      return `each sync of ${member} takes ${say.ms(fault.syncMs)} longer`;
     case 'ClockDrift':
-      return `The clock of node ${node} runs at ${(1_000_000 + fault.driftPpm) / 10_000} % speed`;
+      return `the clock of ${member} runs at ${(1_000_000 + fault.driftPpm) / 10_000} % speed`;
     default:
-      return describeFault(fault);
+      return formatFault(fault, say, node);
   }
 }

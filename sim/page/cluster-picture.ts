@@ -1,6 +1,7 @@
 /** The nodes of a run at one moment, and the messages between them. */
 
 import { isObject } from '../story/changes.js';
+import { formOfSubject } from '../system/form-of.js';
 import { actorsOf } from '../system/plain-subject.js';
 import { isHidden } from '../story/hidden-fields.js';
 import { shortened, withTypesInFront } from '../story/step-words.js';
@@ -64,7 +65,7 @@ function nodePicture(
     );
     return {
       node,
-      role: isDown ? 'down' : clip(String(role)),
+      role: isDown ? 'down' : formOfSubject(subject).shows === 'states' ? clip(String(role)) : 'up',
       timers: runningTimers(timeline, last, atUs),
       changed: changed.slice(0, MAX_FACTS),
       facts: Object.fromEntries(

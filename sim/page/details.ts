@@ -1,10 +1,12 @@
 /** Describes one event and one state as text. */
 
 import { isDate } from '../../core/data/date.js';
+import { formOfSubject, wordingOf } from '../system/form-of.js';
 import type { TraceLine } from '../trace/record.js';
 import { show, valueAt, type PathStep, type Unfold } from '../trace/show.js';
 import { diffStates, tellDiff } from '../trace/state-diff.js';
-import { describeInput, describeNode } from '../trace/line-text.js';
+import { describeInput } from '../trace/line-text.js';
+import type { TraceSubject } from '../trace/subject.js';
 import { stateAt, stateBefore } from '../trace/timeline.js';
 import { chainTo } from '../trace/why.js';
 import type { StateDetails, StepDetails, View } from './protocol.js';
@@ -31,19 +33,20 @@ export function stepDetails({ timeline, causes }: RunRecord, n: number): StepDet
       after === undefined ? [] : changesBetween(stateBefore(timeline, line.node, n), after, subject.unfold),
     chain: chainTo(causes, n, MAX_LINKS).links.map((link) => ({
       n: link.n,
-      text: describeLine(lines[link.n - 1] as TraceLine),
+      text: describeLine(subject, lines[link.n - 1] as TraceLine),
     })),
   };
 }
 
 export function stateDetails({ timeline }: RunRecord, n: number, { node, path }: View): StateDetails {
   const { subject, moments } = timeline;
-  if (n > moments.length) return { summary: ['The state at this event is not known.'], fields: [], more: 0 };
+  if (n > moments.length) return { summary: ['The state at this step is not known.'], fields: [], more: 0 };
   const state = stateAt(timeline, node, n);
-  if (state === undefined) return { summary: [`node ${node} is down`], fields: [], more: 0 };
+  if (state === undefined)
+    return { summary: [`${wordingOf(subject).member(node)} is down`], fields: [], more: 0 };
   const parts = partsOf(valueAt(state, path, subject.unfold), subject.unfold);
   return {
-    summary: subject.describeState(node, state).slice(0, MAX_ROWS).map(clip),
+    summary: summaryOf(subject, node, state).slice(0, MAX_ROWS).map(clip),
     fields: parts.slice(0, MAX_ROWS).map(([name, value]) => ({
       name,
       text: isCompound(value) ? '' : show(value, subject.unfold),
@@ -51,6 +54,12 @@ export function stateDetails({ timeline }: RunRecord, n: number, { node, path }:
     })),
     more: Math.max(0, parts.length - MAX_ROWS),
   };
+}
+
+/** A host names itself. Only the debugger needs its number. */
+export function summaryOf(subject: TraceSubject, node: number, state: unknown): readonly string[] {
+  const ofHost = formOfSubject(subject).shows === 'actions' ? subject.stateInWords?.(state) : undefined;
+  return ofHost === undefined ? subject.describeState(node, state) : [ofHost];
 }
 
 export function changesBetween(before: unknown, after: unknown, unfold: Unfold): readonly string[] {
@@ -70,8 +79,8 @@ function isCompound(value: unknown): value is object {
   return typeof value === 'object' && value !== null && !(value instanceof Uint8Array) && !isDate(value);
 }
 
-export function describeLine(line: TraceLine): string {
-  return clip(`${describeNode(line)}: ${describeInput(line)}`);
+export function describeLine(subject: TraceSubject, line: TraceLine): string {
+  return clip(`${wordingOf(subject).member(line.node)}: ${describeInput(line)}`);
 }
 
 export function clip(text: string): string {

@@ -1,10 +1,14 @@
 /** The reports of a real node, as a timeline with one event for each report. */
 
+import { OF_NODES } from '../scenario/wording.js';
+import { describeMs } from '../story/rows.js';
+import { FORMS } from '../system/forms.js';
 import type { LiveReport } from './live-report.js';
 import type { Mark, NodePicture } from './protocol.js';
 import { thinned } from './run-frame.js';
 import { locate } from './run.js';
 import type { Session } from './session.js';
+import { wordsOf } from './words.js';
 
 /** The maximum number of reports that are kept, which covers half an hour. Of older reports only the times are kept. */
 const MAX_REPORTS = 1_800;
@@ -47,6 +51,8 @@ export function liveSession(): Session {
         title: live === undefined ? 'Live cluster' : `Live cluster, as node ${live.node} sees it`,
         notes: [],
         ...at,
+        place: `Report ${at.n} of ${events.length}, ${describeMs(at.atUs / 1_000)}`,
+        words: wordsOf(FORMS.store, OF_NODES, live?.members.map(({ node }) => node) ?? []),
         count: events.length,
         endUs,
         isOver: false,

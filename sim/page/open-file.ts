@@ -72,7 +72,7 @@ function openTrace(text: string, systems: readonly AnySystem[]): Omit<Opened, 't
   const { scenario, failure, about } = header;
   if (lines.length > MAX_EVENTS)
     throw new Error(
-      `it has ${lines.length} events, and the page shows up to ${MAX_EVENTS}. Make it smaller with "wavetank shrink".`,
+      `it has ${lines.length} steps, and the page shows up to ${MAX_EVENTS}. Make it smaller with "wavetank shrink".`,
     );
   requireShape(count('Was the file changed?', 1, 128), machinesOf({ ...scenario }), 'scenario.nodes');
   if (failure !== null && !isFailure(failure))
@@ -86,7 +86,7 @@ function openTrace(text: string, systems: readonly AnySystem[]): Omit<Opened, 't
     .find(({ name }) => name === scenario.system);
   if (system === undefined) {
     const run = replayedRun(trace, undefined);
-    run.record.notes.push(`Only the events are shown, and no states: ${needsCode(scenario.system)}`);
+    run.record.notes.push(`Only the steps are shown, and no states: ${needsCode(scenario.system)}`);
     return { run };
   }
   requireScenario(scenario, system);

@@ -5,7 +5,6 @@ import { keyValueRules } from '../store/schema.js';
 import { keyValueSystem } from '../store/system.js';
 import { keyValueSubject } from '../store/trace/key-value-subject.js';
 import type { BugNotes } from '../story/bug-notes.js';
-import { DIVERGES } from '../story/divergence.js';
 import type { AnySystem } from '../system/system.js';
 import { searchProbability, type ProbabilityPoint } from '../why/probability.js';
 import { effectiveUs, isHandAction, type Action } from './actions.js';
@@ -33,10 +32,11 @@ import { recordedSession } from './recorded-session.js';
 import { placeIn, runFrame } from './run-frame.js';
 import type { Session } from './session.js';
 import { simulatedRun } from './simulated-run.js';
-import { reportOfRecord } from './story.js';
+import { accountOfRecord } from './story.js';
 
 const OURS = { ...keyValueSystem(), subject: keyValueSubject, rules: keyValueRules } as unknown as AnySystem;
 const CONTINUATIONS = 20;
+const SHORT_RUN_LINES = 5_000;
 
 /**
  * Opens a session for the viewer's `Open` command.
@@ -53,7 +53,11 @@ export function openSession(
   if (source.type === 'Live') return liveSession();
   if (source.type === 'Exported') {
     const opened = openExported(source.text);
-    return runSession(createBranches(opened, false), opened.run.record.failure ? {} : { atUs: 0 }, undefined);
+    return runSession(
+      createBranches(opened, false),
+      () => opened.run.account?.start ?? { atUs: 0 },
+      undefined,
+    );
   }
   if (source.type === 'Files' || source.type === 'Bug') {
     const bug = source.type === 'Bug' ? findBug(source.id, gallery) : undefined;
@@ -72,8 +76,10 @@ export function openSession(
     const { isOver, failure } = branches.shown.run.record;
     if (actions !== undefined) fork(branches, actions);
     const notes = notesOf(opened, runnable);
-    const marked = actions === undefined ? markedStep(opened, notes !== undefined) : undefined;
-    const start = marked ?? (isOver && failure === undefined && actions === undefined ? { atUs: 0 } : {});
+    const start = (): Position =>
+      actions === undefined
+        ? (startOfStory(opened, notes !== undefined) ?? (isOver && failure === undefined ? { atUs: 0 } : {}))
+        : {};
     return runSession(branches, start, undefined, notes);
   }
   const lesson = source.type === 'Lesson' ? openLesson(source.id, OURS) : undefined;
@@ -90,26 +96,21 @@ export function openSession(
   );
   if (actions !== undefined) replace(branches, actions);
   const isByHand = isHandAction(branches.shown.actions.at(-1));
-  return runSession(branches, isByHand ? {} : { atUs: lesson?.startUs ?? 0 }, lesson);
+  return runSession(branches, () => (isByHand ? {} : { atUs: lesson?.startUs ?? 0 }), lesson);
 }
 
-/**
- * The step at which a gallery bug first matters, or else the marked step of the failure report. It is searched for only in a
- * shrunk run, because a long run would delay the viewer.
- */
-function markedStep({ run, origin }: Opened, isOfGallery: boolean): Position | undefined {
-  if (origin?.scenario.schedule === undefined) return undefined;
-  while (run.work() !== undefined);
-  const rows = reportOfRecord(run.record, origin.system, isOfGallery)?.rows.filter(
-    ({ mark }) => mark !== undefined,
-  );
-  const n = (rows?.find(({ mark }) => mark?.includes(DIVERGES)) ?? rows?.[0])?.step;
-  return n === undefined ? undefined : { n };
+/** Where the story of a failure opens. It is searched for only in a short run, because a long run would delay the viewer. */
+function startOfStory({ run, origin }: Opened, isOfGallery: boolean): Position | undefined {
+  const { failure, timeline } = run.record;
+  const isShortFailure = failure !== undefined && timeline.trace.lines.length <= SHORT_RUN_LINES;
+  if (origin?.scenario.schedule === undefined && !isShortFailure) return undefined;
+  while (run.approach({}));
+  return accountOfRecord(run.record, origin?.system, isOfGallery)?.start;
 }
 
 function runSession(
   branches: Branches,
-  start: Position,
+  start: () => Position,
   lesson: OpenLesson | undefined,
   bug?: BugNotes,
 ): Session {
@@ -117,7 +118,9 @@ function runSession(
   const measured = system !== undefined && canMeasureCosts(system) ? system : undefined;
   let costs: CostMeasurement | undefined;
   return {
-    start,
+    get start() {
+      return start();
+    },
     handle(command) {
       switch (command.type) {
         case 'Act':
@@ -138,7 +141,7 @@ function runSession(
         case 'Solve':
           fork(branches, lesson?.solve() ?? []);
           branches.compared = undefined;
-          return start;
+          return start();
         case 'Measure':
           costs = measured && beginMeasurement(measured, command);
           return undefined;

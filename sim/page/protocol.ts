@@ -5,6 +5,7 @@
 
 import type { CostPoint } from '../costs/table.js';
 import type { ManualRequest } from '../scenario/intervention.js';
+import type { Wording } from '../scenario/wording.js';
 import type { BugNotes } from '../story/bug-notes.js';
 import type { FailureReport } from '../story/report.js';
 import type { StoryRow } from '../story/rows.js';
@@ -63,6 +64,9 @@ export interface Frame {
   readonly notes: readonly string[];
   readonly n: number;
   readonly atUs: number;
+  /** The shown moment in words, with the step number and the time that a report would print. */
+  readonly place: string;
+  readonly words: Words;
   /** The number of events of the run that are known so far. */
   readonly count: number;
   readonly endUs: number;
@@ -84,6 +88,15 @@ export interface Frame {
   readonly costs?: { readonly sizes: readonly number[]; readonly plot: CostPlot | undefined };
 }
 
+/** The `Wording` of the run's form, as data. */
+export interface Words extends Pick<Wording, 'noun' | 'members' | 'crash'> {
+  readonly names: Readonly<Record<number, { readonly member: string; readonly label: string }>>;
+  /** Whether members have roles, such as leader. */
+  readonly hasRoles: boolean;
+  /** The noun for a line of the trace. It is `line` only where the story counts steps of its own. */
+  readonly line: 'step' | 'line';
+}
+
 export interface CostPlan {
   readonly sizes: readonly number[];
   readonly seeds: number;
@@ -102,8 +115,11 @@ export interface RunFrame {
   readonly failure: Failure | undefined;
   /** The report of the failure. Undefined if there is no failure, or if the states of the run are not known. */
   readonly report: PageReport | undefined;
-  /** Present with a report. */
+  /** Present with a failure. */
   readonly selected?: SelectedStep | undefined;
+  readonly participants?: Participants | undefined;
+  /** The times of the failure, its operations and its probability on the story's clock, by their microseconds. */
+  readonly times: Readonly<Record<number, string>>;
   readonly probability: Probability | undefined;
   readonly diagram: Diagram;
   readonly step: StepDetails | undefined;
@@ -124,21 +140,34 @@ export interface PageReport extends FailureReport {
   readonly rows: readonly PageRow[];
   /** The hint of an exercise for the broken property. */
   readonly advice?: string | undefined;
+  /** Whether rows have statements of a database, whose notation needs a legend. */
+  readonly hasStatements?: boolean;
 }
 
 export interface PageRow extends StoryRow {
+  /** The simulator's time, for a step that may lie between two lines of the trace. */
+  readonly atUs?: number | undefined;
   /** The fields that the broken property reads, and that no later step of this node changes. */
   readonly lastChange?: string;
   /** The earlier steps of the same timer, for which this row stands too. */
   readonly folded?: readonly number[];
 }
 
+/** Those who have acted last in a story that is not about nodes. */
+export interface Participants {
+  readonly type: 'entities' | 'last actions';
+  readonly rows: readonly { readonly who: string; readonly step: number; readonly text: string }[];
+  readonly more: number;
+}
+
 export interface SelectedStep {
-  readonly node: number;
+  readonly title: string;
+  /** As in its row. */
+  readonly atUs?: number;
   readonly input: string;
   readonly outputs: readonly string[];
   readonly changes: readonly string[];
-  /** The node's state after the step. */
+  /** The state after the step. A program has none. */
   readonly fields: readonly { readonly name: string; readonly text: string; readonly isChanged: boolean }[];
 }
 
@@ -237,12 +266,13 @@ export interface Diagram {
     readonly text: string;
     readonly type: 'start' | 'crash' | 'turn' | 'lead';
   }[];
-  /** `received` is undefined for a message that does not arrive. */
+  /** `received` is undefined for a message that is lost, or still on its way. */
   readonly arrows: readonly {
     readonly from: number;
     readonly to: number;
     readonly sent: number;
     readonly received: number | undefined;
+    readonly isLost: boolean;
   }[];
 }
 

@@ -1,10 +1,17 @@
 /** The session of a failure of which the page has only the report. Programs and databases cannot run in a browser. */
 
+import { ofHosts } from '../scenario/wording.js';
 import type { BugNotes } from '../story/bug-notes.js';
 import type { FailureReport } from '../story/report.js';
+import { describeMs } from '../story/rows.js';
+import { FORMS } from '../system/forms.js';
+import { startOf } from './account.js';
+import { lastActions } from './participants.js';
 import type { RunFrame } from './protocol.js';
 import { locate } from './run.js';
+import { actionsIn } from './selected-step.js';
 import type { Session } from './session.js';
+import { wordsOf } from './words.js';
 
 export function recordedSession(bug: BugNotes, report: FailureReport): Session {
   const { property, detail, atMs, rows } = report;
@@ -17,7 +24,9 @@ export function recordedSession(bug: BugNotes, report: FailureReport): Session {
   const run: RunFrame = {
     verdict: 'invalid',
     failure: { property, detail: detail.join('\n'), atUs: endUs },
-    report,
+    // Only the services with a database need more than Node.
+    report: { ...report, hasStatements: bug.needs !== undefined },
+    times: { [endUs]: describeMs(atMs) },
     probability: undefined,
     diagram: { events: [], arrows: [] },
     step: undefined,
@@ -31,24 +40,34 @@ export function recordedSession(bug: BugNotes, report: FailureReport): Session {
     lesson: undefined,
   };
   return {
-    start: { n: 0 },
+    start: startOf(rows, count),
     handle: () => undefined,
     approach: () => false,
     work: () => undefined,
     scenario: () => undefined,
-    picture: ({ position }) => ({
-      title: `Gallery: ${bug.id}`,
-      ...locate(events, endUs, position),
-      count,
-      endUs,
-      isOver: true,
-      notes: [],
-      marks: [],
-      groups: [1],
-      group: 1,
-      cluster: { nodes: [], flights: [], cuts: [] },
-      run,
-      bug,
-    }),
+    picture({ position }) {
+      const at = locate(events, endUs, position);
+      const actions = actionsIn(report, at.n);
+      return {
+        title: `Gallery: ${bug.id}`,
+        ...at,
+        place: `Step ${at.n} of ${count}, ${describeMs(at.atUs / 1_000)}`,
+        words: wordsOf(FORMS.programs, ofHosts([]), []),
+        count,
+        endUs,
+        isOver: true,
+        notes: [],
+        marks: [],
+        groups: [1],
+        group: 1,
+        cluster: { nodes: [], flights: [], cuts: [] },
+        run: {
+          ...run,
+          selected: actions && { title: `Step ${at.n}`, ...actions },
+          participants: lastActions(report, at.n),
+        },
+        bug,
+      };
+    },
   };
 }

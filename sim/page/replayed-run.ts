@@ -5,6 +5,7 @@
 
 import type { Scenario } from '../scenario/scenario.js';
 import { nodeSubject } from '../store/trace/node-subject.js';
+import { wordingOf } from '../system/form-of.js';
 import type { TraceLine } from '../trace/record.js';
 import { createReplayer, createVerifier, type Parting, type Trace } from '../trace/replay.js';
 import type { TraceSubject } from '../trace/subject.js';
@@ -85,8 +86,8 @@ export function replayedRun(
       isDone = true;
       record.notes.push(
         parted === undefined
-          ? `The replay matches the record in all ${lines.length} events.`
-          : `The replay differs from the record at event ${parted.n}, on node ${parted.node}: ${parted.how}. From there on the page shows no states. ` +
+          ? `The replay matches the record in all ${lines.length} steps.`
+          : `The replay differs from the record at step ${parted.n}, on ${wordingOf(subject).member(parted.node)}: ${parted.how}. From there on the page shows no states. ` +
               'The file was changed, or your code or Wavetank has changed since. Open it with the version that recorded it' +
               (subject.differenceAt === undefined
                 ? ', or run its scenario: "npx wavetank sim --scenario FILE --trace NEW.jsonl".'

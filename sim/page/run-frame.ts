@@ -1,19 +1,23 @@
 /** Puts the frame of a run together. */
 
-import { formOf } from '../system/form-of.js';
+import type { Wording } from '../scenario/wording.js';
+import { formOf, formOfSubject, wordingOf } from '../system/form-of.js';
 import { describeInput } from '../trace/line-text.js';
 import { stateAt } from '../trace/timeline.js';
 import { activeFaults } from './active-faults.js';
 import { canUndo, type Branch, type Branches } from './branches.js';
+import { describePlace, lineNoun, timeAt } from './clock.js';
 import { clusterPicture } from './cluster-picture.js';
 import { changesBetween, clip, stateDetails, stepDetails } from './details.js';
 import { diagramAround } from './diagram.js';
 import type { Origin } from './open-file.js';
+import { participantsAt } from './participants.js';
 import type { Comparison, Controls, Frame, LessonFrame, Mark, Position, View } from './protocol.js';
 import { afterColon, countWhile, locate, type RunRecord } from './run.js';
 import { scheduledStepAt } from './scheduled-step.js';
 import { selectedStep } from './selected-step.js';
-import { reportOfRecord } from './story.js';
+import { accountOfRecord } from './story.js';
+import { wordsOf } from './words.js';
 
 const MAX_CALLS = 6;
 const MARK_PLACES = 100;
@@ -44,10 +48,14 @@ export function runFrame(
   const group = groups.includes(view.group) ? view.group : 1;
   const called = countWhile(calls, (call) => call.n <= n);
   const cluster = clusterPicture(record, at, group);
-  const report = shown.run.report ?? reportOfRecord(record, origin?.system, isOfGallery);
+  const account = shown.run.account ?? accountOfRecord(record, origin?.system, isOfGallery);
+  const form = formOfSubject(timeline.subject);
+  const say = wordingOf(timeline.subject, account?.timeScale);
   return {
     title,
     ...at,
+    place: describePlace(record, account, at),
+    words: wordsOf(form, say, timeline.nodes, lineNoun(account)),
     endUs,
     isOver,
     groups,
@@ -59,8 +67,12 @@ export function runFrame(
     run: {
       verdict,
       failure,
-      report,
-      selected: report && selectedStep(timeline, n, cluster.nodes),
+      report: account?.report,
+      selected: failure && selectedStep(timeline, account, at, cluster.nodes),
+      participants: account && participantsAt(form, account, at),
+      times: Object.fromEntries(
+        namedTimes(shown).map((atUs) => [atUs, timeAt(record, account, { n: Infinity, atUs })]),
+      ),
       lesson,
       probability: shown.probability,
       diagram: diagramAround(record, n, group),
@@ -71,7 +83,7 @@ export function runFrame(
         text: clip(call.text),
         answer: answer !== undefined && answer.n <= n ? { n: answer.n, text: clip(answer.text) } : undefined,
       })),
-      controls: origin && controlsAt(shown, origin, at, branches.isOpenEnded),
+      controls: origin && controlsAt(shown, origin, at, branches.isOpenEnded, say),
       hand: hand && { menu: hand.menu, rows: hand.rows },
       branch: shown.name,
       branches: all.map(({ name }) => name),
@@ -79,6 +91,19 @@ export function runFrame(
       comparison: compared && compare(record, compared, at, { ...view, group }),
     },
   };
+}
+
+function namedTimes({ run, probability }: Branch): readonly number[] {
+  const { failure } = run.record;
+  if (failure === undefined) return [];
+  return [
+    failure.atUs,
+    ...(failure.operations ?? []).flatMap(({ invokedAt, answeredAt }) => [
+      invokedAt,
+      answeredAt ?? invokedAt,
+    ]),
+    ...(probability?.points ?? []).map(({ atUs }) => atUs),
+  ];
 }
 
 /** Thins out the marks on the timeline, to at most one of each type in each hundredth of the run. */
@@ -104,6 +129,7 @@ function controlsAt(
   { system }: Origin,
   { n, atUs }: Required<Position>,
   isOpenEnded: boolean,
+  say: Wording,
 ): Controls {
   const { timeline, answers } = branch.run.record;
   const { calm, settings, schedule, interventions = [] } = timeline.trace.header.scenario;
@@ -121,7 +147,7 @@ function controlsAt(
         ? 'none'
         : 'drawn',
     canChangeMembers: system.rules?.orders?.(settings) === 'members',
-    faults: activeFaults(timeline, atUs),
+    faults: activeFaults(timeline, atUs, say),
     nextId: Math.max(0, ...asks.map(({ id }) => id)) + 1,
     asks: asks
       .filter((ask) => ask.atUs <= atUs)

@@ -3,7 +3,7 @@
 import type { ManualRequest } from '../scenario/intervention.js';
 import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import type { Waiting } from '../schedule/mail.js';
-import type { FailureReport } from '../story/report.js';
+import { formOfSubject, wordingOf } from '../system/form-of.js';
 import { followCauses, type Causes } from '../trace/causes.js';
 import { TRACE_FORMAT, type TraceLine } from '../trace/record.js';
 import { createObserver } from '../trace/recorder.js';
@@ -11,6 +11,7 @@ import type { Trace } from '../trace/replay.js';
 import type { Moment, SystemSubject, TraceSubject } from '../trace/subject.js';
 import { stateAt, type Timeline } from '../trace/timeline.js';
 import type { Failure, Observer } from '../world/world.js';
+import type { Account } from './account.js';
 import type { Action } from './actions.js';
 import type { CallRow, HandFrame, Mark, Position } from './protocol.js';
 
@@ -19,8 +20,8 @@ export const MAX_EVENTS = 300_000;
 
 export interface Run {
   readonly record: RunRecord;
-  /** The stored report of an exported run, which cannot be repeated to produce one. */
-  readonly report?: FailureReport | undefined;
+  /** The stored account of an exported run, which cannot be repeated to produce one. */
+  readonly account?: Account | undefined;
   /** Present while the run waits for the user's next step. `actions` maps the key of each button to its action. */
   readonly hand?: HandFrame & { readonly actions: ReadonlyMap<string, Action> };
   /** Does a small part of the work that is needed to show a position. Returns false if none was left. */
@@ -65,7 +66,8 @@ export function createRecord(trace: Trace<Scenario>, subject: TraceSubject): Run
   const { causes, add: addCauses } = followCauses(timeline);
   const marks: Mark[] = [];
   const calls: CallRow[] = [];
-  const addCalls = followCalls(calls);
+  // The requests to the hosts of programs come from the simulator, such as faults, and not from clients.
+  const addCalls = formOfSubject(subject).shows === 'states' ? followCalls(calls) : undefined;
   return {
     timeline,
     causes,
@@ -90,7 +92,7 @@ export function createRecord(trace: Trace<Scenario>, subject: TraceSubject): Run
       const next = moments.slice(causes.ofEvents.length, causes.ofEvents.length + most);
       for (const moment of next) {
         addCauses(moment);
-        addCalls(moment);
+        addCalls?.(moment);
         marks.push(...marksOf(subject, moment));
       }
       return next.length > 0;
@@ -144,20 +146,21 @@ export function observeRecord(
 
 function marksOf(subject: TraceSubject, { line, before, after }: Moment): readonly Mark[] {
   const { n, at: atUs, node } = line;
-  if ('crash' in line) return [{ n, atUs, type: 'crash', text: `node ${node} ${line.says ?? 'crashes'}` }];
-  if ('start' in line) return [{ n, atUs, type: 'start', text: `node ${node} ${line.says ?? 'starts'}` }];
+  const say = wordingOf(subject);
+  if ('crash' in line)
+    return [{ n, atUs, type: 'crash', text: `${say.member(node)} ${line.says ?? say.crashes}` }];
+  if ('start' in line)
+    return [{ n, atUs, type: 'start', text: `${say.member(node)} ${line.says ?? 'starts'}` }];
   return subject
     .groupsOf(after)
     .filter((group) => subject.leads(after, group) && !subject.leads(before, group))
-    .map((group) => ({ n, atUs, type: 'leader', text: `node ${node} leads group ${group}` }));
+    .map((group) => ({ n, atUs, type: 'leader', text: `${say.member(node)} leads group ${group}` }));
 }
 
 function followCalls(calls: CallRow[]): (moment: Moment) => void {
   const places = new Map<string, number>();
   return ({ line, events, effects }) => {
-    // Skip the hosts of programs, which have a `name`. Their requests come from the simulator, such as faults, and not from
-    // clients.
-    if (!('turn' in line) || line.name !== undefined) return;
+    if (!('turn' in line)) return;
     const { n, node } = line;
     events.forEach((event, i) => {
       if (event.type !== 'RequestReceived') return;

@@ -16,7 +16,7 @@ const SEARCHED = 200;
 /** The earliest timers after the node's step `last`. Since that step, its clock is taken to run at the true rate. */
 export function runningTimers(timeline: Timeline, last: Moment, atUs: number): readonly RunningTimer[] {
   const { line, after } = last;
-  if ('crash' in line || !formOfSubject(timeline.subject).showsTimers || line.name !== undefined) return [];
+  if ('crash' in line || !formOfSubject(timeline.subject).showsTimers) return [];
   const nowMs = ('turn' in line ? line.turn : line.start).monotonic + (atUs - line.at) / 1_000;
   return (actorsOf(after) === undefined ? alarmOf(timeline, last) : timersIn(after))
     .toSorted((a, b) => a.at - b.at)

@@ -1,26 +1,65 @@
-/** The selected step as it is shown beside the story of a failure: its event, and the state of its node. */
+/** The selected step as it is shown beside the story of a failure: what happens in it, and the state after it. */
 
-import { formOfSubject } from '../system/form-of.js';
+import { formOfSubject, wordingOf } from '../system/form-of.js';
 import { actorsOf } from '../system/plain-subject.js';
 import { atMost, oneLine } from '../story/rows.js';
 import { describeTimers, shortened } from '../story/step-words.js';
 import { stepsOf } from '../story/steps.js';
 import { describeInput } from '../trace/line-text.js';
 import { stateBefore, type Timeline } from '../trace/timeline.js';
+import type { Account } from './account.js';
+import { lineNoun, stepsTaken } from './clock.js';
 import { fieldTexts } from './cluster-picture.js';
-import type { NodePicture, SelectedStep } from './protocol.js';
+import type { NodePicture, PageReport, Position, SelectedStep } from './protocol.js';
+import { capitalized } from './words.js';
 
-const [MAX_OUTPUTS, MAX_CHANGES] = [4, 12];
+const MAX_OUTPUTS = 4;
+const MAX_CHANGES = 12;
 
-/** Undefined for a step of a program, and while the state is not known. */
+type Untitled = Omit<SelectedStep, 'title'>;
+
+/** Describes the step as the story does. A line that the story knows nothing of has the words of the trace. */
 export function selectedStep(
   timeline: Timeline,
-  n: number,
+  account: Account | undefined,
+  at: Required<Position>,
   nodes: readonly NodePicture[],
 ): SelectedStep | undefined {
+  const { subject, trace } = timeline;
+  const line = trace.lines[at.n - 1];
+  if (line === undefined) return undefined;
+  const title = `${capitalized(lineNoun(account))} ${at.n}, on ${wordingOf(subject).member(line.node)}`;
+  const told =
+    account &&
+    (formOfSubject(subject).shows === 'actions'
+      ? actionsIn(account.report, at.n)
+      : (userStep(account, at) ?? nodeStep(timeline, at.n, nodes)));
+  return { title, ...(told ?? inWords([describeInput(line), ...('did' in line ? line.did : [])])) };
+}
+
+export function actionsIn({ rows, verbose }: PageReport, n: number): Untitled | undefined {
+  const texts = (verbose.rows ?? rows)
+    .filter(({ step }) => step === n)
+    .map(({ who, parts }) => `${who} ${parts.join('; ')}`);
+  return texts.length === 0 ? undefined : inWords(texts);
+}
+
+/** One line can hold several steps of the user's code. The last one has the state after that line. */
+function userStep({ steps }: Account, at: Required<Position>): SelectedStep | undefined {
+  const step = steps[stepsTaken(steps, at) - 1];
+  if (step?.line !== at.n) return undefined;
+  const { parts, fields } = step.content();
+  return { ...inWords(parts), title: `Step ${step.step}, on ${step.who}`, atUs: step.atUs, fields };
+}
+
+function inWords(texts: readonly string[]): Untitled {
+  const [input = '', ...outputs] = atMost(texts, MAX_CHANGES, 'parts').map((text) => oneLine(text));
+  return { input, outputs, changes: [], fields: [] };
+}
+
+function nodeStep(timeline: Timeline, n: number, nodes: readonly NodePicture[]): Untitled | undefined {
   const { subject } = timeline;
-  const [step] =
-    n < 1 || formOfSubject(subject).shows === 'actions' ? [] : stepsOf(timeline, n, n, 'every field');
+  const [step] = stepsOf(timeline, n, n, 'every field');
   if (step === undefined) return undefined;
   const { line, after, events, effects } = step.moment;
   const before = stateBefore(timeline, line.node, n);
@@ -38,7 +77,6 @@ export function selectedStep(
   const changes = step.changes.map((change) => inShort(change.text()));
   const old = new Map(drawn === undefined ? fieldTexts(subject, before ?? after) : []);
   return {
-    node: line.node,
     input: inShort(inputs.join('; ') || describeInput(line)),
     outputs: atMost(outputs.map(inShort), MAX_OUTPUTS, 'effects'),
     changes: atMost(changes, MAX_CHANGES, 'changes'),

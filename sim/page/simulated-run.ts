@@ -34,7 +34,7 @@ export function simulatedRun(system: AnySystem, scenario: Scenario, toEnd: boole
       if (excuse !== undefined) record.notes.push(`Note on the verdict: ${excuse}.`);
     } else if (lines.length > MAX_EVENTS) {
       record.notes.push(
-        `The page shows up to ${MAX_EVENTS} events. Run the scenario with "wavetank sim --scenario FILE" for its verdict.`,
+        `The page shows up to ${MAX_EVENTS} steps. Run the scenario with "wavetank sim --scenario FILE" for its verdict.`,
       );
     } else record.isOver = false;
     record.index(Infinity);
@@ -49,6 +49,6 @@ export function simulatedRun(system: AnySystem, scenario: Scenario, toEnd: boole
           : Math.max(atUs ?? 0, n === 0 ? 0 : (lines[n - 1]?.at ?? Infinity));
       return record.endUs < wantedUs + LOOKAHEAD_US && advance();
     },
-    work: () => (toEnd && advance() ? `Simulating: ${lines.length} events` : undefined),
+    work: () => (toEnd && advance() ? `Simulating: ${lines.length} steps` : undefined),
   };
 }

@@ -3,6 +3,7 @@
  * stepping.
  */
 
+import { programRunOf } from '../story/actions.js';
 import { factsOfScenario, type TakenStep } from '../story/facts.js';
 import { trafficOf } from '../story/messages.js';
 import { reportOf } from '../story/report.js';
@@ -15,30 +16,30 @@ import { wordingOf } from '../system/form-of.js';
 import type { AnySystem } from '../system/system.js';
 import type { Trace } from '../trace/replay.js';
 import type { Failure } from '../world/world.js';
+import { accountOf, type Account } from './account.js';
 import { machineReport } from './machine-report.js';
-import type { PageReport } from './protocol.js';
 import type { RunRecord } from './run.js';
 
 /** A run with more events than this is not simulated again to make a richer report, because the session cannot respond meanwhile. */
 const MAX_REPEATED = 30_000;
 
-const reports = new WeakMap<RunRecord, PageReport>();
+const accounts = new WeakMap<RunRecord, Account>();
 
 /**
- * The failure report of a run. Undefined if the run has no failure, or while the states of some events are missing.
+ * The account of a run's failure. Undefined if the run has no failure, or while the states of some events are missing.
  *
  * @param system undefined for a run that the simulator cannot repeat.
  */
-export function reportOfRecord(
+export function accountOfRecord(
   record: RunRecord,
   system: AnySystem | undefined,
   marksVariant: boolean,
-): PageReport | undefined {
+): Account | undefined {
   const { failure, timeline } = record;
   if (failure === undefined || timeline.moments.length < timeline.trace.lines.length) return undefined;
-  const report = reports.get(record) ?? tell(record, failure, system, marksVariant);
-  reports.set(record, report);
-  return report;
+  const account = accounts.get(record) ?? tell(record, failure, system, marksVariant);
+  accounts.set(record, account);
+  return account;
 }
 
 /** Report rows for the last steps of an unfinished run. No message is marked as lost, because it may still arrive. */
@@ -52,7 +53,8 @@ export function rowsSoFar({ timeline }: RunRecord, taken: readonly TakenStep[]):
   };
   const traffic = { ...trafficOf(timeline), isLost: () => false, fateOf: () => undefined };
   const steps = stepEntries(timeline, traffic, facts, stepsOf(timeline, first, last, 'every field'));
-  const told = steps.filter(({ atUs, parts }) => atUs > 0 || parts.join() !== 'starts');
+  const isStart = (n: number = 0): boolean => 'start' in (timeline.trace.lines[n - 1] ?? {});
+  const told = steps.filter(({ atUs, step, parts }) => atUs > 0 || parts.length > 1 || !isStart(step));
   return rowsOf([...scheduledFaults(facts, wordingOf(timeline.subject)), ...told]).slice(-MAX_STEPS);
 }
 
@@ -65,11 +67,12 @@ function tell(
   failure: Failure,
   system: AnySystem | undefined,
   marksVariant: boolean,
-): PageReport {
+): Account {
   const { header, lines } = timeline.trace;
-  const told = (run: WatchedRun): PageReport => {
-    const report = reportOf(run, failure);
-    return system?.rules?.hasSchedules === true ? machineReport(report, run, system) : report;
+  const told = (run: WatchedRun): Account => {
+    const actions = programRunOf(run.timeline, run.facts)?.actions ?? [];
+    const report = { ...reportOf(run, failure), hasStatements: actions.some(({ sql }) => sql !== undefined) };
+    return accountOf(system?.rules?.hasSchedules === true ? machineReport(report, run, system) : report, run);
   };
   const again =
     system && lines.length <= MAX_REPEATED ? runAgain(system, timeline.trace, marksVariant) : undefined;

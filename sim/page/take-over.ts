@@ -14,7 +14,7 @@ import type { AnySystem } from '../system/system.js';
 /** The maximum number of steps during manual stepping. It is limited because each click executes all steps again. */
 export const MAX_HAND_STEPS = 5_000;
 
-const EARLIER = 'Choose an earlier event, or step by hand from the start.';
+const EARLIER = 'Choose an earlier step, or step by hand from the start.';
 
 /** A scenario with these steps, whose fault-free phase begins right after them. */
 export function withSteps(base: Scenario, steps: readonly ScheduledStep[]): Scenario {
@@ -73,7 +73,7 @@ export function takeOver(
     const ids = new Set(trial.taken.map(({ id }) => id));
     if (!hasFailed && recorded.some(({ id, type }) => (type === 'Deliver' || type === 'Ask') && !ids.has(id)))
       throw new Error(
-        `Before this event the run has something that no step can do, such as a request from the page or a damaged message. ${EARLIER}`,
+        `Before this moment the run has something that no step can do, such as a request from the page or a damaged message. ${EARLIER}`,
       );
     return withSteps(
       base,

@@ -1,4 +1,4 @@
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
@@ -6,9 +6,7 @@ import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vite
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { expectAccessible } from './accessible.js';
 import { click, launch, PAGE_URL, panel, settled, visit } from './driving.js';
-
-const COMMAND = fileURLToPath(new URL('../cli/main.js', PAGE_URL));
-const EXAMPLES = new URL('../../../runtime-node/examples/', PAGE_URL);
+import { COMMAND, EXAMPLES, served } from './serving.js';
 
 let browser: Browser;
 let page: Page;
@@ -22,22 +20,6 @@ beforeAll(async () => {
 });
 afterEach(() => expect(errors.splice(0)).toEqual([]));
 afterAll(() => browser?.close());
-
-/** Starts a command that serves the page. Gives what it has printed by then, and the address. */
-async function served(...args: string[]): Promise<{ said: string; url: string }> {
-  const child = spawn(process.execPath, [COMMAND, ...args], { cwd: await temporaryFolder() });
-  onTestFinished(() => void child.kill());
-  let said = '';
-  return new Promise((resolve, reject) => {
-    child.on('exit', () => reject(new Error(said)));
-    child.stderr.on('data', (text) => (said += String(text)));
-    child.stdout.on('data', (text) => {
-      said += String(text);
-      const url = /^Open (http:\S+) /m.exec(said)?.[1];
-      if (url !== undefined) resolve({ said, url });
-    });
-  });
-}
 
 async function chooseBug(id: string): Promise<void> {
   await page.getByText('Gallery', { exact: true }).click();
@@ -55,7 +37,7 @@ it('the menu opens a bug with its faulty and its fixed code', async () => {
   expect(marked).toBe('if (state.leader !== context.from) state.votedFor = 0;');
   expect(await panel(page, 'Bug').locator('.corrected').innerText()).toMatch(/onAppend[^;]*state.role = /);
   expect(await panel(page, 'Bug').innerText()).toContain('akka-raft#56');
-  expect(await panel(page, /^Violated: /).count()).toBe(1);
+  expect(await panel(page, /^Broken: /).count()).toBe(1);
 });
 
 it.each([1_280, 390])(
@@ -84,7 +66,7 @@ it('a row selects its step, and the run passes without the marked step, also fro
 
   const selected = await page.locator('.story [aria-current]').innerText();
   expect(selected).toMatch(/gets Vote.*granted/);
-  expect(await page.locator('.place').innerText()).toContain(`Event ${parseInt(selected)} of`);
+  expect(await page.locator('.place').innerText()).toContain(`Step ${parseInt(selected)} of`);
   expect(await page.getByRole('button', { name: 'Crash', exact: true }).count()).toBe(0);
   await click(page, 'Leave out this step');
   expect(await page.locator('.verdict').innerText()).toContain('Verdict: valid');
@@ -102,18 +84,16 @@ it.each([1_280, 390])(
 
     await chooseBug('services/lost-update');
     const [first, second] = await Promise.all(
-      ['r1 client', 'r2 client'].map((text) =>
-        page.locator('.story li b', { hasText: text }).first().boundingBox(),
-      ),
+      [0, 1].map((row) => page.locator('.story circle').nth(row).boundingBox()),
     );
     const [cause, footer] = await Promise.all(
       ['.story mark', 'footer'].map((part) => page.locator(part).first().boundingBox()),
     );
     expect(second?.x).toBeGreaterThan(first?.x ?? NaN);
     expect(cause?.y).toBeLessThan(footer?.y ?? NaN);
-    await click(page, 'Go to the marked step');
+    await click(page, 'First step', /^Go to the (next )?marked step/);
 
-    expect(await panel(page, 'Violated: never a lost update').count()).toBe(1);
+    expect(await panel(page, 'Broken: never a lost update').count()).toBe(1);
     expect(await page.locator('.story [aria-current]').first().innerText()).toContain('select balance');
     expect(await panel(page, 'Bug').innerText()).toMatch(
       /Both read.*Fix\. Read with "for update".*needs Linux, Postgres/s,
@@ -143,7 +123,7 @@ it('Figure 8 opens at its marked step, with the logs beside the story in the fir
   expect(Math.max(bottom(story), bottom(logs))).toBeLessThan(footer?.y ?? NaN);
   expect(logs?.x).toBeGreaterThan((story?.x ?? NaN) + (story?.width ?? NaN));
   expect(await page.locator('.logs .committed').count()).toBeGreaterThan(0);
-  await click(page, 'First event');
+  await click(page, 'First step');
   expect(await page.evaluate("document.querySelector('.story').scrollTop")).toBe(0);
 });
 
@@ -234,14 +214,14 @@ it('Figure 8 of the Raft paper is made by clicks alone, and the command line rep
   await press('Node 1: Crash', 'Node 5: Restart');
   await elect(5, 2, [2, 4]);
 
-  const violated = await panel(page, /^Violated: /)
+  const broken = await panel(page, /^Broken: /)
     .getByRole('heading')
     .innerText();
-  expect(violated).toMatch(/leader.*committed/);
+  expect(broken).toMatch(/leader.*committed/);
   const [download] = await Promise.all([page.waitForEvent('download'), click(page, 'Save scenario')]);
   const replay = ['sim', '--system', file, '--scenario', await download.path()];
   const { stdout } = spawnSync(process.execPath, [COMMAND, ...replay], { cwd: await temporaryFolder() });
-  expect(String(stdout)).toContain(`broken     ${violated.replace('Violated: ', '')}`);
+  expect(String(stdout)).toContain(`broken     ${broken.replace('Broken: ', '')}`);
   await click(page, 'Undo');
   expect(await panel(page, 'Choose the next step').count()).toBe(1);
 });
@@ -253,7 +233,7 @@ it('the command finds the bug of a service, and serves its recording', async () 
 
   expect(said).toContain(`recorded   ${PAGE_URL}#bug=services/keep-alive-race`);
   expect(said).toMatch(/^broken +no request fails.*\^ the bug first matters here.*^fix /ms);
-  expect(await panel(page, 'Violated: no request fails').count()).toBe(1);
+  expect(await panel(page, 'Broken: no request fails').count()).toBe(1);
 });
 
 it('a link that adds a fault to a schedule is refused', async () => {
@@ -277,7 +257,7 @@ it('the command finds a bug, and serves its failure', { timeout: 300_000 }, asyn
   expect(said).toContain('^ the bug first matters here');
   expect(await page.locator('.story').innerText()).toContain('the bug first matters here');
   expect(said).toMatch(/^faulty .*^ +> +leader \?\?= alive.*^fixed$/ms);
-  expect(await panel(page, `Violated: ${property}`).count()).toBe(1);
+  expect(await panel(page, `Broken: ${property}`).count()).toBe(1);
   expect(await panel(page, 'Bug').innerText()).toContain('A broker outside the ISR is elected');
 });
 
@@ -289,5 +269,5 @@ it('the gallery also opens beside a system of the user', async () => {
 
   await chooseBug('kafka-isr/kip-101');
 
-  expect(await panel(page, /^Violated: /).count()).toBe(1);
+  expect(await panel(page, /^Broken: /).count()).toBe(1);
 });

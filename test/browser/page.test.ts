@@ -132,21 +132,21 @@ describe('a simulated cluster', () => {
       .last()
       .click();
     await panel(page, 'Branch A at the same time')
-      .getByRole('button', { name: /^Go to event/ })
+      .getByRole('button', { name: /^Go to step/ })
       .click();
     await settled(page);
 
     expect(await page.getByRole('group', { name: /^Differences/ }).innerText()).toContain('raft');
-    const shown = await panel(page, /^Event/).innerText();
+    const shown = await panel(page, /^Step \d+ in full/).innerText();
     await visit(page, await link());
-    expect(await panel(page, /^Event/).innerText()).toBe(shown);
+    expect(await panel(page, /^Step \d+ in full/).innerText()).toBe(shown);
   });
 });
 
 describe('a failure', () => {
   it('is explained as on the command line, and stepped through by keyboard', async () => {
     await visit(page, await served('stale.jsonl'));
-    await panel(page, 'Violated: linearizability').waitFor();
+    await panel(page, 'Broken: linearizability').waitFor();
     await click(page, /^Conflict.*set "green"/);
     await panel(page, 'Client requests').getByRole('button').nth(1).click();
     await settled(page);
@@ -238,7 +238,7 @@ describe('wavetank view', () => {
 
     await visit(page, await served('found.jsonl'));
 
-    await panel(page, 'Violated: few hits').waitFor();
+    await panel(page, 'Broken: few hits').waitFor();
     expect(await group('Nodes').innerText()).toMatch(/hits[^]*up\s+2/);
     await expectStatesOfCommandLine([1, 2], 'found.jsonl');
   });
@@ -258,7 +258,7 @@ describe('wavetank view', () => {
 
     await visit(page, pathToFileURL(join(folder, 'found.html')).href);
 
-    expect(await panel(page, 'Violated: few hits').innerText()).toContain(`</script>${MARKUP}2`);
+    expect(await panel(page, 'The story').innerText()).toContain(`</script>${MARKUP}2`);
     expect(await group('Nodes').innerText()).toMatch(/hits[^]*up\s+2/);
   });
 
@@ -277,7 +277,7 @@ describe('wavetank view', () => {
 
     await visit(page, await served('wavetank-failure-1.jsonl'));
 
-    expect(await panel(page, 'Violated: no program throws').innerText()).toMatch(
+    expect(await panel(page, 'Broken: no program throws').innerText()).toMatch(
       /the total is wrong\n +at shop\.ts:3:15/,
     );
     const last = await group('Input and effects').innerText();
@@ -554,7 +554,7 @@ const LESSONS: Record<string, Clicks[]> = {
   Quorums: [
     (_, leader) => [after(leader, 5), 'Crash', after(leader + 1, 5), 'Crash', leader, 'Write'],
     () => ['Crash'],
-    () => ['Restart', ...Array<string>(6).fill('Last event'), 'Write'],
+    () => ['Restart', ...Array<string>(6).fill('Last step'), 'Write'],
   ],
   'Figure 8 of the Raft paper': [([leader, rival]) => [leader, 'Crash', rival, 'Restart']],
   'Stale reads and leases': [

@@ -10,7 +10,7 @@ import {
   type PostgresOptions,
 } from '../../runtime-node/processes/index.js';
 import { inOwnTask } from '../../runtime-node/support/own-task.js';
-import { reportOfRecord } from '../../sim/page/story.js';
+import { accountOfRecord } from '../../sim/page/story.js';
 import { reportOf } from '../../sim/story/report.js';
 import { watchRun } from '../../sim/story/watch.js';
 import { chooseProfile } from '../../sim/system/choose-profile.js';
@@ -170,9 +170,9 @@ describe('TLS', () => {
     expect(rows.map(({ parts, source = '' }) => [...parts, source].join(' '))).toContainEqual(
       expect.stringMatching(/^insert into t values \(1\).*\.ts:2/),
     );
-    expect(reportOfRecord({ failure, timeline: replayed } as never, without as never, false)?.rows).toEqual(
-      rows,
-    );
+    expect(
+      accountOfRecord({ failure, timeline: replayed } as never, without as never, false)?.report.rows,
+    ).toEqual(rows);
   });
 
   it('reaches Valkey', async () => {

@@ -2,6 +2,7 @@
 
 import type { VNode } from 'preact';
 import type { Frame, View } from '../../../sim/page/protocol.js';
+import { capitalized } from '../../../sim/page/words.js';
 import { BranchBar, ComparisonPanel } from './branches.js';
 import { BugPanel } from './bug.js';
 import { Cluster } from './cluster.js';
@@ -14,11 +15,13 @@ import { FailurePanels, hasNodesBeside } from './failure.js';
 import { HandPanels } from './hand.js';
 import { Header } from './header.js';
 import { CallsPanel, FlightsPanel, StatePanel, StepPanel } from './inspector.js';
+import { RingLegend } from './legend.js';
 import { LessonPanel } from './lesson.js';
 import { LoadPanels, PartitionsPanel, PlacementPanels } from './live.js';
 import { Choice, Panel } from './parts.js';
 import { look, type Player } from './player.js';
 import { Timeline } from './timeline.js';
+import { labelOf } from './words.js';
 
 export function App(player: Player): VNode {
   const { frame, view, error, isBehind, isOpening } = player;
@@ -68,49 +71,57 @@ function Panels({ frame, view }: { readonly frame: Frame; readonly view: View })
 
 /** The panels about the nodes. They are left out for a gallery bug that has only a recorded report, and so no nodes. */
 function Columns({ frame, view }: { readonly frame: Frame; readonly view: View }): VNode {
-  const { run, live, cluster, groups, group } = frame;
+  const { run, live, cluster, groups, group, words } = frame;
   const isScheduled = run?.controls?.schedule !== undefined;
   const controls = isScheduled ? undefined : run?.controls;
   const selected = cluster.nodes.find(({ node }) => node === view.node);
+  const isAlone = run?.failure !== undefined && cluster.nodes.length === 1 && selected !== undefined;
+  const canAct = controls !== undefined && (!controls.isCalm || controls.requests !== 'none');
   return (
     <div class="columns">
       <div class="stack">
-        <Panel title="Cluster">
-          {groups.length > 1 && (
-            <Choice
-              label="Group"
-              value={group}
-              options={groups}
-              onChoice={(value) => look({ group: Number(value) })}
+        {(!isAlone || groups.length > 1) && (
+          <Panel title={words.hasRoles ? 'Cluster' : capitalized(words.members)} kind="picture">
+            {groups.length > 1 && (
+              <Choice
+                label="Group"
+                value={group}
+                options={groups}
+                onChoice={(value) => look({ group: Number(value) })}
+              />
+            )}
+            <Cluster
+              picture={cluster}
+              selected={view.node}
+              controls={controls}
+              hasTable={!hasNodesBeside(frame)}
             />
-          )}
-          <Cluster
-            picture={cluster}
-            selected={view.node}
-            controls={controls}
-            hasTable={!hasNodesBeside(frame)}
-          />
-        </Panel>
+            <RingLegend hasMessages={run !== undefined} />
+          </Panel>
+        )}
         {run?.comparison && <ComparisonPanel comparison={run.comparison} node={view.node} />}
         {live?.workflowTypes?.[0] !== undefined && <RunPanel types={live.workflowTypes} />}
         {live?.entityTypes?.[0] !== undefined && <EntityPanel live={live} />}
         {live && <PartitionsPanel live={live} />}
         {live && <PlacementPanels live={live} />}
+        {run && !isAlone && <SpaceTime run={run} n={frame.n} nodes={cluster.nodes.map(({ node }) => node)} />}
         {frame.costs && <CostPanel key={frame.title} {...frame.costs} />}
-        {run && <SpaceTime run={run} n={frame.n} nodes={cluster.nodes.map(({ node }) => node)} />}
         {run?.step && <StepPanel step={run.step} n={frame.n} />}
       </div>
       <div class="stack">
-        {controls && selected && (
-          <Panel title={`Node ${view.node}`} kind="controls">
+        {canAct && selected && (
+          <Panel title={`${capitalized(words.noun)} ${labelOf(view.node)}`} kind="controls">
             <FaultControls controls={controls} selected={selected} cluster={cluster} />
             <RequestControls controls={controls} node={view.node} />
           </Panel>
         )}
         {live && <LoadPanels live={live} />}
-        {run && !run.hand && <FlightsPanel flights={cluster.flights} canLose={controls !== undefined} />}
-        {run && <CallsPanel calls={run.calls} />}
         {run && <StatePanel state={run.state} view={view} />}
+        {run && run.calls.length > 0 && <CallsPanel calls={run.calls} />}
+        {/* It comes and goes while the run plays, so nothing is below it. */}
+        {run && !run.hand && cluster.flights.length > 0 && (
+          <FlightsPanel flights={cluster.flights} canLose={controls !== undefined} />
+        )}
       </div>
     </div>
   );

@@ -7,6 +7,7 @@ import { save } from './files.js';
 import { currentLink } from './links.js';
 import { Choice, EventLink, Lines, Panel } from './parts.js';
 import { act, look, send } from './player.js';
+import { memberOf, words } from './words.js';
 
 export function BranchBar({
   run: { branch, branches, comparison, controls, hand },
@@ -103,16 +104,19 @@ export function ComparisonPanel({
     <Panel title={`Branch ${branch} at the same time`}>
       <p>
         {firstDifference === undefined ? (
-          'The branches have the same events so far.'
+          'The branches have the same steps so far.'
         ) : (
           <>
-            The branches differ from event <EventLink n={firstDifference} /> on.
+            The branches differ from {words().line} <EventLink n={firstDifference} /> on.
           </>
         )}
         {verdict !== undefined && ` Branch ${branch} ends as ${verdict}.`}
       </p>
       <Cluster picture={cluster} selected={node} />
-      <Lines title={`Differences of node ${node}, from branch ${branch} to the shown one`} lines={changes} />
+      <Lines
+        title={`Differences of ${memberOf(node)}, from branch ${branch} to the shown one`}
+        lines={changes}
+      />
     </Panel>
   );
 }

@@ -8,9 +8,11 @@ import type {
   NodePicture,
   RunningTimer,
 } from '../../../sim/page/protocol.js';
+import { capitalized } from '../../../sim/page/words.js';
 import { lose, toggleLink } from './controls.js';
 import { Panel, Table } from './parts.js';
 import { look } from './player.js';
+import { labelOf, words } from './words.js';
 
 interface ClusterProps {
   readonly picture: ClusterPicture;
@@ -36,8 +38,9 @@ export function Cluster(props: ClusterProps & { readonly hasTable?: boolean }): 
 
 /** The table beside a story. */
 export function NodesPanel({ picture, n }: { readonly picture: ClusterPicture; readonly n: number }): VNode {
+  const { members, line } = words();
   return (
-    <Panel title={n === 0 ? 'The nodes before their start' : `The nodes after step ${n}`} kind="nodes">
+    <Panel title={`The ${members} ${n === 0 ? 'before their start' : `after ${line} ${n}`}`} kind="nodes">
       <NodeTable picture={picture} />
     </Panel>
   );
@@ -52,9 +55,9 @@ function NodeTable({ picture: { nodes } }: { readonly picture: ClusterPicture })
   return (
     <div>
       <Table
-        title="Nodes"
-        head={['node', 'role', ...names]}
-        rows={nodes.map((node) => [node.node, node.role, ...names.map((name) => cell(node, name))])}
+        title={capitalized(words().members)}
+        head={[words().noun, words().hasRoles ? 'role' : 'status', ...names]}
+        rows={nodes.map((node) => [labelOf(node.node), node.role, ...names.map((name) => cell(node, name))])}
       />
       {nodes.some(({ log }) => log.length > 0) && <Logs nodes={nodes} />}
     </div>
@@ -63,6 +66,7 @@ function NodeTable({ picture: { nodes } }: { readonly picture: ClusterPicture })
 
 function Ring({ picture, selected, controls }: ClusterProps): VNode {
   const { nodes, flights, cuts } = picture;
+  const { noun, hasRoles } = words();
   const radius = Math.min(40, 330 / nodes.length);
   const placeOf = (node: number): Point => {
     const angle = (2 * Math.PI * nodes.findIndex((one) => one.node === node)) / nodes.length;
@@ -72,14 +76,14 @@ function Ring({ picture, selected, controls }: ClusterProps): VNode {
     .flatMap(({ node: a }) => nodes.filter(({ node }) => node > a).map(({ node: b }) => [a, b] as const))
     .filter((pair) => nodes.length <= MAX_MESHED || pair.includes(selected));
   return (
-    <svg class="ring" viewBox="-190 -190 380 380" role="group" aria-label="Select a node">
+    <svg class="ring" viewBox="-190 -190 380 380" role="group" aria-label={`Select a ${noun}`}>
       {/* The panels have a button for every action that a click on a link or a message offers. */}
       <g aria-hidden="true" class={controls && 'clickable'}>
         {pairs.map(([a, b]) => {
           const d = `M${placeOf(a).join()}L${placeOf(b).join()}`;
           return (
             <g class="wire" onClick={() => controls?.isCalm === false && toggleLink(picture, a, b)}>
-              <title>{`Link ${a}–${b}`}</title>
+              <title>{`Link ${labelOf(a)}–${labelOf(b)}`}</title>
               <path d={d} class={cuts.some(({ from, to }) => from === a && to === b) ? 'cut' : 'whole'} />
               <path d={d} class="target" />
             </g>
@@ -106,7 +110,7 @@ function Ring({ picture, selected, controls }: ClusterProps): VNode {
           data-role={role}
           role="button"
           tabindex={0}
-          aria-label={`Node ${node}, ${role} ${captionOf(facts)}`}
+          aria-label={`${capitalized(noun)} ${labelOf(node)}, ${role} ${captionOf(facts)}`}
           aria-pressed={node === selected}
           transform={`translate(${placeOf(node).join()}) scale(${radius / 40})`}
           onClick={() => look({ node })}
@@ -118,8 +122,8 @@ function Ring({ picture, selected, controls }: ClusterProps): VNode {
         >
           <circle r={45} class="halo" />
           <circle r={40} class="body" />
-          <text y={-11} class="name">
-            {node}{' '}
+          <text y={-11} class={hasRoles ? 'name' : undefined}>
+            {labelOf(node)}{' '}
           </text>
           <text y={7}>{role.slice(0, 12)} </text>
           <text y={22}>{captionOf(facts)}</text>

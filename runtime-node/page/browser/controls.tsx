@@ -5,7 +5,9 @@ import { useState } from 'preact/hooks';
 import { KEY_REQUESTS, type KeyRequest } from '../../../sim/scenario/intervention.js';
 import type { NodeAction } from '../../../sim/page/actions.js';
 import type { ClusterPicture, Controls, Flight, NodePicture } from '../../../sim/page/protocol.js';
+import { capitalized } from '../../../sim/page/words.js';
 import { act, send } from './player.js';
+import { labelOf, memberOf, words } from './words.js';
 
 export function toggleLink(cluster: ClusterPicture, node: number, other: number): void {
   const fault = faultOfLink(cluster, node, other);
@@ -43,12 +45,15 @@ export function FaultControls({
     </button>
   );
   const drift = lasting('ClockDrift');
+  const others = cluster.nodes.filter((other) => other.node !== node);
   return (
     <>
-      <p class="faint">Click to select a node, cut a link or lose a message.</p>
+      {others.length > 0 && (
+        <p class="faint">Click to select a {words().noun}, cut a link or lose a message.</p>
+      )}
       <div class="row">
-        {button('Crash', 'Crash', 'Restart')}
-        {button('Isolate', 'Isolate', 'Reconnect')}
+        {button('Crash', capitalized(words().crash), 'Restart')}
+        {others.length > 0 && button('Isolate', 'Isolate', 'Reconnect')}
         {button('SlowDisk', 'Slow disk', 'Normal disk')}
         {button('SlowClock', 'Slow clock', 'Normal clock', drift)}
         {drift === undefined && button('FastClock', 'Fast clock')}
@@ -56,20 +61,20 @@ export function FaultControls({
         {canChangeMembers &&
           (role === 'off' ? button('Join', 'Add to cluster') : button('Leave', 'Remove from cluster'))}
       </div>
-      <div class="row">
-        Cut link to
-        {cluster.nodes
-          .filter((other) => other.node !== node)
-          .map(({ node: other }) => (
+      {others.length > 0 && (
+        <div class="row">
+          Cut link to
+          {others.map(({ node: other }) => (
             <button
-              aria-label={`Cut link to ${other}`}
+              aria-label={`Cut link to ${labelOf(other)}`}
               aria-pressed={faultOfLink(cluster, node, other) !== undefined}
               onClick={() => toggleLink(cluster, node, other)}
             >
-              {other}
+              {labelOf(other)}
             </button>
           ))}
-      </div>
+        </div>
+      )}
       <ul aria-label="Faults">
         {faults.map(({ fault, text }) => (
           <li>
@@ -98,7 +103,7 @@ export function RequestControls({
     act(({ run }) => ({ type: 'Ask', node, id: run?.controls?.nextId ?? 1, ...(request && { request }) }));
   return (
     <>
-      <h3>Ask node {node}</h3>
+      <h3>Ask {memberOf(node)}</h3>
       {requests === 'drawn' ? (
         <button onClick={() => ask()}>Send a request</button>
       ) : (
@@ -127,7 +132,7 @@ export function RequestControls({
                 disabled={key === ''}
                 onClick={() => ask({ type, key, ...(type === 'write' && { value }) })}
               >
-                {type.charAt(0).toUpperCase() + type.slice(1)}
+                {capitalized(type)}
               </button>
             ))}
           </div>
@@ -138,7 +143,7 @@ export function RequestControls({
           <li>
             <span>
               {id}. {[request?.type ?? 'request', request?.key, request?.otherKey, request?.value].join(' ')}{' '}
-              at node {asked} → <b>{answer ?? 'no answer yet'}</b>
+              at {memberOf(asked)} → <b>{answer ?? 'no answer yet'}</b>
             </span>
             {request?.type === 'write' && request.otherKey === undefined && (
               <button

@@ -2,10 +2,17 @@
 
 import type { VNode } from 'preact';
 import type { RunFrame } from '../../../sim/page/protocol.js';
+import { capitalized } from '../../../sim/page/words.js';
+import { DiagramLegend } from './legend.js';
 import { Panel } from './parts.js';
 import { goTo } from './player.js';
+import { labelOf, words } from './words.js';
 
-const TRACK = 30;
+/** The tracks share this height, so that the whole diagram fits into the first screen. */
+const HEIGHT = 115;
+const MIN_TRACK = 13;
+const MAX_TRACK = 30;
+const MAX_LABEL_CHARS = 16;
 
 export function SpaceTime({
   run: {
@@ -19,53 +26,60 @@ export function SpaceTime({
   readonly n: number;
   readonly nodes: readonly number[];
 }): VNode {
+  const track = Math.max(MIN_TRACK, Math.min(MAX_TRACK, HEIGHT / nodes.length));
   const first = events[0]?.n ?? 1;
-  const x = (event: number): string => `${5 + (94 * (event - first)) / Math.max(20, events.length)}%`;
-  const y = (node: number): number => (nodes.indexOf(node) + 0.5) * TRACK;
+  const x = (event: number): string => `${2 + (97 * (event - first)) / Math.max(20, events.length)}%`;
+  const y = (node: number): number => (nodes.indexOf(node) + 0.5) * track;
   const chain = new Set<number | undefined>(step?.chain.map((link) => link.n));
   return (
     <Panel title="Space-time diagram">
-      <svg
-        class="diagram"
-        height={nodes.length * TRACK}
-        role="img"
-        aria-label={`Events ${first} to ${first + events.length - 1}. The next panel has the current one as text.`}
-      >
-        {nodes.map((node) => (
-          <g>
-            <line class="lane" x1={16} x2="100%" y1={y(node)} y2={y(node)} />
-            <text x={6} y={y(node) + 4}>
-              {node}
-            </text>
-          </g>
-        ))}
-        <line class="cursor" x1={x(n)} x2={x(n)} y1={0} y2="100%" />
-        {arrows.map(({ from, to, sent, received }) => (
-          <line
-            class={
-              received === undefined ? 'cut' : chain.has(sent) && chain.has(received) ? 'cause' : 'arrow'
-            }
-            x1={x(sent)}
-            y1={y(from)}
-            x2={x(received ?? sent + 2)}
-            y2={y(to) - (received === undefined ? 0.4 * TRACK * Math.sign(to - from) : 0)}
-          />
-        ))}
-        {events.map((event) => (
-          <circle
-            class={`event ${event.type} ${chain.has(event.n) ? 'cause' : ''}`}
-            cx={x(event.n)}
-            cy={y(event.node)}
-            r={event.n === n ? 7 : 4.5}
-            onClick={() => goTo({ n: event.n })}
-          >
-            <title>{`${event.n} ${event.text}`}</title>
-          </circle>
-        ))}
-      </svg>
-      <p class="faint">
-        Time goes right, one event at a time. Thick: the causes of the current event. Dashed: does not arrive.
-      </p>
+      <div class="tracks">
+        <div class="faint" style={{ lineHeight: `${track}px` }}>
+          {nodes.map((node) => (
+            <div>{labelOf(node).slice(0, MAX_LABEL_CHARS)}</div>
+          ))}
+        </div>
+        <svg
+          class="diagram"
+          height={nodes.length * track}
+          role="img"
+          aria-label={`${capitalized(words().line)}s ${first} to ${first + events.length - 1}. The next panel has the current one as text.`}
+        >
+          {nodes.map((node) => (
+            <line class="lane" x2="100%" y1={y(node)} y2={y(node)} />
+          ))}
+          <line class="cursor" x1={x(n)} x2={x(n)} y1={0} y2="100%" />
+          {arrows.map(({ from, to, sent, received, isLost }) => (
+            <line
+              class={
+                isLost
+                  ? 'cut'
+                  : received === undefined
+                    ? 'arrow pending'
+                    : chain.has(sent) && chain.has(received)
+                      ? 'cause'
+                      : 'arrow'
+              }
+              x1={x(sent)}
+              y1={y(from)}
+              x2={x(received ?? sent + 2)}
+              y2={y(to) - (received === undefined ? 0.4 * track * Math.sign(to - from) : 0)}
+            />
+          ))}
+          {events.map((event) => (
+            <circle
+              class={`event ${event.type} ${chain.has(event.n) ? 'cause' : ''}`}
+              cx={x(event.n)}
+              cy={y(event.node)}
+              r={event.n === n ? 7 : 4.5}
+              onClick={() => goTo({ n: event.n })}
+            >
+              <title>{`${event.n} ${event.text}`}</title>
+            </circle>
+          ))}
+        </svg>
+      </div>
+      <DiagramLegend />
     </Panel>
   );
 }

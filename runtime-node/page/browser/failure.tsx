@@ -1,17 +1,15 @@
-/** The violated property with its story, the history without a valid order, and the probability of the failure over time. */
+/** The first screen of a failure, for all forms: what is broken, and below it the story beside the state. */
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Frame, Probability, RunFrame } from '../../../sim/page/protocol.js';
+import type { Frame, PageReport, Probability, RunFrame } from '../../../sim/page/protocol.js';
+import { positionOf } from '../../../sim/page/row-position.js';
 import type { Failure } from '../../../sim/world/world.js';
-import { DIVERGES } from '../../../sim/story/divergence.js';
-import { describeMs } from '../../../sim/story/rows.js';
 import { BugPanel } from './bug.js';
 import { NodesPanel } from './cluster.js';
-import { Panel, percent, Scrolls, timeText } from './parts.js';
+import { Panel, percent, Scrolls } from './parts.js';
 import { goTo, send } from './player.js';
-import { RequestStory } from './request-story.js';
-import { SelectedPanel } from './selected.js';
+import { ParticipantsPanel, SelectedPanel } from './selected.js';
 import { Story } from './story.js';
 
 const MAX_CHARACTERS = 5_000;
@@ -22,146 +20,141 @@ interface Failed {
   readonly failure: Failure;
 }
 
-/**
- * Whether to draw the nodes beside the failure: in a manual run, or if the failure's story mentions a node. Stories of programs
- * and entities do not.
- */
+/** Whether the table of the nodes is beside a story. Entities take its place. */
 export function hasNodesBeside({ run, cluster }: Frame): boolean {
-  const names = new Set(cluster.nodes.map(({ node }) => `node ${node}`));
-  return run?.hand !== undefined || run?.report?.rows.some(({ who }) => names.has(who)) === true;
+  return (
+    (run?.hand ?? run?.failure) !== undefined &&
+    cluster.nodes.length > 0 &&
+    run?.participants?.type !== 'entities'
+  );
 }
 
 export function FailurePanels({ frame, run, failure }: Failed): VNode {
-  const { probability, report } = run;
+  const { probability, report, selected, participants, times } = run;
   const { operations = [] } = failure;
-  const waits = report?.waits ?? [];
-  const hasNodes = hasNodesBeside(frame);
-  const advice = report?.advice;
-  const beside = [
-    advice !== undefined && (
-      <section class="panel advice" aria-label="Hint">
-        <b>Hint.</b> {advice}
-      </section>
-    ),
-    hasNodes && run.selected && <SelectedPanel step={run.selected} n={frame.n} />,
-    hasNodes && <NodesPanel picture={frame.cluster} n={frame.n} />,
-    probability && <Curve probability={probability} endUs={failure.atUs} atUs={frame.atUs} />,
-    frame.bug && <BugPanel bug={frame.bug} />,
-    waits.length > 0 && (
-      <Panel title="What waits for what">
-        {waits.map((wait) => (
-          <p>{wait}</p>
-        ))}
-      </Panel>
-    ),
-    operations.length > 0 && <History operations={operations} />,
-  ];
+  const { waits = [], advice, hint: [cause, remedy] = [] } = report ?? {};
   return (
-    <div class={hasNodes ? 'opening with-nodes' : 'opening'}>
-      <StoryPanel frame={frame} run={run} failure={failure} />
-      {beside.some(Boolean) && (
-        <div class="stack beside" role="group" aria-label="About the failure" tabIndex={0}>
-          {beside}
-        </div>
+    <div class="opening">
+      <BrokenPanel frame={frame} run={run} failure={failure} />
+      {report && report.rows.length > 0 && (
+        <StoryPanel key={`${frame.title} ${run.branch}`} frame={frame} report={report} />
       )}
+      <div class="stack beside" role="group" aria-label="About the failure" tabIndex={0}>
+        {(advice ?? cause) !== undefined && (
+          <section class="panel advice" aria-label="Hint">
+            {advice === undefined ? (
+              <>
+                <b>Usual cause.</b> {cause} <b>Remedy.</b> {remedy}
+              </>
+            ) : (
+              <>
+                <b>Hint.</b> {advice}
+              </>
+            )}
+          </section>
+        )}
+        {selected && <SelectedPanel step={selected} />}
+        {hasNodesBeside(frame) && <NodesPanel picture={frame.cluster} n={frame.n} />}
+        {participants && participants.rows.length > 0 && <ParticipantsPanel {...participants} />}
+        {probability && (
+          <Curve probability={probability} endUs={failure.atUs} atUs={frame.atUs} times={times} />
+        )}
+        {frame.bug && <BugPanel bug={frame.bug} />}
+        {waits.length > 0 && (
+          <Panel title="What waits for what">
+            {waits.map((wait) => (
+              <p>{wait}</p>
+            ))}
+          </Panel>
+        )}
+        {operations.length > 0 && <History operations={operations} times={times} />}
+      </div>
     </div>
   );
 }
 
-function StoryPanel({ frame, run: { report, probability, controls, branch }, failure }: Failed): VNode {
-  const { property, detail, operations = [] } = failure;
-  // The text draws the history's bars with characters. Drop those lines, because the page draws its own bars.
-  const lines = (report?.detail ?? detail.slice(0, MAX_CHARACTERS).split('\n')).filter(
-    (line) => operations.length === 0 || !/^ {2}[x ] .+ #\d+ +\|/.test(line),
-  );
-  const facts = [
-    `Found at ${describeMs(report?.atMs ?? failure.atUs / 1_000)}`,
-    ...(report === undefined
-      ? []
-      : [
-          report.size,
-          ...report.conditions,
-          ...report.leftOut.map((text) => `left out: ${text.replace(' (--verbose has all)', '')}`),
-        ]),
-  ];
-  const session = report?.rows.find(({ who, parts }) => /#\d+$/.test(who) && parts[0]?.startsWith('| '))?.who;
-  const marks = report?.rows.filter(({ mark }) => mark !== undefined);
-  const marked = (marks?.find(({ mark }) => mark?.includes(DIVERGES)) ?? marks?.[0])?.step;
-  const [showsAll, setShowsAll] = useState(false);
-  const rows = (showsAll ? report?.verbose.rows : undefined) ?? report?.rows;
-  const [cause, remedy] = report?.hint ?? [];
-  const isOfRequests =
-    rows?.some(({ request, source }) => (request ?? source) !== undefined) === true &&
-    !rows.some(({ sentIn }) => sentIn !== undefined);
+function BrokenPanel({ run: { report, probability, controls, times }, failure }: Failed): VNode {
+  const { size, conditions = [], detail = [failure.detail.slice(0, MAX_CHARACTERS)] } = report ?? {};
+  const text = detail.join('\n');
   return (
-    <Panel title={`Violated: ${property.slice(0, MAX_CHARACTERS)}`} kind="failure">
-      {lines.length > 0 && (
-        <Scrolls title="What the check says">
-          <pre>{lines.join('\n')}</pre>
-        </Scrolls>
-      )}
-      <div class="faint">{facts.join(' · ')}</div>
-      {session !== undefined && (
-        <div class="faint">
-          {session} is a session of the database. A | marks a statement inside a transaction, and =&gt; its
-          result.
-        </div>
-      )}
-      {cause !== undefined && (
-        <p class="hint">
-          <b>Usual cause.</b> {cause} <b>Remedy.</b> {remedy}
-        </p>
-      )}
-      {rows && isOfRequests && <RequestStory key={frame.title} rows={rows} n={frame.n} />}
-      {rows && !isOfRequests && (
-        <Story
-          key={`${frame.title} ${branch}`}
-          rows={rows}
-          n={frame.n}
-          opensAt={
-            hasNodesBeside(frame) || frame.n === marked || controls?.canUndo === true ? 'selection' : 'start'
-          }
-        />
-      )}
+    <Panel title={`Broken: ${failure.property.slice(0, MAX_CHARACTERS)}`} kind="failure">
       <div class="row">
-        {marked !== undefined && <button onClick={() => goTo({ n: marked })}>Go to the marked step</button>}
         <button onClick={() => goTo({})}>Go to the failure</button>
-        {report?.verbose.rows !== undefined &&
-          (report.leftOut.length > 0 || report.rows.some(({ folded }) => folded)) && (
-            <button aria-pressed={showsAll} onClick={() => setShowsAll(!showsAll)}>
-              Show all rows
-            </button>
-          )}
         {controls && probability === undefined && (
           <button onClick={() => void send({ type: 'Estimate' })}>Estimate its probability over time</button>
         )}
+      </div>
+      {text !== '' && (
+        <Scrolls title="What the check says">
+          <pre>{text}</pre>
+        </Scrolls>
+      )}
+      <div class="faint">{[`At ${times[failure.atUs]}`, size ?? [], conditions].flat().join(' · ')}</div>
+    </Panel>
+  );
+}
+
+function StoryPanel({
+  frame: { n, run },
+  report,
+}: {
+  readonly frame: Frame;
+  readonly report: PageReport;
+}): VNode {
+  const { rows, verbose, leftOut, hasStatements } = report;
+  const [showsAll, setShowsAll] = useState(false);
+  const marked = rows.filter(({ mark, step }) => mark !== undefined && step !== undefined).map(positionOf);
+  const next = marked.find((position) => (position.n ?? 0) > n) ?? marked[0];
+  return (
+    <Panel title="The story" kind="told">
+      <div class="row">
+        {next && (
+          <button onClick={() => goTo(next)}>Go to the {marked.length > 1 && 'next '}marked step</button>
+        )}
+        {verbose.rows !== undefined && (leftOut.length > 0 || rows.some(({ folded }) => folded)) && (
+          <button aria-pressed={showsAll} onClick={() => setShowsAll(!showsAll)}>
+            Show all rows
+          </button>
+        )}
+      </div>
+      <Story rows={showsAll ? (verbose.rows ?? rows) : rows} n={n} atUs={run?.selected?.atUs} />
+      <div class="faint">
+        {hasStatements === true &&
+          '#1 is a session of the database. A | marks a statement inside a transaction, and => its result. '}
+        {leftOut.length > 0 && `Left out: ${leftOut.join('; ')}`}
       </div>
     </Panel>
   );
 }
 
 /** Times are drawn by rank, because only their order matters. */
-function History({ operations }: { readonly operations: NonNullable<Failure['operations']> }): VNode {
-  const times = [
+function History({
+  operations,
+  times,
+}: {
+  readonly operations: NonNullable<Failure['operations']>;
+  readonly times: RunFrame['times'];
+}): VNode {
+  const ranks = [
     ...new Set(operations.flatMap(({ invokedAt, answeredAt }) => [invokedAt, answeredAt ?? Infinity])),
   ].sort((a, b) => a - b);
   return (
     <div class="panel" role="group" aria-label="History">
       <h3>The history has no valid order</h3>
       {operations.map(({ text, invokedAt, answeredAt, isBlocked }) => {
-        const [from, to] = [times.indexOf(invokedAt), times.indexOf(answeredAt ?? Infinity)];
+        const [from, to] = [ranks.indexOf(invokedAt), ranks.indexOf(answeredAt ?? Infinity)];
         return (
           <button class="operation" onClick={() => goTo({ atUs: answeredAt ?? invokedAt })}>
             {isBlocked ? 'Conflict: ' : ''}
             {text}{' '}
             <span class="faint">
-              ({timeText(invokedAt)} to {answeredAt === null ? 'no answer' : timeText(answeredAt)})
+              ({times[invokedAt]} to {answeredAt === null ? 'no answer' : times[answeredAt]})
             </span>
             <i
               class={isBlocked ? 'blocked' : ''}
               style={{
-                marginLeft: percent(from, times.length - 1),
-                width: percent(to - from, times.length - 1),
+                marginLeft: percent(from, ranks.length - 1),
+                width: percent(to - from, ranks.length - 1),
               }}
             />
           </button>
@@ -175,10 +168,12 @@ function Curve({
   probability: { runs, points },
   endUs,
   atUs,
+  times,
 }: {
   readonly probability: Probability;
   readonly endUs: number;
   readonly atUs: number;
+  readonly times: RunFrame['times'];
 }): VNode {
   const x = (us: number): string => percent(Math.min(us, endUs), endUs);
   const y = (failed: number): string => percent(runs - failed, runs);
@@ -222,7 +217,7 @@ function Curve({
           {points.map((point) => (
             <li>
               <button class="link" onClick={() => goTo({ atUs: point.atUs })}>
-                from {timeText(point.atUs)}: {point.failed}
+                from {times[point.atUs]}: {point.failed}
               </button>
             </li>
           ))}

@@ -31,7 +31,7 @@ export function HandPanels({
     if (document.activeElement === document.body) box.current?.focus({ preventScroll: true });
   }, [frame.run?.actions.length]);
   return (
-    <div class="opening with-nodes">
+    <div class="opening">
       <Panel title="Choose the next step" kind="hand">
         <div class="choices" ref={box} role="group" aria-label="Steps" tabIndex={0}>
           <ClientChoices menu={menu} />
@@ -46,7 +46,7 @@ export function HandPanels({
           {rows.length === 0 ? (
             <p class="faint">All nodes have started.</p>
           ) : (
-            <Story rows={rows} n={frame.n} opensAt="selection" />
+            <Story rows={rows} n={frame.n} />
           )}
         </Panel>
       </div>

@@ -2,10 +2,12 @@
 
 import type { VNode } from 'preact';
 import type { CallRow, Flight, StateDetails, StepDetails, View } from '../../../sim/page/protocol.js';
+import { capitalized } from '../../../sim/page/words.js';
 import { kindOf } from './cluster.js';
 import { lose } from './controls.js';
-import { EventLink, Lines, nameOf, Panel, Scrolls } from './parts.js';
+import { EventLink, Lines, Panel, Scrolls } from './parts.js';
 import { look } from './player.js';
+import { labelOf, memberOf, words } from './words.js';
 
 export function StepPanel({
   step: { node, input, effects, changes, chain },
@@ -15,11 +17,11 @@ export function StepPanel({
   readonly n: number;
 }): VNode {
   return (
-    <Panel title={`Event ${n}, on node ${node}`} kind="step">
+    <Panel title={`${capitalized(words().line)} ${n} in full, on ${memberOf(node)}`} kind="step">
       <div class="halves">
         <div>
           <Lines title="Input and effects" lines={[input, ...effects.map((effect) => `→ ${effect}`)]} />
-          <Lines title="State changes" lines={changes} />
+          {changes.length > 0 && <Lines title="State changes" lines={changes} />}
         </div>
         <div>
           <h3>Causal chain, newest first</h3>
@@ -46,7 +48,7 @@ export function FlightsPanel({
 }): VNode {
   return (
     <Panel title="Messages in flight">
-      <Scrolls title="Messages" kind="fixed">
+      <Scrolls title="Messages" kind="short">
         <ul>
           {flights.map((flight) => {
             const { from, to, text, arrives, isWaiting } = flight;
@@ -54,12 +56,12 @@ export function FlightsPanel({
               <li>
                 <i class={`flight ${kindOf(flight)}`} />
                 <span>
-                  {nameOf(from)} → {nameOf(to)}: {text}
-                  {arrives ? '' : isWaiting ? ' (waits)' : ' (does not arrive)'}
+                  {labelOf(from)} → {labelOf(to)}: {text}
+                  {arrives ? '' : isWaiting ? ' (waits)' : ' (never arrives)'}
                 </span>
                 {canLose && arrives && from !== 0 && (
                   <button
-                    aria-label={`Lose ${flight.type} from ${from} to ${nameOf(to)}`}
+                    aria-label={`Lose ${flight.type} from ${labelOf(from)} to ${labelOf(to)}`}
                     onClick={() => lose(flight)}
                   >
                     Lose
@@ -77,13 +79,13 @@ export function FlightsPanel({
 export function CallsPanel({ calls }: { readonly calls: readonly CallRow[] }): VNode {
   return (
     <Panel title="Client requests">
-      <Scrolls title="Requests, newest first" kind="fixed">
+      <Scrolls title="Requests, newest first" kind="short">
         <ul>
           {calls.toReversed().map(({ n, node, text, answer }) => (
             <li>
               <EventLink n={n} />
               <span>
-                node {node}: {text} → <b>{answer?.text ?? 'no answer yet'}</b>
+                {memberOf(node)}: {text} → <b>{answer?.text ?? 'no answer yet'}</b>
               </span>
               {answer && <EventLink n={answer.n} />}
             </li>
@@ -102,9 +104,9 @@ export function StatePanel({
   readonly view: View;
 }): VNode {
   return (
-    <Panel title={`State of node ${node}`}>
+    <Panel title={`State of ${memberOf(node)}`}>
       <Lines title="Summary" lines={summary} />
-      <details>
+      <details hidden={fields.length === 0 && path.length === 0}>
         <summary>All fields</summary>
         <div class="row">
           {['state', ...path].map((name, depth) => (

@@ -2,6 +2,7 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { goTo } from './player.js';
+import { words } from './words.js';
 
 interface Titled {
   readonly title: string;
@@ -107,20 +108,12 @@ export function Choice({
 
 export function EventLink({ n }: { readonly n: number }): VNode {
   return (
-    <button class="link" aria-label={`Go to event ${n}`} onClick={() => goTo({ n })}>
+    <button class="link" aria-label={`Go to ${words().line} ${n}`} onClick={() => goTo({ n })}>
       {n}
     </button>
   );
 }
 
-export function timeText(us: number): string {
-  return `${(us / 1_000).toFixed(1)} ms`;
-}
-
 export function percent(part: number, whole: number): string {
   return `${(100 * part) / Math.max(1, whole)}%`;
-}
-
-export function nameOf(node: number): string {
-  return node === 0 ? 'client' : String(node);
 }

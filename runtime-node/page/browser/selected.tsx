@@ -1,19 +1,17 @@
-/** The selected step beside the story: its event and effects, and the state of its node with what has changed. */
+/** The panels beside the story: the selected step with the state after it, and the participants. */
 
 import type { VNode } from 'preact';
-import type { SelectedStep } from '../../../sim/page/protocol.js';
-import { Panel, Scrolls } from './parts.js';
+import type { Participants, SelectedStep } from '../../../sim/page/protocol.js';
+import { Panel, Scrolls, Table } from './parts.js';
 
 export function SelectedPanel({
-  step: { node, input, outputs, changes, fields },
-  n,
+  step: { title, input, outputs, changes, fields },
 }: {
   readonly step: SelectedStep;
-  readonly n: number;
 }): VNode {
   return (
-    <Panel title={`Step ${n}, on node ${node}`} kind="selected">
-      <Scrolls title="The event">
+    <Panel title={title} kind="selected">
+      <Scrolls title="What happens">
         <b>{input}</b>
         {changes.map((change) => (
           <div>
@@ -21,16 +19,34 @@ export function SelectedPanel({
           </div>
         ))}
         {outputs.map((output) => (
-          <div class="faint">→ {output}</div>
+          <div>{output}</div>
         ))}
       </Scrolls>
-      <Scrolls title="The state after it" kind="fields">
-        {fields.map(({ name, text, isChanged }) => (
-          <span>
-            <span class="faint">{name}</span> {isChanged ? <mark>{text}</mark> : text}
-          </span>
-        ))}
-      </Scrolls>
+      {fields.length > 0 && <h3>The state after it</h3>}
+      {fields.length > 0 && (
+        <Scrolls title="The state after it" kind="fields">
+          {fields.map(({ name, text, isChanged }) => (
+            <span>
+              <span class="faint">{name}</span> {isChanged ? <mark>{text}</mark> : text}
+            </span>
+          ))}
+        </Scrolls>
+      )}
+    </Panel>
+  );
+}
+
+const HEADINGS: Readonly<Record<Participants['type'], readonly [title: string, ...head: string[]]>> = {
+  entities: ['The entities', 'entity', 'step', 'state'],
+  'last actions': ['What each did last', 'who', 'step', 'action'],
+};
+
+export function ParticipantsPanel({ type, rows, more }: Participants): VNode {
+  const [title, ...head] = HEADINGS[type];
+  return (
+    <Panel title={title} kind="participants wraps">
+      <Table title="Participants" head={head} rows={rows.map(({ who, step, text }) => [who, step, text])} />
+      {more > 0 && <p class="faint">{more} more have acted earlier.</p>}
     </Panel>
   );
 }

@@ -1,8 +1,9 @@
-/** The story of a failure, with its diagram beside the rows: a track for each participant, and a line for each message. */
+/** The story of a failure, with its diagram beside the rows: a track for each participant or request, and a line for each message. */
 
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { PageRow } from '../../../sim/page/protocol.js';
+import { positionOf } from '../../../sim/page/row-position.js';
 import { FAULT, describeMs } from '../../../sim/story/rows.js';
 import { percent } from './parts.js';
 import { goTo } from './player.js';
@@ -10,24 +11,29 @@ import { goTo } from './player.js';
 /** The distance from the top of a row to the middle of its first line. */
 const DOT_Y = 12;
 const [TRACK, COLOURS] = [26, 6];
+/** With more tracks than this, requests get none of their own. */
+const MAX_REQUEST_TRACKS = 8;
 
 interface StoryProps {
   readonly rows: readonly PageRow[];
   /** The selected step. */
   readonly n: number;
-  readonly opensAt?: 'start' | 'selection';
+  /** Tells apart the steps of one line. */
+  readonly atUs?: number | undefined;
 }
 
-export function Story({ rows, n, opensAt = 'start' }: StoryProps): VNode {
+export function Story({ rows, n, atUs }: StoryProps): VNode {
   const box = useRef<HTMLDivElement>(null);
   const list = useRef<HTMLOListElement>(null);
-  const lastN = useRef(opensAt === 'start' ? n : undefined);
+  const isOpen = useRef(false);
   const [tops, setTops] = useState<readonly number[]>([]);
-  const tracks = [...new Set(rows.map(({ who }) => who))].filter((who) => who !== '' && who !== FAULT).sort();
+  const isByRequest = new Set(rows.map(({ who, request = who }) => request)).size <= MAX_REQUEST_TRACKS;
+  const trackOfRow = rows.map(({ who, request = who }) => (isByRequest ? request : who));
+  const tracks = [...new Set(trackOfRow)].filter((who) => who !== '' && who !== FAULT).sort();
   const placeOf = (line: number): number =>
     rows.findIndex(({ step, syncStep }) => step === line || syncStep === line);
-  const isSelected = ({ step, line = step, syncStep, folded = [] }: PageRow): boolean =>
-    line === n || syncStep === n || folded.includes(n);
+  const isSelected = ({ step, line = step, syncStep, folded = [], atUs: rowUs = atUs }: PageRow): boolean =>
+    (line === n && rowUs === atUs) || syncStep === n || folded.includes(n);
   const selected = rows.findIndex(isSelected);
   // If the selected step has no row, a line shows where it would be.
   const passed = selected < 0 ? rows.findLastIndex(({ step = Infinity, line = step }) => line < n) : -1;
@@ -43,25 +49,25 @@ export function Story({ rows, n, opensAt = 'start' }: StoryProps): VNode {
 
   // Scroll the box to follow the selection, without moving the page.
   useLayoutEffect(() => {
-    const row =
-      opensAt === 'start' && lastN.current === n ? undefined : items()[Math.max(0, selected, passed)];
+    const row = items()[Math.max(0, selected, passed)];
     // When the story first opens, scroll further, so that the rows after the current one are visible too.
-    const below = lastN.current === undefined ? (box.current?.clientHeight ?? 0) / 3 : 0;
-    lastN.current = n;
+    const below = isOpen.current ? 0 : (box.current?.clientHeight ?? 0) / 3;
+    isOpen.current = true;
     if (row === undefined || box.current === null) return;
     const { scrollTop, clientHeight } = box.current;
     box.current.scrollTop = Math.min(
       row.offsetTop,
       Math.max(scrollTop, row.offsetTop + row.offsetHeight + below - clientHeight),
     );
-  }, [n, rows.length]);
+  }, [n, atUs, rows.length]);
 
+  const timeChars = Math.max(0, ...rows.map(({ atMs }) => describeMs(atMs).length));
   const x = (who: string = ''): string => percent(tracks.indexOf(who) + 0.5, tracks.length);
   const y = (place: number): number => (tops[place] ?? 0) + DOT_Y;
-  const colour = (who: string): string => `term-${(tracks.indexOf(who) + 1) % COLOURS}`;
+  const colour = (who: string = ''): string => `term-${(tracks.indexOf(who) + 1) % COLOURS}`;
   return (
     <div class="story" ref={box} role="group" aria-label="Story" tabIndex={0}>
-      <div style={{ '--lanes': `min(18%, ${tracks.length * TRACK}px)` }}>
+      <div style={{ '--lanes': `min(18%, ${tracks.length * TRACK}px)`, '--time': `${timeChars}ch` }}>
         <svg role="img" aria-label="Diagram of the story. Each row names the step that sent its message.">
           {tracks.map((who) => (
             <line class="lane" x1={x(who)} x2={x(who)} y2="100%" />
@@ -73,15 +79,15 @@ export function Story({ rows, n, opensAt = 'start' }: StoryProps): VNode {
               .map((from) => (
                 <line
                   class={place === selected || from === selected ? 'cause' : 'arrow'}
-                  x1={x(rows[from]?.who)}
+                  x1={x(trackOfRow[from])}
                   y1={y(from)}
-                  x2={x(who)}
+                  x2={x(trackOfRow[place])}
                   y2={y(place)}
                 />
               )),
           )}
-          {rows.map(
-            ({ who }, place) =>
+          {trackOfRow.map(
+            (who, place) =>
               tracks.includes(who) && (
                 <circle class={colour(who)} cx={x(who)} cy={y(place)} r={place === selected ? 6 : 4} />
               ),
@@ -91,7 +97,7 @@ export function Story({ rows, n, opensAt = 'start' }: StoryProps): VNode {
           {rows.map((row, place) => (
             <Row
               row={row}
-              colour={colour(row.who)}
+              colour={row.who === FAULT ? 'fault' : colour(trackOfRow[place])}
               isSelected={isSelected(row)}
               isPassed={place === passed}
             />
@@ -103,19 +109,7 @@ export function Story({ rows, n, opensAt = 'start' }: StoryProps): VNode {
 }
 
 function Row({
-  row: {
-    step,
-    line = step,
-    atMs,
-    who,
-    parts: [what, ...results],
-    mark,
-    request,
-    source,
-    fault,
-    lastChange,
-    folded,
-  },
+  row,
   colour,
   isSelected,
   isPassed,
@@ -125,6 +119,8 @@ function Row({
   readonly isSelected: boolean;
   readonly isPassed: boolean;
 }): VNode {
+  const { step, atMs, who, parts, mark, request, source, fault, lastChange, folded } = row;
+  const [what, ...results] = parts;
   const cells = (
     <>
       <span class="faint">{step}</span>
@@ -149,10 +145,10 @@ function Row({
   );
   return (
     <li class={isPassed ? 'passed' : undefined}>
-      {line === undefined ? (
+      {step === undefined ? (
         <div>{cells}</div>
       ) : (
-        <button aria-current={isSelected ? 'step' : undefined} onClick={() => goTo({ n: line })}>
+        <button aria-current={isSelected ? 'step' : undefined} onClick={() => goTo(positionOf(row))}>
           {cells}
         </button>
       )}

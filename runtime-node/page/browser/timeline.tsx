@@ -2,14 +2,14 @@
 
 import type { VNode } from 'preact';
 import type { Frame } from '../../../sim/page/protocol.js';
-import { Choice, percent, timeText } from './parts.js';
+import { Choice, percent } from './parts.js';
 import { goTo, goToEnd, isMoving, step, togglePlay, update, type Player } from './player.js';
+import { memberOf } from './words.js';
 
 const SPEEDS = [0.001, 0.01, 0.05, 0.2, 0.5, 1, 5, 20];
 
 export function Timeline({ player, frame }: { readonly player: Player; readonly frame: Frame }): VNode {
-  const { n, count, atUs, endUs, marks, progress, run } = frame;
-  const place = `${run === undefined ? 'Report' : 'Event'} ${n} of ${count}, ${timeText(atUs)}`;
+  const { place, atUs, endUs, marks, progress, run } = frame;
   const moves = isMoving(player);
   return (
     <footer aria-label="Timeline">
@@ -36,7 +36,7 @@ export function Timeline({ player, frame }: { readonly player: Player; readonly 
         onInput={({ currentTarget }) => goTo({ atUs: currentTarget.valueAsNumber })}
       />
       <div class="row">
-        <button aria-label="First event" onClick={() => goTo({ n: 0 })}>
+        <button aria-label="First step" onClick={() => goTo({ n: 0 })}>
           «
         </button>
         <button aria-label="Step back" onClick={() => step(-1)}>
@@ -48,7 +48,7 @@ export function Timeline({ player, frame }: { readonly player: Player; readonly 
         <button aria-label="Step forward" onClick={() => step(1)}>
           ›
         </button>
-        <button aria-label="Last event" onClick={goToEnd}>
+        <button aria-label="Last step" onClick={goToEnd}>
           »
         </button>
         {run && (
@@ -61,10 +61,10 @@ export function Timeline({ player, frame }: { readonly player: Player; readonly 
         )}
         <span class="place">{place}</span>
         <span class="faint progress">{progress}</span>
-        <span class="faint hint">Space: play · ← →: step · [ ]: crashes and elections</span>
+        <span class="faint hint">Space: play · ← →: step{marks.length > 0 && ' · [ ]: the dots above'}</span>
       </div>
       <p class="unseen" role="status">
-        {moves || run?.step === undefined ? '' : `Event ${n}, node ${run.step.node}: ${run.step.input}`}
+        {moves || run?.step === undefined ? '' : `${place}, ${memberOf(run.step.node)}: ${run.step.input}`}
       </p>
     </footer>
   );

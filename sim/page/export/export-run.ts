@@ -1,12 +1,12 @@
 /** Writes a run with its states and its failure report as JSON. */
 
-import { formOfSubject } from '../../system/form-of.js';
+import { formOfSubject, wordingOf } from '../../system/form-of.js';
 import type { AnyEffect, AnyEvent } from '../../trace/any-machine.js';
 import type { Moment } from '../../trace/subject.js';
 import { drawingOf } from '../cluster-picture.js';
-import { clip } from '../details.js';
+import { clip, summaryOf } from '../details.js';
 import type { Opened } from '../open-file.js';
-import { reportOfRecord } from '../story.js';
+import { accountOfRecord } from '../story.js';
 import {
   MAX_EXPORTED_BYTES,
   MAX_EXPORTED_EVENTS,
@@ -25,7 +25,7 @@ export function exportRun({ title, run, origin }: Opened, maxBytes: number = MAX
   const refuse = (limit: string): never => {
     throw new Error(`Cannot export ${title}: an exported run has up to ${limit}. ${SMALLER}`);
   };
-  do if (trace.lines.length > MAX_EXPORTED_EVENTS) refuse(`${MAX_EXPORTED_EVENTS} events`);
+  do if (trace.lines.length > MAX_EXPORTED_EVENTS) refuse(`${MAX_EXPORTED_EVENTS} steps`);
   while (run.work() !== undefined);
   if (moments.length < trace.lines.length)
     throw new Error(`Cannot export ${title}, because its states are not known. ${record.notes.join(' ')}`);
@@ -57,7 +57,7 @@ export function exportRun({ title, run, origin }: Opened, maxBytes: number = MAX
     return effect.type === 'Persist' ? { ...effect, changes: [] } : effect;
   };
   const looksOf = (node: number, state: unknown): Looks => ({
-    summary: subject.describeState(node, state).map(clip),
+    summary: summaryOf(subject, node, state).map(clip),
     groups: [...new Set([1, ...subject.groupsOf(state)])].map((group) => ({
       group,
       leads: subject.leads(state, group),
@@ -77,8 +77,26 @@ export function exportRun({ title, run, origin }: Opened, maxBytes: number = MAX
   });
 
   const { notes, verdict, failure, endUs } = record;
-  const report = reportOfRecord(record, origin?.system, false);
-  const told = { title, notes, verdict, failure, report, endUs, nodes, trace, moments: moments.map(bare) };
+  const known = accountOfRecord(record, origin?.system, false);
+  const account = known && {
+    ...known,
+    steps: known.steps.map((step) => ({ ...step, content: pool.add(step.content()) })),
+  };
+  const form = formOfSubject(subject).type;
+  const names = nodes.map((node) => wordingOf(subject).label(node));
+  const told = {
+    title,
+    notes,
+    verdict,
+    failure,
+    account,
+    form,
+    names,
+    endUs,
+    nodes,
+    trace,
+    moments: moments.map(bare),
+  };
   const text = JSON.stringify({ ...told, messages, pool: pool.entries } satisfies ExportedRun);
   spend(sizeInPage(text) - spent);
   return text;

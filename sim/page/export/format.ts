@@ -4,11 +4,11 @@
  */
 
 import type { Scenario } from '../../scenario/scenario.js';
-import type { FailureReport } from '../../story/report.js';
 import type { Drawing } from '../../trace/drawing.js';
 import type { Trace } from '../../trace/replay.js';
-import type { Moment } from '../../trace/subject.js';
+import type { FormType, Moment } from '../../trace/subject.js';
 import type { Failure } from '../../world/world.js';
+import type { Account, UserStep } from '../account.js';
 import type { PoolEntry, Pooled } from './value-pool.js';
 
 export const MAX_EXPORTED_EVENTS = 20_000;
@@ -19,13 +19,20 @@ export interface ExportedRun {
   readonly notes: readonly string[];
   readonly verdict: string | undefined;
   readonly failure: Failure | undefined;
-  readonly report: FailureReport | undefined;
+  readonly account: ExportedAccount | undefined;
+  readonly form: FormType;
+  /** The label of each node, in the wording of the form. */
+  readonly names: readonly string[];
   readonly endUs: number;
   readonly nodes: readonly number[];
   readonly trace: Trace<Scenario>;
   readonly moments: readonly ExportedMoment[];
   readonly messages: readonly { readonly type: string; readonly text: string }[];
   readonly pool: readonly PoolEntry[];
+}
+
+export interface ExportedAccount extends Omit<Account, 'steps'> {
+  readonly steps: readonly (Omit<UserStep, 'content'> & { readonly content: Pooled })[];
 }
 
 /** A message is stored as its index in `messages`, and an answer as its text. Requests and records appear only as text in the trace. */

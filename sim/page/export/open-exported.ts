@@ -1,9 +1,11 @@
 /** Opens an exported run as an ordinary one. Its `TraceSubject` looks up stored results instead of running code. */
 
+import { FORMS } from '../../system/forms.js';
 import { plainSubject } from '../../system/plain-subject.js';
 import type { TraceLine } from '../../trace/record.js';
 import type { TraceSubject } from '../../trace/subject.js';
 import { stateAt } from '../../trace/timeline.js';
+import type { StepContent } from '../account.js';
 import type { Opened } from '../open-file.js';
 import { createRecord } from '../run.js';
 import type { ExportedRun, Looks } from './format.js';
@@ -11,8 +13,21 @@ import { readPool } from './value-pool.js';
 
 /** @throws Error if the text is cut off. */
 export function openExported(text: string): Opened {
-  const { title, report, nodes, trace, moments, messages, pool, notes, verdict, failure, endUs } =
-    parse(text);
+  const {
+    title,
+    account,
+    form,
+    names,
+    nodes,
+    trace,
+    moments,
+    messages,
+    pool,
+    notes,
+    verdict,
+    failure,
+    endUs,
+  } = parse(text);
   const { valueOf, unfold } = readPool(pool);
   /** How to display each state, keyed by state and then by node, because two nodes with equal states have different summaries. */
   const looks = new Map<unknown, Map<number, Looks>>();
@@ -25,6 +40,8 @@ export function openExported(text: string): Opened {
   };
   const subject: TraceSubject = {
     ...plainSubject({ machineOf, leads: (state, group) => partOf(state, group)?.leads === true }),
+    form,
+    ...(FORMS[form].shows === 'actions' && { names }),
     nodes,
     unfold,
     describeEffect: (effect) => (effect as { readonly answer: string }).answer,
@@ -49,7 +66,14 @@ export function openExported(text: string): Opened {
   record.index(Infinity);
   Object.assign(record, { isOver: true, verdict, failure, endUs });
   record.notes.push(...notes);
-  return { title, run: { record, report, approach: () => false, work: () => undefined } };
+  const steps = (account?.steps ?? []).map((step) => ({
+    ...step,
+    content: () => valueOf(step.content) as StepContent,
+  }));
+  return {
+    title,
+    run: { record, account: account && { ...account, steps }, approach: () => false, work: () => undefined },
+  };
 }
 
 function parse(text: string): ExportedRun {

@@ -65,7 +65,7 @@ it('a run that is too large, or has no states, is refused', () => {
     recordSystem(typed, scenario).lines,
   );
 
-  expect(() => exportRun(long)).toThrow('up to 20000 events');
+  expect(() => exportRun(long)).toThrow('up to 20000 steps');
   expect(() => exportRun(open(), exportRun(open()).length - 1)).toThrow(/MiB.*wavetank shrink/);
   expect(() => view(fileOf(trace)).session.exported?.()).toThrow('--system CODE');
 });

@@ -137,7 +137,7 @@ describe('a run by hand', () => {
       fileOf(JSON.stringify(quiet(systemOf(teller), [], { interventions }))),
     );
 
-    expect(() => takeOver(at({ atUs: 30_000 }).n)).toThrow('Choose an earlier event');
+    expect(() => takeOver(at({ atUs: 30_000 }).n)).toThrow('Choose an earlier step');
   });
 
   it('lists a bounded number of messages, and has a bounded number of steps', () => {

@@ -38,7 +38,7 @@ describe('a trace', () => {
   it('shows the same as its scenario', () => {
     const [replayed, simulated] = [endOf(trace), endOf(JSON.stringify(scenario))];
 
-    expect(replayed.notes).toEqual([`The replay matches the record in all ${rows.length - 1} events.`]);
+    expect(replayed.notes).toEqual([`The replay matches the record in all ${rows.length - 1} steps.`]);
     expect({ ...replayed.run, controls: 0 }).toEqual({ ...simulated.run, controls: 0 });
     expect(replayed.cluster).toEqual(simulated.cluster);
   });
@@ -64,7 +64,7 @@ describe('a trace', () => {
   it('has no states from where the replay differs', () => {
     const { at } = view(fileOf(withRow(40, { hash: 1 })));
 
-    expect(at({}).notes[0]).toContain('differs from the record at event 40');
+    expect(at({}).notes[0]).toContain('differs from the record at step 40');
     expect([39, 40].map((n) => at({ n }).cluster.nodes[0]?.role === 'unknown')).toEqual([false, true]);
   });
 

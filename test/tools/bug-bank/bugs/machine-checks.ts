@@ -84,6 +84,18 @@ export const MACHINE_CHECKS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/system/module-variables.ts', 'reassigned.length > 0', 'false'),
     ),
   ],
+  'test/sim/page/failure.test.ts': [
+    bug(
+      'player-has-own-clock',
+      "the player shows the simulator's time beside the story's",
+      edit('sim/page/clock.ts', 'timeAt(record, account, at)', 'timeAt(record, undefined, at)'),
+    ),
+    bug(
+      'message-on-its-way-lost',
+      'the diagram draws a message as lost before it could arrive',
+      edit('sim/page/diagram.ts', '!mayArrive(record, line, to)', 'true'),
+    ),
+  ],
   'test/sim/page/hand.test.ts': [
     bug(
       'every-change-marked',

@@ -1,0 +1,28 @@
+/** Turns the wording of a form into data, because a frame cannot hold functions. */
+
+import type { Wording } from '../scenario/wording.js';
+import type { Form } from '../system/forms.js';
+import type { Words } from './protocol.js';
+
+export function wordsOf(
+  form: Form,
+  say: Wording,
+  nodes: readonly number[],
+  line: Words['line'] = 'step',
+): Words {
+  return {
+    noun: say.noun,
+    members: say.members,
+    crash: say.crash,
+    names: Object.fromEntries(
+      nodes.map((node) => [node, { member: say.member(node), label: say.label(node) }]),
+    ),
+    hasRoles: form.shows === 'states',
+    line,
+  };
+}
+
+/** Only for our own words. A name of the user keeps its case. */
+export function capitalized(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
