@@ -7,6 +7,7 @@ import { isHidden } from '../story/hidden-fields.js';
 import { shortened, withTypesInFront } from '../story/step-words.js';
 import type { Sent } from '../trace/causes.js';
 import { DRAWN_ENTRIES, type Drawing } from '../trace/drawing.js';
+import { withoutLabel } from '../trace/host-words.js';
 import { show } from '../trace/show.js';
 import type { TraceSubject } from '../trace/subject.js';
 import { lastOfNode, type Timeline } from '../trace/timeline.js';
@@ -14,7 +15,7 @@ import { cutsAt } from './active-faults.js';
 import { clip, partsOf } from './details.js';
 import { reasonOf } from './problems.js';
 import type { ClusterPicture, Flight, NodePicture, Position } from './protocol.js';
-import { afterColon, countWhile, type RunRecord } from './run.js';
+import { countWhile, type RunRecord } from './run.js';
 import { runningTimers } from './running-timers.js';
 
 const MAX_FACTS = 24;
@@ -208,7 +209,7 @@ function clientFlights({ timeline, calls }: RunRecord, { n, atUs }: Required<Pos
         (one) =>
           one.type === 'Lose' && one.from === from && one.to === 0 && one.atUs === sentUs && one.nth === nth,
       );
-      const text = clip(afterColon(timeline.subject.describeEffect(effect)));
+      const text = clip(withoutLabel(effect, timeline.subject.describeEffect(effect)));
       flights.push({
         from,
         to: 0,

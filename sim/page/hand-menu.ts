@@ -7,11 +7,12 @@ import { oneLine, describeMs } from '../story/rows.js';
 import { shortened, describeTimers } from '../story/step-words.js';
 import { timersIn } from '../story/steps.js';
 import { isSameData } from '../system/log-views.js';
+import { withoutLabel } from '../trace/host-words.js';
 import type { SystemSubject } from '../trace/subject.js';
 import { stateAt } from '../trace/timeline.js';
 import type { Action } from './actions.js';
 import type { HandButton, HandMenu, WaitingMessage } from './protocol.js';
-import { afterColon, type RunRecord } from './run.js';
+import type { RunRecord } from './run.js';
 
 /** The maximum numbers of messages and copies listed for each node, and of requests listed for the clients. */
 export const MAX_LISTED = { messages: 30, copies: 10, requests: 16 } as const;
@@ -125,7 +126,8 @@ function stepsAsTaken({ record, taken }: Past): { readonly keep: number; readonl
 
 function describeRequest({ timeline }: RunRecord, request: unknown): string {
   const subject = timeline.subject as SystemSubject;
-  return afterColon(subject.describeEvent({ type: 'RequestReceived', token: 0, request }));
+  const event = { type: 'RequestReceived', token: 0, request } as const;
+  return withoutLabel(event, subject.describeEvent(event));
 }
 
 function describeStep(step: ScheduledStep, state: unknown, nowUs: number): string {

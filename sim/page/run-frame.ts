@@ -2,6 +2,7 @@
 
 import type { Wording } from '../scenario/wording.js';
 import { formOf, formOfSubject, wordingOf } from '../system/form-of.js';
+import { withoutLabel } from '../trace/host-words.js';
 import { describeInput } from '../trace/line-text.js';
 import { stateAt } from '../trace/timeline.js';
 import { activeFaults } from './active-faults.js';
@@ -13,7 +14,7 @@ import { diagramAround } from './diagram.js';
 import type { Origin } from './open-file.js';
 import { participantsAt } from './participants.js';
 import type { Comparison, Controls, Frame, LessonFrame, Mark, Position, View } from './protocol.js';
-import { afterColon, countWhile, locate, type RunRecord } from './run.js';
+import { countWhile, locate, type RunRecord } from './run.js';
 import { scheduledStepAt } from './scheduled-step.js';
 import { selectedStep } from './selected-step.js';
 import { accountOfRecord } from './story.js';
@@ -154,14 +155,8 @@ function controlsAt(
       .slice(-MAX_CALLS)
       .map((ask) => {
         const heard = answers.find((one) => one.ask === ask && one.atUs <= atUs);
-        return {
-          ...ask,
-          answer:
-            heard &&
-            clip(
-              afterColon(timeline.subject.describeEffect({ type: 'Reply', token: 0, answer: heard.answer })),
-            ),
-        };
+        const reply = { type: 'Reply', token: 0, answer: heard?.answer } as const;
+        return { ...ask, answer: heard && clip(withoutLabel(reply, timeline.subject.describeEffect(reply))) };
       }),
   };
 }

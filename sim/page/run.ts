@@ -5,6 +5,7 @@ import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import type { Waiting } from '../schedule/mail.js';
 import { formOfSubject, wordingOf } from '../system/form-of.js';
 import { followCauses, type Causes } from '../trace/causes.js';
+import { withoutLabel } from '../trace/host-words.js';
 import { TRACE_FORMAT, type TraceLine } from '../trace/record.js';
 import { createObserver } from '../trace/recorder.js';
 import type { Trace } from '../trace/replay.js';
@@ -165,19 +166,18 @@ function followCalls(calls: CallRow[]): (moment: Moment) => void {
     events.forEach((event, i) => {
       if (event.type !== 'RequestReceived') return;
       places.set(`${node} ${event.token}`, calls.length);
-      calls.push({ n, node, text: afterColon(line.saw[i] ?? ''), answer: undefined });
+      calls.push({ n, node, text: withoutLabel(event, line.saw[i] ?? ''), answer: undefined });
     });
     effects.forEach((effect, i) => {
-      const place = effect.type === 'Reply' ? places.get(`${node} ${effect.token}`) : undefined;
+      if (effect.type !== 'Reply') return;
+      const place = places.get(`${node} ${effect.token}`);
       if (place !== undefined)
-        calls[place] = { ...(calls[place] as CallRow), answer: { n, text: afterColon(line.did[i] ?? '') } };
+        calls[place] = {
+          ...(calls[place] as CallRow),
+          answer: { n, text: withoutLabel(effect, line.did[i] ?? '') },
+        };
     });
   };
-}
-
-/** A request or an answer in words, without its token. */
-export function afterColon(text: string): string {
-  return text.replace(/^[^:]*: /, '');
 }
 
 /** The length of the prefix of `items` for which `holds` is true. It must be false for all later items. */
