@@ -32,12 +32,21 @@ const gallery: Plugin = {
   },
 };
 
-async function bundle(entry: string, define: Record<string, string> = {}): Promise<string> {
+/** The panels need a few small files of `core` and `sim`. In `dist`, those lead to bundles, and so to a second copy of the simulator. */
+const fromSources: Plugin = {
+  name: 'from-sources',
+  resolveId: (id, importer = '') =>
+    importer.startsWith(join(BUILT, 'browser')) && id.startsWith('../../../')
+      ? join(SOURCES, id.replace(/\.js$/, '.ts'))
+      : null,
+};
+
+async function bundle(entry: string, plugin: Plugin, define: Record<string, string> = {}): Promise<string> {
   const build = await rolldown({
     input: join(BUILT, 'browser', entry),
     platform: 'browser',
     transform: { define },
-    plugins: [gallery],
+    plugins: [plugin],
   });
   const [{ code, moduleIds }] = (await build.generate({ format: 'iife', minify: true })).output;
   await build.close();
@@ -55,8 +64,8 @@ function licenceOf(folder: string): string {
   return `${basename(folder)}\n\n${file === undefined ? text.slice(text.lastIndexOf('Copyright')) : text}`;
 }
 
-const page = await bundle('main.js', {
-  WORKER_CODE: JSON.stringify(await bundle('worker.js')),
+const page = await bundle('main.js', fromSources, {
+  WORKER_CODE: JSON.stringify(await bundle('worker.js', gallery)),
   GALLERY_MENU: JSON.stringify(catalog.map(({ notes: { id, about } }) => ({ id, about }))),
 });
 const script = page.replace(/<(?=\/?script|!--)/gi, '\\x3c');
