@@ -3,7 +3,7 @@
 import { launch, leaders, PAGE_URL, visit } from './driving.js';
 
 const browser = await launch();
-const page = await browser.newPage({ viewport: { width: 1_280, height: 820 } });
+const page = await browser.newPage({ viewport: { width: 1_280, height: 764 } });
 await visit(page, `${PAGE_URL}#us=5000000`);
 const leader = Number(await leaders(page).textContent());
 const [node, other] = [1, 2, 3, 4, 5].filter((one) => one !== leader);
