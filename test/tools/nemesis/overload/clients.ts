@@ -13,7 +13,9 @@ import { Refused, WORKLOADS, type Round } from './workloads.js';
 export interface Clients {
   /** From now on these workloads have all their clients, and each other workload has one. */
   flood(names: readonly string[]): void;
-  /** Ends the floods, and waits until one more round of each workload has succeeded. Returns those for which none did in time. */
+  /** No client begins another round until the next flood. On a slow computer, one client of each workload is still too much. */
+  rest(): void;
+  /** Ends the floods, and lets each workload in turn succeed once more. Returns those that did not in time. */
   recover(): Promise<readonly string[]>;
   /** The rounds of each workload that have succeeded. */
   readonly done: Readonly<Record<string, number>>;
@@ -40,7 +42,8 @@ export function startClients(endpoints: readonly string[], seed: number, ledger:
   const problems = new Set<string>();
   const running = new Map<string, Promise<void>>();
   let flooding: readonly string[] = [];
-  let isStopped = false;
+  /** The workloads that have at least one client. */
+  let working: readonly string[] = [];
   let rounds = 0;
 
   function note(name: string, error: unknown): void {
@@ -66,7 +69,7 @@ export function startClients(endpoints: readonly string[], seed: number, ledger:
     const below = (limit: number): number => drawBelow(stream, limit, (draws += 1));
     const pick = <T>(...choices: readonly T[]): T => choices[below(choices.length)] as T;
     const own = `${place}`;
-    while (!isStopped && (place === 0 || flooding.includes(name))) {
+    while ((place === 0 ? working : flooding).includes(name)) {
       const fresh = `${(rounds += 1)}`;
       const grpc: Round['grpc'] = (method, request) => callGrpc(pick(...channels), method, request);
       try {
@@ -80,10 +83,11 @@ export function startClients(endpoints: readonly string[], seed: number, ledger:
     }
   }
 
-  function flood(names: readonly string[]): void {
+  function employ(all: readonly string[], names: readonly string[] = []): void {
+    working = all;
     flooding = names;
     for (const [name, { flood: count, run }] of Object.entries(WORKLOADS)) {
-      for (let place = 0; place < (names.includes(name) ? count : 1); place += 1) {
+      for (let place = 0; place < (names.includes(name) ? count : Number(all.includes(name))); place += 1) {
         const id = `${name}/${place}`;
         if (!running.has(id))
           running.set(
@@ -95,21 +99,26 @@ export function startClients(endpoints: readonly string[], seed: number, ledger:
   }
 
   return {
-    flood,
+    flood: (names) => employ(Object.keys(WORKLOADS), names),
+    rest: () => employ([]),
     async recover() {
-      flood([]);
+      employ([]);
+      await Promise.all(running.values());
       const before = { ...done };
       const failing = (): readonly string[] =>
         Object.keys(done).filter((name) => done[name] === before[name]);
       const deadline = performance.now() + RECOVER_WITHIN_MS;
-      while (failing().length > 0 && performance.now() < deadline) await pause(PAUSE_AFTER_REFUSAL_MS);
+      while (failing().length > 0 && performance.now() < deadline) {
+        employ(failing().slice(0, 1));
+        await pause(PAUSE_AFTER_REFUSAL_MS);
+      }
       return failing();
     },
     done,
     refused,
     problems,
     async stop() {
-      isStopped = true;
+      employ([]);
       await Promise.all(running.values());
       for (const channel of channels) channel.close();
     },

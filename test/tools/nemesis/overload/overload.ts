@@ -77,7 +77,7 @@ export async function testOverload(options: OverloadOptions): Promise<OverloadRe
     );
     if (fault !== undefined) {
       // A folder is emptied only when all members are complete. A flood might prevent that for ever.
-      if (fault.type === 'Disk') clients.flood([]);
+      if (fault.type === 'Disk') clients.rest();
       await inject(cluster, NODES, fault, () => 0);
       faults.push(describeFault(fault));
       clients.flood(names);
