@@ -31,7 +31,7 @@ export function createKeyWarnings(effects: readonly Effect[], isDisturbed: () =>
           ? `calls of "${effect}" with different inputs`
           : `calls of "${[first.effect, effect].sort((a, b) => (a < b ? -1 : 1)).join('" and "')}"`;
       warnings.add(
-        `${which} share a key, so a service acts only on the first: if each is to act, add what differs to \`idempotencyKey\``,
+        `${which} share a key, so a service acts only on the first: if each is to act, add what differs to \`idempotencyKey\`, or correct a misspelt field there`,
       );
     },
     warnings: () => [...warnings],
