@@ -27,7 +27,9 @@ export function eraseKey(
   const { floor } = moment;
   const factOf = (name: string): KeyFact | undefined => unlessRemoved(latest(keys, name));
   const within = (prefixOf: (key: string) => string): readonly string[] =>
-    isEntityKey(key) ? [...keys.keys()].filter((name) => name.startsWith(prefixOf(key))).sort() : [];
+    isEntityKey(key)
+      ? [...keys.keys()].filter((name) => name.startsWith(prefixOf(key))).sort((a, b) => (a < b ? -1 : 1))
+      : [];
   const again = refusalOf(operation, 'mustRetry');
   const now = factOf(key);
   reference.cluster.erased.add(key);
