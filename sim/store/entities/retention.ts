@@ -5,6 +5,6 @@ import type { NodeSettings } from '../settings.js';
 import type { Commit } from './commits.js';
 
 export function mayBeTrimmed(node: NodeSettings, history: readonly Commit[], revision: number): boolean {
-  const { persistentRevisionRetentionCount: count = 0, persistentRevisionRetentionAgeMs: ageMs = 0 } = node;
+  const { persistentRevisionRetentionCount: count, persistentRevisionRetentionAgeMs: ageMs } = node;
   return (count > 0 || ageMs > 0) && revision < history.length - Math.max(count, MAX_HISTORY);
 }

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { createClient, defineEntity, startEmbedded } from '../../../../runtime-node/wavetank.js';
 import { realNode } from '../../support/real-node.js';
 import { temporaryFolder } from '../../support/temporary-folder.js';
+import { useTurnClock } from '../../support/turn-clock.js';
 
 const list = defineEntity<unknown[], unknown, number>({
   name: 'list',
@@ -28,6 +29,7 @@ describe('the typed client', () => {
   });
 
   it('gets an error for a loop; the state stays, and other entities go first', async () => {
+    useTurnClock();
     await using node = await startEmbedded({ entities: [list], partitions: 1 });
     const order: unknown[] = [];
     const ask = (id: string, message: string) =>
