@@ -161,6 +161,12 @@ async function systemOf(
     name: guess.name,
     processes,
     ...(paceMs !== undefined && { paceMs }),
-    watch: () => ({ exchanged }),
+    // `watch.exchanged` would also get made-up successes, if all requests are refused.
+    always: {
+      'the answers are recorded'({ exchanges }) {
+        exchanges.slice(-1).forEach(exchanged);
+        return true;
+      },
+    },
   });
 }
