@@ -110,7 +110,7 @@ export function acceptJsonBodies(
       const text = textOf(chunks);
       if (text.length <= FEW_ELEMENTS_BYTES) return finish(null, text);
       const bytes = parsedJsonBytes(text, isData ? OBJECT_BYTES : ROW_BYTES, parsing.maxBytes);
-      // The text stays until the answer, beside the strings that are parsed from it.
+      // Some routes keep the text until the answer, beside the strings that are parsed from it.
       const textBytes = 2 * text.length;
       const taken = parsing.take(bytes, textBytes);
       if (taken.type === 'Reserved') {

@@ -85,11 +85,19 @@ export function data<Done>(
   message: (done: Done, elapsedMs: number) => Message,
   runGrpc: Run<Done> = run,
 ): Endpoint & { readonly call: UnaryCall } {
-  const rest = dataRoute(async (backend, request, isWanted) => {
+  const rest = dataRoute((backend, request, isWanted) => {
     const startedAt = performance.now();
-    return json(await run(backend, request, isWanted), Math.round(performance.now() - startedAt));
+    // A function that awaits the result would keep `request` in the heap, with its text and its parsed JSON.
+    return started(run, backend, request, isWanted).then((done) =>
+      json(done, Math.round(performance.now() - startedAt)),
+    );
   });
   return { ...DATA, ...rest, call: unaryCall(runGrpc, message) };
+}
+
+/** Turns an exception of `run` into a rejection. */
+async function started<Done>(run: Run<Done>, ...given: Parameters<Run<Done>>): Promise<Done> {
+  return run(...given);
 }
 
 export interface AdminHandlers<Backend> extends Pick<Endpoint, 'rest' | 'call'> {
@@ -128,11 +136,10 @@ function dataRoute(run: JsonCall): Pick<Endpoint, 'rest' | 'json'> {
     (request, reply) => {
       const backend = backendOf(request);
       if (typeof request.body !== 'string') throw new BadRequest(WANTS_JSON, 415);
-      run(
-        backend,
-        readBody(request.body, bodies.largeStringsOf(request.raw)),
-        () => !reply.raw.destroyed,
-      ).then(
+      const fields = readBody(request.body, bodies.largeStringsOf(request.raw));
+      // Fastify keeps the request until the answer.
+      request.body = undefined;
+      run(backend, fields, () => !reply.raw.destroyed).then(
         (json) => send(reply, json),
         (error: unknown) => reply.send(error),
       );

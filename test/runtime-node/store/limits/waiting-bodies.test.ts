@@ -5,6 +5,8 @@ import { fastify } from 'fastify';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { acceptJsonBodies } from '../../../../runtime-node/http/body.js';
 import { openLimits } from '../../../../runtime-node/http/client-port.js';
+import { data } from '../../../../runtime-node/store/endpoints/endpoint.js';
+import { collectAll } from '../../../../runtime-node/support/garbage-collection.js';
 import { SILENT_LOG } from '../../../../runtime-node/support/log.js';
 
 it('a small body waits for room, and is dropped if its client has gone by then', async () => {
@@ -35,4 +37,30 @@ it('a small body waits for room, and is dropped if its client has gone by then',
 
   expect((await answer).status).toBe(200);
   expect([handled, limits.parsing.held()]).toEqual([[patient], 0]);
+});
+
+it('a batch that waits for its answer keeps neither its text nor its parsed JSON', async () => {
+  let parsed: WeakRef<object> | undefined;
+  let answer = (_json: string): void => undefined;
+  const done = new Promise<string>((resolve) => (answer = resolve));
+  const { rest } = data(
+    (_backend, reader) => {
+      parsed = new WeakRef(reader);
+      return done;
+    },
+    (json) => json,
+    () => ({}),
+  );
+  const send = vi.fn();
+  const handle = rest({ backendOf: () => ({}), bodies: { largeStringsOf: () => undefined }, send } as never);
+  const asked = { body: '{"items":[]}' };
+
+  void handle.call({} as never, asked as never, {} as never);
+  await new Promise((resolve) => setImmediate(resolve));
+  collectAll();
+
+  expect(parsed).toBeDefined();
+  expect([asked.body, parsed?.deref()]).toEqual([undefined, undefined]);
+  answer('{}');
+  await expect.poll(() => send.mock.calls).toEqual([[{}, '{}']]);
 });

@@ -21,6 +21,11 @@ export const RELEASED: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/store/limits/waiting-bodies.test.ts': [
     bug(
+      'waiting-batch-keeps-text',
+      'a batch keeps its text in the heap until it is answered',
+      edit('runtime-node/store/endpoints/endpoint.ts', '      request.body = undefined;\n', ''),
+    ),
+    bug(
       'small-body-is-refused',
       'a small body does not wait for room',
       edit('runtime-node/http/body.ts', 'parsing.wait(bytes, textBytes)', 'undefined'),
