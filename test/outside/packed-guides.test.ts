@@ -110,7 +110,7 @@ it('the guide on Postgres finds the lost update, and none after the fix', () => 
   install(accounts);
   const server = join(accounts, 'server.ts');
   const correct = readFileSync(server, 'utf8');
-  const [, property = 'no report'] = /^(broken +never .*), at /m.exec(guide('postgres.md')) ?? [];
+  const [, property = 'no report'] = /^(broken +always .*), at /m.exec(guide('postgres.md')) ?? [];
 
   writeFileSync(server, correct.replace(/(PLANTED_BUG.*= )false/, '$1true'));
   const planted = run(accounts, 'npm test');
