@@ -63,17 +63,20 @@ export function walkPage(
   const items = Math.min(operation.limit, MAX_PAGE_ITEMS);
   const most = keysLookedAt(items);
   let lookedAt = 0;
+  let nameBytes = 0;
   let shown = 0;
   let lastKey = '';
   let hasMore = false;
   const examine = (key: string, entry: KeyEntry): boolean => {
-    hasMore = shown === items || lookedAt === most;
+    // All examined keys must be in memory at once, also those that the page does not show.
+    hasMore = shown === items || lookedAt === most || nameBytes > MAX_PAGE_BYTES;
     if (hasMore) return false;
     const isServed = ownsKey(contents, key) && (keySpace === undefined || keySpaceOf(key) === keySpace);
     const step = isServed ? visit(key, entry) : 'passed over';
     hasMore = step === 'stop';
     if (hasMore) return false;
     lookedAt += 1;
+    nameBytes += key.length;
     if (step === 'shown') shown += 1;
     lastKey = key;
     return true;

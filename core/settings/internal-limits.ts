@@ -15,10 +15,14 @@ const LIMITS = {
   outboxBytes: 1 << 30,
   /** Idle entities with journals or long outboxes. The newest may exceed it. */
   restingBytes: 128 << 20,
+  /** The messages that wait for entities. An entity without any still takes one. */
+  waitingMessageBytes: 1 << 30,
   /** The total length of the scripts whose plans are cached. */
   cachedScriptBytes: 4 << 20,
   /** The values that are being read from the disk for clients. A single read may exceed it. */
   readValueBytes: 1 << 30,
+  /** The pages by which waiting work may exceed the key cache. The oldest scan may exceed it. */
+  pinnedPageBytes: 1 << 30,
   /** The reads and writes of large sessions. A single session may exceed it. */
   sessionBytes: 1 << 30,
   /** The variables and rows of large scripts, and likewise the pages of scans that are on their way to scripts. */

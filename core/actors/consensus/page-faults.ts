@@ -13,7 +13,7 @@ import { missingForEntry, missingForOperation, missingForSearch } from '../../pa
 import { entryAt } from '../../raft/log.js';
 import { decodeEntry } from '../../wire/operations/command.js';
 import { withPageLoaded } from '../../wire/records/leaf-pages.js';
-import { answer, overloaded } from '../answer.js';
+import { answer, overloaded, tryAgain } from '../answer.js';
 import { damageRefusal, isDamaged } from '../damage.js';
 import { whyFull } from '../mailbox.js';
 import { send, type Turn } from '../turn.js';
@@ -55,7 +55,7 @@ export function takeReadyWork(turn: Turn, own: Consensus, opened: OpenGroup): re
   const { group } = opened.raft;
   const ready: WaitingWork[] = [];
   const waits: PageWait[] = [];
-  const wanted = new Set<Page>();
+  const wanted = loadsOf(EMPTY_LIST);
   for (const wait of paging.waits) {
     const { work } = wait;
     const missing =
@@ -70,9 +70,9 @@ export function takeReadyWork(turn: Turn, own: Consensus, opened: OpenGroup): re
     } else if (work.type !== 'Search' && damaged !== undefined) {
       own.openReads -= 1;
       answer(turn, work.execution, damageRefusal(turn, opened, damaged));
-    } else if (isEarly || wanted.size >= turn.limits.pageLoads) waits.push(wait);
+    } else if (isEarly || areEnough(turn, wanted)) waits.push(wait);
     else {
-      for (const page of missing) wanted.add(page);
+      addLoads(wanted, missing);
       waits.push(wait.since === undefined ? { work, since: turn.now.monotonic } : wait);
     }
   }
@@ -87,20 +87,71 @@ export function loadForLog(turn: Turn, opened: OpenGroup, missing: readonly Page
   // entries change.
   if (turn.isMuted) return;
   const { partition, raft, paging } = opened;
-  const wanted = new Set(missing);
+  const wanted = loadsOf(missing);
   if ((paging?.prefetch?.through ?? 0) <= partition.applied) {
     const last = Math.min(raft.commit, partition.applied + turn.limits.prefetchedEntries);
     let through = logIndex(partition.applied + 1);
-    while (through < last && wanted.size < turn.limits.pageLoads) {
+    while (through < last && !areEnough(turn, wanted)) {
       through = logIndex(through + 1);
-      const entry = decodeEntry(entryAt(raft.log, through).payload);
-      if (entry.ok) for (const page of missingForEntry(partition, entry.value)) wanted.add(page);
+      const { payload } = entryAt(raft.log, through);
+      const entry = decodeEntry(payload);
+      if (entry.ok) addLoads(wanted, missingForEntry(partition, entry.value));
+      // The leaves that these entries write are not evicted either, until all are applied.
+      wanted.bytes += payload.length;
     }
     changePaging(opened, { prefetch: { through, since: turn.now.monotonic } });
   }
   load(turn, opened, wanted);
 }
 
-function load(turn: Turn, { raft: { group } }: OpenGroup, pages: ReadonlySet<Page>): void {
+/**
+ * Called when waiting work keeps too many pages in memory. A scan loads its pages in many rounds, and needs them all at once. So all
+ * scans that have begun must begin again later, but for the oldest. Other work needs few rounds.
+ */
+export function putOffLaterScans(turn: Turn, own: Consensus): void {
+  const scans = own.open.flatMap((opened) =>
+    (opened.paging?.waits ?? EMPTY_LIST).flatMap(({ work, since }) =>
+      since !== undefined && work.type !== 'Search' && work.execution.operation.type === 'Scan'
+        ? [{ opened, work, since }]
+        : [],
+    ),
+  );
+  const reason = `the scans on this node have used up their ${turn.limits.pinnedPageBytes} bytes of memory for keys from the disk`;
+  for (const { opened, work } of scans.sort((a, b) => a.since - b.since).slice(1)) {
+    changePaging(opened, {
+      waits: (opened.paging?.waits ?? EMPTY_LIST).filter((wait) => wait.work !== work),
+    });
+    own.openReads -= 1;
+    answer(turn, work.execution, tryAgain(opened, reason));
+  }
+}
+
+/** The pages that a group loads at a time, for its log or for other work. */
+interface Loads {
+  readonly pages: Set<Page>;
+  bytes: number;
+}
+
+/** The loads of eight busy groups fit into `pinnedPageBytes`. */
+const PART_OF_LOADS = 1 / 16;
+
+function loadsOf(pages: readonly Page[]): Loads {
+  const loads = { pages: new Set<Page>(), bytes: 0 };
+  addLoads(loads, pages);
+  return loads;
+}
+
+function addLoads(loads: Loads, pages: readonly Page[]): void {
+  for (const page of pages) {
+    if (!loads.pages.has(page)) loads.bytes += page.bytes;
+    loads.pages.add(page);
+  }
+}
+
+function areEnough({ limits }: Turn, { pages, bytes }: Loads): boolean {
+  return pages.size >= limits.pageLoads || bytes >= PART_OF_LOADS * limits.pinnedPageBytes;
+}
+
+function load(turn: Turn, { raft: { group } }: OpenGroup, { pages }: Loads): void {
   if (pages.size > 0) send(turn, { to: 'background-writer', type: 'LoadPages', group, pages: [...pages] });
 }

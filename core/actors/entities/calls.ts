@@ -25,11 +25,13 @@ import {
   type Entities,
   type EntityPlace,
 } from './state.js';
+import { countCall } from './message-room.js';
 import { takeResting } from './resting.js';
 import { wakeAt } from './timers.js';
 
 export function enqueue(turn: Turn, own: Entities, place: EntityPlace, call: Call): void {
   const { calls, queue, committed } = activationOf(own, place);
+  countCall(own, place.group, call, 1);
   changeActivation(own, place, {
     committed: committed ?? takeResting(own, place),
     calls: mapSet(calls, call.requestId, call),
@@ -107,7 +109,9 @@ export function submit(
   });
 }
 
-export function forget(own: Entities, place: EntityPlace, { requestId }: Call): void {
+export function forget(own: Entities, place: EntityPlace, call: Call): void {
+  const { requestId } = call;
+  countCall(own, place.group, call, -1);
   const { calls, queue } = activationOf(own, place);
   const [next, ...behind] = mapGet(calls, requestId)?.behind ?? [];
   if (next === undefined) return changeActivation(own, place, { calls: mapDelete(calls, requestId) });

@@ -26,6 +26,7 @@ import { searchEndedRuns } from './ended-runs.js';
 import { planFirstPass, removeExpired } from './kept-replies.js';
 import { observe } from './lines.js';
 import { loaded, rowsLoaded } from './loading.js';
+import { countCall, whyNoRoomToWait } from './message-room.js';
 import { areOutboxesCrowded } from './outbox-room.js';
 import { withoutPartition } from './resting.js';
 import { serveQueue } from './dispatch.js';
@@ -174,10 +175,12 @@ function execute(turn: Turn, own: Entities, execution: Execution): void {
   );
   if (known !== undefined && first >= 0)
     return keep({ ...known, behind: behind.with(first, withAddress(behind[first] as Call, replyTo)) });
-  const full = whyFull(turn, 'entities', calls.size + behind.length);
+  const full =
+    whyFull(turn, 'entities', calls.size + behind.length) ?? whyNoRoomToWait(turn, own, calls.size);
   if (full !== undefined) return answer(turn, execution, overloaded(view, full));
-  if (known === undefined) enqueue(turn, own, place, call);
-  else keep({ ...known, behind: [...behind, call] });
+  if (known === undefined) return enqueue(turn, own, place, call);
+  countCall(own, group, call, 1);
+  keep({ ...known, behind: [...behind, call] });
 }
 
 function withAddress(call: Call, replyTo: ReplyAddress): Call {

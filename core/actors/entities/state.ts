@@ -64,6 +64,8 @@ export interface LedPartition {
   readonly term: Term;
   /** The entities that have messages to handle, by their key. */
   readonly active: OrderedMap<Activation>;
+  /** The memory of their messages (`message-room.ts`). Absent until there is one. */
+  readonly waitingBytes?: number;
   /** For each entity that has timers: their wake-ups, in the order of their numbers. */
   readonly armed: OrderedMap<readonly ArmedTimer[]>;
   /** The scheduled wake-ups of this partition, sorted by time. */

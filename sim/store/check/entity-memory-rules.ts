@@ -1,6 +1,7 @@
 /** The rules of `memory-rules.ts` for entities: their timers, their outboxes, and the cache of idle ones. */
 
 import { isCommandToRun } from '../../../core/actors/entities/admission.js';
+import { bytesOfCall } from '../../../core/actors/entities/message-room.js';
 import {
   NO_OUTBOX_MEMORY,
   PART_OF_NEW_WORK,
@@ -42,6 +43,7 @@ export function checkEntityMemory(
       hasLeaseClock(after, group)
     )
       checkTimers(earlier, led, { room, soonMs }, `the timers ${where}`);
+    if (led.active !== earlier.active) checkWaiting(earlier, led, shares, `the waiting messages ${where}`);
     if (led.courier.memory === earlier.courier.memory) return;
     checkCountOfOutboxes(led, `the outboxes ${where}`);
     checkNewWork(earlier, led, shares, `the outboxes ${where}`);
@@ -84,6 +86,31 @@ function checkTimers(
       () => `${who} exceed their ${room} bytes, and those of ${key} are kept although none is due soon`,
     );
   });
+}
+
+/** While the messages that stay fill the share, an entity that has one of them takes no further message from a sender. */
+function checkWaiting(before: LedPartition, after: LedPartition, shares: Shares, who: string): void {
+  let all = 0;
+  let kept = 0;
+  let grown: string | undefined;
+  mapForEach(after.active, (key, { calls }) => {
+    const earlier = mapGet(before.active, key)?.calls;
+    const keptByOthers = kept;
+    let hasNew = false as boolean;
+    mapForEach(calls, (id, call) => {
+      for (const each of [call, ...(call.behind ?? [])]) all += bytesOfCall(each);
+      const known = earlier && mapGet(earlier, id);
+      if (known?.replyTo === call.replyTo) kept += bytesOfCall(call);
+      hasNew ||= known === undefined && call.replyTo.length > 0;
+    });
+    if (hasNew && kept > keptByOthers) grown = key;
+  });
+  const { waitingBytes = 0 } = after;
+  demand(all === waitingBytes, () => `${who} take ${all} bytes, but ${waitingBytes} are counted`);
+  demand(
+    grown === undefined || kept < shares.waitingMessageBytes,
+    () => `${who} take ${kept} of ${shares.waitingMessageBytes} bytes, but ${grown} takes a further one`,
+  );
 }
 
 function checkCountOfOutboxes({ courier, active }: LedPartition, who: string): void {

@@ -93,6 +93,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'appliedBytesPerTurn',
       'unappliedEntries',
       'pageLoads',
+      'pinnedPageBytes',
       'prefetchedEntries',
       'pageBytes',
       'evictedBytesPerTurn',
@@ -253,6 +254,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     node: { expirySweepMs: 100 },
     limits: [
       'maxEntityMessages',
+      'waitingMessageBytes',
       'entityWrites',
       'entityJobsPerTurn',
       'fullOutbox',

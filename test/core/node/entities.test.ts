@@ -12,6 +12,7 @@ import {
 import { commandsAfter } from './operations.js';
 import {
   get,
+  limited,
   set,
   startReadyCluster,
   startReadyNode,
@@ -94,6 +95,18 @@ it('messages are proposed without waiting for each other, and answered after the
   cluster.settle();
   expect([1, 2, 3].map((each) => textOf(leader.answers.get(each)))).toEqual(['1', '2', '3']);
   expect(leader.state.entities && radixGet(leader.state.entities.partitions, 1)?.active.size).toBe(0);
+});
+
+it('beyond the share of waiting messages, only an entity without any takes one', () => {
+  const cluster = startReadyCluster(3, { entities, ...limited({ waitingMessageBytes: 1_500 }) });
+  const leader = cluster.leader();
+
+  ['a', 'a', 'a', 'b', 'b'].forEach((id, i) => cluster.ask(leader.id, i, call('add', `${i}`, KEY + id)));
+  cluster.settle();
+
+  expect([0, 1, 2, 3, 4].filter((i) => leader.answers.get(i)?.code !== KeyValueCode.set)).toEqual([2, 4]);
+  expect(leader.answers.get(2)?.reason).toContain('have used up their 1500 bytes');
+  expect(leader.state.entities && radixGet(leader.state.entities.partitions, 1)?.waitingBytes).toBe(0);
 });
 
 it.each([1e9, 0])(
