@@ -148,6 +148,11 @@ export function watchHeap(
   return { status: () => status, afterTurn, stop: () => clearInterval(interval) };
 }
 
+/** The free bytes of a heap that fills up. Any other heap counts as endless. */
+export function restOfHeap(status: HeapStatus | undefined): number {
+  return status === undefined || status.level === 'well' ? Infinity : status.limitBytes - status.liveBytes;
+}
+
 const LOG_LEVELS = { well: 'info', filling: 'warn', full: 'error' } as const;
 
 export function describeHeap(

@@ -27,7 +27,12 @@ export interface PortLimits {
 const COMPLAINT_INTERVAL_MS = 30_000;
 
 /** @param memoryBytes the node's memory. The default limits follow the least of this, the container's and the heap's limit. */
-export function openLimits(asked: Partial<ClientLimits>, log: Log, memoryBytes?: number): PortLimits {
+export function openLimits(
+  asked: Partial<ClientLimits>,
+  log: Log,
+  memoryBytes?: number,
+  freeHeap?: () => number,
+): PortLimits {
   const heapBytes = wholeHeap();
   const { limits, lowered } = withinHeap(limitsWithin(memoryLimit(memoryBytes), asked), heapBytes);
   if (lowered.length > 0) {
@@ -55,7 +60,7 @@ export function openLimits(asked: Partial<ClientLimits>, log: Log, memoryBytes?:
       ),
   });
   const receiving = createTransfers({ maxBytes: maxReceivingBytes, timeoutMs });
-  const parsing = createParsing(limits.maxParsedBytes);
+  const parsing = createParsing(limits.maxParsedBytes, freeHeap);
   const sending = createTransfers({ maxBytes: maxSendingBytes, timeoutMs });
   const turns = createTurns({ maxRows: limits.maxBatchRowsUnderWay, maxWaiting: limits.maxBatchRowsWaiting });
 

@@ -4,6 +4,7 @@
  */
 
 import { NOTHING } from '../../core/machine/refusals.js';
+import { shareNow } from '../support/memory-budget.js';
 
 export interface Parsing {
   /** Counting may stop above this: such a request is refused. */
@@ -58,15 +59,20 @@ const PART_FOR_WAITING = 4;
 const WAITER_BYTES = 64 << 10;
 
 interface Room {
-  readonly most: number;
+  readonly most: () => number;
   held: number;
   /** Oldest first. */
   readonly waiters: Set<{ readonly bytes: number; readonly begin: () => void }>;
 }
 
-export function createParsing(maxBytes: number): Parsing {
-  const large: Room = { most: maxBytes, held: 0, waiters: new Set() };
-  const small: Room = { most: Math.max(FREE_BYTES, maxBytes * PART_FOR_SMALL), held: 0, waiters: new Set() };
+export function createParsing(maxBytes: number, freeHeap: () => number = () => Infinity): Parsing {
+  const most = (): number => shareNow('parsedRequests', maxBytes, freeHeap());
+  const large: Room = { most, held: 0, waiters: new Set() };
+  const small: Room = {
+    most: () => Math.max(FREE_BYTES, most() * PART_FOR_SMALL),
+    held: 0,
+    waiters: new Set(),
+  };
   const roomFor = (bytes: number): Room => (bytes <= FREE_BYTES ? small : large);
   let waitingBytes = 0;
   return {
@@ -84,7 +90,7 @@ export function createParsing(maxBytes: number): Parsing {
       const room = roomFor(own);
       if (room.waiters.size > 0 || !fits(room, own)) {
         const reason =
-          `the ${room === large ? 'large ' : ''}requests of this node would take more than ${Math.floor(room.most)} bytes together (maxParsedBytes); ` +
+          `the ${room === large ? 'large ' : ''}requests of this node would take more than ${Math.floor(room.most())} bytes together (maxParsedBytes); ` +
           `${NOTHING.executed}: retry it later`;
         return { type: 'Full', reason };
       }
@@ -108,7 +114,7 @@ export function createParsing(maxBytes: number): Parsing {
 }
 
 function fits({ held, most }: Room, bytes: number): boolean {
-  return held === 0 || held + bytes <= most;
+  return held === 0 || held + bytes <= most();
 }
 
 function reserve(room: Room, bytes: number): Reservation {

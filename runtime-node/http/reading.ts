@@ -8,6 +8,7 @@
 
 import { NOTHING } from '../../core/machine/refusals.js';
 import { gauge, renderMetrics } from '../support/exposition.js';
+import { shareNow } from '../support/memory-budget.js';
 
 export interface Reading {
   readonly maxBytes: number;
@@ -33,14 +34,15 @@ interface Entry {
 /** Our client gives up an attempt after 3 s. After a longer wait, a node would only begin reads that nobody lets it end. */
 const LONGEST_WAIT_MS = 1_000;
 
-export function createReading(maxBytes: number): Reading {
+export function createReading(maxBytes: number, freeHeap: () => number = () => Infinity): Reading {
+  const most = (): number => shareNow('rowsOfReads', maxBytes, freeHeap());
   /** The reads that have asked for bytes, oldest first. */
   const entries = new Set<Entry>();
   let held = 0;
   let waiting = 0;
 
   function hasRoom(entry: Entry): boolean {
-    return held < maxBytes || (entry.loading === 0 && isOldest(entry));
+    return held < most() || (entry.loading === 0 && isOldest(entry));
   }
 
   function isOldest(entry: Entry): boolean {
@@ -93,7 +95,7 @@ export function createReading(maxBytes: number): Reading {
       try {
         return await work({
           async load(bytes, load) {
-            if (!(await reserve(entry, bytes))) return noRoom(maxBytes);
+            if (!(await reserve(entry, bytes))) return noRoom(most());
             try {
               return await load();
             } finally {

@@ -54,6 +54,8 @@ export interface ApiOptions {
    * and the heap.
    */
   readonly memoryBytes?: number | undefined;
+  /** What is left of a heap that fills up. Requests and reads take only a part of it. */
+  readonly freeHeap?: () => number;
   /** The entity types that the node hosts. */
   readonly entities?: readonly AnyEntity[];
   /** The entity types, and the time limit for their `authorize` functions. Default: `entities`, without a time limit. */
@@ -89,15 +91,16 @@ export async function createApi(
     hosted = { types: entities },
     adminApiKeys,
     memoryBytes,
+    freeHeap,
     allowedOrigins = [],
     hostNames = [],
     hasGrpc = true,
   }: ApiOptions = {},
 ): Promise<NodeApi> {
   const guard = adminApiKeys && createAdminGuard(adminApiKeys, log, security?.audit);
-  const limits = openLimits(asked, log, memoryBytes);
+  const limits = openLimits(asked, log, memoryBytes, freeHeap);
   const { turns, settings } = limits;
-  const reading = createReading(shareOf('rowsOfReads', memoryLimit(memoryBytes)));
+  const reading = createReading(shareOf('rowsOfReads', memoryLimit(memoryBytes)), freeHeap);
   const { maxRequestsUnderWay, maxResponseBytes } = settings;
   const maxResponseRows = responseRowsWithin(memoryLimit(), asked);
   const large = takingTurns((call) => node.request(call));

@@ -57,11 +57,13 @@ export function sharesWithin(
     isGuarded ? shareOf(owner, limitBytes) : Number.MAX_SAFE_INTEGER;
   const limits = {
     ...within('restingBytes', 'idleEntities'),
-    ...within('cachedScriptBytes', 'scripts', PLAN_BYTES_PER_CHARACTER),
+    ...within('cachedScriptBytes', 'cachedPlans', PLAN_BYTES_PER_CHARACTER),
     ...within('sequenceBlocks', 'sequenceBlocks', BUSY_PARTITIONS * RECORD_BYTES),
     leaseBytes: shareOf('leases', limitBytes),
     timerBytes: shareOf('timers', limitBytes),
     outboxBytes: guarded('outboxes'),
+    waitingMessageBytes: guarded('waitingMessages'),
+    pinnedPageBytes: guarded('pinnedPages'),
     unappliedEntries: shareOf('logEntries', limitBytes, BUSY_PARTITIONS * RECORD_BYTES),
     readValueBytes: shareOf('valuesForReads', limitBytes),
     sessionBytes: guarded('sessions'),

@@ -29,6 +29,7 @@ import { formatAddress, isEverywhere, type Address } from '../support/address.js
 import { memoryLimit } from '../support/memory-limit.js';
 import { startParts, type OpenParts } from '../support/open-parts.js';
 import { packageVersion } from '../support/version.js';
+import { restOfHeap } from '../host/heap-watch.js';
 import { createApi } from './api.js';
 import { assembleNode } from './assembly.js';
 import { createBackupService, type BackupService } from './backups/service.js';
@@ -232,6 +233,7 @@ async function openServices(opened: Opened): Promise<Services> {
     hostNames: hostNamesOf(options),
     adminApiKeys: options.adminApiKeys,
     memoryBytes: options.memoryBytes,
+    freeHeap: () => restOfHeap(late.host?.heap?.()),
     hasGrpc: options.platform?.hasGrpc,
     ...(options.limits === undefined ? {} : { limits: options.limits }),
   });

@@ -4,7 +4,7 @@
  *
  * A share is an upper limit, and no reservation. The shares add up to several budgets, because each stage of a request must
  * take the largest value alone: its body, its log entry, the queue for a peer, and its answer. Many of those bytes are buffers outside
- * the heap. The guard of the heap is the last defence if many owners are full at once.
+ * the heap. If many owners are full at once, requests and reads get less (`shareNow`). The guard of the heap is the last defence.
  *
  * Retry tables and the index of the pages have no share. They follow from the log, so a replica can neither refuse nor forget
  * them. Only the guard stops their growth, because it reaches the leaders. A node runs one backup at a time, with fixed buffers.
@@ -37,12 +37,14 @@ const TRANSACTIONS: Share = { part: 1 / 3, afterBytes: 112 << 20, leastBytes: 16
 const SHARES = {
   // The state machine. `store/memory.ts` turns these shares into its settings.
   keyCache: CACHE,
+  pinnedPages: { part: 1 / 10 },
   valueCache: CACHE,
   /** Of the physical memory: their values are outside the heap, and a node may hold more of them than its budget. */
   ephemeralEntries: { part: 3 / 4, afterBytes: BASE_BYTES, leastBytes: 64 << 20 },
   leases: { part: 1 / 16 },
   timers: { part: 1 / 16 },
   outboxes: { part: 1 / 4 },
+  waitingMessages: { part: 1 / 4 },
   idleEntities: { part: 1 / 16 },
   sequenceBlocks: { part: 1 / 32 },
   waitingOperations: { part: 1 / 32 },
@@ -54,7 +56,8 @@ const SHARES = {
   /** Of the physical memory. A commit copies them into the log, and for each peer. */
   sessionValues: { part: 1 / 4 },
   openScripts: FREE_HEAP,
-  scripts: { part: 1 / 16 },
+  scripts: { part: 1 / 4, afterBytes: 128 << 20, leastBytes: 8 << 20 },
+  cachedPlans: { part: 1 / 16 },
   runningPlans: { part: 1 / 16 },
   transactionLocks: TRANSACTIONS,
 
@@ -80,6 +83,18 @@ const SHARES = {
 } as const satisfies Readonly<Record<string, Share>>;
 
 export type Owner = keyof typeof SHARES;
+
+/** The owners whose clients can wait take at most these parts of what is left of a heap that fills up. */
+const PARTS_OF_THE_REST = { parsedRequests: 1 / 3, rowsOfReads: 1 / 5 } as const;
+
+/** The bytes of its share that an owner may use now. An eighth remains, so that a full node can still be read and emptied. */
+export function shareNow(
+  owner: keyof typeof PARTS_OF_THE_REST,
+  shareBytes: number,
+  freeHeap: number,
+): number {
+  return Math.floor(Math.min(shareBytes, Math.max(shareBytes / 8, PARTS_OF_THE_REST[owner] * freeHeap)));
+}
 
 /** The bytes that an owner may use. With `bytesOfEach`, it is the number of items that fit into them. */
 export function shareOf(owner: Owner, limitBytes: number, bytesOfEach: number = 1): number {

@@ -5,17 +5,30 @@
 
 import { emptyFifo, fifoPeek, fifoPop, fifoPush } from '../../collections/fifo.js';
 import { EMPTY_LIST } from '../../collections/list.js';
+import { mapForEach } from '../../collections/ordered-map.js';
 import { NOTHING } from '../../machine/refusals.js';
 import type { CallSite } from '../../messages/call-site.js';
 import { MAX_PAGE_BYTES } from '../../partition/scan.js';
 import { ScriptCode, type Entry } from '../../script/effects.js';
 import type { Evaluation, ScriptStep } from '../../script/evaluation.js';
-import { mayHold, withHolding } from '../holdings.js';
+import type { ScriptValue } from '../../script/value.js';
+import { mayHold, SMALL_HOLDING_BYTES, withHolding } from '../holdings.js';
 import type { Turn } from '../turn.js';
 import { runWaiting, type ScriptRun, type Scripts } from './state.js';
 
 /** The heap that the objects of a row take. */
 const ROW_BYTES = 400;
+/** An item of an array takes this much more heap than the limit of one script counts for it. */
+const ITEM_BYTES = 72;
+
+function bytesOf({ heldBytes, variables, loops, result }: Evaluation): number {
+  if (heldBytes <= SMALL_HOLDING_BYTES / 4) return heldBytes;
+  const itemsOf = (value: ScriptValue): number => (value.type === 'array' ? value.totalItems : 0);
+  let items = result?.type === 'Value' ? itemsOf(result.value) : 0;
+  mapForEach(variables, (_, value) => void (items += itemsOf(value)));
+  for (let loop = loops; loop !== undefined; loop = loop.outer) items += loop.items.totalItems;
+  return heldBytes + ITEM_BYTES * items;
+}
 
 /** Counts the memory of a script after a step. Returns the step, or the script's end if there is no room for it. */
 export function withinShare(
@@ -26,7 +39,7 @@ export function withinShare(
   step: ScriptStep,
 ): ScriptStep {
   const share = turn.limits.scriptBytes;
-  const bytes = step.type === 'Ended' ? 0 : step.evaluation.heldBytes;
+  const bytes = step.type === 'Ended' ? 0 : bytesOf(step.evaluation);
   if (step.type !== 'Ended' && !mayHold(own.holdings, number, bytes, share)) {
     // A commit that has been sent cannot be taken back, and a rollback frees the memory soon.
     if (before.phase.type === 'Committing' || step.evaluation.phase.type === 'Discarding') return step;
@@ -52,7 +65,7 @@ export function whyRowsDoNotFit(
   });
   const bytes = all.reduce(
     (sum, { key = '', value }) => sum + ROW_BYTES + key.length + (value?.length ?? 0),
-    evaluation.heldBytes,
+    bytesOf(evaluation),
   );
   if (!mayHold(own.holdings, number, bytes, share)) return noRoom(share);
   own.holdings = withHolding(own.holdings, number, bytes, share);

@@ -137,6 +137,17 @@ describe('scripts', () => {
     expect(node.state.scripts?.holdings).toBeUndefined();
   });
 
+  it.each(['let numbers = 1..1000 sleep 500', 'for i in 1..1000 do sleep 1 end'])(
+    'an item of an array counts with its 100 bytes of heap: %s',
+    (source) => {
+      const node = startReadyNode();
+
+      begin(node, source);
+
+      expect(node.state.scripts?.holdings?.bytes).toBeGreaterThan(100_000);
+    },
+  );
+
   it('a long one is told to retry while other plans fill their share, unless its text is running', () => {
     const node = startReadyNode({ ...limited({ planBytes: 80_000 }) });
     const long = (name: string) => `let ${name} = "${text(1_100)}" sleep 500`;

@@ -9,7 +9,7 @@ import { COMPARISONS } from './bugs/comparisons.js';
 import { REPLICATED } from './bugs/replicated.js';
 import { MACHINE_CHECKS } from './bugs/machine-checks.js';
 import { AGEING } from './bugs/packing.js';
-import { OUTBOXES } from './bugs/memory.js';
+import { MEMORY_BY_TEST } from './bugs/memory.js';
 import { PROJECT_FILES } from './bugs/project-files.js';
 import { READERS } from './bugs/readers.js';
 import { RECORDINGS } from './bugs/recordings.js';
@@ -31,7 +31,7 @@ const ALL = [
     AGEING,
     COMPARISONS,
     MACHINE_CHECKS,
-    OUTBOXES,
+    MEMORY_BY_TEST,
     PROJECT_FILES,
     READERS,
     RECORDINGS,

@@ -95,6 +95,18 @@ describe('the memory for parsed requests', () => {
     expect(types).toEqual(['Reserved', 'Full', 'Reserved', 'Reserved', 'Full']);
   });
 
+  it.each([
+    [Infinity, 16],
+    [30 * MIB, 5],
+    [0, 2],
+  ])('with %d free bytes of heap has room for %d requests', (free, count) => {
+    const parsing = createParsing(32 * MIB, () => free);
+
+    const taken = Array.from({ length: 20 }, () => parsing.take(2 * MIB));
+
+    expect(taken.filter(({ type }) => type === 'Reserved')).toHaveLength(count);
+  });
+
   it('lets a bounded number of requests wait, in their order', async () => {
     const parsing = createParsing(MIB);
     const first = parsing.take(0, MIB / 2);

@@ -69,6 +69,17 @@ it('a read that gets no room in time is told to retry, and has asked for nothing
   expect(asked).toBe(1);
 });
 
+it('fewer reads begin in a heap that fills up', async () => {
+  vi.useFakeTimers();
+  const reading = createReading(8 * MIB, () => 10 * MIB);
+  const load = vi.fn(() => new Promise<object>(() => undefined));
+
+  for (let i = 0; i < 8; i += 1) void reading.run((read) => read.load(MIB, load));
+  await vi.advanceTimersByTimeAsync(1);
+
+  expect(load).toHaveBeenCalledTimes(2);
+});
+
 it('a read of many partitions waits for its own pages without a time limit', async () => {
   vi.useFakeTimers();
   const slowPage = () => new Promise<object>((resolve) => setTimeout(resolve, 700, {}));

@@ -89,6 +89,15 @@ export const MEMORY: readonly Bug[] = [
     edit('core/actors/key-values/lock-room.ts', 'Math.max(bytes, beforeTurn) < half', 'beforeTurn >= 0'),
   ),
   bug(
+    'waiting-messages-unbounded',
+    'entities take messages beyond their share',
+    edit(
+      'core/actors/entities/message-room.ts',
+      'bytes < limits.waitingMessageBytes',
+      'limits.waitingMessageBytes > 0',
+    ),
+  ),
+  bug(
     'plans-unbounded',
     'long scripts begin although their plans have no room',
     edit('core/actors/scripts/scripts.ts', '?? 0) >= planBytes', '?? 0) < 0'),
@@ -96,7 +105,31 @@ export const MEMORY: readonly Bug[] = [
 ];
 
 /** These are listed under the test that finds them. */
-export const OUTBOXES: Readonly<Record<string, readonly Bug[]>> = {
+export const MEMORY_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
+  'test/core/node/shares.test.ts': [
+    bug(
+      'array-items-count-too-little',
+      'the arrays of scripts take three times their share',
+      edit('core/actors/scripts/memory.ts', 'ITEM_BYTES = 72', 'ITEM_BYTES = 0'),
+    ),
+  ],
+  'test/core/node/pinned-pages.test.ts': [
+    bug(
+      'scan-loads-all-long-names',
+      'a scan keeps all keys in memory that its limit allows, however long they are',
+      edit('core/partition/scan.ts', 'nameBytes > MAX_PAGE_BYTES', 'nameBytes < 0'),
+    ),
+    bug(
+      'scans-pin-without-bound',
+      'any number of scans keep their pages in memory',
+      edit('core/actors/consensus/page-faults.ts', '.slice(1)', '.slice(scans.length)'),
+    ),
+    bug(
+      'page-loads-ignore-bytes',
+      'a group loads as many large pages at a time as small ones',
+      edit('core/actors/consensus/page-faults.ts', 'bytes >= PART_OF_LOADS', '-bytes >= PART_OF_LOADS'),
+    ),
+  ],
   'test/core/node/outbox-room.test.ts': [
     bug(
       'refusals-put-off-upkeep',
