@@ -97,17 +97,19 @@ interface MembersAnswer {
  * Waits until every node is there, every group has its voters, and each has what the others have. All nodes must say so: until a node
  * with an empty folder is taken in again, the others report the member that it was.
  */
-export async function untilComplete(cluster: RealCluster, nodes: readonly number[]): Promise<void> {
-  const deadline = performance.now() + COMPLETE_WITHIN_MS;
+export async function untilComplete(
+  cluster: RealCluster,
+  nodes: readonly number[],
+  withinMs: number = COMPLETE_WITHIN_MS,
+): Promise<void> {
+  const deadline = performance.now() + withinMs;
   let seen: readonly (MembersAnswer | undefined)[] = [];
   while (performance.now() < deadline) {
     seen = await Promise.all(cluster.endpoints.slice(0, nodes.length).map(membersOf));
     if (seen.every((answer) => answer !== undefined && isComplete(answer, nodes.length))) return;
     await pause(200);
   }
-  throw new Error(
-    `the members are not complete after ${COMPLETE_WITHIN_MS / 1_000} s: ${JSON.stringify(seen)}`,
-  );
+  throw new Error(`the members are not complete after ${withinMs / 1_000} s: ${JSON.stringify(seen)}`);
 }
 
 function isComplete({ members, groups, leaderless, unsettled }: MembersAnswer, size: number): boolean {

@@ -21,7 +21,7 @@ import { fillBuckets, WORKLOADS } from './workloads.js';
 
 export interface OverloadOptions {
   readonly seed: number;
-  /** The run lasts at least this long, and until each workload has flooded the cluster. */
+  /** The floods last at least this long, and until each workload has flooded the cluster. */
   readonly forMs: number;
   /** Gets the logs of the nodes if anything is wrong. */
   readonly keepIn: string;
@@ -43,6 +43,8 @@ export interface OverloadResult extends Pick<Clients, 'done' | 'refused'> {
 const NODES = [1, 2, 3];
 const HEAP_FLAGS = ['--max-old-space-size=128'];
 const PHASE_MS = 12_000;
+/** The cluster first works off the runs and timers of the floods. This limit only ends a test that hangs. */
+const CALM_WITHIN_MS = 600_000;
 const FLOODS_AT_ONCE = 3;
 const PHASES_FOR_A_FAULT = 2;
 const FLAGS = [
@@ -66,6 +68,14 @@ export async function testOverload(options: OverloadOptions): Promise<OverloadRe
   const problems: string[] = [];
   const faults: string[] = [];
   let peakHeapMb = 0;
+  let restedMs = 0;
+
+  async function rest(): Promise<void> {
+    const began = performance.now();
+    clients.rest();
+    await untilComplete(cluster, NODES, CALM_WITHIN_MS);
+    restedMs += performance.now() - began;
+  }
 
   async function runPhase(names: readonly string[], fault: NemesisFault | undefined): Promise<void> {
     clients.flood(names);
@@ -77,7 +87,7 @@ export async function testOverload(options: OverloadOptions): Promise<OverloadRe
     );
     if (fault !== undefined) {
       // A folder is emptied only when all members are complete. A flood might prevent that for ever.
-      if (fault.type === 'Disk') clients.rest();
+      if (fault.type === 'Disk') await rest();
       await inject(cluster, NODES, fault, () => 0);
       faults.push(describeFault(fault));
       clients.flood(names);
@@ -99,11 +109,11 @@ export async function testOverload(options: OverloadOptions): Promise<OverloadRe
         phase += 1;
         await runPhase(names, phase % PHASES_FOR_A_FAULT === 0 ? faultOf(seed, faults.length) : undefined);
       }
-    } while (performance.now() - startedAt < forMs);
+    } while (performance.now() - startedAt - restedMs < forMs);
     for (const name of await clients.recover())
       problems.push(`no round of ${name} succeeds after the floods`);
     await clients.stop();
-    await untilComplete(cluster, NODES);
+    await untilComplete(cluster, NODES, CALM_WITHIN_MS);
     problems.push(...(await ledger.problems(client)));
   } catch (error) {
     problems.push(String(error));
@@ -132,11 +142,11 @@ function phasesOf(seed: number, first: number): readonly (readonly string[])[] {
   );
 }
 
-/** The kinds take turns, so that a short run has each. */
+/** A short run has each kind. An emptied folder is rare, because the floods must rest before it. */
 function faultOf(seed: number, number: number): NemesisFault {
   const node = drawOne(streamOf(seed, 'faults'), NODES, number);
-  if (number % 3 === 0) return { type: 'Kill', nodes: [node], downMs: 8_000 };
-  return number % 3 === 1 ? { type: 'Restart', node } : { type: 'Disk', node, how: 'emptied', downMs: 2_000 };
+  if (number % 9 === 2) return { type: 'Disk', node, how: 'emptied', downMs: 2_000 };
+  return number % 2 === 0 ? { type: 'Kill', nodes: [node], downMs: 8_000 } : { type: 'Restart', node };
 }
 
 /** 0 if the node does not answer. */
