@@ -22,6 +22,7 @@ import type {
   StoredRecord,
 } from '../../core/machine/machine.js';
 import type { MonotonicMs, NodeId, WriteNumber } from '../../core/machine/units.js';
+import { yieldingToAccepts } from '../support/accepting.js';
 import type { Log } from '../support/log.js';
 import { realEnvironment, type HostEnvironment } from './environment.js';
 import { TokenTable } from './token-table.js';
@@ -110,6 +111,7 @@ export function startHost<State, Message, Request, Answer, Stored>(
   const senses = options.senses ?? realEnvironment();
   const waiting = new TokenTable<Waiting<Answer>>();
   let events: HostEvent<Message, Request, Stored>[] = [];
+  const mustYield = yieldingToAccepts();
   const held: Send<Message>[] = [];
   let durableWrite = 0;
   let turnIsDue = false;
@@ -144,6 +146,7 @@ export function startHost<State, Message, Request, Answer, Stored>(
   function takeTurn(): void {
     turnIsDue = false;
     if (stopped) return;
+    if (mustYield()) return takeTurnSoon();
     // After a pause, Node fires timers before it reads sockets. So the timer goes last in the turn, after the messages that
     // arrived meanwhile: a follower must not start an election while its leader's heartbeats are unread.
     if (timerFired) events.push({ type: 'TimerFired' });

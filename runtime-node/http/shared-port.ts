@@ -21,6 +21,7 @@ import type { TLSSocket } from 'node:tls';
 import type { PortLimits } from './client-port.js';
 import { connectionName } from './connections.js';
 import { contextOptionsOf, renewOn, type PortTls } from '../tls/port-tls.js';
+import { noteAccepted } from '../support/accepting.js';
 import { problemJson } from '../support/problem.js';
 import { MAX_TOKEN_LENGTH } from '../support/token-text.js';
 
@@ -70,6 +71,7 @@ export function createSharedPort(
 
   /** Serves a connection once it sends data, unless the connection limit is reached. */
   function admit(socket: Socket, decide: Decide): void {
+    noteAccepted();
     if (!connections.admit(socket)) return refuse(socket, NO_CAPACITY);
     lookAtFirst(socket, silent, (bytes) => {
       const take = decide(bytes);

@@ -17,6 +17,8 @@ const RECORD_BYTES = 400;
 /** The heap of a session that has written one key, and of a running script without variables. */
 const SESSION_BYTES = 4 << 10;
 const SCRIPT_BYTES = 5 << 10;
+/** A large message between entities, with the copies that its repetitions make. */
+const DELIVERY_BYTES = 128 << 10;
 /** If each partition has its own limit, the share is divided among this number of busy ones. */
 const BUSY_PARTITIONS = 8;
 
@@ -59,6 +61,7 @@ export function sharesWithin(
     ...within('restingBytes', 'idleEntities'),
     ...within('cachedScriptBytes', 'cachedPlans', PLAN_BYTES_PER_CHARACTER),
     ...within('sequenceBlocks', 'sequenceBlocks', BUSY_PARTITIONS * RECORD_BYTES),
+    ...within('deliveries', 'waitingMessages', BUSY_PARTITIONS * DELIVERY_BYTES),
     leaseBytes: shareOf('leases', limitBytes),
     timerBytes: shareOf('timers', limitBytes),
     outboxBytes: guarded('outboxes'),

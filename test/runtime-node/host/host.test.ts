@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 
 import type { Persist } from '../../../core/machine/machine.js';
 import { nodeId, writeNumber, type NodeId } from '../../../core/machine/units.js';
@@ -10,6 +10,7 @@ import {
   type TransportPort,
   type WriteListener,
 } from '../../../runtime-node/index.js';
+import { LONGEST_YIELD_MS, noteAccepted } from '../../../runtime-node/support/accepting.js';
 import { journalMachine, type JournalState } from '../support/journal-machine.js';
 import { recordingLog, type RecordingLog } from '../support/recording-log.js';
 
@@ -122,6 +123,22 @@ describe('a machine that saves turns', () => {
 });
 
 describe('a turn', () => {
+  it('waits while connections are arriving, but not for long', async () => {
+    const now = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+    const { host, persists } = rig();
+    void host.request('a');
+
+    let iterations = 0;
+    for (; persists.length === 0 && iterations < 100; iterations += 1) {
+      noteAccepted();
+      await new Promise((resolve) => setImmediate(resolve));
+      now.mockReturnValue(performance.now() + LONGEST_YIELD_MS / 3.5);
+    }
+    now.mockRestore();
+
+    expect(iterations).toBe(5);
+  });
+
   it('holds all that came in one turn of the event loop, in order, and makes one write of it', async () => {
     const { host, persists, receive } = rig();
 
