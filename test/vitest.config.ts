@@ -6,8 +6,8 @@
 import { dirname, join, relative, resolve } from 'node:path';
 import { defineConfig, type Plugin } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { rankOf, shuffledRankOf } from './file-order.js';
-import { filesOfTier, NEED_MORE, testFiles, TIERS } from './tier-files.js';
+import { rankOf, shuffledRankOf } from './support/file-order.js';
+import { filesOfTier, NEED_MORE, testFiles, TIERS } from './support/tier-files.js';
 
 const ROOT = dirname(import.meta.dirname);
 const BUILT_MODES = ['standard', 'gate', 'long', 'built', ...NEED_MORE];
@@ -71,7 +71,7 @@ function filesOf(mode: string): string[] {
 }
 
 const PRELOAD = ['short-process.cjs', ...(wholeNumberIn('TEST_PAUSES') === undefined ? [] : ['pauses.cjs'])]
-  .map((file) => `--require ${JSON.stringify(join(ROOT, 'test', file))}`)
+  .map((file) => `--require ${JSON.stringify(join(ROOT, 'test/support', file))}`)
   .join(' ');
 
 /**
@@ -84,7 +84,7 @@ export default defineConfig(({ mode }) => ({
   test: {
     server: { deps: { external: [/\/dist\/(core|sim|runtime-node)\//] } },
     include: filesOf(mode),
-    setupFiles: ['test/setup.ts'],
+    setupFiles: ['test/support/setup.ts'],
     // Runs from the sources keep the transformed modules in `node_modules`, for the next run.
     experimental: { fsModuleCache: !BUILT_MODES.includes(mode) },
     pool: 'forks',

@@ -7,7 +7,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join, resolve } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { freePorts } from '../free-ports.js';
+import { freePorts } from '../support/free-ports.js';
 import { ISSUER, newIssuer } from '../runtime-node/security/jwts.js';
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { launch } from './driving.js';

@@ -14,7 +14,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { blocksOf, commandsIn, fileOf, isAsShown, resultsIn, type Block, type Command } from './blocks.js';
 import { openWorkplace, type Workplace } from './workplace.js';
-import { long } from '../tiers.js';
+import { long } from '../support/tiers.js';
 
 const PROJECT = dirname(createRequire(import.meta.url).resolve('wavetank/package.json'));
 /**

@@ -22,7 +22,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import ts from 'typescript';
 
-import { isFree } from '../free-ports.js';
+import { isFree } from '../support/free-ports.js';
 
 const PROJECT = dirname(createRequire(import.meta.url).resolve('wavetank/package.json'));
 const MAIN = join(PROJECT, 'dist/runtime-node/cli/main.js');

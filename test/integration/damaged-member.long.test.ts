@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
 import { createClient } from '../../runtime-node/client/index.js';
-import { defined } from '../defined.js';
+import { defined } from '../support/defined.js';
 import { createRealCluster, type RealCluster } from './real-cluster.js';
 
 const NODES = [1, 2, 3];

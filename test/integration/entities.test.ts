@@ -7,7 +7,7 @@ import { createClient, defineEntity } from '../../runtime-node/wavetank.js';
 import { transferLeader } from '../../runtime-node/client/index.js';
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { createRealCluster } from './real-cluster.js';
-import { long } from '../tiers.js';
+import { long } from '../support/tiers.js';
 
 const CORE = new URL('../../dist/core/index.js', import.meta.url).href;
 const source = (version: number, field: string) => `

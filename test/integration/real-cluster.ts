@@ -6,7 +6,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-import { freePorts } from '../free-ports.js';
+import { freePorts } from '../support/free-ports.js';
 import { describeProcess, endProcess, hasEnded } from './child-process.js';
 import { createLinks, type Links } from './links.js';
 

@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 
 import { createClient } from '../../runtime-node/client/index.js';
-import { freePorts } from '../free-ports.js';
+import { freePorts } from '../support/free-ports.js';
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { createRealCluster } from './real-cluster.js';
 

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
-import { freePorts } from '../free-ports.js';
+import { freePorts } from '../support/free-ports.js';
 
 const MAIN = join(import.meta.dirname, '../../dist/runtime-node/cli/main.js');
 

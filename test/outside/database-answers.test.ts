@@ -14,7 +14,7 @@ import { runSweep } from '../../runtime-node/simulator/sweep/sweep.js';
 import { chooseProfile } from '../../sim/system/choose-profile.js';
 import { runSystem } from '../../sim/system/run.js';
 import type { AnySystem } from '../../sim/system/system.js';
-import { freePorts } from '../free-ports.js';
+import { freePorts } from '../support/free-ports.js';
 import { ROOT, useFolder } from '../runtime-node/simulator/programs/support.js';
 import { POSTGRES, VALKEYS, WITH_PG, WITH_VALKEY } from './databases.js';
 import { TWO_SESSIONS } from './two-sessions.js';

@@ -7,7 +7,7 @@ import { CreateBucketCommand, PutObjectLockConfigurationCommand, S3Client } from
 import { expect, it, onTestFinished } from 'vitest';
 
 import { openStore } from '../../runtime-node/store/backups/store.js';
-import { freePorts } from '../free-ports.js';
+import { freePorts } from '../support/free-ports.js';
 import { until } from '../runtime-node/store/api/services/start.js';
 import { backedUp, restored } from '../runtime-node/store/backups/backed-up.js';
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';

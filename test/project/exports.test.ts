@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { long } from '../tiers.js';
+import { long } from '../support/tiers.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 

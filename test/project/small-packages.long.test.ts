@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { freePorts } from '../free-ports.js';
+import { freePorts } from '../support/free-ports.js';
 import { ROOT, smallProject, type SmallProject } from './small-project.js';
 
 const MAIN = join(ROOT, 'dist/runtime-node/cli/main.js');

@@ -2,9 +2,9 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { LONGEST, rankOf, shuffledRankOf } from '../file-order.js';
-import { LONG_IN_GATE, SLOW } from '../gate-files.js';
-import { filesOfTier, testFiles } from '../tier-files.js';
+import { LONGEST, rankOf, shuffledRankOf } from '../support/file-order.js';
+import { LONG_IN_GATE, SLOW } from '../support/gate-files.js';
+import { filesOfTier, testFiles } from '../support/tier-files.js';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const textOf = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
@@ -37,7 +37,7 @@ describe('the tiers', () => {
       .filter((file) => /(?<!\.test)\.ts$/.test(file))
       .filter((file) => /^import .*\/tiers\.js/m.test(textOf(`test/${file}`)));
 
-    expect(users).toEqual(['setup.ts']);
+    expect(users).toEqual(['support/setup.ts']);
   });
 
   it('have no test that imports a browser or a server of other people', () => {

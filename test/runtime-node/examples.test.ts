@@ -8,7 +8,7 @@ import {
   type Example,
 } from '../../runtime-node/cli/sim/new-files.js';
 import { openWorkplace } from '../guides/workplace.js';
-import { long } from '../tiers.js';
+import { long } from '../support/tiers.js';
 import { recordedOf } from '../tools/planted/recorded.js';
 
 const MAX_LINES: Readonly<Record<string, number>> = { 'replicated-queue': 60, 'sharded-bank': 400 };

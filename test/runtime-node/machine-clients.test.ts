@@ -15,7 +15,7 @@ import {
 } from '../../runtime-node/wavetank.js';
 import type { AnySystem } from '../../sim/index.js';
 import { map } from '../core/replicated/cluster.js';
-import { freePorts } from '../free-ports.js';
+import { freePorts } from '../support/free-ports.js';
 import { temporaryFolder } from './support/temporary-folder.js';
 
 const host = '127.0.0.1';

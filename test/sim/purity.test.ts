@@ -5,7 +5,7 @@ import { run, stormScenario, type Report } from '../../sim/index.js';
 import { createBareRealm, loadSim } from './support/bare-realm.js';
 import { bundleSim } from './support/bundle.js';
 import { changedBytes, openProof, pureMachine } from './support/pure-machine.js';
-import { long } from '../tiers.js';
+import { long } from '../support/tiers.js';
 
 long.describe('a node under a storm', () => {
   it.each([1, 5])('takes only pure steps, under seed %i', (seed) => {

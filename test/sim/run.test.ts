@@ -7,7 +7,7 @@ import {
   type KeyValueScenario,
   type NodeObserver,
 } from '../../sim/index.js';
-import { long } from '../tiers.js';
+import { long } from '../support/tiers.js';
 
 const STORM = stormScenario(3);
 

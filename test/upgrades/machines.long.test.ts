@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 import { releaseOf } from '../../core/versions/cluster-version.js';
-import { long } from '../tiers.js';
+import { long } from '../support/tiers.js';
 import { machineCluster, type MachineCluster } from './machine-cluster.js';
 import { run } from './program.js';
 

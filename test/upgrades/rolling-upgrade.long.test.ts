@@ -8,7 +8,7 @@ import { releaseOf } from '../../core/versions/cluster-version.js';
 import { createClient } from '../../runtime-node/client/index.js';
 import type { MembersAnswer } from '../../runtime-node/support/member-answers.js';
 import { createRealCluster, UNHURRIED_FLAGS, type RealCluster } from '../integration/real-cluster.js';
-import { long } from '../tiers.js';
+import { long } from '../support/tiers.js';
 import { upgradedEntities } from './entities.js';
 import { untilLevel } from './level.js';
 import { COUNTERS, pause, startLoad, type Load } from './load.js';

@@ -41,7 +41,7 @@ import { finishTask, memoryHost } from '../../../sim/store/backups/memory-host.j
 import { restoreAndStart } from '../../../sim/store/backups/restored.js';
 import { idOf, refusalOf, stamp } from './made-up.js';
 import { FIRST_FULL, GROUPS, KEYS, MOMENTS, type Moment } from './moving-history.js';
-import { IS_FULL, runs } from '../../tiers.js';
+import { IS_FULL, runs } from '../../support/tiers.js';
 
 const clocks = (ms: number) => ({ monotonic: monotonicMs(0), wall: wallMs(ms) });
 const options = { ...DEFAULT_NODE_OPTIONS, node: nodeId(1), voters: [nodeId(1), nodeId(2)], partitions: 1 };

@@ -11,7 +11,7 @@ import {
 } from '../../../core/clock/cluster-time.js';
 import type { Clocks } from '../../../core/machine/machine.js';
 import { monotonicMs, nodeId, wallMs } from '../../../core/machine/units.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const MAX_ERROR_MS = 500;
 const DAY_MS = 86_400_000;

@@ -11,7 +11,7 @@ import {
   type OrderedMap,
 } from '../../../core/collections/ordered-map.js';
 import { deepFreeze } from '../support/pure.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 type Change =
   | { readonly type: 'set'; readonly key: string; readonly value: number }

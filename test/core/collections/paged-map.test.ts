@@ -26,7 +26,7 @@ import {
   type Leaf,
   type Page,
 } from '../../../core/collections/tree-node.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const weigh = () => 1;
 const keyOf = (i: number) => String(i).padStart(5, '0');

@@ -11,7 +11,7 @@ import {
   type RadixArray,
 } from '../../../core/collections/radix-array.js';
 import { deepFreeze } from '../support/pure.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 /** Positions around the places where digits, bit operators and safe integers change their nature. */
 const positions = fc.oneof(

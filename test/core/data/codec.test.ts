@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { dataCodec, utf8Bytes, utf8Text } from '../../../core/index.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const { encode, decode } = dataCodec();
 

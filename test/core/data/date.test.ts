@@ -2,7 +2,7 @@ import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { readValue, writeValue } from '../../../core/data/tagged-json.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const read = (text: unknown): unknown => readValue(JSON.stringify({ $date: text }));
 

@@ -5,7 +5,7 @@ import { assert } from '../../../core/machine/assert.js';
 import { assertOfRun, ImpossibleRun } from '../../../core/workflows/assertions.js';
 import { endStep } from '../../../core/workflows/branches.js';
 import { replayed, type WorkflowCode } from '../../../core/workflows/replay.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import { a, started, workflow, type TestRun } from './run-driver.js';
 
 function brokenBy(check: (condition: boolean, explain: () => string) => void): TestRun {

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { runs, standard } from '../../tiers.js';
+import { runs, standard } from '../../support/tiers.js';
 import { checkModel } from '../../tools/workflow-model/agreement.js';
 
 standard.it('generated workflows agree with the reference, and keep its laws', () => {

@@ -8,7 +8,7 @@ import {
   type HostEvent,
   type StoredRecord,
 } from '../../../core/index.js';
-import { standard } from '../../tiers.js';
+import { standard } from '../../support/tiers.js';
 
 type Message = { to: 'store'; token: number };
 

@@ -14,7 +14,7 @@ import { isEntity } from '../../../core/machine/entity.js';
 import type { AskEntityOperation } from '../../../core/operations/entity-command.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import { groupOf, startReadyCluster } from './support.js';
-import { counterOfFile } from '../../counter.js';
+import { counterOfFile } from '../../support/counter.js';
 
 const { encode } = dataCodec();
 const nextToken = counterOfFile();

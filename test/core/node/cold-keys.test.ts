@@ -21,7 +21,7 @@ import {
   type TestNode,
 } from './support.js';
 import { bytesOfReferences } from '../../../core/partition/paging/paged-maps.js';
-import { long } from '../../tiers.js';
+import { long } from '../../support/tiers.js';
 import { countPages } from '../../../core/collections/paged-map.js';
 
 const NO_MEMORY = { maxKeyBytesInMemory: 0 };

@@ -16,7 +16,7 @@ import { ask, execute, pass } from './kept-apart.js';
 import { call } from './operations.js';
 import { groupOf, restartNode, set, startReadyNode, type TestNode } from './support.js';
 import { DEFAULT_LIMITS } from '../../../core/settings/internal-limits.js';
-import { long } from '../../tiers.js';
+import { long } from '../../support/tiers.js';
 
 const NO_MEMORY = { maxKeyBytesInMemory: 0 };
 const OFTEN = { snapshotEveryEntries: 100, snapshotPercentOfRecords: 0, keepEntries: 0 };

@@ -5,7 +5,7 @@ import type { NodeRequest } from '../../../core/messages/admin.js';
 import { describeIdentity } from '../../../core/actors/identity/status.js';
 import { nodeOfMember } from '../../../core/placement/member-id.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import { get, set, startCluster, type InFlight, type TestCluster } from './support.js';
 
 const OPTIONS = { meta: true, checksIdentity: true, partitions: 2 };

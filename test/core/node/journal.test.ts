@@ -33,7 +33,7 @@ import { openTurn } from '../../../core/raft/turn.js';
 import { encodeChunk, FIRST_CHUNK } from '../../../core/wire/records/snapshot-chunk.js';
 import { deepFreeze, pureStep } from '../support/pure.js';
 import { applyChanges } from './support.js';
-import { IS_FULL, runs } from '../../tiers.js';
+import { IS_FULL, runs } from '../../support/tiers.js';
 
 type Write = RaftWrite<PartitionState>;
 

@@ -2,7 +2,7 @@
 
 import type { ClientCall, Operation } from '../../../core/operations/command.js';
 import type { TestNode } from './support.js';
-import { counterOfFile } from '../../counter.js';
+import { counterOfFile } from '../../support/counter.js';
 
 /** A token that no other request of the file has. */
 export const newToken: () => number = counterOfFile();

@@ -25,7 +25,7 @@ import {
   type TestCluster,
 } from './support.js';
 import { asker, FIRST, followerOf, keyIn, lock, prepare, SECOND, staged, tx, unlock } from './transacting.js';
-import { long } from '../../tiers.js';
+import { long } from '../../support/tiers.js';
 
 const K = keyIn(FIRST);
 const OTHER = keyIn(FIRST, 'other');

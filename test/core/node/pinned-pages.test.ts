@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { KeyValueCode, partitionOfKey } from '../../../core/index.js';
 import { MAX_PAGE_BYTES } from '../../../core/partition/scan.js';
-import { long } from '../../tiers.js';
+import { long } from '../../support/tiers.js';
 import { ask, execute, pass } from './kept-apart.js';
 import { call } from './operations.js';
 import { get, limited, set, startReadyNode, type TestNode } from './support.js';

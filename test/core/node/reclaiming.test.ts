@@ -5,7 +5,7 @@ import { forEachLeaf, type NodeOptions } from '../../../core/index.js';
 import { ask, coldKeys, execute, pass } from './kept-apart.js';
 import { call } from './operations.js';
 import { groupOf, set, startReadyNode, type TestNode } from './support.js';
-import { long } from '../../tiers.js';
+import { long } from '../../support/tiers.js';
 
 const CLEANUP_MS = 1_000;
 const RETENTION = { persistentRevisionRetentionCount: 1, persistentRevisionCleanupMs: CLEANUP_MS };

@@ -12,7 +12,7 @@ import { FIRST_BLOCK, FIRST_LEAF_PAGE } from '../../../core/partition/mvcc/archi
 import type { FullNodeOptions } from '../../../core/settings/options.js';
 import { decodeNodeMessage, encodeNodeMessage } from '../../../core/wire/messages/node-message.js';
 import { DEFAULT_LIMITS } from '../../../core/settings/internal-limits.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import { coldKeys, newToken } from './kept-apart.js';
 import {
   get,

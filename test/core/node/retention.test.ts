@@ -19,7 +19,7 @@ import { encodePolicies, nextBorder, type RetentionPolicy } from '../../../core/
 import { ask as begin, coldKeys, newToken, pass } from './kept-apart.js';
 import { call } from './operations.js';
 import { groupOf, set, startNode, startReadyNode, type TestNode } from './support.js';
-import { long } from '../../tiers.js';
+import { long } from '../../support/tiers.js';
 
 const CLEANUP_MS = 1_000;
 const OPTIONS = { meta: true, partitions: 1, persistentRevisionCleanupMs: CLEANUP_MS };

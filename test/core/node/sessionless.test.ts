@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { ScriptCode, utf8Bytes, type RunAnswer } from '../../../core/index.js';
 import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 import { Driver, put } from './driver.js';
 import { commandsAfter, operationsOf } from './operations.js';
 import { get, groupOf, revisionOf, set, textOf, type InFlight } from './support.js';

@@ -8,7 +8,7 @@ import { ScriptCode } from '../../../core/script/effects.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
 import { Driver, keyIn, OPTIONS, put } from './driver.js';
 import { get, set, textOf } from './support.js';
-import { long } from '../../tiers.js';
+import { long } from '../../support/tiers.js';
 
 describe('a transaction', () => {
   it('writes in one partition, and nobody sees it before it is committed', () => {

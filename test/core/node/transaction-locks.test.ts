@@ -14,7 +14,7 @@ import { monotonicMs } from '../../../core/machine/units.js';
 import { LINE_MS, type LockNeed, type TransactionId } from '../../../core/operations/transaction-command.js';
 import { DEFAULT_LIMITS } from '../../../core/settings/internal-limits.js';
 import { deepFreeze } from '../support/pure.js';
-import { IS_FULL, long, runs } from '../../tiers.js';
+import { IS_FULL, long, runs } from '../../support/tiers.js';
 
 const tx = (name: string): TransactionId => name as TransactionId;
 const key = (name: string): LockNeed => ({ type: 'KeyLock', key: name });

@@ -29,7 +29,7 @@ import {
   stamp,
   type PartitionUnderTest,
 } from './support.js';
-import { standard } from '../../tiers.js';
+import { standard } from '../../support/tiers.js';
 
 const LEASE = 1_000;
 

@@ -7,7 +7,7 @@ import { KeyValueCode, SetFlag, type KeyValueOutcome, type Value } from '../../.
 import { MAX_HISTORY, MAX_HISTORY_BYTES } from '../../../core/partition/key-entry.js';
 import { answerRead } from '../../../core/partition/execute.js';
 import { bytes, emptyPartition, get, remove, set, stamp, type PartitionUnderTest } from './support.js';
-import { IS_FULL, runs } from '../../tiers.js';
+import { IS_FULL, runs } from '../../support/tiers.js';
 
 const { noRevision } = SetFlag;
 const ABSENT = { code: KeyValueCode.doesNotExist };

@@ -16,7 +16,7 @@ import {
   stamp,
   type PartitionUnderTest,
 } from './support.js';
-import { IS_FULL, runs } from '../../tiers.js';
+import { IS_FULL, runs } from '../../support/tiers.js';
 
 const me = bytes(1, 2);
 const other = bytes(1, 3);

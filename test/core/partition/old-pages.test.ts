@@ -8,7 +8,7 @@ import { nameOfPage, pageName, type HistoryPage } from '../../../core/partition/
 import { findOldPages } from '../../../core/partition/mvcc/old-pages.js';
 import { searchOld } from '../../../core/partition/mvcc/trim.js';
 import { EMPTY_PARTITION } from '../../../core/partition/partition.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const pagesOf = (key: string, count: number) =>
   Array.from({ length: count }, (_, i) => ({ key, oldest: i, newest: i }) as HistoryPage);

@@ -16,7 +16,7 @@ import {
 } from '../../../core/partition/mvcc/archived-revisions.js';
 import { bytes, get, pagedPartition, remove, set, stamp, type PartitionUnderTest } from './support.js';
 import { atOnce, commit, decide, drop, prepareHere, put, settle } from './transaction-support.js';
-import { IS_FULL, runs, standard } from '../../tiers.js';
+import { IS_FULL, runs, standard } from '../../support/tiers.js';
 
 const { noRevision } = SetFlag;
 

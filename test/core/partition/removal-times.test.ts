@@ -9,7 +9,7 @@ import {
   timeOfKey,
   timeOfRange,
 } from '../../../core/partition/dead/removal-times.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 import { stamp } from './support.js';
 
 const removal = (key: string, ms: number, ...policies: string[]) =>

@@ -26,7 +26,7 @@ import {
   type PartitionUnderTest,
 } from './support.js';
 import { isRead } from '../../../core/operations/operation-table.js';
-import { IS_FULL, runs } from '../../tiers.js';
+import { IS_FULL, runs } from '../../support/tiers.js';
 
 /** A replica that was sent a snapshot, in chunks of that size. */
 function restored(partition: PartitionUnderTest, maxBytes: number): PartitionUnderTest {

@@ -14,7 +14,7 @@ import {
 import { RETRY_CODEC } from '../../../core/wire/records/retry-blocks.js';
 import { encodeChunk, FIRST_CHUNK } from '../../../core/wire/records/snapshot-chunk.js';
 import { set } from '../node/support.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const WINDOW = 200;
 

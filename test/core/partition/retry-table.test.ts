@@ -6,7 +6,7 @@ import { KeyValueCode, SetFlag, type RequestId } from '../../../core/operations/
 import { executeRead } from '../../../core/partition/execute.js';
 import { findRetry, type RetryTable } from '../../../core/partition/retry-table.js';
 import { bytes, emptyPartition, remove, set } from './support.js';
-import { IS_FULL, runs } from '../../tiers.js';
+import { IS_FULL, runs } from '../../support/tiers.js';
 
 function remembered(table: RetryTable): readonly string[] {
   const ids: string[] = [];

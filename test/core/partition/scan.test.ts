@@ -16,7 +16,7 @@ import { MAX_HISTORY } from '../../../core/partition/key-entry.js';
 import { answerRead } from '../../../core/partition/execute.js';
 import { keysLookedAt, MAX_PAGE_BYTES, MAX_PAGE_ITEMS } from '../../../core/partition/scan.js';
 import { bytes, emptyPartition, get, remove, set, stamp, type PartitionUnderTest } from './support.js';
-import { runs, standard } from '../../tiers.js';
+import { runs, standard } from '../../support/tiers.js';
 
 function scan(prefix: string, limit: number, others: Partial<ScanOperation> = {}): ScanOperation {
   return { type: 'Scan', prefix, limit, ...others };

@@ -21,7 +21,7 @@ import {
 } from '../../../core/operations/sequence-command.js';
 import type { SequenceEntry } from '../../../core/partition/sequence-entry.js';
 import { emptyPartition, stamp, type PartitionUnderTest } from './support.js';
-import { IS_FULL, runs } from '../../tiers.js';
+import { IS_FULL, runs } from '../../support/tiers.js';
 
 const MAX = Number.MAX_SAFE_INTEGER;
 const { success, notFound, alreadyExists, invalidInput, maxValueExceeded } = SequenceCode;

@@ -19,7 +19,7 @@ import {
 } from '../../../core/operations/transaction-command.js';
 import { bytes, emptyPartition, get, stamp, type PartitionUnderTest } from './support.js';
 import { abort, put, saw, txn } from './transaction-support.js';
-import { IS_FULL, runs } from '../../tiers.js';
+import { IS_FULL, runs } from '../../support/tiers.js';
 
 const PLACES = [0, 1] as const;
 type Place = (typeof PLACES)[number];

@@ -31,7 +31,7 @@ import {
   wholeState,
 } from '../../../core/wire/records/snapshot-chunk.js';
 import { decodeVersion, recordWithOnly } from '../../../core/wire/records/version-blocks.js';
-import { runs, standard } from '../../tiers.js';
+import { runs, standard } from '../../support/tiers.js';
 import { get, pagedPartition, remove, set, stamp } from './support.js';
 import { atOnce, put } from './transaction-support.js';
 

@@ -8,7 +8,7 @@ import {
   type PlannerPartition,
 } from '../../../core/planner/types.js';
 import { GIB, node, nodes, partition, partitions, replicaCounts, settle } from './planner-support.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const LOST = { liveness: 'lost' } as const;
 const DOWN = { liveness: 'down' } as const;

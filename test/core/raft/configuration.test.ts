@@ -16,7 +16,7 @@ import {
   type Configuration,
 } from '../../../core/raft/configuration.js';
 import { configuration } from './support/member.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 /** Any configuration that a group can come into, of nodes 1 to 7. */
 const anyConfiguration: fc.Arbitrary<Configuration> = fc

@@ -9,7 +9,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nextDeadline } from '../../../core/raft/state.js';
 import { startCluster, type Cluster } from './support/cluster.js';
-import { IS_FULL, runs, standard } from '../../tiers.js';
+import { IS_FULL, runs, standard } from '../../support/tiers.js';
 
 type Command =
   | { readonly type: 'timeout' | 'crash' | 'propose' | 'durable' | 'compact' | 'read'; readonly node: number }

@@ -19,7 +19,7 @@ import { planRecovery, statesOf } from '../../../core/recovery/plan.js';
 import type { Folder } from '../../../core/recovery/survivors.js';
 import { FIRST_FULL, GROUPS, KEYS, LOGS, MOMENTS, type Moment } from '../backup/moving-history.js';
 import { perform } from './simulated-disks.js';
-import { IS_FULL, runs } from '../../tiers.js';
+import { IS_FULL, runs } from '../../support/tiers.js';
 
 const VOTERS = [1, 2, 3].map(nodeId);
 const LAST = MOMENTS.length - 1;

@@ -11,7 +11,7 @@ import type { Stored } from '../../../core/replicated/records.js';
 import type { Effect, Message, ReplicatedState, Tuning } from '../../../core/replicated/state.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { simulatedMember } from '../../../sim/replicated/orders.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 
 export const map = defineReplicated({
   name: 'map',

@@ -6,7 +6,7 @@ import { bytesOf, closeContents, digestOf, openContents } from '../../../core/re
 import { cutPart, FIRST_CURSOR, joinPart, type Cursor } from '../../../core/replicated/parts.js';
 import { problemWithRequest, type Request } from '../../../core/replicated/protocol.js';
 import { firstReplica, type Replica } from '../../../core/replicated/replica.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import { handCluster, map } from './cluster.js';
 
 type Lists = Map<unknown, number[]>;

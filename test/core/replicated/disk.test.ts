@@ -5,7 +5,7 @@ import { monotonicMs, wallMs, writeNumber } from '../../../core/machine/units.js
 import { codeIn } from '../../../core/replicated/carried.js';
 import { createReplicatedMachine } from '../../../core/replicated/machine.js';
 import type { ReplicatedState } from '../../../core/replicated/state.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import { handCluster, map } from './cluster.js';
 
 it.each([

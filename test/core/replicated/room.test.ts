@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { codeIn } from '../../../core/replicated/carried.js';
 import { bytesOf } from '../../../core/replicated/contents.js';
 import { roomOf } from '../../../core/replicated/room.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import { handCluster, map } from './cluster.js';
 
 const LARGE = 1 << 30;

@@ -5,7 +5,7 @@ import { describe, expect, it, test } from 'vitest';
 import { conflict } from '../../../core/script/independence.js';
 import { emptyShelf } from './support/shelf.js';
 import { resultOf, runScript, said } from './support/run.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 /** How many operations each step asks for. */
 function rows(script: string, maxConcurrent = 64): readonly number[] {

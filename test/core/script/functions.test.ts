@@ -6,7 +6,7 @@ import { SCRIPT_FUNCTIONS } from '../../../core/index.js';
 import { power } from '../../../core/script/power.js';
 import { emptyShelf } from './support/shelf.js';
 import { resultOf, valueOf } from './support/run.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const MIN = '-9223372036854775808';
 const MAX = '9223372036854775807';

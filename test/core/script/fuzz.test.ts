@@ -16,7 +16,7 @@ import {
 } from '../../../core/index.js';
 import { emptyShelf, type Shelf } from './support/shelf.js';
 import { resultOf, runScript } from './support/run.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const name = fc.constantFrom('a', 'b', 'c', '`x y`', 'total', 'deleted', '`a\\tb`');
 const key = fc.oneof(name, fc.constantFrom('`b/1`', '`b/2`', '"b/c/3"', '@k', '@none', '""', '`__kahuna:x`'));

@@ -3,7 +3,7 @@
 import { describe, expect, it, test } from 'vitest';
 import { parseScript } from '../../../core/index.js';
 import { problemIn, resultOf, runScript, valueOf } from './support/run.js';
-import { standard } from '../../tiers.js';
+import { standard } from '../../support/tiers.js';
 
 describe('depth', () => {
   const deep = 60_000;

@@ -5,7 +5,7 @@ import { describe, expect, it, test } from 'vitest';
 import { nextToken } from '../../../core/script/lexer.js';
 import { describeProblem, parseScript, SCRIPT_KEYWORDS } from '../../../core/index.js';
 import { problemIn, resultOf, valueOf } from './support/run.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 function problemOf(source: string): {
   found: string;

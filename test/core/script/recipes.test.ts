@@ -6,7 +6,7 @@ import { describe, expect, it, test } from 'vitest';
 import { nextToken } from '../../../core/script/lexer.js';
 import { emptyShelf, type Shelf } from './support/shelf.js';
 import { resultOf } from './support/run.js';
-import { standard } from '../../tiers.js';
+import { standard } from '../../support/tiers.js';
 
 const FOLDER = fileURLToPath(new URL('../../../core/script/recipes/', import.meta.url));
 

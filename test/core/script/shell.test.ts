@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { describe, expect, it, test } from 'vitest';
 import { complete, highlight } from '../../../core/index.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 function coloured(source: string): readonly string[] {
   return highlight(source).map(({ kind, start, end }) => `${kind} ${source.slice(start, end)}`);

@@ -6,7 +6,7 @@ import { formatFloat, integerOf, readFloat, readInteger } from '../../../core/sc
 import { textOfBytes } from '../../../core/script/text.js';
 import { emptyShelf } from './support/shelf.js';
 import { resultOf, runScript, said, valueOf } from './support/run.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 describe('a value is stored as text', () => {
   it.each([

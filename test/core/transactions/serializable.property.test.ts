@@ -11,7 +11,7 @@ import type { TransactionId } from '../../../core/operations/transaction-command
 import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
 import { call, crash, emptyWorld, execute, goOn, recover, startSession, type World } from './world.js';
-import { IS_FULL, runs } from '../../tiers.js';
+import { IS_FULL, runs } from '../../support/tiers.js';
 
 const PARTITIONS = 3;
 /** Two keys in each of three partitions, in one bucket each; none exists at first. */

@@ -41,7 +41,7 @@ import {
   startSession,
   type World,
 } from './world.js';
-import { standard } from '../../tiers.js';
+import { standard } from '../../support/tiers.js';
 
 const PARTITIONS = 3;
 const [A = '', B = ''] = [1, 2].map((group) => {

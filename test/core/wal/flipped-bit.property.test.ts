@@ -3,8 +3,8 @@ import { expect, it } from 'vitest';
 import { correctSegment, flipBit } from '../../../core/wal/flipped-bit.js';
 import { createLogImage } from '../../../core/wal/log-image.js';
 import { sumOfWords } from '../../../core/wal/record.js';
-import { defined } from '../../defined.js';
-import { runs } from '../../tiers.js';
+import { defined } from '../../support/defined.js';
+import { runs } from '../../support/tiers.js';
 
 function logOf(values: readonly Uint8Array[]) {
   const image = createLogImage('5eed'.repeat(8), 2_048);

@@ -8,7 +8,7 @@ import type { KeyChange } from '../../../core/watches/change.js';
 import { BEGINNING } from '../../../core/watches/cursor.js';
 import type { RelayMessage } from '../../../core/watches/relay-messages.js';
 import { decodeRelayFrame, encodeRelayFrame, isRelayFrame } from '../../../core/wire/messages/relay.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const time = { node: nodeId(2), wall: wallMs(1_790_000_000_000), counter: 3 };
 const cursor = { partition: 5, timestamp: BEGINNING, index: 9 };

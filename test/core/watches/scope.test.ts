@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { isInSpan } from '../../../core/keys/key-span.js';
 import type { WatchScope } from '../../../core/watches/frames.js';
 import { covers, touches } from '../../../core/watches/scope.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 /** All texts of these characters, up to the length. */
 function texts(length: number): string[] {

@@ -8,7 +8,7 @@ import { LEAF_PAGE } from '../../../core/wire/records/page-record.js';
 import { ask } from '../node/kept-apart.js';
 import { setFor } from '../node/operations.js';
 import { groupOf, set, startReadyNode } from '../node/support.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const node = startReadyNode();
 for (const request of [set('a', 'one'), set('a', 'two'), set('b', 'x'.repeat(600)), setFor(1_000, 'ключ')])

@@ -23,7 +23,7 @@ import { decodeRoster, encodeRoster } from '../../../core/wire/records/roster.js
 import { decodeChunk, NO_CHUNKS } from '../../../core/wire/records/snapshot-chunk.js';
 import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
 import * as any from './arbitraries.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 type Fill = (writer: protobufjs.Writer) => void;
 

@@ -35,7 +35,7 @@ import {
   NO_CHUNKS,
 } from '../../../core/wire/records/snapshot-chunk.js';
 import { STORED_KEYS } from '../../../core/wire/records/stored-maps.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 type Keys = OrderedMap<KeyEntry>;
 const { weigh, mortality } = STORED_KEYS;

@@ -38,7 +38,7 @@ import {
 import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
 import { contentsOf } from './contents.js';
 import * as any from './arbitraries.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 function valueOf<T>(decoded: Decoded<T>): T {
   if (!decoded.ok) throw new Error(decoded.reason);

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
-import { freePorts } from '../../free-ports.js';
+import { freePorts } from '../../support/free-ports.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
 const MAIN = fileURLToPath(new URL('../../../dist/runtime-node/cli/main.js', import.meta.url));

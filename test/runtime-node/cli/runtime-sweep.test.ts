@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { runtimeFlagsOf } from '../../../runtime-node/cli/sim/runtime-sweep.js';
 import type { SimFlags } from '../../../runtime-node/cli/sim/sim-flags.js';
 import { openWorkplace } from '../../guides/workplace.js';
-import { long } from '../../tiers.js';
+import { long } from '../../support/tiers.js';
 
 const SWEEP: SimFlags = { profile: 'all', from: 1, seeds: 250, jobs: 1, recheck: 2 };
 

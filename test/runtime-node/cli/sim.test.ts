@@ -6,7 +6,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { scenarioOf, type SweepFailure } from '../../../sim/index.js';
 import { againBySeed } from '../../../runtime-node/simulator/sweep/reproduce.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
-import { long } from '../../tiers.js';
+import { long } from '../../support/tiers.js';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const COMMAND = join(ROOT, 'dist/runtime-node/cli/main.js');

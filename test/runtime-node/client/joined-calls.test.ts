@@ -10,7 +10,7 @@ import { KeyValueCode, refusal } from '../../../core/index.js';
 import type { Connections, Outcome, Streaming } from '../../../runtime-node/client/http-connections.js';
 import { createClient } from '../../../runtime-node/client/index.js';
 import { sendJoined, type PendingCall, type Reply } from '../../../runtime-node/client/joined-request.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 import { grpcFake } from '../store/grpc/grpc-fake.js';
 import { fakeNode, type FakeAnswer, type SeenRequest } from '../support/fake-node.js';
 import { UNHURRIED, until } from '../support/lone-server.js';

@@ -15,7 +15,7 @@ import { promisify } from 'node:util';
 
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { freePorts } from '../../free-ports.js';
+import { freePorts } from '../../support/free-ports.js';
 import { blocksOf } from '../../guides/blocks.js';
 import { documentsOf, manifests, ROOT, textOf, type Parsed } from './files.js';
 

@@ -24,7 +24,7 @@ import {
 } from '../../../sim/index.js';
 import { ANY_PORT, loneOptions, loneServer, setCall } from '../support/lone-server.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const FIRST_BLOCK = 9;
 

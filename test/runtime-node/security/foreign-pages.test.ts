@@ -3,7 +3,7 @@ import { request, type IncomingMessage, type OutgoingHttpHeaders } from 'node:ht
 import { expect, it } from 'vitest';
 
 import { ENDPOINTS } from '../../../runtime-node/store/endpoints/table.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import { backedUp } from '../store/backups/backed-up.js';
 
 const APP = 'https://app.example';

@@ -27,7 +27,7 @@ import { ANY_PORT } from '../support/lone-server.js';
 import { recordingLog } from '../support/recording-log.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { accessJson, AUTHORITY, tokenOf, writeFiles, YEAR } from './secure-node.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 import { GRPC_METHODS } from '../../../runtime-node/store/endpoints/table.js';
 
 describe('a permission', () => {

@@ -16,7 +16,7 @@ import { chainOf } from '../../../core/backup/catalog.js';
 import { secretsIn } from '../../../runtime-node/support/secret-file.js';
 import { handshakeOf, type Handshake } from '../../../runtime-node/transport/node-auth.js';
 import { createListener, dial } from '../../../runtime-node/transport/sockets.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import { backedUp } from '../store/backups/backed-up.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 

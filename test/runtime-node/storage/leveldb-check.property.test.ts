@@ -10,7 +10,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 
 import { crc32c } from '../../../runtime-node/storage/crc32c.js';
 import { checkDatabase, readJournal } from '../../../runtime-node/storage/leveldb-check.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 it('the checksum is that of the RFC', () => {
   // RFC 3720, B.4.

@@ -11,7 +11,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { correctJournal } from '../../../runtime-node/storage/leveldb-check.js';
 import { correctTable, damageOfTable } from '../../../runtime-node/storage/leveldb-table.js';
 import { decompressSnappy } from '../../../runtime-node/storage/snappy.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 
 /** Some values compress well and some do not. There are enough that the index has more than one entry. */
 async function writeTable(compression: boolean): Promise<Buffer> {

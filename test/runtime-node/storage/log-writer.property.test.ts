@@ -11,7 +11,7 @@ import type { LogChange } from '../../../core/wal/record.js';
 import { createLog, recoverLog } from '../../../runtime-node/storage/log-folder.js';
 import { createLogWriter, type LogWriter } from '../../../runtime-node/storage/log-writer.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const SEGMENT_BYTES = 4_096;
 

@@ -16,7 +16,7 @@ import { openScrubbedData } from '../../../runtime-node/storage/open-data.js';
 import { openScrubbedStorage, type Repairs } from '../../../runtime-node/storage/open.js';
 import { paced } from '../../../runtime-node/storage/scrubber.js';
 import { SILENT_LOG } from '../../../runtime-node/support/log.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { drop, FILED, filesWith, put, startWriting } from './filed-storage.js';
 

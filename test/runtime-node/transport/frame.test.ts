@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { createFrameReader, frameHeader, type FrameResult } from '../../../runtime-node/transport/frame.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const LIMIT = 1_000;
 

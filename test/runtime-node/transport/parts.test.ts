@@ -6,7 +6,7 @@ import { createBulkQueue, PART_BYTES, type Part } from '../../../runtime-node/tr
 import { createFrameReader } from '../../../runtime-node/transport/frame.js';
 import { createLateness } from '../../../runtime-node/transport/lateness.js';
 import { packetFrame, PacketKind, readPacket } from '../../../runtime-node/transport/packet.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const MOST = 8 * PART_BYTES;
 

@@ -9,7 +9,7 @@ import {
   type ServerOptions,
 } from '../../../runtime-node/index.js';
 import { createMachine, defineReplicated, defineSystem } from '../../../runtime-node/wavetank.js';
-import { freePorts } from '../../free-ports.js';
+import { freePorts } from '../../support/free-ports.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 
 const own = defineSystem({

@@ -15,7 +15,7 @@ import {
 import { createFrameReader, frameHeader } from '../../../runtime-node/transport/frame.js';
 import { encodeHello, PROTOCOL_VERSION } from '../../../runtime-node/transport/hello.js';
 import { packetFrame, PacketKind } from '../../../runtime-node/transport/packet.js';
-import { freePorts } from '../../free-ports.js';
+import { freePorts } from '../../support/free-ports.js';
 import { EXPIRED_CERT, SOUND_CERT, SOUND_KEY } from '../store/api/certificates.js';
 import { recordingLog, type RecordingLog } from '../support/recording-log.js';
 import { linesCodec } from '../support/text-codec.js';

@@ -22,7 +22,7 @@ import {
   type KeyValueScenario,
 } from '../../../sim/index.js';
 import { chatterSystem } from '../support/chatter.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const cluster = { nodes: 3, groups: 1, versions: 2, calmMs: 2_000 };
 

@@ -34,7 +34,7 @@ import {
   SHORT,
   type Fault,
 } from './support/faulty.js';
-import { long } from '../../tiers.js';
+import { long } from '../../support/tiers.js';
 
 type Message = SpokenMessage;
 

@@ -5,7 +5,7 @@ import { createOperator, type Orders, type Wish } from '../../../sim/faults/oper
 import type { Fault, Scenario } from '../../../sim/scenario/scenario.js';
 import { scheduleFaults } from '../../../sim/faults/inject.js';
 import { callAt, createWorld, runWorld, startNode, type World } from '../../../sim/world/world.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 /** A machine that only receives an operator's requests, and answers each as the test says. */
 type Reply = 'yes' | 'no' | 'later';

@@ -4,7 +4,7 @@ import type { Fault } from '../../../sim/scenario/fault.js';
 import { describeProblem } from '../../../sim/scenario/schema.js';
 import { parseScenario, scenarioJsonSchema } from '../../../sim/store/defaults.js';
 import { membershipStorm, stormScenario } from '../../../sim/store/storm.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 /** A small valid scenario, as JSON that a test may corrupt. */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any

@@ -4,7 +4,7 @@ import { destroyed } from '../../../sim/scenario/fault.js';
 import { machinesOf, type Fault } from '../../../sim/scenario/scenario.js';
 import type { KeyValueScenario } from '../../../sim/store/settings.js';
 import { stormScenario } from '../../../sim/store/storm.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const SCENARIOS = Array.from({ length: 600 }, (_, i) => stormScenario(i + 1));
 

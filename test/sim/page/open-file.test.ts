@@ -10,7 +10,7 @@ import {
   traceOf as exploredTrace,
 } from '../../../sim/index.js';
 import { fileOf, staleRead, traceOf, view } from './viewing.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const scenario = staleRead();
 const trace = traceOf(scenario);

@@ -8,7 +8,7 @@ import { MAX_BRANCHES } from '../../../sim/page/branches.js';
 import { withoutNode } from '../../../sim/shrink/cluster.js';
 import { paxos } from '../../machines/paxos.js';
 import { staleRead, view } from './viewing.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const playground = () => view({ type: 'Playground', nodes: 3 });
 const write = (id: number, node = 1): Intent => ({

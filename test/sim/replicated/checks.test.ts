@@ -9,8 +9,8 @@ import { watchRun } from '../../../sim/story/watch.js';
 import { runSampled } from '../../../sim/sweep/purity-sample.js';
 import { runListened } from '../../../sim/system/run.js';
 import { momentAt } from '../../../sim/trace/timeline.js';
-import { defined } from '../../defined.js';
-import { runs } from '../../tiers.js';
+import { defined } from '../../support/defined.js';
+import { runs } from '../../support/tiers.js';
 
 const first = defineReplicated({
   name: 'tally',

@@ -15,12 +15,12 @@ import { baseOf } from '../../../sim/shrink/schedule/shrink.js';
 import { createTrials, scenarioOf } from '../../../sim/shrink/schedule/trial.js';
 import { fingerprint } from '../../../sim/system/fingerprint.js';
 import { beginRun, setupOf } from '../../../sim/system/run.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import { system as caspaxos } from '../../machines/caspaxos.js';
 import { paxos } from '../../machines/paxos.js';
 import { twoPhaseCommit } from '../../machines/two-phase-commit.js';
 import { system as viewstamped } from '../../machines/viewstamped.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 import { observing, PINGS, seeds, systemOf, TELLER, type Rest } from '../search/small-systems.js';
 
 const listener = (rest: Rest) =>

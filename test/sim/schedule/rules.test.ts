@@ -10,7 +10,7 @@ import {
 } from '../../../sim/index.js';
 import type { ScheduledStep } from '../../../sim/scenario/schedule.js';
 import { findSuspects } from '../../../sim/why/suspects.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import {
   ECHO,
   observing,

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { EXAMPLES, PROGRAMS_EXAMPLE } from '../../../runtime-node/cli/sim/new-files.js';
 import type * as Catalog from '../../../runtime-node/simulator/gallery/catalog.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import type * as Bugs from '../../tools/planted/bugs.js';
 import { fewestFailing, recordedOf } from '../../tools/planted/recorded.js';
 import type * as Share from '../../tools/planted/share.js';

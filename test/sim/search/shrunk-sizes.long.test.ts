@@ -1,7 +1,7 @@
 /** `npm run bench -- shrunk-sizes` measures all bugs. */
 
 import { expect, it } from 'vitest';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import type * as Sizes from '../../tools/planted/shrunk-size.js';
 
 // The examples import the built package.

@@ -4,7 +4,7 @@ import { runSystem, type AnySystem, type Fault, type Scenario } from '../../../s
 import { asFault, rulesIn, type TimedRule } from '../../../sim/scenario/timed-rules.js';
 import { pinFaults } from '../../../sim/system/pin.js';
 import { observing, PINGS, quiet, seeds, systemOf, TELLER, type AnyActor } from './small-systems.js';
-import { long } from '../../tiers.js';
+import { long } from '../../support/tiers.js';
 
 /** Node 1 sends a note to node 2 at 50, 100 and 150 ms. */
 const THREE_NOTES = systemOf({

@@ -1,4 +1,4 @@
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import { BUGS } from '../../tools/bug-bank/bugs.js';
 import { shrinkMutant, type ShrunkMutant } from './shrink-mutant.js';
 

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { radixGet } from '../../../core/collections/radix-array.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { run, scenarioOf, type KeyValueScenario } from '../../../sim/index.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 
 const AWAY = 3;
 const BACK_AT_MS = 8_000;

@@ -6,7 +6,7 @@ import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
 import { run } from '../../../sim/store/system.js';
 import type { Attempt } from '../../../sim/store/transactions/attempt.js';
 import { watchLocks } from '../../../sim/store/transactions/lock-watch.js';
-import { long } from '../../tiers.js';
+import { long } from '../../support/tiers.js';
 
 const attempt = (id: number): Attempt => ({
   id,

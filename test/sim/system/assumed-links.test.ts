@@ -17,7 +17,7 @@ import {
   type Scenario,
 } from '../../../sim/index.js';
 import type { ScheduledStep } from '../../../sim/scenario/schedule.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import { observing, quiet, seeds } from '../search/small-systems.js';
 
 interface Note {

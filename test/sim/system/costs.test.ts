@@ -14,7 +14,7 @@ import { reportFailure } from '../../../sim/story/report.js';
 import { beginSweep, createTally, verdictOf } from '../../../sim/sweep/report.js';
 import { warningsOf } from '../../../sim/sweep/evidence.js';
 import { MAX_TYPES, MessageCounter, sizeOfData } from '../../../sim/system/costs.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import {
   ECHO,
   PINGS,

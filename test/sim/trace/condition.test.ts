@@ -13,7 +13,7 @@ import {
   type Timeline,
 } from '../../../sim/index.js';
 import { recorded, shortStorm } from '../support/recorded.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 let timeline: Timeline;
 

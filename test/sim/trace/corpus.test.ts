@@ -15,8 +15,8 @@ import { BUGS, FALSE_ALARMS } from '../../tools/bug-bank/bugs.js';
 import { GUARDS, SCENARIO_FOLDER } from '../../tools/bug-bank/guards.js';
 import { runScenario } from '../../tools/bug-bank/run-scenario.js';
 import { system as workflows } from '../../tools/bug-bank/workflow-system.js';
-import { defined } from '../../defined.js';
-import { long, runs } from '../../tiers.js';
+import { defined } from '../../support/defined.js';
+import { long, runs } from '../../support/tiers.js';
 
 const TRACES = join(SCENARIO_FOLDER, '..');
 const MISTAKES = new Map([...BUGS, ...FALSE_ALARMS].map((bug) => [bug.id, bug]));

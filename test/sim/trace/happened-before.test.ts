@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { buildTimeline, findCauses, happenedBefore, vectorClocks, type Causes } from '../../../sim/index.js';
 import { recorded, shortStorm } from '../support/recorded.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 let causes: Causes;
 let last: number;

@@ -10,7 +10,7 @@ import {
   scenarioOf,
   type KeyValueScenario,
 } from '../../../sim/index.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 const CALM_AT_MS = 1_200;
 

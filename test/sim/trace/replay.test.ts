@@ -16,7 +16,7 @@ import {
   type TraceLine,
 } from '../../../sim/index.js';
 import type { TurnLine } from '../../../sim/trace/record.js';
-import { long } from '../../tiers.js';
+import { long } from '../../support/tiers.js';
 
 /** Seed 5 crashes nodes, and is short enough to be replayed many times. */
 const SCENARIO: KeyValueScenario = {

@@ -14,7 +14,7 @@ import {
   type Trace,
 } from '../../../sim/index.js';
 import { recorded, shortStorm } from '../support/recorded.js';
-import { runs } from '../../tiers.js';
+import { runs } from '../../support/tiers.js';
 
 let trace: Trace;
 let timeline: Timeline;

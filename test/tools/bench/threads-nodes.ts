@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { partitionOfKey } from '../../../core/index.js';
 import type { RoutingMap } from '../../../runtime-node/store/service/routing.js';
 import { startFlags } from '../../../runtime-node/cli/cluster/engine.js';
-import { freePorts } from '../../free-ports.js';
+import { freePorts } from '../../support/free-ports.js';
 import { combine, NO_USAGE, totalOf, watchUsage, type Reading, type Usage } from './threads-cpu.js';
 import { startLoad, type Load, type Target } from './threads-load.js';
 import { ALL_KEYS } from './threads-requests.js';

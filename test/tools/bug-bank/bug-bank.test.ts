@@ -17,7 +17,7 @@ import { RELEASED } from './bugs/released.js';
 import { applyEdits, hunt, transpile } from './mutant.js';
 import { sweep } from './sweep.js';
 import { readSample } from './sample.js';
-import { long } from '../../tiers.js';
+import { long } from '../../support/tiers.js';
 
 const ALL = [
   ...BUGS,

@@ -2,7 +2,7 @@
 
 import { runSystem, shrinkRun } from '../../../sim/index.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import { PLANTED_BUGS, type PlantedBug } from './bugs.js';
 
 export const PROTOCOL_BUGS: readonly PlantedBug[] = PLANTED_BUGS.filter(({ name }) =>

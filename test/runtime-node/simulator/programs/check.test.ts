@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { check, defineProcesses } from '../../../../runtime-node/processes/index.js';
 import { linearizable } from '../../../../sim/system/linearizable.js';
-import { long, runs } from '../../../tiers.js';
+import { long, runs } from '../../../support/tiers.js';
 import { useFolder } from './support.js';
 import { system as journal } from './systems/journal.js';
 import { system as payments } from './systems/payments.js';

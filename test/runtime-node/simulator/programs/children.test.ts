@@ -12,7 +12,7 @@ import { inOwnTask } from '../../../../runtime-node/support/own-task.js';
 import type { Fault } from '../../../../sim/scenario/fault.js';
 import { pinFaults } from '../../../../sim/system/pin.js';
 import { runSystem } from '../../../../sim/system/run.js';
-import { long, runs } from '../../../tiers.js';
+import { long, runs } from '../../../support/tiers.js';
 import { failureOf, programIn, said, writeProject } from './projects.js';
 import { runWith, valuesOf } from './support.js';
 

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { check, cluster, defineProcesses } from '../../../../runtime-node/processes/index.js';
 import type { Fault } from '../../../../sim/scenario/fault.js';
-import { long } from '../../../tiers.js';
+import { long } from '../../../support/tiers.js';
 import { ROOT, runWith, useFolder } from './support.js';
 
 const folder = useFolder();

@@ -7,7 +7,7 @@ import {
   parseShell,
   patternIn,
 } from '../../../../runtime-node/simulator/programs/node/children/shell-syntax.js';
-import { long, runs } from '../../../tiers.js';
+import { long, runs } from '../../../support/tiers.js';
 
 const lineOf = (pieces: readonly string[]) =>
   fc.array(fc.constantFrom(...pieces), { maxLength: 10 }).map((some) => some.join(''));

@@ -7,7 +7,7 @@ import { recordSystem } from '../../../../sim/system/record.js';
 import { debugCommand, openSession } from '../../../../sim/index.js';
 import { TRACE_FORMAT, type TurnLine } from '../../../../sim/trace/record.js';
 import { buildTimeline } from '../../../../sim/trace/timeline.js';
-import { long, standard } from '../../../tiers.js';
+import { long, standard } from '../../../support/tiers.js';
 import { report } from './report.js';
 import { system as journal } from './systems/journal.js';
 

@@ -8,7 +8,7 @@ import {
   TranslationCache,
   TRANSLATOR_FILES,
 } from '../../../../runtime-node/simulator/programs/loader/translation-cache.js';
-import { long } from '../../../tiers.js';
+import { long } from '../../../support/tiers.js';
 import { programIn, writeProject } from './projects.js';
 import { ROOT, runWith } from './support.js';
 

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { standard } from '../../../tiers.js';
+import { standard } from '../../../support/tiers.js';
 import { ROOT, runWith, useFolder, valuesOf } from './support.js';
 
 const folder = useFolder();

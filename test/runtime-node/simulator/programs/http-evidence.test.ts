@@ -15,7 +15,7 @@ import { shrinkRun } from '../../../../sim/shrink/run.js';
 import { gapsInEvidence, warningsOf } from '../../../../sim/sweep/evidence.js';
 import { chooseProfile } from '../../../../sim/system/choose-profile.js';
 import { runSystem } from '../../../../sim/system/run.js';
-import { runs } from '../../../tiers.js';
+import { runs } from '../../../support/tiers.js';
 import { useFolder } from './support.js';
 
 const folder = useFolder();

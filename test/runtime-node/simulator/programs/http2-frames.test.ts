@@ -6,7 +6,7 @@ import {
   encodeFrame,
   encodeHeaders,
 } from '../../../../runtime-node/simulator/programs/node-internals/net/http2/frames.js';
-import { runs } from '../../../tiers.js';
+import { runs } from '../../../support/tiers.js';
 
 const options = { numRuns: runs(500) };
 const bytes = fc.string({ unit: fc.constantFrom(...'\0\x01\x10a\x7f\x80\xff') });

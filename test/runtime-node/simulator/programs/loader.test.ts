@@ -10,7 +10,7 @@ import {
 } from '../../../../runtime-node/simulator/programs/loader/sources.js';
 import { Units } from '../../../../runtime-node/simulator/programs/loader/unit.js';
 import { placeOf, Project } from '../../../../runtime-node/simulator/programs/project.js';
-import { standard } from '../../../tiers.js';
+import { standard } from '../../../support/tiers.js';
 import { failureOf, programIn, said, writeProject, type Files } from './projects.js';
 import { ROOT, runWith, valuesOf } from './support.js';
 

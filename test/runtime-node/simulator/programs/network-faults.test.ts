@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { check, defineProcesses } from '../../../../runtime-node/processes/index.js';
 import type { Fault, SocketFault } from '../../../../sim/scenario/fault.js';
-import { standard } from '../../../tiers.js';
+import { standard } from '../../../support/tiers.js';
 import { useFolder, valuesOf } from './support.js';
 
 const folder = useFolder();

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { check, defineProcesses } from '../../../../runtime-node/processes/index.js';
-import { runs } from '../../../tiers.js';
+import { runs } from '../../../support/tiers.js';
 import { runWith, useFolder, valuesOf } from './support.js';
 
 const folder = useFolder();

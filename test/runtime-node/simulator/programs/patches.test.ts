@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { standard } from '../../../tiers.js';
+import { standard } from '../../../support/tiers.js';
 import { failureOf, programIn } from './projects.js';
 import { valuesOf } from './support.js';
 

@@ -2,7 +2,7 @@ import { compileFunction } from 'node:vm';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Units } from '../../../../runtime-node/simulator/programs/loader/unit.js';
-import { runs } from '../../../tiers.js';
+import { runs } from '../../../support/tiers.js';
 
 /** `E` is an expression and `S` a statement. `a` and `C` are imported, and often hidden by a declaration. */
 const EXPRESSIONS = [

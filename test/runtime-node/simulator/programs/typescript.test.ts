@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { compileTypes } from '../../../../runtime-node/modules/compile-types.js';
-import { standard } from '../../../tiers.js';
+import { standard } from '../../../support/tiers.js';
 import { failureOf, said, writeProject, type Files } from './projects.js';
 import { ROOT } from './support.js';
 

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { defineProcesses, program } from '../../../../runtime-node/processes/index.js';
 import type { Fault } from '../../../../sim/index.js';
-import { runs } from '../../../tiers.js';
+import { runs } from '../../../support/tiers.js';
 import { reportOfCalmRun } from './story-rows.js';
 import { useFolder } from './support.js';
 

@@ -11,7 +11,7 @@ import {
 } from '../../../../runtime-node/simulator/redis-model/protocol.js';
 import type { Segment } from '../../../../sim/processes/protocol.js';
 import { describeSegment } from '../../../../sim/processes/words.js';
-import { runs } from '../../../tiers.js';
+import { runs } from '../../../support/tiers.js';
 import { REDIS_CLIENT } from './redis-client.js';
 import { runWith, useFolder, valuesOf } from '../programs/support.js';
 

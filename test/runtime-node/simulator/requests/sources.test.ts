@@ -7,7 +7,7 @@ import { fillLinks, type Answer } from '../../../../runtime-node/simulator/reque
 import { parseRequestFile } from '../../../../runtime-node/simulator/requests/read.js';
 import { convertFiles } from '../../../../runtime-node/simulator/requests/sources/convert.js';
 import { BadFile } from '../../../../runtime-node/simulator/requests/text.js';
-import { runs } from '../../../tiers.js';
+import { runs } from '../../../support/tiers.js';
 import { writeProject, type Files } from '../programs/projects.js';
 import { damaged } from './damage.js';
 

@@ -6,7 +6,7 @@ import { inOwnTask } from '../../../../runtime-node/support/own-task.js';
 import { shrinkRun } from '../../../../sim/shrink/run.js';
 import { reportFailure } from '../../../../sim/story/report.js';
 import { runSystem } from '../../../../sim/system/run.js';
-import { defined } from '../../../defined.js';
+import { defined } from '../../../support/defined.js';
 import { useFolder } from '../programs/support.js';
 
 const folder = useFolder();

@@ -10,7 +10,7 @@ import {
   defineWorkflow,
   startEmbedded,
 } from '../../../../runtime-node/wavetank.js';
-import { long } from '../../../tiers.js';
+import { long } from '../../../support/tiers.js';
 import { realNode } from '../../support/real-node.js';
 
 const DAY = new Date('2030-01-31T12:00:00Z');

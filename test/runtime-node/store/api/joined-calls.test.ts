@@ -7,7 +7,7 @@ import seedrandom from 'seedrandom';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { KeyValueCode, refusal, refusalOf } from '../../../../core/index.js';
-import { runs } from '../../../tiers.js';
+import { runs } from '../../../support/tiers.js';
 import { grpcFake } from '../grpc/grpc-fake.js';
 
 interface Line {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 
 import { readBody } from '../../../../runtime-node/store/rest/fields.js';
 import { createLifter, type LargeStrings } from '../../../../runtime-node/http/large-strings.js';
-import { runs } from '../../../tiers.js';
+import { runs } from '../../../support/tiers.js';
 
 function lift(
   body: Buffer,

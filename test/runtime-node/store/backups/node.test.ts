@@ -11,7 +11,7 @@ import { ANY_PORT, loneOptions, until } from '../../support/lone-server.js';
 import { temporaryFolder } from '../../support/temporary-folder.js';
 import { backedUp, restored, startNode, told } from './backed-up.js';
 import { mockS3 } from './mock-s3.js';
-import { long } from '../../../tiers.js';
+import { long } from '../../../support/tiers.js';
 
 const counter = defineEntity<{ count: number }, number, number>({
   name: 'counter',

@@ -9,7 +9,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { DEFAULT_NODE_OPTIONS } from '../../../../core/index.js';
 import { createClient, type WavetankClient } from '../../../../runtime-node/client/index.js';
 import { openRecovery } from '../../../../runtime-node/store/recovery/recovery.js';
-import { freePorts } from '../../../free-ports.js';
+import { freePorts } from '../../../support/free-ports.js';
 import { wavetank } from '../ranges/cluster.js';
 import { until } from '../../support/lone-server.js';
 import { temporaryFolder } from '../../support/temporary-folder.js';

@@ -16,7 +16,7 @@ import { pathToFileURL } from 'node:url';
 import { expect, it, onTestFailed, onTestFinished } from 'vitest';
 
 import { createClient, defineWorkflow } from '../../../../runtime-node/wavetank.js';
-import { freePortsInARow } from '../../../free-ports.js';
+import { freePortsInARow } from '../../../support/free-ports.js';
 import { MAIN } from '../../../integration/real-cluster.js';
 import { until } from '../../support/lone-server.js';
 import { temporaryFolder } from '../../support/temporary-folder.js';

@@ -8,7 +8,7 @@ import {
 } from '../../../../runtime-node/embedded/index.js';
 import { failureOf } from '../../client/support.js';
 import { temporaryFolder } from '../../support/temporary-folder.js';
-import { long } from '../../../tiers.js';
+import { long } from '../../../support/tiers.js';
 
 async function embedded(options: EmbeddedOptions = {}): Promise<EmbeddedNode> {
   const node = await startEmbedded(options);

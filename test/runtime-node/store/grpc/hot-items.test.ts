@@ -20,7 +20,7 @@ import type { Message } from '../../../../runtime-node/store/grpc/messages/reade
 import { createSplit } from '../../../../runtime-node/store/grpc/raw-items.js';
 import type { ApiBackend } from '../../../../runtime-node/store/service/backend.js';
 import { AccessRefused } from '../../../../runtime-node/support/refusal.js';
-import { IS_FULL, runs } from '../../../tiers.js';
+import { IS_FULL, runs } from '../../../support/tiers.js';
 import { fakeBackend } from '../api/fake-backend.js';
 import { grpcFake } from './grpc-fake.js';
 import { attempt, generator, itemsOf } from './random-messages.js';

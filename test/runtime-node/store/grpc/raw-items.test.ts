@@ -9,7 +9,7 @@ import { envelopesOf, itemKinds, type ItemKind } from '../../../../runtime-node/
 import { readMessage, type Message } from '../../../../runtime-node/store/grpc/messages/reader.js';
 import { createSplit, RawItem } from '../../../../runtime-node/store/grpc/raw-items.js';
 import { varintBytes, writeVarint } from '../../../../runtime-node/store/grpc/varint.js';
-import { IS_FULL, runs } from '../../../tiers.js';
+import { IS_FULL, runs } from '../../../support/tiers.js';
 import { attempt, generator, itemsOf } from './random-messages.js';
 
 const MAP = mapIn(16);

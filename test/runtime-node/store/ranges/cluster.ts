@@ -9,7 +9,7 @@ import { vi } from 'vitest';
 import { createProgram } from '../../../../runtime-node/cli/program.js';
 import { exitCodeOf } from '../../../../runtime-node/cli/shared/refuse.js';
 import { createClient, type ServerOptions, type WavetankClient } from '../../../../runtime-node/index.js';
-import { freePorts } from '../../../free-ports.js';
+import { freePorts } from '../../../support/free-ports.js';
 import type { Fields } from '../api/services/driver.js';
 import { decodeWhole, methodNamed, toFields, toMessage } from '../api/services/grpc-driver.js';
 import { startService, until, type Service } from '../api/services/start.js';

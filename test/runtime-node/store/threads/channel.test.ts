@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { emptyOrderedMap, mapSet } from '../../../../core/index.js';
 import { openChannel } from '../../../../runtime-node/store/threads/channel.js';
-import { runs } from '../../../tiers.js';
+import { runs } from '../../../support/tiers.js';
 
 const LARGE = 16 << 10;
 const ports: MessagePort[] = [];

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 
 import { createClient } from '../../../../runtime-node/client/index.js';
-import { freePorts } from '../../../free-ports.js';
+import { freePorts } from '../../../support/free-ports.js';
 import { startService, until } from '../api/services/start.js';
 import { take } from './take.js';
 

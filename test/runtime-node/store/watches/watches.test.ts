@@ -13,7 +13,7 @@ import type { KeyChange } from '../../../../core/watches/change.js';
 import { isTerminal, type WatchRequest } from '../../../../core/watches/frames.js';
 import { until } from '../api/services/start.js';
 import { PROTOCOLS, watchedNode } from './protocols.js';
-import { long } from '../../../tiers.js';
+import { long } from '../../../support/tiers.js';
 
 const ALL = { scope: { prefix: '' } };
 const BUCKET = { scope: { keySpace: 'a' } };

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { judgeHistory } from '../../../../sim/check/history-files/judge.js';
 import { UnreadableHistory } from '../../../../sim/check/history-files/unreadable.js';
-import { runs } from '../../../tiers.js';
+import { runs } from '../../../support/tiers.js';
 
 const histories = [
   '{:type :invoke, :f :cas, :value [1 2], :process 0, :error [:a "b\\n" \\c #{1} 2N 1/2]}\n{:type :fail, :f :cas, :value [1 2], :process 0}\n',

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Form } from '../../../../sim/check/history-files/form.js';
 import { readJson } from '../../../../sim/check/history-files/json.js';
 import { UnreadableHistory } from '../../../../sim/check/history-files/unreadable.js';
-import { runs } from '../../../tiers.js';
+import { runs } from '../../../support/tiers.js';
 
 describe('the reader of JSON', () => {
   it('reads what the engine reads, with the same result', () => {

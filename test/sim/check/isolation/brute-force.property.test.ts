@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { checkIsolation } from '../../../../sim/check/isolation/check.js';
 import type { HistoryModel, MicroOperation, Transaction } from '../../../../sim/check/isolation/history.js';
 import { isPossible, type Guarantee } from './brute-force.js';
-import { IS_FULL, runs } from '../../../tiers.js';
+import { IS_FULL, runs } from '../../../support/tiers.js';
 
 const keys = ['a', 'b'] as const;
 

@@ -3,7 +3,7 @@ import { checkIsolation } from '../../../../sim/check/isolation/check.js';
 import type { MicroOperation, Transaction } from '../../../../sim/check/isolation/history.js';
 import { explainAnomalies } from '../../../../sim/check/isolation/report.js';
 import { broken, during, forbidden, historyOf, lists, registers, type Line } from './histories.js';
-import { standard } from '../../../tiers.js';
+import { standard } from '../../../support/tiers.js';
 
 /** Transactions of published reports, whose elements have more than one digit. */
 function published(...transactions: readonly (readonly MicroOperation[])[]): readonly Transaction[] {

@@ -5,7 +5,7 @@ import { checkIsolation } from '../../../../sim/check/isolation/check.js';
 import { explainAnomalies } from '../../../../sim/check/isolation/report.js';
 import { forbidden } from './histories.js';
 import { runStore, type Discipline, type Plan } from './stores.js';
-import { runs, standard } from '../../../tiers.js';
+import { runs, standard } from '../../../support/tiers.js';
 
 const plans: fc.Arbitrary<Plan> = fc.record({
   model: fc.constantFrom('list-append' as const, 'rw-register' as const),

@@ -20,7 +20,7 @@ import {
   wildHistories,
   type KeyValueOperation,
 } from './histories.js';
-import { IS_FULL, runs } from '../../../tiers.js';
+import { IS_FULL, runs } from '../../../support/tiers.js';
 
 /** The same model without any of the functions that shorten the search. */
 function bare<S extends NonNullable<unknown>, I, O>(model: Model<S, I, O>): Model<S, I, O> {

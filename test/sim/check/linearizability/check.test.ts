@@ -28,7 +28,7 @@ import {
   wasSet,
   type Line,
 } from './histories.js';
-import { standard } from '../../../tiers.js';
+import { standard } from '../../../support/tiers.js';
 
 const verdictOf = (operations: ReturnType<typeof kv>): string =>
   checkLinearizable(keyValueModel, operations).verdict;

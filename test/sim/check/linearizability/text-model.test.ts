@@ -9,7 +9,7 @@ import {
   type TextOutput,
 } from '../../../../sim/check/linearizability/text-model.js';
 import { isLinearizable } from './brute-force.js';
-import { IS_FULL, runs } from '../../../tiers.js';
+import { IS_FULL, runs } from '../../../support/tiers.js';
 
 /** Few and short texts, so that puts repeat, begin each other and are appended too. */
 const texts = fc.constantFrom('', 'a', 'b', 'ab');

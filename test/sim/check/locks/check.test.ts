@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { checkLocks, explainLocks, type LockOptions } from '../../../../sim/check/locks/check.js';
 import type { LockAnswer, LockOperation, LockRequest } from '../../../../sim/check/locks/history.js';
 import { drawBelow, streamOf } from '../../../../sim/world/chance.js';
-import { IS_FULL, runs } from '../../../tiers.js';
+import { IS_FULL, runs } from '../../../support/tiers.js';
 
 type Step = readonly [
   owner: string,

@@ -11,7 +11,7 @@ import type {
   SequenceRequest,
 } from '../../../../sim/check/sequences/history.js';
 import { drawBelow, streamOf } from '../../../../sim/world/chance.js';
-import { IS_FULL, runs } from '../../../tiers.js';
+import { IS_FULL, runs } from '../../../support/tiers.js';
 
 type Step = readonly [
   request: SequenceRequest | number | readonly [count: number, key: string],

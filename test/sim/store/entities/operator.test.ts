@@ -13,7 +13,7 @@ import { entitySystem, type EntitySystem } from '../../../../sim/store/entities/
 import { evidenceLines } from '../../../../sim/sweep/evidence.js';
 import { chooseProfile } from '../../../../sim/system/choose-profile.js';
 import { addOutcomes } from '../../../../sim/system/outcome.js';
-import { defined } from '../../../defined.js';
+import { defined } from '../../../support/defined.js';
 import { shop, system as workflows } from '../../../tools/bug-bank/workflow-system.js';
 import { storyOf } from '../../story/systems.js';
 

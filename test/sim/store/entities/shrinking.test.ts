@@ -7,7 +7,7 @@ import type { EntityWorld } from '../../../../sim/store/entities/application.js'
 import { entitySystem, type EntitySystem } from '../../../../sim/store/entities/system.js';
 import { chooseProfile } from '../../../../sim/system/choose-profile.js';
 import { EPOCH_MS } from '../../../../sim/world/clock.js';
-import { defined } from '../../../defined.js';
+import { defined } from '../../../support/defined.js';
 
 const DAY_MS = 86_400_000;
 

@@ -15,7 +15,7 @@ import {
 import { smallerKeyValue } from '../../../../sim/store/smaller.js';
 import { copyOf } from '../../../../sim/store/threads/copy.js';
 import { readOrder } from '../../../../sim/store/threads/orders.js';
-import { long, runs } from '../../../tiers.js';
+import { long, runs } from '../../../support/tiers.js';
 
 const THREADS: ThreadSettings = {
   least: 2,

@@ -18,7 +18,7 @@ import { defineProcesses, program, redis } from '../../../../../runtime-node/pro
 import { inOwnTask } from '../../../../../runtime-node/support/own-task.js';
 import { chooseProfile } from '../../../../../sim/system/choose-profile.js';
 import { runSystem } from '../../../../../sim/system/run.js';
-import { freePortsInARow } from '../../../../free-ports.js';
+import { freePortsInARow } from '../../../../support/free-ports.js';
 import { ROOT, useFolder } from '../support.js';
 
 const PRELUDE = readFileSync(

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { freePorts } from '../../../../free-ports.js';
+import { freePorts } from '../../../../support/free-ports.js';
 import { grpcDriver } from './grpc-driver.js';
 import { restDriver } from './rest-driver.js';
 import type { Driver, Fields, ServicePath } from './driver.js';

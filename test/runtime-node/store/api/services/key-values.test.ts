@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import type { Driver, Fields } from './driver.js';
 import { PROTOCOLS, freshName, sayable, startService, until, type Service } from './start.js';
-import { long } from '../../../../tiers.js';
+import { long } from '../../../../support/tiers.js';
 
 const NEVER = { n: 0, l: 0, c: 0 };
 /** The last moment of a millisecond, as clients write it. */

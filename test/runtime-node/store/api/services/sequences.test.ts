@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import type { Driver, Fields } from './driver.js';
 import { PROTOCOLS, freshName, sayable, startService, type Service } from './start.js';
-import { long } from '../../../../tiers.js';
+import { long } from '../../../../support/tiers.js';
 import { UNHURRIED } from '../../../support/lone-server.js';
 
 let service: Service;

@@ -2,7 +2,7 @@
 
 import { expect } from 'vitest';
 
-import { counterOfFile } from '../../../../counter.js';
+import { counterOfFile } from '../../../../support/counter.js';
 import type { Driver, Fields, ServicePath } from './driver.js';
 import { freshName } from './start.js';
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { startServer, type Server, type ServerOptions } from '../../../../../runtime-node/index.js';
-import { counterOfFile } from '../../../../counter.js';
+import { counterOfFile } from '../../../../support/counter.js';
 import { loneOptions } from '../../../support/lone-server.js';
 import type { EmbeddedOptions } from '../../../../../runtime-node/store/embedded/start-node.js';
 import type { Driver, Fields, ServicePath } from './driver.js';

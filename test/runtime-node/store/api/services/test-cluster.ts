@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { freePorts } from '../../../../free-ports.js';
+import { freePorts } from '../../../../support/free-ports.js';
 import type { Driver, Fields, ServicePath } from './driver.js';
 import { driverOf, startService, until, type Protocol, type Service } from './start.js';
 

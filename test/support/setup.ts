@@ -6,7 +6,7 @@ import { afterAll, vi } from 'vitest';
 import { runs } from './tiers.js';
 
 // Vitest may have been started in `test`.
-process.chdir(fileURLToPath(new URL('../', import.meta.url)));
+process.chdir(fileURLToPath(new URL('../../', import.meta.url)));
 
 // Property tests have one seed, so a commit has one result.
 const seed = Number(process.env['PROPERTY_SEED'] ?? 1);
