@@ -2,19 +2,29 @@
  * Decides whether the user's watcher expects a request to be refused, as a test of access rules does. A run has then tested
  * something, although the request never succeeded.
  *
- * The watcher is called with made-up successes of the request, and must reject them. It may share variables with other checks,
- * so it gets them only after the run is judged, and only if the run would otherwise have tested nothing.
+ * A detached copy of the watcher is called with made-up successes of the request, and must reject them. The watcher itself gets
+ * only real exchanges, because it may share variables with other checks, other runs and the user's test.
  */
 
 import { gapsInEvidence } from '../sweep/evidence.js';
 import type { Outcome, RequestCount } from '../system/outcome.js';
 import type { HttpExchange } from './clients.js';
+import type { Environment } from './protocol.js';
 import { seemsToExpectRefusal } from './released-spellings.js';
 import type { Watcher } from './watcher.js';
 
 const SUCCESSES = [200, 201, 202, 203, 204, 205, 206, 207];
 /** A check that reads any other field may reject a success only for its made-up body, or only for this one path. */
 const DECIDING_FIELDS: readonly PropertyKey[] = ['name', 'ok', 'status', 'error'];
+
+/**
+ * Calls `work` with a copy whose functions share no variable with the original. `isExact` tells whether the calls so far have
+ * needed nothing that could not be copied.
+ */
+export type Detach = <Value>(
+  original: Value,
+  work: (copy: Value, isExact: () => boolean) => boolean,
+) => boolean;
 
 export class Refusals {
   /** By the name of a request: its first exchange with a status from 300 to 499. */
@@ -23,7 +33,9 @@ export class Refusals {
   /** @param used the watcher of this run. */
   constructor(
     readonly used: Watcher,
-    readonly createWatcher: () => Watcher,
+    readonly watch: (env: Environment) => Watcher,
+    readonly env: Environment,
+    readonly detach: Detach,
   ) {}
 
   exchanged(exchange: HttpExchange): void {
@@ -47,12 +59,30 @@ export class Refusals {
       .map(Number)
       .filter((status) => status < 500);
     if (example === undefined || refusals.length === 0) return false;
-    const source = String(Reflect.get(this.used, 'exchanged'));
-    if (refusals.some((status) => seemsToExpectRefusal(source, status)))
-      return SUCCESSES.some((status) => trySuccess(this.used, example, status).isRejected);
-    // A new watcher must agree, or the rejection depends on what has happened in this run.
-    return rejectsEverySuccess(this.used, example) && rejectsEverySuccess(this.createWatcher(), example);
+    const { used, watch, env } = this;
+    const check: unknown = Reflect.get(used, 'exchanged');
+    if (typeof check !== 'function') return false;
+    const isReleased = refusals.some((status) => seemsToExpectRefusal(String(check), status));
+    return this.detach({ used, watch, env, example }, (copy, isExact) => {
+      const watchers = [copy.used, newWatcher(copy.watch, copy.env)];
+      if (isReleased) return watchers.some((each) => rejectsSomeSuccess(each, copy.example));
+      // A new watcher must agree, or the rejection depends on what has happened in this run.
+      return watchers.every((each) => rejectsEverySuccess(each, copy.example)) && isExact();
+    });
   }
+}
+
+function newWatcher(watch: (env: Environment) => Watcher, env: Environment): Watcher {
+  try {
+    return watch(env);
+  } catch {
+    // It needs something that the copy lacks, so it confirms nothing.
+    return {};
+  }
+}
+
+function rejectsSomeSuccess(watcher: Watcher, refused: HttpExchange): boolean {
+  return SUCCESSES.some((status) => trySuccess(watcher, refused, status).isRejected);
 }
 
 function rejectsEverySuccess(watcher: Watcher, refused: HttpExchange): boolean {

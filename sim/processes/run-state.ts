@@ -17,7 +17,7 @@ import { Lives } from './lives.js';
 import { NamedChecks, type ChecksByKind } from './named-checks.js';
 import { Observations } from './observations.js';
 import type { Environment, HostFaultKind } from './protocol.js';
-import { Refusals } from './refusals.js';
+import { Refusals, type Detach } from './refusals.js';
 import { RequestTally } from './request-tally.js';
 import { Watching, type Watcher } from './watcher.js';
 import { Wire } from './wire.js';
@@ -39,6 +39,7 @@ export interface ProcessChecks extends BreadthPlan {
   readonly warnings: readonly string[];
   readonly named?: ChecksByKind | undefined;
   readonly watch: ((env: Environment) => Watcher) | undefined;
+  readonly detach: Detach;
   readonly judge: ((history: readonly Operation<unknown, unknown>[]) => Judgement) | undefined;
 }
 
@@ -93,9 +94,9 @@ export function openRun(
     noteOfUser(broken.message);
     fail(broken);
   };
-  const createWatcher = (): Watcher => (watch === undefined ? {} : watch(scenario.settings));
-  const made = createWatcher();
-  const refusals = new Refusals(made, createWatcher);
+  const createWatcher = watch ?? ((): Watcher => ({}));
+  const made = createWatcher(scenario.settings);
+  const refusals = new Refusals(made, createWatcher, scenario.settings, checks.detach);
   const named = checks.named && new NamedChecks(checks.named, scenario.settings, context, warn);
   const watcher = new Watching(made, judge !== undefined, warn, failByUser, inspector, named);
   const lives = names.map((name) => new Lives(name, paceMs));

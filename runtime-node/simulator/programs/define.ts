@@ -14,6 +14,7 @@ import { databaseOf } from '../databases/database.js';
 import { DatabaseHost } from '../databases/host.js';
 import type { Server } from '../databases/real/server.js';
 import { checkFields } from './definition-checks.js';
+import { withDetachedCopy } from './detached-copy.js';
 import { forwardsOf } from './forwarding.js';
 import { clientsAmong } from './http/clients.js';
 import type { Program } from './program.js';
@@ -130,6 +131,7 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
     env,
     variants,
     watch: watch ?? undefined,
+    detach: withDetachedCopy,
     judge,
     warnings: ownFields.map(warningAbout),
     surround: (run) => (demandWorkingNode(defineProcesses), surround(run)),

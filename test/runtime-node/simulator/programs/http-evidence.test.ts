@@ -157,6 +157,7 @@ describe('the requests of a run', () => {
     'e.ok && e.body.list.length > 0',
     "e.ok && e.request.path === '/404'",
     'e.ok && e.status !== 201',
+    "e.ok && typeof process.cwd() !== 'string'",
     '(count += 1) > 1 && e.ok === true',
   ])('have tested nothing if a check rejects only the successes with %s', async (isBad) => {
     expect(await isTestedBy(`let count = 0; return { exchanged(e) { if (${isBad}) return 'bad'; } }`)).toBe(
@@ -168,13 +169,27 @@ describe('the requests of a run', () => {
     expect(await isTestedBy("return { exchanged(e) { if (e.ok) return 'got: ' + e.body; } }")).toBe(true);
   });
 
-  it('include no made-up one if the run has tested something', async () => {
-    const seen = new Set<string>();
-    const watch: Extras['watch'] = () => ({ exchanged: ({ name, ok }) => void (ok && seen.add(name)) });
+  it('include no made-up one, and `watch` is called once', async () => {
+    const seen: unknown[] = [];
+    let watchers = 0;
+    const isWrong = (status: unknown): boolean => seen.push(status) > 0 && status !== 404;
+    const watch: Extras['watch'] = () => {
+      watchers += 1;
+      return { exchanged: ({ status }) => (isWrong(status) ? 'bad' : undefined) };
+    };
 
-    await run(await service(BY_PATH, { requests: { a: { path: '/200' }, b: { path: '/404' } } }, { watch }));
+    const report = await run(await service(BY_PATH, { requests: { b: { path: '/404' } } }, { watch }));
 
-    expect([...seen]).toEqual(['a']);
+    expect(gapsInEvidence(report)).toEqual([]);
+    expect([new Set(seen), watchers]).toEqual([new Set([404]), 1]);
+  });
+
+  it.each([
+    "return new (class { #all = []; exchanged(e) { this.#all.push(e); if (e.status !== 404) return 'bad'; } })()",
+    "return new (class { all = []; exchanged = (e) => { this.all.push(e); if (e.ok) return 'bad'; } })()",
+    "return { exchanged(e) { process.stdout.write(''); if (e.ok) return 'bad'; } }",
+  ])('have tested something with the released watcher: %s', async (code) => {
+    expect(await isTestedBy(code)).toBe(true);
   });
 
   it('fail the run if `exchanged` returns false', async () => {

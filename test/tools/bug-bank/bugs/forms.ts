@@ -10,7 +10,7 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'source-excuses-refusal',
       'the source text of a check alone excuses a run without a success',
-      edit(REFUSALS, 'trySuccess(this.used, example, status).isRejected', 'true'),
+      edit(REFUSALS, 'rejectsSomeSuccess(each, copy.example)', 'true'),
     ),
     bug(
       'made-up-body-excuses-refusal',
@@ -20,7 +20,17 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'state-excuses-refusal',
       'a check that rejects only late successes excuses a run without any',
-      edit(REFUSALS, 'rejectsEverySuccess(this.createWatcher(), example)', 'true'),
+      edit(REFUSALS, 'newWatcher(copy.watch, copy.env)', 'copy.used'),
+    ),
+    bug(
+      'watcher-gets-made-up-success',
+      "the user's own watcher gets made-up successes",
+      edit(REFUSALS, '[copy.used,', '[used,'),
+    ),
+    bug(
+      'stand-in-excuses-refusal',
+      'a copy that lacks a function excuses a run without a success',
+      edit(REFUSALS, ' && isExact()', ''),
     ),
   ],
   'test/sim/store/entities/cancellations.test.ts': [

@@ -161,7 +161,6 @@ async function systemOf(
     name: guess.name,
     processes,
     ...(paceMs !== undefined && { paceMs }),
-    // `watch.exchanged` would also get made-up successes, if all requests are refused.
     always: {
       'the answers are recorded'({ exchanges }) {
         exchanges.slice(-1).forEach(exchanged);
