@@ -15,26 +15,33 @@ export type Places = Readonly<Record<string, readonly string[]>>;
 /**
  * Describes the first field that is a mistake. Undefined if all fields are the user's own.
  *
- * @param added the kinds of check that an earlier release lacked here. Only a field with checks counts as their misspelling.
+ * @param added the kinds of check that release 0.5.0 lacked here. Names like them were free, so they only warn (`misspeltKinds`).
  */
 export function mistakeAmong(
   fields: readonly UnknownField[],
   places: Places = {},
   added: readonly string[] = [],
 ): string | undefined {
-  for (const { owner, field, unused, value } of fields.filter(({ isRead }) => !isRead)) {
-    const hasChecks = (): boolean => areChecks(value) && Object.keys(value).length > 0;
-    const isMeant = (name: string): boolean =>
-      added.includes(name)
-        ? (isNearly(field, name) || isNearly(field.toLowerCase(), name.toLowerCase())) && hasChecks()
-        : isNearly(field, name);
-    const meant = [...unused, ...added].find(isMeant);
+  for (const { owner, field, unused } of fields.filter(({ isRead }) => !isRead)) {
+    const meant = unused.find((name) => !added.includes(name) && isNearly(field, name));
     const remedy =
       Object.keys(places).find((each) => places[each]?.includes(field) === true) ??
       (meant && `Did you mean "${meant}"? If the field is your own, rename it`);
     if (remedy !== undefined) return `${owner}: the field "${field}" would be ignored. ${remedy}.`;
   }
   return undefined;
+}
+
+/** A warning for each field that has checks, under a name that is nearly one of the `added` kinds. */
+export function misspeltKinds(fields: readonly UnknownField[], added: readonly string[]): readonly string[] {
+  return fields.flatMap(({ owner, field, value, isRead }) => {
+    const meant = added.find(
+      (name) => isNearly(field, name) || isNearly(field.toLowerCase(), name.toLowerCase()),
+    );
+    return meant === undefined || isRead || !areChecks(value) || Object.keys(value).length === 0
+      ? []
+      : `${owner}: the checks in "${field}" are never called. Did you mean "${meant}"?`;
+  });
 }
 
 /** Whether a name is a likely misspelling, such as `onExchange` for `exchanged` and `wacth` for `watch`, but not `patch` for `watch`. */

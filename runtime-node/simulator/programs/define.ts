@@ -1,6 +1,5 @@
 /** `defineProcesses`: makes a system from programs on named hosts. */
 
-import { warningAbout } from '../../../core/machine/definition-fields.js';
 import type { Operation } from '../../../sim/check/linearizability/history.js';
 import type { ProgramChecks } from '../../../sim/processes/observed.js';
 import { HOST_FAULTS, type Environment } from '../../../sim/processes/protocol.js';
@@ -76,7 +75,7 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
   const { always, eventually, atEnd, watch, judge, finishWithinMs } = definition as ProcessesDefinition;
   const goals = Array.isArray(sometimes) ? undefined : (sometimes as ProgramChecks);
   const named = { always, eventually, sometimes: goals, atEnd };
-  const ownFields = checkFields(definition);
+  const warnings = checkFields(definition);
   const problem = problemWith(processes, paceMs, finishWithinMs);
   if (problem !== undefined) throw new TypeError(`defineProcesses of "${name}": ${problem}`);
   const names = Object.keys(processes);
@@ -133,7 +132,7 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
     watch: watch ?? undefined,
     detach: withDetachedCopy,
     judge,
-    warnings: ownFields.map(warningAbout),
+    warnings,
     surround: (run) => (demandWorkingNode(defineProcesses), surround(run)),
     stopInProgram,
     machine(node, { seed, settings, variant, comparison }, isForStory, traceFormat) {

@@ -1,10 +1,10 @@
 /** Validates the fields of a definition for `defineProcesses`. The types have the same rules, but do not help users of plain JavaScript. */
 
-import { unknownFields, type UnknownField } from '../../../core/machine/definition-fields.js';
+import { warningAbout, unknownFields } from '../../../core/machine/definition-fields.js';
 import { WATCHER_METHODS } from '../../../sim/processes/watcher.js';
 import { FAILURE_OPTIONS, problemWithFailureOptions } from '../../../sim/system/accept.js';
 import { areChecks, problemWithAddedChecks } from '../../../sim/system/checks.js';
-import { mistakeAmong } from '../../../sim/system/stray-fields.js';
+import { misspeltKinds, mistakeAmong } from '../../../sim/system/stray-fields.js';
 import { inWords } from '../../../sim/world/authored.js';
 import { isRecordOf, type Rules } from './option-rules.js';
 
@@ -60,11 +60,11 @@ interface Given {
 }
 
 /**
- * Validates a definition, and returns the unknown fields that the user has added for their own use.
+ * Validates a definition, and returns the warnings about its unknown fields.
  *
  * @throws TypeError for a field of the wrong type, or a field that is misspelt or belongs elsewhere.
  */
-export function checkFields(definition: Given): readonly UnknownField[] {
+export function checkFields(definition: Given): readonly string[] {
   const owner = `defineProcesses of "${definition.name}"`;
   for (const [field, [fits, wanted]] of Object.entries(FORMS)) {
     const value: unknown = Reflect.get(definition, field);
@@ -82,5 +82,5 @@ export function checkFields(definition: Given): readonly UnknownField[] {
   ];
   const mistake = mistakeAmong(strays, PLACES, ADDED);
   if (mistake !== undefined) throw new TypeError(mistake);
-  return strays;
+  return [...misspeltKinds(strays, ADDED), ...strays.map(warningAbout)];
 }

@@ -11,7 +11,7 @@ import {
 import type { Entity } from '../../../core/machine/entity.js';
 import { FAILURE_OPTIONS, problemWithFailureOptions } from '../../system/accept.js';
 import { CHECK_KINDS, problemWithAddedChecks, problemWithChecks } from '../../system/checks.js';
-import { mistakeAmong } from '../../system/stray-fields.js';
+import { misspeltKinds, mistakeAmong } from '../../system/stray-fields.js';
 import { inWords } from '../../world/authored.js';
 
 const OPTIONS = [
@@ -39,6 +39,13 @@ const OF_OPTIONS = {
 
 export function strayOptions(options: object): readonly UnknownField[] {
   return unknownFields('the options of entitySystem', options, OPTIONS);
+}
+
+export function warningsOfChecks(parts: readonly object[], options: object): readonly string[] {
+  return [
+    ...misspeltKinds(parts.flatMap(unknownFieldsOf), ['always']),
+    ...misspeltKinds(strayOptions(options), ADDED),
+  ];
 }
 
 /** Describes the first such mistake; undefined if there is none. @param parts entities, workflows and effects, of all versions. */

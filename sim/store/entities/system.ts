@@ -45,7 +45,7 @@ import {
 import { carrying } from '../../../core/machine/definition-fields.js';
 import { isEffect, type AnyEffect } from '../../../core/machine/effect.js';
 import type { WorldProperties } from './application.js';
-import { mistakeInChecks, strayOptions } from './definition-checks.js';
+import { mistakeInChecks, strayOptions, warningsOfChecks } from './definition-checks.js';
 import { beginWithoutCluster } from './driver.js';
 import { problemWithKinds } from './expected-kinds.js';
 import { beginOnCluster } from './on-cluster.js';
@@ -136,7 +136,7 @@ export function entitySystem(
         : beginOnCluster(scenario, context, { versions: versionsOf(scenario), effects, options, cleanUps });
   const system: EntitySystem = {
     ...keyValueSystem(),
-    ...carrying(strayOptions(options)),
+    ...carrying(strayOptions(options), warningsOfChecks(parts, options)),
     ...failureOptionsOf(options),
     name,
     storm: (seed) => entityStorm(shape, seed),

@@ -3,6 +3,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defineEntity } from '../../../../core/index.js';
+import { warningsOf } from '../../../../core/machine/definition-fields.js';
 import { defineProcesses } from '../../../../runtime-node/processes/index.js';
 import { inOwnTask } from '../../../../runtime-node/support/own-task.js';
 import { entitySystem, type EntityWorld } from '../../../../sim/arbitraries/index.js';
@@ -13,6 +14,7 @@ import { defineReplicated } from '../../../../sim/replicated/define.js';
 import { reportFailure } from '../../../../sim/story/report.js';
 import { CHECK_KINDS } from '../../../../sim/system/checks.js';
 import { chooseProfile } from '../../../../sim/system/choose-profile.js';
+import { runs } from '../../../support/tiers.js';
 import { useFolder } from './support.js';
 
 const counter = await useFolder().program(`for (let n = 0; n < 4; n += 1) { note({ n }); await sleep(10); }
@@ -117,15 +119,93 @@ describe.each(Object.entries(FORMS))('%s', (_form, make) => {
   });
 });
 
-it.each(['replicated', 'entities', 'programs'])('a misspelt kind is an error for %s', async (form) => {
-  for (const [written, meant] of [
-    ['alwys', 'always'],
-    ['atend', 'atEnd'],
-    ['sometime', 'sometimes'],
-  ] as const)
-    await expect(async () => run(FORMS[form]?.(written, () => true))).rejects.toThrow(
-      new RegExp(`"${written}".*${meant}`),
+it.each([
+  ['replicated', 'atend', 'atEnd'],
+  ['entities', 'alwys', 'always'],
+  ['programs', 'sometime', 'sometimes'],
+])('a misspelling that release 0.5.0 refused is an error: %s, %s', async (form, written, meant) => {
+  await expect(async () => run(FORMS[form]?.(written, () => true))).rejects.toThrow(
+    new RegExp(`"${written}".*${meant}`),
+  );
+});
+
+it.each([
+  ['entities', 'atend', 'atEnd'],
+  ['entities', 'sometime', 'sometimes'],
+  ['programs', 'alwys', 'always'],
+  ['programs', 'eventualy', 'eventually'],
+  ['programs', 'end', 'atEnd'],
+])('a misspelling that release 0.5.0 accepted only warns: %s, %s', async (form, written, meant) => {
+  const system = FORMS[form]?.(written, () => false) as object;
+
+  const { verdict, warnings = [] } = await run(system);
+
+  expect(verdict).toBe('valid');
+  expect([...warnings, ...warningsOf(system)].join()).toContain(
+    `"${written}" are never called. Did you mean "${meant}"?`,
+  );
+});
+
+describe('a released name and its new one find the same', () => {
+  const storm = (system: unknown, seed: number) =>
+    inOwnTask(() => runSystem(system as AnySystem, (system as AnySystem).storm(seed)));
+  const named = (holds: Holds) => ({ it: ({ count }: typeof initial) => holds(count) });
+  const service = (kind: string) => (holds: Holds) => FORMS['replicated']?.(kind, holds);
+  const entity = (kind: string) => (holds: Holds) =>
+    entitySystem([defineEntity({ ...counting, [kind]: named(holds) })], { operations: 10 });
+  const checked = (kind: string) => (holds: Holds) => FORMS['programs']?.(kind, holds);
+  const watched = (method: string) => (holds: Holds) =>
+    defineProcesses({
+      ...programs,
+      watch() {
+        let count = 0;
+        const check = () => (holds(count) === true ? undefined : 'it: wrong');
+        const note = () => {
+          count += 1;
+          return method === 'note' ? check() : undefined;
+        };
+        return { [method]: check, note };
+      },
+    });
+
+  it.each([
+    ['`invariants` of a service', service('invariants'), service('always')],
+    ['`invariants` of an entity', entity('invariants'), entity('always')],
+    ['`watch.note`', watched('note'), checked('always')],
+    ['`watch.unfinished`', watched('unfinished'), checked('eventually')],
+    ['`watch.atEnd`', watched('atEnd'), checked('atEnd')],
+  ])('%s', async (_name, released, current) => {
+    const verdicts = new Set<string>();
+    const limits = fc.integer({ min: 1, max: 12 });
+
+    await fc.assert(
+      fc.asyncProperty(
+        fc.integer({ min: 1, max: 1_000 }),
+        limits,
+        fc.constantFrom(false, 'wrong'),
+        async (seed, limit, no) => {
+          const resultOf = async (make: typeof released) => {
+            const { verdict, events, failure } = await storm(
+              make((count) => count < limit || no),
+              seed,
+            );
+            verdicts.add(verdict);
+            return { verdict, events, property: failure?.property, atUs: failure?.atUs };
+          };
+          expect(await resultOf(current)).toEqual(await resultOf(released));
+        },
+      ),
+      {
+        numRuns: runs(30, 4),
+        examples: [
+          [1, 1, false],
+          [1, Infinity, false],
+        ],
+      },
     );
+
+    expect(verdicts).toEqual(new Set(['valid', 'invalid']));
+  });
 });
 
 it('a kind needs functions by name, and own data with a similar name stays allowed', () => {

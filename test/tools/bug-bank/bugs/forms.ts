@@ -47,6 +47,11 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/simulator/programs/vocabulary.test.ts': [
     bug(
+      'free-name-refused',
+      'a field that a release accepted is refused as a misspelt kind of check',
+      edit('sim/system/stray-fields.ts', '!added.includes(name) && ', ''),
+    ),
+    bug(
       'check-not-called-again',
       'a check of programs keeps its first result',
       edit('sim/processes/named-checks.ts', 'this.#changed(list);', ''),
