@@ -10,8 +10,20 @@ export function refusedByRun(reason: string): string {
   return REFUSED + reason;
 }
 
-export function isRefusedByRun(error: string): boolean {
-  return error.startsWith(REFUSED);
+/** The error for a handler that was interrupted. @param limit absent if the simulator has interrupted it. */
+export function didNotReturn(limit?: { readonly ms: number; readonly stateBytes: number }): string {
+  return limit === undefined
+    ? 'the handler did not return (entityTimeLimitMs)'
+    : `the handler did not return within ${limit.ms} ms (entityTimeLimitMs): look for an endless loop, or raise the limit if its state of ${limit.stateBytes} bytes or a busy computer needs more`;
+}
+
+const ENDLESS = /^the handler did not return (within \S+ ms )?\(entityTimeLimitMs\)/;
+
+/** The reader of these texts. They are part of the released formats of records and answers, so they must not change. */
+export function readStoredError(error: string): 'refused by run' | 'endless' | 'async' | 'other' {
+  if (error.startsWith(REFUSED)) return 'refused by run';
+  if (ENDLESS.test(error)) return 'endless';
+  return Object.values(ASYNC_ERRORS).some((words) => error.includes(words)) ? 'async' : 'other';
 }
 
 /** The error for admitted work that is held back for want of disk space or memory. */

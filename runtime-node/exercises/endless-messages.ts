@@ -5,10 +5,9 @@
 
 import type { HostEffect, HostEvent } from '../../core/machine/machine.js';
 import type { Scenario } from '../../sim/scenario/scenario.js';
-import { showData } from '../../sim/system/plain-subject.js';
+import { briefData } from '../../sim/system/plain-subject.js';
 import { sizeOfData } from '../../sim/system/costs.js';
 import type { AnyRunListener } from '../../sim/system/run-listener.js';
-import { withTypesInFront } from '../../sim/story/step-words.js';
 import { PropertyBroken } from '../../sim/world/world.js';
 
 export const MESSAGES_END = 'messages come to an end';
@@ -113,5 +112,5 @@ function tooLarge(node: number, message: unknown): PropertyBroken {
 }
 
 function inShort(message: unknown): string {
-  return withTypesInFront(showData(message, MAX_MESSAGE_CHARS));
+  return briefData(message, MAX_MESSAGE_CHARS);
 }

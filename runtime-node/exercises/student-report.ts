@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Operation } from '../../sim/check/linearizability/history.js';
+import { retellingIn, shortDetail } from '../../sim/story/detail.js';
 import type { FailureReport } from '../../sim/story/report.js';
 import { counted, type StoryRow } from '../../sim/story/rows.js';
 import { partOfRequest } from '../../sim/story/step-words.js';
@@ -16,17 +17,16 @@ type History = readonly Operation<unknown, unknown>[];
 export function studentReport(report: FailureReport, run: WatchedRun): FailureReport {
   // The detail of this failure already has the path of the messages. A few of a thousand equal steps add nothing.
   if (report.property === MESSAGES_END) return { ...report, rows: [], leftOut: [], conditions: [] };
-  if (isLimit(report.property)) return report;
+  const { failure } = run.timeline.trace.header;
+  if (failure === null || isLimit(report.property)) return report;
   const history = run.facts.history ?? [];
-  const named = [...report.detail.join('\n').matchAll(/#(\d+)\b/g)].flatMap(
-    ([, id]) => history[Number(id)] ?? [],
-  );
+  const named = (retellingIn(run, failure)?.ids ?? []).flatMap((id) => history[id] ?? []);
   const ids = new Map(named.map((operation) => [stepOf(operation, history, run), operation.id]));
   const repeats = repeatedFinalReads(report.rows, history, run);
   const rows = report.rows.filter((row) => !repeats.has(row) || ids.has(row.step));
   return {
     ...report,
-    detail: report.detail.map((line) => withNode(line, history)),
+    detail: shortDetail(run, failure, (id) => labelOf(id, history)),
     rows: [
       ...startsOf(rows, run),
       ...rows.map((row) => withId(row, row.step === undefined ? undefined : ids.get(row.step), run)),
@@ -38,14 +38,10 @@ export function studentReport(report: FailureReport, run: WatchedRun): FailureRe
   };
 }
 
-/**
- * Replaces the client in a row of the checker's timeline by the node that was asked, because the report's steps name only nodes.
- */
-function withNode(line: string, history: History): string {
-  return line.replace(/(?<=^ +(?:x )?)client (?:final \d+|\d+\.\d+) #(\d+)/, (label, id: string) => {
-    const node = history[Number(id)]?.node;
-    return node === undefined ? label : `#${id} at node ${node}`.padEnd(label.length);
-  });
+/** Names the node that was asked, and not the client, because the report's steps name only nodes. */
+function labelOf(id: number, history: History): string | undefined {
+  const node = history[id]?.node;
+  return node === undefined ? undefined : `#${id} at node ${node}`;
 }
 
 function withId(row: StoryRow, id: number | undefined, { timeline }: WatchedRun): StoryRow {

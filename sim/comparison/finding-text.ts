@@ -165,14 +165,7 @@ function sideBySide(failing: Failing, noise: ReadonlySet<string>): readonly stri
       const totals = whole.map(countOfNew);
       const cells = informativeCells(all.flat());
       const kind = lines.map(({ changes }) => changes[table]?.kind).find((each) => each !== undefined);
-      const noun = {
-        calls: 'call',
-        mails: 'mail',
-        answers: 'answer',
-        keys: 'new key',
-        'expiring keys': 'new key',
-        table: 'new row',
-      }[kind ?? 'table'];
+      const nouns = NOUNS[kind ?? 'table'];
       // In a table without a primary key, an update looks like a deleted row and a new row. So the rows are not called new.
       const isUpdate = lines.some(
         ({ changes }) => changes[table]?.key.length === 0 && changes[table].removed.length > 0,
@@ -180,10 +173,16 @@ function sideBySide(failing: Failing, noise: ReadonlySet<string>): readonly stri
       return [
         oneLine(table),
         ...all.map((rows, line) => {
-          const text = describeRows(rows, cells, isUpdate ? 'row' : noun, all.flat(), whole.flat());
+          const text = describeRows(
+            rows,
+            cells,
+            isUpdate ? { new: 'row', deleted: 'row' } : nouns,
+            all.flat(),
+            whole.flat(),
+          );
           // The rows that all lines share are left out, but a duplicate shows only in the total.
           if (isUpdate || new Set(totals).size === 1 || totals[line] === countOfNew(rows)) return text;
-          return many(totals[line] ?? 0, noun) + (rows.length === 0 ? '' : ` in all; ${text}`);
+          return many(totals[line] ?? 0, nouns.new) + (rows.length === 0 ? '' : ` in all; ${text}`);
         }),
       ];
     }),
@@ -266,7 +265,7 @@ function isMasked(text: string): boolean {
 function describeRows(
   rows: readonly RowChange[],
   paths: readonly string[],
-  noun: string,
+  nouns: Readonly<Record<'new' | 'deleted', string>>,
   all: readonly RowChange[],
   withShared: readonly RowChange[],
 ): string {
@@ -299,7 +298,7 @@ function describeRows(
         .join(', ');
       const [count, key] = [counts.get(text) ?? 1, oneLine(row, MOST.value)];
       if (type === 'changed') return `${key}: ${values || 'changed'}`;
-      const what = type === 'new' ? noun : `deleted ${noun.replace('new ', '')}`;
+      const what = type === 'new' ? nouns.new : `deleted ${nouns.deleted}`;
       const shown = type === 'deleted' && key !== '' ? key : values;
       return `${count} ${what}${count === 1 ? '' : 's'}${shown === '' ? '' : ` (${shown})`}`;
     });
@@ -341,3 +340,12 @@ function ignoreNames(failing: Failing, rules: Rules): readonly string[] {
   );
   return hasOtherWork && entries.every(({ isSafe }) => isSafe) ? [...names] : [];
 }
+
+const NOUNS = {
+  calls: { new: 'call', deleted: 'call' },
+  mails: { new: 'mail', deleted: 'mail' },
+  answers: { new: 'answer', deleted: 'answer' },
+  keys: { new: 'new key', deleted: 'key' },
+  'expiring keys': { new: 'new key', deleted: 'key' },
+  table: { new: 'new row', deleted: 'row' },
+};

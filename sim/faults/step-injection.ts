@@ -2,6 +2,7 @@
 
 import type { Fault } from '../scenario/fault.js';
 import type { Scenario } from '../scenario/scenario.js';
+import { readStepKey } from '../scenario/step-key.js';
 import type { TimedRule } from '../scenario/timed-rules.js';
 import { drawBelow, drawChance, drawLogarithmic, drawOne, streamOf, type Stream } from '../world/chance.js';
 import { nodeOf, type World } from '../world/world.js';
@@ -25,6 +26,7 @@ interface Applied {
 }
 
 interface Kind {
+  readonly verb: string;
   /** The rules that are enabled for this kind of step. */
   readonly rules: readonly Applied[];
   steps: number;
@@ -81,15 +83,15 @@ export function createStepInjector<S, M, Q, A, D>(
     let kind = kinds.get(name);
     if (kind === undefined) {
       const stream = streamOf(seed, 'step kind', name);
+      const { verb } = readStepKey(name);
       // Kinds that set a field or send a message get more weight, because a node that changes its role or makes a promise has the
       // most to lose.
-      const weight =
-        name.startsWith('sets ') || name.startsWith('sends ') ? 2 : name.startsWith('gets ') ? 0.5 : 1;
+      const weight = verb === 'sets' || verb === 'sends' ? 2 : verb === 'gets' ? 0.5 : 1;
       const on = applied.filter(
         ({ rule }, place) =>
           rule.skips?.includes(name) !== true && drawChance(stream, weight * rule.kindChance, place),
       );
-      kinds.set(name, (kind = { rules: on, steps: 0, races: 0, unsynced: 0 }));
+      kinds.set(name, (kind = { verb, rules: on, steps: 0, races: 0, unsynced: 0 }));
     }
     return kind;
   };
@@ -113,20 +115,20 @@ export function createStepInjector<S, M, Q, A, D>(
 
   return (node, names, atMs, rivalInUs) => {
     /** The maximum duration of the fault that a rule injects at this step; 0 for no fault. */
-    const faultsFor = (one: Applied, name: string, kind: Kind, salt: number): number => {
+    const faultsFor = (one: Applied, kind: Kind, salt: number): number => {
       const { aim, maxMs } = one.rule;
       if (atMs < one.rule.atMs || atMs >= one.rule.untilMs || one.injections >= MAX_INJECTIONS) return 0;
       if (one.rule.nodes?.includes(node) === false) return 0;
       if (aim === 'races') {
-        const leftMs = name.startsWith('sends ') ? Math.floor((rivalInUs?.() ?? 0) / 1_000) : 0;
+        const leftMs = kind.verb === 'sends' ? Math.floor((rivalInUs?.() ?? 0) / 1_000) : 0;
         if (leftMs === 0) return 0;
         kind.races += 1;
         return isDrawn(one, kind.races, atMs, salt) ? Math.min(leftMs, maxMs) : 0;
       }
       if (aim === 'unsynced writes') {
         const isUnsynced =
-          nodeOf(world, node).disk.pending.length > 0 || names.some((each) => each.startsWith('writes '));
-        if (!isUnsynced || !(name === 'answers' || name.startsWith('sends '))) return 0;
+          nodeOf(world, node).disk.pending.length > 0 || names.some((each) => kindOf(each).verb === 'writes');
+        if (!isUnsynced || !(kind.verb === 'answers' || kind.verb === 'sends')) return 0;
         kind.unsynced += 1;
         return isDrawn(one, kind.unsynced, atMs, salt) ? maxMs : 0;
       }
@@ -147,8 +149,7 @@ export function createStepInjector<S, M, Q, A, D>(
       kind.steps += 1;
       if (kind.steps < fewest) [name, fewest] = [names[place] as string, kind.steps];
       for (const by of kind.rules) {
-        const mostMs =
-          own.due === undefined ? faultsFor(by, names[place] as string, kind, 100 + 64 * place + node) : 0;
+        const mostMs = own.due === undefined ? faultsFor(by, kind, 100 + 64 * place + node) : 0;
         if (mostMs === 0) continue;
         by.injections += 1;
         own.due = {

@@ -5,10 +5,9 @@
 
 import { isObject } from '../story/changes.js';
 import { oneLine } from '../story/rows.js';
-import { withTypesInFront } from '../story/step-words.js';
 import type { WatchedRun } from '../story/watch.js';
 import type { NarratedStep } from '../system/narration.js';
-import { showData, unfold } from '../system/plain-subject.js';
+import { briefData, unfold } from '../system/plain-subject.js';
 import { diffStates } from '../trace/state-diff.js';
 import type { PageReport, PageRow, Position, SelectedStep } from './protocol.js';
 import { positionOf } from './row-position.js';
@@ -80,7 +79,7 @@ function contentOf(step: NarratedStep): StepContent {
       .slice(0, MAX_FIELDS)
       .map(([name, value]) => ({
         name: oneLine(name),
-        text: withTypesInFront(showData(value, MAX_FIELD_CHARS)),
+        text: briefData(value, MAX_FIELD_CHARS),
         isChanged: diffStates(old.get(name), value, unfold, { maxChanges: 1 }).changes.length > 0,
       })),
   };

@@ -2,13 +2,12 @@
 
 import { isObject } from '../story/changes.js';
 import { formOfSubject } from '../system/form-of.js';
-import { actorsOf } from '../system/plain-subject.js';
+import { briefFor, actorsOf } from '../system/plain-subject.js';
 import { isHidden } from '../story/hidden-fields.js';
-import { shortened, withTypesInFront } from '../story/step-words.js';
+import { BARE, briefEffect, briefMessage } from '../trace/brief-words.js';
 import type { Sent } from '../trace/causes.js';
 import { DRAWN_ENTRIES, type Drawing } from '../trace/drawing.js';
-import { withoutLabel } from '../trace/host-words.js';
-import { show } from '../trace/show.js';
+import { showBrief } from '../trace/show.js';
 import type { TraceSubject } from '../trace/subject.js';
 import { lastOfNode, type Timeline } from '../trace/timeline.js';
 import { cutsAt } from './active-faults.js';
@@ -108,7 +107,7 @@ export function fieldTexts(
   return fieldsOf(subject, state)
     .toSorted(([, a], [, b]) => Number(isObject(a)) - Number(isObject(b)))
     .slice(0, MAX_FACTS)
-    .map(([name, value]) => [name, withTypesInFront(show(value, subject.unfold, MAX_FIELD_CHARS))]);
+    .map(([name, value]) => [name, showBrief(value, subject.unfold, MAX_FIELD_CHARS)]);
 }
 
 /** The fields of a state to show. For a state of `createMachine` these are the fields of its actors, without the framework's own. */
@@ -162,7 +161,7 @@ function peerFlights(
       sentUs,
       nth: sameTime.filter((other) => other.from === from && other.to === to).length,
       type: subject.messageType(message),
-      text: clip(shortened(subject.describeMessage(message), timeline.moments[sentIn - 1]?.after)),
+      text: clip(briefMessage(subject, message, briefFor(timeline.moments[sentIn - 1]?.after))),
       progress: isWaiting ? placeInQueue(flights, from, to) : (atUs - sentUs) / Math.max(1, endUs - sentUs),
       isWaiting,
       arrives: receipt !== undefined,
@@ -209,7 +208,7 @@ function clientFlights({ timeline, calls }: RunRecord, { n, atUs }: Required<Pos
         (one) =>
           one.type === 'Lose' && one.from === from && one.to === 0 && one.atUs === sentUs && one.nth === nth,
       );
-      const text = clip(withoutLabel(effect, timeline.subject.describeEffect(effect)));
+      const text = clip(briefEffect(timeline.subject, effect, BARE));
       flights.push({
         from,
         to: 0,

@@ -4,11 +4,11 @@ import type { ScheduledStep } from '../scenario/schedule.js';
 import type { MessageOption, Option, Options } from '../schedule/options.js';
 import type { TakenStep } from '../story/facts.js';
 import { oneLine, describeMs } from '../story/rows.js';
-import { shortened, describeTimers } from '../story/step-words.js';
+import { describeTimers } from '../story/step-words.js';
 import { timersIn } from '../story/steps.js';
 import { isSameData } from '../system/log-views.js';
-import { withoutLabel } from '../trace/host-words.js';
-import type { SystemSubject } from '../trace/subject.js';
+import { briefFor } from '../system/plain-subject.js';
+import { BARE, briefEvent, briefMessage } from '../trace/brief-words.js';
 import { stateAt } from '../trace/timeline.js';
 import type { Action } from './actions.js';
 import type { HandButton, HandMenu, WaitingMessage } from './protocol.js';
@@ -54,7 +54,7 @@ export function handMenu(
       : { key, text: oneLine(text), obstacle: OBSTACLES[obstacle] };
   const waiting = (option: MessageOption): WaitingMessage => {
     const { from, to, sent, mayBeLost } = option;
-    const text = oneLine(shortened(subject.describeMessage(sent.message), stateOf(to)));
+    const text = oneLine(briefMessage(subject, sent.message, briefFor(stateOf(to))));
     return {
       from,
       ageMs: Math.round((nowUs - sent.sentUs) / 1_000),
@@ -78,7 +78,7 @@ export function handMenu(
       isDown: stateOf(node) === undefined,
       isOverdue: overdue.includes(node),
       buttons: steps.map((option) => {
-        const text = shortened(describeStep(option.steps[0], stateOf(node), nowUs), stateOf(node));
+        const text = describeStep(option.steps[0], stateOf(node), nowUs);
         return button(`${node} ${option.steps[0].type} ${'undone' in option.steps[0]}`, text, option);
       }),
       messages: listed.map(waiting),
@@ -95,7 +95,7 @@ export function handMenu(
     requests: requests.slice(0, MAX_LISTED.requests).map(({ client, number, request, isOpen, targets }) => ({
       client,
       isOpen,
-      text: oneLine(shortened(describeRequest(past.record, request), undefined)),
+      text: oneLine(briefEvent(subject, { type: 'RequestReceived', token: 0, request }, BARE)),
       targets: targets.map((option) => {
         const { node } = option.steps[0];
         return button(`ask ${client} ${number} ${node}`, String(node), option);
@@ -124,12 +124,6 @@ function stepsAsTaken({ record, taken }: Past): { readonly keep: number; readonl
   return { keep, steps: steps.slice(keep) };
 }
 
-function describeRequest({ timeline }: RunRecord, request: unknown): string {
-  const subject = timeline.subject as SystemSubject;
-  const event = { type: 'RequestReceived', token: 0, request } as const;
-  return withoutLabel(event, subject.describeEvent(event));
-}
-
 function describeStep(step: ScheduledStep, state: unknown, nowUs: number): string {
   switch (step.type) {
     case 'Timer': {
@@ -137,7 +131,7 @@ function describeStep(step: ScheduledStep, state: unknown, nowUs: number): strin
       const first = Math.min(...timers.map(({ at }) => at));
       const names = timers.filter(({ at }) => at === first).map(({ message, name }) => message ?? name);
       const inMs = Math.floor((step.atUs - nowUs) / 1_000);
-      return `Fire ${describeTimers(names).trim()}${inMs > 1 ? ` in ${inMs} ms` : ''}`;
+      return `Fire ${describeTimers(names, briefFor(state))}${inMs > 1 ? ` in ${inMs} ms` : ''}`;
     }
     case 'Start':
       return 'Restart';

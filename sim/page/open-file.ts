@@ -80,7 +80,7 @@ function openTrace(text: string, systems: readonly AnySystem[]): Omit<Opened, 't
   const damaged = lines.findIndex((line, i) => !isWhole(line, machinesOf(scenario), lines[i - 1]?.at ?? 0));
   if (damaged >= 0) throw new Error(`line ${damaged + 2} of the trace is damaged; was the file changed?`);
 
-  const isExplored = String(about).startsWith('exploration:');
+  const isExplored = isSavedExploration(about);
   const system = systems
     .flatMap((one) => (isExplored ? [formOf(one).exploring.abstraction ?? one] : [one]))
     .find(({ name }) => name === scenario.system);
@@ -94,6 +94,11 @@ function openTrace(text: string, systems: readonly AnySystem[]): Omit<Opened, 't
     run: replayedRun(trace, subjectOf(system, trace.header.scenario)),
     ...(isExplored ? {} : { origin: { system, scenario } }),
   };
+}
+
+/** The header of a released trace says so only in its `about`. */
+function isSavedExploration(about: unknown): boolean {
+  return String(about).startsWith('exploration:');
 }
 
 function openJson(text: string, systems: readonly AnySystem[]): Omit<Opened, 'title'> {

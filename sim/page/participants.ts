@@ -1,5 +1,6 @@
 /** The list beside a story that is not about nodes: the states of entities, or the last actions of programs. */
 
+import { allRowsOf } from '../story/all-rows.js';
 import type { Form } from '../system/forms.js';
 import type { Account } from './account.js';
 import { stepsTaken } from './clock.js';
@@ -27,8 +28,8 @@ export function participantsAt(
   );
 }
 
-export function lastActions({ rows, verbose }: PageReport, n: number): Participants {
-  const taken = (verbose.rows ?? rows).filter(({ step = Infinity }) => step <= n);
+export function lastActions(report: PageReport, n: number): Participants {
+  const taken = allRowsOf(report).filter(({ step = Infinity }) => step <= n);
   return latest('last actions', taken, ({ parts }) => parts.join('; '));
 }
 

@@ -2,7 +2,7 @@
 
 import type { Wording } from '../scenario/wording.js';
 import { formOf, formOfSubject, wordingOf } from '../system/form-of.js';
-import { withoutLabel } from '../trace/host-words.js';
+import { BARE, briefEffect } from '../trace/brief-words.js';
 import { describeInput } from '../trace/line-text.js';
 import { stateAt } from '../trace/timeline.js';
 import { activeFaults } from './active-faults.js';
@@ -156,7 +156,7 @@ function controlsAt(
       .map((ask) => {
         const heard = answers.find((one) => one.ask === ask && one.atUs <= atUs);
         const reply = { type: 'Reply', token: 0, answer: heard?.answer } as const;
-        return { ...ask, answer: heard && clip(withoutLabel(reply, timeline.subject.describeEffect(reply))) };
+        return { ...ask, answer: heard && clip(briefEffect(timeline.subject, reply, BARE)) };
       }),
   };
 }

@@ -4,8 +4,8 @@ import type { ManualRequest } from '../scenario/intervention.js';
 import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import type { Waiting } from '../schedule/mail.js';
 import { formOfSubject, wordingOf } from '../system/form-of.js';
+import { BARE, briefEffect, briefEvent } from '../trace/brief-words.js';
 import { followCauses, type Causes } from '../trace/causes.js';
-import { withoutLabel } from '../trace/host-words.js';
 import { TRACE_FORMAT, type TraceLine } from '../trace/record.js';
 import { createObserver } from '../trace/recorder.js';
 import type { Trace } from '../trace/replay.js';
@@ -68,7 +68,7 @@ export function createRecord(trace: Trace<Scenario>, subject: TraceSubject): Run
   const marks: Mark[] = [];
   const calls: CallRow[] = [];
   // The requests to the hosts of programs come from the simulator, such as faults, and not from clients.
-  const addCalls = formOfSubject(subject).shows === 'states' ? followCalls(calls) : undefined;
+  const addCalls = formOfSubject(subject).shows === 'states' ? followCalls(subject, calls) : undefined;
   return {
     timeline,
     causes,
@@ -158,7 +158,7 @@ function marksOf(subject: TraceSubject, { line, before, after }: Moment): readon
     .map((group) => ({ n, atUs, type: 'leader', text: `${say.member(node)} leads group ${group}` }));
 }
 
-function followCalls(calls: CallRow[]): (moment: Moment) => void {
+function followCalls(subject: TraceSubject, calls: CallRow[]): (moment: Moment) => void {
   const places = new Map<string, number>();
   return ({ line, events, effects }) => {
     if (!('turn' in line)) return;
@@ -166,7 +166,7 @@ function followCalls(calls: CallRow[]): (moment: Moment) => void {
     events.forEach((event, i) => {
       if (event.type !== 'RequestReceived') return;
       places.set(`${node} ${event.token}`, calls.length);
-      calls.push({ n, node, text: withoutLabel(event, line.saw[i] ?? ''), answer: undefined });
+      calls.push({ n, node, text: briefEvent(subject, event, BARE, line.saw[i]), answer: undefined });
     });
     effects.forEach((effect, i) => {
       if (effect.type !== 'Reply') return;
@@ -174,7 +174,7 @@ function followCalls(calls: CallRow[]): (moment: Moment) => void {
       if (place !== undefined)
         calls[place] = {
           ...(calls[place] as CallRow),
-          answer: { n, text: withoutLabel(effect, line.did[i] ?? '') },
+          answer: { n, text: briefEffect(subject, effect, BARE, line.did[i]) },
         };
     });
   };

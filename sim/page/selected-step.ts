@@ -1,10 +1,12 @@
 /** The selected step as it is shown beside the story of a failure: what happens in it, and the state after it. */
 
+import { allRowsOf } from '../story/all-rows.js';
 import { formOfSubject, wordingOf } from '../system/form-of.js';
-import { actorsOf } from '../system/plain-subject.js';
+import { briefFor, actorsOf } from '../system/plain-subject.js';
 import { atMost, oneLine } from '../story/rows.js';
-import { describeTimers, shortened } from '../story/step-words.js';
+import { describeTimers } from '../story/step-words.js';
 import { stepsOf } from '../story/steps.js';
+import { briefEffect, briefInput } from '../trace/brief-words.js';
 import { describeInput } from '../trace/line-text.js';
 import { stateBefore, type Timeline } from '../trace/timeline.js';
 import type { Account } from './account.js';
@@ -37,8 +39,8 @@ export function selectedStep(
   return { title, ...(told ?? inWords([describeInput(line), ...('did' in line ? line.did : [])])) };
 }
 
-export function actionsIn({ rows, verbose }: PageReport, n: number): Untitled | undefined {
-  const texts = (verbose.rows ?? rows)
+export function actionsIn(report: PageReport, n: number): Untitled | undefined {
+  const texts = allRowsOf(report)
     .filter(({ step }) => step === n)
     .map(({ who, parts }) => `${who} ${parts.join('; ')}`);
   return texts.length === 0 ? undefined : inWords(texts);
@@ -63,22 +65,24 @@ function nodeStep(timeline: Timeline, n: number, nodes: readonly NodePicture[]):
   if (step === undefined) return undefined;
   const { line, after, events, effects } = step.moment;
   const before = stateBefore(timeline, line.node, n);
-  const inShort = (text: string): string => oneLine(shortened(text, after));
+  const brief = briefFor(after, false);
   const inputs = events.map(({ type }, i) =>
     type === 'TimerFired' && step.timers.length > 0
-      ? describeTimers(step.timers)
-      : 'saw' in line
-        ? line.saw[i]
-        : '',
+      ? describeTimers(step.timers, brief)
+      : briefInput(subject, step.moment, i, brief),
   );
-  const outputs = 'did' in line ? line.did.filter((_, i) => effects[i]?.type !== 'SetTimer') : [];
+  const outputs = effects.flatMap((effect, i) =>
+    effect.type === 'SetTimer' || !('did' in line)
+      ? []
+      : oneLine(briefEffect(subject, effect, brief, line.did[i])),
+  );
   // The fields of actors are shown even if `describe.draw` has chosen other columns for the table.
   const drawn = actorsOf(after) === undefined ? nodes.find(({ node }) => node === line.node) : undefined;
-  const changes = step.changes.map((change) => inShort(change.text()));
+  const changes = step.changes.map((change) => oneLine(change.text()));
   const old = new Map(drawn === undefined ? fieldTexts(subject, before ?? after) : []);
   return {
-    input: inShort(inputs.join('; ') || describeInput(line)),
-    outputs: atMost(outputs.map(inShort), MAX_OUTPUTS, 'effects'),
+    input: oneLine(inputs.join('; ') || describeInput(line)),
+    outputs: atMost(outputs, MAX_OUTPUTS, 'effects'),
     changes: atMost(changes, MAX_CHANGES, 'changes'),
     fields: (drawn === undefined ? fieldTexts(subject, after) : Object.entries(drawn.facts)).map(
       ([name, text]) => ({

@@ -16,6 +16,7 @@ import {
   type ProgramRun,
 } from '../story/actions.js';
 import type { RunFacts } from '../story/facts.js';
+import { showData } from '../system/plain-subject.js';
 import { stateBefore, type Timeline } from '../trace/timeline.js';
 import { inferOrigins } from './attribution.js';
 import { connectionsOf, type RecordedConnection } from './connections.js';
@@ -195,6 +196,15 @@ function labelRequests(actions: readonly Action[]): void {
   }
 }
 
+/** The data by which notices are alike. */
+function valuesOfNotice(notice: RunNotice): string {
+  if (notice.type === 'MailReceived') return showData([notice.mail.to, notice.mail.subject], MAX_SHAPE_CHARS);
+  if (notice.type === 'ServiceRequestReceived') return `${notice.request.method} ${notice.request.path}`;
+  return showData(notice, MAX_SHAPE_CHARS);
+}
+
+const MAX_SHAPE_CHARS = 200;
+
 function messageOf(notice: RunNotice): string | undefined {
   if (notice.type === 'Log') return readableLog(notice.text);
   return notice.type === 'Failed' ? notice.detail.replace(/( \{)?\n.*/s, '') : undefined;
@@ -328,7 +338,10 @@ class NoticeReader {
     const message = messageOf(notice);
     const text = notice.type === 'Failed' ? `fails: ${message}` : describeNotice(notice);
     this.actions.push({
-      ...actionAt(run, kind, place, host, host, text, { mayBeHeartbeat: kind === 'log' }),
+      ...actionAt(run, kind, place, host, host, text, {
+        mayBeHeartbeat: kind === 'log',
+        shapes: [message ?? valuesOfNotice(notice)],
+      }),
       ...(end !== undefined && { end }),
       message,
       values: kind === 'end' ? [] : [message ?? text],

@@ -72,6 +72,7 @@ export class HttpActions {
           this.run.nameOf(line.node),
           who,
           `${method} ${path}`,
+          { shapes: [`${method} ${path}`] },
         );
         action.cause = request;
         action.values = [method, path];
@@ -109,7 +110,7 @@ export class HttpActions {
       action.host,
       request.client,
       `gets no answer: ${error}`,
-      { mayBeHeartbeat: true },
+      { mayBeHeartbeat: true, shapes: [error] },
     );
     this.actions.push({
       ...answer,

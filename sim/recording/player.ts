@@ -8,6 +8,8 @@ import { nodeId } from '../../core/machine/units.js';
 import { showData, subjectOf } from '../system/plain-subject.js';
 import type { AnySystem } from '../system/system.js';
 import type { AnyEffect, AnyEvent, AnyMachine } from '../trace/any-machine.js';
+import { briefEffect, briefEvent, describer } from '../trace/brief-words.js';
+import { labelOf } from '../trace/host-words.js';
 import type { SystemSubject } from '../trace/subject.js';
 import type { RecordedMachine } from './format.js';
 import { reading, type Segment } from './segment.js';
@@ -54,18 +56,19 @@ export function systemPlayer(
 function withBadRequests(subject: SystemSubject): SystemSubject {
   return {
     ...subject,
-    describeEffect: (effect: AnyEffect) =>
-      effect.type === 'Reply' && effect.answer instanceof RequestFailed
-        ? `reply ${effect.token}: ${effect.answer.message}`
-        : subject.describeEffect(effect),
-    describeEvent(event) {
+    describeEffect: describer((effect: AnyEffect, brief) => {
+      if (effect.type === 'Reply' && effect.answer instanceof RequestFailed)
+        return (brief?.isBare === true ? '' : labelOf(effect)) + effect.answer.message;
+      return brief === undefined ? subject.describeEffect(effect) : briefEffect(subject, effect, brief);
+    }),
+    describeEvent: describer((event: AnyEvent, brief) => {
       try {
-        return subject.describeEvent(event);
+        return brief === undefined ? subject.describeEvent(event) : briefEvent(subject, event, brief);
       } catch (error) {
         if (event.type !== 'RequestReceived') throw error;
-        return `client request ${event.token}: ${showData(event.request, MAX_REQUEST_CHARS)}`;
+        return (brief?.isBare === true ? '' : labelOf(event)) + showData(event.request, MAX_REQUEST_CHARS);
       }
-    },
+    }),
   };
 }
 

@@ -6,8 +6,8 @@ import type { Outcome } from '../../core/replicated/protocol.js';
 import type { Applied } from '../../core/replicated/replica.js';
 import { changesIn } from '../story/changes.js';
 import { atMost } from '../story/rows.js';
-import { withTypesInFront } from '../story/step-words.js';
-import { showData, unfold } from '../system/plain-subject.js';
+import { briefData, unfold } from '../system/plain-subject.js';
+import { show } from '../trace/show.js';
 
 const MAX_CHARS = 160;
 const MAX_CHANGES = 8;
@@ -15,12 +15,12 @@ const MAX_CHANGES = 8;
 const MAX_COMPARED_BYTES = 1 << 20;
 
 export function shown(value: unknown): string {
-  return withTypesInFront(showData(value, MAX_CHARS));
+  return briefData(value, MAX_CHARS);
 }
 
 export function differences(before: unknown, after: unknown): readonly string[] {
   return atMost(
-    changesIn(before, after, unfold).map((change) => change.text()),
+    changesIn(before, after, unfold, show).map((change) => change.text()),
     MAX_CHANGES,
     'changes',
   );

@@ -9,8 +9,9 @@ import type { NodeState } from '../../core/node/state.js';
 import { checkLinearizable } from '../check/linearizability/check.js';
 import { keyValueModel } from '../check/linearizability/key-value-model.js';
 import { removingModel } from '../check/linearizability/removing-model.js';
-import { conflictRows, explainCounterexample } from '../check/linearizability/report.js';
-import type { RunContext, RunHooks } from '../system/system.js';
+import { withCounterexample, conflictRows, explainCounterexample } from '../check/linearizability/report.js';
+import type { ToolContext } from '../system/run-listener.js';
+import type { RunHooks } from '../system/system.js';
 import type { Clients } from '../workload/clients.js';
 import { writtenRecords } from '../world/disk.js';
 import { failureBy } from '../world/world.js';
@@ -51,7 +52,7 @@ interface Finished {
 
 export function judgeRun(
   scenario: KeyValueScenario,
-  context: RunContext,
+  context: ToolContext,
   { history, attempts, whole, references, stamps, ranges, backups, watchers }: Finished,
 ): ReturnType<NodeHooks['judge']> {
   const clocks = { keepToDrift: keepsToDrift(scenario), mayDifferMs: wallSpreadOf(scenario) };
@@ -63,8 +64,11 @@ export function judgeRun(
     failureBy(() => checkRecords(whole), context.nowUs()) ??
     failureBy(() => ranges.checkPurged(whole), context.nowUs()) ??
     failureBy(() => checkStamps(stamps), context.nowUs()) ??
-    failureBy(() => checkServices(serviceHistory(history), clocks, reclaims), context.nowUs()) ??
-    failureBy(() => checkTransactions(attempts, final, context.nowUs()), context.nowUs()) ??
+    failureBy(
+      () => checkServices(serviceHistory(history), clocks, reclaims, context.listener),
+      context.nowUs(),
+    ) ??
+    failureBy(() => checkTransactions(attempts, final, context.nowUs(), context.listener), context.nowUs()) ??
     failureBy(() => backups?.check(), context.nowUs());
   if (failure !== undefined) return { verdict: 'invalid', failure };
   const complete = keyHistory(history).filter(({ key }) => !hasManualTransaction(scenario, key));
@@ -79,12 +83,15 @@ export function judgeRun(
   const detail = explainCounterexample(checked);
   return {
     verdict,
-    failure: {
-      property: 'linearizability',
-      detail,
-      atUs: context.nowUs(),
-      operations: conflictRows(checked),
-    },
+    failure: withCounterexample(
+      {
+        property: 'linearizability',
+        detail,
+        atUs: context.nowUs(),
+        operations: conflictRows(checked),
+      },
+      checked,
+    ),
   };
 }
 

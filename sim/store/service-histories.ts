@@ -11,6 +11,8 @@ import { MAX_HISTORY } from '../../core/partition/key-entry.js';
 import { KEYED_ALLOCATION_MS } from '../../core/partition/sequence-block.js';
 import { checkLocks, explainLocks, type LockRule } from '../check/locks/check.js';
 import type { LockAnswer, LockOperation as LockEvent, LockRequest } from '../check/locks/history.js';
+import { inMs, TIMES_IN_MS } from '../check/retelling.js';
+import type { NarrationListener } from '../system/narration.js';
 import { checkHistoryReads, type HistoryReadEvent, type Reclaims } from './check/histories.js';
 import { checkSequences, explainSequences } from '../check/sequences/check.js';
 import type {
@@ -53,6 +55,7 @@ export function checkServices(
   events: readonly ServiceEvent[],
   clocks: TrueClocks,
   reclaims: Reclaims = 'nothing',
+  listener?: NarrationListener,
 ): void {
   const { keepToDrift, mayDifferMs } = clocks;
   const locks = checkLocks(events.flatMap(lockEvent), {
@@ -70,7 +73,12 @@ export function checkServices(
   // half of the promised time is required, to allow for drift.
   const replayMs = Math.max(0, KEYED_ALLOCATION_MS - mayDifferMs) / 2;
   const sequences = checkSequences(given, { replayTime: replayMs * 1_000 });
-  if (sequences.verdict === 'invalid') throw new PropertyBroken('sequences', explainSequences(sequences));
+  if (sequences.verdict !== 'invalid') return;
+  const detail = explainSequences(sequences);
+  const words = (): string =>
+    `${explainSequences(checkSequences(given.map(inMs), { replayTime: replayMs }))}\n${TIMES_IN_MS}`;
+  listener?.explain({ detail, isOfUser: false, words });
+  throw new PropertyBroken('sequences', detail);
 }
 
 function historyReadEvent({

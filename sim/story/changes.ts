@@ -4,7 +4,7 @@
  */
 
 import { declaresFields } from '../system/forms.js';
-import { pathTo, show, type PathStep, type Unfold } from '../trace/show.js';
+import { showBrief, pathTo, type PathStep, type Unfold } from '../trace/show.js';
 import type { TraceSubject } from '../trace/subject.js';
 import { actorsOf } from '../system/plain-subject.js';
 
@@ -29,8 +29,12 @@ interface Place {
   readonly keys: readonly PathStep[];
 }
 
+/** `show` or `showBrief`. */
+export type Notation = (value: unknown, unfold: Unfold, maxChars: number) => string;
+
 interface Walk {
   readonly unfold: Unfold;
+  readonly notation: Notation;
   readonly changes: StateChange[];
   /** A prefix of paths that is left out when they are shown. */
   readonly prefix: string;
@@ -53,7 +57,7 @@ export function changesOf(subject: TraceSubject, before: unknown, after: unknown
   if (before === after || before === undefined || after === undefined) return [];
   const unfold: Unfold = (value) => subject.unfold(value);
   if (!declaresFields(subject)) return changesIn(before, after, unfold);
-  const walk: Walk = { unfold, changes: [], prefix: '' };
+  const walk: Walk = { unfold, notation: showBrief, changes: [], prefix: '' };
   const groups = subject.groupsOf(after);
   for (const group of groups) {
     for (const field of subject.fields) {
@@ -69,10 +73,15 @@ export function changesOf(subject: TraceSubject, before: unknown, after: unknown
   return walk.changes;
 }
 
-export function changesIn(before: unknown, after: unknown, unfold: Unfold): readonly StateChange[] {
+export function changesIn(
+  before: unknown,
+  after: unknown,
+  unfold: Unfold,
+  notation: Notation = showBrief,
+): readonly StateChange[] {
   const actors = actorsOf(after);
   const prefix = actors === undefined ? '' : actors.length === 1 ? `actors.${actors.join()}.` : 'actors.';
-  const walk: Walk = { unfold, changes: [], prefix };
+  const walk: Walk = { unfold, notation, changes: [], prefix };
   compare(walk, { path: '', field: '', keys: [] }, before, after);
   return walk.changes;
 }
@@ -173,8 +182,8 @@ function note(
   });
 }
 
-function shown({ unfold }: Walk, value: unknown, maxChars = MAX_VALUE_CHARS): string {
-  return show(value, unfold, maxChars);
+function shown({ unfold, notation }: Walk, value: unknown, maxChars = MAX_VALUE_CHARS): string {
+  return notation(value, unfold, maxChars);
 }
 
 function itemsOf({ unfold }: Walk, value: unknown): readonly unknown[] | undefined {

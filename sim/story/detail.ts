@@ -3,6 +3,7 @@
  * no report. The report lists the steps itself, so it leaves the quotes out. It shortens our own texts, but never the user's.
  */
 
+import { retellingOf, type HistoryWords, type Retelling } from '../check/retelling.js';
 import { formOfSubject, wordingOf } from '../system/form-of.js';
 import { quoteStates } from '../system/properties.js';
 import { lastLine, stateAt } from '../trace/timeline.js';
@@ -12,24 +13,32 @@ import type { WatchedRun } from './watch.js';
 
 const MAX_LINES = 20;
 const MAX_LINE_CHARS = 600;
-/** The checker of histories does not know that its times are microseconds. Its text may reach us through a user's judge. */
-const TIME_OF_CHECKER = /(?<= was answered at )\d+(?=, before any other was invoked\. None can:)/;
 
-export function shortDetail(run: WatchedRun, failure: Failure): readonly string[] {
+/** The caller's failure may come from a file. That of the watched run has the retelling. */
+export function retellingIn({ timeline }: WatchedRun, failure: Failure): Retelling | undefined {
+  const own = timeline.trace.header.failure;
+  return retellingOf(own?.detail === failure.detail ? own : failure);
+}
+
+export function shortDetail(
+  run: WatchedRun,
+  failure: Failure,
+  label: HistoryWords['label'] = () => undefined,
+): readonly string[] {
   const { subject } = run.timeline;
   const { narration, message } = run.facts;
   const known = message !== undefined && failure.detail.startsWith(message.detail) ? message : undefined;
+  const time = (us: number): string => describeMs((us * (narration?.timeScale ?? 1)) / 1_000);
   const text =
+    retellingIn(run, failure)?.tell({ time, label }) ??
     (known?.detail === failure.detail
       ? known.words?.(wordingOf(subject, narration?.timeScale))
-      : undefined) ?? withoutQuotes(run, failure);
+      : undefined) ??
+    readSavedDetail(run, failure);
   const { details } = formOfSubject(subject);
   const isOfUser =
     failure.operations === undefined && (known?.isOfUser ?? details === 'messages of the user');
-  const lines = text
-    .replace(TIME_OF_CHECKER, (us) => describeMs(Number(us) / 1_000))
-    .split('\n')
-    .map((line) => oneLine(line, isOfUser ? Infinity : MAX_LINE_CHARS).trimEnd());
+  const lines = text.split('\n').map((line) => oneLine(line, isOfUser ? Infinity : MAX_LINE_CHARS).trimEnd());
   if (isOfUser) return lines.slice(0, lines.findLastIndex((line) => line !== '') + 1);
   const filled = lines.filter((line) => line !== '');
   return atMost(
@@ -40,11 +49,12 @@ export function shortDetail(run: WatchedRun, failure: Failure): readonly string[
 }
 
 /** A saved trace has only the detail. So this builds the quote of a machine's states again, and takes it off. */
-function withoutQuotes({ timeline }: WatchedRun, { detail }: Failure): string {
+function readSavedDetail({ timeline }: WatchedRun, { detail }: Failure): string {
   if (!formOfSubject(timeline.subject).quotesStates) return detail;
   const last = lastLine(timeline);
   const quote = quoteStates(timeline.nodes.map((id) => ({ id, state: stateAt(timeline, id, last) })));
-  return detail.endsWith(quote) ? detail.slice(0, detail.length - quote.length) : detail;
+  const end = [`. ${quote}`, quote].find((each) => detail.endsWith(each)) ?? '';
+  return detail.slice(0, detail.length - end.length);
 }
 
 /** Shortens a printed error. It keeps only the fields `code`, `detail` and `cause`, and only the first stack frame in a package. */

@@ -14,7 +14,7 @@ const NAMED = /\b(ping|pong|heartbeat|keep-?alive)\b/i;
 export function foldHeartbeats(steps: readonly Entry[]): readonly Entry[] {
   const kinds = new Map<string, Entry[]>();
   for (const step of steps) {
-    const isNamed = (step.traits?.shapes ?? step.parts).every((part) => NAMED.test(part));
+    const isNamed = step.traits?.shapes?.every((value) => NAMED.test(value)) === true;
     if (!isNamed && step.traits?.mayBeHeartbeat !== true) continue;
     const kind = isNamed ? shapeOf(step) : `${step.who} ${withoutFates(step).join()}`;
     if (kinds.get(kind)?.push(step) === undefined) kinds.set(kind, [step]);

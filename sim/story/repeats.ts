@@ -51,5 +51,5 @@ export function withoutFates({ parts, traits }: Entry): readonly string[] {
 }
 
 function shapesOf(entry: Entry): readonly string[] {
-  return (entry.traits?.shapes ?? withoutFates(entry)).map((part) => part.replaceAll(/\b\w*\d\w*/g, '0'));
+  return entry.traits?.shapes?.map((value) => value.replaceAll(/\b\w*\d\w*/g, '0')) ?? withoutFates(entry);
 }

@@ -44,7 +44,9 @@ export interface Traits {
   readonly senders?: readonly number[];
   /** The parts without remarks on how messages have travelled. */
   readonly plain?: readonly string[];
-  /** The parts without the user's values too. */
+  /** Whether a timer without a name fires, and nothing follows. */
+  readonly isIdleTimer?: boolean;
+  /** The names and values that make steps alike, whatever numbers they hold. Without them, only equal steps are alike. */
   readonly shapes?: readonly string[];
   /** Whether the step only receives, sends or logs, and has no HTTP request that writes. */
   readonly mayBeHeartbeat?: boolean;

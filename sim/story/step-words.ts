@@ -1,17 +1,17 @@
 /** Describes a step of a machine: its inputs, the changes of its state, and its writes, answers and messages. */
 
 import { declaresFields } from '../system/forms.js';
-import { showData } from '../system/plain-subject.js';
+import { actorsOf, briefData, briefFor } from '../system/plain-subject.js';
+import { BARE, briefEffect, briefEvent, briefInput, briefMessage } from '../trace/brief-words.js';
 import { findCauses, linesBehind, requestOf, type Sent } from '../trace/causes.js';
-import { withoutLabel } from '../trace/host-words.js';
-import type { Moment, SystemSubject } from '../trace/subject.js';
+import type { Brief } from '../trace/show.js';
+import type { Moment, TraceSubject } from '../trace/subject.js';
 import { momentAt, stateBefore, type Timeline } from '../trace/timeline.js';
 import { type StateChange } from './changes.js';
-import { actorsOf } from '../system/plain-subject.js';
 import { describeChanges } from './described.js';
 import type { RunFacts } from './facts.js';
 import type { Traffic } from './messages.js';
-import { atMost, entryAt, describeMs, type Entry } from './rows.js';
+import { atMost, entryAt, describeMs, type Entry, type Traits } from './rows.js';
 import { AT_ONCE_US, linesOfStep, type StoryStep } from './steps.js';
 import { withoutPlace } from '../../core/machine/list-records.js';
 
@@ -40,13 +40,11 @@ export function stepEntries(
   );
   return steps.map((step) => {
     const { n, at, node } = step.moment.line;
-    const parts = describeStep(
-      { timeline, traffic, facts, rows, tellsFates: detail === undefined },
-      step,
-    ).map((part) => shortened(part, step.moment.after));
+    const parts = describeStep({ timeline, traffic, facts, rows, tellsFates: detail === undefined }, step);
     return {
       step: n,
       traits: {
+        ...(detail === 'no fates' && traitsOfRepeat(timeline.subject, step, parts.length)),
         senders: step.moment.events.flatMap((event) => (event.type === 'MessageReceived' ? event.from : [])),
       },
       sentIn:
@@ -58,16 +56,44 @@ export function stepEntries(
   });
 }
 
+function traitsOfRepeat(
+  subject: TraceSubject,
+  { moment, synced, timers, changes }: StoryStep,
+  parts: number,
+): Traits {
+  const { events } = moment;
+  const effects = [...moment.effects, ...(synced?.effects ?? [])];
+  const values = [
+    ...events.map((event) =>
+      event.type === 'MessageReceived' ? subject.describeMessage(event.message) : event.type,
+    ),
+    ...requestsIn(subject, moment),
+    ...timers.map((timer) => briefData(timer, MAX_TIMER_CHARS)),
+    ...changes.map(
+      ({ name, value }) => `${name} ${typeof value === 'object' ? '' : briefData(value, MAX_TIMER_CHARS)}`,
+    ),
+    ...effects.flatMap((effect) => {
+      if (effect.type === 'Send') return effect.messages.map((message) => subject.messageType(message));
+      if (effect.type === 'Reply') return briefEffect(subject, effect, BARE);
+      return effect.type === 'SetTimer' ? [] : effect.type;
+    }),
+  ];
+  return {
+    shapes: values,
+    isIdleTimer: parts === 1 && timers.length === 0 && events[0]?.type === 'TimerFired',
+  };
+}
+
 /** The report row for the step that threw an exception. Empty if no step threw. */
 export function thrownEntries({ subject, trace }: Timeline, { thrown }: RunFacts): readonly Entry[] {
   if (thrown === undefined) return [];
   const inputs = thrown.events.map((event) => {
     if (event.type === 'MessageReceived')
-      return `gets ${subject.describeMessage(event.message)} from ${event.from}`;
-    const text = (subject as Partial<SystemSubject>).describeEvent?.(event) ?? event.type;
-    return event.type === 'RequestReceived' ? `is asked ${withoutLabel(event, text)}` : text;
+      return `gets ${briefMessage(subject, event.message, BARE)} from ${event.from}`;
+    const text = briefEvent(subject, event, BARE);
+    return event.type === 'RequestReceived' ? `is asked ${text}` : text;
   });
-  const parts = inputs.length === 0 ? ['starts'] : inputs.map(withTypesInFront);
+  const parts = inputs.length === 0 ? ['starts'] : inputs;
   return [
     {
       ...entryAt(trace.header.failure?.atUs ?? 0, Infinity, `node ${thrown.node}`, parts),
@@ -109,17 +135,18 @@ function describeInputs(context: StepContext, { moment, timers }: StoryStep): re
       )} on its disk`,
     ];
   }
+  const brief = briefFor(moment.after);
   const inputs = events.map((event, i) => {
     const cause = findCauses(timeline).ofEvents[line.n - 1]?.[i];
     const origin = describeSteps(context, cause === undefined ? [] : linesBehind(cause));
-    if (event.type === 'TimerFired' && timers.length > 0) return describeTimers(timers);
-    if (event.type === 'RequestReceived') return `is asked ${withoutLabel(event, line.saw[i] ?? '')}`;
+    if (event.type === 'TimerFired' && timers.length > 0) return describeTimers(timers, brief);
+    if (event.type === 'RequestReceived') return `is asked ${briefInput(timeline.subject, moment, i, brief)}`;
     if (event.type === 'WriteCompleted' && origin !== '') return `syncs what it wrote in ${origin}`;
-    if (event.type !== 'MessageReceived') return line.saw[i] ?? '';
+    if (event.type !== 'MessageReceived') return briefInput(timeline.subject, moment, i, brief);
     const how = [origin || 'no step sent it in this form', traffic.arrivalOf(line.n, i) ?? []]
       .flat()
       .join(', ');
-    return `gets ${timeline.subject.describeMessage(event.message)} from ${event.from}${context.tellsFates || (origin === '' && timeline.subject.nodes === undefined) ? ` (${how})` : ''}`;
+    return `gets ${briefMessage(timeline.subject, event.message, brief)} from ${event.from}${context.tellsFates || (origin === '' && timeline.subject.nodes === undefined) ? ` (${how})` : ''}`;
   });
   return [
     ...atMost(inputs, MAX_INPUTS, 'inputs'),
@@ -191,12 +218,12 @@ function describeKeys(keys: readonly string[], state: unknown): string {
   return atMost(names, MAX_KEYS, 'records').join(', ') || 'nothing';
 }
 
-function describeOutputs(context: StepContext, { line, effects }: Moment): readonly string[] {
+function describeOutputs(context: StepContext, { line, effects, after }: Moment): readonly string[] {
   const { timeline, traffic, rows } = context;
   const { subject } = timeline;
   const alike = new Map<string, readonly Sent[]>();
   for (const sent of traffic.sentBy(line.n)) {
-    const text = subject.describeMessage(sent.message);
+    const text = briefMessage(subject, sent.message, briefFor(after));
     alike.set(text, [...(alike.get(text) ?? []), sent]);
   }
   const sends = [...alike].map(([text, all]) => {
@@ -215,12 +242,12 @@ function describeOutputs(context: StepContext, { line, effects }: Moment): reado
   });
   const others = effects.flatMap((effect) => {
     if (effect.type !== 'Reply') return effect.type === 'Halt' ? subject.describeEffect(effect) : [];
-    const answer = withoutLabel(effect, subject.describeEffect(effect));
+    const answer = briefEffect(subject, effect, briefFor(after));
     const asked = requestOf(findCauses(timeline), line.n, effect.token);
     if (asked === undefined) return `answers ${answer}`;
     const request = momentAt(timeline, asked);
     if (asked === rows.get(line.n) && request.events.length === 1) return `answers ${answer}`;
-    return `answers ${requestsIn(request, effect.token).join()}${context.tellsFates ? ` (step ${asked})` : ''} with ${answer}`;
+    return `answers ${requestsIn(subject, request, effect.token).join()}${context.tellsFates ? ` (step ${asked})` : ''} with ${answer}`;
   });
   return [...atMost(others, MAX_OUTPUTS, 'answers'), ...atMost(sends, MAX_OUTPUTS, 'messages')];
 }
@@ -235,54 +262,21 @@ export function partOfRequest({ events }: Moment): number {
 }
 
 /** The requests of a step, or only the one with this token. */
-export function requestsIn({ line, events }: Moment, token?: number): readonly string[] {
-  return events.flatMap((event, i) =>
-    event.type === 'RequestReceived' && event.token === (token ?? event.token) && 'saw' in line
-      ? withoutLabel(event, line.saw[i] ?? '')
+export function requestsIn(subject: TraceSubject, moment: Moment, token?: number): readonly string[] {
+  return moment.events.flatMap((event, i) =>
+    event.type === 'RequestReceived' && event.token === (token ?? event.token)
+      ? briefInput(subject, moment, i, briefFor(moment.after))
       : [],
   );
 }
 
-export function describeTimers(timers: readonly unknown[]): string {
-  return `timer ${timers.map((timer) => showData(timer, MAX_TIMER_CHARS)).join(', ')}`;
+export function describeTimers(timers: readonly unknown[], brief?: Brief): string {
+  return ['timer', timers.map((timer) => briefData(timer, MAX_TIMER_CHARS, brief)).join(', ') || []]
+    .flat()
+    .join(' ');
 }
 
 function describeSteps({ rows }: StepContext, lines: readonly number[]): string {
   const steps = [...new Set(lines.map((n) => rows.get(n) ?? n))];
   return steps.length === 0 ? '' : `${steps.length === 1 ? 'step' : 'steps'} ${steps.join(', ')}`;
-}
-
-/** Shortens the text of a message. If a machine has only one actor, its address is left out. */
-export function shortened(text: string, state: unknown): string {
-  const address = `to: "${actorsOf(state)?.join()}"`;
-  return withTypesInFront(text.replaceAll(`{${address}, `, '{').replaceAll(`, ${address}`, ''));
-}
-
-/** Matches one token of a printed object: a field `type: "Name"`, a quoted string, or any other single character. */
-const TOKEN = /(?<=\{|, )type: "(\w+)"(?:, |(?=\}))|"(?:[^"\\]|\\.)*"|[^]/g;
-
-/**
- * Rewrites printed objects so that `{term: 2, type: "Vote"}` becomes `Vote {term: 2}`. The input may be truncated, with unclosed
- * braces.
- */
-export function withTypesInFront(text: string): string {
-  if (!text.includes('type: "')) return text;
-  let inner: { text: string; type?: string } = { text: '' };
-  const outer: (typeof inner)[] = [];
-  const close = (end: string): void => {
-    const { text: fields, type } = inner;
-    inner = outer.pop() as typeof inner;
-    if (type === undefined) inner.text += `{${fields}${end}`;
-    else inner.text += fields === '' ? type : `${type} {${fields.replace(/, $/, '')}${end}`;
-  };
-  for (const [token, type] of text.matchAll(TOKEN)) {
-    if (token === '{') {
-      outer.push(inner);
-      inner = { text: '' };
-    } else if (outer.length > 0 && token === '}') close(token);
-    else if (outer.length > 0 && type !== undefined && inner.type === undefined) inner.type = type;
-    else inner.text += token;
-  }
-  while (outer.length > 0) close('');
-  return inner.text;
 }

@@ -9,7 +9,7 @@ import { unanswered } from './focus.js';
 import { trafficOf } from './messages.js';
 import { repeatsIn, withoutFates } from './repeats.js';
 import { atMost, oneLine, describeMs, type Entry } from './rows.js';
-import { requestsIn, stepEntries, describeTimers, withTypesInFront } from './step-words.js';
+import { requestsIn, stepEntries, describeTimers } from './step-words.js';
 import { stepsOf, timersIn } from './steps.js';
 import type { WatchedRun } from './watch.js';
 
@@ -47,7 +47,7 @@ function ofNode(
   if (last.after === undefined) return [`${who} is down since step ${last.line.n}`];
   const run = own.slice(own.findLastIndex(({ line }) => 'start' in line));
   const open = [...new Set(unanswered(run))].map(
-    (moment) => `${requestsIn(moment).join(', ')} (step ${moment.line.n})`,
+    (moment) => `${requestsIn(timeline.subject, moment).join(', ')} (step ${moment.line.n})`,
   );
   const repeated = describeRepeats(who, repeats);
   const timers = timersIn(last.after).map(({ message, name }) => message ?? name);
@@ -70,7 +70,7 @@ function ofNode(
       : [
           `${who} has been idle for ${describeMs((endUs - last.line.at) / 1_000)}, since step ${last.line.n}, and ${awaited}`,
         ]),
-  ].map(withTypesInFront);
+  ];
 }
 
 function ofHosts({ timeline, facts }: WatchedRun): readonly string[] {
@@ -107,9 +107,11 @@ function ofHosts({ timeline, facts }: WatchedRun): readonly string[] {
 }
 
 function describeRepeats(who: string, repeats: readonly Entry[], most = MAX_REPEATS): readonly string[] {
-  const own = repeats.filter((entry) => entry.who === who).map((entry) => withoutFates(entry).join('; '));
+  const own = repeats.filter((entry) => entry.who === who);
   return atMost(
-    own.filter((text) => text !== 'timer' || own.length === 1),
+    own
+      .filter(({ traits }) => traits?.isIdleTimer !== true || own.length === 1)
+      .map((entry) => withoutFates(entry).join('; ')),
     most,
     'kinds of step',
   ).map((text) => `${who} repeats: ${text}`);

@@ -216,8 +216,8 @@ export function createTally(start: SweepReport): {
 }
 
 /** Whether the run tested nothing, because clients sent requests and none got an answer. */
-function isVacuous({ excuse }: Report): boolean {
-  return excuse?.startsWith(`${VACUOUS}: `) === true;
+function isVacuous({ vacuity }: Report): boolean {
+  return vacuity !== undefined;
 }
 
 const GIVE_A_CHECK =
@@ -243,7 +243,7 @@ export function failureOfSeed({ report, divergence }: SeedResult): SweepFailure 
     seed,
     verdict,
     property: failure?.property ?? (isVacuous(report) ? VACUOUS : 'undecided'),
-    detail: failure?.detail ?? excuse?.replace(`${VACUOUS}: `, '') ?? '',
+    detail: failure?.detail ?? report.vacuity ?? excuse ?? '',
     ...(failure?.place !== undefined && { place: failure.place }),
     atMs: failure === undefined ? virtualMs : Math.floor(failure.atUs / 1_000),
   };

@@ -3,7 +3,7 @@
 import { writeValue } from '../../core/data/tagged-json.js';
 import { checkLinearizable } from '../check/linearizability/check.js';
 import type { Model } from '../check/linearizability/model.js';
-import { conflictRows, explainCounterexample } from '../check/linearizability/report.js';
+import { withCounterexample, conflictRows, explainCounterexample } from '../check/linearizability/report.js';
 import type { ClientsOf } from '../workload/custom.js';
 
 /**
@@ -34,12 +34,15 @@ export function linearizable<State, Request, Answer>(
     const atUs = counterexample.firstToAnswer.answeredAt ?? 0;
     return {
       verdict,
-      failure: {
-        property: 'linearizability',
-        detail: explainCounterexample(checked),
-        atUs,
-        operations: conflictRows(checked),
-      },
+      failure: withCounterexample(
+        {
+          property: 'linearizability',
+          detail: explainCounterexample(checked),
+          atUs,
+          operations: conflictRows(checked),
+        },
+        checked,
+      ),
     };
   };
 }

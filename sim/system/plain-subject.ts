@@ -5,12 +5,14 @@
 
 import { fromBase64, toBase64 } from '../../core/data/base64.js';
 import { readValue, writeValue } from '../../core/data/tagged-json.js';
+import type { HostEffect, HostEvent } from '../../core/machine/machine.js';
 import { nodeId } from '../../core/machine/units.js';
 import type { AnyMachine } from '../trace/any-machine.js';
+import { describer } from '../trace/brief-words.js';
 import type { Drawing } from '../trace/drawing.js';
 import { formatEffect, formatEvent, type Words } from '../trace/host-words.js';
 import { createNotation, type Script } from '../trace/notation.js';
-import { show, valueAt } from '../trace/show.js';
+import { show, showBrief, valueAt, type Brief } from '../trace/show.js';
 import type { Contents, Moment, StateField, SystemSubject } from '../trace/subject.js';
 import { unfoldCollection } from '../trace/unfold.js';
 import type { Codec } from '../world/encoding.js';
@@ -52,13 +54,14 @@ export function plainSubject<Settings, State, Message, Request, Answer, Stored>(
 ): SystemSubject {
   const { describe = {} } = settings;
   const script = scriptOf(settings);
-  const value = (any: unknown): string => show(any, unfold, MAX_VALUE_CHARS);
-  const words: Words<Message, Request, Answer, Stored> = {
-    message: describe.message?.bind(describe) ?? value,
-    request: describe.request?.bind(describe) ?? value,
-    answer: describe.answer?.bind(describe) ?? value,
-    record: (record) => (record === undefined ? 'nothing there' : value(record)),
-  };
+  const value = (any: unknown, brief?: Brief): string =>
+    brief === undefined ? showData(any, MAX_VALUE_CHARS) : briefData(any, MAX_VALUE_CHARS, brief);
+  const words = (brief?: Brief): Words<Message, Request, Answer, Stored> => ({
+    message: describe.message?.bind(describe) ?? ((message) => value(message, brief)),
+    request: describe.request?.bind(describe) ?? ((request) => value(request, brief)),
+    answer: describe.answer?.bind(describe) ?? ((answer) => value(answer, brief)),
+    record: (record) => (record === undefined ? 'nothing there' : value(record, brief)),
+  });
   const messageType = (message: Message): string =>
     describe.messageType?.(message) ?? typeOf(message) ?? system.parcels?.kindOf(message) ?? 'message';
   const describeState = (node: number, state: State): readonly string[] => [
@@ -74,18 +77,22 @@ export function plainSubject<Settings, State, Message, Request, Answer, Stored>(
       ) as AnyMachine,
     ...(describe.draw === undefined ? {} : { draw: (state: State) => describe.draw?.(state) ?? {} }),
     hashOf: (any) => fingerprint(any),
-    describeEvent: (event) =>
-      formatEvent(words, event as Parameters<typeof formatEvent<Message, Request, Answer, Stored>>[1]),
-    describeEffect: (effect) =>
-      formatEffect(words, effect as Parameters<typeof formatEffect<Message, Request, Answer, Stored>>[1]),
-    describeRequest: (request: Request) => words.request(request),
-    describeMessage(message: Message) {
-      if (describe.message !== undefined || !isRecord(message)) return words.message(message);
+    describeEvent: describer((event: unknown, brief) =>
+      formatEvent(words(brief), event as HostEvent<Message, Request, Stored>, brief?.isBare),
+    ),
+    describeEffect: describer((effect: unknown, brief) =>
+      formatEffect(words(brief), effect as HostEffect<Message, Answer, Stored>, brief?.isBare),
+    ),
+    describeRequest: (request: Request) => words().request(request),
+    describeMessage: describer((message: Message, brief) => {
+      if (describe.message !== undefined || !isRecord(message)) return words(brief).message(message);
       // Put the type first, because a long text is cut at its end.
       const type = describe.messageType?.(message) ?? typeOf(message);
-      if (type === undefined) return value(message);
-      return typeOf(message) === type ? value({ type, ...message }) : `${type} ${value(message)}`;
-    },
+      if (type === undefined) return value(message, brief);
+      return typeOf(message) === type
+        ? value({ type, ...message }, brief)
+        : `${type} ${value(message, brief)}`;
+    }),
     ...(Array.isArray(describe.hide) && { hide: describe.hide }),
     describeState,
     ...(describe.state === undefined ? {} : { stateInWords: describe.state.bind(describe) }),
@@ -176,6 +183,17 @@ export function unfold(value: unknown): Contents | undefined {
 /** Formats any value for people, in about the given number of characters. */
 export function showData(value: unknown, maxChars: number): string {
   return show(value, unfold, maxChars);
+}
+
+/** As `showData`, in the notation of reports. */
+export function briefData(value: unknown, maxChars: number, brief?: Brief): string {
+  return showBrief(value, unfold, maxChars, brief);
+}
+
+/** The notation of a report for the steps of a node with this state. */
+export function briefFor(state: unknown, isBare: boolean = true): Brief {
+  const actors = actorsOf(state);
+  return { actor: actors?.length === 1 ? actors[0] : undefined, isBare };
 }
 
 function wordFor(key: unknown): string {

@@ -115,7 +115,7 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
       const withStates = (verdict: boolean | string, before = ''): string => {
         const isText = typeof verdict === 'string';
         const detail = before + (isText ? `${verdict}. ` : '') + quoteStates(world?.nodes ?? []);
-        listener?.explain({ detail, isOfUser: true, words: () => before + (isText ? `${verdict}.` : '') });
+        listener?.explain({ detail, isOfUser: true, words: () => before + (isText ? verdict : '') });
         return detail;
       };
       const inspect = (

@@ -55,6 +55,8 @@ export interface Report extends Outcome {
   readonly failure: Failure | undefined;
   /** Why the verdict is `unknown`, or why a run that did not finish or test everything is still no failure. Otherwise undefined. */
   readonly excuse: string | undefined;
+  /** @internal Why no request of the clients got an answer, if that is so. */
+  readonly vacuity?: string;
   /** How often each fault was injected, and how often it had an effect. */
   readonly felt: Readonly<Record<string, number>>;
   /** How often each coverage point was reached. These are goals, kinds of step, and their combinations with faults. */
@@ -86,7 +88,7 @@ export interface RunOptions<State, Message, Request, Answer, Stored> {
 
 const US_PER_MS = 1_000;
 
-/** The prefix of the excuse of a vacuous run, in which clients made requests and none got an answer. */
+/** The name for a run in which clients made requests and none got an answer. */
 export const VACUOUS = 'vacuous';
 
 /** Runs one scenario of a system, and reports whether all properties held. The same scenario always gives the same report. */
@@ -151,10 +153,18 @@ function isVacuous({ verdict, excuse, felt, operations, answered }: Report): boo
  * when clients ask only once. If they get none, nothing was tested, and the verdict is `unknown`.
  */
 function withVacuity(report: Report, undisturbed: Report): Report {
-  const none = `${VACUOUS}: none of ${report.operations} operations was answered`;
-  return undisturbed.answered > 0
-    ? { ...report, excuse: `${none}, because of the faults: without them ${undisturbed.answered} are` }
-    : { ...report, verdict: 'unknown', excuse: `${none}, and none is without faults either` };
+  const { answered } = undisturbed;
+  const cause =
+    answered > 0
+      ? `because of the faults: without them ${answered} are`
+      : 'and none is without faults either';
+  const vacuity = `none of ${report.operations} operations was answered, ${cause}`;
+  return {
+    ...report,
+    verdict: answered > 0 ? report.verdict : 'unknown',
+    excuse: `${VACUOUS}: ${vacuity}`,
+    vacuity,
+  };
 }
 
 export function withoutFaults<Settings>(scenario: Scenario<Settings>): Scenario<Settings> {

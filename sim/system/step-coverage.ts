@@ -3,6 +3,8 @@
  * input, which input followed which at one node, and under which faults each kind of step occurred.
  */
 
+import { readStepKey } from '../scenario/step-key.js';
+
 export interface StepCoverage {
   /** @param faults the kinds of the faults that are active now. */
   readonly add: (node: number, kinds: readonly string[], faults: readonly string[]) => void;
@@ -11,6 +13,7 @@ export interface StepCoverage {
 }
 
 interface Counted {
+  readonly verb: string;
   steps: number;
   /**
    * The counts of what came with an input in the same step (`and`), of the node's next input (`then`), and of the active faults
@@ -33,10 +36,19 @@ export function createStepCoverage(): StepCoverage {
       for (const kind of kinds) {
         let counted = all.get(kind);
         if (counted === undefined)
-          all.set(kind, (counted = { steps: 0, and: new Map(), then: new Map(), under: new Map() }));
+          all.set(
+            kind,
+            (counted = {
+              verb: readStepKey(kind).verb,
+              steps: 0,
+              and: new Map(),
+              then: new Map(),
+              under: new Map(),
+            }),
+          );
         counted.steps += 1;
         for (const fault of faults) count(counted.under, fault);
-        if (kind === 'starts' || kind.startsWith('gets ')) {
+        if (counted.verb === 'starts' || counted.verb === 'gets') {
           const last = lastInputs[node];
           if (last !== undefined) count(last.then, kind);
           lastInputs[node] = input = counted;

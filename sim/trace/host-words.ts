@@ -10,12 +10,16 @@ export interface Words<Message, Request, Answer, Stored> {
   record(value: Stored | undefined): string;
 }
 
-export function formatEvent<M, Q, A, D>(words: Words<M, Q, A, D>, event: HostEvent<M, Q, D>): string {
+export function formatEvent<M, Q, A, D>(
+  words: Words<M, Q, A, D>,
+  event: HostEvent<M, Q, D>,
+  isBare: boolean = false,
+): string {
   switch (event.type) {
     case 'MessageReceived':
       return `from ${event.from}: ${words.message(event.message)}`;
     case 'RequestReceived':
-      return labelOf(event) + words.request(event.request);
+      return (isBare ? '' : labelOf(event)) + words.request(event.request);
     case 'TimerFired':
       return 'timer';
     case 'WriteCompleted':
@@ -29,7 +33,11 @@ export function formatEvent<M, Q, A, D>(words: Words<M, Q, A, D>, event: HostEve
   }
 }
 
-export function formatEffect<M, Q, A, D>(words: Words<M, Q, A, D>, effect: HostEffect<M, A, D>): string {
+export function formatEffect<M, Q, A, D>(
+  words: Words<M, Q, A, D>,
+  effect: HostEffect<M, A, D>,
+  isBare: boolean = false,
+): string {
   switch (effect.type) {
     case 'Send':
       return `to ${effect.to}${effect.after === undefined ? '' : ` after write ${effect.after}`}: ${effect.messages.map((message) => words.message(message)).join(', ')}`;
@@ -40,7 +48,7 @@ export function formatEffect<M, Q, A, D>(words: Words<M, Q, A, D>, effect: HostE
     case 'SetTimer':
       return `timer at ${effect.at}`;
     case 'Reply':
-      return labelOf(effect) + words.answer(effect.answer);
+      return (isBare ? '' : labelOf(effect)) + words.answer(effect.answer);
     case 'Halt':
       return `halt: ${effect.reason}`;
   }
@@ -51,12 +59,6 @@ interface WithToken {
   readonly token: number;
 }
 
-function labelOf({ type, token }: WithToken): string {
+export function labelOf({ type, token }: WithToken): string {
   return `${type === 'Reply' ? 'reply' : 'client request'} ${token}: `;
-}
-
-/** The description of a request or an answer alone. A trace stores it with its label, which a user's adapter may lack. */
-export function withoutLabel(of: WithToken, text: string): string {
-  const label = labelOf(of);
-  return text.startsWith(label) ? text.slice(label.length) : text;
 }

@@ -13,13 +13,28 @@ export type Unfold = (value: unknown) => Contents | undefined;
 /** The maximum number of entries that are shown of a list or table. For the rest only their number is shown. */
 const SHOWN_ITEMS = 4;
 
+/** The notation of reports: `Vote {term: 2}` for `{term: 2, type: "Vote"}`. Traces and a failure's detail store the long one. */
+export interface Brief {
+  /** The only actor of the machine. A field `to` with this name is left out. */
+  readonly actor?: string | undefined;
+  /** Whether a request or an answer is described without its token. */
+  readonly isBare?: boolean;
+}
+
 /** Formats a value as text, cut to about the given number of characters. */
 export function show(value: unknown, unfold: Unfold, maxChars = 120): string {
-  const text = showWhole(value, unfold, 4);
+  return cut(showWhole(value, unfold, 4, undefined), maxChars);
+}
+
+export function showBrief(value: unknown, unfold: Unfold, maxChars: number, brief: Brief = {}): string {
+  return cut(showWhole(value, unfold, 4, brief), maxChars);
+}
+
+function cut(text: string, maxChars: number): string {
   return text.length <= maxChars ? text : `${text.slice(0, maxChars - 1)}…`;
 }
 
-function showWhole(value: unknown, unfold: Unfold, depth: number): string {
+function showWhole(value: unknown, unfold: Unfold, depth: number, brief: Brief | undefined): string {
   if (typeof value === 'string') return JSON.stringify(value);
   if (value === undefined) return 'none';
   if (typeof value !== 'object' || value === null) return String(value as number | bigint | boolean | null);
@@ -32,16 +47,24 @@ function showWhole(value: unknown, unfold: Unfold, depth: number): string {
       entries.length,
       '{}',
       depth,
-      (i) => `${entries[i]?.[0]}: ${showWhole(entries[i]?.[1], unfold, depth - 1)}`,
+      (i) => `${entries[i]?.[0]}: ${showWhole(entries[i]?.[1], unfold, depth - 1, brief)}`,
     );
   }
   if (contents !== undefined || Array.isArray(value)) {
     const items: readonly unknown[] = contents?.items ?? (value as readonly unknown[]);
-    return showItems(items.length, '[]', depth, (i) => showWhole(items[i], unfold, depth - 1));
+    return showItems(items.length, '[]', depth, (i) => showWhole(items[i], unfold, depth - 1, brief));
   }
-  const fields = Object.entries(value);
   if (depth === 0) return '{…}';
-  return `{${fields.map(([name, field]) => `${name}: ${showWhole(field, unfold, depth - 1)}`).join(', ')}}`;
+  const all: readonly (readonly [string, unknown])[] = Object.entries(value);
+  const type =
+    brief && all.find(([name, field]) => name === 'type' && typeof field === 'string' && /^\w+$/.test(field));
+  const hasAddress = brief?.actor !== undefined && all.length > 1;
+  const fields = all
+    .filter((each) => each !== type && !(hasAddress && each[0] === 'to' && each[1] === brief.actor))
+    .map(([name, field]) => `${name}: ${showWhole(field, unfold, depth - 1, brief)}`)
+    .join(', ');
+  if (type === undefined) return `{${fields}}`;
+  return fields === '' ? String(type[1]) : `${String(type[1])} {${fields}}`;
 }
 
 function showItems(count: number, brackets: string, depth: number, item: (i: number) => string): string {

@@ -103,6 +103,7 @@ it.each(Object.entries(FAILURES))(
     expect(await textOf('.beside')).toMatch(state);
     expect(await textOf('.failure h2')).toBe(`Broken: ${property}`);
     expect(await textOf('.failure')).toContain(`At ${time} `);
+    expect(await textOf('.failure')).not.toMatch(/ at \d{6}/);
     const [step, timeOfStep] = await page.locator('.story [aria-current] > .faint').allInnerTexts();
     expect(printed).toMatch(new RegExp(`^ +${step} +${timeOfStep} `, 'm'));
     expect(await textOf('.place')).toMatch(new RegExp(`^Step ${step} of .*, ${timeOfStep}$`));

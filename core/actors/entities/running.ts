@@ -8,6 +8,7 @@ import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';
 import { fifoPeek, fifoPop, type Fifo } from '../../collections/fifo.js';
 import { mapGet, mapSet } from '../../collections/ordered-map.js';
 import { whyForbidden } from '../../entities/authorize.js';
+import { didNotReturn } from '../../entities/errors.js';
 import { failMessage, handleMessage, isRepeatedLater, withOutbox } from '../../entities/handle.js';
 import type { EntityInput } from '../../entities/input.js';
 import { idPrefix } from '../../entities/message-ids.js';
@@ -364,7 +365,7 @@ function timedOut(turn: Turn, own: Entities, job: Job): void {
     return pause(own, place, turn.now.monotonic + 2 * turn.options.entityTimeLimitMs);
   }
   const limitMs = turn.options.entityTimeLimitMs;
-  const reason = `the handler did not return within ${limitMs} ms (entityTimeLimitMs): look for an endless loop, or raise the limit if its state of ${record.state?.length ?? 0} bytes or a busy computer needs more`;
+  const reason = didNotReturn({ ms: limitMs, stateBytes: record.state?.length ?? 0 });
   conclude(turn, own, job, resultOf(record, failMessage(record, input, reason)));
   const at = turn.now.monotonic;
   pause(own, place, at + PAUSE_IN_LIMITS * limitMs);

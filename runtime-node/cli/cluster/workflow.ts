@@ -4,7 +4,7 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 
 import { dataCodec } from '../../../core/data/codec.js';
 import { readValue, writeValue } from '../../../core/data/tagged-json.js';
-import { isRefusedByRun } from '../../../core/entities/errors.js';
+import { readStoredError } from '../../../core/entities/errors.js';
 import { needsNoAcceptance, type Acceptance } from '../../../core/workflows/control.js';
 import { needsPreviousCode } from '../../../core/workflows/previous-code.js';
 import type { RunStep } from '../../../core/workflows/run-view.js';
@@ -312,7 +312,7 @@ function warningLines({ warnings = [] }: RunDescription): readonly string[] {
 }
 
 function whyStillFailed(reason: string): string {
-  if (isRefusedByRun(reason)) return '';
+  if (readStoredError(reason) === 'refused by run') return '';
   return `the run stays failed, because ${needsPreviousCode(reason) ? 'the deployed code does not fit it' : 'its code threw again'}: `;
 }
 

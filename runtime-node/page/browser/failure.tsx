@@ -4,6 +4,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Frame, PageReport, Probability, RunFrame } from '../../../sim/page/protocol.js';
 import { positionOf } from '../../../sim/page/row-position.js';
+import { allRowsOf } from '../../../sim/story/all-rows.js';
 import type { Failure } from '../../../sim/world/world.js';
 import { BugPanel } from './bug.js';
 import { NodesPanel } from './cluster.js';
@@ -101,7 +102,8 @@ function StoryPanel({
   readonly frame: Frame;
   readonly report: PageReport;
 }): VNode {
-  const { rows, verbose, leftOut, hasStatements } = report;
+  const { rows, leftOut, hasStatements } = report;
+  const all = allRowsOf(report);
   const [showsAll, setShowsAll] = useState(false);
   const marked = rows.filter(({ mark, step }) => mark !== undefined && step !== undefined).map(positionOf);
   const next = marked.find((position) => (position.n ?? 0) > n) ?? marked[0];
@@ -111,13 +113,13 @@ function StoryPanel({
         {next && (
           <button onClick={() => goTo(next)}>Go to the {marked.length > 1 && 'next '}marked step</button>
         )}
-        {verbose.rows !== undefined && (leftOut.length > 0 || rows.some(({ folded }) => folded)) && (
+        {all.length > rows.length && (
           <button aria-pressed={showsAll} onClick={() => setShowsAll(!showsAll)}>
             Show all rows
           </button>
         )}
       </div>
-      <Story rows={showsAll ? (verbose.rows ?? rows) : rows} n={n} atUs={run?.selected?.atUs} />
+      <Story rows={showsAll ? all : rows} n={n} atUs={run?.selected?.atUs} />
       <div class="faint">
         {hasStatements === true &&
           '#1 is a session of the database. A | marks a statement inside a transaction, and => its result. '}

@@ -2,11 +2,12 @@
 
 import { player, send, update } from './player.js';
 
-const NO_REPORT = 'The node sends no report';
 const EVERY_MS = 1_000;
 const TIMEOUT_MS = 5_000;
 
 let current: AbortController | undefined;
+/** The last error that a poll has shown. The next report clears no other. */
+let shown: string | undefined;
 
 export function pollReports(isOn: boolean): void {
   current?.abort();
@@ -21,13 +22,12 @@ async function poll(stop: AbortSignal): Promise<void> {
         signal: AbortSignal.any([stop, AbortSignal.timeout(TIMEOUT_MS)]),
       });
       if (!response.ok) throw new Error(`status ${response.status}`);
-      if (player.error?.startsWith(NO_REPORT) === true) update({ error: undefined });
+      if (shown !== undefined && player.error === shown) update({ error: undefined });
       await send({ type: 'Report', report: await response.json() });
     } catch (error) {
-      if (!stop.aborted)
-        update({
-          error: `${NO_REPORT} (${(error as Error).message}). The page shows the last one, and tries again.`,
-        });
+      if (stop.aborted) return;
+      shown = `The node sends no report (${(error as Error).message}). The page shows the last one, and tries again.`;
+      update({ error: shown });
     }
     await new Promise((resolve) => setTimeout(resolve, EVERY_MS));
   }

@@ -5,6 +5,7 @@
 import type { Operation } from './history.js';
 import type { Contradiction, Model } from './model.js';
 import type { Subhistory } from './subhistory.js';
+import { reasonIn, withReason } from './timed-reason.js';
 
 /** How many operations at the end of the longest legal prefix are described: as many as fit into a picture. */
 const placedShown = 6;
@@ -90,10 +91,9 @@ export function counterexample<S extends NonNullable<unknown>, I, O>(
       ...obstacleTo(model, state, operation),
     })),
     firstToAnswer,
-    contradiction: contradiction && {
-      operations: contradiction.operations.map(describe),
-      reason: contradiction.reason,
-    },
+    contradiction:
+      contradiction &&
+      withReason(contradiction.operations.map(describe), (words) => reasonIn(contradiction, words)),
   };
 }
 

@@ -12,6 +12,7 @@ import { inInvocationOrder, type Operation } from './history.js';
 import type { KeyValueInput, KeyValueOutput } from './key-value-operations.js';
 import type { Contradiction } from './model.js';
 import { quote } from './picture.js';
+import { withReason } from './timed-reason.js';
 
 type KeyValueOperation = Operation<KeyValueInput, KeyValueOutput>;
 
@@ -35,12 +36,13 @@ function goesBack(
       if (earlier !== undefined && (newest === undefined || after(earlier) > after(newest))) newest = earlier;
     }
     if (newest !== undefined && after(newest) > before(operation)) {
-      return {
-        operations: [newest, operation],
-        reason:
-          `operation ${newest.id} was answered at ${String(newest.answeredAt)} with the key at revision ${after(newest)}, ` +
-          `and operation ${operation.id}, invoked later at ${operation.invokedAt}, ran on revision ${before(operation)}`,
-      };
+      const first = newest;
+      return withReason(
+        [first, operation],
+        ({ time }) =>
+          `operation ${first.id} was answered at ${time(first.answeredAt ?? 0)} with the key at revision ${after(first)}, ` +
+          `and operation ${operation.id}, invoked later at ${time(operation.invokedAt)}, ran on revision ${before(operation)}`,
+      );
     }
   }
   return undefined;

@@ -2,18 +2,33 @@
  * Explains the result of a linearizability check in plain text: the key, how far a legal order goes, the state there, and why no
  * operation could come next.
  */
+import { withRetelling, type HistoryWords } from '../retelling.js';
 import type { CheckResult } from './check.js';
 import type { BlockedOperation, Counterexample } from './counterexample.js';
 import type { Operation } from './history.js';
 import { drawTimeline, quote, type PictureRow } from './picture.js';
+import { reasonIn } from './timed-reason.js';
 
 const placedShown = 5;
 const blockedShown = 8;
 
 /** Explains the result of `checkLinearizable` in several lines of plain text, whether it is valid, invalid or unknown. */
 export function explainCounterexample<I, O>(result: CheckResult<I, O>): string {
+  return explain(result, { time: String });
+}
+
+/** Lets a report tell a failure with its own clock. The failure's detail is the explanation of `result`. */
+export function withCounterexample<I, O, Found extends { readonly detail: string }>(
+  failure: Found,
+  result: CheckResult<I, O>,
+): Found {
+  const ids = shownOperations(result).map(({ operation }) => operation.id);
+  return withRetelling(failure, ids, (words) => explain(result, words));
+}
+
+function explain<I, O>(result: CheckResult<I, O>, words: HistoryWords): string {
   const { counterexample } = result;
-  const lines = counterexample === undefined ? explainOther(result) : explainInvalid(counterexample);
+  const lines = counterexample === undefined ? explainOther(result) : explainInvalid(counterexample, words);
   return [...lines, ...result.notes.map((note) => `Note: ${note}`)].join('\n');
 }
 
@@ -27,17 +42,28 @@ export interface ConflictRow {
   readonly isBlocked: boolean;
 }
 
-export function conflictRows<I, O>({ counterexample: found }: CheckResult<I, O>): readonly ConflictRow[] {
+export function conflictRows<I, O>(result: CheckResult<I, O>): readonly ConflictRow[] {
+  return shownOperations(result).map(({ operation, description, isBlocked }) => ({
+    text: `${nameOf(operation)}: ${description}`,
+    invokedAt: operation.invokedAt,
+    answeredAt: operation.answeredAt ?? null,
+    isBlocked,
+  }));
+}
+
+interface Shown<I, O> {
+  readonly operation: Operation<I, O>;
+  readonly description: string;
+  readonly isBlocked: boolean;
+}
+
+function shownOperations<I, O>({ counterexample: found }: CheckResult<I, O>): readonly Shown<I, O>[] {
   if (found === undefined) return [];
   const placed = found.contradiction === undefined ? found.lastPlaced.slice(-placedShown) : [];
-  return [...placed, ...(found.contradiction?.operations ?? mostInformative(found))].map(
-    ({ operation, description }, place) => ({
-      text: `${nameOf(operation)}: ${description}`,
-      invokedAt: operation.invokedAt,
-      answeredAt: operation.answeredAt ?? null,
-      isBlocked: place >= placed.length,
-    }),
-  );
+  return [...placed, ...(found.contradiction?.operations ?? mostInformative(found))].map((each, place) => ({
+    ...each,
+    isBlocked: place >= placed.length,
+  }));
 }
 
 function explainOther<I, O>({ verdict, keys }: CheckResult<I, O>): readonly string[] {
@@ -59,21 +85,21 @@ function explainOther<I, O>({ verdict, keys }: CheckResult<I, O>): readonly stri
   ];
 }
 
-function explainInvalid<I, O>(found: Counterexample<I, O>): readonly string[] {
+function explainInvalid<I, O>(found: Counterexample<I, O>, words: HistoryWords): readonly string[] {
   const headline = `Not linearizable: the operations on key ${quote(found.key)} have no legal order.`;
-  if (found.contradiction === undefined) return [headline, ...explainDeadEnd(found)];
+  if (found.contradiction === undefined) return [headline, ...explainDeadEnd(found, words)];
   const rows = found.contradiction.operations.map(({ operation, description }) =>
     row('x', operation, description),
   );
   return [
     headline,
-    `These cannot both be true: ${found.contradiction.reason}.`,
+    `These cannot both be true: ${reasonIn(found.contradiction, words)}.`,
     '',
     ...drawTimeline(rows).map((line) => `  ${line}`),
   ];
 }
 
-function explainDeadEnd<I, O>(found: Counterexample<I, O>): readonly string[] {
+function explainDeadEnd<I, O>(found: Counterexample<I, O>, words: HistoryWords): readonly string[] {
   const shown = mostInformative(found);
   const hidden = found.blocked.length - shown.length;
   const placed = found.lastPlaced
@@ -88,7 +114,7 @@ function explainDeadEnd<I, O>(found: Counterexample<I, O>): readonly string[] {
     '',
     `After that beginning the state is: ${found.state}.`,
     `One of the operations marked x must come next, for ${nameOf(found.firstToAnswer)} was answered at ` +
-      `${String(found.firstToAnswer.answeredAt)}, before any other was invoked. None can:`,
+      `${words.time(found.firstToAnswer.answeredAt ?? 0)}, before any other was invoked. None can:`,
     ...shown.map(
       ({ operation, description, reason }) => `  ${nameOf(operation)}: ${description}: ${reason}.`,
     ),

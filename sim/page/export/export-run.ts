@@ -1,7 +1,9 @@
 /** Writes a run with its states and its failure report as JSON. */
 
 import { formOfSubject, wordingOf } from '../../system/form-of.js';
+import { briefFor } from '../../system/plain-subject.js';
 import type { AnyEffect, AnyEvent } from '../../trace/any-machine.js';
+import { BARE, briefEffect, briefEvent, briefMessage } from '../../trace/brief-words.js';
 import type { Moment } from '../../trace/subject.js';
 import { drawingOf } from '../cluster-picture.js';
 import { clip, summaryOf } from '../details.js';
@@ -38,22 +40,27 @@ export function exportRun({ title, run, origin }: Opened, maxBytes: number = MAX
   const pool = createPool((value) => subject.unfold(value), spend);
   const messages: ExportedRun['messages'][number][] = [];
   const places = new Map<string, number>();
-  const placeOf = (message: unknown): number => {
+  const placeOf = (message: unknown, state: unknown): number => {
     const key = subject.messageKey(message);
     if (!places.has(key)) {
       places.set(key, messages.length);
-      messages.push({ type: subject.messageType(message), text: clip(subject.describeMessage(message)) });
+      messages.push({
+        type: subject.messageType(message),
+        text: clip(subject.describeMessage(message)),
+        brief: clip(briefMessage(subject, message, briefFor(state))),
+      });
     }
     return places.get(key) as number;
   };
-  const bareEvent = (event: AnyEvent): AnyEvent => {
-    if (event.type === 'MessageReceived') return { ...event, message: placeOf(event.message) };
-    if (event.type === 'RequestReceived') return { ...event, request: null };
+  const bareEvent = (event: AnyEvent, state: unknown): AnyEvent => {
+    if (event.type === 'MessageReceived') return { ...event, message: placeOf(event.message, state) };
+    if (event.type === 'RequestReceived') return { ...event, request: briefEvent(subject, event, BARE) };
     return event.type === 'ReadCompleted' ? { ...event, value: null } : event;
   };
-  const bareEffect = (effect: AnyEffect): AnyEffect => {
-    if (effect.type === 'Send') return { ...effect, messages: effect.messages.map(placeOf) };
-    if (effect.type === 'Reply') return { ...effect, answer: clip(subject.describeEffect(effect)) };
+  const bareEffect = (effect: AnyEffect, state: unknown): AnyEffect => {
+    if (effect.type === 'Send')
+      return { ...effect, messages: effect.messages.map((message) => placeOf(message, state)) };
+    if (effect.type === 'Reply') return { ...effect, answer: briefEffect(subject, effect, BARE) };
     return effect.type === 'Persist' ? { ...effect, changes: [] } : effect;
   };
   const looksOf = (node: number, state: unknown): Looks => ({
@@ -65,8 +72,14 @@ export function exportRun({ title, run, origin }: Opened, maxBytes: number = MAX
     })),
   });
   const bare = ({ line, after, events, effects }: Moment): ExportedMoment => ({
-    events: events.map(bareEvent),
-    effects: effects.map(bareEffect),
+    events: events.map((event, i) => ({
+      ...bareEvent(event, after),
+      words: briefEvent(subject, event, briefFor(after, false), 'saw' in line ? line.saw[i] : ''),
+    })),
+    effects: effects.map((effect, i) => ({
+      ...bareEffect(effect, after),
+      words: briefEffect(subject, effect, briefFor(after, false), 'did' in line ? line.did[i] : ''),
+    })),
     ...(after !== undefined && {
       // The state of a program is its whole process, so it is not exported. Only its text summary is, in `looks`.
       after: {

@@ -27,7 +27,7 @@ export interface ExportedRun {
   readonly nodes: readonly number[];
   readonly trace: Trace<Scenario>;
   readonly moments: readonly ExportedMoment[];
-  readonly messages: readonly { readonly type: string; readonly text: string }[];
+  readonly messages: readonly { readonly type: string; readonly text: string; readonly brief: string }[];
   readonly pool: readonly PoolEntry[];
 }
 

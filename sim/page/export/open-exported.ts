@@ -2,8 +2,10 @@
 
 import { FORMS } from '../../system/forms.js';
 import { plainSubject } from '../../system/plain-subject.js';
+import { describer } from '../../trace/brief-words.js';
 import type { TraceLine } from '../../trace/record.js';
-import type { TraceSubject } from '../../trace/subject.js';
+import type { Brief } from '../../trace/show.js';
+import type { SystemSubject } from '../../trace/subject.js';
 import { stateAt } from '../../trace/timeline.js';
 import type { StepContent } from '../account.js';
 import type { Opened } from '../open-file.js';
@@ -38,14 +40,17 @@ export function openExported(text: string): Opened {
   const machineOf = (): never => {
     throw new Error('an exported run has no code to replay');
   };
-  const subject: TraceSubject = {
+  const subject: SystemSubject = {
     ...plainSubject({ machineOf, leads: (state, group) => partOf(state, group)?.leads === true }),
     form,
     ...(FORMS[form].shows === 'actions' && { names }),
     nodes,
     unfold,
-    describeEffect: (effect) => (effect as { readonly answer: string }).answer,
-    describeMessage: (place) => messages[place as number]?.text ?? '',
+    describeEvent: describer(wordsOf),
+    describeEffect: describer(wordsOf),
+    describeMessage: describer(
+      (place: unknown, brief) => messages[place as number]?.[brief ? 'brief' : 'text'] ?? '',
+    ),
     messageType: (place) => messages[place as number]?.type ?? '',
     messageKey: String,
     describeState: (node, state) => looks.get(state)?.get(node)?.summary ?? [],
@@ -82,4 +87,10 @@ function parse(text: string): ExportedRun {
   } catch (error) {
     throw new Error('The run in this file is cut off or damaged. Export it again.', { cause: error });
   }
+}
+
+/** An exported event or effect has its description, and that of its request or answer in place of the value. */
+function wordsOf(exported: unknown, brief?: Brief): string {
+  const { words = '', request, answer } = exported as Readonly<Record<string, string | undefined>>;
+  return brief?.isBare === true ? (request ?? answer ?? words) : words;
 }

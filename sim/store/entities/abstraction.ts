@@ -8,7 +8,7 @@
 
 import { fromBase64, toBase64 } from '../../../core/data/base64.js';
 import type { Entity, TimeLimit } from '../../../core/machine/entity.js';
-import { isRefusedByRun } from '../../../core/entities/errors.js';
+import { readStoredError } from '../../../core/entities/errors.js';
 import { NO_ENTITY_RECORD, type EntityRecord, type EntityTimer } from '../../../core/entities/record.js';
 import type { HostEffect, Machine } from '../../../core/machine/machine.js';
 import { nodeId } from '../../../core/machine/units.js';
@@ -171,7 +171,7 @@ function handle(
     }
     if (!isAllowed) return;
     const mistake = record.failure ?? record.error;
-    if (mistake !== '' && !isRefusedByRun(mistake) && !isExcused(mistake, mayFail))
+    if (mistake !== '' && readStoredError(mistake) !== 'refused by run' && !isExcused(mistake, mayFail))
       throw new PropertyBroken(SUCCEEDS, mistake);
     if (record.error === '' && record.state !== null) checkInvariants(entity, before, record, record.now);
   }, 0);

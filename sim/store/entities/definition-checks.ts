@@ -54,6 +54,7 @@ export function mistakeInChecks(
   options: object,
 ): string | undefined {
   const given = options as Readonly<Record<string, unknown>>;
+  const ofFailures = problemWithFailureOptions(options);
   return [
     mistakeAmong(
       parts.flatMap(unknownFieldsOf).filter((stray) => !isOwnData(stray)),
@@ -61,7 +62,7 @@ export function mistakeInChecks(
       ['always'],
     ),
     mistakeAmong(strayOptions(options), OF_OPTIONS, ADDED),
-    problemWithFailureOptions(options)?.replace(/^/, 'entitySystem: '),
+    ofFailures && `entitySystem: ${ofFailures}`,
     ...parts.map((part) =>
       problemWithChecks(`\`invariants\` of "${part.name}"`, (part as Entity).invariants),
     ),

@@ -2,7 +2,7 @@
 
 import { decodeOrThrow, isDefaultCodec } from '../../../core/data/codec.js';
 import { hasRunHandler } from '../../../core/entities/call-results.js';
-import { isRefusedByRun } from '../../../core/entities/errors.js';
+import { readStoredError } from '../../../core/entities/errors.js';
 import {
   isStopped,
   NO_ENTITY_RECORD,
@@ -80,7 +80,7 @@ export function createHandlerRules(
    */
   function checkHandler({ key, record, code: deployed }: Commit, stored: EntityRecord): Rerun {
     const { message, now, error, envelope } = record;
-    if (error.includes('(entityTimeLimitMs)'))
+    if (readStoredError(error) === 'endless')
       throw new PropertyBroken(TERMINATES, 'the handler does not return');
     const sent = sentBy(stored, record);
     const outbox = record.outbox?.slice(0, record.outbox.length - sent.length) ?? [];
@@ -130,7 +130,7 @@ export function createHandlerRules(
         : new PropertyBroken(PURE, `the same message in the same state gives different results. ${remedy}`);
     }
     const mistake = record.failure === undefined ? error : `the run fails: ${record.failure}`;
-    if (mistake !== '' && !isRefusedByRun(error) && !isExcused(mistake, mayFail()))
+    if (mistake !== '' && readStoredError(error) !== 'refused by run' && !isExcused(mistake, mayFail()))
       throw new PropertyBroken(
         SUCCEEDS,
         mistake + placeOfThrown(thrown),
@@ -179,7 +179,7 @@ export function createHandlerRules(
     const { name, id } = parseEntityKey(key);
     let thrown: unknown;
     const input = { id, message, envelope, wallMs: now, ids: '', hasRows: true };
-    const isEndless = error.includes('(entityTimeLimitMs)');
+    const isEndless = readStoredError(error) === 'endless';
     for (const types of isEndless ? [] : versions) {
       const entity = entityNamed(types, name) as Entity;
       handleChecked(entity, before, { ...input, types, onThrown: (what) => void (thrown = what) });

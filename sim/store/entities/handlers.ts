@@ -5,7 +5,7 @@
 
 import { sample } from 'fast-check';
 import { decodeOrThrow } from '../../../core/data/codec.js';
-import { ASYNC_ERRORS } from '../../../core/entities/errors.js';
+import { readStoredError } from '../../../core/entities/errors.js';
 import type { Entity, TimeLimit } from '../../../core/machine/entity.js';
 import { decodeCaller } from '../../../core/entities/authorize.js';
 import { hasRunHandler } from '../../../core/entities/call-results.js';
@@ -31,7 +31,7 @@ export const SUCCEEDS: string = 'handlers do not fail';
 
 /** `mayFail` excuses a handler that refuses a message. It does not excuse an `async` handler, which fails for every message. */
 export function isExcused(error: string, mayFail: boolean): boolean {
-  return mayFail && !Object.values(ASYNC_ERRORS).some((words) => error.includes(words));
+  return mayFail && readStoredError(error) !== 'async';
 }
 
 /** The minimum delay of a sped-up timer; timers are allowed to fire late. Without it, a timer that sets itself again would fill the run. */
@@ -203,11 +203,16 @@ export function placesOfThrown(thrown: unknown): readonly string[] {
   return own.slice(0, end < 0 ? undefined : end).map((line) => line.trim());
 }
 
-export function showEncoded({ codec, isWorkflow }: Entity, bytes: Value, maxChars: number = 160): string {
+export function showEncoded(
+  { codec, isWorkflow }: Entity,
+  bytes: Value,
+  maxChars: number = 160,
+  show: typeof showData = showData,
+): string {
   if (bytes === null) return 'nothing';
   const decoded = codec.decode(bytes);
   if (!decoded.ok) return `${bytes.length} bytes (${decoded.reason})`;
-  return showData(isWorkflow ? withoutAddresses(decoded.value) : decoded.value, maxChars);
+  return show(isWorkflow ? withoutAddresses(decoded.value) : decoded.value, maxChars);
 }
 
 /** Removes the keys and names that workflow runs add to the messages between them, and keep in their states. */

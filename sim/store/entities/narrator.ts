@@ -12,10 +12,9 @@ import type { Entity } from '../../../core/machine/entity.js';
 import { describeEntityKey, type Envelope } from '../../../core/operations/entity-command.js';
 import { changesIn } from '../../story/changes.js';
 import { atMost, FAULT, describeMs } from '../../story/rows.js';
-import { withTypesInFront } from '../../story/step-words.js';
 import type { NarratedStep } from '../../system/narration.js';
 import type { ToolContext } from '../../system/run-listener.js';
-import { showData, unfold } from '../../system/plain-subject.js';
+import { briefData, unfold } from '../../system/plain-subject.js';
 import { EPOCH_MS } from '../../world/clock.js';
 import type { FakeAttempt, FakeNarrator } from './fakes.js';
 import { fasterTime, showCaller, showEncoded } from './handlers.js';
@@ -74,14 +73,16 @@ export function createNarrator(
       step: who === FAULT ? undefined : (count += 1),
       sentIn,
       who,
-      parts: () => parts().map(withTypesInFront),
+      parts,
       states,
     });
   };
 
   function show(key: string, bytes: Uint8Array): string {
     const code = histories.codesOf(key).at(-1);
-    return code === undefined || bytes.length === 0 ? showPlain(bytes) : showEncoded(code, bytes);
+    return code === undefined || bytes.length === 0
+      ? showPlain(bytes)
+      : showEncoded(code, bytes, MAX_VALUE_CHARS, briefData);
   }
 
   const stateIn = (key: string, record: EntityRecord): unknown =>
@@ -143,7 +144,7 @@ export function createNarrator(
     const outputs = [
       ...(continues
         ? [
-            `continues as a new run with ${showData(next.input, MAX_VALUE_CHARS)}, and runs no \`finally\` block`,
+            `continues as a new run with ${briefData(next.input, MAX_VALUE_CHARS)}, and runs no \`finally\` block`,
           ]
         : []),
       ...(reply === null || record.envelope !== undefined ? [] : [`answers ${show(key, reply)}`]),
@@ -197,7 +198,7 @@ export function createNarrator(
     const timers = last.flatMap(({ key, record }) =>
       record.timers.map((timer) => `${describeEntityKey(key)} has ${describeTimer(key, timer)}`),
     );
-    return [...open, ...atMost(timers, MAX_OUTPUTS, 'timers')].map(withTypesInFront);
+    return [...open, ...atMost(timers, MAX_OUTPUTS, 'timers')];
   }
 
   listener.hear({
@@ -269,5 +270,5 @@ function describeChanges(before: unknown, after: unknown, isWorkflow: boolean = 
 function showPlain(bytes: Uint8Array): string {
   if (bytes.length === 0) return 'nothing';
   const decoded = dataCodec().decode(bytes);
-  return showData(decoded.ok ? decoded.value : bytes, MAX_VALUE_CHARS);
+  return briefData(decoded.ok ? decoded.value : bytes, MAX_VALUE_CHARS);
 }

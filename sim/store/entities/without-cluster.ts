@@ -8,6 +8,7 @@
 
 import { emptyOrderedMap, mapGet, mapSet, type OrderedMap } from '../../../core/collections/ordered-map.js';
 import { whyForbidden } from '../../../core/entities/authorize.js';
+import { didNotReturn } from '../../../core/entities/errors.js';
 import { failMessage, handleMessage, isRepeatedLater, withOutbox } from '../../../core/entities/handle.js';
 import type { EntityInput } from '../../../core/entities/input.js';
 import { idPrefix } from '../../../core/entities/message-ids.js';
@@ -108,8 +109,7 @@ export function handlerMachine(
         input,
         `"${name}" is not in the system: export it, or give it to entitySystem`,
       );
-    else if (!withinLimit(() => run(entity)))
-      record = failMessage(before, input, 'the handler did not return (entityTimeLimitMs)');
+    else if (!withinLimit(() => run(entity))) record = failMessage(before, input, didNotReturn());
     if (refusal !== undefined) return { request, before, record: before, refusal };
     // No message is duplicated here, so the ids of handled messages are not kept.
     const { handled: _, ...kept } = record;

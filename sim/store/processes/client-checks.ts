@@ -13,7 +13,7 @@ import {
   type CasRegisterInput,
   type CasRegisterOutput,
 } from '../../check/linearizability/register-model.js';
-import { explainCounterexample } from '../../check/linearizability/report.js';
+import { withCounterexample, explainCounterexample } from '../../check/linearizability/report.js';
 import { checkLocks, explainLocks } from '../../check/locks/check.js';
 import type { LockAnswer, LockOperation, LockRequest } from '../../check/locks/history.js';
 import type { Watcher } from '../../processes/watcher.js';
@@ -132,8 +132,14 @@ export function judgeClients(history: History): Judgement {
     ['locks', locks.verdict, () => explainLocks(locks)],
   ];
   const atUs = history.reduce((last, { answeredAt = 0 }) => Math.max(last, answeredAt), 0);
-  for (const [property, verdict, explain] of results)
-    if (verdict === 'invalid') return { verdict, failure: { property, detail: explain(), atUs } };
+  for (const [property, verdict, explain] of results) {
+    if (verdict !== 'invalid') continue;
+    const failure = { property, detail: explain(), atUs };
+    return {
+      verdict,
+      failure: registers.verdict === 'invalid' ? withCounterexample(failure, registers) : failure,
+    };
+  }
   return {
     verdict: results.some(([, verdict]) => verdict === 'unknown') ? 'unknown' : 'valid',
     failure: undefined,

@@ -26,6 +26,7 @@ import { TransactionCode } from '../../../core/operations/transaction-command.js
 import type { PartitionState } from '../../../core/partition/partition.js';
 import type { RaftMessage } from '../../../core/raft/messages.js';
 import type { TransactionCall } from '../../../core/transactions/calls.js';
+import type { Brief } from '../../trace/show.js';
 import { describeOrder, orderIn } from '../threads/orders.js';
 import { formatEffect, formatEvent, type Words } from '../../trace/host-words.js';
 import { describeRangeCommand, describeRangeOperation } from './range-words.js';
@@ -42,12 +43,20 @@ const WORDS: Words<NodeMessage, NodeRequest, NodeAnswer, Stored> = {
 };
 
 export function describeEvent(event: NodeEvent): string {
+  return wordsOfEvent(event);
+}
+
+export function wordsOfEvent(event: NodeEvent, brief?: Brief): string {
   const order = orderIn(event);
-  return order === undefined ? formatEvent(WORDS, event) : describeOrder(order);
+  return order === undefined ? formatEvent(WORDS, event, brief?.isBare) : describeOrder(order);
 }
 
 export function describeEffect(effect: NodeEffect): string {
-  return formatEffect(WORDS, effect);
+  return wordsOfEffect(effect);
+}
+
+export function wordsOfEffect(effect: NodeEffect, brief?: Brief): string {
+  return formatEffect(WORDS, effect, brief?.isBare);
 }
 
 function describeAnswer(answer: NodeAnswer): string {

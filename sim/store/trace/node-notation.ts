@@ -11,13 +11,14 @@ import type { Operation, RequestId } from '../../../core/operations/command.js';
 import { decodeNodeMessage, encodeNodeMessage } from '../../../core/wire/messages/node-message.js';
 import { decodeTransactionCall, encodeTransactionCall } from '../../../core/wire/messages/session.js';
 import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
+import { describer } from '../../trace/brief-words.js';
 import { createNotation, type Notation, type RequestEvent } from '../../trace/notation.js';
 import type { StartLine, TraceLine, TurnLine } from '../../trace/record.js';
 import { createObserver, type TraceWriter } from '../../trace/recorder.js';
 import type { NodeObserver } from '../check/node-observer.js';
 import { hashOfStep } from '../threads/hash.js';
 import { asRequest, orderOfRequest, readOrder } from '../threads/orders.js';
-import { describeEffect, describeEvent } from './describe.js';
+import { wordsOfEffect, wordsOfEvent } from './describe.js';
 import type { TraceOperation } from './request-events.js';
 
 /** The fields of operations that hold bytes. */
@@ -32,8 +33,8 @@ export const nodeNotation: Notation & TraceWriter = {
     writeRequest,
     readRequest,
   }),
-  describeEvent,
-  describeEffect,
+  describeEvent: describer(wordsOfEvent),
+  describeEffect: describer(wordsOfEffect),
   hashOf: hashOfStep,
 };
 

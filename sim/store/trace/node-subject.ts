@@ -5,10 +5,11 @@ import { toBase64 } from '../../../core/data/base64.js';
 import { nodeId } from '../../../core/machine/units.js';
 import type { NodeMessage, SpokenMessage } from '../../../core/messages/node-message.js';
 import type { RepairMessage } from '../../../core/messages/repair.js';
-import type { NodeEffect, NodeMachine } from '../../../core/node/host.js';
+import type { NodeMachine } from '../../../core/node/host.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
 import { describeNode } from '../../../core/node/status.js';
 import { encodeNodeMessage } from '../../../core/wire/messages/node-message.js';
+import { describer } from '../../trace/brief-words.js';
 import { drawRaft, type Drawing } from '../../trace/drawing.js';
 import type { TraceHeader } from '../../trace/record.js';
 import type { StateField, TraceSubject } from '../../trace/subject.js';
@@ -16,7 +17,7 @@ import { unfoldCollection } from '../../trace/unfold.js';
 import type { KeyValueScenario } from '../settings.js';
 import { keyValueSystem } from '../system.js';
 import { hashOfStep } from '../threads/hash.js';
-import { describeEffect, describeMessage } from './describe.js';
+import { describeMessage, wordsOfEffect } from './describe.js';
 import { describeMembers } from './members.js';
 import { decodeBoot, decodeTurn } from './node-notation.js';
 
@@ -128,9 +129,7 @@ export const nodeSubject: TraceSubject = {
   turnOf: decodeTurn,
   hashOf: hashOfStep,
 
-  describeEffect(effect: NodeEffect): string {
-    return describeEffect(effect);
-  },
+  describeEffect: describer(wordsOfEffect),
   describeMessage(message: NodeMessage): string {
     return describeMessage(message);
   },

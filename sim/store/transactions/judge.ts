@@ -3,6 +3,8 @@
 import { checkIsolation } from '../../check/isolation/check.js';
 import type { Transaction } from '../../check/isolation/history.js';
 import { explainAnomalies } from '../../check/isolation/report.js';
+import { inMs, TIMES_IN_MS } from '../../check/retelling.js';
+import type { NarrationListener } from '../../system/narration.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { Attempt } from './attempt.js';
 import { accountKey, ACCOUNTS, BALANCE, balanceOf, PLACES } from './programs.js';
@@ -27,11 +29,20 @@ export function checkTransactions(
   attempts: readonly Attempt[],
   final: readonly FinalKey[],
   nowUs: number,
+  listener?: NarrationListener,
 ): void {
   for (const attempt of attempts) if (attempt.ending === 'committed') checkSights(attempt);
   checkToken(attempts, final);
   checkMoney(final);
-  checkIsolated(attempts, 'list-append', ['append', 'list'], (key) => key.startsWith('list-'), final, nowUs);
+  checkIsolated(
+    attempts,
+    'list-append',
+    ['append', 'list'],
+    (key) => key.startsWith('list-'),
+    final,
+    nowUs,
+    listener,
+  );
   checkIsolated(
     attempts,
     'rw-register',
@@ -39,6 +50,7 @@ export function checkTransactions(
     (key) => REGISTERS.some((prefix) => key.startsWith(prefix)),
     final,
     nowUs,
+    listener,
   );
   checkHistoryReads(attempts);
 }
@@ -124,6 +136,7 @@ function checkIsolated(
   isMine: (key: string) => boolean,
   final: readonly FinalKey[],
   nowUs: number,
+  listener?: NarrationListener,
 ): void {
   const history = attempts.flatMap(
     ({ mode, did, ending, id, client, invokedAt, answeredAt }): Transaction[] => {
@@ -159,13 +172,14 @@ function checkIsolated(
     answeredAt: nowUs,
     operations: last,
   };
-  const result = checkIsolation(last.length === 0 ? history : [...history, end], {
-    model,
-    level: 'strict-serializable',
-    maxSteps: MAX_STEPS,
-  });
+  const whole = last.length === 0 ? history : [...history, end];
+  const options = { model, level: 'strict-serializable', maxSteps: MAX_STEPS } as const;
+  const result = checkIsolation(whole, options);
   if (result.verdict !== 'invalid') return;
-  throw new PropertyBroken('isolation', explainAnomalies(result));
+  const detail = explainAnomalies(result);
+  const words = (): string => `${explainAnomalies(checkIsolation(whole.map(inMs), options))}\n${TIMES_IN_MS}`;
+  listener?.explain({ detail, isOfUser: false, words });
+  throw new PropertyBroken('isolation', detail);
 }
 
 /** The appends of one transaction. */

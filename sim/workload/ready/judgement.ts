@@ -1,6 +1,7 @@
 /** How ready workloads report: the wrong answer, and the operations that contradict it. */
 
 import { drawTimeline } from '../../check/linearizability/picture.js';
+import { withRetelling, type HistoryWords } from '../../check/retelling.js';
 import type { Judgement } from '../workload.js';
 import type { Call } from './mapping.js';
 
@@ -11,6 +12,8 @@ export interface Violation<C> {
   readonly others: readonly C[];
   /** The explanation of the violation, in whole sentences. */
   readonly reason: string;
+  /** The explanation for a report, if `reason` has times. */
+  readonly reasonInMs?: () => string;
 }
 
 type Typed = Call<{ readonly type: string }>;
@@ -30,30 +33,36 @@ export function judgementOf<C extends Typed>(
 ): Judgement {
   if (violation === undefined)
     return { verdict: 'valid', failure: undefined, ...(unchecked === undefined ? {} : { unchecked }) };
-  const { property, wrong, others, reason } = violation;
+  const { property, wrong, others, reason, reasonInMs } = violation;
   const rows = [...new Set([...others, wrong])]
     .sort((a, b) => a.invokedAt - b.invokedAt)
     .map((call) => ({
-      label: `${call === wrong ? 'x' : ' '} client ${call.operation.client} #${call.operation.id}`,
+      id: call.operation.id,
+      isBlocked: call === wrong,
+      label: `client ${call.operation.client} #${call.operation.id}`,
       text: `${tell(call)}${{ ok: '', failed: ' -> failed', unknown: ' -> unknown' }[call.outcome]}`,
       invokedAt: call.invokedAt,
       answeredAt: call.outcome === 'unknown' ? undefined : call.answeredAt,
     }));
-  return {
-    verdict: 'invalid',
-    wrongId: wrong.operation.id,
-    failure: {
-      property,
-      detail: [reason, '', ...drawTimeline(rows).map((line) => `  ${line}`)].join('\n'),
-      atUs: wrong.answeredAt,
-      operations: rows.map(({ label, text, invokedAt, answeredAt }) => ({
-        text: `${label.slice(2)}: ${text}`,
-        invokedAt,
-        answeredAt: answeredAt ?? null,
-        isBlocked: label.startsWith('x'),
-      })),
-    },
+  const explain = (why: string, labelOf?: HistoryWords['label']): string => {
+    const marked = rows.map((row) => ({
+      ...row,
+      label: `${row.isBlocked ? 'x' : ' '} ${labelOf?.(row.id) ?? row.label}`,
+    }));
+    return [why, '', ...drawTimeline(marked).map((line) => `  ${line}`)].join('\n');
   };
+  const operations = rows.map(({ label, text, invokedAt, answeredAt, isBlocked }) => ({
+    text: `${label}: ${text}`,
+    invokedAt,
+    answeredAt: answeredAt ?? null,
+    isBlocked,
+  }));
+  const failure = withRetelling(
+    { property, detail: explain(reason), atUs: wrong.answeredAt, operations },
+    rows.map(({ id }) => id),
+    ({ label }) => explain(reasonInMs?.() ?? reason, label),
+  );
+  return { verdict: 'invalid', wrongId: wrong.operation.id, failure };
 }
 
 /** Names an operation for a message, such as `read #4` or `final read #9 at node 2`. */

@@ -4,6 +4,7 @@ import type { IsolationLevel } from '../../check/isolation/anomaly.js';
 import { checkIsolation } from '../../check/isolation/check.js';
 import type { MicroOperation, Transaction } from '../../check/isolation/history.js';
 import type { Operation } from '../../check/linearizability/history.js';
+import { inMs, TIMES_IN_MS } from '../../check/retelling.js';
 import type { Workload } from '../workload.js';
 import { finalViolation, haveConverged, type FinalRules } from './final-reads.js';
 import { firstOf, judgementOf, listInWords, name, succeeded, type Violation } from './judgement.js';
@@ -105,11 +106,17 @@ export function transactions<Request, Answer>(
       }
       const others = calls.filter(({ operation }) => anomaly.transactions.includes(operation.id));
       const wrong = (succeeded(others).at(-1) ?? succeeded(calls).at(-1)) as TransactionCall;
-      const reason = [
-        `${anomaly.title} (${anomaly.name}). Tn is the transaction #n.`,
-        ...anomaly.explanation,
-      ];
-      return judgementOf({ property: level, wrong, others, reason: reason.join('\n') }, describe, undefined);
+      const headline = `${anomaly.title} (${anomaly.name}). Tn is the transaction #n.`;
+      const reason = [headline, ...anomaly.explanation].join('\n');
+      const reasonInMs = (): string => {
+        const { anomalies } = checkIsolation(calls.map(transactionOf).map(inMs), {
+          model: 'list-append',
+          level,
+        });
+        const { explanation } = anomalies.find(({ allowed }) => !allowed) ?? anomaly;
+        return [`${headline} ${TIMES_IN_MS}`, ...explanation].join('\n');
+      };
+      return judgementOf({ property: level, wrong, others, reason, reasonInMs }, describe, undefined);
     },
   };
 }

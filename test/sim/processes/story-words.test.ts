@@ -99,6 +99,7 @@ describe('heartbeats', () => {
       ...entryAt(atUs(n), n, 'a', [text(n)]),
       traits: {
         plain: [text(n).replace(' (lost)', '')],
+        shapes: [text(n).replace(' (lost)', '')],
         isDisturbed: n === 4,
         mayBeHeartbeat: !text(n).includes('POST'),
       },

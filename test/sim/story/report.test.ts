@@ -82,7 +82,7 @@ it('raw states and the settings of the simulator are verbose', () => {
 
   const { report, text } = storyOf(checked, scenario);
 
-  expect(report.detail).toEqual(['node 1: not empty.']);
+  expect(report.detail).toEqual(['node 1: not empty']);
   expect(text).not.toMatch(/incarnation|network/);
   expect(failureText(report, true)).toMatch(/^network [^]*^states .*incarnation/m);
 });

@@ -1,9 +1,9 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Actor } from '../../../core/index.js';
 import type { Cluster, Fault } from '../../../sim/index.js';
+import { briefData, plainSubject } from '../../../sim/system/plain-subject.js';
 import type { Makers } from '../../../sim/system/properties.js';
-import { withTypesInFront } from '../../../sim/story/step-words.js';
+import { briefEffect, briefMessage } from '../../../sim/trace/brief-words.js';
 import { quiet, storyOf, systemOf, type Note } from './systems.js';
 
 interface Own {
@@ -289,15 +289,20 @@ it('a long run has a short story, which keeps an early step that undoes somethin
   expect(text).toMatch(/^left out +\d{3} steps/m);
 });
 
-it('types move in front of nested records, and no other character of any text is lost', () => {
-  const pieces = fc.array(fc.constantFrom('{', '}', ', ', '"', '\\', 'type: "T"', 'x: 1', '…'));
-  const count = (text: string) => text.replaceAll(/[^Tx…]/g, '').length;
+it('types stand in front of nested records, and the address of the only actor is left out', () => {
+  const value = { to: 'me', a: { b: 1, type: 'B' }, c: '{type: "C"}', d: { type: 'D' }, type: 'A' };
 
-  expect(withTypesInFront('{a: {b: 1, type: "B"}, c: "{type: \\"C\\"}", type: "A"}')).toBe(
-    'A {a: B {b: 1}, c: "{type: \\"C\\"}"}',
+  expect(briefData(value, 100, { actor: 'me' })).toBe('A {a: B {b: 1}, c: "{type: \\"C\\"}", d: D}');
+});
+
+it("a user's own description is never reworded, also if it looks like ours", () => {
+  const text = 'reply 1: {to: "me", type: "A"}';
+  const subject = plainSubject(
+    { machineOf: () => expect.fail(), leads: () => false },
+    { describe: { answer: () => text } },
   );
-  fc.assert(
-    fc.property(pieces, (all) => count(withTypesInFront(all.join(''))) === count(all.join(''))),
-    { seed: 1 },
-  );
+  const brief = { actor: 'me', isBare: true };
+
+  expect(briefEffect(subject, { type: 'Reply', token: 1, answer: 0 }, brief)).toBe(text);
+  expect(briefMessage({ ...subject, describeMessage: () => text }, 0, brief)).toBe(text);
 });

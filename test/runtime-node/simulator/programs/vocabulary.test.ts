@@ -106,7 +106,7 @@ describe.each(Object.entries(FORMS))('%s', (_form, make) => {
 
       const report = await inOwnTask(() => reportFailure(system, calm(system)));
 
-      expect(report?.detail).toEqual(['first', '', '  state  node 1: x', expect.stringMatching(/^last\.?$/)]);
+      expect(report?.detail).toEqual(['first', '', '  state  node 1: x', 'last']);
     },
   );
 

@@ -67,6 +67,13 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/store/entities/rules.ts', 'checkWorld(atEnd);', ''),
     ),
   ],
+  'test/sim/story/one-clock.test.ts': [
+    bug(
+      'checker-time-in-us',
+      "a report has the checker's time in microseconds",
+      edit('sim/story/detail.ts', 'tell({ time, label })', 'tell({ time: String, label })'),
+    ),
+  ],
   'test/sim/system/forms.test.ts': [
     bug(
       'store-told-by-entities',

@@ -64,7 +64,7 @@ async function runOnce(folder: string, guess: Guess, plan: ReplayPlan): Promise<
       inOwnTask(() => surround(() => record.tour(system, steps))),
     );
     // That warning stems from the trial's single request, which may not use the database.
-    const warnings = record.evidence.warnings.filter((text) => !text.endsWith(NO_STATEMENT));
+    const warnings = record.evidence.warnings.filter((text) => text !== NO_STATEMENT);
     return { ...record.evidence, warnings, replay: replayed };
   } catch (error) {
     const text = reasonOf(error);
