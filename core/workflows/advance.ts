@@ -101,28 +101,11 @@ export function goOnFrom(
     const failure = failureOf(branches);
     keepWarnings(handling, replay);
     isUsedUp = replay.spared.length > 0;
-    const coming = isUsedUp ? failureAhead(replay) : undefined;
-    if (coming !== undefined) {
-      replay.spared.length = 0;
-      run.hasUnseenEnds = true;
-      throw coming.thrown;
-    }
+    if (isUsedUp) throwFailureAhead(run, replay);
     stopSpared(handling, replay);
     // `resume` deletes `run.error`, so restore the reason of the cancellation from the replay.
     if (run.isCancelling) run.error ??= replay.reason;
-    if (
-      failure !== undefined &&
-      run.isGivenUp &&
-      branches.main?.cancellation === 'due' &&
-      failure === outcome
-    ) {
-      run.error = storedReason(`${run.error} (the code has thrown: ${textOf(failure.thrown)})`);
-      return endWithoutCleanUp(handling);
-    }
-    if (failure !== undefined) {
-      if (failure === outcome && host.hasRunRules) run.isUnwound = true;
-      throw failure.thrown;
-    }
+    if (failure !== undefined) return giveUpOrThrow(handling, replay, failure, failure === outcome);
     if (next !== undefined) return continueAsNew(handling, next.input);
     // Do not end while a call that lost a race is still under way: the parent's clean-up may follow this end, and must not
     // overtake that call.
@@ -137,6 +120,34 @@ export function goOnFrom(
   watchCleanUp(handling, replay);
   archiveSteps(handling, replay);
   host.remember(isUsedUp ? undefined : replay);
+}
+
+function throwFailureAhead(run: Run, replay: Replay): void {
+  const coming = failureAhead(replay);
+  if (coming === undefined) return;
+  replay.spared.length = 0;
+  run.hasUnseenEnds = true;
+  throw coming.thrown;
+}
+
+/**
+ * Ends a run that is given up, if its code has thrown before the cancellation reached it. Otherwise it throws the code's error.
+ *
+ * @param isUnwound whether the error has left the workflow's `run`.
+ */
+function giveUpOrThrow(
+  handling: Handling,
+  { branches }: Replay,
+  { thrown }: Failure,
+  isUnwound: boolean,
+): void {
+  const { run, host } = handling;
+  if (isUnwound && run.isGivenUp && branches.main?.cancellation === 'due') {
+    run.error = storedReason(`${run.error} (the code has thrown: ${textOf(thrown)})`);
+    return endWithoutCleanUp(handling);
+  }
+  if (isUnwound && host.hasRunRules) run.isUnwound = true;
+  throw thrown;
 }
 
 function keepWarnings({ run, host }: Handling, { warnings }: Replay): void {

@@ -1,15 +1,21 @@
 /** Judges a request that a fault has interrupted. Its work must be stored completely or not at all. */
 
 import type { Trial } from '../scenario/comparison.js';
+import {
+  differences,
+  hasMoreCalls,
+  interruptedOf,
+  isSideTable,
+  type Interrupted,
+} from './fault-differences.js';
 import { succeeds, type Changes, type Outcome } from './outcome.js';
-import { differingTables, surplus, timeless, viewOf, without, type View } from './rows.js';
-import { isAlert, isLog, isLogin, sideNames, storesOnlyLogs } from './side-data.js';
+import { differingTables, timeless, viewOf, type View } from './rows.js';
+import { isLog, storesOnlyLogs } from './side-data.js';
 import {
   lasting,
   nearest,
   NOT_DONE,
   ONCE,
-  outcomeNamed,
   TWICE,
   warning,
   type FAILURES,
@@ -25,119 +31,90 @@ export function judgeFault(
   references: readonly Reference[],
   rules: Rules,
 ): Verdict | undefined {
-  const { answers, changes, beforeRetry = changes, requests } = outcome;
-  const [first] = answers;
-  if (!outcome.isReached || first === undefined) return undefined;
-  const hasKey = requests[0]?.idempotencyKey !== undefined;
-  const all = [outcome, ...references.map((each) => each.outcome)];
-  const once = outcomeNamed(references, ONCE);
-  const kinds = new Map(
-    all.flatMap((each) => Object.entries(each.changes)).map(([table, { kind }]) => [table, kind]),
-  );
-  const isSideTable = (table: string): boolean => isLog(table, all, rules) || isLogin(table, once, rules);
-  /** A call that the service makes even for a repeat that it refuses does no harm twice. */
-  const isRepeatable = (table: string): boolean => {
-    const twice = references.find(({ name }) => name === TWICE)?.outcome;
-    const { status = 0 } = twice?.answers[1] ?? {};
-    return (
-      status >= 400 &&
-      status < 500 &&
-      (twice?.changes[table]?.added.length ?? 0) > (once.changes[table]?.added.length ?? 0)
-    );
-  };
-  const hasTables = [...kinds.values()].includes('table');
-
-  /**
-   * Whether a correct service may also differ in this table: a transaction cannot include it (mails, outside calls, Valkey keys),
-   * or it need not be exact.
-   */
-  function isDoubtful(table: string, own: View, other: View): boolean {
-    const [hasMore, hasLess] = [
-      surplus(own.get(table), other.get(table)),
-      surplus(other.get(table), own.get(table)),
-    ].map(({ length }) => length > 0);
-    if (rules.noise.has(table)) return true;
-    if (kinds.get(table) === 'mails') return !first?.isSuccess || !hasMore;
-    if (kinds.get(table) === 'calls')
-      return !hasMore || isAlert(table, outcome, references) || isRepeatable(table);
-    if (kinds.get(table) === 'keys') return hasTables;
-    if (isSideTable(table)) return true;
-    return rules.unread.includes(table) && !hasLess && !hasKey && !first?.isSuccess;
-  }
-  /** For each reference whose name is in `names`: the tables in which its changes differ from `seen`. */
-  function differences(
-    seen: Changes,
-    names: readonly string[],
-    excuses: boolean,
-  ): readonly (readonly string[])[] {
-    const view = (of: Outcome, some: Changes): View =>
-      viewOf(of, without(lasting(some), excuses ? sideNames(rules) : []), rules.noise);
-    const own = view(outcome, seen);
-    return references
-      .filter(({ name }) => names.includes(name))
-      .map((each) => {
-        const other = view(each.outcome, each.outcome.changes);
-        return differingTables(own, other).filter((table) => !excuses || !isDoubtful(table, own, other));
-      });
-  }
-  function decide(excuses: boolean): Verdict | undefined {
-    const is = (seen: Changes, ...names: string[]): boolean =>
-      differences(seen, names, excuses).some(({ length }) => length === 0);
-    const fails = (property: keyof typeof FAILURES, ...names: string[]): Verdict => ({
-      level: 'fails',
-      property,
-      tables: nearest(differences(changes, names, excuses)),
-    });
-    if (first?.isSuccess === true) {
-      if (is(changes, ONCE)) return undefined;
-      if (is(changes, TWICE) || hasMoreCalls()) return fails('done twice', ONCE);
-      if (first.status === 202 || first.status >= 300)
-        return warning('it is answered with success, although a write is lost');
-      // If the service has stored its main work and has ignored the failure of one other write, that is only a warning.
-      const spared = nearest(differences(changes, [ONCE], excuses));
-      const hasMainWork = nearest(differences(changes, [NOT_DONE], excuses)).some(
-        (table) => !spared.includes(table),
-      );
-      if (trial.fault === 'lost statement' && hasMainWork && !storesOnlyLogs(outcome, once, rules))
-        return warning(`it is answered with success, although its write to ${spared.join(', ')} has failed`);
-      return fails('answered but not done', ONCE);
-    }
-    const isWhole = is(beforeRetry, NOT_DONE, ONCE);
-    if (answers.length === 1) return isWhole ? undefined : fails('half done', NOT_DONE, ONCE);
-    // The retry gets 401 if a restart of the service has lost the login session in its memory. That is not a failure.
-    if (isWhole && answers.at(-1)?.status === 401) return undefined;
-    if (is(changes, ONCE) || (!hasKey && is(changes, TWICE)))
-      return isWhole ? undefined : warning('it is half done until the client sends it again');
-    if (isWhole && is(changes, NOT_DONE))
-      return warning('it does not succeed when the client sends it again');
-    if (hasKey && (isWhole || is(changes, TWICE) || hasMoreCalls())) return fails('retry doubles', ONCE);
-    return fails('half done', ONCE);
-  }
-  function hasMoreCalls(): boolean {
-    return Object.entries(changes).some(
-      ([table, { kind, added }]) =>
-        (kind === 'calls' || kind === 'mails') &&
-        added.length > (once.changes[table]?.added.length ?? Infinity),
-    );
-  }
-
+  const request = interruptedOf(outcome, references, rules);
+  if (request === undefined) return undefined;
+  const decide = (excuses: boolean): Verdict | undefined =>
+    request.first.isSuccess
+      ? judgeSuccess(trial, request, comparing(request, excuses))
+      : judgeError(request, comparing(request, excuses));
   const strict = decide(false);
   if (strict === undefined) return undefined;
   const swallowed = judgeSwallowed(trial, outcome, references, rules);
   if (strict.level === 'warning' && swallowed !== undefined) return swallowed;
   const lenient = decide(true);
   if (lenient !== undefined) return strict.level === 'fails' ? lenient : strict;
-  if (strict.level === 'warning') {
-    const lost = first.isSuccess ? nearest(differences(changes, [ONCE], false)) : [];
-    return lost.some(
-      (table) => kinds.get(table) === 'table' && !isSideTable(table) && !rules.noise.has(table),
-    )
-      ? strict
-      : undefined;
-  }
+  if (strict.level === 'warning') return losesMainWork(request) ? strict : undefined;
+  return warningOfExcused(request, strict.tables);
+}
+
+/** Each function takes the names of references. */
+interface Comparing {
+  readonly is: (seen: Changes, ...names: string[]) => boolean;
+  /** The tables that differ from the nearest one. */
+  readonly apartFrom: (...names: string[]) => readonly string[];
+  readonly fails: (property: keyof typeof FAILURES, ...names: string[]) => Verdict;
+}
+
+/** @param excuses whether to ignore the tables in which a correct service may differ too. */
+function comparing(request: Interrupted, excuses: boolean): Comparing {
+  const apartFrom: Comparing['apartFrom'] = (...names) =>
+    nearest(differences(request, request.outcome.changes, names, excuses));
+  return {
+    is: (seen, ...names) => differences(request, seen, names, excuses).some(({ length }) => length === 0),
+    apartFrom,
+    fails: (property, ...names) => ({ level: 'fails', property, tables: apartFrom(...names) }),
+  };
+}
+
+function judgeSuccess(
+  trial: Trial,
+  request: Interrupted,
+  { is, apartFrom, fails }: Comparing,
+): Verdict | undefined {
+  const { outcome, first, once, rules } = request;
+  const { changes } = outcome;
+  if (is(changes, ONCE)) return undefined;
+  if (is(changes, TWICE) || hasMoreCalls(request)) return fails('done twice', ONCE);
+  if (first.status === 202 || first.status >= 300)
+    return warning('it is answered with success, although a write is lost');
+  // If the service has stored its main work and has ignored the failure of one other write, that is only a warning.
+  const spared = apartFrom(ONCE);
+  const hasMainWork = apartFrom(NOT_DONE).some((table) => !spared.includes(table));
+  if (trial.fault === 'lost statement' && hasMainWork && !storesOnlyLogs(outcome, once, rules))
+    return warning(`it is answered with success, although its write to ${spared.join(', ')} has failed`);
+  return fails('answered but not done', ONCE);
+}
+
+/** The first attempt has got an error, or no answer. */
+function judgeError(request: Interrupted, { is, fails }: Comparing): Verdict | undefined {
+  const { outcome, hasKey } = request;
+  const { answers, changes, beforeRetry = changes } = outcome;
+  const isWhole = is(beforeRetry, NOT_DONE, ONCE);
+  if (answers.length === 1) return isWhole ? undefined : fails('half done', NOT_DONE, ONCE);
+  // The retry gets 401 if a restart of the service has lost the login session in its memory. That is not a failure.
+  if (isWhole && answers.at(-1)?.status === 401) return undefined;
+  if (is(changes, ONCE) || (!hasKey && is(changes, TWICE)))
+    return isWhole ? undefined : warning('it is half done until the client sends it again');
+  if (isWhole && is(changes, NOT_DONE)) return warning('it does not succeed when the client sends it again');
+  if (hasKey && (isWhole || is(changes, TWICE) || hasMoreCalls(request))) return fails('retry doubles', ONCE);
+  return fails('half done', ONCE);
+}
+
+function losesMainWork(request: Interrupted): boolean {
+  const { first, kinds, rules } = request;
+  const lost = first.isSuccess ? comparing(request, false).apartFrom(ONCE) : [];
+  return lost.some(
+    (table) => kinds.get(table) === 'table' && !isSideTable(request, table) && !rules.noise.has(table),
+  );
+}
+
+/** For a request that differs only in tables in which a correct service may differ too. */
+function warningOfExcused(request: Interrupted, differing: readonly string[]): Verdict | undefined {
+  const { outcome, all, rules } = request;
+  const { changes } = outcome;
   const names = [NOT_DONE, ONCE, TWICE];
-  const fitting = differences(changes, names, true).findIndex(({ length }) => length === 0);
-  const tables = (differences(changes, names, false)[fitting] ?? strict.tables).filter(
+  const fitting = differences(request, changes, names, true).findIndex(({ length }) => length === 0);
+  const tables = (differences(request, changes, names, false)[fitting] ?? differing).filter(
     // With a slow job, noise comes from the moment of its turn.
     (table) => !isLog(table, all, rules) && !(rules.noise.has(table) && (outcome.polled?.length ?? 0) > 0),
   );

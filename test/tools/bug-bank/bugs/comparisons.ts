@@ -76,7 +76,7 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'harmless-call',
       'a call that a refused request makes too fails',
-      edit('sim/comparison/judge-fault.ts', '|| isRepeatable(table)', ''),
+      edit('sim/comparison/fault-differences.ts', '|| isRepeatable(request, table)', ''),
     ),
     bug(
       'merged-row',
