@@ -3,6 +3,7 @@
  * depend on how the bytes are split.
  */
 
+import { assert } from '../../core/machine/assert.js';
 import {
   errorOf,
   fromBytes,
@@ -165,6 +166,11 @@ export class PostgresReader {
     if (this.#unanswered.at(-1)?.isWhole !== false) this.#unanswered.push(statementAt(offset));
     const statement = this.#unanswered.at(-1) as Statement;
     statement.isWhole = type === 'Q' || type === 'S';
+    assert(
+      statement.end <= offset && offset < this.#input.offset,
+      () =>
+        `a message from offset ${offset} to ${this.#input.offset} joins a statement that ends at ${statement.end}`,
+    );
     statement.end = this.#input.offset;
     if (type === 'P') {
       if (this.#prepared.size >= MOST.prepared) this.#prepared.clear();
@@ -216,6 +222,12 @@ export class PostgresReader {
     const { answer, login } = this;
     const statement = login.answer === undefined ? undefined : this.running;
     answer.end = this.#output.offset;
+    // Faults and stories find the bytes of an answer by its offsets, and its statement by their order.
+    assert(answer.start < answer.end, () => `an answer is read from offset ${answer.start} to ${answer.end}`);
+    assert(
+      statement?.answer === undefined,
+      () => `the statement at offset ${statement?.start} gets a second answer`,
+    );
     answer.rows += this.#rowsSinceTag;
     answer.leavesOpen = leavesOpen;
     listener?.answered(answer, statement);

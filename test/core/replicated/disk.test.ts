@@ -23,6 +23,19 @@ it.each([
   expect(() => cluster.start(1)).toThrow(reason);
 });
 
+it.each([
+  ['Part', { generation: -1 }, 'parts, but 0 are stored'],
+  ['Part', { number: 7 }, 'part 7 of the snapshot is stored in place of part 0'],
+  ['Log', { firstIndex: 99 as never }, 'the log has a gap before index 99'],
+])('a node whose record %s has %o does not start', (type, change, reason) => {
+  const cluster = handCluster();
+  const disk = defined(cluster.disks.get(1));
+
+  for (const [key, record] of disk) if (record.type === type) disk.set(key, { ...record, ...change });
+
+  expect(() => cluster.start(1)).toThrow(reason);
+});
+
 function afterReport(state: ReplicatedState, write: number): ReplicatedState {
   const machine = createReplicatedMachine({ code: defined(codeIn(map)), node: 1, founders: state.founders });
   const now = { monotonic: monotonicMs(3_000), wall: wallMs(3_000) };
