@@ -101,5 +101,5 @@ A node consists of actors, and one is enough. An actor has an \`initial\` state 
   \`context.now\`.
 
 The manual has more on [machines and actors](node_modules/wavetank/sim/docs/own-machine.md#1-with-actors),
-[reading a failure](node_modules/wavetank/sim/docs/failures.md) and [the page](node_modules/wavetank/sim/docs/page.md).
+[reading a failure](node_modules/wavetank/sim/docs/failures.md) and [the viewer](node_modules/wavetank/sim/docs/page.md).
 `;
