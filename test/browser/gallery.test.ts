@@ -93,7 +93,7 @@ it.each([1_280, 390])(
     expect(cause?.y).toBeLessThan(footer?.y ?? NaN);
     await click(page, 'First step', /^Go to the (next )?marked step/);
 
-    expect(await panel(page, 'Broken: never a lost update').count()).toBe(1);
+    expect(await panel(page, 'Broken: always every deposit counts').count()).toBe(1);
     expect(await page.locator('.story [aria-current]').first().innerText()).toContain('select balance');
     expect(await panel(page, 'Bug').innerText()).toMatch(
       /Both read.*Fix\. Read with "for update".*needs Linux, Postgres/s,

@@ -9,7 +9,7 @@ export const system = defineProcesses({
     db: await postgres({
       schema: `create table accounts (name text primary key, balance int);
         insert into accounts values ('alice', 1000), ('bob', 0);`,
-      never: { 'half a transfer': 'select sum(balance) as total from accounts having sum(balance) <> 1000' },
+      always: { 'whole transfers': 'select sum(balance) = 1000 as ok, sum(balance) as total from accounts' },
       // By default the run would end at the cause, a BEGIN inside a transaction. This lets it go on to the harm.
       allow: ['nested BEGIN'],
     }),

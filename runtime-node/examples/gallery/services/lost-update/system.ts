@@ -9,9 +9,9 @@ export const system = defineProcesses({
     db: await postgres({
       schema: `create table account (balance int); insert into account values (0);
         create table deposits (amount int);`,
-      never: {
-        'a lost update': `select * from account, (select sum(amount) as deposited from deposits) as total
-          where balance <> deposited`,
+      always: {
+        'every deposit counts': `select balance = deposited as ok, *
+          from account, (select coalesce(sum(amount), 0) as deposited from deposits) as total`,
       },
     }),
     server: await program(new URL('./server.ts', import.meta.url)),

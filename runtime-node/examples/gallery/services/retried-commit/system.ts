@@ -7,9 +7,9 @@ export const system = defineProcesses({
   processes: {
     db: await postgres({
       schema: 'create table payments (order_id text, idempotency_key text unique)',
-      never: {
-        'an order paid twice':
-          'select order_id, count(*) from payments group by order_id having count(*) > 1',
+      always: {
+        'one payment for an order':
+          'select count(*) = 1 as ok, order_id, count(*) from payments group by order_id',
       },
     }),
     server: await program(new URL('./server.ts', import.meta.url)),

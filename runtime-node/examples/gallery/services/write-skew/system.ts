@@ -13,8 +13,8 @@ export const system = defineProcesses({
         insert into doctors values ('alice', true), ('bob', true);`,
       // This bug needs no fault.
       faults: [],
-      never: {
-        'nobody on call': 'select * from doctors where not exists (select from doctors where on_call)',
+      always: {
+        'somebody on call': 'select bool_or(on_call) over () as ok, * from doctors',
       },
     }),
     server: await program(new URL('./server.ts', import.meta.url), { faults: [] }),
