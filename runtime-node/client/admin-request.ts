@@ -84,11 +84,12 @@ const ATTEMPT_TIMEOUT_MS = 12_000;
 export async function requestAdmin<Answer>(
   target: AdminTarget,
   request: AdminRequest<Answer>,
+  describe: typeof describeTroubles = describeTroubles,
 ): Promise<AdminResult<Answer>> {
   checkAdminKey(target.adminApiKey);
-  if ('destroy' in target.connections) return tryNodes(target, target.connections, request);
+  if ('destroy' in target.connections) return tryNodes(target, target.connections, request, describe);
   const connections = openConnections(target.connections);
-  return tryNodes(target, connections, request).finally(() => connections.destroy());
+  return tryNodes(target, connections, request, describe).finally(() => connections.destroy());
 }
 
 /** Asks one node, once. */
@@ -98,10 +99,11 @@ export async function requestNode<Answer>(
   request: AdminRequest<Answer>,
 ): Promise<AdminResult<Answer>> {
   const once = { ...request, retry: 'eachOnce', attemptMs: () => target.timeoutMs } as const;
-  const result = await requestAdmin({ ...target, endpoints: [endpoint] }, once);
-  return result.type === 'Failed'
-    ? { ...result, reason: result.reason.replace(`${endpoint}: `, '') }
-    : result;
+  return requestAdmin(
+    { ...target, endpoints: [endpoint] },
+    once,
+    (problems) => problems.get(endpoint) ?? describeTroubles(problems),
+  );
 }
 
 /** @throws TypeError */
@@ -114,6 +116,7 @@ async function tryNodes<Answer>(
   { endpoints, timeoutMs, adminApiKey, signal, closing }: AdminTarget,
   connections: Connections,
   { method, path, body, retry = 'rounds', attemptMs, judge }: AdminRequest<Answer>,
+  describe: typeof describeTroubles,
 ): Promise<AdminResult<Answer>> {
   const deadline = performance.now() + timeoutMs;
   const isChange = method === 'POST';
@@ -129,7 +132,7 @@ async function tryNodes<Answer>(
   const isAborted = (): boolean => signal?.aborted === true || closing?.aborted === true;
   const end = (type: 'TimedOut' | 'Failed' | 'Aborted'): AdminResult<Answer> => ({
     type: isAborted() ? 'Aborted' : type,
-    reason: describeTroubles(problems),
+    reason: describe(problems),
     ...progress,
   });
 
