@@ -57,7 +57,13 @@ export function tryFounding(work: Work, mayAsk: boolean): void {
 }
 
 /** Why a node that knows no leader cannot serve. */
-export function whyNoLeader({ cluster, founders }: Pick<ReplicatedState, 'cluster' | 'founders'>): string {
+export function whyNoLeader({
+  cluster,
+  founders,
+  marks,
+}: Pick<ReplicatedState, 'cluster' | 'founders' | 'marks'>): string {
+  if (marks?.hasOlderCopy === true)
+    return 'the data folder of this node is an older copy: it rejoins when a majority runs with current folders. If there is none, use `wavetank recover`';
   if (cluster !== 0)
     return 'this node knows no leader: a majority of the voters must run, and this node must be a member';
   return founders.length === 0

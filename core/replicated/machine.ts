@@ -25,8 +25,18 @@ import { joinCluster, tryFounding } from './founding.js';
 import type { HostFacts } from './host-facts.js';
 import { MAX_STATE_BYTES } from './limits.js';
 import { followRoster } from './members.js';
+import {
+  advanceOwnMark,
+  checkOwnFolder,
+  dropOlderCopy,
+  firstMarks,
+  isOutdated,
+  marksFor,
+  noteMarks,
+  saveMarks,
+} from './older-copy.js';
 import type { Answer, Request } from './protocol.js';
-import { put, restoreRecords, type Stored } from './records.js';
+import { put, restoreOwnRecords, type Stored } from './records.js';
 import {
   answerReads,
   answerReceived,
@@ -88,7 +98,8 @@ function start(
   const heapBytes = options.host?.heap.limitBytes ?? Infinity;
   const maxKeepBytes = Math.min(DEFAULT_TUNING.maxKeepBytes, Math.floor(SIDE_SHARE * heapBytes));
   const tuning = { ...DEFAULT_TUNING, maxKeepBytes, ...options.tuning };
-  const { self, applied, image, nextRecord, nextGeneration, cleanUp } = restoreRecords(stored);
+  const found = restoreOwnRecords(stored);
+  const { self, applied, image, nextRecord, nextGeneration, cleanUp } = found;
   const member = self?.member ?? newMemberId(options.node, incarnation, entropy);
   if (image.snapshot !== undefined) codeAt(options.code, image.snapshot.state.version);
   const state: ReplicatedState = {
@@ -98,6 +109,7 @@ function start(
     run: incarnation,
     startedAt: now.monotonic,
     cluster: self?.cluster ?? 0,
+    ...((tuning.hasMarks ?? options.host !== undefined) && { marks: firstMarks(member, incarnation, found) }),
     heard: {},
     raft: restoreRaft(
       { group: groupId(1), self: member, voters: [] },
@@ -184,6 +196,7 @@ function step(
   turn: AnyTurn,
 ): Step<ReplicatedState, Effect> {
   const work = open(options, before, turn);
+  for (const event of turn.events) if (event.type === 'MessageReceived') checkOwnFolder(work, event.message);
   let hasTimerFired = false;
   for (const event of turn.events) {
     if (event.type === 'WriteFailed')
@@ -204,14 +217,14 @@ function writeCompleted({ state, group }: Work, write: WriteNumber): void {
     () => `the host reports write ${write} durable, but only ${state.lastWrite} were issued`,
   );
   state.durableWrite = Math.max(state.durableWrite, write);
+  advanceOwnMark(state);
   writesCompleted(group, write);
 }
 
-function messageReceived(
-  work: Work,
-  { cluster, from, to, version, wall, applied, digest, heap, body }: Message,
-): void {
+function messageReceived(work: Work, message: Message): void {
   const { state, group } = work;
+  const { cluster, from, to, version, wall, applied, digest, heap, body } = message;
+  if (isOutdated(work, message)) return post(work, from, { type: 'Identity' });
   // A late message from before the sender joined must not hide that it has.
   if (cluster !== 0 || state.heard[nodeOf(from)]?.from !== from || state.heard[nodeOf(from)]?.cluster === 0)
     state.heard = {
@@ -226,6 +239,8 @@ function messageReceived(
   )
     return post(work, from, { type: 'Identity' });
   if (state.cluster === 0) joinCluster(work, cluster);
+  dropOlderCopy(work);
+  noteMarks(work, message);
   // Under load the indexes seldom meet, and the entries carry this comparison (`replica.ts`).
   if (from === group.raft.leader && applied === state.applied && state.replica !== undefined) {
     const differsSince = digest === state.digest ? 0 : state.replica.differsSince || applied;
@@ -272,7 +287,8 @@ function close(
     : { state: next, effects, notices: calls };
 }
 
-function persist({ state, group, changes, effects }: Work, hasTimerFired: boolean): void {
+function persist(work: Work, hasTimerFired: boolean): void {
+  const { state, group, changes, effects } = work;
   const { hardState, append } = closeTurn(group) ?? {};
   if (hardState !== undefined) changes.push(put({ type: 'Vote', ...hardState }));
   if (append !== undefined) changes.push(put({ type: 'Log', number: state.nextRecord++, ...append }));
@@ -280,6 +296,7 @@ function persist({ state, group, changes, effects }: Work, hasTimerFired: boolea
     changes.push(put({ type: 'Applied', index: state.applied, digest: state.digest }));
     state.storedApplied = state.applied;
   }
+  saveMarks(work, hasTimerFired);
   if (changes.length === 0) return;
   state.lastWrite = group.context.write;
   effects.push({ type: 'Persist', write: group.context.write, changes });
@@ -298,6 +315,7 @@ function sendDurable(work: Work): void {
     if (Math.max(after, state.selfWrite) > state.durableWrite) unsent.push(each);
     else if (nodeOf(to) !== work.node) {
       const frame = frames.get(nodeOf(to)) ?? [];
+      const marks = marksFor(work, to, body);
       frame.push({
         cluster: state.cluster,
         from: group.raft.self,
@@ -307,6 +325,7 @@ function sendDurable(work: Work): void {
         applied: state.applied,
         digest: state.digest,
         ...(state.host && { heap: state.host.heap }),
+        ...(marks && { marks }),
         body,
       });
       frames.set(nodeOf(to), frame);

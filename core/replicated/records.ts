@@ -4,6 +4,7 @@
  *     self          the format, the member id and the cluster's id
  *     vote          the term and the vote
  *     applied       a recent applied index with the digest of the state, which a start must compute again
+ *     marks         how much the other members have written (`marks.ts`)
  *     log/N         entries, which replace those of earlier records from their first index on
  *     part/G/N      the parts of the snapshot of generation G
  *     snapshot      the generation that is complete, and the first record of the log that still counts
@@ -14,9 +15,11 @@
 import { assert } from '../machine/assert.js';
 import type { StorageChange, StoredRecord } from '../machine/machine.js';
 import { logIndex, NO_NODE, term, type LogIndex, type NodeId, type Term } from '../machine/units.js';
+import { simpleConfiguration } from '../raft/configuration.js';
 import type { Entry, Snapshot } from '../raft/messages.js';
 import type { DurableImage } from '../raft/state.js';
 import { MissingCode } from './code.js';
+import type { Mark } from './marks.js';
 import { joinPart, type Part } from './parts.js';
 import type { Replica } from './replica.js';
 
@@ -26,7 +29,15 @@ const FORMAT = 1;
 export type SnapshotPlace = Omit<Snapshot<never>, 'state'>;
 
 export type Stored =
-  | { readonly type: 'Self'; readonly format: number; readonly member: NodeId; readonly cluster: number }
+  | {
+      readonly type: 'Self';
+      readonly format: number;
+      readonly member: NodeId;
+      readonly cluster: number;
+      /** The vote, the log and the snapshot are those of an older copy, and not this member's. */
+      readonly hasOlderCopy?: true;
+    }
+  | { readonly type: 'Marks'; readonly marks: readonly Mark[] }
   | { readonly type: 'Applied'; readonly index: number; readonly digest: number }
   | { readonly type: 'Vote'; readonly term: Term; readonly vote: NodeId }
   | {
@@ -66,8 +77,8 @@ export function put(value: Stored): Change {
   return { type: 'Put', key, value };
 }
 
-export function putSelf(member: NodeId, cluster: number): Change {
-  return put({ type: 'Self', format: FORMAT, member, cluster });
+export function putSelf(member: NodeId, cluster: number, hasOlderCopy: boolean = false): Change {
+  return put({ type: 'Self', format: FORMAT, member, cluster, ...(hasOlderCopy && { hasOlderCopy }) });
 }
 
 export function dropGenerations(from: number, before: number): Change {
@@ -78,7 +89,28 @@ export function dropLogBefore(record: number): Change {
   return { type: 'DropRange', from: logKey(0), before: logKey(record) };
 }
 
+export const NO_IMAGE: DurableImage<Replica> = {
+  term: term(0),
+  vote: NO_NODE,
+  snapshot: undefined,
+  entries: [],
+};
+
+/** Drops the vote, the log and the snapshot. A crash may undo a removal, so a snapshot without parts ends them. */
+export function dropAll(next: Pick<Restored, 'nextRecord' | 'nextGeneration'>): readonly Change[] {
+  const place = { index: logIndex(0), term: term(0), config: simpleConfiguration([]) };
+  return [
+    put({ type: 'Vote', term: term(0), vote: NO_NODE }),
+    put({ type: 'Applied', index: 0, digest: 0 }),
+    put({ type: 'Snapshot', place, generation: 0, parts: 0, firstRecord: next.nextRecord }),
+    dropGenerations(0, next.nextGeneration),
+    dropLogBefore(next.nextRecord),
+  ];
+}
+
 export interface Restored {
+  readonly marks: readonly Mark[];
+  readonly hasOlderCopy: boolean;
   readonly self: Extract<Stored, { type: 'Self' }> | undefined;
   readonly applied: Extract<Stored, { type: 'Applied' }> | undefined;
   readonly image: DurableImage<Replica>;
@@ -86,6 +118,12 @@ export interface Restored {
   readonly nextGeneration: number;
   /** Removes the parts of snapshots that were not finished. */
   readonly cleanUp: readonly Change[];
+}
+
+/** The records of the folder's present member. @throws MissingCode */
+export function restoreOwnRecords(stored: readonly StoredRecord<Stored>[]): Restored {
+  const all = restoreRecords(stored);
+  return all.hasOlderCopy ? { ...all, applied: undefined, image: NO_IMAGE } : all;
 }
 
 /** @throws MissingCode for a later format. */
@@ -116,8 +154,10 @@ export function restoreRecords(stored: readonly StoredRecord<Stored>[]): Restore
   );
   const nextGeneration = (all('Part').at(-1)?.generation ?? 0) + 1;
   return {
+    marks: all('Marks')[0]?.marks ?? [],
+    hasOlderCopy: self?.hasOlderCopy === true,
     self,
-    applied,
+    applied: applied?.index === 0 ? undefined : applied,
     image: {
       term: vote?.term ?? term(0),
       vote: vote?.vote ?? NO_NODE,

@@ -9,6 +9,7 @@ import type { Pause } from '../raft/pause.js';
 import type { RaftOptions, RaftState } from '../raft/state.js';
 import type { RaftTurn } from '../raft/turn.js';
 import type { Heap, HostFacts } from './host-facts.js';
+import type { Mark, Marks } from './marks.js';
 import type { Cursor, Part } from './parts.js';
 import type { Answer } from './protocol.js';
 import type { Change, SnapshotPlace, Stored } from './records.js';
@@ -20,6 +21,8 @@ export interface Tuning extends RaftOptions {
   readonly snapshotAfterBytes: number;
   readonly keepEntries: number;
   readonly partBytes: number;
+  /** A simulated node notices an older copy of its folder. The scenarios of release 0.5.0 lack it. */
+  readonly hasMarks?: boolean;
   readonly maxSessionBytes: number;
   /** The operator lets the node start and lead although its state is not the one that clients have seen. */
   readonly acceptsOtherState: boolean;
@@ -63,11 +66,13 @@ export interface Message {
   readonly digest: number;
   /** Of the sender, on a real host. Release 0.5.0 ignores it, and sends none. */
   readonly heap?: Heap;
+  /** The sender's mark comes first. */
+  readonly marks?: readonly Mark[];
   readonly body: Body;
 }
 
 /** The last message of another node. */
-export interface Heard extends Omit<Message, 'body' | 'applied' | 'digest'> {
+export interface Heard extends Omit<Message, 'body' | 'applied' | 'digest' | 'marks'> {
   readonly at: MonotonicMs;
 }
 
@@ -109,6 +114,8 @@ export interface ReplicatedState {
   readonly startedAt: MonotonicMs;
   /** The member id of the cluster's creator; 0 until the folder belongs to a cluster. */
   readonly cluster: number;
+  /** Absent in the scenarios and recordings of release 0.5.0. */
+  readonly marks?: Marks;
   readonly heard: Readonly<Record<number, Heard>>;
   readonly raft: RaftState<Replica>;
   /** Undefined until the first snapshot arrives. */

@@ -102,6 +102,8 @@ export const CLUSTER_VERSIONS = {
     dataFormat: 14,
     backupFormat: 7,
     features: [
+      // The nodes of a replicated service send and store how much each has written, to notice an older copy of a folder.
+      'folderMarks',
       // Effects name their idempotency keys, a resumed run asks its failed children again, and a later `keepMs` removes ended runs.
       'fourthRunRules',
     ],
@@ -150,7 +152,11 @@ export function isEnabled(
 
 /** Like `isEnabled`, outside a turn, for the `membership` of a node's state. */
 export function hasFeature(membership: Versioned, feature: Feature): boolean {
-  return ENABLED_FROM[feature] <= versionInUse(membership);
+  return isInVersion(versionInUse(membership), feature);
+}
+
+export function isInVersion(version: ClusterVersion, feature: Feature): boolean {
+  return ENABLED_FROM[feature] <= version;
 }
 
 export function versionInUse({ upgrade }: Versioned): ClusterVersion {

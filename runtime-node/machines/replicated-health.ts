@@ -86,6 +86,7 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
         leader === NO_NODE ? 'knows no leader' : `node ${nodeOf(leader)} leads`,
       );
     said.leader = leader;
+    if (state.marks?.hasOlderCopy === true) report('warn', 'older-copy', whyNoLeader(state));
     if (leftOutAt > 0)
       report('warn', 'removed', 'this node was removed from the cluster: stop it, or add it again');
     if (replica === undefined) return;

@@ -84,7 +84,7 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
     ...values,
     settings: (below) => drawSettings(below, code.previous !== undefined),
     paceMs: () => PACE_MS,
-    assumes: { disks: 'empty', maxClockErrorMs: PACE_MS },
+    assumes: { disks: 'empty or older', maxClockErrorMs: PACE_MS },
     machine: (member) => simulatedNode(firstCode(code, member.settings), member),
     laterVersions: [(member) => simulatedNode(code, member)],
     leads: ({ raft }) => raft.role === 'leader',

@@ -126,7 +126,7 @@ export function beginReplicated(
         see(seen[0], seen[3]);
       },
     },
-    orders: createOrders(states),
+    orders: createOrders(states, (node) => world?.nodes[node - 1]?.disk.durable),
     startClients(opened) {
       world = opened;
       hooks.startClients(opened);

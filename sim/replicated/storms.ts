@@ -36,6 +36,7 @@ export function drawSettings(below: (name: string, n: number) => number, hasPrev
     tuning: {
       electionTimeoutMs: PACE_MS / 2,
       snapshotAfterBytes: one('snapshotAfterBytes', [1, 3_000, 20_000]),
+      hasMarks: true,
       keepEntries: one('keepEntries', [0, 4]),
       partBytes: one('partBytes', [200, 2_000]),
       maxSessionBytes: one('maxSessionBytes', [300, 100_000, 100_000]),
@@ -61,7 +62,7 @@ export function withUpgrade(scenario: Scenario<Settings>): Scenario<Settings> {
   );
 }
 
-/** A third of the seeds change the members. Of the others, half keep their emptied disks. */
+/** A third of the seeds change the members. Of the others, half keep their emptied and older disks. */
 export function withMemberChanges(scenario: Scenario<Settings>): Scenario<Settings> {
   const { seed, nodes, settings, calm } = scenario;
   const kind = drawBelow(streamOf(seed, 'fault', 'members or disks'), 3, 0);

@@ -12,7 +12,7 @@ export const UPGRADES: readonly Bug[] = [
     bug(
       'features-before-finalizing',
       'a node uses the features of the new cluster version while the upgrade is pending',
-      edit('core/versions/cluster-version.ts', 'ENABLED_FROM[feature] <= versionInUse(membership)', 'true'),
+      edit('core/versions/cluster-version.ts', 'isInVersion(versionInUse(membership), feature)', 'true'),
     ),
   ),
   inUpgradeTo(
