@@ -3,6 +3,7 @@
 import { backupIdOf, manifestName, partName, type Manifest } from './manifest.js';
 import { BackupError } from './outcome.js';
 import { problemWithSize, readRecord, startReading } from './parts.js';
+import { verifyReplica } from './replica-parts.js';
 import type { Task } from './task.js';
 
 export interface StoredFile {
@@ -100,14 +101,18 @@ export function problemWithFiles({ id, parts }: Manifest, files: readonly Stored
  */
 export function* verifyChain(chain: Chain): Task<void> {
   for (const link of chain) {
-    const reader = startReading(link);
     try {
-      do yield* readRecord(reader);
-      while (reader.record !== undefined);
+      yield* link.service === undefined ? verifyRecords(link) : verifyReplica(link);
     } catch (error) {
       throw error instanceof BackupError ? inChain(error, chain, link) : error;
     }
   }
+}
+
+function* verifyRecords(manifest: Manifest): Task<void> {
+  const reader = startReading(manifest);
+  do yield* readRecord(reader);
+  while (reader.record !== undefined);
 }
 
 function inChain({ outcome, message }: BackupError, chain: Chain, link: Manifest): BackupError {

@@ -47,6 +47,16 @@ export interface ManifestBody {
   readonly parts: readonly Part[];
   /** Set if the backup's files are compressed, encrypted or both. The header of each file says which. */
   readonly isPacked?: true;
+  /** Only in the backup of a replicated service (`replica-parts.ts`), from format 7 on. */
+  readonly service?: ServiceInBackup;
+}
+
+export interface ServiceInBackup {
+  readonly name: string;
+  /** The version of the code that the state needs. */
+  readonly version: number;
+  /** The last entry of the log that the state has. */
+  readonly index: number;
 }
 
 export interface Manifest extends ManifestBody {
@@ -98,7 +108,7 @@ export function partitionCountOf({ partitions, keySpaces }: ManifestBody): numbe
 /** The fields of the file in a fixed order: the checksum does not depend on how the file is laid out. */
 function canonical(body: ManifestBody): Omit<ManifestBody, 'keySpaces'> & { readonly format: number } {
   const keySpaces = body.keySpaces.map(({ name, splitKeys }) => ({ name, splitKeys }));
-  const { id, parent, requested, substitution, cluster, clusterId, node, partitions } = body;
+  const { id, parent, requested, substitution, cluster, clusterId, node, partitions, service } = body;
   return {
     format: formatOf(body),
     id,
@@ -115,6 +125,7 @@ function canonical(body: ManifestBody): Omit<ManifestBody, 'keySpaces'> & { read
     keys: body.keys,
     parts: body.parts.map((part) => ({ bytes: part.bytes, sha256: part.sha256 })),
     ...(body.isPacked && { isPacked: body.isPacked }),
+    ...(service && { service: { name: service.name, version: service.version, index: service.index } }),
   };
 }
 
@@ -205,6 +216,9 @@ const FIELDS: Readonly<Record<Exclude<keyof ManifestBody, 'format'>, (value: unk
   timeMs: isTime,
   keys: isWhole,
   isPacked: (value) => value === undefined || value === true,
+  service: (value) =>
+    value === undefined ||
+    (isObject(value) && isText(value['name']) && isWhole(value['version']) && isWhole(value['index'])),
   parts: (value) =>
     Array.isArray(value) &&
     value.every((part) => isObject(part) && isWhole(part['bytes']) && isDigest(part['sha256'])),

@@ -45,6 +45,10 @@ export function* endPart(writer: PartWriter): Task<void> {
   if (writer.bytes === 0) return;
   const plain = joined([...writer.encoded.splice(0), encodeRecords(writer.records.splice(0))]);
   writer.bytes = 0;
+  yield* putPart(writer, plain);
+}
+
+export function* putPart(writer: PartWriter, plain: Uint8Array): Task<void> {
   const name = partName(writer.id, writer.parts.length);
   const bytes = writer.isPacked ? ((yield { type: 'Pack', name, bytes: plain }) as Uint8Array) : plain;
   writer.parts.push({ bytes: bytes.length, sha256: sha256(bytes) });
@@ -82,19 +86,13 @@ export function startReading(manifest: Manifest): PartReader {
 export function* readRecord(reader: PartReader): Task<void> {
   const { manifest, order } = reader;
   while (reader.offset === reader.bytes.length) {
-    const part = manifest.parts[reader.nextPart];
-    if (part === undefined) {
+    if (reader.nextPart === manifest.parts.length) {
       if (order.partition < manifest.partitions) throw damaged(reader, 'ends before the last partition');
       reader.record = undefined;
       return;
     }
-    const name = partName(manifest.id, reader.nextPart);
-    const bytes = yield { type: 'Get', name };
+    reader.bytes = yield* getPart(manifest, reader.nextPart);
     reader.nextPart += 1;
-    const problem = problemWithSize(part, bytes?.length);
-    if (bytes === undefined || problem !== undefined) throw damaged(reader, problem ?? '');
-    if (sha256(bytes) !== part.sha256) throw damaged(reader, 'was changed: its SHA-256 does not match');
-    reader.bytes = manifest.isPacked ? ((yield { type: 'Unpack', name, bytes }) as Uint8Array) : bytes;
     reader.offset = 0;
   }
   const read = decodeRecord(reader.bytes, reader.offset);
@@ -107,6 +105,21 @@ export function* readRecord(reader: PartReader): Task<void> {
   if (reader.count % RECORDS_BETWEEN_PAUSES === 0) yield PAUSE;
 }
 
+/** The plain bytes of a part, after its digest is checked. @throws BackupError that names the part. */
+export function* getPart(manifest: Manifest, number: number): Task<Uint8Array> {
+  const part = manifest.parts[number] as Part;
+  const name = partName(manifest.id, number);
+  const corrupt = (what: string): BackupError => new BackupError('CorruptArtifact', `${name} ${what}`);
+  const bytes = yield { type: 'Get', name };
+  const problem = problemWithSize(part, bytes?.length);
+  if (bytes === undefined || problem !== undefined) throw corrupt(problem ?? '');
+  if (sha256(bytes) !== part.sha256) throw corrupt('was changed: its SHA-256 does not match');
+  return manifest.isPacked ? ((yield { type: 'Unpack', name, bytes }) as Uint8Array) : bytes;
+}
+
+/** The magic bytes of a plain part of a replicated service: "WTBR". */
+export const REPLICA_MARK: Uint8Array = Uint8Array.of(0x57, 0x54, 0x42, 0x52);
+
 /** The magic bytes of a compressed or encrypted part: "WTBP". */
 export const PACKED_MARK: Uint8Array = Uint8Array.of(0x57, 0x54, 0x42, 0x50);
 
@@ -115,7 +128,7 @@ export const PACKED_MARK: Uint8Array = Uint8Array.of(0x57, 0x54, 0x42, 0x50);
  * that has no manifest.
  */
 export function isFirstPart(bytes: Uint8Array): boolean {
-  if (PACKED_MARK.every((byte, at) => bytes[at] === byte)) return true;
+  if ([PACKED_MARK, REPLICA_MARK].some((mark) => mark.every((byte, at) => bytes[at] === byte))) return true;
   const first = decodeRecord(bytes, 0);
   if (!first.ok || first.value.record.type !== 'Partition' || first.value.record.number !== 1) return false;
   return first.value.end === bytes.length || decodeRecord(bytes, first.value.end).ok;

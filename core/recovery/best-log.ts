@@ -61,12 +61,7 @@ export function bestLog(
       raft: restoreRaft({ group, self: survivor.member, voters }, image, monotonicMs(0), 0),
     };
   });
-  const surest = replicas.reduce((a, b) => (b.raft.commit > a.raft.commit ? b : a));
-  const committed = surest.raft.commit;
-  // Without a quorum, a log that ends in a later term can still lack a committed entry (Raft figure 8).
-  const best = replicas
-    .filter(({ raft }) => termAt(raft.log, committed) === termAt(surest.raft.log, committed))
-    .reduce((a, b) => (compareLogs(b, a) > 0 ? b : a));
+  const { best, committed, isNewest } = chooseLog(replicas);
   const others = replicas.filter((other) => other !== best);
   for (const other of others) checkAgreement(best, other);
 
@@ -78,10 +73,7 @@ export function bestLog(
   const isPresent = (voter: NodeId): boolean =>
     survivors.some((one) => one.member === voter && !isAhead(one));
   const isComplete =
-    votersOf(config).length > 0 &&
-    !survivors.some(isAhead) &&
-    hasQuorum(config, isPresent) &&
-    replicas.every((other) => compareLogs(best, other) >= 0);
+    votersOf(config).length > 0 && !survivors.some(isAhead) && hasQuorum(config, isPresent) && isNewest;
   return {
     ...best,
     others,
@@ -93,7 +85,24 @@ export function bestLog(
   };
 }
 
-function compareLogs({ raft: { log: a } }: Replica, { raft: { log: b } }: Replica): number {
+interface WithLog {
+  readonly raft: Pick<RaftState<unknown>, 'log' | 'commit'>;
+}
+
+/** The most up-to-date log that has all entries which are known to be committed. `isNewest` if no other one is more up to date. */
+export function chooseLog<Own extends WithLog>(
+  replicas: readonly Own[],
+): { readonly best: Own; readonly committed: LogIndex; readonly isNewest: boolean } {
+  const surest = replicas.reduce((a, b) => (b.raft.commit > a.raft.commit ? b : a));
+  const committed = surest.raft.commit;
+  // Without a quorum, a log that ends in a later term can still lack a committed entry (Raft figure 8).
+  const best = replicas
+    .filter(({ raft }) => termAt(raft.log, committed) === termAt(surest.raft.log, committed))
+    .reduce((a, b) => (compareLogs(b, a) > 0 ? b : a));
+  return { best, committed, isNewest: replicas.every((other) => compareLogs(best, other) >= 0) };
+}
+
+function compareLogs({ raft: { log: a } }: WithLog, { raft: { log: b } }: WithLog): number {
   return a.lastTerm - b.lastTerm || a.lastIndex - b.lastIndex;
 }
 

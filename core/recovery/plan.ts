@@ -59,6 +59,8 @@ export interface RecoveryPlan {
 export interface RecoveryReport extends EntityDoubts {
   /** No acknowledged write is lost. */
   readonly isComplete: boolean;
+  /** The name of a replicated service; absent for the store. */
+  readonly service?: string;
   readonly folders: readonly {
     readonly name: string;
     readonly node: number;

@@ -14,7 +14,7 @@ export class RecoveryRefused extends Error {
 }
 
 /** The contents of a data folder, without the records of separated values and pages, which are read on demand. */
-export interface Folder {
+export interface Folder<Value = Stored> {
   /** For messages; usually its path. */
   readonly name: string;
   /** The name of the cluster. */
@@ -23,7 +23,7 @@ export interface Folder {
   readonly partitions: number;
   /** The voters with whom the cluster began; none on a node that joined. */
   readonly voters: readonly number[];
-  readonly stored: readonly StoredRecord<Stored>[];
+  readonly stored: readonly StoredRecord<Value>[];
 }
 
 export interface Survivor {
@@ -39,9 +39,7 @@ export interface Survivor {
 
 /** @throws RecoveryRefused */
 export function survivorsOf(folders: readonly Folder[]): readonly Survivor[] {
-  if (folders.length === 0) throw new RecoveryRefused('name at least one data folder of the cluster.');
-  for (const [i, folder] of folders.entries())
-    for (const earlier of folders.slice(0, i)) checkPair(earlier, folder);
+  checkTogether(folders, (folder) => identityOf(folder)?.cluster);
   const heard = folders.flatMap((folder) => identityOf(folder)?.heard ?? []);
   return folders.map((folder): Survivor => {
     const identity = identityOf(folder);
@@ -73,12 +71,21 @@ function groupsOf({ name, stored }: Folder): Survivor['groups'] {
   return groups;
 }
 
-function checkPair(one: Folder, other: Folder): void {
+type ClusterIdOf<Value> = (folder: Folder<Value>) => string | undefined;
+
+/** @throws RecoveryRefused unless the folders are those of different nodes of one cluster. */
+export function checkTogether<Value>(folders: readonly Folder<Value>[], idOf: ClusterIdOf<Value>): void {
+  if (folders.length === 0) throw new RecoveryRefused('name at least one data folder of the cluster.');
+  for (const [i, folder] of folders.entries())
+    for (const earlier of folders.slice(0, i)) checkPair(earlier, folder, idOf);
+}
+
+function checkPair<Value>(one: Folder<Value>, other: Folder<Value>, idOf: ClusterIdOf<Value>): void {
   if (one.cluster !== other.cluster)
     throw ofTwoClusters(one, other, `their names are "${one.cluster}" and "${other.cluster}"`);
   if (one.partitions !== other.partitions)
     throw ofTwoClusters(one, other, `they have ${one.partitions} and ${other.partitions} partitions`);
-  const [id = '', otherId = ''] = [one, other].map((folder) => identityOf(folder)?.cluster);
+  const [id = '', otherId = ''] = [one, other].map(idOf);
   if (id !== '' && otherId !== '' && id !== otherId)
     throw ofTwoClusters(one, other, `their ids are ${id} and ${otherId}`);
   if (one.node === other.node) {
@@ -88,7 +95,11 @@ function checkPair(one: Folder, other: Folder): void {
   }
 }
 
-export function ofTwoClusters(one: Folder, other: Folder, evidence: string): RecoveryRefused {
+export function ofTwoClusters(
+  one: Folder<unknown>,
+  other: Folder<unknown>,
+  evidence: string,
+): RecoveryRefused {
   return new RecoveryRefused(
     `${one.name} and ${other.name} belong to different clusters: ${evidence}. Name the folders of one cluster only.`,
   );

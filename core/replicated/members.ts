@@ -71,3 +71,9 @@ export function handOver({ group }: Work): boolean {
     .toSorted((a, b) => b.match - a.match)
     .some(({ peer }) => transferLeadership(group, peer).type === 'Started');
 }
+
+/** Begins to transfer the leadership to this node, if it can lead. */
+export function handOverTo(work: Work, node: number): void {
+  const member = memberAt(work, node);
+  if (member !== undefined) transferLeadership(work.group, member);
+}

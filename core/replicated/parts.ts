@@ -50,6 +50,14 @@ export function cutPart(
   };
 }
 
+export function* allParts(replica: Replica, maxBytes: number): Generator<Part> {
+  for (let cursor: Cursor | null = FIRST_CURSOR; cursor !== null;) {
+    const { part, next } = cutPart(replica, cursor, maxBytes);
+    yield part;
+    cursor = next;
+  }
+}
+
 /** @param soFar undefined before the first part. */
 export function joinPart(soFar: Replica | undefined, { head, rows }: Part): Replica {
   const tables = soFar === undefined ? [] : tablesOf(soFar);

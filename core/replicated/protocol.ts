@@ -25,7 +25,8 @@ export type ClientRequest =
 export type Request =
   | ClientRequest
   | { readonly change: RosterChange }
-  | { readonly members: true }
+  /** `transferTo` also asks the leader to hand over to that node. Release 0.5.0 ignores it. */
+  | { readonly members: true; readonly transferTo?: number }
   | { readonly handOver: true }
   | { readonly host: HostReport };
 

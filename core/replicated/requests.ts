@@ -13,7 +13,7 @@ import { codeAt, runRead } from './code.js';
 import { whyNoLeader } from './founding.js';
 import { withReport } from './host-facts.js';
 import { encodeWithin, MAX_REQUEST_BYTES } from './limits.js';
-import { describeMembers, handOver } from './members.js';
+import { describeMembers, handOver, handOverTo } from './members.js';
 import { refused, retry, type Answer, type Request } from './protocol.js';
 import {
   applyEntry,
@@ -152,6 +152,7 @@ export function answerReads(work: Work): void {
 
 function read(work: Work, request: Request): string {
   const replica = replicaOf(work);
+  if ('transferTo' in request) handOverTo(work, request.transferTo);
   if ('members' in request) return encodeAnswer(describeMembers(work, replica));
   if (!('read' in request))
     return encodeAnswer({ type: 'Batch', outcomes: [], index: work.state.applied, leader: work.node });

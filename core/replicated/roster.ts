@@ -16,6 +16,9 @@ export interface RosterMember {
   readonly role: 'voter' | 'learner' | 'leaving';
 }
 
+/** The address of a restored member, until a change adds it again with its real one. */
+export const NO_ADDRESS = '';
+
 export interface RosterChange {
   readonly add: readonly RosterMember[];
   readonly promote: readonly number[];
@@ -44,6 +47,8 @@ export function changeRoster(
   }
   for (const { node, address, role } of add) {
     if (remove.includes(node)) return `node ${node} cannot be both added and removed`;
+    const known = members.get(node);
+    if (known?.address === NO_ADDRESS) members.set(node, { ...known, address });
     const staying = [...members.values()].filter((member) => member.role !== 'leaving');
     const other = staying.find((member) => (member.node === node) !== (member.address === address));
     if (other !== undefined)

@@ -35,7 +35,8 @@ export async function askStatus(
 function judge({ status, fields }: AdminResponse): Judgement<ServerStatus> {
   if (status === 404)
     return {
-      reason: 'this server is no node of the store; for a replicated service, use `wavetank members`',
+      reason:
+        'this server has no status. For a machine of your own, ask /readyz; for a replicated service of release 0.5.0, use `wavetank members`',
     };
   if (status !== 200) return {};
   if (typeof fields?.['node'] === 'number' && Array.isArray(fields['groups']))

@@ -30,6 +30,16 @@ import type { Transport } from '../transport/transport.js';
 
 export interface MachineContext extends AccessContext {
   readonly ask: (request: unknown) => Promise<unknown>;
+  readonly state: () => unknown;
+  /** What `wavetank status` shows of the process. */
+  readonly about: () => object;
+}
+
+/** Backups are a part of the store, so `serve` brings them. */
+export interface MachineBackups {
+  readonly routes: RouteTable<Route<unknown>>;
+  metrics(): string;
+  readonly close: () => Promise<void>;
 }
 
 /** How one kind of machine appears over HTTP. */
@@ -50,6 +60,8 @@ export interface MachineApiOptions {
   readonly security: Security;
   readonly host: Host<unknown, unknown, unknown>;
   readonly own: MachineRoutes;
+  readonly about: MachineContext['about'];
+  readonly backups: MachineBackups | undefined;
   readonly transport: Pick<Transport<unknown>, 'tried' | 'whyRefused'>;
   /** The routes and metrics that every kind of machine has from its host. */
   readonly common: { readonly routes: RouteTable<Route<MachineContext>>; metrics(): readonly MetricFamily[] };
@@ -58,7 +70,8 @@ export interface MachineApiOptions {
 }
 
 export async function createMachineApi(options: MachineApiOptions): Promise<Api> {
-  const { host, log, requestTimeoutMs, security, own, common, transport, adminApiKeys } = options;
+  const { host, log, requestTimeoutMs, security, own, common, transport, adminApiKeys, about, backups } =
+    options;
   const guard = adminApiKeys && createAdminGuard(adminApiKeys, log, security.audit);
   const limits = openLimits(options.limits ?? {}, log);
   const { settings } = limits;
@@ -143,6 +156,7 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
     ...ACCESS_ROUTES,
     ...common.routes,
     ...own.routes,
+    ...backups?.routes,
     'POST /v1/ask': {
       ...needs('machine:ask'),
       options: DATA_ROUTE,
@@ -159,7 +173,9 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
     'GET /metrics': {
       ...needs('monitoring:read'),
       rest: () => (_request, reply) =>
-        reply.type(METRICS_TYPE).send(metrics() + limits.metrics() + security.metrics()),
+        reply
+          .type(METRICS_TYPE)
+          .send(metrics() + limits.metrics() + security.metrics() + (backups?.metrics() ?? '')),
     },
     'GET /v1/node-id': { ...needs('open'), rest: () => () => `${options.node}\n` },
     'GET /livez': { ...needs('open'), rest: () => () => 'ok\n' },
@@ -171,7 +187,7 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
       },
     },
   };
-  addRoutes(app, routes, { security, callerOf, ask }, guard);
+  addRoutes(app, routes, { security, callerOf, ask, about, state: () => host.state() }, guard);
   await app.ready();
   return {
     listen: (address) => listenForClients(app, address),

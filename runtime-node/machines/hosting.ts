@@ -3,22 +3,25 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withListsByEntry } from '../../core/machine/list-layout.js';
 import type { Machine } from '../../core/machine/machine.js';
-import { nodeId, type NodeId } from '../../core/machine/units.js';
+import { nodeId } from '../../core/machine/units.js';
 import type { Code } from '../../core/replicated/code.js';
 import { MAX_NODE } from '../../core/replicated/limits.js';
 import { createReplicatedMachine } from '../../core/replicated/machine.js';
 import { problemWithRequest, type Answer, type HostReport } from '../../core/replicated/protocol.js';
 import { isPartKey } from '../../core/replicated/records.js';
 import type { RosterMember } from '../../core/replicated/roster.js';
-import type { ReplicatedState } from '../../core/replicated/state.js';
+import type { ReplicatedState, Tuning } from '../../core/replicated/state.js';
 import type { ClusterVersion } from '../../core/versions/cluster-version.js';
 import type { Deployment } from '../../sim/system/system.js';
 import type { HeapAdvice, HeapGuard } from '../host/heap-watch.js';
 import type { Host } from '../host/host.js';
-import { formatAddress, parseAddress, type Address } from '../support/address.js';
+import { formatAddress } from '../support/address.js';
 import { heapLimit } from '../support/memory-limit.js';
 import { StartRefused } from '../support/start-refused.js';
+import { createAddressBook, LOOK_EVERY_MS, type PeerTransport } from './addresses.js';
 import type { MachineContext, MachineRoutes } from './api.js';
+import { REPLICATED } from './cluster-name.js';
+import { askMembers, OPERATOR_ROUTES } from './operator-routes.js';
 import type { ProcessOptions } from './process-options.js';
 import { createHealthLog, replicatedMetrics, whyNotReady } from './replicated-health.js';
 import { MEMBER_ROUTES, statusOf } from './replicated-routes.js';
@@ -31,8 +34,11 @@ export interface Hosting extends MachineRoutes {
   /** Whether that machine expects each list of `durableFields` in one record. */
   hasWholeLists?(clusterVersion: ClusterVersion): boolean;
   readonly isState?: (key: string) => boolean;
-  /** For a machine whose members change. It is called after each turn, and gives the peers if they have changed. */
-  watch?(state: unknown): ReadonlyMap<NodeId, Address> | undefined;
+  /** For a machine whose members change: keeps the transport's peers current. `watch` is called after each turn. */
+  follow?(
+    transport: PeerTransport,
+    hostOf: () => AnyHost,
+  ): { watch(state: unknown): void; readonly close: () => void };
   handOver?(host: AnyHost): Promise<void>;
   /** The members of the cluster, or why they are not known now. */
   members(ask: MachineContext['ask']): Promise<Members | string>;
@@ -98,10 +104,21 @@ function tell(host: AnyHost, report: HostReport): void {
   host.request({ host: report }).catch(() => undefined);
 }
 
+/** A restore knows no addresses, but a node that joins later needs them in the roster. */
+function listAddresses(host: AnyHost, add: readonly RosterMember[]): void {
+  const { raft } = host.state() as ReplicatedState;
+  if (add.length > 0 && raft.role === 'leader')
+    host.request({ change: { add, promote: [], remove: [] } }).catch(() => undefined);
+}
+
 const [HAND_OVER_TRIES, HAND_OVER_PAUSE_MS] = [50, 20];
 
 /** @throws StartRefused */
-export function replicatedHosting(code: Code, { node, peers, log }: ProcessOptions): Hosting {
+export function replicatedHosting(
+  code: Code,
+  { node, peers, log }: ProcessOptions,
+  tuning: Partial<Tuning>,
+): Hosting {
   if (Math.max(node, ...peers.keys()) > MAX_NODE)
     throw new StartRefused(
       `the nodes of a replicated state machine have ids from 1 to ${MAX_NODE}: change --id and --peers`,
@@ -110,16 +127,15 @@ export function replicatedHosting(code: Code, { node, peers, log }: ProcessOptio
     .map(([id, address]): RosterMember => ({ node: id, address: formatAddress(address), role: 'voter' }))
     .sort((a, b) => a.node - b.node);
   const logHealth = createHealthLog(code, log);
-  let known: readonly RosterMember[] | undefined;
   return {
-    kind: 'replicated',
+    kind: REPLICATED,
     machineAt: (clusterVersion) =>
       createReplicatedMachine({
         code,
         node,
         founders,
         host: { clusterVersion, heap: { limitBytes: heapLimit() } },
-        tuning: { acceptsOtherState: process.env['WAVETANK_ACCEPT_OTHER_STATE'] === '1' },
+        tuning: { ...tuning, acceptsOtherState: process.env['WAVETANK_ACCEPT_OTHER_STATE'] === '1' },
       }),
     finalized: (host, clusterVersion) => tell(host, { clusterVersion }),
     heapGuard: (host) => ({
@@ -127,8 +143,8 @@ export function replicatedHosting(code: Code, { node, peers, log }: ProcessOptio
       report: (isHeapFull) => tell(host, { isHeapFull }),
     }),
     async members(ask) {
-      const answer = (await ask({ members: true })) as Answer;
-      if (answer.type !== 'Members') return 'reason' in answer ? answer.reason : 'no leader has answered';
+      const answer = await askMembers(ask);
+      if (typeof answer === 'string') return answer;
       const addresses = new Map(answer.members.map((member) => [member.node, member.address]));
       return { addresses, version: answer.rosterVersion, canChange: true, isSettled: answer.isSettled };
     },
@@ -136,20 +152,21 @@ export function replicatedHosting(code: Code, { node, peers, log }: ProcessOptio
     problemWith: problemWithRequest,
     statusOf,
     whyNotReady,
-    routes: MEMBER_ROUTES,
+    routes: { ...MEMBER_ROUTES, ...OPERATOR_ROUTES },
     metrics: (state: ReplicatedState) => replicatedMetrics(code, state),
-    watch(state: ReplicatedState) {
-      logHealth(state);
-      const roster = state.replica?.roster;
-      if (roster === undefined || roster === known) return undefined;
-      known = roster;
-      // The flags come first, so that a cluster can move to other addresses.
-      return new Map(
-        roster.map((member) => [
-          nodeId(member.node),
-          peers.get(member.node) ?? (parseAddress(member.address) as Address),
-        ]),
-      );
+    follow(transport, hostOf) {
+      const addresses = createAddressBook({ node, peers, log }, transport);
+      const timer = setInterval(() => {
+        addresses.look();
+        listAddresses(hostOf(), addresses.unlisted());
+      }, LOOK_EVERY_MS);
+      return {
+        watch(state: ReplicatedState) {
+          logHealth(state);
+          addresses.watch(state);
+        },
+        close: () => clearInterval(timer),
+      };
     },
     async handOver(host) {
       for (

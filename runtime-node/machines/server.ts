@@ -18,12 +18,15 @@ import { openScrubbedData } from '../storage/open-data.js';
 import { formatAddress, type Address } from '../support/address.js';
 import { startParts } from '../support/open-parts.js';
 import { StartRefused } from '../support/start-refused.js';
+import { packageVersion } from '../support/version.js';
 import { openTransport } from '../transport/transport.js';
 import { versionToJoin } from '../upgrades/joining.js';
 import { upgradeFamilies } from '../upgrades/reporting.js';
-import { createMachineApi } from './api.js';
+import { createMachineApi, type MachineBackups } from './api.js';
+import { fullClusterName } from './cluster-name.js';
 import { ownHosting, replicatedHosting, type AnyHost } from './hosting.js';
 import type { ProcessOptions } from './process-options.js';
+import { hostSettingsOf } from './settings.js';
 import { upgradeRoutes } from './upgrade-routes.js';
 import { createMachineUpgrade } from './upgrade.js';
 import { withWholeLists } from './whole-lists.js';
@@ -34,7 +37,9 @@ export interface MachineServerOptions extends ProcessOptions {
   readonly advertised?: Address;
   /** For a replicated service: the peer addresses of running nodes, which a node that joins asks for their cluster version. */
   readonly seeds?: readonly Address[];
-  /** Settings by name. Only those of `HostTuning` have an effect; others are accepted and ignored. */
+  /** @internal */
+  readonly openBackups?: ((host: AnyHost) => Promise<MachineBackups>) | undefined;
+  /** Settings by name: those of `HostTuning`, and for a replicated service the timeouts and limits of Raft. Others get a warning. */
   readonly tuning?: HostTuning | (HostTuning & Readonly<Record<string, unknown>>);
 }
 
@@ -69,7 +74,13 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
   if (deployment === undefined)
     throw new StartRefused(`the system "${name}" has no machine to host: make it with defineSystem`);
   const code = codeIn(system);
-  const hosting = code === undefined ? ownHosting(deployment, options) : replicatedHosting(code, options);
+  const { tuning, warnings } = hostSettingsOf(
+    { ...options.tuning, ...options.limits },
+    { isReplicated: code !== undefined, isRecorded: options.record !== undefined },
+  );
+  for (const warning of warnings) log.warn({ event: 'no-effect' }, warning);
+  const hosting =
+    code === undefined ? ownHosting(deployment, options) : replicatedHosting(code, options, tuning);
   const voters = [...peers.keys()].sort((a, b) => a - b);
   if (options.record?.isRedacted === true) {
     throw new StartRefused(
@@ -77,8 +88,9 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
     );
   }
   const node = nodeId(options.node);
-  // Folders and peers of another system, or of another number of nodes, are refused.
-  const cluster = { cluster: `${options.cluster}/${name}/${hosting.kind}`, node, partitions: 1 };
+  const startedAt = performance.now();
+  const fullName = fullClusterName({ cluster: options.cluster, system: name, kind: hosting.kind });
+  const cluster = { cluster: fullName, node, partitions: 1 };
   return startParts(async (parts) => {
     const security = openSecurity(options, log);
     parts.add('security', security.close);
@@ -121,7 +133,7 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
     const transport = await openTransport({
       ...cluster,
       listen: options.peerAddress,
-      ...(hosting.watch && { isOpen: true, ...(advertised && { advertised }) }),
+      ...(hosting.follow && { isOpen: true, ...(advertised && { advertised }) }),
       auth: security.nodeAuth,
       peers: new Map([...peers].filter(([id]) => id !== node).map(([id, address]) => [nodeId(id), address])),
       codec: recorder?.tap(deployment.messageCodec) ?? deployment.messageCodec,
@@ -133,6 +145,8 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       },
     });
     parts.add('transport', () => transport.close());
+    const members = hosting.follow?.(transport, () => host);
+    parts.add('observers', members?.close);
     const machine = refusingBadRequests(hosting.machineAt(clusterVersion));
     let afterTurn = (): void => undefined;
     const host: AnyHost = startHost({
@@ -142,8 +156,7 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       log,
       onFatal,
       watch(state) {
-        const changed = hosting.watch?.(state);
-        if (changed !== undefined) transport.setPeers(changed);
+        members?.watch(state);
         afterTurn();
       },
     });
@@ -156,11 +169,26 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
     );
     parts.add('observers', heap.stop);
     afterTurn = heap.afterTurn;
+    const backups = await options.openBackups?.(host);
+    parts.add('backups', backups?.close);
+    let { clientAddress } = options;
     const api = await createMachineApi({
       ...options,
       security,
       host,
       own: hosting,
+      backups,
+      about: () => ({
+        node,
+        pid: process.pid,
+        uptimeMs: Math.round(performance.now() - startedAt),
+        cluster: options.cluster,
+        version: packageVersion(),
+        dataFolder: storage.folder,
+        clientAddress: formatAddress(clientAddress),
+        peerAddress: formatAddress(transport.address),
+        clusterVersion: upgrade.version(),
+      }),
       transport,
       common: {
         routes: upgradeRoutes({ node, upgrade, transport, hosting, patienceMs: requestTimeoutMs / 4 }),
@@ -169,7 +197,7 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       requestTimeoutMs,
     });
     parts.add('api', api.close);
-    const clientAddress = await api.listen(options.clientAddress);
+    clientAddress = await api.listen(options.clientAddress);
     const canBeChanged = hosting.routes !== undefined || upgrade.version() < CLUSTER_VERSION;
     if (canBeChanged && options.adminApiKeys === undefined && security.gate === undefined)
       warnOfOpenAdmin(clientAddress, log);

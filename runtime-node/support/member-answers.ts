@@ -66,3 +66,12 @@ export interface MayStopAnswer {
   readonly mayStop: boolean;
   readonly reason: string;
 }
+
+/** The HTTP status of each `outcome`. */
+export const OUTCOME_STATUSES = {
+  Done: 200,
+  Unchanged: 200,
+  Refused: 409,
+  Unavailable: 503,
+  Unknown: 504,
+} as const;

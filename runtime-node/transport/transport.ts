@@ -78,7 +78,7 @@ export async function openTransport<Message>(
     (options.speaksPreviousProtocol === true ? FIRST_CLUSTER_VERSION : CLUSTER_VERSION);
   let isUpgraded = options.isUpgraded === true;
   let isStarted = false;
-  let onHello: ((hello: Hello) => void) | undefined;
+  const helloListeners: ((hello: Hello) => void)[] = [];
   let receive: ((from: NodeId, messages: readonly Message[]) => void) | undefined;
 
   // The port may be known only once the node listens on it; no hello is sent before that.
@@ -100,7 +100,7 @@ export async function openTransport<Message>(
   /** Records a peer's client URL. A peer that is still starting has none yet. */
   function learn(said: Hello): void {
     if (said.client !== '') clientUrls.set(nodeId(said.node), said.client);
-    onHello?.(said);
+    for (const listener of helloListeners) listener(said);
   }
 
   /** Decodes a frame and delivers its messages. Returns the reason if it cannot be decoded. */
@@ -175,7 +175,7 @@ export async function openTransport<Message>(
       incoming.renew();
       links.renew();
     },
-    followHellos: (listener) => void (onHello = listener),
+    followHellos: (listener) => void helloListeners.push(listener),
     helloOf: links.helloOf,
     whyRefused: links.whyRefused,
     tried: links.tried,

@@ -11,7 +11,7 @@ const SIM_STORE = 'store page';
 const RUNTIME_FRAMEWORK =
   'libraries support modules tls host storage transport upgrades recorder http security machines facts simulator simulator/requests/recording simulator/gallery simulator/sweep simulator/check';
 const RUNTIME_STORE = `protocol browser client store/node-host.ts store/observe store/ranges store/watches store/backups store/recovery
-  store/upgrades store/retention store/service store/rest store/grpc/messages store/endpoints store/grpc
+  store/upgrades store/retention store/service store/rest store/grpc/messages store/endpoints store/replicated store/grpc
   store/threads store/live store store/embedded store/simulated exercises page cli/shared cli/data cli/cluster cli/sim cli`;
 
 function under(part: string, names: string): readonly string[] {

@@ -131,7 +131,9 @@ test('a replicated service is upgraded under load, goes back, takes a new node, 
     await expect
       .poll(async () => (await cluster.upgrade('finalize', 3, 1)).text)
       .toContain('0.5.0 still runs on node 3');
-    await restart([1], 6);
+    await restart([3], 'current');
+    await restart([1, 2, 3], 6);
+    await restart([2], 'current');
     await cluster.restart([4], 'current');
     const add = ['members', 'add', '4', '--address', cluster.peerAddress(4), '--timeout', '120000'];
     expect(await run([...add, '--endpoints', cluster.endpoints.join()])).toMatchObject({ code: 0 });

@@ -3,7 +3,7 @@
 import type { GroupId, NodeId } from '../../machine/units.js';
 import { nodeOfMember } from '../../placement/member-id.js';
 import { memberOf, nameNodes } from '../../placement/roster.js';
-import { majorityOf } from '../../raft/configuration.js';
+import { whyVoterIsNeeded } from '../../raft/spare-voter.js';
 import { membersOfGroup } from '../group-rosters.js';
 import type { Turn } from '../turn.js';
 import { isHosted } from '../views.js';
@@ -53,13 +53,11 @@ function problemIn(
   const { voters, outgoing, committed } = led.report;
   if (!committed && isOwn) return 'is changing its leader or its members';
   for (const half of [voters, outgoing]) {
-    if (!half.includes(self)) continue;
-    const others = half.filter((node) => node !== self);
-    const quorum = majorityOf(half.length);
-    if (others.length < quorum) return 'has fewer than 3 voters, so it needs each of them';
-    const missing = others.filter((node) => !canBeCountedOn(turn, node, led, staying));
-    if (others.length - missing.length < quorum)
-      return `would lose its quorum: wait for ${nameNodes(missing.map(nodeOfMember))} to run and catch up`;
+    const why = whyVoterIsNeeded(half, self, {
+      isUpToDate: (node) => canBeCountedOn(turn, node, led, staying),
+      name: (nodes) => nameNodes(nodes.map(nodeOfMember)),
+    });
+    if (why !== undefined) return why;
   }
   return undefined;
 }

@@ -10,16 +10,22 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 
 import { NODE_TUNING } from '../../../core/settings/tuning.js';
 import { MAX_MEMBERS } from '../../../core/placement/roster.js';
+import { codeIn } from '../../../core/replicated/carried.js';
+import type { Code } from '../../../core/replicated/code.js';
+import { MAX_NODE } from '../../../core/replicated/limits.js';
 import { formatAddress, type Address } from '../../support/address.js';
 import type { Recovery } from '../../store/recovery/recovery.js';
 import { peerList } from '../shared/addresses.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { refuse, refuseArguments } from '../shared/refuse.js';
+import { refuseStoreFlags } from './machine-flags.js';
+import { serviceOf } from './serve.js';
 import { parseSettings, settingTexts, type Settings } from './settings.js';
 import { shellLine } from './up-plan.js';
 
 interface RecoverFlags {
+  readonly system?: string;
   readonly to?: string;
   readonly peers?: ReadonlyMap<number, Address>;
   readonly cluster?: string;
@@ -71,6 +77,7 @@ export function recoverCommand(): Command {
         .argParser(parseSettings)
         .default({}, 'none'),
     )
+    .option('--system <file>', 'for a replicated service: the file that its nodes ran')
     .option('--yes', 'do not ask before the new folders are written')
     .option('--json', 'print one JSON object')
     .addHelpText(
@@ -96,13 +103,16 @@ function parseSkip(text: string): number {
 
 async function recover(paths: readonly string[], flags: RecoverFlags, command: Command): Promise<void> {
   checkFlags(paths, flags, command);
+  const code = await codeOf(flags, command);
   // Loaded here, so that the other commands start without LevelDB and the core.
-  const [{ openRecovery }, { RecoveryRefused }, { BackupError }, { checkTarget }] = await Promise.all([
-    import('../../store/recovery/recovery.js'),
-    import('../../../core/recovery/survivors.js'),
-    import('../../../core/backup/outcome.js'),
-    import('../../store/backups/new-cluster.js'),
-  ]);
+  const [{ openRecovery }, { openServiceRecovery }, { RecoveryRefused }, { BackupError }, { checkTarget }] =
+    await Promise.all([
+      import('../../store/recovery/recovery.js'),
+      import('../../store/replicated/recovery.js'),
+      import('../../../core/recovery/survivors.js'),
+      import('../../../core/backup/outcome.js'),
+      import('../../store/backups/new-cluster.js'),
+    ]);
   const {
     retryWindow = NODE_TUNING.retryWindow.default,
     separateValuesFrom = NODE_TUNING.separateValuesFrom.default,
@@ -112,11 +122,14 @@ async function recover(paths: readonly string[], flags: RecoverFlags, command: C
   let recovery: Recovery | undefined;
   try {
     if (flags.to !== undefined) await checkTarget(flags.to);
-    recovery = await openRecovery(paths, workFolder(), {
-      tuning,
-      skip: flags.skip,
-      isAtomic: flags.atomic === true,
-    });
+    recovery =
+      code === undefined
+        ? await openRecovery(paths, workFolder(), {
+            tuning,
+            skip: flags.skip,
+            isAtomic: flags.atomic === true,
+          })
+        : await openServiceRecovery(paths, workFolder(), { code, peers: flags.peers });
     await reportAndWrite(recovery, flags, command);
   } catch (error) {
     if (error instanceof RecoveryRefused || error instanceof BackupError) refuse(error.message);
@@ -124,6 +137,24 @@ async function recover(paths: readonly string[], flags: RecoverFlags, command: C
   } finally {
     await recovery?.close();
   }
+}
+
+/** Undefined for the store. */
+async function codeOf({ system, peers }: RecoverFlags, command: Command): Promise<Code | undefined> {
+  if (system === undefined) return undefined;
+  const code = codeIn((await serviceOf(system, command))?.system);
+  if (code === undefined)
+    refuseArguments(
+      command,
+      `${system} exports no replicated service. For the store and its entities, leave out --system.`,
+    );
+  refuseStoreFlags(command, ['--skip', '--atomic', '--allow-lost-partitions']);
+  if (Math.max(...(peers?.keys() ?? [])) > MAX_NODE)
+    refuseArguments(
+      command,
+      `the nodes of a replicated service have ids from 1 to ${MAX_NODE}: change --peers.`,
+    );
+  return code;
 }
 
 function checkFlags(
@@ -210,7 +241,10 @@ async function reportAndWrite(recovery: Recovery, flags: RecoverFlags, command: 
   const ids = [...peers.keys()].sort((a, b) => a - b);
   const folders = await recovery.write(to, cluster, ids);
   const common = [
-    ...['--cluster', cluster, '--partitions', String(recovery.partitions)],
+    ...['--cluster', cluster],
+    ...(flags.system === undefined
+      ? ['--partitions', String(recovery.partitions)]
+      : ['--system', flags.system]),
     ...['--peers', [...peers].map(([id, address]) => `${id}=${formatAddress(address)}`).join(',')],
     ...settingTexts(flags.set).flatMap((text) => ['--set', text]),
   ];

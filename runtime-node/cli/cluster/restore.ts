@@ -2,16 +2,19 @@
 
 import { Command, Option } from 'commander';
 
+import { leafOf, manifestsIn } from '../../../core/backup/catalog.js';
 import { chooseChain } from '../../../core/backup/choose-chain.js';
 import { DEFAULT_FENCING_GAP, underPrefixes, type UnknownKeys } from '../../../core/backup/restore.js';
 import { MAX_MEMBERS } from '../../../core/placement/roster.js';
 import type { Restored, RestoreRequest } from '../../store/backups/restore.js';
+import type { RestoredService } from '../../store/replicated/restore.js';
 import { moment } from '../data/key-value.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { addFlags } from '../shared/flag-table.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { storeOptionsOf } from './backup-flags.js';
 import { backupId, readCatalog, reportingRefusals } from './backup-source.js';
+import { refuseStoreFlags } from './machine-flags.js';
 import { DEFAULT_PARTITIONS, STORE_FLAGS, type StoreFlags } from './node-flags.js';
 import { shellLine } from './up-plan.js';
 
@@ -83,9 +86,10 @@ async function run(id: string | undefined, flags: Flags, command: Command): Prom
       '--backup-store is needed: the folder or the s3://BUCKET/PREFIX that has the backups.',
     );
   const request = requestOf(flags, command);
-  const [{ openStore }, { restore, isoTime }] = await Promise.all([
+  const [{ openStore }, { restore, isoTime }, { restoreService }] = await Promise.all([
     import('../../store/backups/store.js'),
     import('../../store/backups/restore.js'),
+    import('../../store/replicated/restore.js'),
   ]);
   const stopping = new AbortController();
   const stop = (): void => stopping.abort('the restore was interrupted, and nothing was restored');
@@ -93,11 +97,20 @@ async function run(id: string | undefined, flags: Flags, command: Command): Prom
   try {
     const store = await openStore(options);
     const catalog = await readCatalog(store, stopping.signal);
+    const named = manifestsIn(catalog).filter((manifest) => id === undefined || manifest.id === id);
+    if (named.length > 0 && named.every(({ service }) => service !== undefined))
+      refuseStoreFlags(command, ['--at', '--fencing-gap', '--unknown-keys']);
     const chain = chooseChain(catalog, id, request.timeMs, isoTime);
-    const restored = await restore(store, { ...request, catalog, chain }, stopping.signal);
-    const ids = chain.map((link) => link.id);
-    const json = JSON.stringify({ outcome: 'Ok', ...restored, chain: ids });
-    process.stdout.write(flags.json === true ? `${json}\n` : describe(restored, ids.at(-1) ?? '', flags));
+    const leaf = leafOf(chain);
+    const { service } = leaf;
+    const restored =
+      service === undefined
+        ? await restore(store, { ...request, catalog, chain }, stopping.signal)
+        : await restoreService({ ...leaf, service }, request, { store, signal: stopping.signal });
+    const json = JSON.stringify({ outcome: 'Ok', ...restored, chain: chain.map((link) => link.id) });
+    const text =
+      'service' in restored ? describeService(restored, leaf.id, flags) : describe(restored, leaf.id, flags);
+    process.stdout.write(flags.json === true ? `${json}\n` : text);
   } finally {
     process.off('SIGINT', stop).off('SIGTERM', stop);
   }
@@ -119,7 +132,7 @@ function requestOf(flags: Flags, command: Command): Omit<RestoreRequest, 'catalo
   return { target, voters, timeMs: at?.getTime(), cluster, only, fencingGap, unknownKeys: flags.unknownKeys };
 }
 
-function describe(restored: Restored, id: string, { to, nodes, id: node, unknownKeys }: Flags): string {
+function describe(restored: Restored, id: string, flags: Flags): string {
   const { cluster, partitions, timeMs, keys, sequences, ranges, splits } = restored;
   const prefixes = restored.policies.map(({ prefix }) => JSON.stringify(prefix));
   const same = [
@@ -127,24 +140,44 @@ function describe(restored: Restored, id: string, { to, nodes, id: node, unknown
     cluster,
     ...(partitions === DEFAULT_PARTITIONS ? [] : ['--partitions', `${partitions}`]),
   ];
-  const peers = Array.from({ length: nodes }, (_, i) => `${i + 1}=HOST:PORT`).join(',');
-  const data = node === undefined ? `${to.replace(/\/$/, '')}/node-1` : to;
-  const serve = shellLine(['serve', '--id', `${node ?? 1}`, '--data', data, ...same, '--peers', peers]);
-  const up = shellLine(['up', '--data', to, '--nodes', `${nodes}`, ...same]);
   const lines = [
     `restored ${count(keys, 'key')} and ${count(sequences, 'sequence')} as of ${new Date(timeMs).toISOString()} from the backup ${id}`,
     ...(ranges === 0
       ? []
       : [`It has ${count(ranges, 'range')} in ${count(ranges - splits, 'registered key space')}.`]),
     ...(prefixes.length === 0 ? [] : [`It has the retention policies of ${prefixes.join(', ')}.`]),
-    ...doubtsOf(restored, unknownKeys),
+    ...doubtsOf(restored, flags.unknownKeys),
+    ...howToStart(same, flags),
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+function describeService(
+  { service, cluster, keys, timeMs }: RestoredService,
+  id: string,
+  flags: Flags,
+): string {
+  const lines = [
+    `restored ${count(keys, 'key')} as of ${new Date(timeMs).toISOString()} from the backup ${id}`,
+    `FILE must export the service "${service.name}", with version ${service.version} or with that as \`previous\`.`,
+    ...howToStart(['--cluster', cluster, '--system', 'FILE'], flags),
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+/** @param same the arguments that all nodes need. */
+function howToStart(same: readonly string[], { to, nodes, id: node }: Flags): readonly string[] {
+  const peers = Array.from({ length: nodes }, (_, i) => `${i + 1}=HOST:PORT`).join(',');
+  const data = node === undefined ? `${to.replace(/\/$/, '')}/node-1` : to;
+  const serve = shellLine(['serve', '--id', `${node ?? 1}`, '--data', data, ...same, '--peers', peers]);
+  const up = shellLine(['up', '--data', to, '--nodes', `${nodes}`, ...same]);
+  return [
     ...(node === undefined && nodes % 2 === 1 ? ['Start the cluster on this computer:', `  ${up}`] : []),
     node === undefined
       ? 'To run it elsewhere, move each folder to its computer, and start its node like this:'
       : 'Start the node:',
     `  ${serve}`,
   ];
-  return `${lines.join('\n')}\n`;
 }
 
 function doubtsOf(

@@ -2,6 +2,7 @@
 
 import { Command } from 'commander';
 
+import { codeIn } from '../../../core/replicated/carried.js';
 import type { ServerOptions } from '../../store/server-options.js';
 import { formatAddress, isEverywhere, type Address } from '../../support/address.js';
 import { reasonOf } from '../../support/reason.js';
@@ -13,6 +14,7 @@ import { dataFolderFor, loadService, machineIn, type Service } from '../../store
 import { stopOnSignals } from '../shared/signals.js';
 import { backupOptionsOf } from './backup-flags.js';
 import { limitYoungGeneration, tuneV8ForServer } from './engine.js';
+import { checkMachineFlags } from './machine-flags.js';
 import { NODE_FLAGS, type ServeFlags } from './node-flags.js';
 import { defaultPageAddress, refusePageOfMachine } from './page-flag.js';
 import { recordOptionsOf } from './record-flags.js';
@@ -72,11 +74,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
   const record = recordOptionsOf(flags, command);
   const count = threadCountOf(flags, { service, record, memoryBytes }, command);
   const backups = backupOptionsOf(flags, command);
-  if (backups !== undefined && machineIn(service) !== undefined)
-    refuseArguments(
-      command,
-      '--backup-store is for the key/value store and entities, not for a machine of your own.',
-    );
+  const unused = checkMachineFlags(service, flags, command);
   const security = securityFilesOf(flags, flags.id, command);
   // Loaded here, so that the other commands start without LevelDB, fastify and the core.
   const [{ startServer }, { createLog }, { readTlsIdentity }] = await Promise.all([
@@ -85,10 +83,11 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     import('../../tls/server-certificate.js'),
   ]);
   const log = createLog(flags.logLevel, { node: flags.id });
+  for (const warning of unused) log.warn({ event: 'no-effect' }, warning);
   if (service !== undefined) logStrayRejections(log);
   const tracing = tracingOf(flags, command, (message) => log.warn({}, message));
   if (tracing !== undefined && machineIn(service) !== undefined)
-    log.warn({}, 'no traces are sent: a machine of your own has none');
+    log.warn({}, 'no traces are sent: only the store and entities have them');
   try {
     const tls = security.tls && readTlsIdentity(security.tls, Date.now());
     const options: ServerOptions = {
@@ -125,7 +124,11 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     const machine = machineIn(service);
     if (machine !== undefined) {
       const { startMachineServer } = await import('../../machines/server.js');
-      const own = await startMachineServer(machine, options);
+      const { openReplicatedBackups } = await import('../../store/replicated/backups.js');
+      const own = await startMachineServer(machine, {
+        ...options,
+        openBackups: codeIn(machine) && ((host) => openReplicatedBackups(machine.name, options, host)),
+      });
       return stopOnSignals(async (othersGoOn) => {
         if (othersGoOn) await own.handOver?.();
         await own.stop();

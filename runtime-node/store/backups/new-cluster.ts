@@ -22,7 +22,7 @@ import { cleanedRecord, isRecordOf } from '../../../core/wire/records/history-re
 import { referencesIn } from '../../../core/wire/records/leaf-pages.js';
 import { decodeStored, encodeStored, encodeStoredPieces } from '../../../core/wire/records/stored.js';
 import { syncFolder } from '../../storage/files.js';
-import { openStorage } from '../../storage/open.js';
+import { openStorage, type StorageOptions } from '../../storage/open.js';
 import { codeOf, STILL_DURABLE } from '../../storage/trouble.js';
 import { StartRefused } from '../../support/start-refused.js';
 import { fileTrouble } from './folder-files.js';
@@ -59,6 +59,15 @@ export interface WrittenCluster {
   readonly folders: readonly string[];
 }
 
+/** How the records of a machine lie in a data folder. */
+export type RecordLayout<Value> = Pick<StorageOptions<Value>, 'codec' | 'isState' | 'fileKindOf'>;
+
+export const STORE_LAYOUT: RecordLayout<Stored> = {
+  codec: { encode: encodeStored, encodePieces: encodeStoredPieces, decode: decodeStored },
+  isState: isStateKey,
+  fileKindOf,
+};
+
 const WRITE_BYTES = 4 << 20;
 
 /** @throws BackupError, or the error of `fill`. The target folder is then unchanged. */
@@ -66,7 +75,30 @@ export async function writeNewCluster(
   plan: NewCluster,
   fill: (writer: ClusterWriter) => Promise<void>,
 ): Promise<WrittenCluster> {
-  const { only, seed = randomBytes(16).toString('hex') } = plan;
+  const { seed = randomBytes(16).toString('hex') } = plan;
+  const voters = plan.voters.toSorted((a, b) => a - b).map(nodeId);
+  const folders = await writeFolders(plan, STORE_LAYOUT, async (opened) => {
+    const write = async (changes: Changes): Promise<void> => {
+      // Large changes are written to one node at a time, because each storage makes several copies in memory.
+      if (changes.some(isLarge)) for (const folder of opened) await folder.write(changes);
+      else await Promise.all(opened.map((folder) => folder.write(changes)));
+    };
+    await fill({
+      write,
+      copyState: (group, state, read) => copyState({ group, state, voters }, read, write),
+    });
+    for (const folder of opened) await folder.write([foundingIdentity(seed, voters, folder.node)]);
+  });
+  return { clusterId: foundedClusterId(seed), folders };
+}
+
+/** Like `writeNewCluster`, for any kind of record. @returns the paths of the folders. */
+export async function writeFolders<Value>(
+  plan: NewCluster,
+  layout: RecordLayout<Value>,
+  fill: (folders: readonly NodeFolder<Value>[]) => Promise<void>,
+): Promise<readonly string[]> {
+  const { only } = plan;
   const target = resolve(plan.target);
   const voters = plan.voters.toSorted((a, b) => a - b).map(nodeId);
   const nodes = only === undefined ? voters : [nodeId(only)];
@@ -74,26 +106,17 @@ export async function writeNewCluster(
     only === undefined ? join(root, `node-${node}`) : root;
   await checkTarget(target);
   await buildAside(target, async (aside) => {
-    const opened: NodeFolder[] = [];
+    const opened: NodeFolder<Value>[] = [];
     try {
       for (const node of nodes)
-        opened.push(await openNodeFolder(folderOf(aside, node), { ...plan, voters }, node));
-      const write = async (changes: Changes): Promise<void> => {
-        // Large changes are written to one node at a time, because each storage makes several copies in memory.
-        if (changes.some(isLarge)) for (const folder of opened) await folder.write(changes);
-        else await Promise.all(opened.map((folder) => folder.write(changes)));
-      };
-      await fill({
-        write,
-        copyState: (group, state, read) => copyState({ group, state, voters }, read, write),
-      });
-      for (const folder of opened) await folder.write([foundingIdentity(seed, voters, folder.node)]);
+        opened.push(await openNodeFolder(folderOf(aside, node), { ...plan, voters }, node, layout));
+      await fill(opened);
     } finally {
       for (const folder of opened) await folder.close();
     }
     for (const node of nodes) await syncFolder(folderOf(aside, node));
   });
-  return { clusterId: foundedClusterId(seed), folders: nodes.map((node) => folderOf(target, node)) };
+  return nodes.map((node) => folderOf(target, node));
 }
 
 function isLarge(change: StorageChange<Stored>): boolean {
@@ -157,20 +180,23 @@ async function buildAside(target: string, build: (aside: string) => Promise<void
   }
 }
 
-interface NodeFolder {
+interface NodeFolder<Value> {
   readonly node: NodeId;
-  write(changes: Changes): Promise<void>;
+  write(changes: readonly StorageChange<Value>[]): Promise<void>;
   close(): Promise<void>;
 }
 
-async function openNodeFolder(folder: string, plan: NewCluster, node: NodeId): Promise<NodeFolder> {
+async function openNodeFolder<Value>(
+  folder: string,
+  plan: NewCluster,
+  node: NodeId,
+  layout: RecordLayout<Value>,
+): Promise<NodeFolder<Value>> {
   const { cluster, partitions, voters } = plan;
-  const storage = await openStorage<Stored>({
+  const storage = await openStorage({
     folder,
     identity: { cluster, node, partitions, voters },
-    codec: { encode: encodeStored, encodePieces: encodeStoredPieces, decode: decodeStored },
-    isState: isStateKey,
-    fileKindOf,
+    ...layout,
     savesMemory: true,
   });
   let writes = 0;

@@ -86,8 +86,7 @@ export async function restore(
     unknownKeys,
     [...laterSequences].map(([name, { record }]) => [name, record.currentValue, record.revision]),
   ]);
-  const suffix = `-restored-${foundedClusterId(seed).slice(0, 6)}`;
-  const { cluster = oldName.replace(/-restored-[\da-f]{6}$/, '') + suffix } = request;
+  const { cluster = restoredName(oldName, seed) } = request;
   let counts: (RestoreCounts & RestoredPolicies) | undefined;
   const plan = { target, cluster, partitions, voters, only: only?.node, seed };
   const written = await writeNewCluster(plan, async ({ write }) => {
@@ -100,6 +99,10 @@ export async function restore(
   const found = counts as RestoreCounts & RestoredPolicies;
   const all = [...ofKeys, ...warnings, ...policyWarnings(chain, timeMs, found)];
   return { ...written, ...found, cluster, partitions, timeMs, warnings: all };
+}
+
+export function restoredName(oldName: string, seed: string): string {
+  return `${oldName.replace(/-restored-[\da-f]{6}$/, '')}-restored-${foundedClusterId(seed).slice(0, 6)}`;
 }
 
 /** The backup format that omitted retention policies, although its clusters had them. */

@@ -31,12 +31,17 @@ import { overlap, targetBelow } from './restore-root.js';
 import { restore } from './restore.js';
 import { runTask } from './run-task.js';
 import { cancelled, openStore } from './store.js';
-import { takeBackup, type BackupRequest } from './take.js';
+import { storeSubject, takeBackup, type BackupRequest, type BackupSubject } from './take.js';
 
-/** The requests reject with `BackupError`. Ids are GUIDs in lower case. */
-export interface BackupService {
+export interface BackupService extends BackupJobs {
   /** Wraps the machine, so that the service sees its steps. */
   around(machine: NodeMachine): NodeMachine;
+}
+
+/** The requests reject with `BackupError`. Ids are GUIDs in lower case. */
+export interface BackupJobs {
+  /** Reads the catalog, so that the time of the last backup survives a restart, and wrong settings show before the first backup. */
+  started(): void;
   take(request: BackupRequest): Promise<BackupInfo>;
   list(): Promise<readonly BackupInfo[]>;
   chain(id: string): Promise<readonly BackupInfo[]>;
@@ -78,6 +83,30 @@ const WARN_EVERY_MS = 60_000;
 
 /** @throws StartRefused for invalid options. A failing store does not keep the node from starting. */
 export async function createBackupService(options: BackupOptions, node: BackupNode): Promise<BackupService> {
+  const cutter = createCutter(node, options.cutTimeoutMs ?? DEFAULT_CUT_TIMEOUT_MS);
+  const jobs = await openBackupJobs(options, node, storeSubject(cutter));
+  return {
+    ...jobs,
+    around(machine) {
+      const followed = cutter.around(machine);
+      return {
+        ...followed,
+        start(boot) {
+          const step = followed.start(boot);
+          jobs.started();
+          return step;
+        },
+      };
+    },
+  };
+}
+
+/** Like `createBackupService`, for any subject. */
+export async function openBackupJobs(
+  options: BackupOptions,
+  node: Pick<BackupNode, 'cluster' | 'node' | 'dataFolder' | 'log'>,
+  subject: BackupSubject,
+): Promise<BackupJobs> {
   const { cluster, dataFolder, log } = node;
   const seldom = saySeldom(WARN_EVERY_MS);
   const formerKeys = options.formerKeys && {
@@ -91,13 +120,12 @@ export async function createBackupService(options: BackupOptions, node: BackupNo
     throw new StartRefused(
       `the backup folder ${store.folder} overlaps the data folder: give one on another disk`,
     );
-  const cutter = createCutter(node, options.cutTimeoutMs ?? DEFAULT_CUT_TIMEOUT_MS);
   const counts = newCounts();
   const stopping = new AbortController();
   const { signal } = stopping;
   // Every request to the store listens to this signal, and many clients may list at once.
   setMaxListeners(0, signal);
-  const own = (): ClusterIdentity => ({ cluster, clusterId: cutter.state()?.identity?.cluster ?? '' });
+  const own = (): ClusterIdentity => ({ cluster, clusterId: subject.clusterId() });
   let queue: Promise<unknown> = Promise.resolve();
   let waiting = 0;
   let onStop: (() => void) | undefined;
@@ -127,7 +155,7 @@ export async function createBackupService(options: BackupOptions, node: BackupNo
   }
 
   async function collectGarbage(isDryRun: boolean): Promise<GarbageReport> {
-    const found = findGarbage(await readCatalog(), own(), options.retention ?? {}, cutter.nowMs());
+    const found = findGarbage(await readCatalog(), own(), options.retention ?? {}, subject.nowMs());
     const garbage = await provenGarbage(store, found, signal);
     if (!isDryRun) await deleteGarbage(store, garbage, deleting, signal);
     return reportOf(garbage, !isDryRun);
@@ -147,7 +175,7 @@ export async function createBackupService(options: BackupOptions, node: BackupNo
     const startedAt = performance.now();
     counts.isRunning = true;
     try {
-      const info = await takeBackup({ store, cutter, node: node.node, own, deleting, signal }, request);
+      const info = await takeBackup({ store, subject, node: node.node, own, deleting, signal }, request);
       const { backupId, parentBackupId, sizeBytes } = info;
       counts.made[parentBackupId === null ? 'Full' : 'Incremental'] += 1;
       counts.lastSuccessMs = Date.parse(info.createdAtUtc);
@@ -199,19 +227,7 @@ export async function createBackupService(options: BackupOptions, node: BackupNo
   }
 
   return {
-    around(machine) {
-      const followed = cutter.around(machine);
-      return {
-        ...followed,
-        start(boot) {
-          const step = followed.start(boot);
-          // Read the catalog at the start, so that the time of the last backup survives a restart, and wrong settings show before
-          // the first backup.
-          inTurn(readCatalog).catch(warn('the backups cannot be listed'));
-          return step;
-        },
-      };
-    },
+    started: () => void inTurn(readCatalog).catch(warn('the backups cannot be listed')),
     take: (request) => inTurn(() => take(request)),
     list: async () => infosOfCatalog(await readCatalog(), own()),
     chain: async (id) => infosOfChain(chainOf(await readCatalog(), id), own()),

@@ -2,7 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 
-import { captureBackup } from '../../../core/backup/capture.js';
+import { captureBackup, type BackupPlan } from '../../../core/backup/capture.js';
 import {
   chainOf,
   chooseParent,
@@ -20,7 +20,7 @@ import { BackupError } from '../../../core/backup/outcome.js';
 import type { Cutter } from './cutter.js';
 import { infoOf, type BackupInfo } from './info.js';
 import { packs } from './packing.js';
-import { runTask } from './run-task.js';
+import { runTask, type Surroundings } from './run-task.js';
 import type { BackupStore } from './store.js';
 
 export interface BackupRequest {
@@ -29,9 +29,17 @@ export interface BackupRequest {
   readonly parent?: string | undefined;
 }
 
+/** What a node backs up: the store, or a replicated service. */
+export interface BackupSubject {
+  clusterId(): string;
+  nowMs(): number;
+  /** Fixes a consistent state, then calls `planOf`, and writes the parts. */
+  capture(planOf: () => BackupPlan, surroundings: Surroundings): Promise<Manifest>;
+}
+
 export interface Taker {
   readonly store: BackupStore;
-  readonly cutter: Cutter;
+  readonly subject: BackupSubject;
   readonly node: number;
   readonly own: () => ClusterIdentity;
   readonly deleting: (id: string, files: number, reason: string) => void;
@@ -40,9 +48,9 @@ export interface Taker {
 
 /** @throws BackupError */
 export async function takeBackup(taker: Taker, request: BackupRequest): Promise<BackupInfo> {
-  const { store, cutter, node, signal } = taker;
+  const { store, subject, node, signal } = taker;
   const id = randomUUID();
-  const createdMs = cutter.nowMs();
+  const createdMs = subject.nowMs();
   const catalog = request.kind === 'Incremental' ? await store.catalog(signal) : undefined;
   const written: string[] = [];
   const noting: BackupStore = {
@@ -55,11 +63,11 @@ export async function takeBackup(taker: Taker, request: BackupRequest): Promise<
   const gaps = { count: 0, first: [] as string[] };
   let manifest: Manifest;
   try {
-    manifest = await cutter.withCut(signal, (images, load) => {
+    const planOf = (): BackupPlan => {
       // The cluster's id is read only after the cut, because a node that has just started may not know it earlier.
       const own = taker.own();
       const { parent, substitution = null } = (catalog && chooseParent(catalog, own, request.parent)) ?? {};
-      const plan = {
+      return {
         id,
         requested: request.kind,
         parent,
@@ -72,9 +80,8 @@ export async function takeBackup(taker: Taker, request: BackupRequest): Promise<
           if ((gaps.count += 1) <= MAX_NAMED_GAPS) gaps.first.push(JSON.stringify(key));
         },
       };
-      if (parent !== undefined && isBehind(images, parent.timeMs)) throw parentIsAhead(parent);
-      return runTask(captureBackup(images, plan), { store: noting, signal, load });
-    });
+    };
+    manifest = await subject.capture(planOf, { store: noting, signal });
     await checkStillThere(store, manifest, signal);
   } catch (error) {
     // Parts that cannot be deleted now are garbage-collected later.
@@ -94,6 +101,20 @@ export async function takeBackup(taker: Taker, request: BackupRequest): Promise<
 }
 
 const MAX_NAMED_GAPS = 5;
+
+export function storeSubject(cutter: Cutter): BackupSubject {
+  return {
+    clusterId: () => cutter.state()?.identity?.cluster ?? '',
+    nowMs: () => cutter.nowMs(),
+    capture: (planOf, surroundings) =>
+      cutter.withCut(surroundings.signal, (images, load) => {
+        const plan = planOf();
+        if (plan.parent !== undefined && isBehind(images, plan.parent.timeMs))
+          throw parentIsAhead(plan.parent);
+        return runTask(captureBackup(images, plan), { ...surroundings, load });
+      }),
+  };
+}
 
 function parentIsAhead({ id }: Manifest): BackupError {
   return new BackupError(

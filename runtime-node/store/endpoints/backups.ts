@@ -5,13 +5,12 @@ import type { FastifyRequest } from 'fastify';
 import { backupIdOf } from '../../../core/backup/manifest.js';
 import { needs, needsWithAdminKey, type RouteTable } from '../../security/routes.js';
 import { BadRequest } from '../../support/problem.js';
-import type { BackupService } from '../backups/service.js';
+import type { BackupJobs } from '../backups/service.js';
 import { garbageMessage, infoMessage, listMessage, restoreMessage } from '../grpc/messages/backup.js';
 import { readMessage, type Message } from '../grpc/messages/reader.js';
 import { backupRoute, readChainPath, readDryRunQuery } from '../rest/backups.js';
 import { readBody } from '../rest/fields.js';
-import type { ApiBackend } from '../service/backend.js';
-import { backupsOf, leafIn, restoreBackup, takeBackup } from '../service/calls/backup.js';
+import { backupsOf, leafIn, restoreBackup, takeBackup, type BackupBackend } from '../service/calls/backup.js';
 import type { RequestReader } from '../service/request-reader.js';
 import {
   problemWithLeaf,
@@ -22,7 +21,12 @@ import {
 import { jsonOf } from '../../http/admin-body.js';
 import type { Endpoint } from './endpoint.js';
 
-export const BACKUP_ENDPOINTS: RouteTable<Endpoint> = {
+/** A replicated service has these routes too, so they need nothing else of the store. */
+interface BackupEndpoint extends Endpoint {
+  readonly rest: ReturnType<typeof backupRoute>;
+}
+
+export const BACKUP_ENDPOINTS: RouteTable<BackupEndpoint> = {
   'GET /v1/backups': {
     grpc: '/Backups/ListBackups',
     ...needs('backups:read'),
@@ -84,11 +88,11 @@ interface Reading {
 }
 
 function backup<Answer>(
-  run: (service: BackupService, request: RequestReader) => Promise<Answer>,
+  run: (service: BackupJobs, request: RequestReader) => Promise<Answer>,
   message: (answer: Answer) => Message,
   { check, readRest = (request) => readBody(check === undefined ? '{}' : jsonOf(request)) }: Reading = {},
-): Pick<Endpoint, 'rest' | 'call'> {
-  async function execute(backend: ApiBackend, request: RequestReader): Promise<Answer> {
+): Pick<BackupEndpoint, 'rest' | 'call'> {
+  async function execute(backend: BackupBackend, request: RequestReader): Promise<Answer> {
     const problem = check?.(request);
     if (problem !== undefined) throw new BadRequest(problem);
     return run(backupsOf(backend), request);

@@ -10,10 +10,7 @@ import { join, resolve } from 'node:path';
 
 import { Level } from 'level';
 
-import { fileKindOf, isStateKey } from '../../../core/actors/background-writer/journal.js';
-import type { Stored } from '../../../core/messages/disk.js';
 import { damaged, holdsNoData, RecoveryRefused, type Folder } from '../../../core/recovery/survivors.js';
-import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
 import { StartRefused } from '../../support/start-refused.js';
 import { FolderDamaged } from '../../storage/damage.js';
 import { readIdentity, type FolderIdentity } from '../../storage/identity.js';
@@ -25,6 +22,7 @@ import { peek } from '../../storage/peek.js';
 import { recordFilesIn, RECORDS_FOLDER } from '../../storage/record-files.js';
 import { IDENTITY_KEY, unsealRecord } from '../../storage/record.js';
 import { codeOf, reasonOf } from '../../storage/trouble.js';
+import type { RecordLayout } from '../backups/new-cluster.js';
 
 /** A folder whose database was rebuilt without its manifest. */
 export interface RebuiltFolder {
@@ -35,7 +33,7 @@ export interface RebuiltFolder {
   readonly leftOut: readonly string[];
 }
 
-export interface OldFolder extends Folder {
+export interface OldFolder<Stored> extends Folder<Stored> {
   /** If this is set, records may be missing or old. Each must be compared with its reference. */
   readonly rebuilt: RebuiltFolder | undefined;
   /**
@@ -48,6 +46,9 @@ export interface OldFolder extends Folder {
   close(): Promise<void>;
 }
 
+/** @throws RecoveryRefused for a folder of another kind. */
+export type LayoutOf<Stored> = (path: string, identity: FolderIdentity) => RecordLayout<Stored>;
+
 interface Lock {
   close(): Promise<void>;
 }
@@ -56,7 +57,11 @@ interface Lock {
  * @param work a folder that does not exist yet, for the copy. The caller removes it.
  * @throws RecoveryRefused
  */
-export async function openOldFolder(path: string, work: string): Promise<OldFolder> {
+export async function openOldFolder<Stored>(
+  path: string,
+  work: string,
+  layoutOf: LayoutOf<Stored>,
+): Promise<OldFolder<Stored>> {
   const copy = resolve(work, 'copy');
   let lock: Lock | undefined;
   let storage: Storage<Stored> | undefined;
@@ -71,14 +76,7 @@ export async function openOldFolder(path: string, work: string): Promise<OldFold
     const rebuilt = await copyDatabase(path, copy, join(work, 'tables'));
     await copyLogAndRecords(path, copy);
     const identity = await identityOf(path, copy);
-    const codec = { encode: encodeStored, decode: decodeStored };
-    const opened = await openStorage<Stored>({
-      folder: copy,
-      identity,
-      codec,
-      isState: isStateKey,
-      fileKindOf,
-    });
+    const opened = await openStorage({ folder: copy, identity, ...layoutOf(path, identity) });
     storage = opened;
     const { cluster, node, partitions, voters } = identity;
     const read = (key: string): Promise<Stored | undefined> =>

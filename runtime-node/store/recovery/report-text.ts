@@ -212,7 +212,9 @@ function verdict(report: RecoveryReport): string {
         (nodes.length === 0
           ? ''
           : ` Missing ${nodes.length === 1 ? 'is node' : 'are nodes'} ${listed(nodes)}.`),
-      'What was written after the newest change of a partition cannot be listed. Locks and sequences that were first used then begin anew.',
+      report.service !== undefined
+        ? 'The commands after the newest change cannot be listed. Ids and tokens that they handed out may be handed out again.'
+        : 'What was written after the newest change of a partition cannot be listed. Locks and sequences that were first used then begin anew.',
       ...(mayCut
         ? ['--atomic takes back the transactions that are cut in half, and the writes after them.']
         : []),

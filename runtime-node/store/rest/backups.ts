@@ -1,15 +1,14 @@
 /** The special parts of the REST routes for backups: two requests without a body, and the form of a refusal. */
 
-import type { FastifyRequest } from 'fastify';
+import type { FastifyRequest, RouteHandlerMethod } from 'fastify';
 
 import { BackupError, type BackupOutcome } from '../../../core/backup/outcome.js';
 import { readBody } from './fields.js';
 import { BadRequest } from '../../support/problem.js';
 import type { RequestReader } from '../service/request-reader.js';
 import { problemWithId } from '../service/requests/backup.js';
-import type { RestHandler } from './context.js';
+import type { BackupBackend } from '../service/calls/backup.js';
 import { sendJson } from '../../http/send.js';
-import type { ApiBackend } from '../service/backend.js';
 
 export const BACKUP_STATUSES: Readonly<Record<BackupOutcome, number>> = {
   NotConfigured: 503,
@@ -29,8 +28,8 @@ export const BACKUP_STATUSES: Readonly<Record<BackupOutcome, number>> = {
 };
 
 export function backupRoute(
-  run: (backend: ApiBackend, request: FastifyRequest) => Promise<unknown>,
-): RestHandler {
+  run: (backend: BackupBackend, request: FastifyRequest) => Promise<unknown>,
+): (context: { readonly backend: BackupBackend }) => RouteHandlerMethod {
   return ({ backend }) =>
     async (request, reply) => {
       try {

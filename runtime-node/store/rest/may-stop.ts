@@ -1,29 +1,12 @@
 /** `GET /v1/cluster/may-stop`: whether every partition keeps its quorum without this node. */
 
-import { sendJson } from '../../http/send.js';
+import { mayStopHandler } from '../../http/may-stop.js';
 import type { MayStopAnswer } from '../../support/member-answers.js';
 import { askAdmin } from '../service/admin-request.js';
 import type { ClusterBackend } from '../service/cluster-backend.js';
 import type { RestHandler } from './context.js';
 
-/**
- * The route needs no credentials, so its cost is bounded: only one check of the cluster runs at a time. Callers that arrive
- * meanwhile share the next check, so each answer is newer than its request.
- */
-export const mayStopRoute: RestHandler = ({ backend }) => {
-  let running: Promise<unknown> = Promise.resolve();
-  let next: Promise<MayStopAnswer> | undefined;
-  return async (_request, reply) => {
-    next ??= running.then(() => {
-      next = undefined;
-      return mayStop(backend);
-    });
-    running = next.catch(() => undefined);
-    const answer = await next;
-    reply.code(answer.mayStop ? 200 : 503).header('cache-control', 'no-store');
-    return sendJson(reply, JSON.stringify(answer));
-  };
-};
+export const mayStopRoute: RestHandler = ({ backend }) => mayStopHandler(() => mayStop(backend));
 
 async function mayStop(backend: ClusterBackend): Promise<MayStopAnswer> {
   const { report, reason } = await askAdmin(backend, { type: 'ListMembers' });

@@ -2,7 +2,12 @@
 
 import type { GroupId, NodeId } from '../../../core/machine/units.js';
 import { type AdminAnswer, type MembersReport, type AdminOutcome } from '../../../core/messages/admin.js';
-import type { ChangeAnswer, MemberAnswer, MembersAnswer } from '../../support/member-answers.js';
+import {
+  OUTCOME_STATUSES,
+  type ChangeAnswer,
+  type MemberAnswer,
+  type MembersAnswer,
+} from '../../support/member-answers.js';
 import type { LocalRole } from '../../protocol/server-status.js';
 import { askAdmin } from './admin-request.js';
 import type { ClusterBackend } from './cluster-backend.js';
@@ -51,17 +56,11 @@ export async function moveReplica(
   return describeAnswer(await askAdmin(backend, { type: 'MoveReplica', partition, from, to }));
 }
 
-const STATUSES: Readonly<Record<AdminOutcome, number>> = {
-  Done: 200,
-  Unchanged: 200,
-  Refused: 409,
-  Unavailable: 503,
-  Unknown: 504,
-};
-
 /** The HTTP status of an administrative answer. */
 export function statusOf({ outcome, refusal }: AdminAnswer | ChangeAnswer): number {
-  return outcome === 'Refused' && refusal === 'InvalidInput' ? 400 : STATUSES[outcome as AdminOutcome];
+  return outcome === 'Refused' && refusal === 'InvalidInput'
+    ? 400
+    : OUTCOME_STATUSES[outcome as AdminOutcome];
 }
 
 export function describeAnswer({ outcome, refusal, reason, version }: AdminAnswer): ChangeAnswer {

@@ -2,23 +2,26 @@
 
 import { backupIdOf, type BackupKind } from '../../../../core/backup/manifest.js';
 import { BackupError } from '../../../../core/backup/outcome.js';
-import type { BackupService } from '../../backups/service.js';
+import type { BackupJobs } from '../../backups/service.js';
 import { NO_BACKUPS } from '../no-backups.js';
 import { BadRequest } from '../../../support/problem.js';
 import { INT64, type RequestReader } from '../request-reader.js';
-import type { ApiBackend } from '../backend.js';
 
-export function backupsOf({ backups }: ApiBackend): BackupService {
+export interface BackupBackend {
+  readonly backups?: BackupJobs | undefined;
+}
+
+export function backupsOf({ backups }: BackupBackend): BackupJobs {
   if (backups === undefined) throw new BackupError(NO_BACKUPS.outcome, NO_BACKUPS.detail);
   return backups;
 }
 
 /** Every backup is of the whole cluster, so the kinds `Full` and `Coordinated` are the same. */
 export function takeBackup(
-  service: BackupService,
+  service: BackupJobs,
   kind: BackupKind,
   reader?: RequestReader,
-): ReturnType<BackupService['take']> {
+): ReturnType<BackupJobs['take']> {
   return service.take({ kind, parent: backupIdOf(reader?.text('parentBackupId') ?? '') });
 }
 
@@ -28,9 +31,6 @@ export function leafIn(reader: RequestReader): string {
   return id;
 }
 
-export function restoreBackup(
-  service: BackupService,
-  reader: RequestReader,
-): ReturnType<BackupService['restore']> {
+export function restoreBackup(service: BackupJobs, reader: RequestReader): ReturnType<BackupJobs['restore']> {
   return service.restore(leafIn(reader), reader.text('targetDir'), reader.integer('targetTimeMs', INT64, 0));
 }

@@ -1,0 +1,64 @@
+/** Which of the store's settings the host of a user's machine uses. Earlier releases accepted all, so the others only get a warning. */
+
+import { DEFAULT_RAFT_OPTIONS } from '../../core/raft/defaults.js';
+import type { Tuning } from '../../core/replicated/state.js';
+import type { ClientLimitName } from '../http/limits.js';
+
+const OF_CLIENT_PORT: readonly ClientLimitName[] = [
+  'maxConnections',
+  'maxRequestsPerConnection',
+  'maxRequestsUnderWay',
+  'maxDataBodyBytes',
+  'maxSingleBodyBytes',
+  'maxReceivingBytes',
+  'maxParsedBytes',
+  'maxSendingBytes',
+  'transferTimeoutMs',
+  'keepAliveMs',
+];
+const OF_EVERY_HOST: readonly string[] = [...OF_CLIENT_PORT, 'requestTimeoutMs', 'maxHeapPercent'];
+
+/** By setting: the field of a replicated node's tuning, and its least value. */
+const OF_REPLICATED = new Map<string, readonly [field: keyof Tuning, least: number]>([
+  ['heartbeatIntervalMs', ['heartbeatIntervalMs', 1]],
+  ['electionTimeoutMs', ['electionTimeoutMs', 1]],
+  ['maxAppendBytes', ['maxAppendBytes', 1]],
+  ['maxInflightAppends', ['maxInflightAppends', 1]],
+  ['maxInflightBytes', ['maxInflightBytes', 1]],
+  ['maxUncommittedBytes', ['maxUncommittedBytes', 1]],
+  ['maxPromotionLag', ['maxPromotionLag', 0]],
+  ['keepEntries', ['keepEntries', 0]],
+  ['maxKeepEntries', ['maxKeepEntries', 0]],
+  ['maxKeepBytes', ['maxKeepBytes', 0]],
+]);
+
+export interface HostSettings {
+  readonly tuning: Partial<Tuning>;
+  /** One for each setting that has no effect. */
+  readonly warnings: readonly string[];
+}
+
+export function hostSettingsOf(
+  settings: object,
+  { isReplicated, isRecorded }: { readonly isReplicated: boolean; readonly isRecorded: boolean },
+): HostSettings {
+  const tuning: Record<string, number> = {};
+  const warnings: string[] = [];
+  for (const [name, value] of Object.entries(settings) as [string, number | undefined][]) {
+    if (value === undefined || OF_EVERY_HOST.includes(name)) continue;
+    if (isRecorded && name === 'minFreeDiskBytes') continue;
+    const [field, least = 0] = (isReplicated ? OF_REPLICATED.get(name) : undefined) ?? [];
+    if (field === undefined) warnings.push(noEffectOf(`the setting ${name}`, isReplicated));
+    else if (Number.isSafeInteger(value) && value >= least) tuning[field] = value;
+    else warnings.push(`the setting ${name} has no effect: give a whole number of ${least} or more`);
+  }
+  const { electionTimeoutMs, heartbeatIntervalMs } = { ...DEFAULT_RAFT_OPTIONS, ...tuning };
+  if (electionTimeoutMs >= 2 * heartbeatIntervalMs) return { tuning, warnings };
+  const { electionTimeoutMs: _, heartbeatIntervalMs: __, ...others } = tuning;
+  const tooShort = `electionTimeoutMs (${electionTimeoutMs}) must be at least twice heartbeatIntervalMs (${heartbeatIntervalMs}), so both keep their defaults`;
+  return { tuning: others, warnings: [...warnings, tooShort] };
+}
+
+export function noEffectOf(what: string, isReplicated: boolean): string {
+  return `${what} has no effect on ${isReplicated ? 'a replicated service' : 'a machine of your own'}: leave it out`;
+}

@@ -1,0 +1,91 @@
+/** The store's backup service and its routes, on a node of a replicated service. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { BackupError } from '../../../core/backup/outcome.js';
+import { captureReplica } from '../../../core/backup/replica-parts.js';
+import type { Answer } from '../../../core/replicated/protocol.js';
+import type { ReplicaAt } from '../../../core/replicated/refounding.js';
+import type { ReplicatedState } from '../../../core/replicated/state.js';
+import type { AnyHost } from '../../machines/hosting.js';
+import type { ProcessOptions } from '../../machines/process-options.js';
+import { whyNotReady } from '../../machines/replicated-health.js';
+import type { MachineBackups } from '../../machines/api.js';
+import { DEFAULT_CUT_TIMEOUT_MS, type BackupOptions } from '../backups/options.js';
+import { runTask } from '../backups/run-task.js';
+import { openBackupJobs } from '../backups/service.js';
+import { cancelled } from '../backups/store.js';
+import type { BackupSubject } from '../backups/take.js';
+import { BACKUP_ENDPOINTS } from '../endpoints/backups.js';
+
+const LOOK_EVERY_MS = 20;
+const ONLY_FULL = 'a replicated service has no incremental backups';
+
+/** Without `backups`, the routes say how to get them. @throws StartRefused */
+export async function openReplicatedBackups(
+  name: string,
+  options: ProcessOptions & { readonly backups?: BackupOptions | undefined },
+  host: AnyHost,
+): Promise<MachineBackups> {
+  const clusterId = (): string => `${(host.state() as ReplicatedState).cluster}`;
+  const subject: BackupSubject = {
+    clusterId,
+    nowMs: () => Date.now(),
+    async capture(planOf, surroundings) {
+      const timeMs = Date.now();
+      const current = await currentReplica(
+        host,
+        surroundings.signal,
+        options.backups?.cutTimeoutMs ?? DEFAULT_CUT_TIMEOUT_MS,
+      );
+      const plan = planOf();
+      const substitution = plan.requested === 'Incremental' ? ONLY_FULL : null;
+      return runTask(
+        captureReplica(name, current, { ...plan, substitution, clusterId: clusterId(), timeMs }),
+        surroundings,
+      );
+    },
+  };
+  const backups = options.backups && (await openBackupJobs(options.backups, options, subject));
+  backups?.started();
+  const { 'POST /v1/restore': _, ...endpoints } = BACKUP_ENDPOINTS;
+  return {
+    routes: Object.fromEntries(
+      Object.entries(endpoints).map(([path, row]) => [
+        path,
+        { ...row, rest: () => row.rest({ backend: { backups } }) },
+      ]),
+    ),
+    metrics: () => backups?.metrics() ?? '',
+    close: async () => backups?.close(),
+  };
+}
+
+/** This node's replica, once it has every command that was acknowledged before the call. @throws BackupError */
+export async function currentReplica(
+  host: Pick<AnyHost, 'request' | 'state'>,
+  signal: AbortSignal,
+  timeoutMs: number,
+): Promise<ReplicaAt> {
+  const deadline = performance.now() + timeoutMs;
+  let committed = Infinity;
+  for (;;) {
+    if (committed === Infinity) {
+      // The request fails only if the node is stopping.
+      const answer = (await host.request({ position: true }, signal).catch(() => undefined)) as
+        Answer | undefined;
+      if (answer?.type === 'Batch') committed = answer.index;
+    }
+    if (signal.aborted) throw cancelled(signal);
+    const state = host.state() as ReplicatedState;
+    const why = whyNotReady(state);
+    if (why === undefined && state.replica !== undefined && state.applied >= committed)
+      return { replica: state.replica, index: state.applied };
+    if (performance.now() >= deadline)
+      throw new BackupError(
+        'PartitionCaptureFailed',
+        why ?? 'this node lags behind the leader: ask another node',
+      );
+    await sleep(LOOK_EVERY_MS);
+  }
+}

@@ -1,0 +1,77 @@
+import { expect, it } from 'vitest';
+import { recoverReplica } from '../../../core/recovery/replicated.js';
+import { codeIn } from '../../../core/replicated/carried.js';
+import type { Stored } from '../../../core/replicated/records.js';
+import { ownRecord, sharedRecords } from '../../../core/replicated/refounding.js';
+import { defineReplicated } from '../../../sim/replicated/define.js';
+import { defined } from '../../defined.js';
+import { handCluster, map } from '../replicated/cluster.js';
+
+function folderOf(disks: ReadonlyMap<number, ReadonlyMap<string, Stored>>, node: number) {
+  const stored = [...defined(disks.get(node))]
+    .map(([key, value]) => ({ key, value }))
+    .sort((a, b) => (a.key < b.key ? -1 : 1));
+  return { name: `node-${node}`, cluster: 'old', node, partitions: 1, voters: [], stored };
+}
+
+const recover = (folders: readonly ReturnType<typeof folderOf>[], system: unknown = map) =>
+  recoverReplica(folders, { code: defined(codeIn(system)), acceptsOtherState: false });
+
+function refound(
+  cluster: ReturnType<typeof handCluster>,
+  state: ReturnType<typeof recover>,
+  nodes: readonly number[],
+) {
+  const plan = { seed: 'new', voters: [1, 2, 3] };
+  for (const node of nodes) {
+    const changes = [...sharedRecords(state, plan), ownRecord(plan, node)].filter(
+      (each) => each.type === 'Put',
+    );
+    cluster.disks.set(node, new Map(changes.map(({ key, value }) => [key, value])));
+    cluster.start(node);
+  }
+  cluster.run(5_000);
+}
+
+it('keeps an acknowledged command that no folder knows to be committed, and does not mix with a running old leader', () => {
+  const cluster = handCluster(map, { hasMarks: true });
+  cluster.stop(3);
+  cluster.ask({ command: ['a', 1] });
+
+  const recovered = recover([3, 2].map((node) => folderOf(cluster.disks, node)));
+  cluster.ask({ command: ['only old', 1] });
+  const { log } = cluster.state(1).raft;
+  refound(cluster, recovered, [2, 3]);
+  cluster.ask({ command: ['b', 1] }, 2);
+
+  expect(recovered.report.partitions).toMatchObject([
+    { isComplete: true, source: 2, committed: recovered.index - 1 },
+  ]);
+  expect(cluster.ask({ read: 'keys' }, 3)).toEqual({ type: 'Done', value: ['a', 'b'] });
+  expect(cluster.ask({ read: 'keys' }, 1)).toMatchObject({ type: 'Retry' });
+  expect(cluster.state(1).raft.log).toEqual(log);
+  expect(() => recover([1, 2].map((node) => folderOf(cluster.disks, node)))).toThrow('different clusters');
+});
+
+it('does not count an older copy for a majority', () => {
+  const cluster = handCluster(map, { hasMarks: true });
+  const copy = folderOf(cluster.disks, 2);
+  cluster.ask({ command: ['a', 1] });
+  cluster.run(3_000);
+
+  const { report } = recover([copy, folderOf(cluster.disks, 3)]);
+
+  expect(report).toMatchObject({
+    isComplete: false,
+    folders: [{ isOlderCopy: true }, { isOlderCopy: false }],
+  });
+});
+
+it('refuses code that makes another state of the commands of release 0.5.0', () => {
+  const cluster = handCluster(map, {}, 1, { 1: 1e9 });
+  cluster.ask({ command: ['a', 1] });
+  cluster.run(3_000);
+  const changed = defineReplicated({ ...map.definition, apply: () => 0 });
+
+  expect(() => recover([folderOf(cluster.disks, 1)], changed)).toThrow('makes another state');
+});
