@@ -68,13 +68,19 @@ export function withMemberChanges(scenario: Scenario<Settings>): Scenario<Settin
   const kind = drawBelow(streamOf(seed, 'fault', 'members or disks'), 3, 0);
   const kept =
     kind === 0
-      ? scenario
+      ? withFaults({ ...scenario, faults: [] }, scenario.faults.map(withKnownLoss))
       : { ...scenario, faults: scenario.faults.filter(({ type }) => type !== 'SwapDisk') };
   if (kind !== 1 || settings.isUpgrade) return kept;
   return withFaults(
     { ...kept, spares: SPARES },
     drawMemberChanges({ seed, nodes, spares: SPARES, groups: 1, paceMs: PACE_MS }, calm.atMs),
   );
+}
+
+/** An older copy is swapped in only when the other nodes have stored that it is behind, which takes some paces. */
+function withKnownLoss(fault: Fault): Fault {
+  if (fault.type !== 'SwapDisk' || fault.disk !== 'older copy') return fault;
+  return { ...fault, atMs: fault.atMs >>> 1, ageMs: fault.ageMs + 2 * PACE_MS };
 }
 
 function withFaults(scenario: Scenario<Settings>, more: readonly Fault[]): Scenario<Settings> {

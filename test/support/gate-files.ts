@@ -30,6 +30,7 @@ export const SLOW: readonly string[] = [
   'test/core/node/upgrade.test.ts',
   'test/core/node/values.test.ts',
   'test/sim/replicated/checks.test.ts',
+  'test/sim/replicated/older-copy.test.ts',
   'test/core/partition/holds.test.ts',
   'test/core/partition/past.test.ts',
   'test/core/partition/scan.test.ts',

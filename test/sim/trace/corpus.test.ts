@@ -39,7 +39,7 @@ describe('the folder of traces', () => {
   it('has one trace of each released format, and the scenarios', () => {
     const traces = RELEASED_FORMATS.map((format) => `format-${format}.jsonl`);
 
-    expect(filesIn(TRACES)).toEqual(['README.md', ...traces, 'runtime', 'scenarios']);
+    expect(filesIn(TRACES)).toEqual(['README.md', ...traces, 'replicated', 'runtime', 'scenarios']);
   });
 
   it('has no scenario without a mistake', () => {

@@ -7,6 +7,7 @@ import { NODE_HEALTH } from './bugs/node-health.js';
 import { ASSERTIONS } from './bugs/assertions.js';
 import { COMPARISONS } from './bugs/comparisons.js';
 import { REPLICATED } from './bugs/replicated.js';
+import { REPLICATED_OPERATION } from './bugs/replicated-operation.js';
 import { MACHINE_CHECKS } from './bugs/machine-checks.js';
 import { AGEING } from './bugs/packing.js';
 import { MEMORY_BY_TEST } from './bugs/memory.js';
@@ -37,6 +38,7 @@ const ALL = [
     RECORDINGS,
     RELEASED,
     REPLICATED,
+    REPLICATED_OPERATION,
   ].flatMap((byTest) => Object.values(byTest).flat()),
 ];
 const MOST_SEEDS = 60;
