@@ -8,7 +8,7 @@ import type { Address } from '../../runtime-node/support/address.js';
 import { createLog } from '../../runtime-node/support/log.js';
 import type { Hello } from '../../runtime-node/transport/hello.js';
 import { handCluster } from '../core/replicated/cluster.js';
-import { defined } from '../defined.js';
+import { defined } from '../support/defined.js';
 
 describe('a setting', () => {
   const of = (settings: object, isReplicated = true) =>

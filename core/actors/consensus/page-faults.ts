@@ -13,7 +13,7 @@ import { missingForEntry, missingForOperation, missingForSearch } from '../../pa
 import { entryAt } from '../../raft/log.js';
 import { decodeEntry } from '../../wire/operations/command.js';
 import { withPageLoaded } from '../../wire/records/leaf-pages.js';
-import { answer, overloaded, tryAgain } from '../answer.js';
+import { answer, overloaded } from '../answer.js';
 import { damageRefusal, isDamaged } from '../damage.js';
 import { whyFull } from '../mailbox.js';
 import { send, type Turn } from '../turn.js';
@@ -102,28 +102,6 @@ export function loadForLog(turn: Turn, opened: OpenGroup, missing: readonly Page
     changePaging(opened, { prefetch: { through, since: turn.now.monotonic } });
   }
   load(turn, opened, wanted);
-}
-
-/**
- * Called when waiting work keeps too many pages in memory. A scan loads its pages in many rounds, and needs them all at once. So all
- * scans that have begun must begin again later, but for the oldest. Other work needs few rounds.
- */
-export function putOffLaterScans(turn: Turn, own: Consensus): void {
-  const scans = own.open.flatMap((opened) =>
-    (opened.paging?.waits ?? EMPTY_LIST).flatMap(({ work, since }) =>
-      since !== undefined && work.type !== 'Search' && work.execution.operation.type === 'Scan'
-        ? [{ opened, work, since }]
-        : [],
-    ),
-  );
-  const reason = `the scans on this node have used up their ${turn.limits.pinnedPageBytes} bytes of memory for keys from the disk`;
-  for (const { opened, work } of scans.sort((a, b) => a.since - b.since).slice(1)) {
-    changePaging(opened, {
-      waits: (opened.paging?.waits ?? EMPTY_LIST).filter((wait) => wait.work !== work),
-    });
-    own.openReads -= 1;
-    answer(turn, work.execution, tryAgain(opened, reason));
-  }
 }
 
 /** The pages that a group loads at a time, for its log or for other work. */

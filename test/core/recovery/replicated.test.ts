@@ -4,7 +4,7 @@ import { codeIn } from '../../../core/replicated/carried.js';
 import type { Stored } from '../../../core/replicated/records.js';
 import { ownRecord, sharedRecords } from '../../../core/replicated/refounding.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import { handCluster, map } from '../replicated/cluster.js';
 
 function folderOf(disks: ReadonlyMap<number, ReadonlyMap<string, Stored>>, node: number) {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { nodeOf } from '../../../core/replicated/roster.js';
-import { defined } from '../../defined.js';
+import { defined } from '../../support/defined.js';
 import { handCluster, map } from './cluster.js';
 
 /** Node 1 leads. The copies lack the second command. */

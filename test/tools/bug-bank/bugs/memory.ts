@@ -134,7 +134,7 @@ export const MEMORY_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'scans-pin-without-bound',
       'any number of scans keep their pages in memory',
-      edit('core/actors/consensus/page-faults.ts', '.slice(1)', '.slice(scans.length)'),
+      edit('core/actors/consensus/pinned-pages.ts', '.slice(1)', '.slice(scans.length)'),
     ),
     bug(
       'page-loads-ignore-bytes',

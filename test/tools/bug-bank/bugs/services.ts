@@ -259,8 +259,8 @@ export const SERVICES: readonly Bug[] = [
     'a page that is full says that there is no other',
     edit(
       SCAN,
-      '    hasMore = shown === items || lookedAt === most;\n    if (hasMore) return false;',
-      '    if (shown === items || lookedAt === most) return false;',
+      '    hasMore = shown === items || lookedAt === most || nameBytes > MAX_PAGE_BYTES;\n    if (hasMore) return false;',
+      '    if (shown === items || lookedAt === most || nameBytes > MAX_PAGE_BYTES) return false;',
     ),
   ),
   bug(
