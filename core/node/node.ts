@@ -40,6 +40,7 @@ import { mayWait } from './waiting-events.js';
 import { finishPurges } from './replicas.js';
 import { send } from '../actors/turn.js';
 import { mapOf } from '../actors/views.js';
+import { nodeOfMember } from '../placement/member-id.js';
 import { mapVersion } from '../placement/partition-map.js';
 import { withWorkersNews, workersHeard } from './threads/main-thread.js';
 
@@ -161,6 +162,10 @@ function enter(
     groups = radixSet(groups, id, withFields(group, { raft, alarmAt }));
   });
   const { lastWrite, durableWrite, held, diskWork, timerAt, clock, isDiskLow } = state;
+  // This node may have a new member id now.
+  const fullHeaps = state.membership.fullHeaps?.map((heap) =>
+    nodeOfMember(heap.node) === nodeOfMember(options.node) ? { ...heap, node: options.node } : heap,
+  );
   // Changing `fresh` in place is safe: this step has created it, and nothing else refers to it yet.
   const begun: NodeState = Object.assign(fresh, {
     lastWrite,
@@ -175,6 +180,7 @@ function enter(
     membership: {
       ...fresh.membership,
       ...(state.membership.upgrade && { upgrade: state.membership.upgrade }),
+      ...(fullHeaps && { fullHeaps }),
       maintenanceAt: monotonicMs(now.monotonic + options.electionTimeoutMs),
     },
     identity: wasMember ? identity : { ...identity, progress: 0 },

@@ -151,6 +151,11 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'a pre-vote changes nothing',
   },
   {
+    scenario: 'new-member-with-full-heap',
+    mistakes: ['new-member-forgets-full-heap'],
+    breaks: 'no new data in a full heap',
+  },
+  {
     scenario: 'stalled-worker-returns-leader',
     mistakes: ['check-forgets-pause-of-worker'],
     breaks: 'leaders step down',

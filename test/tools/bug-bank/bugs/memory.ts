@@ -98,6 +98,11 @@ export const MEMORY: readonly Bug[] = [
     ),
   ),
   bug(
+    'new-member-forgets-full-heap',
+    'a node forgets that its heap is full when it becomes a member',
+    edit('core/node/node.ts', '...(fullHeaps && { fullHeaps }),', '...(fullHeaps && {}),'),
+  ),
+  bug(
     'plans-unbounded',
     'long scripts begin although their plans have no room',
     edit('core/actors/scripts/scripts.ts', '?? 0) >= planBytes', '?? 0) < 0'),
