@@ -30,7 +30,7 @@ export function always<State, Stored>(
   return { type: 'always', name, holds };
 }
 
-/** Makes a coverage goal: some run of a sweep must reach it, or the sweep is not `valid`. */
+/** Makes a coverage goal: some run of a sweep must reach it, or a sweep of 200 seeds is `unknown`. */
 export function sometimes<State, Stored>(
   name: string,
   holds: Predicate<State, Stored>,
