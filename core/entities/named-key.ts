@@ -14,7 +14,7 @@ export const MAX_NAMED_KEY: number = 255;
 export function namedKey(effect: Effect, input: unknown, isEnabled: boolean): string | undefined {
   if (!namesItsKey(effect)) return undefined;
   if (!isEnabled) throw new Error(whyNoNamedKey(effect.name));
-  const key: unknown = effect.idempotencyKey?.(input);
+  const key: unknown = effect.idempotencyKey?.from(input);
   if (typeof key === 'string' && key !== '' && key.length <= MAX_NAMED_KEY && key.isWellFormed()) return key;
   const got = typeof key === 'string' ? `a text of ${key.length}` : `a value of the type ${typeof key}`;
   throw new Error(

@@ -35,10 +35,10 @@ export interface EffectDefinition<In, Out, Fake> {
    */
   readonly stopMs?: number;
   /**
-   * The whole idempotency key of a call, such as ``({ invoice }) => `pay-${invoice}` ``. `run` gets it unchanged, also after a
-   * restore. It must be pure, and give 1 to 255 characters. Without it, a key is the same only for the attempts of one call.
+   * The whole idempotency key of a call, such as ``{ from: ({ invoice }) => `pay-${invoice}` }``. `run` gets it unchanged, also
+   * after a restore. `from` must be pure, and give 1 to 255 characters. Without it, a key is the same only for the attempts of one call.
    */
-  idempotencyKey?(input: NoInfer<In>): string;
+  readonly idempotencyKey?: { from(input: NoInfer<In>): string };
   /** For programs of release 0.5.0: the part of the input from which a workflow guesses a key. Replace it with `idempotencyKey`, which is ignored beside it. */
   identity?(input: NoInfer<In>): unknown;
   /** Runs on a node, after the call is committed. If it throws, it is tried again with the same `key`. */
@@ -137,17 +137,17 @@ export function defineEffect<In, Out, Fake>(
 
 type KeyFields = Pick<EffectDefinition<never, unknown, unknown>, 'name' | 'idempotencyKey' | 'identity'>;
 
-/** An effect of release 0.5.0 may have its own field `idempotencyKey`. It keeps its guessed keys. */
+/** An effect of release 0.5.0 may have its own text or function `idempotencyKey`. It keeps its guessed keys. */
 export function namesItsKey({ idempotencyKey, identity }: KeyFields): boolean {
-  return typeof idempotencyKey === 'function' && identity === undefined;
+  return typeof idempotencyKey?.from === 'function' && identity === undefined;
 }
 
 function warningsOfKey(effect: KeyFields): readonly string[] {
   if (effect.idempotencyKey === undefined || namesItsKey(effect)) return [];
   const remedy =
-    typeof effect.idempotencyKey === 'function'
+    typeof effect.idempotencyKey?.from === 'function'
       ? 'remove identity'
-      : 'give a function that takes the input, such as `({ invoice }) => invoice`';
+      : 'write it as `idempotencyKey: { from: ({ invoice }) => invoice }`';
   return [`effect "${effect.name}": idempotencyKey is ignored, so the keys are guessed; ${remedy}`];
 }
 

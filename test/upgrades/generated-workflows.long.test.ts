@@ -114,7 +114,7 @@ test.each([4, 5, 6] as const)(
     const { problemWithEntities } = await importRelease<typeof Entities>(version, 'core/machine/entity.js');
     const { warningsOf } = await importRelease<typeof Fields>(version, 'core/machine/definition-fields.js');
     const fake = { initial: {}, receive: () => 0 };
-    const pay = { name: 'pay', timeoutMs: 1, idempotencyKey: String, run: async () => 0, fake };
+    const pay = { name: 'pay', timeoutMs: 1, idempotencyKey: { from: String }, run: async () => 0, fake };
 
     expect(warningsOf((await load(version)).defineEffect(pay)).join()).toContain('"idempotencyKey"');
     expect(problemWithEntities([CURRENT.defineEffect(pay)])).toContain('Install the same version');

@@ -14,7 +14,7 @@ interface Payment {
 export const payments = defineEffect({
   name: 'payments',
   timeoutMs: 800,
-  idempotencyKey: ({ type, order }) => `${type}-${order}`,
+  idempotencyKey: { from: ({ type, order }) => `${type}-${order}` },
   async run(payment: Payment, { key, signal }) {
     const answer = await fetch(`${process.env['PAYMENTS']}/${payment.type}`, {
       method: 'POST',

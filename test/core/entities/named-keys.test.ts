@@ -7,8 +7,8 @@ import { unknownFieldsOf, warningsOf } from '../../../core/machine/definition-fi
 import { mistakeAmong } from '../../../sim/system/stray-fields.js';
 import { a, runOf, started, workflow, type TestRun } from './run-driver.js';
 
-const naming = (idempotencyKey: (input: unknown) => unknown) =>
-  defineEffect({ ...a, idempotencyKey } as never);
+const naming = (from: (input: unknown) => unknown) =>
+  defineEffect({ ...a, idempotencyKey: { from } } as never);
 const pay = naming((invoice) => `pay-${String(invoice)}`);
 const keysOf = (run: TestRun) => run.open().map(({ key }) => key);
 const paying = (effect: typeof pay) => workflow((flow, invoice) => flow.call(effect, invoice));
@@ -101,8 +101,10 @@ it.each([undefined, 7, '', '\ud800', 'x'.repeat(MAX_NAMED_KEY + 1)])('the key %j
 });
 
 it.each([
-  [{ idempotencyKey: 'X-Request-Id' }, {}, 'give a function'],
-  [{ idempotencyKey: String }, { identity: String }, 'remove identity'],
+  [{ idempotencyKey: 'X-Request-Id' }, {}, '{ from: '],
+  [{ idempotencyKey: String }, {}, '{ from: '],
+  [{ idempotencyKey: null }, {}, '{ from: '],
+  [{ idempotencyKey: { from: String } }, { identity: String }, 'remove identity'],
   [{ idempotency: true }, {}, 'unknown field'],
 ])('an effect of 0.5.0 with its own field %o keeps its keys, and gets a warning', (own, rest, warning) => {
   const plain = defineEffect({ ...a, ...rest } as never);

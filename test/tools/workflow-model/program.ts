@@ -41,8 +41,8 @@ export function programOf(
       case 'call':
         return yield* valueOf(call());
       case 'callWithKey': {
-        const idempotencyKey = (input: unknown): string => `${NAMED}${(input as { name: string }).name}`;
-        const named: typeof pay = { ...effect, idempotencyKey };
+        const from = (input: unknown): string => `${NAMED}${(input as { name: string }).name}`;
+        const named: typeof pay = { ...effect, idempotencyKey: { from } };
         return yield* valueOf(flow.call(named, { list, name: `${flow.id} ${String(memory.signal)}` }));
       }
       case 'callWithTime':

@@ -74,7 +74,7 @@ it('calls that share a named key all get their results', async () => {
   const keys: string[] = [];
   const pay = defineEffect({
     ...effectOf(async () => null),
-    idempotencyKey: () => 'pay-17',
+    idempotencyKey: { from: () => 'pay-17' },
     async run(_input, { key }) {
       if (keys.push(key) === 3) letGo();
       return allBegun.then(() => null);

@@ -16,7 +16,7 @@ const effectOf = (name: string, more: object) =>
     ...more,
   });
 const whole = (name: string) => ({
-  idempotencyKey: ({ order, cents }: Payment) => `${name} ${order} ${cents}`,
+  idempotencyKey: { from: ({ order, cents }: Payment) => `${name} ${order} ${cents}` },
 });
 
 it.each([
@@ -32,7 +32,7 @@ it.each([
   ['no-cluster', whole('pay'), whole('pay'), ['calls of "pay" and "tip" share a key']],
   [
     'no-cluster',
-    { idempotencyKey: ({ order }: Payment) => order },
+    { idempotencyKey: { from: ({ order }: Payment) => order } },
     whole('tip'),
     ['calls of "pay" with different inputs share a key'],
   ],
