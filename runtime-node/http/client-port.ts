@@ -60,7 +60,10 @@ export function openLimits(
       ),
   });
   const receiving = createTransfers({ maxBytes: maxReceivingBytes, timeoutMs });
-  const parsing = createParsing(limits.maxParsedBytes, freeHeap);
+  const parsing = createParsing(
+    limits.maxParsedBytes,
+    asked.maxParsedBytes === undefined ? freeHeap : undefined,
+  );
   const sending = createTransfers({ maxBytes: maxSendingBytes, timeoutMs });
   const turns = createTurns({ maxRows: limits.maxBatchRowsUnderWay, maxWaiting: limits.maxBatchRowsWaiting });
 

@@ -233,7 +233,7 @@ async function openServices(opened: Opened): Promise<Services> {
     hostNames: hostNamesOf(options),
     adminApiKeys: options.adminApiKeys,
     memoryBytes: options.memoryBytes,
-    freeHeap: () => restOfHeap(late.host?.heap?.()),
+    ...(nodeOptions.maxHeapPercent !== 0 && { freeHeap: () => restOfHeap(late.host?.heap?.()) }),
     hasGrpc: options.platform?.hasGrpc,
     ...(options.limits === undefined ? {} : { limits: options.limits }),
   });

@@ -39,6 +39,18 @@ it('a small body waits for room, and is dropped if its client has gone by then',
   expect([handled, limits.parsing.held()]).toEqual([[patient], 0]);
 });
 
+it.each([
+  [{}, 'less'],
+  [{ maxParsedBytes: 32 << 20 }, 'all'],
+])('in a full heap, requests with the limits %o get %s of their room', (asked, part) => {
+  const limits = openLimits(asked, SILENT_LOG, undefined, () => 0);
+  onTestFinished(() => limits.close());
+
+  const quarters = [1, 2, 3].map(() => limits.parsing.take(0, limits.settings.maxParsedBytes / 4));
+
+  expect(quarters.every(({ type }) => type === 'Reserved') ? 'all' : 'less').toBe(part);
+});
+
 it('a batch that waits for its answer keeps neither its text nor its parsed JSON', async () => {
   let parsed: WeakRef<object> | undefined;
   let answer = (_json: string): void => undefined;

@@ -30,6 +30,11 @@ export const RELEASED: Readonly<Record<string, readonly Bug[]>> = {
       'a small body does not wait for room',
       edit('runtime-node/http/body.ts', 'parsing.wait(bytes, textBytes)', 'undefined'),
     ),
+    bug(
+      'given-room-shrinks',
+      'a full heap lowers a given maxParsedBytes',
+      edit('runtime-node/http/client-port.ts', 'asked.maxParsedBytes === undefined', 'true'),
+    ),
   ],
   'test/core/entities/named-keys.test.ts': [
     bug(
