@@ -614,8 +614,8 @@ export {
   /** @deprecated */ problemWithRoster,
   /** @deprecated */ nameNodes,
   /** @deprecated */ listedNodes,
-  /** @deprecated */ listed,
 } from './placement/roster.js';
+export { /** @deprecated */ listed } from './machine/listed.js';
 export {
   /** @deprecated */ routeKey,
   /** @deprecated */ routeOperation,

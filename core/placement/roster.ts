@@ -7,6 +7,7 @@
  */
 
 import { RESERVED_KEY_PREFIX } from '../operations/command.js';
+import { listed, nodesInWords } from '../machine/listed.js';
 import type { GroupId, NodeId } from '../machine/units.js';
 import { nodeOfMember } from './member-id.js';
 
@@ -112,16 +113,10 @@ export function problemWithRoster({ members }: Roster): string | undefined {
 
 /** "node 1", "nodes 1 and 3", "nodes 1, 3 and 4". */
 export function nameNodes(nodes: readonly number[]): string {
-  return `node${nodes.length === 1 ? '' : 's'} ${listedNodes(nodes)}`;
+  return nodesInWords(nodes.map((member) => nodeOfMember(member as NodeId)));
 }
 
 /** The nodes of these members: "1", "1 and 3", "1, 3 and 4". */
 export function listedNodes(members: readonly number[]): string {
   return listed(members.map((member) => nodeOfMember(member as NodeId)));
-}
-
-/** "1", "1 and 3", "1, 3 and 4". */
-export function listed(items: readonly (number | string)[]): string {
-  if (items.length <= 1) return `${items[0] ?? 'none'}`;
-  return `${items.slice(0, -1).join(', ')} and ${items[items.length - 1] as number | string}`;
 }

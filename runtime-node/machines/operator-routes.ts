@@ -1,6 +1,7 @@
 /** The routes of `wavetank status`, `may-stop` and `transfer-leader` on a replicated service. It appears as partition 1. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { nodesInWords } from '../../core/machine/listed.js';
 import { whyVoterIsNeeded } from '../../core/raft/spare-voter.js';
 import { entriesOf } from '../../core/replicated/contents.js';
 import type { Answer, Request } from '../../core/replicated/protocol.js';
@@ -119,7 +120,7 @@ export async function mayStop(node: AskedNode): Promise<MayStopAnswer> {
       self,
       {
         isUpToDate: (other) => upToDate.some((each) => each.node === other),
-        name: (nodes) => nodes.map((each) => `node ${each}`).join(' and '),
+        name: nodesInWords,
       },
     );
     if (why === undefined) return { mayStop: true, reason: 'the service keeps its quorum without this node' };

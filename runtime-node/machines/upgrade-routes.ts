@@ -9,6 +9,7 @@ import { needs, needsWithAdminKey, type Route, type RouteTable } from '../securi
 import type { ChangeAnswer, MemberVersion, UpgradeReport } from '../support/member-answers.js';
 import { clusterVersionIn, newestVersionIn } from '../transport/hello.js';
 import type { Transport } from '../transport/transport.js';
+import { nodesInWords } from '../../core/machine/listed.js';
 import type { MachineContext } from './api.js';
 import type { Hosting, Members } from './hosting.js';
 import type { MachineUpgrade } from './upgrade.js';
@@ -116,7 +117,5 @@ function versionsOf(
 }
 
 function nameNodes(members: readonly MemberVersion[]): string | undefined {
-  const ids = members.map((member) => `${member.nodeId}`);
-  if (ids.length === 0) return undefined;
-  return `node${ids.length === 1 ? '' : 's'} ${new Intl.ListFormat('en-GB').format(ids)}`;
+  return members.length === 0 ? undefined : nodesInWords(members.map((member) => member.nodeId));
 }

@@ -18,7 +18,6 @@ import { nodeOfMember } from '../../placement/member-id.js';
 import type { MemberSurvey } from './state.js';
 import {
   DEFAULT_PRIORITY,
-  listed,
   listedNodes,
   memberOf,
   memberOfNode,
@@ -29,6 +28,7 @@ import {
   type Member,
   type Roster,
 } from '../../placement/roster.js';
+import { listed } from '../../machine/listed.js';
 
 export type Judged =
   | { readonly type: 'Change'; readonly roster: Roster; readonly summary: string }

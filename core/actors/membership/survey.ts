@@ -3,7 +3,8 @@
 import { monotonicMs, NO_NODE, type GroupId, type NodeId } from '../../machine/units.js';
 import type { GroupReport } from '../../messages/admin.js';
 import type { SurveyAnswer, SurveyAsk } from '../../messages/node-message.js';
-import { listed, META_GROUP } from '../../placement/roster.js';
+import { listed } from '../../machine/listed.js';
+import { META_GROUP } from '../../placement/roster.js';
 import { newestOf } from '../../raft/state.js';
 import { isEnabled } from '../../versions/cluster-version.js';
 import { needsCopy } from '../damage.js';

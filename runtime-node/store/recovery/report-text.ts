@@ -1,6 +1,6 @@
 /** The human-readable report of a recovery. */
 
-import { listed } from '../../../core/placement/roster.js';
+import { listed } from '../../../core/machine/listed.js';
 import type { SkippedLock } from '../../../core/recovery/counters.js';
 import type { MessageInDoubt } from '../../../core/recovery/entity-messages.js';
 import type { PartitionReport, RecoveryReport } from '../../../core/recovery/plan.js';
