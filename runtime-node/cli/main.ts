@@ -7,7 +7,7 @@ import { ExitCode } from './shared/exit-codes.js';
 import { endOnSignalsAsFirstProcess } from './shared/first-process.js';
 import { createProgram } from './program.js';
 import { exitCodeOf } from './shared/refuse.js';
-import { isOwnFault } from '../support/own-fault-text.js';
+import { ownFaultIn } from '../support/own-fault.js';
 import { guardOutput } from '../support/terminal.js';
 
 endOnSignalsAsFirstProcess();
@@ -23,8 +23,9 @@ try {
   const program = await createProgram(process.argv.slice(2));
   await program.parseAsync();
 } catch (error) {
-  if (isOwnFault(error)) {
-    process.stderr.write(`${error.message}\n`);
+  const fault = ownFaultIn(error);
+  if (fault !== undefined) {
+    process.stderr.write(`${fault.message}\n`);
     process.exit(ExitCode.unknownOutcome);
   }
   if (!(error instanceof CommanderError)) throw error;

@@ -7,7 +7,7 @@ import { fork } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { suggest } from '../../sim/scenario/shape.js';
 import { inWords } from '../../sim/world/authored.js';
-import { isOwnFault } from '../support/own-fault-text.js';
+import { asOwnFault, ownFaultIn } from '../support/own-fault.js';
 import { printable } from '../support/terminal.js';
 import { packageVersion } from '../support/version.js';
 import type { ExerciseStage } from './exercise.js';
@@ -164,7 +164,7 @@ function runGrader(
         awaitsStory = false;
         return enter('stage');
       case 'error':
-        error = new Error(word.message);
+        error = word.isOwnFault ? asOwnFault(word.message) : new Error(word.message);
     }
   });
 
@@ -180,7 +180,7 @@ function runGrader(
           ? `Its process ended with ${killedBy ?? `the code ${code}`}. Look for process.exit, a promise that fails or never ends, ` +
             `and data that outgrows ${limits.heapMiB} MiB.`
           : `It was stopped after ${passedMs / 1_000} real seconds. Look for an endless loop, or for very slow steps.`;
-      const isOurs: boolean = isOwnFault(error);
+      const isOurs: boolean = ownFaultIn(error) !== undefined;
       // The stage's result is already recorded, so a failure while writing its report costs no points.
       if (phase === 'story' && !isOurs) {
         print(`note: the story could not be told: ${error?.message ?? detail}\n`);

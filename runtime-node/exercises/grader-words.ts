@@ -26,4 +26,4 @@ export type GraderWord =
   | { readonly type: 'loaded' }
   | { readonly type: 'graded'; readonly failure: StageFailure | undefined }
   | { readonly type: 'story'; readonly text: string }
-  | { readonly type: 'error'; readonly message: string };
+  | { readonly type: 'error'; readonly message: string; readonly isOwnFault: boolean };

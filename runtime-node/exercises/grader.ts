@@ -3,7 +3,7 @@
 import { MAX_WARNINGS } from '../../sim/system/outcome.js';
 import { thrownInWords } from '../../sim/world/authored.js';
 import { importFile } from '../modules/load-module.js';
-import { isOwnFault } from '../support/own-fault-text.js';
+import { ownFaultIn } from '../support/own-fault.js';
 import { reasonOf } from '../support/reason.js';
 import { findStage } from './define.js';
 import type { Exercise, ExerciseStage } from './exercise.js';
@@ -48,7 +48,7 @@ async function gradeStages(exercise: Exercise, stages: readonly ExerciseStage[])
     try {
       failed = runStage(system, stage, job.from, warnOnce);
     } catch (error) {
-      if (isOwnFault(error)) throw error;
+      if (ownFaultIn(error) !== undefined) throw error;
       failed = { failure: { property: RUNS, detail: thrownInWords(error) } };
     }
     await say({ type: 'graded', failure: failed?.failure });
@@ -73,7 +73,8 @@ try {
   await say({ type: 'exercise', name: exercise.name, stages });
   await gradeStages(exercise, stages);
 } catch (error) {
-  await say({ type: 'error', message: reasonOf(error) });
+  const fault = ownFaultIn(error);
+  await say({ type: 'error', message: reasonOf(fault ?? error), isOwnFault: fault !== undefined });
 }
 // Flush the output and exit explicitly, because a timer or socket of the solution could keep the process alive.
 process.stdout.write('', () => process.exit(0));

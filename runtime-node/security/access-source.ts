@@ -21,16 +21,14 @@ export function followAccessFile(path: string, audit: Audit): Reloading<AccessRu
     try {
       const file = parseAccessFile(decodeText(bytes));
       const beside = (name: string, field: string): Buffer =>
-        readNamedFile(resolve(dirname(path), name), field, read);
+        readNamedFile(resolve(dirname(path), name), field, read, Error);
       const loaded = rulesOf(file, file.jwt && loadJwtKeys(file.jwt, beside, source));
       if (loaded.jwt?.source !== source) source?.close();
       source = loaded.jwt?.source;
       source?.keepFor(file.jwt?.keepKeysMs);
       return loaded;
     } catch (error) {
-      throw new StartRefused(
-        `${path} (--access-file) cannot be used: ${(error as Error).message.replace(/\.$/, '')}.`,
-      );
+      throw new StartRefused(`${path} (--access-file) cannot be used: ${(error as Error).message}.`);
     }
   });
   rules.follow((now, before) => {

@@ -103,19 +103,7 @@ export function hasLogFiles({ folder }: FolderIdentity): boolean {
  */
 export function checkIdentity(path: string, bytes: Uint8Array, expected: DataIdentity): FolderIdentity {
   const found = readIdentity(path, bytes);
-  const { format } = found;
-  if (format > FORMAT_VERSION) {
-    throw new StartRefused(
-      `the data folder ${path} has format version ${format}, but this program reads versions up to ` +
-        `${FORMAT_VERSION}: a newer Wavetank wrote it. Start that version, or give another folder (--data).`,
-    );
-  }
-  if (format < OLDEST_FORMAT) {
-    throw new StartRefused(
-      `the data folder ${path} has format version ${format}, but this program reads versions from ${OLDEST_FORMAT} on: ` +
-        'an older Wavetank wrote it. Start that version, or give another folder (--data).',
-    );
-  }
+  checkFormat(path, found, StartRefused);
   const differences = [
     difference('cluster', found.cluster, expected.cluster),
     difference('node id', found.node, expected.node),
@@ -161,4 +149,24 @@ function difference(what: string, found: string | number, expected: string | num
   return found === expected
     ? undefined
     : `its ${what} is ${found}, but this node was started with ${expected}`;
+}
+
+/** @throws Refusal for a format that this program does not read. */
+export function checkFormat(
+  path: string,
+  { format }: FolderIdentity,
+  Refusal: new (message: string) => Error,
+): void {
+  if (format > FORMAT_VERSION) {
+    throw new Refusal(
+      `the data folder ${path} has format version ${format}, but this program reads versions up to ` +
+        `${FORMAT_VERSION}: a newer Wavetank wrote it. Start that version, or give another folder (--data).`,
+    );
+  }
+  if (format < OLDEST_FORMAT) {
+    throw new Refusal(
+      `the data folder ${path} has format version ${format}, but this program reads versions from ${OLDEST_FORMAT} on: ` +
+        'an older Wavetank wrote it. Start that version, or give another folder (--data).',
+    );
+  }
 }

@@ -128,7 +128,12 @@ export function readParsed<Parsed>(
 }
 
 /** @throws StartRefused that names the file and its flag. */
-export function readNamedFile(path: string, flag: string, read: (path: string) => Buffer): Buffer {
+export function readNamedFile(
+  path: string,
+  flag: string,
+  read: (path: string) => Buffer,
+  refusal: (problem: string) => Error = (problem) => new StartRefused(`${problem}.`),
+): Buffer {
   try {
     return read(path);
   } catch (error) {
@@ -141,7 +146,7 @@ export function readNamedFile(path: string, flag: string, read: (path: string) =
           : code === 'EISDIR'
             ? 'it is a folder. Docker makes one when the file of a mount is missing'
             : String(error);
-    throw new StartRefused(`cannot read ${path} (${flag}): ${why}.`);
+    throw refusal(`cannot read ${path} (${flag}): ${why}`);
   }
 }
 

@@ -3,11 +3,13 @@
  * reported as a failure of the user's machine.
  */
 
-/** The commands recognize a bug in Wavetank itself by this prefix of a message. */
 export const OWN_FAULT = 'no verdict: this is a fault of Wavetank, not of your program.';
+/** The commands recognize a bug in Wavetank itself by this code of an error. */
+export const OWN_FAULT_CODE = 'WAVETANK_OWN_FAULT';
 
 /** @param explain gives a sentence without its full stop. */
 export function invariant(holds: boolean, explain: () => string): asserts holds {
-  if (!holds)
-    throw new Error(`${OWN_FAULT}\n${explain()}.\nPlease report it, with this message and the scenario.`);
+  if (holds) return;
+  const message = `${OWN_FAULT}\n${explain()}.\nPlease report it, with this message and the scenario.`;
+  throw Object.assign(new Error(message), { code: OWN_FAULT_CODE });
 }

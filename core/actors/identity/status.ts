@@ -7,9 +7,6 @@ import { nodeOfMember, REJOINING_IDS } from '../../placement/member-id.js';
 import type { NodeOptions } from '../../settings/options.js';
 import { memberOfNode, nameNodes, rosterVoters, type Roster } from '../../placement/roster.js';
 
-/** Only the status of a node that waits for the others of a new cluster names this flag. */
-export const BOOTSTRAP_WITHOUT = '--bootstrap-without';
-
 /** The cluster and the disk of a node, and whether the node takes part. */
 export interface IdentityStatus {
   /** The id of the cluster. Empty while the node belongs to no cluster, or if the cluster was created before such ids existed. */
@@ -56,6 +53,11 @@ export function describeIdentity(
   }
 }
 
+/** True for a node with an empty folder that waits for the others, to create a cluster with them. */
+export function waitsForFounders({ phase, cluster, missing = [] }: Partial<IdentityStatus> = {}): boolean {
+  return phase === 'waiting' && cluster === '' && missing.length > 0;
+}
+
 type Described = Omit<IdentityStatus, 'cluster' | 'storage'>;
 
 function describeSeeking(options: NodeOptions, identity: Identity): Described {
@@ -99,7 +101,7 @@ function describeSeeking(options: NodeOptions, identity: Identity): Described {
   if (missing.length === 0) return { phase: 'starting', reason: 'the nodes create a cluster', missing };
   const reason =
     `${lost}, and ${nameNodes(missing)} ${missing.length === 1 ? 'does' : 'do'} not answer and may hold the cluster's data. ` +
-    `Start ${missing.length === 1 ? 'it' : 'them'}; only if no data ever was there, start node ${node} with \`${BOOTSTRAP_WITHOUT} ${missing.join(',')}\``;
+    `Start ${missing.length === 1 ? 'it' : 'them'}; only if no data ever was there, start node ${node} with \`--bootstrap-without ${missing.join(',')}\``;
   return { phase: 'waiting', reason, missing };
 }
 

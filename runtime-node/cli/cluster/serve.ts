@@ -5,11 +5,10 @@ import { Command } from 'commander';
 import { codeIn } from '../../../core/replicated/carried.js';
 import type { ServerOptions } from '../../store/server-options.js';
 import { formatAddress, isEverywhere, type Address } from '../../support/address.js';
-import { reasonOf } from '../../support/reason.js';
 import { StartRefused } from '../../support/start-refused.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { addFlags } from '../shared/flag-table.js';
-import { refuse, refuseArguments } from '../shared/refuse.js';
+import { refuse, refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { dataFolderFor, loadService, machineIn, type Service } from '../../store/service-file.js';
 import { stopOnSignals } from '../shared/signals.js';
 import { backupOptionsOf } from './backup-flags.js';
@@ -58,7 +57,7 @@ Example:
 /** Loads the `--system` file. A file that cannot be used ends the command. */
 export async function serviceOf(file: string | undefined, command: Command): Promise<Service | undefined> {
   if (file === undefined) return undefined;
-  return loadService(file).catch((error: unknown) => refuseArguments(command, reasonOf(error)));
+  return loadService(file).catch((error: unknown) => refuseCaught(command, error));
 }
 
 async function serve(flags: ServeFlags, command: Command): Promise<void> {

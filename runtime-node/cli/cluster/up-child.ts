@@ -4,7 +4,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { stripVTControlCharacters } from 'node:util';
 
-import { BOOTSTRAP_WITHOUT } from '../../../core/actors/identity/status.js';
+import { waitsForFounders, type IdentityStatus } from '../../../core/actors/identity/status.js';
 import { pc } from '../../support/colours.js';
 import type { PlannedNode } from './up-plan.js';
 import { startFlags } from './engine.js';
@@ -41,10 +41,9 @@ export function startChild(
   });
   if (child.stderr !== null) {
     createInterface({ input: child.stderr }).on('line', (line) => {
-      const { level, message, event } = parseLine(line);
+      const { level, message, event, ...fields } = parseLine(line);
       // Hide the advice on `--bootstrap-without`: `up` has started all nodes, and itself reports when one ends.
-      const isNews =
-        (level in COLOURS && !message.includes(BOOTSTRAP_WITHOUT)) || QUIET_EVENTS.includes(event);
+      const isNews = (level in COLOURS && !waitsForFounders(fields)) || QUIET_EVENTS.includes(event);
       if (verbose || isNews)
         show(renderLine(planned.id, level, message), level === 'error' || level === 'fatal');
     });
@@ -77,15 +76,15 @@ function renderLine(id: number, level: string, message: string): string {
   return `${pc.dim(`node ${id} |`)} ${COLOURS[level]?.(text) ?? text}`;
 }
 
-function parseLine(line: string): {
+function parseLine(line: string): Partial<IdentityStatus> & {
   readonly level: string;
   readonly message: string;
   readonly event?: unknown;
 } {
   try {
-    const { level, msg, event, stack } = JSON.parse(line) as Readonly<Record<string, unknown>>;
+    const { level, msg, stack, ...fields } = JSON.parse(line) as Readonly<Record<string, unknown>>;
     if (typeof level === 'string' && typeof msg === 'string')
-      return { level, message: msg + placeIn(stack), event };
+      return { ...fields, level, message: msg + placeIn(stack) };
   } catch {
     // The line is not from the log: it is an error of the command line or of Node itself, and is always shown.
   }

@@ -1,6 +1,6 @@
 /** Explains why the cluster of `wavetank up` is not ready yet: which nodes are missing, and how to start them. */
 
-import { BOOTSTRAP_WITHOUT } from '../../../core/actors/identity/status.js';
+import { waitsForFounders } from '../../../core/actors/identity/status.js';
 import type { NodeReport } from '../../client/status-client.js';
 import { formatAddress } from '../../support/address.js';
 import type { PlannedNode } from './up-plan.js';
@@ -15,9 +15,9 @@ export function describeWait(plan: readonly PlannedNode[], reports: readonly Nod
       lines.push(`  node ${id} does not answer yet`);
       return;
     }
-    const { notReady, voters } = report.status;
+    const { notReady, voters, identity } = report.status;
     // The node's advice to use `--bootstrap-without` is hidden, because `up` has already started the other nodes.
-    if (notReady?.includes(BOOTSTRAP_WITHOUT)) lines.push(`  node ${id} waits for the other nodes`);
+    if (waitsForFounders(identity)) lines.push(`  node ${id} waits for the other nodes`);
     else if (notReady !== undefined) lines.push(`  node ${id} is not ready: ${notReady}`);
     for (const voter of voters) if (!plan.some((planned) => planned.id === voter)) missing.add(voter);
   });

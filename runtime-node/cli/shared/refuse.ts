@@ -2,7 +2,8 @@
 
 import { CommanderError, type Command } from 'commander';
 
-import { OWN_FAULT } from '../../support/own-fault-text.js';
+import { ownFaultIn } from '../../support/own-fault.js';
+import { reasonOf } from '../../support/reason.js';
 import { ExitCode } from './exit-codes.js';
 
 const CODE = 'wavetank.refused';
@@ -15,9 +16,13 @@ export function refuse(message: string): never {
 
 /** @throws always, for arguments or files that make no sense; the command ends with the exit code "bad arguments". */
 export function refuseArguments(command: Command, message: string): never {
-  // Callers put the errors that they catch into the message. A bug in Wavetank must not be reported as a bad argument.
-  if (message.includes(OWN_FAULT)) throw new Error(message.slice(message.indexOf(OWN_FAULT)));
   return command.error(`error: ${message}`, { exitCode: ExitCode.badArguments });
+}
+
+/** Like `refuseArguments`, for a caught error. A bug in Wavetank is thrown on, because it is no bad argument. */
+export function refuseCaught(command: Command, error: unknown): never {
+  if (ownFaultIn(error) !== undefined) throw error;
+  return refuseArguments(command, reasonOf(error));
 }
 
 /** The exit code for a commander error. Commander uses 1 for every mistake, but here 1 means a negative result. */

@@ -16,9 +16,8 @@ import { writeScenario } from '../../simulator/sweep/failure-files.js';
 import { createProgress } from '../../simulator/sweep/progress.js';
 import { againByFile } from '../../simulator/sweep/reproduce.js';
 import { loadSystem } from '../../store/simulated/load-system.js';
-import { reasonOf } from '../../support/reason.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { refuseArguments } from '../shared/refuse.js';
+import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { trySystem, variantOption } from './system-file.js';
 
 interface CostFlags {
@@ -74,7 +73,7 @@ function sizesOf(text: string): readonly number[] {
 async function printCosts(flags: CostFlags, command: Command): Promise<void> {
   const { seeds, from, profile } = flags;
   const system = await loadSystem(flags.system, profile, undefined, flags.variant).catch((error: unknown) =>
-    refuseArguments(command, reasonOf(error)),
+    refuseCaught(command, error),
   );
   if (!canMeasureCosts(system))
     refuseArguments(

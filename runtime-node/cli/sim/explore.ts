@@ -22,7 +22,7 @@ import { readTextFile } from '../../support/text-file.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { pc } from '../../support/colours.js';
 import { createMeter } from '../../support/progress.js';
-import { refuseArguments } from '../shared/refuse.js';
+import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { traceText } from '../../simulator/sweep/failure-files.js';
 import { withExploredStepLimit } from '../../simulator/sweep/step-limit.js';
 import { loadSystem } from '../../store/simulated/load-system.js';
@@ -234,7 +234,7 @@ async function systemSubject(file: string, flags: ExploreFlags, command: Command
   try {
     whole = await loadSystem(file, undefined, undefined, flags.variant);
   } catch (error) {
-    return refuseArguments(command, reasonOf(error));
+    return refuseCaught(command, error);
   }
   const { abstraction } = formOf(whole).exploring;
   const system = abstraction ?? withExploredStepLimit(whole);

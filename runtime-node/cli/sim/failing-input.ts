@@ -3,9 +3,8 @@
 import { CommanderError, type Command } from 'commander';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { pinFaults } from '../../../sim/system/pin.js';
-import { reasonOf } from '../../support/reason.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { refuseArguments } from '../shared/refuse.js';
+import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { readScenario } from './scenario-file.js';
 import { loadSystem } from '../../store/simulated/load-system.js';
 import { variantOption } from './system-file.js';
@@ -62,6 +61,6 @@ export async function inputOf(
     return { system, scenario: pinFaults(system, scenario) };
   } catch (error) {
     if (error instanceof CommanderError) throw error;
-    return refuseArguments(command, reasonOf(error));
+    return refuseCaught(command, error);
   }
 }

@@ -3,11 +3,10 @@
 import { Command } from 'commander';
 import { grade } from '../../exercises/grade.js';
 import { rowsOf } from '../../exercises/result.js';
-import { reasonOf } from '../../support/reason.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { printResult, withJsonOption, type JsonFlag } from '../shared/json-option.js';
-import { refuseArguments } from '../shared/refuse.js';
+import { refuseCaught } from '../shared/refuse.js';
 
 interface GradeFlags extends JsonFlag {
   readonly exercise?: string;
@@ -51,7 +50,7 @@ async function gradeSolution(solution: string, flags: GradeFlags, command: Comma
       process.exit(ExitCode.interrupted);
     });
   const result = await grade(solution, { exercise, stage, from, explain: !json, signal: stop.signal }).catch(
-    (error: unknown) => refuseArguments(command, reasonOf(error)),
+    (error: unknown) => refuseCaught(command, error),
   );
   printResult(flags, result, [rowsOf(result), result.story ?? []].flat().join('\n\n'));
   if (result.stages.some(({ failure }) => failure !== undefined)) process.exitCode = ExitCode.no;

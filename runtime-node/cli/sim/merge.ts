@@ -4,8 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { Command } from 'commander';
 import { mergeSweeps, remainingSeeds, verdictOf, type SweepFailure } from '../../../sim/sweep/report.js';
 import { STORE_SYSTEM } from '../../../sim/system/forms.js';
-import { reasonOf } from '../../support/reason.js';
-import { refuseArguments } from '../shared/refuse.js';
+import { refuseCaught } from '../shared/refuse.js';
 import { SIM_EXIT_CODES } from '../../simulator/sweep/report-text.js';
 import { againBySeed } from '../../simulator/sweep/reproduce.js';
 import { describeCoverage, describeSweep, sweepJson } from '../../simulator/sweep/sweep-text.js';
@@ -37,7 +36,7 @@ Example:
       try {
         merged = mergeSweeps(files.map(readSweep));
       } catch (error) {
-        return refuseArguments(command, reasonOf(error));
+        return refuseCaught(command, error);
       }
       // The user's system file may have another path on this computer, so print a placeholder for it.
       const system = merged.system === STORE_SYSTEM ? {} : { system: `FILE-OF-${merged.system}` };

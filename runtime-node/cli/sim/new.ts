@@ -8,7 +8,7 @@ import { shippedExercises } from '../../exercises/folder.js';
 import { reasonOf } from '../../support/reason.js';
 import { packageVersion } from '../../support/version.js';
 import { quoted } from '../../support/quoted.js';
-import { refuse, refuseArguments } from '../shared/refuse.js';
+import { refuse, refuseCaught } from '../shared/refuse.js';
 import { containerFiles, IN_CONTAINER } from './container-files.js';
 import { exerciseFiles, exerciseManifest } from './exercise-files.js';
 import {
@@ -62,7 +62,7 @@ export function newCommand(): Command {
       try {
         handedOut = exercise === undefined ? undefined : exerciseFiles(exercise);
       } catch (error) {
-        refuseArguments(command, reasonOf(error));
+        refuseCaught(command, error);
       }
       try {
         create(folder, flags, handedOut);

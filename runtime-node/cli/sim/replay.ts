@@ -26,7 +26,7 @@ import { packageVersion } from '../../support/version.js';
 import { seconds, wholeNumber } from '../shared/arguments.js';
 import { pc } from '../../support/colours.js';
 import { quoted } from '../../support/quoted.js';
-import { refuseArguments } from '../shared/refuse.js';
+import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { debug } from './debug.js';
 import { inspectLine } from './inspect.js';
 import { isRecordingPath, recordedSystem } from './recording-source.js';
@@ -199,7 +199,7 @@ async function openPaths(
     const changed = isChanged ? `${systemFile} has changed since the recording` : undefined;
     return { trace: trace as Trace, file, subject, systemFile, changed, recording };
   } catch (error) {
-    return refuseArguments(command, reasonOf(error));
+    return refuseCaught(command, error);
   }
 }
 
@@ -232,7 +232,7 @@ async function openTrace(file: string, named: string | undefined, command: Comma
       changed: changed === undefined ? ours : `${ours}, and ${changed}`,
     };
   } catch (error) {
-    return refuseArguments(command, reasonOf(error));
+    return refuseCaught(command, error);
   }
 }
 

@@ -6,12 +6,11 @@ import { parseJsonFile } from '../../../core/data/json-file.js';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { STORE_SYSTEM } from '../../../sim/system/forms.js';
 import { RUNTIME_SYSTEM, systemFileOf, type Origin } from '../../modules/trace-source.js';
-import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
 import { REQUESTS_FILE } from '../../simulator/requests/format.js';
 import { BadFile } from '../../simulator/sweep/bad-file.js';
 import { headerIn, loadScenario } from '../../simulator/sweep/scenario-file.js';
-import { refuseArguments } from '../shared/refuse.js';
+import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { profileNames } from '../../../sim/store/profiles/services.js';
 import { loadSystem } from '../../store/simulated/load-system.js';
@@ -120,6 +119,6 @@ export function systemFileFor(
     const system = systemFileOf(scenarioFile, header);
     return system === undefined ? {} : { system };
   } catch (error) {
-    return refuseArguments(command, reasonOf(error));
+    return refuseCaught(command, error);
   }
 }

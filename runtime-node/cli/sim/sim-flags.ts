@@ -4,8 +4,7 @@ import type { Command } from 'commander';
 import { profileOfSeed } from '../../../sim/store/profiles/default-sweep.js';
 import type { Shard } from '../../../sim/sweep/report.js';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
-import { reasonOf } from '../../support/reason.js';
-import { refuseArguments } from '../shared/refuse.js';
+import { refuseCaught } from '../shared/refuse.js';
 import { loadSystem } from '../../store/simulated/load-system.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 
@@ -43,7 +42,7 @@ export async function systemOf(flags: SimFlags, command: Command): Promise<AnySy
   try {
     return await loadSystem(flags.system, flags.profile, flags.threads, flags.variant);
   } catch (error) {
-    return refuseArguments(command, reasonOf(error));
+    return refuseCaught(command, error);
   }
 }
 

@@ -2,7 +2,7 @@
 
 import { CommanderError, Option, type Command } from 'commander';
 import { thrownInWords } from '../../../sim/world/authored.js';
-import { isOwnFault } from '../../support/own-fault-text.js';
+import { ownFaultIn } from '../../support/own-fault.js';
 import { inOwnTask } from '../../support/own-task.js';
 import { userFrameOf } from '../../support/user-frame.js';
 import { refuseArguments } from '../shared/refuse.js';
@@ -29,7 +29,7 @@ export async function trySystem<Result>(
   try {
     return await inOwnTask(run);
   } catch (error) {
-    if (file === undefined || error instanceof CommanderError || isOwnFault(error)) throw error;
+    if (file === undefined || error instanceof CommanderError || ownFaultIn(error) !== undefined) throw error;
     // Wavetank wraps an error to explain it, as for a failing migration. The place where it does so is of no use.
     const isExplained = error instanceof Error && error.cause !== undefined;
     const thrown = isExplained ? `${String(error)}${userFrameOf(error)}` : thrownInWords(error);

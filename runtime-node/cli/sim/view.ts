@@ -8,9 +8,8 @@ import { exportedPage } from '../../page/exported-page.js';
 import { createViewServer } from '../../page/view-server.js';
 import { listen } from '../../support/listen.js';
 import { inOwnTask } from '../../support/own-task.js';
-import { reasonOf } from '../../support/reason.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { refuseArguments } from '../shared/refuse.js';
+import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { stopOnSignals } from '../shared/signals.js';
 import { recordedSystem } from './recording-source.js';
 import { systemFileFor } from './scenario-file.js';
@@ -55,7 +54,7 @@ async function view(paths: readonly string[], flags: ViewFlags, command: Command
     try {
       return await run();
     } catch (error) {
-      return refuseArguments(command, reasonOf(error));
+      return refuseCaught(command, error);
     }
   };
   if (flags.variant !== undefined && (paths.length > 0 || flags.system === undefined))
@@ -100,6 +99,6 @@ export async function servePage(
     stopOnSignals(() => Promise.resolve());
     process.stdout.write(`Open http://${host}:${port}/${fragment} in a browser. Ctrl-C stops the server.\n`);
   } catch (error) {
-    refuseArguments(command, reasonOf(error));
+    refuseCaught(command, error);
   }
 }

@@ -6,7 +6,7 @@
 import { dirname, sep } from 'node:path';
 import realProcess from 'node:process';
 import { fileURLToPath } from 'node:url';
-import { isOwnFault, OWN_FAULT } from '../../support/own-fault-text.js';
+import { asOwnFault, OWN_FAULT, ownFaultIn } from '../../support/own-fault.js';
 import { IS_TESTED_NODE, TESTED_NODES } from './node-internals/tested-versions.js';
 
 /** Captured now, because a program may replace these functions. */
@@ -90,12 +90,13 @@ function isMistake(error: unknown): error is Error {
 }
 
 function keep(what: string, cause: unknown): Error {
-  if (isOwnFault(cause)) return (first ??= cause);
+  const earlier = ownFaultIn(cause);
+  if (earlier !== undefined) return (first ??= earlier);
   const remedy = IS_TESTED_NODE
     ? `Please report it, with this message and the version of Node, ${realProcess.version}.`
     : `Wavetank is not tested on Node ${realProcess.version}. Use one of ${TESTED_NODES.join(', ')}, or a newer Wavetank.`;
   const detail = cause instanceof Error ? cause.stack : (cause as string | undefined);
-  const fault = new Error([OWN_FAULT, `${what}.`, remedy, detail ?? []].flat().join('\n'));
+  const fault = asOwnFault([OWN_FAULT, `${what}.`, remedy, detail ?? []].flat().join('\n'));
   first ??= fault;
   return fault;
 }

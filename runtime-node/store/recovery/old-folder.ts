@@ -13,7 +13,7 @@ import { Level } from 'level';
 import { damaged, holdsNoData, RecoveryRefused, type Folder } from '../../../core/recovery/survivors.js';
 import { StartRefused } from '../../support/start-refused.js';
 import { FolderDamaged } from '../../storage/damage.js';
-import { readIdentity, type FolderIdentity } from '../../storage/identity.js';
+import { checkFormat, readIdentity, type FolderIdentity } from '../../storage/identity.js';
 import { checkDatabase, liveTables } from '../../storage/leveldb-check.js';
 import { rebuildDatabase, usableFiles } from '../../storage/leveldb-rebuild.js';
 import { logFolder, readLogIdentity } from '../../storage/log-folder.js';
@@ -76,6 +76,7 @@ export async function openOldFolder<Stored>(
     const rebuilt = await copyDatabase(path, copy, join(work, 'tables'));
     await copyLogAndRecords(path, copy);
     const identity = await identityOf(path, copy);
+    checkFormat(path, identity, RecoveryRefused);
     const opened = await openStorage({ folder: copy, identity, ...layoutOf(path, identity) });
     storage = opened;
     const { cluster, node, partitions, voters } = identity;
@@ -98,7 +99,7 @@ export async function openOldFolder<Stored>(
     };
   } catch (error) {
     await close();
-    throw refusalOf(error, path, copy);
+    throw refusalOf(error, path);
   }
 }
 
@@ -206,9 +207,10 @@ async function identityOf(path: string, copy: string): Promise<FolderIdentity> {
 }
 
 /** Converts an error to `RecoveryRefused`. The message names the operator's folder, and not its temporary copy. */
-function refusalOf(error: unknown, path: string, copy: string): unknown {
+function refusalOf(error: unknown, path: string): unknown {
   if (error instanceof FolderDamaged) return damaged(path, error.damage);
-  if (error instanceof StartRefused) return new RecoveryRefused(error.message.replaceAll(copy, path));
+  if (error instanceof StartRefused)
+    return new RecoveryRefused(`the temporary copy of ${path} does not open: ${error.message}`);
   switch (codeOf(error)) {
     case undefined:
       return error;

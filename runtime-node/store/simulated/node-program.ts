@@ -16,6 +16,8 @@ const PEER_PORT = 2075;
 const [node, size] = process.argv.slice(2).map(Number) as [number, number];
 const show: (what: NodeProbe) => void = probe;
 
+let hasWriteFailed = false;
+
 const platform: Platform = {
   database: JOURNAL_DATABASE,
   hasGrpc: false,
@@ -43,7 +45,10 @@ const platform: Platform = {
             listener.partlyCompleted?.(write, background);
           },
         }),
-        failed: (write, reason) => listener.failed(write, reason),
+        failed(write, reason) {
+          hasWriteFailed = true;
+          listener.failed(write, reason);
+        },
       }),
     write: (persist) => storage.write(persist),
     read: (key) => storage.read(key),
@@ -54,7 +59,7 @@ const print: Log['info'] = (_fields, message) => console.log(message);
 
 /** After a failed disk write, the process exits and is restarted. Any other fatal error is thrown, which fails the simulated run. */
 function onFatal(reason: string): void {
-  if (/^write \d+ failed/.test(reason)) process.exit(1);
+  if (hasWriteFailed) process.exit(1);
   process.nextTick(() => {
     throw new Error(reason);
   });

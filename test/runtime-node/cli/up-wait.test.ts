@@ -30,8 +30,9 @@ it('says nothing while nothing is wrong', () => {
 
 it('does not advise to start nodes that it has started, or to do without them', () => {
   const notReady = 'node 2 does not answer. Start it, or start node 1 with `--bootstrap-without 2`';
+  const identity = { phase: 'waiting', cluster: '', missing: [2] } as never;
 
-  expect(describeWait(PLAN, [reached({ notReady })])).toBe(
+  expect(describeWait(PLAN, [reached({ notReady, identity })])).toBe(
     'Still waiting for the cluster:\n  node 1 waits for the other nodes',
   );
 });

@@ -10,7 +10,7 @@ import type { Connection } from '../../../../runtime-node/simulator/programs/ker
 import { WriteBack } from '../../../../runtime-node/simulator/programs/kernel/files/write-back.js';
 import { Network } from '../../../../runtime-node/simulator/programs/kernel/network.js';
 import { takeOwnFault } from '../../../../runtime-node/simulator/programs/own-fault.js';
-import { OWN_FAULT } from '../../../../runtime-node/support/own-fault-text.js';
+import { OWN_FAULT } from '../../../../runtime-node/support/own-fault.js';
 import { createMail, type Sent } from '../../../../sim/schedule/mail.js';
 import { failureBy } from '../../../../sim/world/world.js';
 

@@ -5,6 +5,7 @@ import {
 } from '../../../../runtime-node/simulator/programs/node-internals/imitation.js';
 import { withOwnVariables } from '../../../../runtime-node/simulator/programs/node-internals/per-process.js';
 import { takeOwnFault } from '../../../../runtime-node/simulator/programs/own-fault.js';
+import { asOwnFault, OWN_FAULT, ownFaultIn } from '../../../../runtime-node/support/own-fault.js';
 import { runWith, useFolder, valuesOf } from './support.js';
 
 const folder = useFolder();
@@ -38,6 +39,7 @@ describe('a run has no verdict, although the program handles the error and may t
     const error = await runWith({ a }).catch((thrown: Error) => thrown);
 
     expect(error).toMatchObject({ message: expect.stringMatching(OURS) });
+    expect(ownFaultIn(error)).toBe(error);
     expect(error).toMatchObject({ message: expect.stringMatching(detail) });
     expect(await valuesOf({ a: await folder.program('note({ value: 1 })') })).toEqual([1]);
   });
@@ -82,4 +84,13 @@ describe('an imitation', () => {
     expect(faultOf(() => withReplaced('a', real, { gone: 1 }))).toContain('a has gone');
     expect(faultOf(() => withOwnVariables('a', 'let b, c;', ['b']))).toContain('a declares b alone');
   });
+});
+
+it('knows a fault of Wavetank among the causes of an error, and not by its text', () => {
+  const ours = asOwnFault('ours');
+  const theirs = new Error(OWN_FAULT);
+  theirs.cause = theirs;
+
+  expect(ownFaultIn(new Error('cannot load', { cause: ours }))).toBe(ours);
+  expect(ownFaultIn(theirs)).toBeUndefined();
 });

@@ -6,6 +6,13 @@ const bug = bugsOf('runtime');
 const REFUSALS = 'sim/processes/refusals.ts';
 
 export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
+  'test/runtime-node/simulator/programs/own-fault.test.ts': [
+    bug(
+      'own-fault-as-cause',
+      'a wrapped fault of Wavetank is blamed on the user',
+      edit('runtime-node/support/own-fault.ts', 'chain.add(cause)', 'void cause'),
+    ),
+  ],
   'test/runtime-node/simulator/programs/http-evidence.test.ts': [
     bug(
       'source-excuses-refusal',
