@@ -6,9 +6,10 @@
 import { dataCodec, decodeOrThrow } from '../data/codec.js';
 import { utf8Text } from '../data/utf8.js';
 import { entityNamed, type AnyEntity, type Entity } from '../machine/entity.js';
+import { textOf } from '../machine/error-text.js';
 import type { Result } from '../machine/target.js';
 import { parseEntityKey, type Envelope } from '../operations/entity-command.js';
-import { encodeWithin, textOf } from './encoding.js';
+import { encodeWithin } from './encoding.js';
 import { RESULT_KINDS, type CallResult, type EntityRecord, type Outgoing } from './record.js';
 
 /** The result of a call that this message carries; undefined if the message is no result. */

@@ -5,8 +5,9 @@ import { sha256 } from '../collections/sha256.js';
 import { decodeOrThrow } from '../data/codec.js';
 import { isDate } from '../data/date.js';
 import type { Entity } from '../machine/entity.js';
+import { storedReason, textOf } from '../machine/error-text.js';
 import { describeIssues, validate } from '../machine/standard-schema.js';
-import { encodeWithin, storedReason, textOf } from './encoding.js';
+import { encodeWithin } from './encoding.js';
 
 /** The message as the entity's schema gives it, or why it is refused. Never throws. */
 export function admitMessage(entity: Entity, message: Uint8Array): Uint8Array | string {

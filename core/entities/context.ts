@@ -3,14 +3,15 @@
 import { dataCodec } from '../data/codec.js';
 import { readValue } from '../data/tagged-json.js';
 import type { Caller } from '../machine/caller.js';
+import { checkDate, checkDelay, checkThen, checkTimerName } from '../machine/context-arguments.js';
 import { isEffect } from '../machine/effect.js';
 import { isEntity, type Entity, type EntityAtId, type HandlerContext } from '../machine/entity.js';
+import { namedKey } from '../machine/named-key.js';
 import { entityKey } from '../operations/entity-command.js';
-import { MAX_EXPIRES_MS, type Value } from '../operations/key-value-command.js';
+import type { Value } from '../operations/key-value-command.js';
 import { problemWithEntityKey } from '../operations/validate-entity.js';
 import { encodeWithin } from './encoding.js';
 import { messageId } from './message-ids.js';
-import { namedKey } from './named-key.js';
 import { isOwnItem, type EntityEvent, type EntityTimer, type Outgoing } from './record.js';
 
 export interface Asked {
@@ -54,9 +55,6 @@ export interface Surroundings {
 /** A handler fails if it would make its outbox longer than this. Clients are refused much earlier. */
 export const MAX_OUTBOX = 4_096;
 export const MAX_OUTBOX_BYTES: number = 16 << 20;
-const MAX_TIMER_NAME = 256;
-/** The last time that a `Date` can have. */
-export const LAST_DATE: number = 8.64e15;
 
 export function contextOf(
   entity: Entity,
@@ -75,8 +73,7 @@ export function contextOf(
 
   function cancel(name: string): void {
     needUpgrade('a timer with a name');
-    if (typeof name !== 'string' || name === '' || name.length > MAX_TIMER_NAME || !name.isWellFormed())
-      throw new Error(`the name of a timer is a text of 1 to ${MAX_TIMER_NAME} characters`);
+    checkTimerName(name);
     asked.timers = asked.timers.filter((timer) => timer.name !== name);
   }
 
@@ -118,21 +115,18 @@ export function contextOf(
       asked.reply = encodeWithin(entity, value, 'the reply');
     }),
     after: whileRunning((ms, later, name) => {
-      if (!(ms >= 0 && ms <= MAX_EXPIRES_MS))
-        throw new Error(`after takes 0 to ${MAX_EXPIRES_MS} ms, but got ${ms}`);
+      checkDelay(ms);
       setTimer({ delayMs: Math.ceil(ms), dueAt: now + Math.ceil(ms) }, later, name);
     }),
     at: whileRunning((time, later, name) => {
       needUpgrade('at');
-      if (typeof time !== 'number' || !(time >= 0 && time <= LAST_DATE))
-        throw new Error(`at takes milliseconds since 1970, such as Date.UTC(2030, 0, 1), but got ${time}`);
+      checkDate(time);
       setTimer({ delayMs: 0, dueAt: Math.ceil(time), isDate: true }, later, name);
     }),
     cancel: whileRunning(cancel),
     send: whileRunning((to: unknown, input: unknown) => post(to, input, null)),
     call: whileRunning((to: unknown, input: unknown, then: unknown) => {
-      if (typeof then !== 'object' || then === null || Array.isArray(then))
-        throw new Error("call takes the message for its result as third argument, such as { type: 'Paid' }");
+      checkThen(then);
       post(to, input, encodeWithin(entity, then, 'the message for the result'));
     }),
     publish: whileRunning((event) => {

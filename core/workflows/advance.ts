@@ -6,7 +6,7 @@
  */
 
 import { isSameData } from '../entities/client-message.js';
-import { storedReason, textOf } from '../entities/encoding.js';
+import { storedReason, textOf } from '../machine/error-text.js';
 import type { Result } from '../machine/target.js';
 import { rethrowAssertion } from './assertions.js';
 import { endStep, failureOf, runReady, type Failure } from './branches.js';

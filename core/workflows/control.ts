@@ -1,7 +1,7 @@
 /** An operator's commands to a run: cancel, terminate, resume, and accept a change of the code. Each has an effect, or says why not. */
 
-import { storedReason, textOf } from '../entities/encoding.js';
 import { refusedByRun } from '../entities/errors.js';
+import { storedReason, textOf } from '../machine/error-text.js';
 import { goOn, goOnFrom, replayOf, type RunEvent } from './advance.js';
 import { rethrowAssertion } from './assertions.js';
 import { failureOf, isCancellationAhead } from './branches.js';

@@ -1,7 +1,8 @@
 /** How a run ends, and how the runs that wait for it are notified. */
 
 import { dataCodec } from '../data/codec.js';
-import { encodeWithin, storedReason, textOf } from '../entities/encoding.js';
+import { encodeWithin } from '../entities/encoding.js';
+import { storedReason, textOf } from '../machine/error-text.js';
 import { refuseHuge } from './inputs.js';
 import { statusOf, type Run } from './run-state.js';
 import { archiveSteps, type Handling } from './steps.js';

@@ -1,7 +1,8 @@
 /** One message to a workflow: from a client, a timer, a call, a parent or a child. */
 
 import { dataCodec } from '../data/codec.js';
-import { checkSize, storedReason } from '../entities/encoding.js';
+import { checkSize } from '../entities/encoding.js';
+import { storedReason } from '../machine/error-text.js';
 import { beganWith, goOn, start, withCause } from './advance.js';
 import { control, refuse, type WorkflowControl } from './control.js';
 import { receiveAboutCycle, searchCycle } from './cycles.js';

@@ -1,12 +1,12 @@
 /** Carries out the steps that the code of a run has reached, and records their beginnings and ends. */
 
 import { dataCodec } from '../data/codec.js';
-import { LAST_DATE } from '../entities/context.js';
 import { encodeWithin } from '../entities/encoding.js';
-import { namedKey } from '../entities/named-key.js';
 import type { WorkflowHost } from '../entities/workflow-host.js';
+import { LAST_DATE } from '../machine/context-arguments.js';
 import { isEffect, namesItsKey, type Effect } from '../machine/effect.js';
 import type { EntityAtId, HandlerContext } from '../machine/entity.js';
+import { namedKey } from '../machine/named-key.js';
 import { isPromise } from '../machine/promise.js';
 import type { Result } from '../machine/target.js';
 import { entityKey } from '../operations/entity-command.js';

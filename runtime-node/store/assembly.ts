@@ -8,6 +8,7 @@ import type { NodeMessage } from '../../core/messages/node-message.js';
 import type { NodeMachine } from '../../core/node/host.js';
 import type { NodeState } from '../../core/node/state.js';
 import { checkNodeOptions, type ThreadedNodeOptions } from '../../core/settings/options.js';
+import { executorInProcess, type Executor } from '../host/effect-executor.js';
 import { watchOwnHeap } from '../host/heap-watch.js';
 import { startHost, type StoragePort, type TransportPort } from '../host/host.js';
 import { DatabaseDamaged } from '../storage/damage.js';
@@ -29,7 +30,6 @@ import type { WatchService } from './watches/service.js';
 import { isEffect, type AnyEffect } from '../../core/machine/effect.js';
 import type { AnyEntity } from '../../core/machine/entity.js';
 import type { ClientAnswer } from '../../core/operations/command.js';
-import { executorInProcess, type Executor } from './effects/executor.js';
 import { createEffectRunner } from './effects/runner.js';
 import { watchLackingCode } from './observe/lacking-code.js';
 

@@ -1,7 +1,7 @@
 /** Builds the options with which a node hosts the user's entities: their types, their time limit, and the logging of handler errors. */
 
+import { textOf } from '../../core/machine/error-text.js';
 import { printWarnings } from './definition-warnings.js';
-import { textOf } from '../../core/entities/encoding.js';
 import { isEffect, type AnyEffect } from '../../core/machine/effect.js';
 import type { AnyEntity } from '../../core/machine/entity.js';
 import { describeEntityKey, parseEntityKey } from '../../core/operations/entity-command.js';

@@ -6,8 +6,8 @@
 import { mapForEach, mapGet } from '../../collections/ordered-map.js';
 import { radixForEach, radixGet } from '../../collections/radix-array.js';
 import { utf8Bytes } from '../../data/utf8.js';
-import { storedReason, textOf } from '../../entities/encoding.js';
-import { MAX_PAUSE_MS, type EffectError } from '../../machine/effect.js';
+import { storedReason } from '../../machine/error-text.js';
+import type { AttemptFailure } from '../../machine/retries.js';
 import type { ClientCall } from '../../operations/command.js';
 import { plainEnvelope, type Envelope } from '../../operations/entity-command.js';
 import type { EffectAttempt } from './courier-state.js';
@@ -54,32 +54,6 @@ function onlyIn(
 /** The idempotency key of a call. It is the same for all its attempts, and differs from that of every other call. */
 export function idempotencyKeyOf(group: number, { id, idempotencyKey }: EffectAttempt): string {
   return idempotencyKey ?? `${group}-${id}`;
-}
-
-/** Why an attempt gave no result. */
-export interface AttemptFailure {
-  readonly reason: string;
-  /** True if the call must not be attempted again. See `EffectError` for this field and the next. */
-  readonly isFinal?: boolean;
-  readonly retryAfterMs?: number;
-  /** The attempt has succeeded, but its result cannot be stored. */
-  readonly isUnstorable?: boolean;
-}
-
-/**
- * Converts an exception of `run` or of a fake. An `EffectError` is recognized by its name, because a program may have two copies
- * of the class.
- */
-export function failureOf(thrown: unknown): AttemptFailure {
-  const error = thrown as Partial<EffectError> | null | undefined;
-  const cause = thrown instanceof Error && thrown.cause !== undefined ? ` (${textOf(thrown.cause)})` : '';
-  if (error?.name !== 'EffectError') return { reason: textOf(thrown) + cause };
-  const { message, isFinal, retryAfterMs = Number.NaN } = error;
-  return {
-    reason: textOf(message) + cause,
-    ...(isFinal === true && { isFinal }),
-    ...(retryAfterMs >= 0 && { retryAfterMs: Math.min(Math.ceil(retryAfterMs), MAX_PAUSE_MS) }),
-  };
 }
 
 /**

@@ -2,16 +2,16 @@
 
 import { mapGet, mapSet } from '../../collections/ordered-map.js';
 import { utf8Bytes } from '../../data/utf8.js';
-import { storedReason } from '../../entities/encoding.js';
 import { isStopped, LOST, STOPPED } from '../../entities/record.js';
+import { lastMomentOf } from '../../leases/leases.js';
+import { storedReason } from '../../machine/error-text.js';
 import {
   DEFAULT_CONCURRENCY,
   optionsOfEffect,
   pauseAfter,
   whyGivenUp,
   type RetryOptions,
-} from '../../entities/retries.js';
-import { lastMomentOf } from '../../leases/leases.js';
+} from '../../machine/retries.js';
 import { plainEnvelope, type Envelope } from '../../operations/entity-command.js';
 import { send, type Turn } from '../turn.js';
 import { enqueue, ownRequest } from './calls.js';

@@ -5,7 +5,7 @@
 
 import { emptyOrderedMap, mapGet, mapSet } from '../../collections/ordered-map.js';
 import { LOST, type Outgoing } from '../../entities/record.js';
-import { optionsOfEffect } from '../../entities/retries.js';
+import { optionsOfEffect } from '../../machine/retries.js';
 import type { Turn } from '../turn.js';
 import type { EffectAttempt, Progress } from './courier-state.js';
 import { enter, progressOf, storeProgress } from './progress.js';

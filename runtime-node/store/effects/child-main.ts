@@ -6,11 +6,11 @@ import { closeSync, existsSync, fstatSync, readdirSync, readlinkSync, realpathSy
 import { Worker } from 'node:worker_threads';
 
 import { isEffect, type Effect } from '../../../core/machine/effect.js';
+import { ABORTED, failureIn, perform, type Outcome, type Task } from '../../host/effect-executor.js';
 import { saySeldom } from '../../support/rate-limited-log.js';
 import { guardOutput } from '../../support/terminal.js';
 import { readService } from '../service-file.js';
 import { endProcess } from './end-process.js';
-import { ABORTED, failureIn, perform, type Outcome, type Task } from './executor.js';
 import {
   LAST_WORDS_FD,
   WHERE,

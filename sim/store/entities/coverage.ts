@@ -14,7 +14,6 @@ export interface EntityCoverage {
 }
 
 export const IDLE = ' changes nothing';
-export const ATTEMPT = ': an attempt ';
 export const WORKS = ' changes the state';
 export const ANSWERS = ' gives different replies';
 export const FAILS = ' fails';

@@ -5,9 +5,9 @@
 
 import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { outboxChanges } from '../../../core/entities/outbox-changes.js';
-import { pauseAfter } from '../../../core/entities/retries.js';
 import { isRepeatedLater } from '../../../core/entities/handle.js';
 import type { EntityTimer, Outgoing } from '../../../core/entities/record.js';
+import { pauseAfter } from '../../../core/machine/retries.js';
 import { nodeId } from '../../../core/machine/units.js';
 import type { RequestId } from '../../../core/operations/command.js';
 import { plainEnvelope, type Envelope } from '../../../core/operations/entity-command.js';

@@ -1,18 +1,19 @@
 /**
  * The calls of effects in a run without the cluster. They follow the leader's queues, backoff, attempts and deadlines
- * (`core/entities/retries.ts`). In a long outage, the attempts that would all fail are skipped.
+ * (`core/machine/retries.ts`). In a long outage, the attempts that would all fail are skipped.
  */
 
-import { messageOf, type AttemptFailure } from '../../../core/actors/entities/attempts.js';
+import { messageOf } from '../../../core/actors/entities/attempts.js';
 import { utf8Bytes } from '../../../core/data/utf8.js';
 import { LOST, type Outgoing } from '../../../core/entities/record.js';
+import type { Effect } from '../../../core/machine/effect.js';
 import {
   DEFAULT_CONCURRENCY,
   optionsOfEffect,
   pauseAfter,
   whyGivenUp,
-} from '../../../core/entities/retries.js';
-import type { Effect } from '../../../core/machine/effect.js';
+  type AttemptFailure,
+} from '../../../core/machine/retries.js';
 import { plainEnvelope, type Envelope } from '../../../core/operations/entity-command.js';
 import type { EntityRules } from './rules.js';
 

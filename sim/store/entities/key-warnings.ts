@@ -3,7 +3,7 @@
 import { dataCodec, decodeOrThrow } from '../../../core/data/codec.js';
 import { namesItsKey, type Effect } from '../../../core/machine/effect.js';
 import { digestOfData } from '../../../core/workflows/step-identity.js';
-import type { FakeAttempt } from './fakes.js';
+import type { FakeAttempt } from '../../system/fakes.js';
 
 export interface KeyWarnings {
   attempted(attempt: FakeAttempt): void;

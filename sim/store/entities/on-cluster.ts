@@ -1,13 +1,9 @@
 /** A run of entities on the cluster: its clients and subscribers, the hosts that run effects, an operator who takes backups, and the checks. */
 
-import {
-  changedAttempts,
-  idempotencyKeyOf,
-  reportOf,
-  type AttemptFailure,
-} from '../../../core/actors/entities/attempts.js';
+import { changedAttempts, idempotencyKeyOf, reportOf } from '../../../core/actors/entities/attempts.js';
 import type { EffectAttempt } from '../../../core/actors/entities/courier-state.js';
 import { radixGet } from '../../../core/collections/radix-array.js';
+import type { AttemptFailure } from '../../../core/machine/retries.js';
 import { nodeId, type NodeId } from '../../../core/machine/units.js';
 import type { NodeAnswer, NodeRequest } from '../../../core/messages/admin.js';
 import type { Stored } from '../../../core/messages/disk.js';

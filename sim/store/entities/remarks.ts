@@ -2,8 +2,9 @@
 
 import type { Effect } from '../../../core/machine/effect.js';
 import type { Entity } from '../../../core/machine/entity.js';
+import { ATTEMPT } from '../../system/fakes.js';
 import { neverJudged } from './caller-rules.js';
-import { ANSWERS, ATTEMPT, AWAITS_SIGNAL, FAILS, GROWS, IDLE, LEVELS, WORKS } from './coverage.js';
+import { ANSWERS, AWAITS_SIGNAL, FAILS, GROWS, IDLE, LEVELS, WORKS } from './coverage.js';
 import { IS_CANCELLED, OPERATOR_CANCELS } from './cancellations.js';
 import { neverPassed } from './deadlines.js';
 import { expectedKinds, type DeclaredKinds } from './expected-kinds.js';

@@ -5,6 +5,7 @@
 
 import { hasRunHandler } from '../../../core/entities/call-results.js';
 import { checksIn, namesIn } from '../../system/checks.js';
+import { createFakes, type FakeAttempt, type FakeSurroundings } from '../../system/fakes.js';
 import { withSteps } from '../../system/narration.js';
 import { createCancellations, type CleanUps } from './cancellations.js';
 import type { Effect } from '../../../core/machine/effect.js';
@@ -20,9 +21,8 @@ import { createCallerRules, type CallerRules } from './caller-rules.js';
 import { createCallers, type Callers } from './callers.js';
 import type { Commit } from './commits.js';
 import { createCoverage } from './coverage.js';
-import { createFakes, type FakeAttempt, type FakeSurroundings } from './fakes.js';
 import { createHandlerRules, type HandlerRules, type HandlerSettings } from './handler-rules.js';
-import { showStep, SUCCEEDS } from './handlers.js';
+import { PURE, showStep, SUCCEEDS } from './handlers.js';
 import { createHistories, STEPS_SHOWN, type Histories } from './histories.js';
 import { createKeyWarnings } from './key-warnings.js';
 import { createMailRules, sentBy, type MailRules } from './mail-rules.js';
@@ -125,6 +125,7 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
   const recent: (Commit | string)[] = [];
   const narrator = createNarrator(context, settings, histories);
   const fakes = createFakes(effects, {
+    properties: { pure: PURE, succeeds: SUCCEEDS },
     ...settings,
     narrator,
     reach: (feature) => context.reach(feature),

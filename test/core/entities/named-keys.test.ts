@@ -1,9 +1,9 @@
 /** The idempotency keys that effects name. */
 
 import { expect, it } from 'vitest';
-import { MAX_NAMED_KEY } from '../../../core/entities/named-key.js';
 import { defineEffect, defineEntity, type Flow } from '../../../core/index.js';
 import { unknownFieldsOf, warningsOf } from '../../../core/machine/definition-fields.js';
+import { MAX_NAMED_KEY } from '../../../core/machine/named-key.js';
 import { mistakeAmong } from '../../../sim/system/stray-fields.js';
 import { a, runOf, started, workflow, type TestRun } from './run-driver.js';
 

@@ -1,8 +1,8 @@
 /** Code that is easy to write and hard to see through: shared inputs, large ones, and forgotten keywords. */
 
 import { describe, expect, it } from 'vitest';
-import { failureOf } from '../../../core/actors/entities/attempts.js';
 import { dataCodec, defineEntity, type Flow } from '../../../core/index.js';
+import { failureOf } from '../../../core/machine/retries.js';
 import { a, decode, started, startedByFirstRules, workflow } from './run-driver.js';
 
 type AnyFlow = Flow<unknown, unknown>;

@@ -1,10 +1,11 @@
 /** A test cluster that hosts entities. The test is the host of their effects. */
 
-import { reportOf, type AttemptFailure } from '../../../core/actors/entities/attempts.js';
+import { reportOf } from '../../../core/actors/entities/attempts.js';
 import type { EffectAttempt } from '../../../core/actors/entities/courier-state.js';
 import { ledPartition, NO_ENTITIES } from '../../../core/actors/entities/state.js';
 import { mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
 import { forEachLoaded } from '../../../core/collections/paged-map.js';
+import type { AttemptFailure } from '../../../core/machine/retries.js';
 import type { KeyEntry } from '../../../core/operations/entries.js';
 import { decodeOrThrow } from '../../../core/data/codec.js';
 import { NO_ENTITY_RECORD } from '../../../core/entities/record.js';

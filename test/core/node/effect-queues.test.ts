@@ -1,7 +1,6 @@
 /** When the leader begins, repeats and gives up the attempts of effects, and what it does with their results. */
 
 import { expect, it } from 'vitest';
-import { failureOf } from '../../../core/actors/entities/attempts.js';
 import { ledPartition } from '../../../core/actors/entities/state.js';
 import {
   dataCodec,
@@ -14,6 +13,7 @@ import {
   KeyValueCode,
   type Result,
 } from '../../../core/index.js';
+import { failureOf } from '../../../core/machine/retries.js';
 import { plainEnvelope } from '../../../core/operations/entity-command.js';
 import { DEFAULT_LIMITS } from '../../../core/settings/internal-limits.js';
 import { startApplication } from './application.js';

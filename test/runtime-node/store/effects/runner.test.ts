@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { MAX_ENTITY_BYTES } from '../../../../core/machine/entity.js';
-import { perform } from '../../../../runtime-node/store/effects/executor.js';
+import { perform } from '../../../../runtime-node/host/effect-executor.js';
 import { MAX_LACKING } from '../../../../runtime-node/store/effects/runner.js';
 import {
   createClient,

@@ -40,7 +40,7 @@ export const RELEASED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'own-field-names-key',
       'an own field of a released effect is taken for its key',
-      edit('core/entities/named-key.ts', '!namesItsKey(effect)', 'effect.idempotencyKey === undefined'),
+      edit('core/machine/named-key.ts', '!namesItsKey(effect)', 'effect.idempotencyKey === undefined'),
     ),
   ],
 };

@@ -147,7 +147,7 @@ export const RUN_HOSTING: readonly Bug[] = [
   bug(
     'effect-named-key-while-pending',
     'a call gets a named key while an old leader may still take over',
-    edit('core/entities/named-key.ts', 'if (!isEnabled) throw', 'if (isEnabled === null) throw'),
+    edit('core/machine/named-key.ts', 'if (!isEnabled) throw', 'if (isEnabled === null) throw'),
   ),
   bug(
     'effect-loser-not-aborted',

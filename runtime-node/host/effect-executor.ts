@@ -1,10 +1,10 @@
 /** One attempt of an effect, in whichever process runs it: from the bytes of its input to its outcome. */
 
-import { failureOf, type AttemptFailure } from '../../../core/actors/entities/attempts.js';
-import { dataCodec, decodeOrThrow } from '../../../core/data/codec.js';
-import { storedReason, textOf } from '../../../core/entities/encoding.js';
-import type { Effect } from '../../../core/machine/effect.js';
-import { MAX_ENTITY_BYTES } from '../../../core/machine/entity.js';
+import { dataCodec, decodeOrThrow } from '../../core/data/codec.js';
+import type { Effect } from '../../core/machine/effect.js';
+import { MAX_ENTITY_BYTES } from '../../core/machine/entity.js';
+import { storedReason, textOf } from '../../core/machine/error-text.js';
+import { failureOf, type AttemptFailure } from '../../core/machine/retries.js';
 
 export interface Task {
   readonly effect: string;

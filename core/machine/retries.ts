@@ -1,7 +1,7 @@
-/** When a call of an effect is tried again, and when it is given up. The leader and the simulator without a cluster share these rules. */
+/** When a call of an effect is tried again, and when it is given up. Entities, replicated services and the simulator share these rules. */
 
-import type { AnyEffect, Effect } from '../machine/effect.js';
-import type { Outgoing } from './record.js';
+import { MAX_PAUSE_MS, type AnyEffect, type Effect, type EffectError } from './effect.js';
+import { textOf } from './error-text.js';
 
 export type RetryOptions = Pick<Effect, 'concurrency' | 'attempts' | 'backoff' | 'stopMs'>;
 
@@ -26,7 +26,7 @@ export function pauseAfter(failures: number, { backoff = {} }: RetryOptions = {}
 
 /** Why no further attempt of an effect may begin; undefined if one may. @param error the error of the last attempt. */
 export function whyGivenUp(
-  { to, deadline = Infinity }: Outgoing,
+  { to, deadline = Infinity }: { readonly to: string; readonly deadline?: number | undefined },
   { attempts = Infinity }: RetryOptions,
   {
     failures,
@@ -38,4 +38,30 @@ export function whyGivenUp(
   return failures < attempts
     ? undefined
     : `the effect "${to}" gave no result in ${attempts} attempts: ${error}`;
+}
+
+/** Why an attempt gave no result. */
+export interface AttemptFailure {
+  readonly reason: string;
+  /** True if the call must not be attempted again. See `EffectError` for this field and the next. */
+  readonly isFinal?: boolean;
+  readonly retryAfterMs?: number;
+  /** The attempt has succeeded, but its result cannot be stored. */
+  readonly isUnstorable?: boolean;
+}
+
+/**
+ * Converts an exception of `run` or of a fake. An `EffectError` is recognized by its name, because a program may have two copies
+ * of the class.
+ */
+export function failureOf(thrown: unknown): AttemptFailure {
+  const error = thrown as Partial<EffectError> | null | undefined;
+  const cause = thrown instanceof Error && thrown.cause !== undefined ? ` (${textOf(thrown.cause)})` : '';
+  if (error?.name !== 'EffectError') return { reason: textOf(thrown) + cause };
+  const { message, isFinal, retryAfterMs = Number.NaN } = error;
+  return {
+    reason: textOf(message) + cause,
+    ...(isFinal === true && { isFinal }),
+    ...(retryAfterMs >= 0 && { retryAfterMs: Math.min(Math.ceil(retryAfterMs), MAX_PAUSE_MS) }),
+  };
 }

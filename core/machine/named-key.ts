@@ -1,6 +1,6 @@
 /** The idempotency key that an effect names for a call. The service gets it unchanged, so it depends on nothing that a restore changes. */
 
-import { namesItsKey, type Effect } from '../machine/effect.js';
+import { namesItsKey, type Effect } from './effect.js';
 
 /** The limit of the common payment services. */
 export const MAX_NAMED_KEY: number = 255;

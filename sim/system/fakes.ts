@@ -4,21 +4,19 @@
  * attempts fail in a row. In a simulation without the cluster, half of the longest outages outlast every deadline.
  */
 
-import { dataCodec, decodeOrThrow } from '../../../core/data/codec.js';
-import { drafts } from '../../../core/data/drafts.js';
-import { utf8Text } from '../../../core/data/utf8.js';
-import { failureOf, type AttemptFailure } from '../../../core/actors/entities/attempts.js';
-import { MAX_ENTITY_BYTES } from '../../../core/machine/entity.js';
-import { encodeWithin, textOf } from '../../../core/entities/encoding.js';
-import type { Effect } from '../../../core/machine/effect.js';
-import { thawedCopy } from '../../system/freeze.js';
-import { withoutOutside, ImpureCall } from '../../system/impurity.js';
-import { drawBelow, drawOne, streamOf } from '../../world/chance.js';
-import { isPromise } from '../../../core/machine/promise.js';
-import { RETURNS_A_PROMISE } from '../../world/authored.js';
-import { PropertyBroken } from '../../world/world.js';
-import { ATTEMPT } from './coverage.js';
-import { PURE, SUCCEEDS } from './handlers.js';
+import { dataCodec, decodeOrThrow } from '../../core/data/codec.js';
+import { drafts } from '../../core/data/drafts.js';
+import { utf8Text } from '../../core/data/utf8.js';
+import { MAX_ENTITY_BYTES } from '../../core/machine/entity.js';
+import type { Effect } from '../../core/machine/effect.js';
+import { textOf } from '../../core/machine/error-text.js';
+import { failureOf, type AttemptFailure } from '../../core/machine/retries.js';
+import { thawedCopy } from './freeze.js';
+import { withoutOutside, ImpureCall } from './impurity.js';
+import { drawBelow, drawOne, streamOf } from '../world/chance.js';
+import { isPromise } from '../../core/machine/promise.js';
+import { RETURNS_A_PROMISE } from '../world/authored.js';
+import { PropertyBroken } from '../world/world.js';
 
 export interface FakeAttempt {
   readonly effect: string;
@@ -37,6 +35,8 @@ export interface FakeAttempt {
 
 export interface FakeSurroundings {
   readonly seed: number;
+  /** The names of the properties that a wrong fake breaks. */
+  readonly properties: { readonly pure: string; readonly succeeds: string };
   isCalm(): boolean;
   /** Calls `call` after `ms` milliseconds of the entities' time. */
   later(ms: number, call: () => void): void;
@@ -61,6 +61,9 @@ export interface Fakes {
   /** Whether no attempt is on its way to a fake. */
   isQuiet(): boolean;
 }
+
+/** Joins the name of an effect and a fault to a point of coverage. */
+export const ATTEMPT = ': an attempt ';
 
 const FAULTS = [
   'is refused',
@@ -97,12 +100,13 @@ export function createFakes(effects: readonly Effect[], around: FakeSurroundings
       result = withoutOutside(() => fake.receive(draft, given, key));
     } catch (error) {
       if (error instanceof ImpureCall)
-        throw new PropertyBroken(PURE, `the fake of "${name}": ${error.message}`);
+        throw new PropertyBroken(around.properties.pure, `the fake of "${name}": ${error.message}`);
       const failure = failureOf(error);
       around.narrator?.received(attempt, before, before, failure.reason);
       return failure;
     }
-    if (isPromise(result)) throw new PropertyBroken(SUCCEEDS, `the fake of "${name}" ${RETURNS_A_PROMISE}`);
+    if (isPromise(result))
+      throw new PropertyBroken(around.properties.succeeds, `the fake of "${name}" ${RETURNS_A_PROMISE}`);
     const outcome = stored(result);
     const shown = outcome instanceof Uint8Array ? outcome : outcome.reason;
     states.set(name, drafts.finishDraft(draft));
@@ -180,8 +184,11 @@ const KEY_SHOWN = 8;
 
 function stored(result: unknown): Uint8Array | AttemptFailure {
   try {
-    return encodeWithin({ codec: dataCodec(), maxBytes: MAX_ENTITY_BYTES }, result, 'the result');
+    const bytes = dataCodec().encode(result);
+    if (bytes.length <= MAX_ENTITY_BYTES) return bytes;
+    const reason = `the result has ${bytes.length} bytes, and the limit is ${MAX_ENTITY_BYTES}: keep the data elsewhere, and return its address`;
+    return { reason, isUnstorable: true };
   } catch (error) {
-    return { reason: textOf(error), isUnstorable: true };
+    return { reason: `the result cannot be stored: ${textOf(error)}`, isUnstorable: true };
   }
 }
