@@ -8,7 +8,7 @@
 
 import type { Scenario } from '../scenario/scenario.js';
 import type { TraceHeader, TraceLine } from './record.js';
-import { diffStates, tellDiff } from './state-diff.js';
+import { diffNodes, diffStates, tellDiff } from './state-diff.js';
 import { describeHead, describeInput } from './line-text.js';
 import { hasStates, momentAt, type Timeline } from './timeline.js';
 
@@ -129,7 +129,7 @@ function stateDifferences(first: Timeline, second: Timeline, a: number, b: numbe
   const left = momentAt(first, a).after;
   const right = momentAt(second, b).after;
   if (left === undefined || right === undefined) return [];
-  const rows = tellDiff(diffStates(left, right, (value) => first.subject.unfold(value), { maxChanges: 30 }));
+  const rows = tellDiff(diffNodes(first.subject, left, right, { maxChanges: 30 }));
   return rows.length === 0
     ? []
     : ['its state in the first and in the second trace:', ...rows.map((row) => `  ${row}`)];

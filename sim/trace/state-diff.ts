@@ -7,7 +7,7 @@
 
 import { isDate } from '../../core/data/date.js';
 import { pathTo, show, type PathStep, type Unfold } from './show.js';
-import type { Contents } from './subject.js';
+import type { CommandSubject, Contents } from './subject.js';
 
 export interface Change {
   /** Empty for the whole value. */
@@ -227,4 +227,16 @@ function without(walk: Walk, bag: readonly unknown[], other: readonly unknown[])
     if (count > 0) left.set(text(item), count - 1);
     return count === 0;
   });
+}
+
+/** Like `diffStates`, for two whole states of a node. */
+export function diffNodes(
+  subject: CommandSubject,
+  before: unknown,
+  after: unknown,
+  limits: DiffLimits = {},
+): StateDiff {
+  const ordered = (state: unknown): unknown =>
+    state === undefined ? state : (subject.ownFirst?.(state) ?? state);
+  return diffStates(ordered(before), ordered(after), (value) => subject.unfold(value), limits);
 }

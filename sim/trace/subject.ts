@@ -116,7 +116,13 @@ export interface CommandSubject extends TraceSubject {
   /** Describes the calls in a step. */
   callsIn?(moment: Moment): readonly string[];
   /** Checks the user's invariants after each of them. */
-  checkStep?(moment: Moment): { readonly checks: number; readonly failure: Failure | undefined };
+  checkStep?(moment: Moment): {
+    readonly checks: number;
+    readonly failure: Failure | undefined;
+    readonly wasBrokenBefore?: boolean;
+  };
+  /** The same state, with the fields in the order in which a diff lists them: the user's first. */
+  ownFirst?(state: unknown): unknown;
 }
 
 /** The adapter that a system supplies, so that its runs can be recorded and inspected. @opaque */

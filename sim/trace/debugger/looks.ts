@@ -3,7 +3,7 @@
 import { findCauses, inFlight } from '../causes.js';
 import { happenedBefore, vectorClocks } from '../happened-before.js';
 import { parsePath, show, valueAt } from '../show.js';
-import { diffStates, tellDiff } from '../state-diff.js';
+import { diffNodes, diffStates, tellDiff } from '../state-diff.js';
 import { hashPart } from '../state-hash.js';
 import { isSize, type StateField } from '../subject.js';
 import {
@@ -83,7 +83,7 @@ function showDiff(session: Session, args: readonly string[]): Answer {
     from === undefined ? stateBefore(timeline, node, last.line.n) : stateAt(timeline, node, from);
   if (before === undefined)
     return shows(session, [`node ${node} was not there before`, ...describeStateAt(timeline, node, at)]);
-  const rows = tellDiff(diffStates(before, last.after, (value) => timeline.subject.unfold(value)));
+  const rows = tellDiff(diffNodes(timeline.subject, before, last.after));
   const head =
     from === undefined ? `node ${node}, line ${last.line.n}:` : `node ${node}, from line ${from} to ${at}:`;
   return shows(session, [head, ...(rows.length === 0 ? ['nothing changed'] : rows).map((row) => `  ${row}`)]);

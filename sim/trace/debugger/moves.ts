@@ -2,7 +2,7 @@
 
 import { parseCondition, strikes } from '../condition/condition.js';
 import { ConditionError } from '../condition/lexer.js';
-import { diffStates, tellDiff } from '../state-diff.js';
+import { diffNodes, tellDiff } from '../state-diff.js';
 import { tellMoment } from '../line-text.js';
 import { lastLine, momentAt, stateBefore } from '../timeline.js';
 import {
@@ -59,7 +59,7 @@ function describeChanges({ timeline, at, watched }: Session): readonly string[] 
   const { line, after } = momentAt(timeline, at);
   const before = stateBefore(timeline, line.node, at);
   if (!watched.includes(line.node) || before === undefined || after === undefined) return [];
-  const diff = diffStates(before, after, (value) => timeline.subject.unfold(value), {
+  const diff = diffNodes(timeline.subject, before, after, {
     maxChanges: SHOWN_CHANGES,
   });
   return tellDiff(diff).map((row) => `         ${row}`);
