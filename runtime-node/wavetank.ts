@@ -19,7 +19,7 @@ export { createClient } from './client/client.js';
 export { WavetankError } from './client/error.js';
 export { createMachineClient } from './client/machine-client.js';
 export { createReplicatedClient, type ReplicatedClient } from './client/replicated-client.js';
-export type { CommandContext } from '../core/replicated/code.js';
+export type { CommandContext } from '../core/replicated/context.js';
 export { defineReplicated } from '../sim/replicated/define.js';
 export type { CommandStep, ReadsOf, Replicated, ReplicatedDefinition } from '../sim/replicated/definition.js';
 export { defineExercise } from './exercises/define.js';
@@ -32,6 +32,7 @@ export type {
   StageDefinition,
 } from './exercises/exercise.js';
 export { startEmbedded } from './store/embedded/embedded.js';
+export { startReplicated } from './store/embedded/replicated.js';
 export { defineSystem, entitySystem } from './store/systems.js';
 export { storm } from '../sim/store/arbitraries.js';
 export type { EntitySystem, EntitySystemOptions } from '../sim/store/entities/system.js';

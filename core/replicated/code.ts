@@ -1,23 +1,14 @@
 /** Calls a user's functions on the stored state. Whatever they throw becomes a refusal. */
 
+import type { Effect } from '../machine/effect.js';
 import { isPromise } from '../machine/promise.js';
 import { describeIssues, validate, type Schema } from '../machine/standard-schema.js';
-import {
-  bytesOf,
-  closeContents,
-  entriesOf,
-  openContents,
-  type Contents,
-  type OpenState,
-} from './contents.js';
-import { encodeWithin, MAX_READ_BYTES, MAX_REPLY_BYTES, NotStorable } from './limits.js';
+import { bytesOfAgenda, type Agenda, type Ask } from './agenda.js';
+import { bytesOf, entriesOf, openContents, type Contents, type OpenState } from './contents.js';
+import { openContext, type CommandContext, type Surroundings } from './context.js';
+import { encodeWithin, MAX_CHANGE_BYTES, MAX_READ_BYTES, MAX_REPLY_BYTES, NotStorable } from './limits.js';
+import { bytesOfPatch, closeWithPatch, type Patch } from './patch.js';
 import { refused, type Refused } from './protocol.js';
-
-/** The last argument of `apply`. */
-export interface CommandContext {
-  /** Milliseconds since 1970, as the clocks of a majority had reached them. It is the same on all nodes, and never goes back. */
-  readonly now: number;
-}
 
 /** One version of a user's code, without its types. `ReplicatedDefinition` describes the fields. */
 export interface Code {
@@ -26,7 +17,12 @@ export interface Code {
   readonly maxBytes: number;
   readonly initial: Contents;
   readonly apply: (state: OpenState, command: unknown, context: CommandContext) => unknown;
-  readonly reads: ReadonlyMap<string, (state: OpenState, input: unknown) => unknown>;
+  readonly reads: ReadonlyMap<
+    string,
+    (state: OpenState, input: unknown, context: { readonly now: number }) => unknown
+  >;
+  readonly effects: readonly Effect[];
+  readonly idempotencyKeyMs: number | undefined;
   readonly schema: Schema<unknown> | undefined;
   readonly migrate: (old: OpenState, version: number) => unknown;
   readonly migrateCommand: (old: unknown, version: number) => unknown;
@@ -51,19 +47,26 @@ export function codeAt<Own extends Code>(newest: Own, version: number): Own {
   );
 }
 
+/** The version that follows this one, so that no `migrate` is skipped. */
+export function codeAfter(newest: Code, version: number): Code | undefined {
+  if (newest.version <= version) return undefined;
+  return (newest.previous && codeAfter(newest.previous, version)) ?? newest;
+}
+
 class InvalidCommand extends Error {}
 
 /** The command as `apply` gets it. @param version that of the client. */
-export function admitCommand(code: Code, command: unknown, version: number): unknown {
+export function admitCommand(code: Code, command: unknown, version: number, isOwn: boolean = false): unknown {
   const current = version < code.version ? code.migrateCommand(command, version) : command;
-  if (code.schema === undefined) return current;
+  if (code.schema === undefined || isOwn) return current;
   const checked = validate(code.schema, current);
   if (checked.issues === undefined) return checked.value;
   throw new InvalidCommand(`the command does not fit the schema: ${describeIssues(checked.issues)}`);
 }
 
-export interface Call {
-  readonly now: number;
+export interface Call extends Surroundings {
+  /** The command is of a timer or a result, which the schema does not check. */
+  readonly isOwn?: boolean;
   /** The version of the client. */
   readonly version: number;
   readonly maxBytes: number;
@@ -75,23 +78,42 @@ export interface Call {
 /** Commands that add no entry may exceed the limit by this factor. Otherwise nobody could take a job from a full queue. */
 const RESERVE = 1.1;
 
-/** The next state, and the encoded `Done` or `Refused`. */
-export function runCommand(
-  code: Code,
-  before: Contents,
-  command: unknown,
-  call: Call,
-): { readonly contents: Contents; readonly outcome: string } {
+export interface Ran {
+  readonly contents: Contents;
+  /** The encoded `Done` or `Refused`. */
+  readonly outcome: string;
+  readonly readsCaller: boolean;
+  /** Absent after a refusal. */
+  readonly changes?: {
+    readonly patch: Patch;
+    readonly asks: readonly Ask[];
+    readonly agenda: Agenda;
+    readonly bytes: number;
+  };
+}
+
+export function runCommand(code: Code, before: Contents, command: unknown, call: Call): Ran {
+  const { context, asked } = openContext(code, call);
+  const bytesBefore = bytesOf(before) + bytesOfAgenda(asked.agenda);
   try {
     const state = openContents(before, call.isForDebugger);
     const outcome = encodeDone(
-      code.apply(state, admitCommand(code, command, call.version), { now: call.now }),
+      code.apply(state, admitCommand(code, command, call.version, call.isOwn), context),
       MAX_REPLY_BYTES,
     );
-    const contents = closeContents(state);
-    const bytes = bytesOf(contents);
+    const { contents, patch } = closeWithPatch(before, state);
+    const { asks, agenda, readsCaller } = asked;
+    const changed = asks.reduce((sum, ask) => sum + JSON.stringify(ask).length, bytesOfPatch(patch));
+    if (call.leader !== undefined && changed > MAX_CHANGE_BYTES)
+      throw new NotStorable(
+        `the command writes ${changed} bytes, and the limit is ${MAX_CHANGE_BYTES}: change fewer entries at once, and change a large Map in place`,
+        true,
+      );
+    const bytes = bytesOf(contents) + bytesOfAgenda(agenda);
     const allowed = call.maxBytes * (entriesOf(contents) > entriesOf(before) ? 1 : RESERVE);
-    if (bytes <= Math.max(allowed, bytesOf(before))) return { contents, outcome };
+    // The user's code may keep its context, and ask for more later.
+    if (bytes <= Math.max(allowed, bytesBefore))
+      return { contents, outcome, readsCaller, changes: { patch, asks: [...asks], agenda, bytes: changed } };
     const limit =
       call.isHeapLimit === true
         ? `the heap of a node has room for ${call.maxBytes}: give each node a larger heap, or`
@@ -101,7 +123,7 @@ export function runCommand(
       true,
     );
   } catch (thrown) {
-    return { contents: before, outcome: encodeRefusal(refusalOf(thrown)) };
+    return { contents: before, outcome: encodeRefusal(refusalOf(thrown)), readsCaller: asked.readsCaller };
   }
 }
 
@@ -111,6 +133,7 @@ export function runRead(
   contents: Contents,
   name: string,
   input: unknown,
+  context: { readonly now: number },
   isForDebugger: boolean,
 ): string {
   const read = code.reads.get(name);
@@ -122,16 +145,20 @@ export function runRead(
       ),
     );
   try {
-    return encodeDone(read(openContents(contents, isForDebugger), input), MAX_READ_BYTES);
+    return encodeDone(read(openContents(contents, isForDebugger), input, context), MAX_READ_BYTES);
   } catch (thrown) {
     return encodeRefusal(refusalOf(thrown));
   }
 }
 
 /** The converted state, or why there is none. */
-export function runMigration(code: Code, contents: Contents, from: number): Contents | Refused {
+export function runMigration(
+  code: Code,
+  contents: Contents,
+  from: number,
+): { readonly contents: Contents; readonly patch: Patch } | Refused {
   try {
-    return closeContents(synchronous(code.migrate(openContents(contents), from)));
+    return closeWithPatch(contents, synchronous(code.migrate(openContents(contents), from)));
   } catch (thrown) {
     return refusalOf(thrown);
   }
@@ -166,7 +193,8 @@ function refusalOf(thrown: unknown): Refused {
   }
 }
 
-/** All refusals have one length. Versions of Node word their errors differently, and the length decides when a session is forgotten. */
+/** All refusals have one length, for the entries that each node runs. Versions of Node word their errors differently, and the length
+ * decides when a session is forgotten. */
 function encodeRefusal(refusal: Refused): string {
   const text = JSON.stringify(refusal);
   return text.length <= REFUSAL_LENGTH

@@ -6,7 +6,7 @@
 import { mixText, mixWord } from '../data/digest.js';
 import { readValue } from '../data/tagged-json.js';
 import { encodeWithin, MAX_VALUE_BYTES, NotStorable } from './limits.js';
-import { StoredMap } from './stored-map.js';
+import { StoredMap, type Closed } from './stored-map.js';
 import type { Table } from './table.js';
 
 export interface Contents {
@@ -24,15 +24,15 @@ const SHOWN_ENTRIES = 10_000;
 export function openContents({ fields, maps }: Contents, isForDebugger: boolean = false): OpenState {
   const state = readValue(fields) as OpenState;
   for (const { name, table } of maps) {
-    const map = new StoredMap(table);
+    const map = new StoredMap(table, name);
     state[name] = map;
     if (isForDebugger) map.decodeFirst(SHOWN_ENTRIES);
   }
   return state;
 }
 
-/** @throws NotStorable */
-export function closeContents(state: unknown): Contents {
+/** @param changes collects what has changed in each map. @throws NotStorable */
+export function closeContents(state: unknown, changes?: Closed[]): Contents {
   if (!isPlainObject(state))
     throw new NotStorable('the state must be a plain object, such as { jobs: new Map() }');
   const fields = { ...state };
@@ -40,7 +40,9 @@ export function closeContents(state: unknown): Contents {
   for (const name of Object.keys(fields)) {
     const value = fields[name];
     if (!(value instanceof Map)) continue;
-    maps.push({ name, table: StoredMap.toTable(value, name) });
+    const closed = StoredMap.close(value, name);
+    changes?.push(closed);
+    maps.push({ name, table: closed.table });
     fields[name] = null;
   }
   return {

@@ -1,9 +1,8 @@
 /** What only the host of a real node knows. It is in the node's state, so that a recording replays. */
 
 import type { ClusterVersion } from '../versions/cluster-version.js';
-import { bytesOf } from './contents.js';
 import type { HostReport } from './protocol.js';
-import type { Replica } from './replica.js';
+import { bytesOfState, type Replica } from './replica.js';
 
 export interface HostFacts {
   /**
@@ -24,7 +23,7 @@ export interface Heap {
 }
 
 export function withReport(facts: HostFacts, report: HostReport, replica: Replica | undefined): HostFacts {
-  const stateBytes = replica === undefined ? 0 : bytesOf(replica.contents);
+  const stateBytes = replica === undefined ? 0 : bytesOfState(replica);
   const { limitBytes, fullAtBytes, replyBytes = replica?.sessions.table.bytes ?? 0 } = facts.heap;
   const { clusterVersion = facts.clusterVersion, isHeapFull = fullAtBytes !== undefined } = report;
   return {

@@ -3,6 +3,7 @@
 import { emptyFifo } from '../collections/fifo.js';
 import { emptyOrderedMap } from '../collections/ordered-map.js';
 import { assert } from '../machine/assert.js';
+import type { TimeLimit } from '../machine/entity.js';
 import type { Boot, HostEvent, InspectedTurn, Machine, Step } from '../machine/machine.js';
 import {
   groupId,
@@ -23,8 +24,10 @@ import { codeAt, MissingCode, type Code } from './code.js';
 import { digestOf } from './contents.js';
 import { joinCluster, tryFounding } from './founding.js';
 import type { HostFacts } from './host-facts.js';
+import { replicaOf, usesResults } from './leading.js';
 import { MAX_STATE_BYTES } from './limits.js';
 import { followRoster } from './members.js';
+import { endMigration } from './migration.js';
 import {
   advanceOwnMark,
   checkOwnFolder,
@@ -35,7 +38,9 @@ import {
   noteMarks,
   saveMarks,
 } from './older-copy.js';
+import { nextTurnAt, proposeResults } from './proposing.js';
 import type { Answer, Request } from './protocol.js';
+import { checkWatches } from './reads.js';
 import { put, restoreOwnRecords, type Stored } from './records.js';
 import {
   answerReads,
@@ -44,12 +49,12 @@ import {
   giveUpProposals,
   giveUpRequests,
   proposeUpgrade,
-  replicaOf,
   requestReceived,
   serve,
 } from './requests.js';
 import { SIDE_SHARE } from './room.js';
 import { newMemberId, nodeOf, type RosterMember } from './roster.js';
+import { checkShape } from './shape.js';
 import { advanceSnapshot, beginSnapshot } from './snapshots.js';
 import {
   post,
@@ -60,6 +65,7 @@ import {
   type Unsent,
   type Work,
 } from './state.js';
+import type { Interrupted } from './time-limits.js';
 
 export type ReplicatedMachine = Machine<ReplicatedState, Message, Request, Answer, Stored>;
 
@@ -72,6 +78,15 @@ export interface ReplicatedNode {
   readonly host?: HostFacts | undefined;
   /** Each step gives the calls of the user's code as its `notices`. */
   readonly isObserved?: boolean;
+  /** Without it, code that never returns stops the node. */
+  readonly timeLimitOf?: ((limitMs: number) => TimeLimit) | undefined;
+  /** For the simulator: timers run this much faster. */
+  readonly timeScale?: number;
+}
+
+export interface ReplicatedStep extends Step<ReplicatedState, Effect>, Interrupted {
+  /** The times that reads have used. */
+  readonly readTimes?: readonly number[];
 }
 
 const DEFAULT_TUNING: Tuning = {
@@ -84,7 +99,7 @@ const DEFAULT_TUNING: Tuning = {
   acceptsOtherState: false,
 };
 
-type AnyTurn = InspectedTurn<HostEvent<Message, Request, Stored>>;
+type AnyTurn = InspectedTurn<HostEvent<Message, Request, Stored>> & Interrupted;
 
 /** Its `start` and `step` throw `MissingCode` if the data needs another version of the code. */
 export function createReplicatedMachine(options: ReplicatedNode): ReplicatedMachine {
@@ -144,10 +159,13 @@ function start(
   if (self === undefined) joinCluster(work, 0);
   applyCommitted(work);
   if (applied?.index === work.state.applied) checkReplay(work, applied.digest);
+  const { replica } = work.state;
+  if (replica?.service !== undefined)
+    checkShape(codeAt(options.code, replica.version), replica.service.shape);
   return close(work, undefined, true);
 }
 
-/** A start applies the log again. With another result, it would undo what clients were told. @throws MissingCode */
+/** A start runs the entries of release 0.5.0 again. With another result, it would undo what clients were told. @throws MissingCode */
 function checkReplay(work: Work, digest: number): void {
   const replica = replicaOf(work);
   if (digestOf(replica.contents) === digest) return;
@@ -162,9 +180,9 @@ function checkReplay(work: Work, digest: number): void {
 }
 
 function open(
-  { code, node, isObserved }: ReplicatedNode,
+  { code, node, isObserved, timeLimitOf, timeScale = 1 }: ReplicatedNode,
   before: ReplicatedState,
-  { now, entropy, bend, copyForDebugger }: AnyTurn,
+  { now, entropy, bend, copyForDebugger, interruptions }: AnyTurn,
 ): Work {
   const state = { ...before };
   state.pause = newestPause(before.pause, before.timerAt, now.monotonic, before.tuning);
@@ -187,6 +205,14 @@ function open(
     changes: [],
     outgoing: [],
     effects: [],
+    limiter: {
+      electionTimeoutMs: before.tuning.electionTimeoutMs,
+      timeLimitOf,
+      given: interruptions,
+      noted: undefined,
+    },
+    timeScale,
+    readTimes: [],
   };
 }
 
@@ -255,23 +281,24 @@ function messageReceived(work: Work, message: Message): void {
 }
 
 /** @param before undefined at the start. */
-function close(
-  work: Work,
-  before: ReplicatedState | undefined,
-  hasTimerFired: boolean,
-): Step<ReplicatedState, Effect> {
-  const { state, effects, calls } = work;
+function close(work: Work, before: ReplicatedState | undefined, hasTimerFired: boolean): ReplicatedStep {
+  const { state, effects, calls, limiter, readTimes } = work;
   if (state.cluster === 0) tryFounding(work, hasTimerFired);
   const { raft } = work.group;
   if (hasTimerFired && raft.role === 'leader') {
     applyCommitted(work);
     followRoster(work, replicaOf(work));
-    proposeUpgrade(work, replicaOf(work));
+    if (!usesResults(work)) proposeUpgrade(work, replicaOf(work));
   }
   closeReads(work.group);
   applyCommitted(work);
   answerReads(work);
   giveUpProposals(work);
+  if (raft.role === 'leader' && usesResults(work)) {
+    proposeResults(work);
+    checkWatches(work);
+  }
+  endMigration(work);
   const hasLeaderChanged = before?.raft.leader !== NO_NODE && before?.raft.leader !== raft.leader;
   if (hasTimerFired || hasLeaderChanged) giveUpRequests(work, hasLeaderChanged);
   endTransfers(work);
@@ -281,10 +308,13 @@ function close(
   persist(work, hasTimerFired);
   sendDurable(work);
   setTimer(work, hasTimerFired);
-  const next = Object.assign(state, { raft });
-  return calls === undefined || calls.length === 0
-    ? { state: next, effects }
-    : { state: next, effects, notices: calls };
+  return {
+    state: Object.assign(state, { raft }),
+    effects,
+    ...(calls !== undefined && calls.length > 0 && { notices: calls }),
+    ...(readTimes.length > 0 && { readTimes }),
+    ...(limiter.noted && { interruptions: limiter.noted }),
+  };
 }
 
 function persist(work: Work, hasTimerFired: boolean): void {
@@ -336,10 +366,12 @@ function sendDurable(work: Work): void {
 }
 
 /** A timer that is set for too early a time stays, because each message of the leader moves a follower's deadline. */
-function setTimer({ state, group, now, effects }: Work, hasTimerFired: boolean): void {
-  const at =
+function setTimer(work: Work, hasTimerFired: boolean): void {
+  const { state, group, now, effects } = work;
+  const ofRaft =
     (state.cluster === 0 ? undefined : nextDeadline(group.raft)) ??
     monotonicMs(now.monotonic + state.tuning.heartbeatIntervalMs);
+  const at = monotonicMs(Math.min(ofRaft, nextTurnAt(work)));
   if (!hasTimerFired && state.timerAt !== undefined && state.timerAt <= at) return;
   state.timerAt = at;
   effects.push({ type: 'SetTimer', at });

@@ -1,7 +1,7 @@
 /** Cuts a replica into parts of a bounded size, and joins them again. The disk and the network carry the same parts. */
 
 import { present } from '../machine/assert.js';
-import type { Replica } from './replica.js';
+import type { Replica, Service } from './replica.js';
 import { bytesOfRow, EMPTY_TABLE, rowAfter, withRow, type Table } from './table.js';
 
 /** The position after a part. */
@@ -24,7 +24,7 @@ interface Head extends Omit<Replica, 'contents' | 'sessions'> {
 export interface Part {
   /** Only in the first part. */
   readonly head?: Head;
-  /** Table 0 has the sessions, and the user's maps follow. */
+  /** Table 0 has the sessions, and the user's maps follow. Those of the service come last. */
   readonly rows: readonly (readonly [table: number, key: string, value: string])[];
 }
 
@@ -62,19 +62,45 @@ export function* allParts(replica: Replica, maxBytes: number): Generator<Part> {
 export function joinPart(soFar: Replica | undefined, { head, rows }: Part): Replica {
   const tables = soFar === undefined ? [] : tablesOf(soFar);
   for (const [table, key, value] of rows) tables[table] = withRow(tables[table] ?? EMPTY_TABLE, key, value);
-  const { fields, maps, forgotten, ...rest } =
+  const { fields, maps, forgotten, service, ...rest } =
     head ?? headOf(present(soFar, () => 'the first part of a snapshot is missing'));
   return {
     contents: { fields, maps: maps.map((name, i) => ({ name, table: tables[i + 1] ?? EMPTY_TABLE })) },
     sessions: { table: tables[0] ?? EMPTY_TABLE, forgotten },
     ...rest,
+    ...(service && { service: withTables(service, tables.slice(maps.length + 1)) }),
   };
 }
 
-function headOf({ contents: { fields, maps }, sessions: { forgotten }, ...rest }: Replica): Head {
-  return { ...rest, fields, maps: maps.map(({ name }) => name), forgotten };
+function headOf({ contents: { fields, maps }, sessions: { forgotten }, service, ...rest }: Replica): Head {
+  return {
+    ...rest,
+    fields,
+    maps: maps.map(({ name }) => name),
+    forgotten,
+    ...(service && { service: withTables(service, []) }),
+  };
 }
 
-function tablesOf({ sessions, contents }: Replica): Table[] {
-  return [sessions.table, ...contents.maps.map(({ table }) => table)];
+function tablesOf({ sessions, contents, service }: Replica): Table[] {
+  const own =
+    service === undefined
+      ? []
+      : [service.agenda.timers, service.agenda.calls, service.keys.table, service.staged];
+  return [sessions.table, ...contents.maps.map(({ table }) => table), ...own];
+}
+
+function withTables(service: Service, tables: readonly (Table | undefined)[]): Service {
+  const [timers = EMPTY_TABLE, calls = EMPTY_TABLE, table = EMPTY_TABLE, staged = EMPTY_TABLE] = tables;
+  return {
+    ...service,
+    agenda: { ...service.agenda, timers, calls },
+    keys: { ...service.keys, table },
+    staged,
+  };
+}
+
+/** The size of a snapshot. */
+export function bytesOfParts(replica: Replica): number {
+  return tablesOf(replica).reduce((sum, { bytes }) => sum + bytes, replica.contents.fields.length);
 }

@@ -1,5 +1,8 @@
 /** The requests of clients and operators, and their answers. */
 
+import type { Caller } from '../machine/caller.js';
+import type { AttemptFailure } from '../machine/retries.js';
+import type { NodeId } from '../machine/units.js';
 import type { ClusterVersion } from '../versions/cluster-version.js';
 import { isPlainObject } from './contents.js';
 import { MAX_BATCH, MAX_KEY_LENGTH } from './limits.js';
@@ -14,16 +17,43 @@ export interface Session {
   readonly since: number;
 }
 
+/** A client's request at a node. `run` tells the starts of that node apart, which use the same tokens. */
+export interface Asker {
+  readonly member: NodeId;
+  readonly run: string;
+  readonly token: number;
+}
+
 /** `version` is that of the client's code. By default it is the cluster's. */
 export type ClientRequest =
   | { readonly command: unknown; readonly idempotencyKey?: string; readonly version?: number }
   | { readonly commands: readonly unknown[]; readonly session: Session; readonly version?: number }
-  | { readonly read: string; readonly input?: unknown; readonly version?: number }
+  | ReadRequest
   /** Asks for an empty `Batch`, whose index serves as `since`. */
   | { readonly position: true };
 
+export interface ReadRequest {
+  readonly read: string;
+  readonly input?: unknown;
+  readonly version?: number;
+  /** Makes it a watch: the `tag` of the last answer, or the empty text. The answer waits until it has another one, for at most `waitMs`. */
+  readonly seen?: string;
+  readonly waitMs?: number;
+}
+
+/** How an attempt of an effect has ended. The host of the leader tells it. */
+export interface AttemptReport {
+  readonly id: string;
+  /** The number of failed attempts before this one. */
+  readonly failures: number;
+  /** The encoded result, or the failure. */
+  readonly outcome: string | AttemptFailure;
+}
+
 export type Request =
-  | ClientRequest
+  /** The host adds the caller. */
+  | (ClientRequest & { readonly caller?: Caller })
+  | { readonly attempt: AttemptReport }
   | { readonly change: RosterChange }
   /** `transferTo` also asks the leader to hand over to that node. Release 0.5.0 ignores it. */
   | { readonly members: true; readonly transferTo?: number }
@@ -40,9 +70,12 @@ export interface Refused {
   readonly type: 'Refused';
   readonly code: 'invalidInput' | 'handlerFailed' | 'limitReached';
   readonly reason: string;
+  /** An earlier request with this idempotency key may have taken effect. */
+  readonly isOutcomeUnknown?: true;
 }
 
-export type Outcome = { readonly type: 'Done'; readonly value?: unknown } | Refused;
+/** Only the answer of a watch has a tag. */
+export type Outcome = { readonly type: 'Done'; readonly value?: unknown; readonly tag?: string } | Refused;
 
 export interface Retry {
   readonly type: 'Retry';
@@ -61,6 +94,8 @@ export interface MemberStatus extends RosterMember {
 export type Answer =
   | Outcome
   | Retry
+  /** A watch has ended without news. */
+  | { readonly type: 'Unchanged' }
   | {
       readonly type: 'Batch';
       readonly outcomes: readonly Outcome[];
@@ -89,7 +124,7 @@ export function retry(reason: string, isOutcomeUnknown: boolean = false): Retry 
 const FIELDS: Readonly<Record<string, readonly string[]>> = {
   command: ['idempotencyKey', 'version'],
   commands: ['session', 'version'],
-  read: ['input', 'version'],
+  read: ['input', 'version', 'seen', 'waitMs'],
   position: [],
 };
 
@@ -102,11 +137,13 @@ export function problemWithRequest(request: unknown): string | undefined {
   const stray = Object.keys(fields).find((name) => !known.includes(name));
   if (stray !== undefined)
     return `the request has the field "${stray.slice(0, MAX_KEY_LENGTH)}", but takes only ${known.join(', ')}`;
-  const { version = 1, idempotencyKey, read, commands, session } = fields;
+  const { version = 1, idempotencyKey, read, commands, session, seen = '', waitMs = 0 } = fields;
   if (!isWhole(version, 1)) return 'version must be a whole number of 1 or more';
   if (idempotencyKey !== undefined && !isName(idempotencyKey))
     return `idempotencyKey must be a string of 1 to ${MAX_KEY_LENGTH} characters`;
   if (kind === 'read' && !isName(read)) return 'read must be the name of one of `reads`';
+  if (seen !== '' && !isName(seen)) return 'seen must be the tag of the last answer, or "" at first';
+  if (!isWhole(waitMs, 0)) return 'waitMs must be a whole number of 0 or more';
   if (kind !== 'commands') return undefined;
   if (!Array.isArray(commands) || commands.length > MAX_BATCH)
     return `commands must be a list of at most ${MAX_BATCH}`;

@@ -1,4 +1,7 @@
-/** The state that all nodes agree on, and how an entry of the log changes it. The entry has all that decides its result. */
+/**
+ * The state that all nodes agree on, and the entries of release 0.5.0, which each node runs for itself. Once the upgrade is finalized,
+ * only changes of the members have that format. `results.ts` has the other entries.
+ */
 
 import { mixText } from '../data/digest.js';
 import { readValue, writeValue } from '../data/tagged-json.js';
@@ -6,12 +9,16 @@ import { utf8Bytes, utf8Text } from '../data/utf8.js';
 import { present } from '../machine/assert.js';
 import { membersOf } from '../raft/configuration.js';
 import type { Entry } from '../raft/messages.js';
+import { bytesOfAgenda, type Agenda, type Ask } from './agenda.js';
 import { codeAt, runCommand, runMigration, type Code } from './code.js';
-import { digestOf, type Contents } from './contents.js';
+import { bytesOf, digestOf, type Contents } from './contents.js';
+import type { Surroundings } from './context.js';
 import { refused, retry, type Answer, type Request, type Session } from './protocol.js';
 import { changeRoster, nodeOf, type RosterChange, type RosterMember } from './roster.js';
-import { lastRequestOf, remember, type Sessions } from './sessions.js';
-import { EMPTY_TABLE } from './table.js';
+import { lastRequestOf, remember, type LastRequest, type Sessions } from './sessions.js';
+import type { Shape } from './shape.js';
+import { EMPTY_TABLE, type Table } from './table.js';
+import { KEY_PREFIX, type UsedKeys } from './used-keys.js';
 
 export interface Replica {
   readonly contents: Contents;
@@ -26,6 +33,26 @@ export interface Replica {
   readonly check: readonly [index: number, digest: number];
   /** The index since which that comparison fails; 0 if the last one passed. */
   readonly differsSince: number;
+  /** Absent until the first entry with results. */
+  readonly service?: Service;
+}
+
+export interface Service {
+  /** The time in which the cluster had a leader, as far as entries have told it. */
+  readonly clockMs: number;
+  readonly shape: Shape;
+  readonly agenda: Agenda;
+  readonly keys: UsedKeys;
+  /** The number of migrations that have begun, and the version to which the last one still goes. No command is applied meanwhile. */
+  readonly migrations: number;
+  readonly migratesTo: number | null;
+  /** The batches of that migration so far. */
+  readonly staged: Table;
+}
+
+/** What counts for `maxBytes`. */
+export function bytesOfState({ contents, service }: Replica): number {
+  return bytesOf(contents) + (service === undefined ? 0 : bytesOfAgenda(service.agenda));
 }
 
 export type Commands =
@@ -60,6 +87,13 @@ export type Applied = {
       readonly clientVersion: number;
       readonly now: number;
       readonly outcome: string;
+      /** This field and the next ones are absent for an entry of release 0.5.0. */
+      readonly leader?: Surroundings['leader'];
+      readonly caller?: string | undefined;
+      readonly readsCaller?: boolean | undefined;
+      readonly asks?: readonly Ask[];
+      /** The timer or the call that the command is for. */
+      readonly ends?: string | undefined;
     }
 );
 
@@ -72,7 +106,7 @@ export interface Applier {
 }
 
 /** The next replica, and the encoded answer. */
-type Result = readonly [Replica, string?];
+export type Result = readonly [Replica, string?];
 
 /** The nesting that our own records may have. The user's values in them were encoded with a lower limit. */
 export const DEEPEST: number = 600;
@@ -107,7 +141,7 @@ export function encodeAnswer(answer: Answer): string {
 }
 
 /** @throws MissingCode */
-export function applyEntry(
+export function applyProposal(
   applier: Applier,
   before: Replica,
   index: number,
@@ -126,11 +160,13 @@ export function applyEntry(
   const [stamp, proposal] = decodePayload(payload);
   const [now, , , [checked, digest]] = stamp;
   const replica = { ...before, now: Math.max(before.now, now) };
-  if (checked === before.check[0]) {
+  if (checked === before.check[0] && before.service === undefined) {
     replica.differsSince = digest === before.check[1] ? 0 : before.differsSince || checked;
     replica.check = [index - 1, digestOf(before.contents)];
   }
   if ('change' in proposal) return applyChange(replica, proposal.change);
+  // A new leader may propose this before it knows of the upgrade. It would pass by the used keys and a migration.
+  if (before.service !== undefined) return [replica, encodeAnswer(retry('the upgrade was just finalized'))];
   if ('upgrade' in proposal) return [applyUpgrade(applier, replica, index, proposal.upgrade)];
   return applyCommands(applier, replica, index, proposal, stamp);
 }
@@ -145,28 +181,12 @@ function applyCommands(
   const { now, version } = replica;
   const { session, version: clientVersion = version } = request;
   const answerOf = (outcomes: string): string =>
-    'commands' in request
-      ? `{"type":"Batch","outcomes":[${outcomes}],"index":${index},"leader":${applier.node}}`
-      : outcomes;
+    'commands' in request ? encodeBatch(outcomes, index, applier.node) : outcomes;
   const known = identityOf(request);
   const last = known && lastRequestOf(replica.sessions, known.id);
   if (last !== undefined && last.number === known?.number) return [replica, answerOf(last.outcomes)];
-  if (last !== undefined && session === undefined)
-    return [
-      replica,
-      encodeAnswer(
-        refused(
-          'invalidInput',
-          'this idempotency key was used for another command: give each command its own',
-        ),
-      ),
-    ];
-  if (
-    session !== undefined &&
-    (last === undefined ? session.since < replica.sessions.forgotten : session.number < last.number)
-  )
-    return [replica, encodeAnswer({ type: 'Forgotten', index })];
-  if (clientVersion > version) return [replica, tooNew(replica, clientVersion)];
+  const refusal = whyNotRun(replica, index, request, last);
+  if (refusal !== undefined) return [replica, refusal];
 
   const code = codeAt(applier.code, version);
   const isHeapLimit = maxBytes < applier.code.maxBytes;
@@ -201,12 +221,38 @@ function applyCommands(
   return [{ ...replica, contents, sessions }, answerOf(outcomes)];
 }
 
+export function encodeBatch(outcomes: string, index: number, leader: number): string {
+  return `{"type":"Batch","outcomes":[${outcomes}],"index":${index},"leader":${leader}}`;
+}
+
+/** The encoded answer for a request that must not run. @param last another request of its session or its key. */
+export function whyNotRun(
+  replica: Replica,
+  index: number,
+  {
+    session,
+    version = replica.version,
+  }: { readonly session?: Session | undefined; readonly version?: number | undefined },
+  last: LastRequest | undefined,
+): string | undefined {
+  if (last !== undefined && session === undefined)
+    return encodeAnswer(
+      refused('invalidInput', 'this idempotency key was used for another command: give each command its own'),
+    );
+  if (
+    session !== undefined &&
+    (last === undefined ? session.since < replica.sessions.forgotten : session.number < last.number)
+  )
+    return encodeAnswer({ type: 'Forgotten', index });
+  return version > replica.version ? tooNew(replica, version) : undefined;
+}
+
 /** An idempotency key is a session whose number is the digest of its command. The prefixes keep the three kinds of id apart. */
-function identityOf(request: Commands): Omit<Session, 'since'> | undefined {
+export function identityOf(request: Commands): Omit<Session, 'since'> | undefined {
   if ('commands' in request) return { id: `s${request.session.id}`, number: request.session.number };
   const { idempotencyKey, command, session } = request;
   if (idempotencyKey !== undefined)
-    return { id: `k${idempotencyKey}`, number: mixText(0, writeValue(command)) };
+    return { id: KEY_PREFIX + idempotencyKey, number: mixText(0, writeValue(command)) };
   return session && { id: `f${session.id}`, number: session.number };
 }
 
@@ -237,7 +283,7 @@ function applyUpgrade({ code, calls }: Applier, replica: Replica, index: number,
   const next =
     'reason' in result
       ? { ...replica, failedUpgrade: { version, reason: result.reason } }
-      : { ...replica, contents: result, version, failedUpgrade: null };
+      : { ...replica, contents: result.contents, version, failedUpgrade: null };
   calls?.push({
     type: 'Migration',
     index,

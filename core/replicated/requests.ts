@@ -2,31 +2,28 @@
 
 import { fifoPeek, fifoPop, fifoPush } from '../collections/fifo.js';
 import { mapDelete, mapForEach, mapGet, mapSet } from '../collections/ordered-map.js';
-import { readValue } from '../data/tagged-json.js';
+import { readValue, writeValue } from '../data/tagged-json.js';
 import { present } from '../machine/assert.js';
+import type { Caller } from '../machine/caller.js';
 import { NO_NODE } from '../machine/units.js';
-import { reachedByQuorum } from '../raft/configuration.js';
 import { entryAt } from '../raft/log.js';
+import type { Entry } from '../raft/messages.js';
 import { requestRead } from '../raft/read-index.js';
 import { propose, type Proposal } from '../raft/replication.js';
-import { codeAt, runRead } from './code.js';
+import { attemptEnded } from './calls.js';
+import { codeAfter } from './code.js';
 import { whyNoLeader } from './founding.js';
 import { withReport } from './host-facts.js';
+import { allHaveOurCode, endFormerLead, replicaOf, respond, usesResults, wallOfMajority } from './leading.js';
 import { encodeWithin, MAX_REQUEST_BYTES } from './limits.js';
 import { describeMembers, handOver, handOverTo } from './members.js';
-import { refused, retry, type Answer, type Request } from './protocol.js';
-import {
-  applyEntry,
-  DEEPEST,
-  encodeAnswer,
-  encodePayload,
-  mayUpgrade,
-  tooNew,
-  type Replica,
-} from './replica.js';
+import { enqueue } from './proposing.js';
+import { refused, retry, type Answer, type Asker, type Request } from './protocol.js';
+import { serveReads, type OpenRead } from './reads.js';
+import { encodeAnswer, encodePayload, mayUpgrade, type Replica, type Result } from './replica.js';
+import { applyEntry } from './results.js';
 import { roomOf } from './room.js';
-import { nodeOf } from './roster.js';
-import { post, type Asker, type Work } from './state.js';
+import { post, type Work } from './state.js';
 
 /** In election timeouts. */
 const FORWARD_TIMEOUT = 8;
@@ -42,19 +39,29 @@ export function requestReceived(work: Work, token: number, request: Request): vo
     state.host = withReport(facts, request.host, state.replica);
     return reply({ type: 'Done' });
   }
+  if ('attempt' in request) {
+    if (leader === self) attemptEnded(work, request.attempt);
+    return reply({ type: 'Done' });
+  }
+  if ('seen' in request && !usesResults(work))
+    return reply(retry('a watch needs a finalized upgrade: run `wavetank upgrade finalize`'));
   if ('handOver' in request) return reply(handOver(work) ? retry('this node still leads') : { type: 'Done' });
   if (leader === NO_NODE) return reply(retry(whyNoLeader(state)));
   // The network may repeat a forwarded command.
   const needsSession = leader !== self && 'command' in request && request.idempotencyKey === undefined;
+  const { caller, ...sent }: Request & { readonly caller?: Caller } = request;
   const whole = needsSession
-    ? { ...request, session: { id: `${state.run} ${token}`, number: 1, since: state.applied } }
-    : request;
+    ? { ...sent, session: { id: `${state.run} ${token}`, number: 1, since: state.applied } }
+    : sent;
   let text: string;
   try {
     text = encodeWithin(whole, 'the request', MAX_REQUEST_BYTES, 'send less at once');
   } catch (error) {
     return reply(refused('invalidInput', (error as Error).message));
   }
+  // The caller does not count for the limit.
+  if (caller !== undefined && usesResults(work))
+    text = `${text.slice(0, -1)},"caller":${writeValue(caller)}}`;
   const asker = { member: self, run: state.run, token };
   if (leader === self) return serve(work, asker, text, request);
   state.forwarded = mapSet(state.forwarded, String(token), work.now.monotonic);
@@ -75,6 +82,8 @@ export function serve(
     state.reads = mapSet(state.reads, String(state.lastRead), { asker, request: text });
     return requestRead(group, state.lastRead);
   }
+  if (('command' in request || 'commands' in request) && usesResults(work))
+    return enqueue(work, asker, request, text.length);
   const proposal = proposeStamped(work, text);
   if (proposal.type === 'Refused') respond(work, asker, encodeAnswer(retry(proposal.why)));
   else state.proposed = fifoPush(state.proposed, { index: proposal.index, term: proposal.term, asker });
@@ -82,38 +91,21 @@ export function serve(
 
 function proposeStamped(work: Work, text: string): Proposal {
   const { state, group, now, code } = work;
-  // One wrong clock must not move the time, which never goes back.
-  const wall = reachedByQuorum(group.raft.config, (member) => {
-    if (member === group.raft.self) return now.wall;
-    const heard = state.heard[nodeOf(member)];
-    return heard === undefined ? 0 : heard.wall + now.monotonic - heard.at;
-  });
   const { maxBytes, maxSessionBytes } = roomOf(code, state, now.monotonic);
-  return propose(group, encodePayload([wall, maxBytes, maxSessionBytes, replicaOf(work).check], text));
+  return propose(
+    group,
+    encodePayload([wallOfMajority(work), maxBytes, maxSessionBytes, replicaOf(work).check], text),
+  );
 }
 
-/** The cluster changes to the leader's version when all nodes have just said that they have it. */
+/** Changes the version as release 0.5.0 does. `migration.ts` does it once the upgrade is finalized. */
 export function proposeUpgrade(work: Work, replica: Replica): void {
-  const { state, code, now } = work;
-  if (!mayUpgrade(replica, code.version) || state.applied < state.upgradeAt) return;
-  const hasIt = (node: number): boolean => {
-    const heard = state.heard[node];
-    return (
-      node === work.node ||
-      (heard?.version === code.version && now.monotonic - heard.at < state.tuning.electionTimeoutMs)
-    );
-  };
-  const nodes = [
-    ...replica.roster.flatMap(({ node, role }) => (role === 'leaving' ? [] : node)),
-    ...work.group.raft.peers.map(({ peer }) => nodeOf(peer)),
-  ];
-  if (!nodes.every(hasIt)) return;
-  const proposal = proposeStamped(work, JSON.stringify({ upgrade: code.version }));
+  const { state, code } = work;
+  const next = codeAfter(code, replica.version);
+  if (next === undefined || !mayUpgrade(replica, next.version) || state.applied < state.upgradeAt) return;
+  if (!allHaveOurCode(work, replica)) return;
+  const proposal = proposeStamped(work, JSON.stringify({ upgrade: next.version }));
   if (proposal.type === 'Accepted') state.upgradeAt = proposal.index;
-}
-
-export function replicaOf({ state }: Work): Replica {
-  return present(state.replica, () => 'the node has a log, but no snapshot before it');
 }
 
 export function applyCommitted(work: Work): void {
@@ -122,7 +114,8 @@ export function applyCommitted(work: Work): void {
   while (state.applied < raft.commit) {
     const index = state.applied + 1;
     const entry = entryAt(raft.log, index);
-    const [replica, answer] = applyEntry(work, replicaOf(work), index, entry);
+    const [replica, answer] =
+      takeAhead(work, index, entry) ?? applyEntry(work, replicaOf(work), index, entry);
     state.replica = replica;
     state.applied = index;
     state.logBytes += ENTRY_BYTES + entry.payload.length;
@@ -133,43 +126,41 @@ export function applyCommitted(work: Work): void {
   }
 }
 
+/** The leader has the state after its own entry already. An index and a term identify an entry, also after it has stepped down. */
+function takeAhead(work: Work, index: number, entry: Entry): Result | undefined {
+  const { lead } = work.state;
+  const own = lead && fifoPeek(lead.ahead);
+  if (own?.index !== index || lead?.term !== entry.term) return undefined;
+  // Observers and debuggers need the single calls.
+  if (work.calls !== undefined || work.isForDebugger) applyEntry(work, replicaOf(work), index, entry);
+  work.state.lead = {
+    ...lead,
+    ahead: fifoPop(lead.ahead),
+    newest: lead.newest?.index === index ? undefined : lead.newest,
+  };
+  for (const [asker, answer] of own.answers) respond(work, asker, answer);
+  return [own.replica];
+}
+
 /** All committed entries must be applied. */
 export function answerReads(work: Work): void {
   const { state, group } = work;
-  const finish = (number: number, answerOf: (request: string) => string): void => {
-    const { asker, request } = present(
-      mapGet(state.reads, String(number)),
-      () => `read ${number} is not open`,
-    );
+  const take = (number: number): OpenRead => {
+    const open = present(mapGet(state.reads, String(number)), () => `read ${number} is not open`);
     state.reads = mapDelete(state.reads, String(number));
-    respond(work, asker, answerOf(request));
+    return open;
   };
-  for (const { tokens } of group.readsReady)
-    for (const number of tokens) finish(number, (request) => read(work, readValue(request) as Request));
+  const ready = group.readsReady.flatMap(({ tokens }) => tokens.map(take));
+  serveReads(work, ready, (request) => answerOwn(work, request));
   for (const number of group.readsRefused)
-    finish(number, () => encodeAnswer(retry('the leader has changed')));
+    respond(work, take(number).asker, encodeAnswer(retry('the leader has changed')));
 }
 
-function read(work: Work, request: Request): string {
-  const replica = replicaOf(work);
+/** Answers a request that needs no code of the user. */
+function answerOwn(work: Work, request: Request): Answer {
   if ('transferTo' in request) handOverTo(work, request.transferTo);
-  if ('members' in request) return encodeAnswer(describeMembers(work, replica));
-  if (!('read' in request))
-    return encodeAnswer({ type: 'Batch', outcomes: [], index: work.state.applied, leader: work.node });
-  const { version = replica.version } = request;
-  if (version > replica.version) return tooNew(replica, version);
-  return runRead(
-    codeAt(work.code, replica.version),
-    replica.contents,
-    request.read,
-    request.input,
-    work.isForDebugger,
-  );
-}
-
-function respond(work: Work, asker: Asker, answer: string): void {
-  if (asker.member !== work.group.raft.self) post(work, asker.member, { type: 'Answer', asker, answer });
-  else work.effects.push({ type: 'Reply', token: asker.token, answer: readValue(answer, DEEPEST) as Answer });
+  if ('members' in request) return describeMembers(work, replicaOf(work));
+  return { type: 'Batch', outcomes: [], index: work.state.applied, leader: work.node };
 }
 
 export function answerReceived(work: Work, asker: Asker, answer: string): void {
@@ -195,6 +186,7 @@ export function giveUpRequests(work: Work, hasLeaderChanged: boolean): void {
 export function giveUpProposals(work: Work): void {
   const { state } = work;
   const { role, term } = work.group.raft;
+  endFormerLead(work);
   if (role !== 'leader') state.upgradeAt = 0;
   for (
     let open = fifoPeek(state.proposed);

@@ -15,12 +15,15 @@ import type { ReplicatedState } from './state.js';
 const STATE_SHARE = 1 / 4;
 /** The log that is kept for a follower gets this. So do the replies that are kept for retries, even in a full heap. */
 export const SIDE_SHARE: number = 1 / 8;
+/** The keys whose replies were dropped get this of a full heap. Their short rows take several times what they count. */
+const KEY_SHARE = 1 / 64;
 /** In election timeouts: how long the full heap of a silent member counts. */
 const FULL_FOR = 15;
 
 export interface Room {
   readonly maxBytes: number;
   readonly maxSessionBytes: number;
+  readonly maxKeyBytes: number;
   /** The largest state with which the member with the smallest heap can always catch up. */
   readonly safeBytes: number;
 }
@@ -29,14 +32,16 @@ type Known = Pick<ReplicatedState, 'host' | 'heard' | 'replica' | 'tuning'>;
 
 /** The limits by all that this node knows. Only the leader hears every member. */
 export function roomOf({ maxBytes }: Code, state: Known, now: number): Room {
-  const room = { maxBytes, maxSessionBytes: state.tuning.maxSessionBytes, safeBytes: Infinity };
+  const { maxSessionBytes } = state.tuning;
+  const room = { maxBytes, maxSessionBytes, maxKeyBytes: maxSessionBytes, safeBytes: Infinity };
   const fit = ({ limitBytes, fullAtBytes, replyBytes = 0 }: Heap, isRecent: boolean): void => {
     room.safeBytes = Math.min(room.safeBytes, Math.floor(STATE_SHARE * limitBytes));
     if (fullAtBytes === undefined || !isRecent) return;
     room.maxBytes = Math.min(room.maxBytes, fullAtBytes);
-    // The replies only stop growing, because a retry whose reply is dropped takes effect again.
+    // The replies only stop growing, because a retry whose reply is dropped cannot be answered.
     const keptBytes = Math.max(replyBytes, Math.floor(SIDE_SHARE * limitBytes));
     room.maxSessionBytes = Math.min(room.maxSessionBytes, keptBytes);
+    room.maxKeyBytes = Math.min(room.maxKeyBytes, Math.floor(KEY_SHARE * limitBytes));
   };
   if (state.host !== undefined) fit(state.host.heap, true);
   for (const { node } of state.replica?.roster ?? []) {

@@ -25,12 +25,14 @@ export function remember(
   id: string,
   { number, index, outcomes }: LastRequest,
   maxBytes: number,
+  onDropped?: (id: string) => void,
 ): Sessions {
   let table = withRow(withoutRow(sessions.table, id), id, [number, index, outcomes].join(' '));
   let { forgotten } = sessions;
   while (table.bytes > maxBytes && table.rows.size > 1) {
     const oldest = rowAfter(table, '') as Row;
     forgotten = decode(oldest.value).index;
+    onDropped?.(oldest.key);
     table = withoutRow(table, oldest.key);
   }
   return { table, forgotten };

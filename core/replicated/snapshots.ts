@@ -3,7 +3,7 @@
 import { compact, snapshotAt } from '../raft/snapshot.js';
 import { logChangedFrom } from '../raft/turn.js';
 import { bytesOf } from './contents.js';
-import { cutPart, FIRST_CURSOR } from './parts.js';
+import { bytesOfParts, cutPart, FIRST_CURSOR } from './parts.js';
 import { dropGenerations, dropLogBefore, put, type Stored } from './records.js';
 import type { Replica } from './replica.js';
 import type { Work, Writing } from './state.js';
@@ -29,8 +29,10 @@ function isDue({ state, group }: Work, replica: Replica): boolean {
   // After an upgrade, a restart must not need the other version's code for long.
   if (last?.version !== replica.version || last.failedUpgrade?.version !== replica.failedUpgrade?.version)
     return true;
+  // Nor must it run the commands of release 0.5.0 again, because the code may now change without a version.
+  if (last.service === undefined && replica.service !== undefined) return true;
   const { snapshotAfterBytes } = state.tuning;
-  const bytes = bytesOf(replica.contents) + replica.sessions.table.bytes;
+  const bytes = bytesOfParts(replica);
   if (state.host?.heap.fullAtBytes === undefined)
     return state.logBytes >= Math.max(snapshotAfterBytes, bytes / 2);
   // Refused commands fill the log too, and removed data stays in the heap as a part of the last snapshot.

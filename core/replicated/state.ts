@@ -9,12 +9,15 @@ import type { Pause } from '../raft/pause.js';
 import type { RaftOptions, RaftState } from '../raft/state.js';
 import type { RaftTurn } from '../raft/turn.js';
 import type { Heap, HostFacts } from './host-facts.js';
+import type { Lead } from './lead.js';
 import type { Mark, Marks } from './marks.js';
 import type { Cursor, Part } from './parts.js';
-import type { Answer } from './protocol.js';
+import type { Patch } from './patch.js';
+import type { Answer, Asker } from './protocol.js';
 import type { Change, SnapshotPlace, Stored } from './records.js';
 import type { Applier, Replica } from './replica.js';
 import type { RosterMember } from './roster.js';
+import type { Limiter } from './time-limits.js';
 
 export interface Tuning extends RaftOptions {
   /** A snapshot begins when the log since the last one has this size, and half the size of the state. */
@@ -26,13 +29,6 @@ export interface Tuning extends RaftOptions {
   readonly maxSessionBytes: number;
   /** The operator lets the node start and lead although its state is not the one that clients have seen. */
   readonly acceptsOtherState: boolean;
-}
-
-/** A client's request at a node. `run` tells the starts of that node apart, which use the same tokens. */
-export interface Asker {
-  readonly member: NodeId;
-  readonly run: string;
-  readonly token: number;
 }
 
 export type Body =
@@ -131,6 +127,11 @@ export interface ReplicatedState {
   readonly forwarded: OrderedMap<number>;
   /** The index of the last upgrade that this node has proposed. */
   readonly upgradeAt: number;
+  /** Only on a leader whose entries hold results. */
+  readonly lead?: Lead | undefined;
+  /** What `migrate` gave on this node, or why it failed. It outlasts the term, because a long `migrate` costs the leadership. */
+  readonly migrated?:
+    { readonly number: number; readonly version: number; readonly result: Patch | string } | undefined;
 
   /** The size of the entries that were applied since the last snapshot began. */
   readonly logBytes: number;
@@ -167,6 +168,11 @@ export interface Work extends Applier {
   readonly changes: Change[];
   readonly outgoing: Unsent[];
   readonly effects: Effect[];
+  readonly limiter: Limiter;
+  /** The service's clock runs this much faster than the node's. */
+  readonly timeScale: number;
+  /** For the simulator: the times that reads have used. */
+  readonly readTimes: number[];
 }
 
 /** @param after the write that must be durable first. */

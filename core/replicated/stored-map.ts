@@ -4,47 +4,99 @@
  */
 
 import { readValue, writeValue } from '../data/tagged-json.js';
+import { Scan, valueOf, type Cell } from './cells.js';
+import { isObject, isUnchanged } from './copies.js';
 import { encodeWithin, MAX_VALUE_BYTES, NotStorable } from './limits.js';
-import { EMPTY_TABLE, rowAfter, valueIn, withoutRow, withRow, type Table } from './table.js';
+import { EMPTY_TABLE, valueIn, withoutRow, withRow, type Table } from './table.js';
 
 /** An entry with this key makes `structuredClone` throw, which would otherwise copy only the decoded entries. */
 const NOT_CLONED = Symbol('a Map of the state, which needs new Map(map) first,');
 
-export class StoredMap extends Map<unknown, unknown> {
-  /** Has all keys. The values of the decoded entries are outdated. */
-  #table: Table;
+/** The rows that turn an earlier table into `table`. A null removes the row. */
+export interface Closed {
+  readonly table: Table;
+  /** The name that the earlier table had in the state; null for an empty one. */
+  readonly base: string | null;
+  readonly rows: readonly (readonly [key: string, value: string | null])[];
+}
 
-  constructor(table: Table) {
+/** An object that a scan gave to the user's code, which may change it. */
+interface Loan {
+  readonly cell: Cell;
+  readonly copy: object;
+}
+
+export class StoredMap extends Map<unknown, unknown> {
+  /** Has all keys. The values of the decoded entries and of the loans are outdated. */
+  #table: Table;
+  #base: string | null;
+  #removed: Set<string> | undefined;
+  /** No key is both here and in the base class. It is a list until a key is looked up, which a plain scan never does. */
+  #loans: Loan[] | Map<unknown, Loan> = [];
+  #scans = 0;
+
+  constructor(table: Table, name: string) {
     super();
     this.#table = table;
+    this.#base = name;
     super.set(NOT_CLONED, undefined);
   }
 
   /** For a debugger. */
   decodeFirst(count: number): void {
-    const values = this.values();
-    for (let i = Math.min(this.size, count); i > 0; i -= 1) values.next();
+    const keys = this.keys();
+    for (let i = Math.min(this.size, count); i > 0; i -= 1) this.get(keys.next().value);
     if (this.size <= count) super.delete(NOT_CLONED);
   }
 
-  /** The table with the present entries of any `Map`. @throws NotStorable */
-  static toTable(map: ReadonlyMap<unknown, unknown>, name: string): Table {
-    let table = #table in map ? map.#table : EMPTY_TABLE;
-    Map.prototype.forEach.call(map, (value: unknown, key: unknown) => {
+  /** Stores the present entries of any `Map`. @throws NotStorable */
+  static close(map: ReadonlyMap<unknown, unknown>, name: string): Closed {
+    const stored = #table in map ? map : new StoredMap(EMPTY_TABLE, name);
+    let table = stored.#table;
+    const rows: Closed['rows'][number][] = [...(stored.#removed ?? [])].map((key) => [key, null]);
+    const store = (value: unknown, key: unknown): void => {
       if (key === NOT_CLONED) return;
       const text = textOfKey(key);
-      table = withRow(
-        table,
-        text,
-        encodeWithin(
-          value,
-          `state.${name}.get(${text})`,
-          MAX_VALUE_BYTES - text.length,
-          'split it into several entries',
-        ),
+      const encoded = encodeWithin(
+        value,
+        `state.${name}.get(${text})`,
+        MAX_VALUE_BYTES - text.length,
+        'split it into several entries',
       );
-    });
-    return table;
+      const next = withRow(table, text, encoded);
+      if (next !== table) rows.push([text, encoded]);
+      table = next;
+    };
+    for (const { cell, copy } of stored.#loans.values())
+      if (!isUnchanged(cell.value, copy)) store(copy, cell.key);
+    // The base class has the new keys in the order of their insertion.
+    Map.prototype.forEach.call(map, store);
+    return { table, base: stored === map ? stored.#base : null, rows };
+  }
+
+  /** Undefined if there is no loan. */
+  #loansByKey(): Map<unknown, Loan> | undefined {
+    if (!Array.isArray(this.#loans)) return this.#loans;
+    if (this.#loans.length === 0) return undefined;
+    this.#loans = new Map(this.#loans.map((loan) => [loan.cell.key, loan]));
+    return this.#loans;
+  }
+
+  #lend(cell: Cell): unknown {
+    if (super.has(cell.key)) return super.get(cell.key);
+    // One scan meets no row twice.
+    const known = this.#scans > 1 ? this.#loansByKey()?.get(cell.key) : undefined;
+    if (known !== undefined) return known.copy;
+    const copy = valueOf(cell);
+    if (!isObject(copy)) return copy;
+    if (Array.isArray(this.#loans)) this.#loans.push({ cell, copy });
+    else this.#loans.set(cell.key, { cell, copy });
+    return copy;
+  }
+
+  #scan<Item>(itemOf: (cell: Cell) => Item): MapIterator<Item> {
+    this.#scans += 1;
+    return new Scan(() => this.#table, itemOf) as unknown as MapIterator<Item>;
   }
 
   override get size(): number {
@@ -57,6 +109,8 @@ export class StoredMap extends Map<unknown, unknown> {
 
   override get(key: unknown): unknown {
     if (isKey(key) && !super.has(key)) {
+      const loan = this.#loansByKey()?.get(key);
+      if (loan !== undefined) return loan.copy;
       const text = valueIn(this.#table, textOfKey(key));
       if (text !== undefined) super.set(key, readValue(text));
     }
@@ -65,6 +119,7 @@ export class StoredMap extends Map<unknown, unknown> {
 
   override set(key: unknown, value: unknown): this {
     if (!super.has(key) && !this.has(key)) this.#table = withRow(this.#table, textOfKey(key), '');
+    this.#loansByKey()?.delete(key);
     return super.set(key, value);
   }
 
@@ -82,25 +137,30 @@ export class StoredMap extends Map<unknown, unknown> {
     const before = this.#table;
     if (isKey(key)) this.#table = withoutRow(before, textOfKey(key));
     super.delete(key);
-    return this.#table !== before;
+    if (this.#table === before) return false;
+    this.#loansByKey()?.delete(key);
+    (this.#removed ??= new Set()).add(textOfKey(key));
+    return true;
   }
 
   override clear(): void {
     this.#table = { ...EMPTY_TABLE, insertions: this.#table.insertions };
+    this.#base = null;
+    this.#removed = undefined;
+    this.#loans = [];
     super.clear();
   }
 
-  override *keys(): MapIterator<unknown> {
-    for (let row = rowAfter(this.#table, ''); row !== undefined; row = rowAfter(this.#table, row.place))
-      yield readValue(row.key);
+  override keys(): MapIterator<unknown> {
+    return this.#scan(({ key }) => key);
   }
 
-  override *values(): MapIterator<unknown> {
-    for (const key of this.keys()) yield this.get(key);
+  override values(): MapIterator<unknown> {
+    return this.#scan((cell) => this.#lend(cell));
   }
 
-  override *entries(): MapIterator<[unknown, unknown]> {
-    for (const key of this.keys()) yield [key, this.get(key)];
+  override entries(): MapIterator<[unknown, unknown]> {
+    return this.#scan((cell) => [cell.key, this.#lend(cell)]);
   }
 
   override [Symbol.iterator](): MapIterator<[unknown, unknown]> {

@@ -19,7 +19,7 @@ export interface Row {
 
 export interface Table {
   readonly rows: OrderedMap<Row>;
-  /** The keys by place. */
+  /** The keys by place. A changed value replaces its leaf here too, which `cells.ts` relies on. */
   readonly order: OrderedMap<string>;
   readonly insertions: number;
   readonly bytes: number;
@@ -61,7 +61,7 @@ export function withRow(table: Table, key: string, value: string): Table {
   };
   return {
     rows: mapSet(table.rows, key, row),
-    order: old === undefined ? mapSet(table.order, row.place, key) : table.order,
+    order: mapSet(table.order, row.place, row.key),
     insertions: table.insertions + (old === undefined ? 1 : 0),
     bytes: table.bytes + bytesOfRow(row) - bytesOfRow(old),
     digest: (table.digest + digestOfRow(row) - digestOfRow(old)) | 0,
@@ -92,4 +92,25 @@ export function rowAfter({ rows, order }: Table, place: string): Row | undefined
     place,
   );
   return found;
+}
+
+/** The first row in the order of the keys whose key has this prefix. */
+export function firstWithPrefix({ rows }: Table, prefix: string): Row | undefined {
+  let found: Row | undefined;
+  mapForEach(
+    rows,
+    (key, row) => {
+      if (key.startsWith(prefix)) found = row;
+      return false;
+    },
+    prefix,
+  );
+  return found;
+}
+
+/** In the order of insertion. */
+export function rowsOf({ rows, order }: Table): readonly Row[] {
+  const all: Row[] = [];
+  mapForEach(order, (_, key) => void all.push(mapGet(rows, key) as Row));
+  return all;
 }

@@ -106,6 +106,8 @@ export const CLUSTER_VERSIONS = {
       'folderMarks',
       // Effects name their idempotency keys, a resumed run asks its failed children again, and a later `keepMs` removes ended runs.
       'fourthRunRules',
+      // The log of a replicated service has the results of commands. Its state has timers, calls of effects and used keys.
+      'replicatedResults',
     ],
   },
 } as const;

@@ -1,5 +1,5 @@
 /**
- * The guessed idempotency keys of effects that name none (`entities/named-key.ts`). Different calls get different keys. Across a
+ * The guessed idempotency keys of effects that name none (`machine/named-key.ts`). Different calls get different keys. Across a
  * restore the guess can be wrong in both ways, so nothing is promised there. Do not change these rules: released programs and
  * stored runs must keep their keys.
  *

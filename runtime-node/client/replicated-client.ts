@@ -1,6 +1,7 @@
 /** The typed client of a replicated state machine. */
 
 import { readValue } from '../../core/data/tagged-json.js';
+import type { Added } from '../../core/machine/added.js';
 import { codeIn } from '../../core/replicated/carried.js';
 import type { ReplicatedTypes } from '../../core/replicated/client-types.js';
 import { encodeWithin } from '../../core/replicated/limits.js';
@@ -9,11 +10,33 @@ import type { CallOptions } from './call-options.js';
 import type { ClientOptions } from './client.js';
 import { createBatches, MAX_COMMAND_BYTES } from './command-batches.js';
 import { WavetankError } from './error.js';
-import { openMachineNodes } from './machine-nodes.js';
+import { openMachineNodes, type MachineNodes } from './machine-nodes.js';
 import { askNodes, type Heard } from './machine-request.js';
+import { sleepUnlessAborted } from './retry-policy.js';
+
+/** The input of a read, and the options. A read that takes only the time has an input without a type. @opaque */
+export type ReadArguments<Read> = Read extends (state: never, input: infer Input, context: never) => unknown
+  ? undefined extends Input
+    ? [input?: Input, options?: CallOptions]
+    : [Input] extends [never]
+      ? [input?: undefined, options?: CallOptions]
+      : [input: Input, options?: CallOptions]
+  : never;
 
 /** A client of a replicated state machine. Its methods throw `WavetankError`. */
-export interface ReplicatedClient<Command, Reply, Reads> extends AsyncDisposable {
+export interface ReplicatedClient<Command, Reply, Reads>
+  extends
+    AsyncDisposable,
+    Added<{
+      /**
+       * Gives the answer of a read, and then each time that it has changed. It may skip answers, but never gives an older one. After the
+       * first, it outlasts any outage. It ends with `signal` or `close`.
+       */
+      watch<Name extends keyof Reads & string>(
+        name: Name,
+        ...rest: ReadArguments<Reads[Name]>
+      ): AsyncGenerator<Reads[Name] extends (...given: never) => infer Output ? Output : never, void>;
+    }> {
   /**
    * Applies a command once, however often the client must send it. With an `idempotencyKey`, another call with that key gets the
    * first reply too, also from another process.
@@ -22,11 +45,7 @@ export interface ReplicatedClient<Command, Reply, Reads> extends AsyncDisposable
   /** Runs one of `reads`. It sees all commands that were answered before this call. */
   read<Name extends keyof Reads & string>(
     name: Name,
-    ...rest: Reads[Name] extends (state: never, input: infer Input) => unknown
-      ? undefined extends Input
-        ? [input?: Input, options?: CallOptions]
-        : [input: Input, options?: CallOptions]
-      : never
+    ...rest: ReadArguments<Reads[Name]>
   ): Promise<Reads[Name] extends (...given: never) => infer Output ? Output : never>;
   close(): Promise<void>;
 }
@@ -35,6 +54,9 @@ export interface ReplicatedClient<Command, Reply, Reads> extends AsyncDisposable
 const FRESH_INDEX_MS = 5_000;
 /** A node refuses a request that is nested more than 100 levels deep, and with it the other commands of its batch. */
 const DEEPEST = 90;
+
+/** A leader with too many watches answers at once. A watch then asks this often. */
+const POLL_MS = 1_000;
 
 type Connection = Pick<ClientOptions, 'endpoints' | 'tls' | 'token' | 'timeoutMs'>;
 
@@ -65,7 +87,8 @@ export function createReplicatedClient(
   options?: Connection,
 ): ReplicatedClient<unknown, unknown, unknown> {
   const code = codeIn(first);
-  if (code !== undefined && options !== undefined) return connect(code.name, code.version, options);
+  if (code !== undefined && options !== undefined)
+    return connect(code.name, code.version, openMachineNodes(options), options.timeoutMs);
   if (options !== undefined || typeof first !== 'object' || first === null || !('endpoints' in first))
     throw new TypeError(
       'createReplicatedClient takes what defineReplicated gave, and then { endpoints }; or only { endpoints, version }',
@@ -75,17 +98,16 @@ export function createReplicatedClient(
     throw new TypeError(
       `createReplicatedClient: version must be a whole number of 1 or more, but is ${JSON.stringify(first.version)}. Give that of the definition, or 1 if it has none`,
     );
-  return connect('replicated service', first.version, first);
+  return connect('replicated service', first.version, openMachineNodes(first), first.timeoutMs);
 }
 
 /** @param operation the name of the service in errors. */
-function connect<Reads>(
+export function connect<Reads>(
   operation: string,
   version: number,
-  options: Connection,
+  nodes: MachineNodes,
+  defaultMs: number = 10_000,
 ): ReplicatedClient<unknown, unknown, Reads> {
-  const { timeoutMs: defaultMs = 10_000 } = options;
-  const nodes = openMachineNodes(options);
   let known = { index: 0, at: -Infinity };
 
   async function ask(
@@ -125,7 +147,34 @@ function connect<Reads>(
     }
   });
 
+  async function* watch(read: string, input?: unknown, call: CallOptions = {}): AsyncGenerator<never, void> {
+    // Half of the time that one node gets.
+    const waitMs = Math.floor(
+      Math.min(call.timeoutMs ?? defaultMs, Number.MAX_SAFE_INTEGER) / (nodes.count + 1) / 2,
+    );
+    for (let seen = ''; ;) {
+      const askedAt = performance.now();
+      let answer: Answer | undefined;
+      try {
+        answer = await ask(encode(operation, { read, input, version, seen, waitMs }, 'the read'), call, true);
+      } catch (error) {
+        if (nodes.isClosed() || call.signal?.aborted === true) return;
+        if (seen === '' || !(error instanceof WavetankError) || error.code !== 'unavailable') throw error;
+      }
+      if (answer === undefined || answer.type === 'Unchanged') {
+        await sleepUnlessAborted(
+          Math.max(0, askedAt + Math.min(waitMs, POLL_MS) - performance.now()),
+          call.signal,
+        );
+        continue;
+      }
+      if (answer.type === 'Done') seen = answer.tag ?? seen;
+      yield valueOf(operation, answer);
+    }
+  }
+
   return {
+    watch,
     async send(command, { idempotencyKey, ...call } = {}) {
       const text = encode(operation, command, 'the command');
       if (idempotencyKey === undefined) return valueOf(operation, await enqueue(text, call));
@@ -159,7 +208,12 @@ function encode(operation: string, value: unknown, name: string): string {
 
 function valueOf(operation: string, answer: Answer): never {
   if (answer.type === 'Refused')
-    throw new WavetankError({ operation, code: answer.code, reason: answer.reason });
+    throw new WavetankError({
+      operation,
+      code: answer.code,
+      reason: answer.reason,
+      isOutcomeUnknown: answer.isOutcomeUnknown === true,
+    });
   return ('value' in answer ? answer.value : undefined) as never;
 }
 
@@ -167,7 +221,9 @@ function hear(_status: number, body: string): Heard<Answer> | undefined {
   try {
     const answer = readValue(body) as Answer;
     if (answer.type === 'Retry') return answer;
-    return ['Done', 'Refused', 'Batch', 'Forgotten'].includes(answer.type) ? { answer } : undefined;
+    return ['Done', 'Refused', 'Batch', 'Forgotten', 'Unchanged'].includes(answer.type)
+      ? { answer }
+      : undefined;
   } catch {
     // A proxy's page, for example. The status decides.
     return undefined;

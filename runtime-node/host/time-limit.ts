@@ -89,3 +89,11 @@ export function byVm(): Evaluate {
     }
   };
 }
+
+/** Whether the process listens for a debugger. */
+export function isDebugged(): boolean {
+  return (
+    process.features.inspector &&
+    (createRequire(import.meta.url)('node:inspector') as typeof Inspector).url() !== undefined
+  );
+}

@@ -3,6 +3,7 @@
 import { fastify } from 'fastify';
 import { writeValue } from '../../core/data/tagged-json.js';
 import { RequestFailed } from '../../core/machine/bad-requests.js';
+import type { Caller } from '../../core/machine/caller.js';
 import { NOTHING } from '../../core/machine/refusals.js';
 import { HostStopped, type Host } from '../host/host.js';
 import { acceptJsonBodies, DATA_ROUTE } from '../http/body.js';
@@ -45,6 +46,7 @@ export interface MachineBackups {
 /** How one kind of machine appears over HTTP. */
 export interface MachineRoutes {
   problemWith(request: unknown): string | undefined;
+  withCaller?(request: unknown, caller: Caller): unknown;
   statusOf?(answer: unknown): number;
   whyNotReady?(state: unknown): string | undefined;
   /** Why the node takes no request now. */
@@ -166,7 +168,9 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
         if (problem !== undefined) throw new BadRequest(problem);
         const busy = own.whyBusy?.();
         if (busy !== undefined) throw new BadRequest(`${NOTHING.executed}: ${busy}`, 429);
-        const answer = await ask(data);
+        const user = callerOf(request)?.user();
+        const caller = user && { user: user.name, ...(user.claims && { claims: user.claims }) };
+        const answer = await ask((caller && own.withCaller?.(data, caller)) ?? data);
         return send(reply.code(own.statusOf?.(answer) ?? 200), writeValue(answer, 'answer'));
       },
     },

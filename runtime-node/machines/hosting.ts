@@ -7,7 +7,12 @@ import { nodeId } from '../../core/machine/units.js';
 import type { Code } from '../../core/replicated/code.js';
 import { MAX_NODE } from '../../core/replicated/limits.js';
 import { createReplicatedMachine } from '../../core/replicated/machine.js';
-import { problemWithRequest, type Answer, type HostReport } from '../../core/replicated/protocol.js';
+import {
+  problemWithRequest,
+  type Answer,
+  type AttemptReport,
+  type HostReport,
+} from '../../core/replicated/protocol.js';
 import { isPartKey } from '../../core/replicated/records.js';
 import type { RosterMember } from '../../core/replicated/roster.js';
 import type { ReplicatedState, Tuning } from '../../core/replicated/state.js';
@@ -15,6 +20,7 @@ import type { ClusterVersion } from '../../core/versions/cluster-version.js';
 import type { Deployment } from '../../sim/system/system.js';
 import type { HeapAdvice, HeapGuard } from '../host/heap-watch.js';
 import type { Host } from '../host/host.js';
+import { isDebugged, timeLimitOf } from '../host/time-limit.js';
 import { formatAddress } from '../support/address.js';
 import { heapLimit } from '../support/memory-limit.js';
 import { StartRefused } from '../support/start-refused.js';
@@ -23,6 +29,7 @@ import type { MachineContext, MachineRoutes } from './api.js';
 import { REPLICATED } from './cluster-name.js';
 import { askMembers, OPERATOR_ROUTES } from './operator-routes.js';
 import type { ProcessOptions } from './process-options.js';
+import { createAttempts } from './replicated-effects.js';
 import { createHealthLog, replicatedMetrics, whyNotReady } from './replicated-health.js';
 import { MEMBER_ROUTES, statusOf } from './replicated-routes.js';
 
@@ -134,6 +141,8 @@ export function replicatedHosting(
         code,
         node,
         founders,
+        // Under a debugger, the code may be paused for any time.
+        timeLimitOf: isDebugged() ? undefined : timeLimitOf,
         host: { clusterVersion, heap: { limitBytes: heapLimit() } },
         tuning: { ...tuning, acceptsOtherState: process.env['WAVETANK_ACCEPT_OTHER_STATE'] === '1' },
       }),
@@ -150,12 +159,20 @@ export function replicatedHosting(
     },
     isState: isPartKey,
     problemWith: problemWithRequest,
+    withCaller: (request: object, caller) =>
+      'command' in request || 'commands' in request ? { ...request, caller } : request,
     statusOf,
     whyNotReady,
     routes: { ...MEMBER_ROUTES, ...OPERATOR_ROUTES },
     metrics: (state: ReplicatedState) => replicatedMetrics(code, state),
     follow(transport, hostOf) {
       const addresses = createAddressBook({ node, peers, log }, transport);
+      // The request fails only if the node is stopping.
+      const report = (attempt: AttemptReport): void =>
+        void hostOf()
+          .request({ attempt })
+          .catch(() => undefined);
+      const runAttempts = createAttempts(code, report, log);
       const timer = setInterval(() => {
         addresses.look();
         listAddresses(hostOf(), addresses.unlisted());
@@ -164,8 +181,12 @@ export function replicatedHosting(
         watch(state: ReplicatedState) {
           logHealth(state);
           addresses.watch(state);
+          runAttempts(state.lead);
         },
-        close: () => clearInterval(timer),
+        close() {
+          clearInterval(timer);
+          runAttempts(undefined);
+        },
       };
     },
     async handOver(host) {

@@ -2,9 +2,11 @@
 
 import { NO_NODE } from '../../core/machine/units.js';
 import type { Code } from '../../core/replicated/code.js';
-import { bytesOf } from '../../core/replicated/contents.js';
 import { whyNoLeader } from '../../core/replicated/founding.js';
+import type { Lead } from '../../core/replicated/lead.js';
 import { MAX_VALUE_BYTES } from '../../core/replicated/limits.js';
+import type { Refused } from '../../core/replicated/protocol.js';
+import { bytesOfState } from '../../core/replicated/replica.js';
 import { roomOf, type Room } from '../../core/replicated/room.js';
 import { nodeOf } from '../../core/replicated/roster.js';
 import type { ReplicatedState } from '../../core/replicated/state.js';
@@ -47,12 +49,17 @@ export function replicatedMetrics(code: Code, state: ReplicatedState): readonly 
     gauge(
       'wavetank_replicated_state_bytes',
       'The size of the encoded state.',
-      replica === undefined ? 0 : bytesOf(replica.contents),
+      replica === undefined ? 0 : bytesOfState(replica),
     ),
     gauge(
       'wavetank_replicated_state_limit_bytes',
       'maxBytes of the definition, or what a full heap allows.',
       roomNow(code, state).maxBytes,
+    ),
+    gauge(
+      'wavetank_replicated_open_calls',
+      'Calls of effects that have no result yet.',
+      replica?.service?.agenda.calls.rows.size ?? 0,
     ),
     gauge(
       'wavetank_replicated_differs',
@@ -72,6 +79,8 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
   const { version } = code;
   const loggedAt = new Map<string, number>();
   const said = { leader: NO_NODE, version: 0 };
+  let ownRefusal: Lead['ownRefusal'];
+  let droppedEarly: number | undefined;
   const report = (level: 'warn' | 'error', event: string, text: string): void => {
     if (performance.now() - (loggedAt.get(event) ?? -Infinity) < REPEAT_MS) return;
     loggedAt.set(event, performance.now());
@@ -98,18 +107,18 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
       );
     said.version = replica.version;
     const { maxBytes, safeBytes } = roomNow(code, state);
-    if (bytesOf(contents) > safeBytes)
+    if (bytesOfState(replica) > safeBytes)
       report(
         'warn',
         'state-large-for-heap',
-        `the state has ${bytesOf(contents)} bytes. Beyond ${safeBytes}, the node with the smallest heap may run out of memory when it starts or catches up: remove data, or give each node a heap of eight times the state (NODE_OPTIONS=--max-old-space-size=MB)`,
+        `the state has ${bytesOfState(replica)} bytes. Beyond ${safeBytes}, the node with the smallest heap may run out of memory when it starts or catches up: remove data, or give each node a heap of eight times the state (NODE_OPTIONS=--max-old-space-size=MB)`,
       );
     const cause = maxBytes < code.maxBytes ? 'the room in the heap of a node' : 'maxBytes';
-    if (bytesOf(contents) >= NEARLY_FULL * maxBytes)
+    if (bytesOfState(replica) >= NEARLY_FULL * maxBytes)
       report(
         'warn',
         'state-nearly-full',
-        `the state has ${bytesOf(contents)} bytes. At ${maxBytes} (${cause}), commands that add data are refused: remove what is no longer needed`,
+        `the state has ${bytesOfState(replica)} bytes. At ${maxBytes} (${cause}), commands that add data are refused: remove what is no longer needed`,
       );
     if (contents.fields.length > COSTLY_FIELDS_BYTES)
       report(
@@ -123,12 +132,26 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
         'state-differs',
         `at index ${differsSince} of the log, this node has another state than the leader, whose answers the clients got. So it will not lead. One of the two runs changed code without a new \`version\`, or the code is not pure. Give this node the leader's code and an empty data folder`,
       );
-    if (failedUpgrade?.version === version)
+    if (failedUpgrade !== null && failedUpgrade.version <= version)
       report(
         'error',
         'upgrade-failed',
-        `\`migrate\` of version ${version} has failed, so version ${replica.version} goes on: ${failedUpgrade.reason}. Correct it, and give it version ${version + 1}`,
+        `\`migrate\` of version ${failedUpgrade.version} has failed, so version ${replica.version} goes on: ${failedUpgrade.reason}. Correct it, and ${replica.service === undefined ? `give it version ${version + 1}` : 'restart the nodes'}`,
       );
+    if (state.lead?.ownRefusal !== undefined && state.lead.ownRefusal !== ownRefusal)
+      report(
+        'error',
+        'own-command-refused',
+        `the command of a timer or a result was refused, and is tried again: ${(JSON.parse(state.lead.ownRefusal.outcome) as Refused).reason}`,
+      );
+    ownRefusal = state.lead?.ownRefusal;
+    if ((replica.service?.keys.droppedEarly ?? 0) > (droppedEarly ?? Infinity))
+      report(
+        'warn',
+        'keys-dropped-early',
+        'the room for idempotency keys is full, so the oldest last less than 24 hours, and a late retry would run again. Give the definition an `idempotencyKeyMs`',
+      );
+    droppedEarly = replica.service?.keys.droppedEarly;
     const foreign = Object.values(heard).find((each) => each.cluster !== 0 && each.cluster !== cluster);
     if (foreign !== undefined)
       report(

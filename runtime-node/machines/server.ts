@@ -38,6 +38,8 @@ export interface MachineServerOptions extends ProcessOptions {
   /** For a replicated service: the peer addresses of running nodes, which a node that joins asks for their cluster version. */
   readonly seeds?: readonly Address[];
   /** @internal */
+  readonly hasNoClientPort?: boolean;
+  /** @internal */
   readonly openBackups?: ((host: AnyHost) => Promise<MachineBackups>) | undefined;
   /** Settings by name: those of `HostTuning`, and for a replicated service the timeouts and limits of Raft. Others get a warning. */
   readonly tuning?: HostTuning | (HostTuning & Readonly<Record<string, unknown>>);
@@ -58,6 +60,8 @@ export interface MachineServer {
   stop(): Promise<void>;
   /** Lets another node lead. @internal */
   handOver?(): Promise<void>;
+  /** @internal */
+  readonly host?: AnyHost;
 }
 
 /**
@@ -197,18 +201,21 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       requestTimeoutMs,
     });
     parts.add('api', api.close);
-    clientAddress = await api.listen(options.clientAddress);
-    const canBeChanged = hosting.routes !== undefined || upgrade.version() < CLUSTER_VERSION;
-    if (canBeChanged && options.adminApiKeys === undefined && security.gate === undefined)
-      warnOfOpenAdmin(clientAddress, log);
-    log.info(
-      {},
-      `node ${node} of "${name}" takes clients on ${formatAddress(clientAddress)}, and keeps its data in ${storage.folder}`,
-    );
+    if (options.hasNoClientPort !== true) {
+      clientAddress = await api.listen(options.clientAddress);
+      const canBeChanged = hosting.routes !== undefined || upgrade.version() < CLUSTER_VERSION;
+      if (canBeChanged && options.adminApiKeys === undefined && security.gate === undefined)
+        warnOfOpenAdmin(clientAddress, log);
+      log.info(
+        {},
+        `node ${node} of "${name}" takes clients on ${formatAddress(clientAddress)}, and keeps its data in ${storage.folder}`,
+      );
+    }
     return {
       clientAddress,
       peerAddress: transport.address,
       stop: parts.close,
+      host,
       handOver: async () => hosting.handOver?.(host),
     };
   }).catch((error: unknown) => {

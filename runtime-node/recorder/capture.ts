@@ -1,6 +1,7 @@
 /** Defines what is recorded of each kind of machine. `sim/recording/player.ts` has the counterparts. */
 
 import type { Step } from '../../core/machine/machine.js';
+import type { Interrupted } from '../../core/replicated/time-limits.js';
 import type { RecordedMachine, RecordedTurn } from '../../sim/recording/format.js';
 import { hashAnyStep } from '../../sim/recording/step-hash.js';
 import type { AnyEffect, AnyEvent } from '../../sim/trace/any-machine.js';
@@ -29,5 +30,10 @@ export const UNCHANGED: Pick<Capture, 'start' | 'events' | 'failure'> = {
 
 export function systemCapture(name: string, nodes: number, hasWholeLists: boolean = false): Capture {
   const machine = { type: 'System', name, nodes, ...(hasWholeLists && { hasWholeLists }) } as const;
-  return { ...UNCHANGED, machine, hash: (_, step) => hashAnyStep(step) };
+  return {
+    ...UNCHANGED,
+    machine,
+    hash: (_, step) => hashAnyStep(step),
+    extra: (_, step: (AnyStep & Interrupted) | undefined) => step?.interruptions,
+  };
 }

@@ -5,6 +5,7 @@ import { refusingBadRequests, RequestFailed } from '../../core/machine/bad-reque
 import { withListsByEntry } from '../../core/machine/list-layout.js';
 import type { Step, Turn } from '../../core/machine/machine.js';
 import { nodeId } from '../../core/machine/units.js';
+import type { Interrupted } from '../../core/replicated/time-limits.js';
 import { showData, subjectOf } from '../system/plain-subject.js';
 import type { AnySystem } from '../system/system.js';
 import type { AnyEffect, AnyEvent, AnyMachine } from '../trace/any-machine.js';
@@ -44,7 +45,11 @@ export function systemPlayer(
   return {
     subject: withBadRequests(subjectOf(system)),
     decode: (frame) => deployment.messageCodec.decode(frame),
-    step: (state, turn) => own.step(state, turn),
+    step(state, turn, interruptions: Interrupted['interruptions']) {
+      const given: typeof turn & Interrupted =
+        interruptions === undefined ? turn : { ...turn, interruptions };
+      return own.step(state, given);
+    },
     hash: (_, step) => hashAnyStep(step),
   };
 }

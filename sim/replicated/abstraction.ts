@@ -33,6 +33,10 @@ interface Alone {
 /** An encoded command, or the empty text for the passing of time. */
 type Choice = string;
 
+interface Settings {
+  readonly choices: readonly Choice[];
+}
+
 const YEAR_MS = 365 * 86_400_000;
 const DRAWS = 200;
 const [SAMPLES_OF_A_TYPE, SAMPLES_WITHOUT_TYPE] = [2, 5];
@@ -46,7 +50,7 @@ export function replicatedAbstraction(code: TestedCode): AnySystem {
     allowed: 0,
     broken: undefined,
   };
-  const system = defineSystem<{ readonly choices: readonly Choice[] }, Alone, Choice, null, never, never>({
+  const system = defineSystem<Settings, Alone, Choice, null, never, never>({
     name: `${code.name} without a cluster`,
     nodes: [1],
     settings: (below) => ({
@@ -74,9 +78,28 @@ export function replicatedAbstraction(code: TestedCode): AnySystem {
   }) as unknown as AnySystem;
   return {
     ...system,
-    leftOutOfExploration: () =>
-      namesIn(eventually, sometimes, atEnd).map((name) => ({ name, why: ONLY_SIM })),
+    leftOutOfExploration: (settings) =>
+      [...namesIn(eventually, sometimes, atEnd), ...usesOfContext(code, (settings as Settings).choices)].map(
+        (name) => ({ name, why: ONLY_SIM }),
+      ),
   };
+}
+
+/** An exploration fires no timer, and has no caller. This names what the samples use of that, when they come twice in sequence. */
+function usesOfContext(code: TestedCode, choices: readonly Choice[]): readonly string[] {
+  const uses = new Set<string>();
+  let contents = code.initial;
+  for (const command of [...choices, ...choices].filter((choice) => choice !== '')) {
+    const {
+      after,
+      asks = [],
+      readsCaller,
+    } = applyAlone(code, contents, { command, clientVersion: code.version, now: EPOCH_MS });
+    if (asks.length > 0) uses.add('timers and effects');
+    if (readsCaller === true) uses.add('callers');
+    contents = after;
+  }
+  return [...uses];
 }
 
 function alone(

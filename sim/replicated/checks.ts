@@ -1,12 +1,13 @@
 /** Calls the user's checks of a replicated state. Each gets its own copies, because it may sort or otherwise change them. */
 
 import { readValue } from '../../core/data/tagged-json.js';
-import { openContents, type OpenState } from '../../core/replicated/contents.js';
+import type { Caller } from '../../core/machine/caller.js';
+import { openContents, type Contents, type OpenState } from '../../core/replicated/contents.js';
 import type { Outcome } from '../../core/replicated/protocol.js';
 import type { Applied } from '../../core/replicated/replica.js';
 import { checksIn, demand, resultOf, type Check } from '../system/checks.js';
-import { thawedCopy } from '../system/freeze.js';
-import type { TestedCode } from './definition.js';
+import { failureBy } from '../world/world.js';
+import type { ReplicatedOutside, TestedCode } from './definition.js';
 import { commandOf } from './model.js';
 
 /** Returns the names of the invariants that it has checked. @throws PropertyBroken */
@@ -21,6 +22,7 @@ export function checkInvariants(code: TestedCode, call: Applied): readonly strin
       command: commandOf(code, call),
       reply: outcome.value,
       now: call.now,
+      ...(call.caller && { caller: readValue(call.caller) as Caller }),
     };
     demand(invariant(name), () => holds(openContents(call.after), step));
     return name;
@@ -32,21 +34,30 @@ function checkMigrated({ definition }: TestedCode, { after }: Applied): readonly
   const released = checksIn(definition.invariants).filter(([, holds]) => holds.length < 2);
   for (const [name, holds] of released)
     demand(invariant(name), () => holds(openContents(after), undefined as never));
-  const applying = checksIn(definition.always).filter(([name, holds]) => {
-    let readsStep = false;
-    const refuse = (): never => {
-      readsStep = true;
-      throw new Error('a migration has no step');
-    };
-    const step = new Proxy({}, { get: refuse, has: refuse, ownKeys: refuse });
-    try {
-      demand(invariant(name), () => holds(openContents(after), step as never));
-    } catch (error) {
-      if (!readsStep) throw error;
-    }
-    return !readsStep;
-  });
+  const applying = checksIn(definition.always).filter(([name, holds]) =>
+    checkWithoutStep(name, holds, after),
+  );
   return [...released, ...applying].map(([name]) => name);
+}
+
+/** False if the invariant reads its step. @throws PropertyBroken */
+function checkWithoutStep(
+  name: string,
+  holds: (state: OpenState, step: never) => unknown,
+  contents: Contents,
+): boolean {
+  let readsStep = false;
+  const refuse = (): never => {
+    readsStep = true;
+    throw new Error('there is no step');
+  };
+  const step = new Proxy({}, { get: refuse, has: refuse, ownKeys: refuse });
+  try {
+    demand(invariant(name), () => holds(openContents(contents), step as never));
+  } catch (error) {
+    if (!readsStep) throw error;
+  }
+  return !readsStep;
 }
 
 function invariant(name: string): Check {
@@ -54,20 +65,29 @@ function invariant(name: string): Check {
 }
 
 /** Adds the goals that hold in this state to `reached`. @throws PropertyBroken */
-export function noteGoals({ definition }: TestedCode, state: OpenState, reached: Set<string>): void {
+export function noteGoals({ definition }: TestedCode, open: () => OpenState, reached: Set<string>): void {
   for (const [name, holds] of checksIn(definition.sometimes)) {
     if (reached.has(name)) continue;
-    if (resultOf({ kind: 'sometimes', name }, () => holds(thawedCopy(state) as OpenState)) === true)
-      reached.add(name);
+    if (resultOf({ kind: 'sometimes', name }, () => holds(open())) === true) reached.add(name);
   }
 }
 
 /** Returns the names of the properties that it has checked. @throws PropertyBroken */
-export function checkLastState({ definition }: TestedCode, state: OpenState): readonly string[] {
-  return (['eventually', 'atEnd'] as const).flatMap((kind) =>
-    checksIn(definition[kind]).map(([name, holds]) => {
-      demand({ kind, name }, () => holds(thawedCopy(state) as OpenState));
-      return name;
-    }),
-  );
+export function checkLastState(
+  { definition }: TestedCode,
+  kind: 'eventually' | 'atEnd',
+  open: () => OpenState,
+  outside: ReplicatedOutside,
+): readonly string[] {
+  return checksIn(definition[kind]).map(([name, holds]) => {
+    demand({ kind, name }, () => holds(open(), outside));
+    return name;
+  });
+}
+
+/** Whether an invariant did not hold before this call either. One that reads its step says nothing of a state alone. */
+export function wasBrokenBefore({ definition }: TestedCode, call: Applied, name: string): boolean {
+  const holds = new Map([definition.invariants, definition.always].flatMap(checksIn)).get(name);
+  if (call.type === 'Migration' || holds === undefined) return false;
+  return failureBy(() => void checkWithoutStep(name, holds, call.before), 0) !== undefined;
 }

@@ -4,10 +4,13 @@ import type { Clocks } from '../../core/machine/machine.js';
 import { wallMs } from '../../core/machine/units.js';
 import { carryingCode } from '../../core/replicated/carried.js';
 import { MESSAGE_CODEC, STORED_CODEC } from '../../core/replicated/codec.js';
+import type { HostFacts } from '../../core/replicated/host-facts.js';
 import { createReplicatedMachine, type ReplicatedMachine } from '../../core/replicated/machine.js';
 import type { Answer, Request } from '../../core/replicated/protocol.js';
 import { isPartKey, type Stored } from '../../core/replicated/records.js';
 import type { Message, ReplicatedState } from '../../core/replicated/state.js';
+import type { Interrupted } from '../../core/replicated/time-limits.js';
+import { CLUSTER_VERSION } from '../../core/versions/cluster-version.js';
 import { failureOptionsOf } from '../system/accept.js';
 import { namesIn } from '../system/checks.js';
 import { defineSystem } from '../system/define.js';
@@ -31,14 +34,23 @@ import { beginReplicated, firstCode } from './hooks.js';
 import { withoutClocks } from './model.js';
 import { simulatedMember } from './orders.js';
 import { scriptedStorms } from './script.js';
-import { drawSettings, PACE_MS, withMemberChanges, withUpgrade, type Settings } from './storms.js';
+import {
+  drawSettings,
+  loneStorms,
+  longRun,
+  PACE_MS,
+  timerScaleOf,
+  withMemberChanges,
+  withUpgrade,
+  type Settings,
+} from './storms.js';
 import { DESCRIPTION, replicatedSubject } from './subject.js';
 
 type ReplicatedSystem = System<Settings, ReplicatedState, Message, Request, Answer, Stored> &
   WithSizedStorm<Settings>;
 
 /**
- * Defines a replicated state machine: each node applies the same commands in the same order. Export it as `system`.
+ * Defines a replicated state machine: the leader applies each command, and all nodes store its result. Export it as `system`.
  *
  * @throws TypeError that says what is wrong with the definition.
  */
@@ -65,7 +77,8 @@ export function defineReplicated<
   } as unknown as Replicated<State, Command, Reply, Reads, Input>;
 }
 
-/** @param checksNode whether Wavetank's own part of each step is checked for purity and for its encoding too. */
+/** @param checksNode whether Wavetank's own part of each step is checked for purity and for its encoding too. Some runs
+ * then begin with the entries of release 0.5.0, in which timers and effects do not work. */
 export function replicatedSystem(code: TestedCode, checksNode: boolean): ReplicatedSystem {
   const { definition } = code;
   const values = {
@@ -82,7 +95,8 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
     nodes: [3, 3, 3, 5],
     ...failureOptionsOf(definition),
     ...values,
-    settings: (below) => drawSettings(below, code.previous !== undefined),
+    settings: (below) =>
+      drawSettings(below, { hasPrevious: code.previous !== undefined, mayBeginOld: checksNode }),
     paceMs: () => PACE_MS,
     assumes: { disks: 'empty or older', maxClockErrorMs: PACE_MS },
     machine: (member) => simulatedNode(firstCode(code, member.settings), member),
@@ -107,11 +121,15 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
     isState: isPartKey,
     rules: { ...base.rules, hasSchedules: false, orders: () => 'members' },
     storm: (seed) => withMemberChanges(withUpgrade(base.storm(seed))),
+    sweepStorm(seed) {
+      // A program may copy the system, and give it storms of its own.
+      return seed % 4 !== 1 && this.storm === system.storm ? longRun(base.storm(seed)) : this.storm(seed);
+    },
     profiles: base.profiles.map((profile) => ({
       ...profile,
       storm: (seed) => withUpgrade(profile.storm(seed)),
     })),
-    smallStorms: (scenario) => scriptedStorms(system, code, scenario),
+    smallStorms: (scenario) => [...scriptedStorms(system, code, scenario), ...loneStorms(scenario)],
     [SIZED_STORM]: (...given) => withUpgrade(base[SIZED_STORM](...given)),
     begin: (scenario, context) => beginReplicated(code, scenario, context),
     subject: replicatedSubject(code, plainSubject({ ...base, machineOf }, values)),
@@ -128,28 +146,41 @@ function foundersOf(node: number, nodes: number): ReplicatedState['founders'] {
   return Array.from({ length: node <= nodes ? nodes : 0 }, (_, i) => simulatedMember(i + 1));
 }
 
+const FINALIZED: HostFacts = { clusterVersion: CLUSTER_VERSION, heap: { limitBytes: 1 << 30 } };
+const PENDING: HostFacts = { ...FINALIZED, clusterVersion: 6 };
+/** One turn in this many runs out of time after its first command. */
+const SHORT_TURNS = 8;
+
 function simulatedNode(
   code: TestedCode,
   { node, nodes, settings }: { readonly node: number; readonly nodes: number; readonly settings: Settings },
 ): ReplicatedMachine {
+  const { script, timeScale, resultsAtMs } = settings;
   const machine = createReplicatedMachine({
     code: withoutClocks(code),
     node,
     founders: foundersOf(node, nodes),
     tuning: settings.tuning,
     isObserved: true,
+    timeScale: timerScaleOf(settings),
+    ...(resultsAtMs !== undefined && { host: resultsAtMs === 0 ? FINALIZED : PENDING }),
   });
-  const { script, timeScale } = settings;
   const scaled = ({ monotonic, wall }: Clocks, request?: Request): Clocks => {
     const scripted = script?.[request !== undefined && 'session' in request ? request.session.number - 1 : 0];
     return { monotonic, wall: wallMs(scripted?.now ?? EPOCH_MS + (wall - EPOCH_MS) * timeScale) };
   };
   return {
     start: (boot) => machine.start({ ...boot, now: scaled(boot.now) }),
-    step: (state, turn) =>
-      machine.step(state, {
+    step(state, turn) {
+      const own: typeof turn & Interrupted = {
         ...turn,
         now: scaled(turn.now, turn.events.find((event) => event.type === 'RequestReceived')?.request),
-      }),
+        interruptions: turn.entropy % SHORT_TURNS === 0 ? { commands: 1 } : undefined,
+      };
+      const finalizes =
+        state.host?.clusterVersion === PENDING.clusterVersion &&
+        turn.now.wall - EPOCH_MS >= (resultsAtMs ?? 0);
+      return machine.step(finalizes ? { ...state, host: FINALIZED } : state, own);
+    },
   };
 }

@@ -2,23 +2,29 @@
 
 import type { Draft } from 'immer';
 import type { Arbitrary } from '../../core/machine/arbitrary.js';
+import type { Caller } from '../../core/machine/caller.js';
 import {
   problemWithCount,
   problemWithTypeName,
   unknownFields,
 } from '../../core/machine/definition-fields.js';
+import { isEffect, type AnyEffect } from '../../core/machine/effect.js';
+import { problemWithEntities } from '../../core/machine/entity.js';
 import { problemWithSchema, type Schema } from '../../core/machine/standard-schema.js';
 import { codeIn } from '../../core/replicated/carried.js';
 import type { ReplicatedTypes } from '../../core/replicated/client-types.js';
-import type { Code, CommandContext } from '../../core/replicated/code.js';
+import type { Code } from '../../core/replicated/code.js';
 import { bytesOf, closeContents, isPlainObject, type OpenState } from '../../core/replicated/contents.js';
+import type { CommandContext } from '../../core/replicated/context.js';
 import { MAX_STATE_BYTES } from '../../core/replicated/limits.js';
 import { FAILURE_OPTIONS, type FailureOptions } from '../system/accept.js';
 import { CHECK_KINDS, problemWithAddedChecks } from '../system/checks.js';
 import type { AnySystem } from '../system/system.js';
 
-/** The reads of a replicated state machine, by name. Each may take one input. */
-export type ReadsOf<State> = Readonly<Record<string, (state: State, input: never) => unknown>>;
+/** The reads of a replicated state machine, by name. Each may take one input, and gets the time in milliseconds since 1970. */
+export type ReadsOf<State> = Readonly<
+  Record<string, (state: State, input: never, context: { readonly now: number }) => unknown>
+>;
 
 /** The argument of `defineReplicated`. */
 export interface ReplicatedDefinition<State, Command, Reply, Reads, Input = never> extends FailureOptions {
@@ -27,46 +33,67 @@ export interface ReplicatedDefinition<State, Command, Reply, Reads, Input = neve
   /** The state before the first command: a plain object. Keep what grows in fields that are a `Map`. */
   readonly initial: State;
   /** Changes the state in place, and returns the reply. It must be pure. If it throws, the command is refused and nothing changes. */
-  apply(state: Draft<NoInfer<State>>, command: Command, context: CommandContext): Reply;
+  apply(
+    state: Draft<NoInfer<State>>,
+    command: Command,
+    // Like `NoInfer`, which would keep `call` from choosing among the commands.
+    context: CommandContext<[Command][Command extends unknown ? 0 : never]>,
+  ): Reply;
   /** Pure functions of the state. They are linearizable, and write nothing to the log. */
   readonly reads?: Reads & ReadsOf<NoInfer<State>>;
   /** Validates commands. Clients may send the schema's `Input`, and `apply` gets its output. */
   readonly schema?: Schema<Command> & {
     readonly '~standard': { readonly types?: { readonly input: Input } | undefined };
   };
-  /** The limit of the encoded state. Default and maximum: 256 MiB. */
+  /** The effects that `apply` may give to `send` and `call`. */
+  readonly effects?: readonly AnyEffect[];
+  /**
+   * The minimum time for which a command with a repeated idempotency key does not run again; at most a year. If the room for keys is
+   * full, new ones are refused. By default a key lasts 24 hours, but the oldest then go early, with a warning in the log.
+   */
+  readonly idempotencyKeyMs?: number;
+  /** The limit of the encoded state, with its timers and open calls. Default and maximum: 256 MiB. */
   readonly maxBytes?: number;
-  /** Raise it whenever `apply` or `schema` would treat a command differently. Default 1. */
+  /** Raise it when the shape of the state or of the commands changes. Default 1. */
   readonly version?: number;
   /** What `defineReplicated` gave for the version that the cluster runs now. It applies commands until all nodes have this one. */
   readonly previous?: AnySystem;
-  /** Converts the state of an older version. By default it stays as it is. */
+  /** Converts the state of `previous`. By default it stays as it is. */
   migrate?(old: unknown, version: number): NoInfer<State>;
-  /** Converts a command of a client that has an older version. By default it stays as it is. */
+  /** Converts a command of a client, a timer or a call that has an older version. By default it stays as it is. */
   migrateCommand?(old: unknown, version: number): NoInfer<Command | Input>;
   /** For the simulator: the commands that clients send. A function gets a recent state, for commands that refer to something in it. */
   readonly commands?:
     Arbitrary<NoInfer<Command | Input>> | ((state: NoInfer<State>) => Arbitrary<NoInfer<Command | Input>>);
+  /** For the simulator: the callers that send the commands. By default the users ada and bob, and none. */
+  readonly callers?: Arbitrary<Caller>;
   /** For the simulator: the input of each read that takes one. */
   readonly inputs?: Readonly<
     Record<string, Arbitrary<unknown> | ((state: NoInfer<State>) => Arbitrary<unknown>)>
   >;
   /** For the simulator: the conditions that must hold after every command, by name. A text instead of `false` says what is wrong. */
   readonly always?: Readonly<
-    // A method's parameters are checked less strictly, so that a next version can take over the invariants.
+    // A method's parameters are checked less strictly, so that a next version can take over the invariants. It infers `Reply` here.
     Record<
       string,
       {
-        holds(state: NoInfer<State>, step: NoInfer<CommandStep<State, Command, Reply>>): boolean | string;
+        holds(
+          state: NoInfer<State>,
+          step: CommandStep<NoInfer<State>, NoInfer<Command>, Reply>,
+        ): boolean | string;
       }['holds']
     >
   >;
-  /** For the simulator: the conditions that must hold once the faults have ended and all commands are applied. */
-  readonly eventually?: Readonly<Record<string, { holds(state: NoInfer<State>): boolean | string }['holds']>>;
+  /** For the simulator: the conditions that must hold once the faults and the clients have ended. Timers and calls go on until then. */
+  readonly eventually?: Readonly<
+    Record<string, { holds(state: NoInfer<State>, outside: ReplicatedOutside): boolean | string }['holds']>
+  >;
   /** For the simulator: the goals that must hold after some command of a sweep. */
   readonly sometimes?: Readonly<Record<string, { holds(state: NoInfer<State>): boolean | string }['holds']>>;
-  /** For the simulator: the conditions on the last state. Only commands change a state, so this equals `eventually`. */
-  readonly atEnd?: Readonly<Record<string, { holds(state: NoInfer<State>): boolean | string }['holds']>>;
+  /** For the simulator: the conditions on the last state, when `eventually` holds and the calls have ended. */
+  readonly atEnd?: Readonly<
+    Record<string, { holds(state: NoInfer<State>, outside: ReplicatedOutside): boolean | string }['holds']>
+  >;
   /** The earlier name of `always`. */
   readonly invariants?: Readonly<
     Record<
@@ -84,6 +111,13 @@ export interface CommandStep<State, Command, Reply> {
   readonly command: Command;
   readonly reply: Reply;
   readonly now: number;
+  /** Undefined for timers and results. */
+  readonly caller?: Caller | undefined;
+}
+
+/** The outside services at the end of a run. `fake(effect)` is the state of that effect's fake. @opaque */
+export interface ReplicatedOutside {
+  readonly fake: <Fake>(effect: { readonly name: string; readonly fake: { readonly initial: Fake } }) => Fake;
 }
 
 /** What `defineReplicated` returns: a system for the simulator, for real nodes and for `createReplicatedClient`. */
@@ -104,7 +138,12 @@ export type AnyDefinition = ReplicatedDefinition<OpenState, unknown, unknown, un
 /** A version of the user's code, with the parts that only the simulator uses. */
 export interface TestedCode extends Code {
   readonly definition: AnyDefinition;
+  readonly callers: Arbitrary<Caller> | undefined;
 }
+
+const YEAR_MS = 366 * 86_400_000;
+const ADDED_FIELDS = ['effects', 'idempotencyKeyMs', 'callers'] as const;
+type AddedFields = Pick<AnyDefinition, (typeof ADDED_FIELDS)[number]>;
 
 const FIELDS = [
   ...[
@@ -119,7 +158,7 @@ const FIELDS = [
     'migrate',
     'migrateCommand',
   ],
-  ...['commands', 'inputs', ...CHECK_KINDS, 'invariants', ...FAILURE_OPTIONS],
+  ...[...ADDED_FIELDS, 'commands', 'inputs', ...CHECK_KINDS, 'invariants', ...FAILURE_OPTIONS],
 ];
 
 /** @throws TypeError that says what is wrong with the definition. */
@@ -128,7 +167,11 @@ export function codeOf(definition: AnyDefinition): TestedCode {
   if (problem !== undefined)
     throw new TypeError(`defineReplicated ${JSON.stringify(definition.name)}: ${problem}`);
   const { name, version = 1, maxBytes = MAX_STATE_BYTES, reads = {}, schema } = definition;
+  const { effects = [], idempotencyKeyMs, callers } = addedFieldsOf(definition);
   return {
+    effects: effects.filter(isEffect),
+    idempotencyKeyMs,
+    callers,
     name,
     version,
     maxBytes,
@@ -179,9 +222,30 @@ function problemWith(definition: AnyDefinition): string | undefined {
     problemWithSchema(definition.schema, 'schema') ??
     problemWithCount('version', version, Number.MAX_SAFE_INTEGER) ??
     problemWithCount('maxBytes', maxBytes, MAX_STATE_BYTES) ??
+    problemWithAdded(addedFieldsOf(definition)) ??
     problemWithPrevious(definition) ??
     problemWithInitial(definition.initial, maxBytes)
   );
+}
+
+/** A definition of release 0.5.0 could keep its own data under these names, and still may. */
+function addedFieldsOf(definition: AnyDefinition): AddedFields {
+  const read = unknownFields(definition.name, definition, []).flatMap(({ field, isRead }) =>
+    isRead ? field : [],
+  );
+  const isOwn = (field: keyof AddedFields): boolean =>
+    read.includes(field) && problemWithAdded({ [field]: definition[field] }) !== undefined;
+  return Object.fromEntries(
+    ADDED_FIELDS.filter((field) => !isOwn(field)).map((field) => [field, definition[field]]),
+  );
+}
+
+function problemWithAdded({ effects = [], idempotencyKeyMs = 1, callers }: AddedFields): string | undefined {
+  if (!Array.isArray(effects) || !effects.every(isEffect))
+    return 'effects must be a list of what defineEffect gave';
+  if (callers !== undefined && typeof callers?.generate !== 'function')
+    return "callers must be an arbitrary of fast-check, such as fc.constant({ user: 'ada' })";
+  return problemWithEntities(effects) ?? problemWithCount('idempotencyKeyMs', idempotencyKeyMs, YEAR_MS);
 }
 
 function problemWithPrevious({ previous, name, version = 1 }: AnyDefinition): string | undefined {

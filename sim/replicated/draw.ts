@@ -2,45 +2,67 @@
 
 import { sample } from 'fast-check';
 import { readValue, writeValue } from '../../core/data/tagged-json.js';
+import type { Caller } from '../../core/machine/caller.js';
 import type { OpenState } from '../../core/replicated/contents.js';
 import { thawedCopy } from '../system/freeze.js';
 import { callAuthored } from '../world/authored.js';
-import type { AnyDefinition } from './definition.js';
+import type { AnyDefinition, TestedCode } from './definition.js';
 
 export const SEEDS = 0x4000_0000;
 
+const CALLERS: readonly (Caller | undefined)[] = [undefined, { user: 'ada' }, { user: 'bob' }];
+
+/** @param open gives a copy of the state. */
 function drawFrom(
   what: string,
   generator: AnyDefinition['commands'],
-  state: OpenState,
+  open: () => OpenState,
   seed: number,
-): unknown {
+  count: number = 1,
+): readonly unknown[] {
   return callAuthored(what, () => {
-    const arbitrary = typeof generator === 'function' ? generator(thawedCopy(state) as OpenState) : generator;
+    const arbitrary = typeof generator === 'function' ? generator(open()) : generator;
     if (typeof arbitrary?.generate !== 'function')
       throw new Error('it must give an arbitrary of fast-check, such as fc.record({ … })');
-    return readValue(writeValue(sample(arbitrary, { seed, numRuns: 1 })[0], 'its value'));
+    return sample(arbitrary, { seed, numRuns: count }).map((value) =>
+      readValue(writeValue(value, 'its value')),
+    );
   });
 }
 
-export function drawCommand({ commands }: AnyDefinition, state: OpenState, seed: number): unknown {
-  return drawFrom('`commands`', commands, state, seed);
+export function drawCommand(definition: AnyDefinition, state: OpenState, seed: number): unknown {
+  return drawCommands(definition, () => thawedCopy(state) as OpenState, seed, 1)[0];
 }
 
-/** The reads that take no input, or have a generator for it. */
+export function drawCommands(
+  { commands }: AnyDefinition,
+  open: () => OpenState,
+  seed: number,
+  count: number,
+): readonly unknown[] {
+  return drawFrom('`commands`', commands, open, seed, count);
+}
+
+export function drawCaller({ callers }: TestedCode, seed: number): Caller | undefined {
+  return callers === undefined
+    ? CALLERS[seed % CALLERS.length]
+    : (drawFrom('`callers`', callers, () => ({}), seed)[0] as Caller);
+}
+
+/** The reads that take no input, or have a generator for it. A read that takes the time must declare an input, and may not need it. */
 export function drawnReads({ reads = {}, inputs = {} }: AnyDefinition): readonly string[] {
   return Object.entries(reads).flatMap(([name, read]) =>
-    read.length < 2 || Object.hasOwn(inputs, name) ? name : [],
+    read.length !== 2 || Object.hasOwn(inputs, name) ? name : [],
   );
 }
 
 export function drawRead(
   { inputs = {} }: AnyDefinition,
   read: string,
-  state: OpenState,
+  open: () => OpenState,
   seed: number,
 ): { readonly read: string; readonly input?: unknown } {
   return Object.hasOwn(inputs, read)
-    ? { read, input: drawFrom(`\`inputs.${read}\``, inputs[read], state, seed) }
+    ? { read, input: drawFrom(`\`inputs.${read}\``, inputs[read], open, seed)[0] }
     : { read };
 }

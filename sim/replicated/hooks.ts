@@ -1,8 +1,8 @@
 /** One run of a replicated state machine: its clients, its checks, and its steps for a failure report. */
 
-import { readValue } from '../../core/data/tagged-json.js';
-import type { Step } from '../../core/machine/machine.js';
+import { bytesOfAgenda, dueTimer, type Times } from '../../core/replicated/agenda.js';
 import { openContents } from '../../core/replicated/contents.js';
+import type { ReplicatedStep } from '../../core/replicated/machine.js';
 import type { Answer, Request } from '../../core/replicated/protocol.js';
 import type { Stored } from '../../core/replicated/records.js';
 import type { Applied } from '../../core/replicated/replica.js';
@@ -16,14 +16,18 @@ import { addOutcomes } from '../system/outcome.js';
 import { createRunHooks } from '../system/run-hooks.js';
 import type { ToolContext } from '../system/run-listener.js';
 import type { RunHooks } from '../system/system.js';
-import type { ClientContext, Judgement } from '../workload/workload.js';
-import { failureBy, type World } from '../world/world.js';
+import type { Judgement } from '../workload/workload.js';
+import { callAt, failureBy, receiveRequest, type World } from '../world/world.js';
+import { ON_TIME } from './agenda-check.js';
+import { createRequests } from './clients.js';
 import type { TestedCode } from './definition.js';
-import { drawCommand, drawnReads, drawRead, SEEDS } from './draw.js';
+import { drawnReads } from './draw.js';
+import { judgeEnding } from './ending.js';
 import { MIGRATES } from './model.js';
-import { AGREE, CHANGES, LINEARIZABLE, ONCE, Oracle } from './oracle.js';
+import { AGREE, CHANGES, LINEARIZABLE, ONCE, Oracle, WATCHES } from './oracle.js';
 import { createOrders } from './orders.js';
-import { PACE_MS, type Settings } from './storms.js';
+import { createOutside } from './outside.js';
+import { PACE_MS, timerScaleOf, type Settings } from './storms.js';
 import { describeNode } from './subject.js';
 import { describeCall } from './words.js';
 
@@ -38,32 +42,21 @@ export function beginReplicated(
 ): RunHooks<ReplicatedState, Message, Request, Answer, Stored> {
   const { settings } = scenario;
   const first = firstCode(code, settings);
-  const oracle = new Oracle(code, first, narrator(settings, context));
+  const tell = narrator(settings, context);
+  const oracle = new Oracle(code, first, settings.modelledCommands ?? Infinity, tell);
   const states = new Map<number, ReplicatedState>();
   let world: World<ReplicatedState, Message, Request, Answer, Stored> | undefined;
-  /** The first client is never upgraded. Its generator gets the last state of its own version. */
-  let old = oracle.latest;
-
-  function next({ client, number, below }: ClientContext<Settings, unknown, Answer>): Request {
-    const session = { id: String(client), number, since: oracle.applied };
-    const scripted = settings.script?.[number - 1];
-    if (scripted !== undefined)
-      return {
-        commands: [readValue(scripted.command)],
-        session,
-        version: Math.min(scripted.clientVersion, oracle.latest.code.version),
-      };
-    if (oracle.latest.code === first) old = oracle.latest;
-    const { code: own, state } = client === 1 && scenario.workload.clients > 1 ? old : oracle.latest;
-    const { definition, version } = own;
-    const reads = drawnReads(definition);
-    const read = reads[below(4 * reads.length || 1, 0)];
-    if (read !== undefined) return drawRead(definition, read, state, below(SEEDS, 1));
-    const commands = Array.from({ length: 1 + below(settings.maxBatch, 2) }, (_, i) =>
-      drawCommand(definition, state, below(SEEDS, 3 + i)),
-    );
-    return { commands, session, version };
-  }
+  const next = createRequests(scenario, oracle);
+  const outside = createOutside(code, {
+    seed: scenario.seed,
+    isCalm: () => world?.calm === true,
+    later: (ms, call) =>
+      world && callAt(world, world.nowUs + Math.ceil((1_000 * ms) / timerScaleOf(settings)), call),
+    reach: (feature) => context.reach(feature),
+    tell,
+  });
+  /** The log and the times when the clients were done. */
+  let end: (Times & { readonly index: number }) | undefined;
 
   function judge(history: readonly Operation<unknown, Answer>[]): Judgement {
     for (const operation of history) {
@@ -76,13 +69,19 @@ export function beginReplicated(
     return { verdict: 'valid', failure: undefined };
   }
 
-  function see(node: number, { state, notices = [] }: Step<ReplicatedState, unknown>): void {
+  function see(node: number, { state, notices = [], readTimes = [] }: ReplicatedStep): void {
     const before = states.get(node);
     states.set(node, state);
     if (before?.receiving !== undefined && before.raft.snapshot !== state.raft.snapshot)
       context.reach('a follower installs a snapshot');
     if (state.replica !== before?.replica || state.applied !== before?.applied)
       oracle.see(node, state, notices as readonly Applied[], context.nowUs());
+    for (const now of readTimes) oracle.readTimes.push({ atUs: context.nowUs(), now });
+    outside.follow(before, state, (attempt) => {
+      const host = world?.nodes[node - 1];
+      if (world !== undefined && host?.state?.run === state.run)
+        receiveRequest(world, host, { attempt }, () => undefined);
+    });
   }
 
   const hooks = createRunHooks<Settings, ReplicatedState, Message, Request, Answer, Stored>(
@@ -134,11 +133,20 @@ export function beginReplicated(
     settled(nodes) {
       const { roster = [] } =
         [...states.values()].find(({ applied }) => applied === oracle.applied)?.replica ?? {};
+      const { now = 0, service } = oracle.replica ?? {};
+      end ??= { index: oracle.applied, now, clockMs: service?.clockMs ?? 0 };
+      if (
+        service !== undefined &&
+        (service.migratesTo !== null || dueTimer(service.agenda, end) !== undefined)
+      )
+        return false;
+      // Timers and calls may add entries for ever.
+      const index = service !== undefined && bytesOfAgenda(service.agenda) > 0 ? end.index : oracle.applied;
       return roster.every(
         ({ node, role }) =>
           role === 'leaving' ||
           !nodes.some((healed) => healed === node) ||
-          world?.nodes[node - 1]?.state?.applied === oracle.applied,
+          (world?.nodes[node - 1]?.state?.applied ?? -1) >= index,
       );
     },
     describe: (nodes) =>
@@ -146,11 +154,12 @@ export function beginReplicated(
         .filter(Boolean)
         .join('; '),
     judge() {
-      for (const goal of oracle.reached) context.reach(goal);
       const judgement = hooks.judge();
       // A cluster that has lost more than it can survive may never apply the remaining commands.
-      if (judgement.verdict !== 'valid' || hooks.unfinished() > 0) return judgement;
-      const failure = failureBy(() => oracle.judgeEnd(), context.nowUs());
+      const isComplete = judgement.verdict === 'valid' && hooks.unfinished() === 0;
+      const atUs = context.nowUs();
+      const failure = isComplete ? failureBy(() => judgeEnding(oracle, outside, atUs), atUs) : undefined;
+      for (const goal of oracle.reached) context.reach(goal);
       return failure === undefined ? judgement : { verdict: 'invalid', failure };
     },
     checked: () => ({
@@ -159,6 +168,7 @@ export function beginReplicated(
         [
           ONCE,
           CHANGES,
+          ...[ON_TIME, WATCHES].filter((name) => oracle.judged.has(name)),
           ...(scenario.nodes > 1 ? [AGREE] : []),
           ...namesIn(invariants, always, eventually, atEnd),
         ].map((name) => [name, oracle.judged.has(name)]),
@@ -180,7 +190,7 @@ export function beginReplicated(
 }
 
 /** A report shows the calls of the user's code, and not the steps of Raft beneath them. */
-function narrator({ timeScale, script }: Settings, context: ToolContext): (call: Applied) => void {
+function narrator({ timeScale, script }: Settings, context: ToolContext): (call: Applied | string) => void {
   const { listener } = context;
   const steps: NarratedStep[] = [];
   let originMs: number | undefined;
@@ -190,6 +200,11 @@ function narrator({ timeScale, script }: Settings, context: ToolContext): (call:
     const [atUs, line] = [context.nowUs(), listener.line()];
     // The times of faults count from the start of the run. A script has times of its own.
     const runMs = script === undefined ? Math.round((atUs * timeScale) / 1_000) : 0;
+    if (typeof call === 'string') {
+      const atMs = Math.max(steps.at(-1)?.atMs ?? 0, runMs);
+      steps.push({ atUs, atMs, line, step: line, sentIn: undefined, who: 'outside', parts: () => [call] });
+      return;
+    }
     steps.push({
       atUs,
       atMs:

@@ -6,8 +6,9 @@
 import { readValue, writeValue } from '../../core/data/tagged-json.js';
 import { admitCommand, encodeDone } from '../../core/replicated/code.js';
 import { openContents, type Contents, type OpenState } from '../../core/replicated/contents.js';
+import { openContext } from '../../core/replicated/context.js';
 import { NotStorable } from '../../core/replicated/limits.js';
-import type { Outcome } from '../../core/replicated/protocol.js';
+import type { Outcome, ReadRequest } from '../../core/replicated/protocol.js';
 import type { Applied } from '../../core/replicated/replica.js';
 import { thawedCopy } from '../system/freeze.js';
 import { ImpureCall, withoutOutside } from '../system/impurity.js';
@@ -15,6 +16,7 @@ import { showData } from '../system/plain-subject.js';
 import { thrownInWords } from '../world/authored.js';
 import { PropertyBroken } from '../world/world.js';
 import type { TestedCode } from './definition.js';
+import { livingCopy, whatIsLost } from './living.js';
 import { differences } from './words.js';
 
 export const PURE = 'commands and reads are pure';
@@ -58,7 +60,9 @@ function purely(call: () => unknown): unknown {
 }
 
 export function plainState(contents: Contents): OpenState {
-  return thawedCopy(openContents(contents)) as OpenState;
+  const state = openContents(contents);
+  for (const { name } of contents.maps) state[name] = new Map(state[name] as Map<unknown, unknown>);
+  return state;
 }
 
 /** Calls a function of the user on a copy of the state. `call` gives the next state and the reply. @throws PropertyBroken */
@@ -69,13 +73,13 @@ function attempt(
 ): ModelResult {
   let state: unknown, reply: unknown;
   try {
-    [state, reply] = withoutOutside(() => call(thawedCopy(before) as OpenState));
+    [state, reply] = withoutOutside(() => call(livingCopy(before)));
   } catch (thrown) {
     if (!(thrown instanceof ImpureCall))
       return { state: before, text: writeValue(before), done: undefined, thrown };
     throw new PropertyBroken(
       PURE,
-      `${what()} calls ${thrown.called}, so the nodes would differ. Take the time from \`now\` of the context, and let the client put anything else into the command`,
+      `${what()} calls ${thrown.called}, so no run can be replayed. Take the time from \`now\` of the context, and let the client put anything else into the command`,
     );
   }
   try {
@@ -89,11 +93,16 @@ function attempt(
 }
 
 /** @throws PropertyBroken */
-export function readModel(code: TestedCode, state: OpenState, name: string, input: unknown): ModelResult {
+export function readModel(
+  code: TestedCode,
+  open: () => OpenState,
+  { read: name, input }: ReadRequest,
+  now: number,
+): Pick<ModelResult, 'done' | 'thrown'> {
   const what = (): string => `the read "${name}"`;
   const read = (): ModelResult =>
-    attempt(what, state, (copy) => [state, code.reads.get(name)?.(copy, thawedCopy(input))]);
-  if (!code.reads.has(name)) return { state, text: '', done: undefined };
+    attempt(what, {}, (none) => [none, code.reads.get(name)?.(open(), thawedCopy(input), { now })]);
+  if (!code.reads.has(name)) return { done: undefined };
   const result = read();
   if (read().done === result.done) return result;
   throw new PropertyBroken(PURE, `${what()} gives different answers for the same state. ${OUTSIDE}`);
@@ -110,7 +119,7 @@ export function followCall(code: TestedCode, before: OpenState, call: Applied): 
     attempt(what, state, (copy) =>
       call.type === 'Migration'
         ? [code.migrate(copy, call.from), undefined]
-        : [copy, code.apply(copy, commandOf(code, call), { now: call.now })],
+        : [copy, code.apply(copy, commandOf(code, call), openContext(code, call).context)],
     );
   const expected = run(before);
   if (call.type === 'Migration' && call.after === call.before)
@@ -138,6 +147,7 @@ export function followCall(code: TestedCode, before: OpenState, call: Applied): 
       PURE,
       `${what()} gives different results for the same state (${how}). ${OUTSIDE}`,
     );
+  checkNothingLost(before, seen);
   if (fits(run(plainState(call.before))))
     throw new PropertyBroken(
       SURVIVES,
@@ -149,10 +159,28 @@ export function followCall(code: TestedCode, before: OpenState, call: Applied): 
   );
 }
 
+/** @param seen how a node differs from the model. @throws PropertyBroken if the state explains that. */
+export function checkNothingLost(state: OpenState, seen: string): void {
+  const lost = whatIsLost(state);
+  if (lost !== undefined) throw new PropertyBroken(SURVIVES, `${seen}: ${lost}. Store plain data instead`);
+}
+
+/** What the command throws by itself on the stored state; undefined if it does not. */
+export function thrownBy(code: TestedCode, call: AppliedCommand): { readonly thrown: unknown } | undefined {
+  try {
+    withoutOutside(() =>
+      code.apply(openContents(call.before), commandOf(code, call), openContext(code, call).context),
+    );
+    return undefined;
+  } catch (thrown) {
+    return thrown instanceof ImpureCall || thrown instanceof NotStorable ? undefined : { thrown };
+  }
+}
+
 export function doneOf(outcome: Outcome): string | undefined {
   return outcome.type === 'Done' ? encodeDone(outcome.value, Infinity) : undefined;
 }
 
-export function commandOf(code: TestedCode, { command, clientVersion }: AppliedCommand): unknown {
-  return admitCommand(code, readValue(command), clientVersion);
+export function commandOf(code: TestedCode, { command, clientVersion, ends }: AppliedCommand): unknown {
+  return admitCommand(code, readValue(command), clientVersion, ends !== undefined);
 }

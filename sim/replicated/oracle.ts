@@ -3,31 +3,67 @@
  * linearizability asks for, and the check needs no search.
  */
 
-import { writeValue } from '../../core/data/tagged-json.js';
+import { readValue, writeValue } from '../../core/data/tagged-json.js';
 import { codeAt } from '../../core/replicated/code.js';
-import { digestOf, type OpenState } from '../../core/replicated/contents.js';
-import type { Answer, Outcome, Request } from '../../core/replicated/protocol.js';
-import type { Applied } from '../../core/replicated/replica.js';
+import {
+  bytesOf,
+  digestOf,
+  openContents,
+  type Contents,
+  type OpenState,
+} from '../../core/replicated/contents.js';
+import type { Answer, Outcome, ReadRequest, Refused, Request } from '../../core/replicated/protocol.js';
+import { tagOf } from '../../core/replicated/reads.js';
+import type { Applied, Replica } from '../../core/replicated/replica.js';
 import type { ReplicatedState } from '../../core/replicated/state.js';
 import type { Operation } from '../check/linearizability/history.js';
-import { thawedCopy } from '../system/freeze.js';
 import { thrownInWords } from '../world/authored.js';
 import { PropertyBroken } from '../world/world.js';
+import { ACCEPTED, AgendaCheck, ON_TIME } from './agenda-check.js';
 import { checkInvariants, checkLastState, noteGoals } from './checks.js';
-import type { TestedCode } from './definition.js';
-import { doneOf, followCall, readModel, type ModelResult } from './model.js';
+import type { ReplicatedOutside, TestedCode } from './definition.js';
+import { livingCopy, whatIsLost } from './living.js';
+import {
+  checkNothingLost,
+  doneOf,
+  followCall,
+  plainState,
+  readModel,
+  thrownBy,
+  type AppliedCommand,
+  type ModelResult,
+} from './model.js';
 import { describeOutcome, shown } from './words.js';
 
 export const LINEARIZABLE = 'linearizability';
 export const ONCE = 'a command takes effect once';
 export const CHANGES = '`apply` changes the state in place';
+export const WATCHES = 'a watch gives only new answers';
 export const AGREE = 'replicas agree';
 
 interface Point {
   readonly atUs: number;
   readonly code: TestedCode;
-  readonly state: OpenState;
+  readonly contents: Contents;
+  /** Absent after a command that the model has not followed. */
+  readonly model: OpenState | undefined;
 }
+
+/** A copy of the state. */
+export function stateAt({ model, contents }: Point): OpenState {
+  return model === undefined ? plainState(contents) : livingCopy(model);
+}
+
+function firstPoint(code: TestedCode): Point {
+  return { atUs: 0, code, contents: code.initial, model: code.definition.initial };
+}
+
+/** The model costs the whole state. So beyond `modelledCommands`, it follows a command when each since has paid for this many bytes. */
+const MODELLED_BYTES = 128;
+/** While the state has something that storage loses. Whether that matters shows only if the model follows the next commands too. */
+const SUSPECT_BYTES = 8_192;
+/** What following a command counts besides the state. */
+const CALL_BYTES = 2_048;
 
 export class Oracle {
   /** By the name of a property: how often it was checked. */
@@ -37,6 +73,13 @@ export class Oracle {
   readonly reached = new Set<string>();
   /** The highest index that any node has applied. */
   applied = 0;
+  /** The replica at that index. */
+  replica: Replica | undefined;
+  readonly agenda: AgendaCheck = new AgendaCheck();
+  /** The times that reads have used. */
+  readonly readTimes: { readonly atUs: number; readonly now: number }[] = [];
+  #paidBytes = 0;
+  #losesSomething = false;
   readonly #points: Point[] = [];
   readonly #effects = new Map<string, { readonly atUs: number; readonly done: string | undefined }>();
   readonly #summaries = new Map<number, { readonly node: number; readonly summary: string }>();
@@ -45,11 +88,12 @@ export class Oracle {
   constructor(
     private readonly newest: TestedCode,
     private readonly first: TestedCode,
+    private readonly modelledCommands: number,
     private readonly onCall: (call: Applied) => void,
   ) {}
 
   get latest(): Point {
-    return this.#points.at(-1) ?? { atUs: 0, code: this.first, state: this.first.definition.initial };
+    return this.#points.at(-1) ?? firstPoint(this.first);
   }
 
   /** @throws PropertyBroken */
@@ -62,11 +106,16 @@ export class Oracle {
     if (replica === undefined) return;
     if (this.applied <= 1) {
       // Until the log has an entry, a crash may undo the creation of the cluster.
-      const code = codeAt(this.newest, replica.version);
-      this.#points[0] = { atUs: 0, code, state: thawedCopy(code.definition.initial) as OpenState };
+      // The first step that commits may include a migration.
+      const [first] = calls;
+      this.#points[0] = firstPoint(
+        codeAt(this.newest, first?.type === 'Migration' ? first.from : (first ?? replica).version),
+      );
       this.#summaries.clear();
     }
-    for (const call of calls) if (call.index > this.applied) this.#follow(call, atUs);
+    for (const call of calls) if (call.index > this.applied) this.follow(call, atUs);
+    if (applied >= this.applied) this.replica = replica;
+    const { service } = replica;
     this.applied = Math.max(this.applied, applied);
     const summary = [
       digest,
@@ -75,6 +124,11 @@ export class Oracle {
       replica.now,
       replica.version,
       replica.rosterVersion,
+      ...[service?.agenda.timers, service?.agenda.calls, service?.keys.table, service?.staged].map(
+        (table) => table?.digest,
+      ),
+      service?.agenda.asked,
+      service?.clockMs,
     ].join();
     const known = this.#summaries.get(applied) ?? { node, summary };
     this.#summaries.set(applied, known);
@@ -86,30 +140,69 @@ export class Oracle {
       );
   }
 
-  #follow(call: Applied, atUs: number): void {
+  /** @throws PropertyBroken */
+  follow(call: Applied, atUs: number): void {
     this.onCall(call);
     const code = codeAt(this.newest, call.version);
-    const result = followCall(code, this.latest.state, call);
-    this.#noteThrown('a command', result);
-    this.#points.push({ atUs, code, state: result.state });
+    const point = { atUs, code, contents: call.after, model: this.#modelAfter(code, call) };
+    this.#points.push(point);
     for (const name of checkInvariants(code, call)) this.#count(name);
-    noteGoals(code, result.state, this.reached);
+    noteGoals(
+      code,
+      () => (point.model === undefined ? openContents(call.after) : stateAt(point)),
+      this.reached,
+    );
     if (call.type !== 'Command') return;
+    const done = call.after === call.before ? undefined : call.outcome;
+    if (digestOf(call.before) !== digestOf(call.after) || (call.asks?.length ?? 0) > 0) this.#count(CHANGES);
+    this.agenda.follow(call);
+    if (call.ends !== undefined) return this.#checkOwn(call);
     const id = [call.session?.id, call.session?.number, call.place].join();
     if (this.#effects.has(id))
       throw new PropertyBroken(
         ONCE,
         `${call.command} of client ${call.session?.id} is applied again, at index ${call.index}`,
       );
-    this.#effects.set(id, { atUs, done: result.done });
-    if (result.done !== undefined) this.#count(ONCE);
-    if (digestOf(call.before) !== digestOf(call.after)) this.#count(CHANGES);
+    this.#effects.set(id, { atUs, done });
+    if (done !== undefined) this.#count(ONCE);
+  }
+
+  #modelAfter(code: TestedCode, call: Applied): OpenState | undefined {
+    this.#paidBytes += this.#losesSomething ? SUSPECT_BYTES : MODELLED_BYTES;
+    const isDue =
+      this.#points.length <= this.modelledCommands || this.#paidBytes >= CALL_BYTES + bytesOf(call.after);
+    if (!isDue && call.type === 'Command') {
+      if (call.after !== call.before || (readValue(call.outcome) as Refused).code !== 'handlerFailed')
+        return undefined;
+      // Only the model can explain a refusal that `apply` has not thrown.
+      const refusal = thrownBy(code, call);
+      this.#noteThrown('a command', refusal ?? {});
+      if (refusal !== undefined) return undefined;
+    }
+    this.#paidBytes = 0;
+    const result = followCall(code, this.latest.model ?? stateAt(this.latest), call);
+    this.#noteThrown('a command', result);
+    const lost = whatIsLost(result.state);
+    this.#losesSomething = lost !== undefined;
+    if (lost !== undefined) this.warnings.add(`${lost}: store plain data instead`);
+    return result.state;
+  }
+
+  #checkOwn(call: AppliedCommand): void {
+    const outcome = readValue(call.outcome) as Outcome;
+    if (outcome.type === 'Refused' && outcome.code === 'handlerFailed')
+      throw new PropertyBroken(
+        ACCEPTED,
+        `${shown(readValue(call.command))} is ${describeOutcome(outcome)}. A node tries it again for ever: return instead of throwing`,
+      );
+    this.#count(ON_TIME);
   }
 
   /** @throws PropertyBroken */
-  judgeEnd(): void {
-    const { code, state } = this.latest;
-    for (const name of checkLastState(code, state)) this.#count(name);
+  judgeEnd(kind: 'eventually' | 'atEnd', { fake }: ReplicatedOutside): void {
+    const { latest } = this;
+    for (const name of checkLastState(latest.code, kind, () => stateAt(latest), { fake }))
+      this.judged.set(name, 1);
   }
 
   /** Checks an answered operation. @throws PropertyBroken */
@@ -129,28 +222,68 @@ export class Oracle {
         if (effect.done !== doneOf(outcome))
           throw wrong(outcome, `in the order of the log it gets ${effect.done ?? 'a refusal'}`);
       });
+    } else if ('read' in input && output?.type === 'Unchanged') {
+      if (
+        !this.#mayRead(
+          input,
+          invokedAt,
+          answeredAt,
+          (done) => done !== undefined && tagOf(done) === input.seen,
+        )
+      )
+        throw new PropertyBroken(
+          LINEARIZABLE,
+          `client ${client} heard that ${shown(input)} is unchanged, but no state gives that answer while it waited`,
+        );
     } else if (
       'read' in input &&
       (output?.type === 'Done' || (output?.type === 'Refused' && output.code !== 'limitReached'))
     ) {
-      const possible = this.#points.filter(
-        ({ atUs }, i) => atUs <= answeredAt && (this.#points[i + 1]?.atUs ?? Infinity) >= invokedAt,
-      );
-      const fits = ({ code, state }: Point): boolean => {
-        const result = readModel(code, state, input.read, input.input);
-        this.#noteThrown(`the read "${input.read}"`, result);
-        return result.done === doneOf(output);
-      };
-      if (!possible.toReversed().some(fits))
+      const got = doneOf(output);
+      if (!this.#mayRead(input, invokedAt, answeredAt, (done) => done === got)) {
+        const last = stateAt(this.#points.findLast(({ atUs }) => atUs <= answeredAt) ?? this.latest);
         throw wrong(
           output,
-          `no state gives that while the client waited. The last was ${writeValue(possible.at(-1)?.state).slice(0, 300)}`,
+          `no state gives that while the client waited. The last was ${writeValue(last).slice(0, 300)}`,
         );
+      }
+      if (input.seen === undefined || output.type !== 'Done') return;
+      if (output.tag === input.seen || output.tag !== tagOf(got ?? ''))
+        throw new PropertyBroken(WATCHES, `${shown(input)} got ${shown(output)}`);
+      this.#count(WATCHES);
     }
   }
 
+  /** Whether the read has a fitting answer at some moment between these two. @throws PropertyBroken */
+  #mayRead(
+    request: ReadRequest,
+    fromUs: number,
+    untilUs: number,
+    fits: (done: string | undefined) => boolean,
+  ): boolean {
+    const possible = this.#points
+      .filter(({ atUs }, i) => atUs <= untilUs && (this.#points[i + 1]?.atUs ?? Infinity) >= fromUs)
+      .reverse();
+    const used = this.readTimes.flatMap(({ atUs, now }) => (atUs >= fromUs && atUs <= untilUs ? now : []));
+    const fitsAt = (point: Point): boolean =>
+      (used.length === 0 ? [0] : used).some((now) => {
+        const result = readModel(point.code, () => stateAt(point), request, now);
+        this.#noteThrown(`the read "${request.read}"`, result);
+        return fits(result.done);
+      });
+    // No read sees a state between two commands of one step, so the others come first.
+    const isSeen = ({ atUs }: Point, i: number): boolean => possible[i - 1]?.atUs !== atUs;
+    if (possible.filter(isSeen).some(fitsAt) || possible.some(fitsAt)) return true;
+    const stored = possible.find((point) => fitsAt({ ...point, model: undefined }));
+    checkNothingLost(
+      stored?.model ?? {},
+      `the read "${request.read}" has another answer on the stored state than on ordinary objects`,
+    );
+    return false;
+  }
+
   /** Throwing is the way to refuse. But errors of these classes mostly come from the engine, for a mistake in the code. */
-  #noteThrown(what: string, { thrown }: ModelResult): void {
+  #noteThrown(what: string, { thrown }: Pick<ModelResult, 'thrown'>): void {
     if (thrown instanceof TypeError || thrown instanceof ReferenceError)
       this.warnings.add(
         `${what} was refused, perhaps by mistake: ${thrownInWords(thrown).replace(/\s+/g, ' ')}`,

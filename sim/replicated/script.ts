@@ -4,11 +4,13 @@
  */
 
 import { readValue } from '../../core/data/tagged-json.js';
+import { EMPTY_AGENDA } from '../../core/replicated/agenda.js';
 import { codeAt, runCommand, runMigration } from '../../core/replicated/code.js';
-import type { Contents } from '../../core/replicated/contents.js';
+import { bytesOf, type Contents } from '../../core/replicated/contents.js';
 import type { Applied } from '../../core/replicated/replica.js';
 import { smooth } from '../faults/generic-profiles.js';
 import type { Scenario } from '../scenario/scenario.js';
+import { namesIn } from '../system/checks.js';
 import { guardOutside } from '../system/impurity.js';
 import { runListened, withoutFaults } from '../system/run.js';
 import type { System } from '../system/system.js';
@@ -16,21 +18,29 @@ import { failureBy } from '../world/world.js';
 import { checkInvariants } from './checks.js';
 import type { TestedCode } from './definition.js';
 import { followCall, withoutClocks, type AppliedCommand } from './model.js';
-import { PACE_MS, type ScriptedCommand, type Settings } from './storms.js';
+import { PACE_MS, READY_MS, type ScriptedCommand, type Settings } from './storms.js';
 
 const MAX_TRIES = 2_000;
-/** A single node leads this long after its start. */
-const READY_MS = 2.5 * PACE_MS;
+/** For all tries together. A command that the model follows counts once more for each KiB of the state. */
+const MAX_WORK = 100_000;
 const GAP_MS = 20;
 
-/** Applies a command as a node does. */
+/** Applies a command as a node does. Its timers and calls have no sequel. */
 export function applyAlone(
   code: TestedCode,
   before: Contents,
-  { command, clientVersion, now }: ScriptedCommand,
+  { command, clientVersion, now, caller }: ScriptedCommand,
 ): AppliedCommand {
   const { version, maxBytes } = code;
-  const { contents: after, outcome } = runCommand(withoutClocks(code), before, readValue(command), {
+  const leader = { agenda: EMPTY_AGENDA, clockMs: 0, name: 'alone' };
+  const {
+    contents: after,
+    outcome,
+    readsCaller,
+    changes,
+  } = runCommand(withoutClocks(code), before, readValue(command), {
+    caller,
+    leader,
     now,
     version: clientVersion,
     maxBytes,
@@ -48,6 +58,10 @@ export function applyAlone(
     command,
     now,
     outcome,
+    caller,
+    leader,
+    readsCaller,
+    asks: changes?.asks ?? [],
   };
 }
 
@@ -57,10 +71,19 @@ function migrateAlone(
   call: Applied & { readonly type: 'Migration' },
 ): Applied {
   const result = runMigration(withoutClocks(code), before, call.from);
-  return { ...call, before, after: 'reason' in result ? before : result };
+  return { ...call, before, after: 'reason' in result ? before : result.contents };
 }
 
-function brokenBy(newest: TestedCode, first: TestedCode, calls: readonly Applied[]): string | undefined {
+interface Search {
+  readonly newest: TestedCode;
+  readonly first: TestedCode;
+  /** False if one of the user's invariants is broken. */
+  readonly needsModel: boolean;
+  work: number;
+}
+
+function brokenBy(search: Search, calls: readonly Applied[]): string | undefined {
+  const { newest, first, needsModel } = search;
   return failureBy(() => {
     let [state, contents] = [first.definition.initial, first.initial];
     for (const recorded of calls) {
@@ -69,7 +92,9 @@ function brokenBy(newest: TestedCode, first: TestedCode, calls: readonly Applied
         recorded.type === 'Command'
           ? applyAlone(code, contents, recorded)
           : migrateAlone(code, contents, recorded);
-      [state, contents] = [followCall(code, state, call).state, call.after];
+      if (needsModel) ({ state } = followCall(code, state, call));
+      contents = call.after;
+      search.work += 1 + ((needsModel ? bytesOf(contents) : contents.fields.length) >>> 10);
       checkInvariants(code, call);
     }
   }, 0)?.property;
@@ -88,7 +113,7 @@ function fewest(all: readonly Applied[], fails: (calls: readonly Applied[]) => b
   return calls;
 }
 
-/** None if the failure needs the cluster. */
+/** None if the failure needs the cluster, a timer or a result. */
 export function scriptedStorms<S, M, Q, A, D>(
   system: System<Settings, S, M, Q, A, D>,
   code: TestedCode,
@@ -97,7 +122,11 @@ export function scriptedStorms<S, M, Q, A, D>(
   const all: Applied[] = [];
   const note = ({ notices = [] }: { readonly notices?: readonly unknown[] }): void => {
     const known = all.at(-1)?.index ?? 0;
-    all.push(...(notices as readonly Applied[]).filter(({ index }) => index > known));
+    all.push(
+      ...(notices as readonly Applied[]).filter(
+        (call) => call.index > known && (call.type === 'Migration' || call.ends === undefined),
+      ),
+    );
   };
   const { failure } = runListened(system, scenario, {
     listeners: [{ stepped: (_node, _before, _turn, step) => note(step) }],
@@ -105,23 +134,37 @@ export function scriptedStorms<S, M, Q, A, D>(
   const [begun] = all;
   if (begun === undefined || failure === undefined) return [];
   const first = codeAt(code, begun.type === 'Migration' ? begun.from : begun.version);
+  const invariants = [first, code].flatMap(({ definition }) =>
+    namesIn(definition.always, definition.invariants),
+  );
+  const search = { newest: code, first, needsModel: !invariants.includes(failure.property), work: 0 };
   const fails = (calls: readonly Applied[]): boolean =>
-    guardOutside(() => brokenBy(code, first, calls)) === failure.property;
+    search.work < MAX_WORK && guardOutside(() => brokenBy(search, calls)) === failure.property;
   return fails(all)
     ? [
         scenarioOf(
           { ...scenario, settings: { ...scenario.settings, isUpgrade: first !== code } },
           fewest(all, fails),
+          search.needsModel,
         ),
       ]
     : [];
 }
 
-function scenarioOf(scenario: Scenario<Settings>, calls: readonly Applied[]): Scenario<Settings> {
+function scenarioOf(
+  scenario: Scenario<Settings>,
+  calls: readonly Applied[],
+  needsModel: boolean,
+): Scenario<Settings> {
   const { spares: _, ...quiet } = smooth(withoutFaults(scenario));
   const script = calls.flatMap((call) =>
     call.type === 'Command'
-      ? { command: call.command, clientVersion: call.clientVersion, now: call.now }
+      ? {
+          command: call.command,
+          clientVersion: call.clientVersion,
+          now: call.now,
+          ...(call.caller && { caller: call.caller }),
+        }
       : [],
   );
   const migration = calls.findIndex(({ type }) => type === 'Migration');
@@ -131,7 +174,12 @@ function scenarioOf(scenario: Scenario<Settings>, calls: readonly Applied[]): Sc
   return {
     ...quiet,
     nodes: 1,
-    settings: { ...quiet.settings, script, tuning: { electionTimeoutMs: PACE_MS / 2 } },
+    settings: {
+      ...quiet.settings,
+      ...(needsModel && quiet.settings.modelledCommands !== undefined && { modelledCommands: calls.length }),
+      script,
+      tuning: { electionTimeoutMs: PACE_MS / 2 },
+    },
     workload: {
       ...quiet.workload,
       clients: 1,

@@ -1,8 +1,10 @@
 /** The scenarios of a replicated state machine: those of any machine, with changes of members and of the code. */
 
 import type { Tuning } from '../../core/replicated/state.js';
+import { smooth } from '../faults/generic-profiles.js';
 import { drawMemberChanges } from '../faults/member-plan.js';
 import type { Fault, Scenario } from '../scenario/scenario.js';
+import { withoutFaults } from '../system/run.js';
 import { drawBelow, drawBetween, streamOf } from '../world/chance.js';
 
 export interface Settings {
@@ -11,6 +13,12 @@ export interface Settings {
   /** The nodes start with the previous version. */
   readonly isUpgrade: boolean;
   readonly maxBatch: number;
+  /** When the nodes begin to put results into the log. The scenarios of release 0.5.0 lack it, and never do. */
+  readonly resultsAtMs?: number;
+  /** The model follows this many commands, and then only some. Without it, it follows all. */
+  readonly modelledCommands?: number;
+  /** A long run: the commands of a batch are drawn together, and reads are rare. */
+  readonly isLong?: true;
   readonly tuning: Partial<Tuning>;
   /** In a shrunk scenario: the command of each operation, in place of a drawn one. */
   readonly script?: readonly ScriptedCommand[];
@@ -21,18 +29,24 @@ export interface ScriptedCommand {
   readonly command: string;
   readonly clientVersion: number;
   readonly now: number;
+  readonly caller?: string | undefined;
 }
 
 export const PACE_MS = 600;
 const SPARES = 2;
 
-export function drawSettings(below: (name: string, n: number) => number, hasPrevious: boolean): Settings {
+export function drawSettings(
+  below: (name: string, n: number) => number,
+  { hasPrevious, mayBeginOld }: { readonly hasPrevious: boolean; readonly mayBeginOld: boolean },
+): Settings {
   const one = (name: string, values: readonly number[]): number =>
     values[below(name, values.length)] as number;
   return {
     timeScale: one('timeScale', [1, 10, 100, 3_000, 100_000, 3_000_000]),
     isUpgrade: hasPrevious && below('isUpgrade', 3) > 0,
     maxBatch: one('maxBatch', [1, 3]),
+    resultsAtMs: mayBeginOld ? one('resultsAtMs', [0, 0, 3_000, 8_000]) : 0,
+    modelledCommands: 300,
     tuning: {
       electionTimeoutMs: PACE_MS / 2,
       snapshotAfterBytes: one('snapshotAfterBytes', [1, 3_000, 20_000]),
@@ -43,6 +57,57 @@ export function drawSettings(below: (name: string, n: number) => number, hasPrev
       maxPromotionLag: 8,
     },
   };
+}
+
+/** A script gives each command its time, and no timer should come between them. */
+export function timerScaleOf({ script, timeScale }: Settings): number {
+  return script === undefined ? timeScale : 1;
+}
+
+/** With the mean size of a batch, a long run has about 1,500 commands. */
+const LONG = { batches: 64, maxBatch: 50, thinkMs: 15, modelledCommands: 20 };
+/** A single node leads this long after its start. */
+export const READY_MS: number = 2.5 * PACE_MS;
+
+/** Many bugs of a service need many commands, and no fault. So this run has one node, and spends its time on the user's code. */
+export function longRun(storm: Scenario<Settings>): Scenario<Settings> {
+  const { spares: _, linger: __, ...quiet } = smooth(withoutFaults(storm));
+  const { batches, maxBatch, thinkMs, modelledCommands } = LONG;
+  const middleMs = READY_MS + (batches * thinkMs) / 2;
+  const atMs = READY_MS + batches * thinkMs;
+  return {
+    ...quiet,
+    nodes: 1,
+    settings: {
+      ...quiet.settings,
+      maxBatch,
+      modelledCommands,
+      isLong: true,
+      tuning: { electionTimeoutMs: PACE_MS / 2 },
+    },
+    workload: {
+      clients: 1,
+      operationsPerClient: batches,
+      thinkMs,
+      clientTimeoutMs: 2 * PACE_MS,
+      giveUpChance: 0,
+      skip: [],
+      beginMs: READY_MS,
+    },
+    faults: quiet.settings.isUpgrade
+      ? [{ type: 'Upgrade', atMs: middleMs, downMs: 1, node: 1, version: 1 }]
+      : [],
+    calm: { ...quiet.calm, atMs },
+    minimumMs: atMs,
+  };
+}
+
+/** For a failure that needs a timer or a result, and so has no script: one node and single commands, which a shrinker can remove. */
+export function loneStorms(failing: Scenario<Settings>): readonly Scenario<Settings>[] {
+  if (failing.settings.resultsAtMs !== 0 || failing.settings.script !== undefined) return [];
+  const lone = longRun(failing);
+  const settings = { ...lone.settings, maxBatch: 1, modelledCommands: LONG.batches };
+  return [0, 1, 2, 3].map((more) => ({ ...lone, seed: failing.seed + more, settings }));
 }
 
 /** Adds a rolling upgrade, if the settings have one. An upgrade is not rolled back, so other `Upgrade` faults go. */

@@ -4,17 +4,19 @@ import { readValue } from '../../core/data/tagged-json.js';
 import { entryAt } from '../../core/raft/log.js';
 import type { Entry } from '../../core/raft/messages.js';
 import { codeAt } from '../../core/replicated/code.js';
-import { openContents, type Contents } from '../../core/replicated/contents.js';
+import { openContents, type Contents, type OpenState } from '../../core/replicated/contents.js';
 import type { Answer, Request } from '../../core/replicated/protocol.js';
-import { applyEntry, DEEPEST, type Applied } from '../../core/replicated/replica.js';
+import { DEEPEST, type Applied } from '../../core/replicated/replica.js';
+import { applyEntry } from '../../core/replicated/results.js';
 import { nodeOf } from '../../core/replicated/roster.js';
 import type { Body, Message, ReplicatedState } from '../../core/replicated/state.js';
+import { rowsOf } from '../../core/replicated/table.js';
 import { isFieldName, showData, unfold, type Description } from '../system/plain-subject.js';
 import { drawRaft } from '../trace/drawing.js';
 import type { CommandSubject, Moment, SizeField, StateField, SystemSubject } from '../trace/subject.js';
 import { failureBy } from '../world/world.js';
 import type { TestedCode } from './definition.js';
-import { checkInvariants } from './checks.js';
+import { checkInvariants, wasBrokenBefore } from './checks.js';
 import { describeCall, describeOutcome, shown } from './words.js';
 
 const MAX_STATE_CHARS = 600;
@@ -142,19 +144,29 @@ export function replicatedSubject(
       Object.hasOwn(code.definition.initial, path.split(/[.[]/)[0] ?? '') ? `replica.contents.${path}` : path,
     unfold: (value) =>
       isContents(value)
-        ? { type: 'Table', entries: Object.entries(openContents(value)).sort(([a], [b]) => (a < b ? -1 : 1)) }
+        ? { type: 'Table', entries: Object.entries(decoded(value)).sort(([a], [b]) => (a < b ? -1 : 1)) }
         : unfold(value),
+    ownFirst: ({ replica, ...rest }: ReplicatedState) => ({ replica, ...rest }),
     callsIn: (moment) => callsIn(code, moment).flatMap(describeCall),
     checkStep(moment) {
-      const calls = callsIn(code, moment);
       let checks = 0;
-      const failure = failureBy(
-        () => calls.forEach((call) => (checks += checkInvariants(codeAt(code, call.version), call).length)),
-        moment.line.at,
-      );
-      return { checks, failure };
+      for (const call of callsIn(code, moment)) {
+        const own = codeAt(code, call.version);
+        const failure = failureBy(() => void (checks += checkInvariants(own, call).length), moment.line.at);
+        if (failure !== undefined)
+          return { checks, failure, wasBrokenBefore: wasBrokenBefore(own, call, failure.property) };
+      }
+      return { checks, failure: undefined };
     },
   };
+}
+
+/** Not through `cells.ts`: in a recording of release 0.5.0, a snapshot and a later state share leaves whose rows differ. */
+function decoded({ fields, maps }: Contents): OpenState {
+  const state = readValue(fields) as OpenState;
+  for (const { name, table } of maps)
+    state[name] = new Map(rowsOf(table).map(({ key, value }) => [readValue(key), readValue(value)]));
+  return state;
 }
 
 function isContents(value: unknown): value is Contents {

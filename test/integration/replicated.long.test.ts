@@ -1,12 +1,16 @@
 /** A replicated state machine on real processes. */
 
 import { execFile } from 'node:child_process';
-import { rmSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
+import { projectFiles } from '../../runtime-node/cli/sim/new-files.js';
 import { importFile } from '../../runtime-node/modules/load-module.js';
 import { createReplicatedClient, type Replicated } from '../../runtime-node/wavetank.js';
+import { defined } from '../support/defined.js';
+import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { system as map } from '../tools/bench/replicated-map.js';
 import { createRealCluster, MAIN } from './real-cluster.js';
 
@@ -111,3 +115,42 @@ it('a state grows to its limit, reaches an emptied node, and survives a restart 
   await expect.poll(() => metric(3, 'state_bytes'), PATIENT).toBeGreaterThan(255 << 20);
   expect(cluster.logs()).toContain('state-nearly-full');
 }, 1_800_000);
+
+it('the registry keeps its sessions and watches through kill -9 of the leader and of all nodes', async () => {
+  const folder = await temporaryFolder();
+  mkdirSync(join(folder, 'node_modules'));
+  symlinkSync(join(MAIN, '../../../..'), join(folder, 'node_modules/wavetank'));
+  symlinkSync(resolve('node_modules/fast-check'), join(folder, 'node_modules/fast-check'));
+  writeFileSync(
+    join(folder, 'service.ts'),
+    defined(projectFiles('new', 'replicated-registry', '*')['service.ts']),
+  );
+  const { cluster, metric, options } = await start(join(folder, 'service.ts'));
+  await using client = createReplicatedClient({ ...options, version: 1 });
+  const ttlMs = 20_000;
+  const renew = (id: string) => client.send({ type: 'Renew', id, service: 'web', address: id, ttlMs });
+  const hosts = client.watch('hosts', 'web');
+  await renew('a');
+  expect((await hosts.next()).value).toEqual(['a']);
+
+  const second = hosts.next();
+  let leader = 0;
+  const findLeader = async () =>
+    (leader = 1 + (await Promise.all([1, 2, 3].map((node) => metric(node, 'leads')))).indexOf(1));
+  await expect.poll(findLeader, PATIENT).toBeGreaterThan(0);
+  await cluster.kill(leader);
+  expect([await renew('a'), await renew('b'), (await second).value]).toEqual([true, false, ['a', 'b']]);
+
+  const third = hosts.next();
+  cluster.start(leader);
+  await Promise.all([1, 2, 3].map(cluster.kill));
+  await sleep(ttlMs + 1_000);
+  for (const node of [1, 2, 3]) cluster.start(node);
+  expect(await client.read('hosts', 'web')).toEqual(['a', 'b']);
+
+  expect(await client.send({ type: 'Renew', id: 'b', service: 'web', address: 'b', ttlMs: 3_600_000 })).toBe(
+    true,
+  );
+  expect((await third).value).toEqual(['b']);
+  expect(cluster.logs()).not.toMatch(/state-differs|a turn failed/);
+}, 900_000);

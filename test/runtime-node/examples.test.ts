@@ -11,7 +11,11 @@ import { openWorkplace } from '../guides/workplace.js';
 import { long } from '../support/tiers.js';
 import { recordedOf } from '../tools/planted/recorded.js';
 
-const MAX_LINES: Readonly<Record<string, number>> = { 'replicated-queue': 60, 'sharded-bank': 400 };
+const MAX_LINES: Readonly<Record<string, number>> = {
+  'replicated-queue': 60,
+  'replicated-registry': 79,
+  'sharded-bank': 400,
+};
 
 it.each(Object.keys(EXAMPLES).filter((name) => !APPLICATIONS.includes(name)))(
   'the example %s is short',

@@ -31,6 +31,8 @@ export const SLOW: readonly string[] = [
   'test/core/node/values.test.ts',
   'test/sim/replicated/checks.test.ts',
   'test/sim/replicated/older-copy.test.ts',
+  'test/sim/replicated/services.test.ts',
+  'test/runtime-node/replicated-embedded.test.ts',
   'test/core/partition/holds.test.ts',
   'test/core/partition/past.test.ts',
   'test/core/partition/scan.test.ts',

@@ -12,6 +12,7 @@ export const EXAMPLES = {
   'quorum-register': 'system',
   'primary-backup-log': 'system',
   'replicated-queue': 'system',
+  'replicated-registry': 'system',
   'sharded-bank': 'system',
   bank: 'system',
   orders: 'system',
@@ -219,6 +220,7 @@ const PLANT = 'Set `PLANTED_BUG` in `service.ts` to `true` to see the simulator 
 
 const GUIDES: Readonly<Partial<Record<Example, string>>> = {
   'replicated-queue': 'runtime-node/docs/replicated.md',
+  'replicated-registry': 'runtime-node/docs/replicated.md',
   'sharded-bank': 'runtime-node/docs/replicated.md',
   'quorum-register': 'sim/docs/own-machine.md',
   'primary-backup-log': 'sim/docs/own-machine.md',

@@ -124,11 +124,24 @@ export function checkView(timeline: Timeline, { from, to }: Range, json: boolean
   let checks = 0;
   for (let n = from; n <= to && hasStates(timeline, n); n += 1) {
     const moment = momentAt(timeline, n);
-    const { checks: more = 0, failure } = (timeline.subject as CommandSubject).checkStep?.(moment) ?? {};
+    const {
+      checks: more = 0,
+      failure,
+      wasBrokenBefore = false,
+    } = (timeline.subject as CommandSubject).checkStep?.(moment) ?? {};
     checks += more;
     if (failure === undefined) continue;
     const { property, detail } = failure;
-    if (json) return jsonView({ checks, broken: { line: n, property, detail } }, VIEW_CODES.parts);
+    if (json)
+      return jsonView({ checks, broken: { line: n, property, detail, wasBrokenBefore } }, VIEW_CODES.parts);
+    if (wasBrokenBefore)
+      return view(
+        [
+          `broken     ${property}, already before line ${n}: ${detail}`,
+          'next       the cause is older than the checked lines. A higher --events or a lower --from looks further back, as far as the recording goes',
+        ],
+        VIEW_CODES.parts,
+      );
     return view(
       [
         ...tellMoment(timeline, moment),

@@ -5,10 +5,17 @@ import type { HostEvent, Step } from '../../../core/machine/machine.js';
 import { monotonicMs, nodeId, wallMs } from '../../../core/machine/units.js';
 import { codeIn } from '../../../core/replicated/carried.js';
 import { MESSAGE_CODEC, STORED_CODEC } from '../../../core/replicated/codec.js';
-import { createReplicatedMachine, type ReplicatedMachine } from '../../../core/replicated/machine.js';
+import type { HostFacts } from '../../../core/replicated/host-facts.js';
+import {
+  createReplicatedMachine,
+  type ReplicatedMachine,
+  type ReplicatedNode,
+} from '../../../core/replicated/machine.js';
 import type { Answer, Request } from '../../../core/replicated/protocol.js';
 import type { Stored } from '../../../core/replicated/records.js';
 import type { Effect, Message, ReplicatedState, Tuning } from '../../../core/replicated/state.js';
+import type { Interrupted } from '../../../core/replicated/time-limits.js';
+import type { ClusterVersion } from '../../../core/versions/cluster-version.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { simulatedMember } from '../../../sim/replicated/orders.js';
 import { defined } from '../../support/defined.js';
@@ -35,6 +42,7 @@ export function handCluster(
   tuning: Partial<Tuning> = {},
   size = 3,
   heaps: Record<number, number> = {},
+  more: Partial<ReplicatedNode> = {},
 ) {
   const nodes = new Map<number, { machine: ReplicatedMachine; state: ReplicatedState }>();
   const disks = new Map<number, Map<string, Stored>>();
@@ -83,7 +91,10 @@ export function handCluster(
     /** One for each copy that arrives. */
     delays: (_from: number, _to: number, _message: Message): number[] => [0],
     syncMs: (_node: number) => 0,
+    interrupted: {} as Interrupted,
     time: () => time,
+    /** Lets time pass in which no node takes a turn. */
+    pause: (ms: number) => void (time += ms),
     state: (node: number) => defined(nodes.get(node)).state,
     leader: () => [...nodes].findLast(([, { state }]) => state.raft.role === 'leader')?.[0] ?? 0,
     stop(node: number) {
@@ -97,7 +108,14 @@ export function handCluster(
       const limitBytes = heaps[node];
       const host =
         limitBytes === undefined ? undefined : ({ clusterVersion: 6, heap: { limitBytes } } as const);
-      const machine = createReplicatedMachine({ code: defined(codeIn(own)), node, founders, tuning, host });
+      const machine = createReplicatedMachine({
+        code: defined(codeIn(own)),
+        node,
+        founders,
+        tuning,
+        host,
+        ...more,
+      });
       const stored = [...defined(disks.get(node))]
         .map(([key, value]) => ({ key, value }))
         .sort((a, b) => (a.key < b.key ? -1 : 1));
@@ -110,22 +128,55 @@ export function handCluster(
         for (const [node, { machine, state }] of nodes) {
           const events = due.filter((each) => each.node === node).map(({ event }) => event);
           if ((state.timerAt ?? Infinity) <= time) events.push({ type: 'TimerFired' });
-          if (events.length > 0) perform(node, machine, machine.step(state, { ...turnOf(node), events }));
+          if (events.length > 0)
+            perform(node, machine, machine.step(state, { ...turnOf(node), ...cluster.interrupted, events }));
         }
       }
     },
-    ask(request: Request, node?: number): Answer | undefined {
+    /** Returns a function that gives the answer so far. */
+    begin(request: Request, node?: number): () => Answer | undefined {
       const token = (counter += 1);
       queue.push({
         at: time,
         node: node ?? cluster.leader(),
         event: { type: 'RequestReceived', token, request },
       });
-      cluster.run(10_000, () => answers.has(token));
-      return answers.get(token);
+      return () => answers.get(token);
+    },
+    ask(request: Request, node?: number): Answer | undefined {
+      const answer = cluster.begin(request, node);
+      cluster.run(10_000, () => answer() !== undefined);
+      return answer();
     },
   };
   for (let node = 1; node <= size; node += 1) cluster.start(node);
   cluster.run(3_000);
   return cluster;
+}
+
+export type Cluster = ReturnType<typeof handCluster>;
+
+export const ALL = [1, 2, 3];
+export const done = (value: unknown) => ({ type: 'Done', value });
+
+export function hostAt(clusterVersion: ClusterVersion): HostFacts {
+  return { clusterVersion, heap: { limitBytes: 1 << 30 } };
+}
+
+/** A cluster whose entries hold results. Node 1 leads. */
+export function finalizedCluster(system: unknown = map, tuning: Partial<Tuning> = {}, size = 3): Cluster {
+  return handCluster(system, tuning, size, {}, { host: hostAt(7) });
+}
+
+/** Restarts nodes, and runs until a leader has applied its log. */
+export function restart(cluster: Cluster, nodes: readonly number[], system?: unknown): void {
+  for (const node of nodes) cluster.start(node, system);
+  cluster.run(
+    20_000,
+    () => cluster.leader() > 0 && cluster.state(cluster.leader()).lead?.clock !== undefined,
+  );
+}
+
+export function isolate(cluster: Cluster, node: number): void {
+  cluster.delays = (from, to) => (from === node || to === node ? [] : [0]);
 }

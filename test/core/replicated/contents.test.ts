@@ -1,9 +1,18 @@
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { readValue, writeValue } from '../../../core/data/tagged-json.js';
 import { codeIn } from '../../../core/replicated/carried.js';
 import { runCommand, runRead, type Code } from '../../../core/replicated/code.js';
-import { bytesOf, closeContents, digestOf, openContents } from '../../../core/replicated/contents.js';
+import {
+  bytesOf,
+  closeContents,
+  digestOf,
+  openContents,
+  type Contents,
+} from '../../../core/replicated/contents.js';
+import { copyOf, isUnchanged } from '../../../core/replicated/copies.js';
 import { cutPart, FIRST_CURSOR, joinPart, type Cursor } from '../../../core/replicated/parts.js';
+import { closeWithPatch, patched } from '../../../core/replicated/patch.js';
 import { problemWithRequest, type Request } from '../../../core/replicated/protocol.js';
 import { firstReplica, type Replica } from '../../../core/replicated/replica.js';
 import { defined } from '../../support/defined.js';
@@ -32,6 +41,8 @@ const action = fc.constantFrom<(lists: Lists, at: unknown) => unknown>(
   (lists, at) => [lists.has(at), lists.delete(at), lists.has({})],
   (lists, at) => at === '' && lists.clear(),
   (lists) => [...lists.values()].map((list) => list.push(3)),
+  (lists) => [...lists].map(([at, list]) => list === lists.get(at)),
+  (lists) => [...lists].map(([at, list]) => lists.delete(at) && lists.set(at, list).size),
   (lists, at) => {
     const seen: unknown[] = [];
     lists.forEach((_, each) => seen.push(each) < 3 && lists.delete(at) && lists.set(at, []));
@@ -39,7 +50,7 @@ const action = fc.constantFrom<(lists: Lists, at: unknown) => unknown>(
   },
 );
 
-it('a stored map behaves as a Map, across commands and snapshots', () => {
+it('a stored map behaves as a Map, across commands, patches and snapshots', () => {
   fc.assert(
     fc.property(
       fc.array(fc.array(fc.tuple(action, key))),
@@ -50,7 +61,9 @@ it('a stored map behaves as a Map, across commands and snapshots', () => {
         for (const command of commands) {
           const state = openContents(contents);
           for (const [act, at] of command) expect(act(state['lists'] as Lists, at)).toEqual(act(lists, at));
-          const replica = { ...firstReplica(code, []), contents: closeContents(state) };
+          const closed = closeWithPatch(contents, state);
+          const replica = { ...firstReplica(code, []), contents: patched(contents, closed.patch) };
+          expect([...(openContents(closed.contents)['lists'] as Lists)]).toEqual([...lists]);
           let joined: Replica | undefined;
           for (let cursor: Cursor | null = FIRST_CURSOR; cursor !== null;) {
             const cut = cutPart(replica, cursor, partBytes);
@@ -67,6 +80,88 @@ it('a stored map behaves as a Map, across commands and snapshots', () => {
       },
     ),
   );
+});
+
+it('a scan sees the changes of a command, but not those of a read or of a refused command', () => {
+  const accounts = () => new Map(Array.from({ length: 2_000 }, (_, id) => [id, { sum: 1 }]));
+  const open = (contents: Contents) => openContents(contents) as { all: ReturnType<typeof accounts> };
+  const total = (contents: Contents) =>
+    [...open(contents).all.values()].reduce((all, { sum }) => all + sum, 0);
+  const before = closeContents({ all: accounts() });
+  const state = open(before);
+
+  for (const [id, account] of state.all) if (id % 1_000 === 7) account.sum += 1;
+  const { contents, patch } = closeWithPatch(before, state);
+
+  expect([total(before), total(contents), patch.edits.length]).toEqual([2_000, 2_002, 2]);
+});
+
+it('a second scan neither decodes nor encodes the entries that it does not change', () => {
+  const contents = closeContents({
+    all: new Map(Array.from({ length: 500 }, (_, id) => [id, { id, tags: ['a'] }])),
+  });
+  const scan = () => {
+    const state = openContents(contents);
+    expect([...(state['all'] as Lists)]).toHaveLength(500);
+    closeContents(state);
+  };
+  scan();
+  using parse = vi.spyOn(JSON, 'parse');
+  using stringify = vi.spyOn(JSON, 'stringify');
+
+  scan();
+
+  expect(parse.mock.calls.length + stringify.mock.calls.length).toBeLessThan(10);
+});
+
+const data = fc.anything({ withMap: true, withSet: true, withDate: true, withBigInt: true, maxDepth: 2 });
+
+it('a copy equals its original, and counts as unchanged only with the same encoding', () => {
+  const similar = fc.constantFrom<unknown>(
+    { a: 1, b: 2 },
+    { b: 2, a: 1 },
+    { a: 1 },
+    [0],
+    [-0],
+    new Set([0]),
+    Uint8Array.of(0),
+    Uint8Array.of(1),
+    new Date(0),
+    new Date(1),
+  );
+  fc.assert(
+    fc.property(fc.oneof(data, similar), fc.oneof(data, similar), (one, other) => {
+      const original = readValue(writeValue(one));
+
+      expect(writeValue(copyOf(original))).toBe(writeValue(one));
+      expect(!isUnchanged(original, other) || writeValue(other) === writeValue(one)).toBe(true);
+    }),
+    { numRuns: 2_000 },
+  );
+});
+
+it('a patch turns any fields and maps into any others', () => {
+  const field = fc.oneof(
+    data.map((value) => [value]),
+    fc.constantFrom('\\",😀'.repeat(300), '\\",😁'.repeat(301), new Map([[1, 2]])),
+  );
+  const name = fc.constantFrom('a', 'b', '1', '$c');
+  fc.assert(
+    fc.property(fc.dictionary(name, field), fc.dictionary(name, field), name, (first, changes, moved) => {
+      const before = closeContents(first);
+      const state = openContents(before);
+      const { contents, patch } = closeWithPatch(before, { ...state, b: state[moved], ...changes });
+
+      expect(writeValue(openContents(patched(before, patch)))).toBe(writeValue(openContents(contents)));
+    }),
+  );
+});
+
+it('a patch has only the changed parts of large fields', () => {
+  const list = Array.from({ length: 5_000 }, (_, i) => i);
+  const { patch } = closeWithPatch(closeContents({ count: 1, list }), { count: 2, list: [...list, 7] });
+
+  expect(JSON.stringify(patch).length).toBeLessThan(200);
 });
 
 it.each<[string, Code['apply']]>([
@@ -95,8 +190,10 @@ it.each<[string, Code['apply']]>([
 it('a read has a limit, and only the names of `reads`', () => {
   const reads = new Map([['large', () => 'x'.repeat(16 << 20)]]);
 
-  expect(runRead({ ...code, reads }, code.initial, 'large', null, false)).toContain('limitReached');
-  expect(runRead(code, code.initial, 'constructor', null, false)).toContain(
+  expect(runRead({ ...code, reads }, code.initial, 'large', null, { now: 0 }, false)).toContain(
+    'limitReached',
+  );
+  expect(runRead(code, code.initial, 'constructor', null, { now: 0 }, false)).toContain(
     'its reads are: count, now, keys',
   );
 });

@@ -2,10 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { nodeOf } from '../../../core/replicated/roster.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { simulatedMember } from '../../../sim/replicated/orders.js';
-import { handCluster, map } from './cluster.js';
+import { ALL, done, finalizedCluster, handCluster, map, type Cluster } from './cluster.js';
 
-const ALL = [1, 2, 3];
-const done = (value: unknown) => ({ type: 'Done', value });
+const FORMATS = [
+  ['commands', handCluster],
+  ['results', finalizedCluster],
+] as const;
 const batch = (id: string, number = 1, since = 0) => ({
   commands: [['a', 1]],
   session: { id, number, since },
@@ -13,16 +15,15 @@ const batch = (id: string, number = 1, since = 0) => ({
 const change = (add: number[], remove: number[]) => ({
   change: { add: add.map((node) => simulatedMember(node)), promote: [], remove },
 });
-type Cluster = ReturnType<typeof handCluster>;
 const votersOf = (cluster: Cluster) =>
   cluster
     .state(cluster.leader())
     .raft.config.voters.map(nodeOf)
     .sort((a, b) => a - b);
 
-describe('a command', () => {
+describe.each(FORMATS)('a command in a log of %s', (_, open) => {
   it('takes effect once, also after a restart of all nodes from their snapshots', () => {
-    const cluster = handCluster(map, { snapshotAfterBytes: 1 });
+    const cluster = open(map, { snapshotAfterBytes: 1 });
     cluster.ask(batch('s'));
     cluster.ask({ command: ['b', 2], idempotencyKey: 'k' });
     for (const node of ALL) cluster.start(node);
@@ -35,7 +36,7 @@ describe('a command', () => {
   });
 
   it('is not applied again when its session is forgotten, or has moved on', () => {
-    const cluster = handCluster(map, { maxSessionBytes: 500 });
+    const cluster = open(map, { maxSessionBytes: 500 });
     for (let i = 0; i < 20; i += 1) cluster.ask(batch(`s${i}`, 2, cluster.state(1).applied));
 
     expect(cluster.state(1).replica?.sessions.table.bytes).toBeLessThanOrEqual(500);
@@ -47,7 +48,7 @@ describe('a command', () => {
   });
 
   it('takes effect once if the network repeats its way to the leader', () => {
-    const cluster = handCluster();
+    const cluster = open();
     cluster.delays = () => [0, 5];
 
     expect([cluster.ask({ command: ['a', 1] }, 2), cluster.ask({ read: 'count' }, 3)]).toEqual([
@@ -57,7 +58,7 @@ describe('a command', () => {
   });
 
   it('is answered only when a majority has it on its disk', () => {
-    const cluster = handCluster();
+    const cluster = open();
     cluster.syncMs = (node) => (node === 1 ? 0 : 300);
     const askedAt = cluster.time();
 
@@ -68,7 +69,7 @@ describe('a command', () => {
   it.each([['no'], [null], [{ code: 7 }], ['"'.repeat(5_000)]])(
     'that throws changes nothing on any node (%#)',
     (thrown) => {
-      const cluster = handCluster();
+      const cluster = open();
 
       expect(cluster.ask({ command: ['throw', thrown] })).toMatchObject({
         type: 'Refused',
@@ -82,7 +83,7 @@ describe('a command', () => {
   );
 
   it('may not add to a full state, but may change and remove entries', () => {
-    const cluster = handCluster(defineReplicated({ ...map.definition, maxBytes: 1_000 }));
+    const cluster = open(defineReplicated({ ...map.definition, maxBytes: 1_000 }));
     const types = [
       ['a', 'x'.repeat(870)],
       ['b', 1],
@@ -96,7 +97,7 @@ describe('a command', () => {
   });
 
   it("gets a time that the leader's wrong clock does not move, and that never goes back", () => {
-    const cluster = handCluster();
+    const cluster = open();
     cluster.clockErrors.set(1, 1e10);
     cluster.ask({ command: ['a', 1] });
     const first = cluster.ask({ read: 'now' });
@@ -225,7 +226,7 @@ describe('members', () => {
   });
 });
 
-describe('a new version', () => {
+describe.each(FORMATS)('a new version in a log of %s', (_, open) => {
   const second = {
     ...map.definition,
     version: 2,
@@ -238,7 +239,7 @@ describe('a new version', () => {
   };
 
   it('begins when all nodes have it, and then needs the old code no more', () => {
-    const [cluster, both] = [handCluster(), defineReplicated({ ...second, previous: map })];
+    const [cluster, both] = [open(), defineReplicated({ ...second, previous: map })];
     cluster.stop(3);
     roll(cluster, [1, 2], both);
     roll(cluster, [3], map);
@@ -255,16 +256,25 @@ describe('a new version', () => {
     expect(cluster.ask({ read: 'keys' })).toEqual(done(['a', 'converted']));
   });
 
+  it('runs the migration of each version on its way', () => {
+    const cluster = open();
+    const previous = defineReplicated({ ...second, previous: map });
+    const migrate = (old: typeof map.definition.initial) => ({ ...old, count: 2 * old.count });
+    roll(cluster, ALL, defineReplicated({ ...previous.definition, version: 3, previous, migrate }));
+
+    expect(cluster.ask({ command: ['a', 1], version: 3 })).toEqual(done(201));
+  });
+
   it('does not inherit the migration of the one before', () => {
     const previous = defineReplicated(second);
-    const cluster = handCluster(previous);
+    const cluster = open(previous);
     roll(cluster, ALL, defineReplicated({ ...previous.definition, version: 3, previous }));
 
     expect(cluster.ask({ command: ['a', 1], version: 3 })).toEqual(done(1));
   });
 
   it('whose migration throws leaves the old one running, until a later one comes', () => {
-    const cluster = handCluster();
+    const cluster = open();
     roll(
       cluster,
       ALL,
@@ -277,7 +287,7 @@ describe('a new version', () => {
   });
 });
 
-describe('code that has changed without a new version', () => {
+describe('code that has changed without a new version, in a log of commands', () => {
   const changed = defineReplicated({ ...map.definition, apply: (state) => (state.count += 2) });
 
   it('does not start on commands to which it gives another result', () => {

@@ -159,6 +159,9 @@ it.each<[object, string]>([
   [{ inputs: { cuont: fc.nat() } }, 'inputs has "cuont"'],
   [{ previous: first }, 'this version must be higher'],
   [{ version: 2, previous: base }, 'what defineReplicated gave'],
+  [{ effects: [{}] }, 'what defineEffect gave'],
+  [{ idempotencyKeyMs: 0 }, 'idempotencyKeyMs must be'],
+  [{ callers: ['ada'] }, 'callers must be an arbitrary'],
   [{ maxBytes: 2 ** 30 }, 'maxBytes must be'],
 ])('a wrong definition is refused (%#)', (more, message) => {
   expect(() => defineReplicated({ ...base, ...more })).toThrow(message);

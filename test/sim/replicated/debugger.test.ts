@@ -2,6 +2,7 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { checkView } from '../../../runtime-node/cli/sim/replay-views.js';
 import {
   buildTimeline,
   chooseProfile,
@@ -66,4 +67,21 @@ describe('why, for a path that has not changed', () => {
       'node 1: no change of list[0] up to line 1',
     ]);
   });
+});
+
+it("diff shows the user's state first", () => {
+  const line = /in line (\d+)$/.exec(debugCommand(end, 'why node 1 total').lines[0] ?? '')?.[1];
+  const { session } = debugCommand(end, `goto ${line}`);
+
+  expect(debugCommand(session, 'diff 1').lines[1]).toContain('replica.contents');
+});
+
+it('a check blames no command if the invariant was broken before its first line', () => {
+  const checked = defineReplicated({ ...system.definition, always: { zero: ({ total }) => total === 0 } });
+  const timeline = buildTimeline(trace, subjectOf(checked));
+  const textFrom = (from: number) => checkView(timeline, { from, to: end.at }, false).text;
+  const last = /in line (\d+)$/.exec(debugCommand(end, 'why node 1 total').lines[0] ?? '')?.[1];
+
+  expect(textFrom(1)).toContain('zero, at line');
+  expect(textFrom(Number(last))).toContain('zero, already before line');
 });

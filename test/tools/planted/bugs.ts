@@ -30,6 +30,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   example('quorum-register', 240),
   example('primary-backup-log', 32),
   example('replicated-queue', 16),
+  example('replicated-registry', 16),
   example('sharded-bank', 12),
   example('job-queue', 16),
   example('ledger', 16),

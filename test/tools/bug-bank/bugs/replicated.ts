@@ -7,6 +7,15 @@ const bug = bugsOf('state machine');
 export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
   'test/core/replicated/machine.test.ts': [
     bug(
+      'replicated-version-skipped',
+      "a version's `migrate` is skipped",
+      edit(
+        'core/replicated/code.ts',
+        '(newest.previous && codeAfter(newest.previous, version)) ?? newest',
+        'newest',
+      ),
+    ),
+    bug(
       'replicated-retry-applied',
       'a retry is applied again',
       edit('core/replicated/replica.ts', 'last.number === known?.number', 'false'),
@@ -54,12 +63,12 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-upgrade-early',
       'an upgrade does not wait for all nodes',
-      edit('core/replicated/requests.ts', 'nodes.every(hasIt)', 'nodes.some(hasIt)'),
+      edit('core/replicated/leading.ts', 'nodes.every(hasIt)', 'nodes.some(hasIt)'),
     ),
     bug(
       'replicated-leader-clock',
       "the leader's clock alone sets the time",
-      edit('core/replicated/requests.ts', 'member === group.raft.self', 'true'),
+      edit('core/replicated/leading.ts', 'member === group.raft.self', 'true'),
     ),
     bug(
       'replicated-replay-unchecked',
@@ -74,9 +83,234 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/core/replicated/contents.test.ts': [
     bug(
+      'replicated-scan-stale',
+      'a scan gives the value before a change',
+      edit(
+        'core/replicated/table.ts',
+        'order: mapSet(table.order, row.place, row.key)',
+        'order: old === undefined ? mapSet(table.order, row.place, key) : table.order',
+      ),
+    ),
+    bug(
+      'replicated-scan-shares',
+      'a scan gives out the value that it keeps',
+      edit('core/replicated/cells.ts', '{ ...(cell.value as object) }', 'cell.value'),
+    ),
+    bug(
       'replicated-deleted-entry-returns',
       'a deleted entry of a map is written back',
       edit('core/replicated/stored-map.ts', 'super.delete(key);', ''),
+    ),
+  ],
+  'test/core/replicated/results.test.ts': [
+    bug(
+      'replicated-keys-fill-heap',
+      'used keys overflow a full heap',
+      edit('core/replicated/room.ts', '1 / 64', '1'),
+    ),
+    bug(
+      'replicated-one-try',
+      "a new leader's first scan is refused",
+      edit('core/replicated/proposing.ts', 'TRIES = 3', 'TRIES = 1'),
+    ),
+    bug(
+      'replicated-stale-tip',
+      'a leader computes on the committed state, and not on its last entry',
+      edit('core/replicated/proposing.ts', 'const tip = tipOf(work);', 'const tip = replicaOf(work);'),
+    ),
+    bug(
+      'replicated-tip-skips-members',
+      'the state ahead lacks a change of the members',
+      edit('core/replicated/proposing.ts', 'index <= log.lastIndex', 'index < 0 * log.lastIndex'),
+    ),
+    bug(
+      'replicated-ahead-of-other-term',
+      "a former leader takes its own result for its successor's entry",
+      edit('core/replicated/requests.ts', 'lead?.term !== entry.term', 'lead === undefined'),
+    ),
+    bug(
+      'replicated-lead-stays',
+      'a leader that steps down keeps what it has computed',
+      edit('core/replicated/leading.ts', "(role === 'leader' && lead.term === term)", 'true'),
+    ),
+    bug(
+      'replicated-read-ahead',
+      'a read sees a state that is not committed',
+      edit(
+        'core/replicated/reads.ts',
+        'now: lastNow } = replicaOf(work)',
+        'now: lastNow } = work.state.lead?.newest?.replica ?? replicaOf(work)',
+      ),
+    ),
+    bug(
+      'replicated-half-batch-answered',
+      'a retry gets only the first outcomes of its batch',
+      edit('core/replicated/deciding.ts', 'place >= commands.length', 'place > 0'),
+    ),
+    bug(
+      'replicated-half-batch-denied',
+      'a batch that has begun is said to have had no effect',
+      edit('core/replicated/leading.ts', 'place === 0 && isBatch', 'false'),
+    ),
+    bug(
+      'replicated-queue-unbounded',
+      'any number of requests wait at the leader',
+      edit('core/replicated/proposing.ts', 'queuedBytes > work.state.tuning.maxUncommittedBytes', 'false'),
+    ),
+    bug(
+      'replicated-changes-unbounded',
+      'a command writes more than a frame holds',
+      edit('core/replicated/code.ts', 'changed > MAX_CHANGE_BYTES', 'false'),
+    ),
+    bug(
+      'replicated-results-early',
+      'a pending upgrade writes results',
+      edit('core/replicated/leading.ts', "isInVersion(host.clusterVersion, 'replicatedResults')", 'true'),
+    ),
+    bug(
+      'replicated-old-entry-late',
+      'an entry of release 0.5.0 runs after results',
+      edit('core/replicated/replica.ts', 'before.service !== undefined', 'false'),
+    ),
+    bug(
+      'replicated-old-entries-stay',
+      'a start after the upgrade still runs old commands',
+      edit('core/replicated/snapshots.ts', 'last.service === undefined &&', 'false &&'),
+    ),
+    bug(
+      'replicated-dropped-key-runs',
+      'a key whose reply was dropped runs again',
+      edit('core/replicated/deciding.ts', 'valueIn(keys.table, known.id) !== undefined', 'false'),
+    ),
+    bug(
+      'replicated-stated-key-dropped',
+      'a key goes before its stated time',
+      edit('core/replicated/used-keys.ts', 'keyMs === undefined && ', ''),
+    ),
+    bug(
+      'replicated-key-of-other-user',
+      "a user gets the reply for another's key",
+      edit('core/replicated/deciding.ts', 'decided.readsCaller === true', 'false'),
+    ),
+    bug(
+      'replicated-shape-unchecked',
+      'another shape starts without a version',
+      edit('core/replicated/shape.ts', 'changes.length === 0', 'true'),
+    ),
+    bug(
+      'replicated-command-in-migration',
+      'a command runs during a migration',
+      edit('core/replicated/proposing.ts', 'if (tip.service.migratesTo !== null) return;', ''),
+    ),
+    bug(
+      'replicated-batches-mixed',
+      'a migration has the batches of two leaders',
+      edit('core/replicated/results.ts', 'step.isFirst ?', 'false ?'),
+    ),
+    bug(
+      'replicated-migrate-repeated',
+      'each batch runs `migrate` again',
+      edit('core/replicated/migration.ts', 'state.migrated?.number === migrations', 'false'),
+    ),
+    bug(
+      'replicated-failed-migration-spins',
+      'a failed migration is tried without end',
+      edit('core/replicated/migration.ts', '|| hasFailed ', ''),
+    ),
+    bug(
+      'replicated-migration-after-rollback',
+      'a migration stops a node that has gone back',
+      edit('core/replicated/migration.ts', '|| hasGoneBack', ''),
+    ),
+  ],
+  'test/core/replicated/agenda.test.ts': [
+    bug(
+      'replicated-clock-in-pause',
+      'timers run while the leader is paused',
+      edit('core/replicated/proposing.ts', 'Math.min(at - last.at, electionTimeoutMs)', 'at - last.at'),
+    ),
+    bug(
+      'replicated-clock-untold',
+      'a new leader begins all timers again',
+      edit('core/replicated/proposing.ts', 'CLOCK_EVERY = 2', 'CLOCK_EVERY = 2_000'),
+    ),
+    bug(
+      'replicated-timer-not-replaced',
+      'a timer does not replace one of its name',
+      edit('core/replicated/agenda.ts', 'replaced === undefined ?', 'true ?'),
+    ),
+    bug(
+      'replicated-refused-timer-lost',
+      'a timer whose command is refused is lost',
+      edit('core/replicated/deciding.ts', 'decided.patch === undefined', 'false'),
+    ),
+    bug(
+      'replicated-timers-starve',
+      'clients keep timers from firing',
+      edit('core/replicated/proposing.ts', 'hasBacklog && !isOwnFirst', 'false'),
+    ),
+    bug(
+      'replicated-effect-uncommitted',
+      'an effect runs before its command is committed',
+      edit(
+        'core/replicated/proposing.ts',
+        'replicaOf(work).service?.agenda.calls',
+        'tip.service?.agenda.calls',
+      ),
+    ),
+    bug(
+      'replicated-late-failure-counts',
+      'a late failure ends a newer attempt',
+      edit('core/replicated/calls.ts', ' && open.failures === failures', ''),
+    ),
+    bug(
+      'replicated-calls-unbounded',
+      'any number of calls are open',
+      edit('core/replicated/context.ts', '>= MAX_OPEN_CALLS', '< 0'),
+    ),
+  ],
+  'test/core/replicated/reads.test.ts': [
+    bug(
+      'replicated-watch-sleeps',
+      'a command wakes no watch',
+      edit('core/replicated/reads.ts', 'index < applied || readsTime', 'readsTime'),
+    ),
+    bug(
+      'replicated-watch-without-time',
+      'the time wakes no watch',
+      edit('core/replicated/reads.ts', 'index < applied || readsTime', 'index < applied'),
+    ),
+    bug(
+      'replicated-watches-unbounded',
+      'any number of watches wait',
+      edit('core/replicated/reads.ts', '>= MAX_WATCHES', '< 0'),
+    ),
+  ],
+  'test/sim/replicated/services.test.ts': [
+    bug(
+      'replicated-model-forgets-class',
+      'the model forgets the class of a Buffer',
+      edit(
+        'sim/replicated/living.ts',
+        'Object.setPrototypeOf(copy, Object.getPrototypeOf(value) as object | null)',
+        'copy',
+      ),
+    ),
+    bug(
+      'replicated-late-refusal-unexplained',
+      'a long run takes an impure command for a refused one',
+      edit('sim/replicated/oracle.ts', 'if (refusal !== undefined) return', 'return'),
+    ),
+  ],
+  'test/sim/replicated/versions.test.ts': [
+    bug(
+      'replicated-model-begins-new',
+      'the model migrates the first state of the new version',
+      edit(
+        'sim/replicated/oracle.ts',
+        "first?.type === 'Migration' ? first.from : (first ?? replica).version",
+        'replica.version',
+      ),
     ),
   ],
   'test/core/machine/list-records.test.ts': [
@@ -95,7 +329,7 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-stale-read-passes',
       'a read may show any earlier state',
-      edit('sim/replicated/oracle.ts', '>= invokedAt', '>= 0'),
+      edit('sim/replicated/oracle.ts', 'Infinity) >= fromUs', 'Infinity) >= 0'),
     ),
     bug(
       'replicated-state-not-compared',

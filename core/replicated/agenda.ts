@@ -1,0 +1,105 @@
+/** What commands have left to do: timers, and calls of effects. Both are rows of the replica, so they survive whatever it survives. */
+
+import { EMPTY_TABLE, firstWithPrefix, valueIn, withoutRow, withRow, type Table } from './table.js';
+
+export interface Agenda {
+  /** The timers by their ids, and the id for each name. */
+  readonly timers: Table;
+  readonly calls: Table;
+  /** The number of asks so far. */
+  readonly asked: number;
+}
+
+export const EMPTY_AGENDA: Agenda = { timers: EMPTY_TABLE, calls: EMPTY_TABLE, asked: 0 };
+
+/** `clockMs` counts the time in which the cluster had a leader. `now` is the date. */
+export interface Times {
+  readonly clockMs: number;
+  readonly now: number;
+}
+
+export interface Timer {
+  readonly type: 'Timer';
+  /** Sorts the timers of one clock by their time. */
+  readonly id: string;
+  readonly name?: string;
+  /** It fires when the service's clock has passed this. Absent for a timer of `at`, which waits for `now`. */
+  readonly clockMs?: number;
+  /** Its command sees at least this date. */
+  readonly now: number;
+  /** Encoded, and of this version of the code. */
+  readonly command: string;
+  readonly version: number;
+  /** How often the command was refused. */
+  readonly failures?: number;
+}
+
+export interface EffectCall {
+  readonly type: 'Call';
+  /** Rises with each call. */
+  readonly id: string;
+  readonly to: string;
+  readonly key: string;
+  /** Encoded, like the command, which lacks its `result`. A call of `send` has no command. */
+  readonly input: string;
+  readonly command?: string;
+  readonly version: number;
+  readonly deadline?: number;
+}
+
+export type Ask = Timer | EffectCall | { readonly type: 'Cancel'; readonly name: string };
+
+const PREFIX = { after: 'a', call: 'c', at: 'd', name: 'n' } as const;
+
+function sortable(number: number): string {
+  return number.toString(36).padStart(11, '0');
+}
+
+export function newTimer({ asked }: Agenda, timer: Omit<Timer, 'type' | 'id'>): Timer {
+  const prefix = timer.clockMs === undefined ? PREFIX.at : PREFIX.after;
+  return { ...timer, type: 'Timer', id: prefix + sortable(timer.clockMs ?? timer.now) + sortable(asked) };
+}
+
+export function nextCallId({ asked }: Agenda): string {
+  return PREFIX.call + sortable(asked);
+}
+
+export function withAsk(agenda: Agenda, ask: Ask): Agenda {
+  const asked = agenda.asked + 1;
+  if (ask.type === 'Call')
+    return { ...agenda, asked, calls: withRow(agenda.calls, ask.id, JSON.stringify(ask)) };
+  const replaced = ask.name === undefined ? undefined : valueIn(agenda.timers, PREFIX.name + ask.name);
+  let { timers } = replaced === undefined ? agenda : withoutItem(agenda, replaced);
+  if (ask.type === 'Timer') {
+    timers = withRow(timers, ask.id, JSON.stringify(ask));
+    if (ask.name !== undefined) timers = withRow(timers, PREFIX.name + ask.name, ask.id);
+  }
+  return { ...agenda, asked, timers };
+}
+
+/** Removes a timer or a call. */
+export function withoutItem(agenda: Agenda, id: string): Agenda {
+  const text = valueIn(agenda.timers, id);
+  if (text === undefined) return { ...agenda, calls: withoutRow(agenda.calls, id) };
+  const { name } = JSON.parse(text) as Timer;
+  const timers = withoutRow(agenda.timers, id);
+  return { ...agenda, timers: name === undefined ? timers : withoutRow(timers, PREFIX.name + name) };
+}
+
+/** The timer that is due for the longest time. */
+export function dueTimer({ timers }: Agenda, { clockMs, now }: Times): Timer | undefined {
+  const first = (prefix: string, before: number): Timer | undefined => {
+    const row = firstWithPrefix(timers, prefix);
+    return row !== undefined && row.key < prefix + sortable(before)
+      ? (JSON.parse(row.value) as Timer)
+      : undefined;
+  };
+  if (timers.rows.size === 0) return undefined;
+  const after = first(PREFIX.after, clockMs);
+  const at = first(PREFIX.at, now);
+  return at === undefined || (after !== undefined && after.now <= at.now) ? after : at;
+}
+
+export function bytesOfAgenda({ timers, calls }: Agenda): number {
+  return timers.bytes + calls.bytes;
+}

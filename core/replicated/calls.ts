@@ -1,0 +1,112 @@
+/**
+ * The attempts of effects. The leader begins them only for committed calls. Its host runs those that the state shows as running, and
+ * reports how they end. A new leader begins all open calls again, with the same keys.
+ */
+
+import { mapForEach } from '../collections/ordered-map.js';
+import type { Effect } from '../machine/effect.js';
+import { DEFAULT_CONCURRENCY, pauseAfter, whyGivenUp, type AttemptFailure } from '../machine/retries.js';
+import type { EffectCall, Times } from './agenda.js';
+import type { Code } from './code.js';
+import type { Lead, OpenCall } from './lead.js';
+import { changeLead, leadOf } from './leading.js';
+import type { AttemptReport } from './protocol.js';
+import type { Work } from './state.js';
+import { valueIn, type Table } from './table.js';
+
+/** The effect of the version that has made the call, which fits its input. Without that version, it is that of the next one. */
+export function effectFor(code: Code | undefined, call: EffectCall): Effect | undefined {
+  if (code === undefined || code.version < call.version) return undefined;
+  return effectFor(code.previous, call) ?? code.effects.find(({ name }) => name === call.to);
+}
+
+/** @param isDue whether the times have advanced, so that pauses and attempts may have ended. */
+export function advanceCalls(work: Work, committed: Table, times: Times, isDue: boolean): void {
+  const { calls: before } = leadOf(work);
+  if (before.length === 0 && committed.rows.size === 0) return;
+  const calls = before.filter(
+    ({ call, phase }) => phase.type !== 'Ended' || valueIn(committed, call.id) !== undefined,
+  );
+  if (!isDue && calls.length === before.length && calls.length === committed.rows.size) return;
+  const lastId = calls.at(-1)?.call.id ?? '';
+  mapForEach(
+    committed.rows,
+    (id, { value }) => {
+      if (id !== lastId)
+        calls.push({
+          call: JSON.parse(value) as EffectCall,
+          failures: 0,
+          phase: { type: 'Waiting', untilMs: 0 },
+        });
+    },
+    lastId,
+  );
+  const running = new Map<string, number>();
+  const count = (name: string): void => void running.set(name, (running.get(name) ?? 0) + 1);
+  for (const { call, phase } of calls) if (phase.type === 'Running') count(call.to);
+
+  function advance(open: OpenCall): OpenCall {
+    const { call, phase } = open;
+    if (phase.type === 'Ended') return open;
+    const effect = effectFor(work.code, call);
+    const reason = whyGivenUp(call, effect ?? {}, open, times.now);
+    if (reason !== undefined) return ended(open, encodeFailure(reason, true));
+    if (phase.type === 'Running')
+      return work.now.monotonic < phase.timeoutAt
+        ? open
+        : failed(work, open, { reason: 'the attempt has timed out' });
+    // Without the effect, the host reports a failure at once.
+    const { concurrency = DEFAULT_CONCURRENCY, timeoutMs = work.state.tuning.electionTimeoutMs } =
+      effect ?? {};
+    if (times.clockMs < phase.untilMs || (running.get(call.to) ?? 0) >= concurrency) return open;
+    count(call.to);
+    return {
+      ...open,
+      phase: { type: 'Running', timeoutAt: work.now.monotonic + Math.ceil(timeoutMs / work.timeScale) },
+    };
+  }
+
+  changeLead(work, { calls: calls.map(advance) });
+}
+
+/** For hosts. Each attempt has its own name. */
+export function runningAttempts(lead: Lead | undefined): ReadonlyMap<string, OpenCall> {
+  const running = lead?.calls.filter(({ phase }) => phase.type === 'Running') ?? [];
+  return new Map(running.map((open) => [`${lead?.term} ${open.call.id} ${open.failures}`, open]));
+}
+
+/** A success counts even if its attempt has timed out. A late failure may come from the abort, and must not end a newer attempt. */
+export function attemptEnded(work: Work, { id, failures, outcome }: AttemptReport): void {
+  const { calls } = leadOf(work);
+  const place = calls.findIndex(({ call }) => call.id === id);
+  const open = calls[place];
+  if (open === undefined || open.phase.type === 'Ended') return;
+  if (typeof outcome === 'string')
+    changeLead(work, { calls: calls.with(place, ended(open, encodeSuccess(outcome))) });
+  else if (open.phase.type === 'Running' && open.failures === failures)
+    changeLead(work, { calls: calls.with(place, failed(work, open, outcome)) });
+}
+
+function failed(
+  work: Work,
+  open: OpenCall,
+  { reason, isFinal = false, isUnstorable = false, retryAfterMs }: AttemptFailure,
+): OpenCall {
+  if (isFinal || isUnstorable) return ended(open, encodeFailure(reason, isUnstorable));
+  const pauseMs = retryAfterMs ?? pauseAfter(open.failures, effectFor(work.code, open.call));
+  const { ms = 0, at = work.now.monotonic } = leadOf(work).clock ?? {};
+  const untilMs = ms + (work.now.monotonic - at) * work.timeScale + pauseMs;
+  return { ...open, failures: open.failures + 1, error: reason, phase: { type: 'Waiting', untilMs } };
+}
+
+function ended(open: OpenCall, result: string): OpenCall {
+  return { ...open, phase: { type: 'Ended', result } };
+}
+
+export function encodeSuccess(value: string): string {
+  return `{"ok":true,"value":${value}}`;
+}
+
+export function encodeFailure(error: string, isOutcomeUnknown: boolean): string {
+  return JSON.stringify({ ok: false, error, isOutcomeUnknown });
+}

@@ -1,0 +1,141 @@
+/** The last argument of `apply`. It has the names and rules of an entity's context. */
+
+import { readValue } from '../data/tagged-json.js';
+import type { Added } from '../machine/added.js';
+import type { Caller } from '../machine/caller.js';
+import { checkDate, checkDelay, checkThen, checkTimerName } from '../machine/context-arguments.js';
+import { isEffect, type AnyEffect } from '../machine/effect.js';
+import { namedKey } from '../machine/named-key.js';
+import type { Target, Then } from '../machine/target.js';
+import { EMPTY_AGENDA, newTimer, nextCallId, withAsk, type Agenda, type Ask } from './agenda.js';
+import { encodeWithin, MAX_OPEN_CALLS, MAX_REPLY_BYTES, NotStorable } from './limits.js';
+
+/** The last argument of `apply`. What it is asked to do is committed with the new state. Pass it on whole: a spread copies only `now`. */
+export interface CommandContext<Command = unknown> extends Added<{
+  /** Sets a timer: `apply` gets the command once, when the cluster has had a leader for `ms` milliseconds. It replaces a timer of that name. */
+  after(this: void, ms: number, command: Command, name?: string): void;
+  /** Like `after`, for a time in milliseconds since 1970. */
+  at(this: void, time: number, command: Command, name?: string): void;
+  /** Removes the timer of that name, if there is one. */
+  cancel(this: void, name: string): void;
+  /** Runs one of `effects`, and ignores its result. */
+  send<In>(this: void, effect: Target<In, unknown>, input: NoInfer<In>): void;
+  /** Like `send`, but `apply` later gets the command `{ ...then, result }`. */
+  call<In, Out>(
+    this: void,
+    effect: Target<In, Out>,
+    input: NoInfer<In>,
+    then: Then<Command, NoInfer<Out>>,
+  ): void;
+}> {
+  /** Milliseconds since 1970, as the clocks of a majority had reached them. It never goes back. */
+  readonly now: number;
+  /** The sender of the command. Undefined for timers and results, without an access file, and until an upgrade from 0.5.0 is finalized. */
+  readonly caller?: Caller | undefined;
+}
+
+export interface Surroundings {
+  readonly now: number;
+  /** Encoded. */
+  readonly caller?: string | undefined;
+  /** Absent for an entry in the format of release 0.5.0. */
+  readonly leader?:
+    | {
+        readonly agenda: Agenda;
+        readonly clockMs: number;
+        /** Begins the keys of effects. No other term has it, in any cluster. */
+        readonly name: string;
+      }
+    | undefined;
+}
+
+/** What one call of `apply` has done with its context so far. */
+export interface Asked {
+  readonly asks: Ask[];
+  agenda: Agenda;
+  readsCaller: boolean;
+}
+
+export function openContext(
+  { version, effects }: { readonly version: number; readonly effects: readonly AnyEffect[] },
+  { now, caller, leader }: Surroundings,
+): { readonly context: CommandContext; readonly asked: Asked } {
+  const asked: Asked = { asks: [], agenda: leader?.agenda ?? EMPTY_AGENDA, readsCaller: false };
+  const { clockMs = 0, name: origin = '' } = leader ?? {};
+
+  function ask(what: Ask): void {
+    if (leader === undefined)
+      throw new Error('timers and effects need a finalized upgrade: run `wavetank upgrade finalize`');
+    asked.asks.push(what);
+    asked.agenda = withAsk(asked.agenda, what);
+  }
+
+  function setTimer(times: { now: number; clockMs?: number }, later: unknown, name?: string): void {
+    if (name !== undefined) checkTimerName(name);
+    const command = encode(later, 'the command of a timer');
+    ask(newTimer(asked.agenda, { ...times, command, version, ...(name && { name }) }));
+  }
+
+  function after(ms: number, later: unknown, name?: string): void {
+    checkDelay(ms);
+    setTimer({ now: now + Math.ceil(ms), clockMs: clockMs + Math.ceil(ms) }, later, name);
+  }
+
+  function at(time: number, later: unknown, name?: string): void {
+    checkDate(time);
+    setTimer({ now: Math.max(now, Math.ceil(time)) }, later, name);
+  }
+
+  function cancel(name: string): void {
+    checkTimerName(name);
+    ask({ type: 'Cancel', name });
+  }
+
+  function post(effect: unknown, input: unknown, command?: string): void {
+    if (!isEffect(effect)) throw new TypeError('send and call take what defineEffect gave');
+    const { name: to, withinMs } = effect;
+    if (!effects.some(({ name }) => name === to))
+      throw new TypeError(`the effect "${to}" is not in \`effects\` of the definition: add it there`);
+    if (asked.agenda.calls.rows.size >= MAX_OPEN_CALLS)
+      throw new NotStorable(
+        `${MAX_OPEN_CALLS} calls of effects are open: send the command again when some have ended`,
+        true,
+      );
+    ask({
+      type: 'Call',
+      id: nextCallId(asked.agenda),
+      to,
+      key: namedKey(effect, input, true) ?? `${origin}-${asked.agenda.asked}`,
+      input: encode(input, `the input of "${to}"`),
+      version,
+      ...(command && { command }),
+      ...(withinMs && { deadline: now + withinMs }),
+    });
+  }
+
+  function call(effect: unknown, input: unknown, then: unknown): void {
+    checkThen(then);
+    post(effect, input, encode(then, 'the command for the result'));
+  }
+
+  function getCaller(): unknown {
+    asked.readsCaller = true;
+    return caller && readValue(caller);
+  }
+
+  const send = (effect: unknown, input: unknown): void => post(effect, input);
+  const added: Readonly<Record<PropertyKey, unknown>> = { after, at, cancel, send, call };
+  // A program of release 0.5.0 may store its context, or a spread of it. So `now` stays the only field that is listed.
+  const context = new Proxy(
+    { now },
+    {
+      get: (own, name): unknown =>
+        name === 'caller' ? getCaller() : (Reflect.get(own, name) ?? added[name]),
+    },
+  );
+  return { context, asked };
+}
+
+function encode(value: unknown, name: string): string {
+  return encodeWithin(value, name, MAX_REPLY_BYTES, 'keep the data in the state, and give its id');
+}

@@ -1,0 +1,237 @@
+/**
+ * Makes an entry with results, one command at a time. Each function gives the next draft and changes nothing, so the time limit may
+ * stop it anywhere. An entry may end within a batch: the session keeps the outcomes so far, and any leader goes on from there.
+ */
+
+import { fifoPop, fifoPush, type Fifo } from '../collections/fifo.js';
+import { mixText } from '../data/digest.js';
+import { readValue, writeValue } from '../data/tagged-json.js';
+import { textOf } from '../machine/error-text.js';
+import { pauseAfter } from '../machine/retries.js';
+import { newTimer, withAsk, withoutItem, type EffectCall, type Timer } from './agenda.js';
+import { runCommand, type Call, type Code, type Ran } from './code.js';
+import type { Ahead, Queued } from './lead.js';
+import { refused, type Refused } from './protocol.js';
+import { encodeAnswer, encodeBatch, whyNotRun } from './replica.js';
+import { keepOutcomes, type Decided, type Handled, type Heading, type Served } from './results.js';
+import { lastRequestOf } from './sessions.js';
+import { valueIn } from './table.js';
+import { KEY_PREFIX } from './used-keys.js';
+
+/** What stays the same within an entry. */
+export interface Decider extends Pick<Call, 'maxBytes' | 'isForDebugger'> {
+  readonly isHeapLimit: boolean;
+  readonly code: Code;
+  readonly node: number;
+  readonly index: number;
+  readonly heading: Heading;
+  /** If present, the command gets this instead of being run. */
+  readonly refusal?: Refused;
+}
+
+export interface Draft {
+  readonly replica: Served;
+  readonly queue: Fifo<Queued>;
+  readonly queuedBytes: number;
+  /** The commands of the first request in the queue that have run for this entry. */
+  readonly open: Handled | undefined;
+  readonly decisions: Fifo<Handled>;
+  readonly answers: Fifo<Ahead['answers'][number]>;
+  /** About the size of the entry and its answers. */
+  readonly bytes: number;
+}
+
+/** What a command counts besides its texts. */
+const COMMAND_BYTES = 128;
+const OWN_BACKOFF = { backoff: { firstMs: 1_000 } };
+
+const REPLY_DROPPED = encodeAnswer({
+  ...refused(
+    'limitReached',
+    'a command with this idempotency key was handled before, and its reply is no longer kept: read the state to see its effect',
+  ),
+  isOutcomeUnknown: true,
+});
+const KEYS_FULL = encodeAnswer(
+  refused(
+    'limitReached',
+    'the cluster has no room for another idempotency key: send the command later, or lower idempotencyKeyMs',
+  ),
+);
+
+/** Runs the next command of the first request in the queue, or answers that request. */
+export function decideRequest(decider: Decider, before: Draft, request: Queued): Draft {
+  const begun = before.open ?? beginRequest(decider, before.replica, request);
+  if (typeof begun === 'string') return answered(before, request, begun);
+  const place = begun.place + begun.commands.length;
+  const { replica, decided, bytes } = decideCommand(
+    decider,
+    before.replica,
+    begun,
+    request.commands[place] as string,
+  );
+  // A reply that depends on its caller is not for another user with the same key.
+  const known = decided.readsCaller === true ? ofUser(request) : begun.known;
+  const open = { ...begun, known, commands: [...begun.commands, decided] };
+  const draft = { ...before, replica, open, bytes: before.bytes + bytes };
+  if (place + 1 < request.commands.length) return draft;
+  const closed = closeRequest(decider, draft);
+  const last = request.isBatch ? known && lastRequestOf(closed.replica.sessions, known.id) : undefined;
+  return answered(closed, request, answerOf(decider, request, last?.outcomes ?? decided.outcome));
+}
+
+/** The encoded answer, if nothing is left to run. */
+function beginRequest(decider: Decider, replica: Served, request: Queued): Handled | string {
+  const { known, session, caller, commands, version: clientVersion = replica.version } = request;
+  const last = known && lastRequestOf(replica.sessions, known.id);
+  const isRetry =
+    last !== undefined && (last.number === known?.number || last.number === ofUser(request)?.number);
+  const refusal = isRetry
+    ? undefined
+    : (whyNotRun(replica, decider.index, request, last) ?? whyNotKey(decider, replica, request));
+  if (refusal !== undefined) return refusal;
+  const outcomes = isRetry ? last.outcomes : '';
+  const place = (JSON.parse(`[${outcomes}]`) as readonly unknown[]).length;
+  if (place >= commands.length) return answerOf(decider, request, outcomes);
+  return { type: 'Handled', now: replica.now, clientVersion, caller, session, place, known, commands: [] };
+}
+
+function ofUser({ known, user }: Queued): Queued['known'] {
+  return known?.id.startsWith(KEY_PREFIX) === true
+    ? { ...known, number: mixText(known.number, user) }
+    : known;
+}
+
+function whyNotKey(
+  { heading }: Decider,
+  { service: { keys } }: Served,
+  { known }: Queued,
+): string | undefined {
+  if (known?.id.startsWith(KEY_PREFIX) !== true) return undefined;
+  if (valueIn(keys.table, known.id) !== undefined) return REPLY_DROPPED;
+  return heading.keyMs !== undefined && keys.table.bytes > heading.maxKeyBytes ? KEYS_FULL : undefined;
+}
+
+function answerOf({ index, node }: Decider, { isBatch }: Queued, outcomes: string): string {
+  return isBatch ? encodeBatch(outcomes, index, node) : outcomes;
+}
+
+function answered(draft: Draft, { asker, bytes, caller = '' }: Queued, answer: string): Draft {
+  return {
+    ...draft,
+    queue: fifoPop(draft.queue),
+    queuedBytes: draft.queuedBytes - bytes,
+    answers: fifoPush(draft.answers, [asker, answer]),
+    bytes: draft.bytes + caller.length + answer.length,
+  };
+}
+
+export function closeRequest({ index, heading }: Decider, draft: Draft): Draft {
+  const { open, replica, decisions } = draft;
+  if (open === undefined) return draft;
+  return {
+    ...draft,
+    open: undefined,
+    replica: keepOutcomes(replica, index, heading, open),
+    decisions: fifoPush(decisions, open),
+  };
+}
+
+/** A timer that is due, or a call with the command for its result. */
+export type OwnItem = Pick<EffectCall, 'id' | 'version' | 'command'> &
+  Partial<Pick<Timer, 'now' | 'name' | 'failures'>>;
+
+/** @param result encoded. */
+export function itemOfResult({ id, version, command }: EffectCall, result: string): OwnItem {
+  if (command === undefined) return { id, version };
+  const then = readValue(command) as object;
+  try {
+    return { id, version, command: writeValue({ ...then, result: readValue(result) }, 'the result') };
+  } catch (error) {
+    // It may be nested too deeply only now.
+    return {
+      id,
+      version,
+      command: writeValue({ ...then, result: { ok: false, error: textOf(error), isOutcomeUnknown: true } }),
+    };
+  }
+}
+
+/** No client could repeat this command. So a refused one becomes a timer, and is tried until room or corrected code lets it pass. */
+export function decideOwn(
+  decider: Decider,
+  draft: Draft,
+  { id, version, command, name, failures = 0, now: least = 0 }: OwnItem,
+): Draft {
+  const now = Math.max(draft.replica.now, least);
+  const service = { ...draft.replica.service, agenda: withoutItem(draft.replica.service.agenda, id) };
+  const before = { ...draft.replica, now, service };
+  const handled: Handled = { type: 'Handled', now, clientVersion: version, place: 0, ends: id, commands: [] };
+  if (command === undefined)
+    return {
+      ...draft,
+      replica: before,
+      decisions: fifoPush(draft.decisions, handled),
+      bytes: draft.bytes + COMMAND_BYTES,
+    };
+  const ran = decideCommand(decider, before, handled, command);
+  let { replica, decided } = ran;
+  if (decided.patch === undefined) {
+    const clockMs = service.clockMs + pauseAfter(failures, OWN_BACKOFF);
+    const again = newTimer(service.agenda, {
+      clockMs,
+      now,
+      command,
+      version,
+      failures: failures + 1,
+      ...(name && { name }),
+    });
+    decided = { ...decided, asks: [again] };
+    replica = { ...before, service: { ...service, agenda: withAsk(service.agenda, again) } };
+  }
+  return {
+    ...draft,
+    replica,
+    decisions: fifoPush(draft.decisions, { ...handled, commands: [decided] }),
+    bytes: draft.bytes + ran.bytes,
+  };
+}
+
+function decideCommand(
+  { code, heading, refusal, maxBytes, isHeapLimit, isForDebugger }: Decider,
+  before: Served,
+  { now, clientVersion: version, caller, ends }: Handled,
+  command: string,
+): { readonly replica: Served; readonly decided: Decided; readonly bytes: number } {
+  const leader = { agenda: before.service.agenda, clockMs: heading.clockMs, name: heading.leader };
+  const call = {
+    now,
+    caller,
+    leader,
+    version,
+    maxBytes,
+    isHeapLimit,
+    isForDebugger,
+    isOwn: ends !== undefined,
+  };
+  const { contents, outcome, readsCaller, changes }: Ran =
+    refusal === undefined
+      ? runCommand(code, before.contents, readValue(command), call)
+      : { contents: before.contents, outcome: encodeAnswer(refusal), readsCaller: false };
+  const { patch, asks = [], agenda = leader.agenda, bytes = 0 } = changes ?? {};
+  return {
+    replica: {
+      ...before,
+      contents,
+      service: asks.length === 0 ? before.service : { ...before.service, agenda },
+    },
+    decided: {
+      command,
+      outcome: outcome.trimEnd(),
+      readsCaller: readsCaller || undefined,
+      patch,
+      asks: asks.length === 0 ? undefined : asks,
+    },
+    bytes: COMMAND_BYTES + command.length + outcome.length + bytes,
+  };
+}

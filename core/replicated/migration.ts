@@ -1,0 +1,73 @@
+/**
+ * The leader takes the state to the next version.
+ *
+ * 1. An entry stops all commands. Reads go on.
+ * 2. When that is committed, the leader runs `migrate`. The state cannot change, so the result stays right in later terms.
+ * 3. It proposes the changed rows in batches, which the replicas only keep. A new leader begins them again, with its own result.
+ * 4. The last entry applies all batches, and changes the version.
+ */
+
+import { codeAfter, runMigration, type Code } from './code.js';
+import { allHaveOurCode, leadOf } from './leading.js';
+import { bytesOfEdit, type Edit, type Patch } from './patch.js';
+import type { Replica, Service } from './replica.js';
+import type { MigrationStep } from './results.js';
+import { shapeOf } from './shape.js';
+import type { Work } from './state.js';
+import { runLimited, tooSlow } from './time-limits.js';
+
+/** The steps for the next entry. @param tip the replica after the last entry of the log. */
+export function nextMigrationSteps(work: Work, tip: Replica): readonly MigrationStep[] {
+  const { state } = work;
+  const { service } = tip;
+  if (service === undefined) return [];
+  const next = codeAfter(work.code, tip.version);
+  if (service.migratesTo === null) {
+    // A node tries once after each start, because that may have brought a corrected `migrate`.
+    const hasFailed = state.migrated?.version === next?.version && typeof state.migrated?.result === 'string';
+    return next === undefined || hasFailed || !allHaveOurCode(work, tip)
+      ? []
+      : [{ type: 'BeginMigration', version: next.version }];
+  }
+  const { newest, staged } = leadOf(work);
+  if (newest !== undefined) return [];
+  const version = service.migratesTo;
+  const hasGoneBack = tip.roster.some(
+    ({ node, role }) => role !== 'leaving' && (state.heard[node]?.version ?? version) < version,
+  );
+  if (next?.version !== version || hasGoneBack) return [{ type: 'AbortMigration', failure: null }];
+  const result = migrateOnce(work, next, tip, service);
+  if (typeof result === 'string') return [{ type: 'AbortMigration', failure: { version, reason: result } }];
+  const { edits, ...patch } = result;
+  let end = staged;
+  for (let bytes = 0; end < edits.length && bytes < state.tuning.partBytes; end += 1)
+    bytes += bytesOfEdit(edits[end] as Edit);
+  const stage = { type: 'Stage', isFirst: staged === 0, edits: edits.slice(staged, end) } as const;
+  return end < edits.length ? [stage] : [stage, { type: 'Switch', version, shape: shapeOf(next), patch }];
+}
+
+function migrateOnce(
+  { state, limiter }: Work,
+  next: Code,
+  { contents, version }: Replica,
+  { migrations }: Service,
+): Patch | string {
+  if (state.migrated?.number === migrations) return state.migrated.result;
+  const [ran = tooSlow(limiter, 'migration')] = runLimited<ReturnType<typeof runMigration>>(
+    limiter,
+    'migration',
+    (last) => (last === undefined ? runMigration(next, contents, version) : undefined),
+  );
+  state.migrated = {
+    number: migrations,
+    version: next.version,
+    result: 'reason' in ran ? ran.reason : ran.patch,
+  };
+  return state.migrated.result;
+}
+
+/** Frees the result of a migration that is over. */
+export function endMigration({ state }: Work): void {
+  if (typeof state.migrated?.result === 'object' && state.replica?.service?.migratesTo === null)
+    state.migrated = undefined;
+}

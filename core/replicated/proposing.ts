@@ -1,0 +1,240 @@
+/** The leader's work at the end of a turn. It makes at most one entry, from requests, due timers, results of effects, or a migration. */
+
+import { emptyFifo, fifoPeek, fifoPush, fifoToArray } from '../collections/fifo.js';
+import { writeValue } from '../data/tagged-json.js';
+import { entryAt } from '../raft/log.js';
+import { propose } from '../raft/replication.js';
+import { dueTimer, type Times } from './agenda.js';
+import { advanceCalls } from './calls.js';
+import { codeAt } from './code.js';
+import { digestOf } from './contents.js';
+import {
+  closeRequest,
+  decideOwn,
+  decideRequest,
+  itemOfResult,
+  type Decider,
+  type Draft,
+  type OwnItem,
+} from './deciding.js';
+import type { Ahead, Clock } from './lead.js';
+import { changeLead, leadOf, replicaOf, respond, turnAway, wallOfMajority } from './leading.js';
+import { nextMigrationSteps } from './migration.js';
+import { retry, type Asker } from './protocol.js';
+import { encodeAnswer, identityOf, type Applier, type Commands, type Replica } from './replica.js';
+import {
+  applyEntry,
+  beginEntry,
+  encodeResults,
+  takeMigrationStep,
+  type Decision,
+  type Heading,
+  type MigrationStep,
+} from './results.js';
+import { roomOf } from './room.js';
+import { shapeOf } from './shape.js';
+import type { Work } from './state.js';
+import { valueIn } from './table.js';
+import { runLimited, tooSlow } from './time-limits.js';
+
+/** What a waiting request counts besides its text. */
+const REQUEST_BYTES = 512;
+/** In election timeouts: while there are timers, an entry tells the clock this often. A new leader loses only the time since. */
+const CLOCK_EVERY = 2;
+/** A new leader's first scan decodes the rows, and each try gets further (`cells.ts`). Heartbeats leave between the tries. */
+const TRIES = 3;
+
+export function enqueue(work: Work, asker: Asker, request: Commands, length: number): void {
+  const { queue, queuedBytes } = leadOf(work);
+  if (queuedBytes > work.state.tuning.maxUncommittedBytes)
+    return respond(work, asker, encodeAnswer(retry('overloaded')));
+  const { caller, session, version } = request;
+  const isBatch = 'commands' in request;
+  const queued = {
+    asker,
+    commands: (isBatch ? request.commands : [request.command]).map((command) => writeValue(command)),
+    caller: caller && writeValue(caller),
+    user: caller?.user ?? '',
+    isBatch,
+    session,
+    known: identityOf(request),
+    version,
+    bytes: REQUEST_BYTES + length,
+  };
+  changeLead(work, { queue: fifoPush(queue, queued), queuedBytes: queuedBytes + queued.bytes });
+}
+
+/** The node must lead, and all committed entries must be applied. */
+export function proposeResults(work: Work): void {
+  const { state, group, now } = work;
+  if (state.applied < group.raft.termStart) return;
+  const tip = tipOf(work);
+  const clock = advanceClock(work, tip);
+  const committed = replicaOf(work).service?.agenda.calls;
+  if (committed !== undefined) advanceCalls(work, committed, clock.due, clock.dueAt === now.monotonic);
+  if (group.raft.transfer !== undefined) return refuseQueue(work, 'leadership is being transferred');
+  const steps = nextMigrationSteps(work, tip);
+  if (steps.length > 0 || tip.service === undefined) return proposeSteps(work, tip, clock, steps);
+  if (tip.service.migratesTo !== null) return;
+  const { queue, proposedAt } = leadOf(work);
+  const nextOwn = ownItems(work, clock.due);
+  if (fifoPeek(queue) !== undefined || nextOwn(tip) !== undefined)
+    return proposeCommands(work, tip, clock, nextOwn);
+  if (
+    tip.service.agenda.timers.rows.size > 0 &&
+    now.monotonic - proposedAt >= CLOCK_EVERY * state.tuning.electionTimeoutMs
+  )
+    proposeSteps(work, tip, clock, []);
+}
+
+/** The replica after the last entry of the log. A leader never changes its log, so its next entry follows just these. */
+function tipOf(work: Work): Replica {
+  const { log } = work.group.raft;
+  const { newest } = leadOf(work);
+  let replica = newest?.replica ?? replicaOf(work);
+  for (let index = (newest?.index ?? work.state.applied) + 1; index <= log.lastIndex; index += 1)
+    [replica] = applyEntry(unobserved(work), replica, index, entryAt(log, index));
+  return replica;
+}
+
+function unobserved({ code, node }: Work): Applier {
+  return { code, node, isForDebugger: false, calls: undefined };
+}
+
+/** The clock goes on from the log. It leaves out a migration and a pause of this node, in which no client could renew anything. */
+function advanceClock(work: Work, tip: Replica): Clock {
+  const { electionTimeoutMs, heartbeatIntervalMs } = work.state.tuning;
+  const at = work.now.monotonic;
+  const { clock: last } = leadOf(work);
+  const passedMs =
+    last === undefined || tip.service?.migratesTo !== null ? 0 : Math.min(at - last.at, electionTimeoutMs);
+  const ms = (last?.ms ?? tip.service?.clockMs ?? 0) + passedMs * work.timeScale;
+  const clock =
+    last !== undefined && at - last.dueAt < heartbeatIntervalMs
+      ? { ...last, ms, at }
+      : { ms, at, due: { clockMs: ms, now: Math.max(tip.now, wallOfMajority(work)) }, dueAt: at };
+  changeLead(work, { clock, hasBacklog: false });
+  return clock;
+}
+
+type NextOwn = (replica: Replica) => OwnItem | undefined;
+
+function ownItems(work: Work, due: Times): NextOwn {
+  const ended = leadOf(work).calls.filter(({ phase }) => phase.type === 'Ended');
+  return ({ service }) => {
+    if (service === undefined) return undefined;
+    const open = ended.find(({ call }) => valueIn(service.agenda.calls, call.id) !== undefined);
+    return open?.phase.type === 'Ended'
+      ? itemOfResult(open.call, open.phase.result)
+      : dueTimer(service.agenda, due);
+  };
+}
+
+function deciderOf(work: Work, tip: Replica, clock: Clock): Decider {
+  const { raft } = work.group;
+  const { maxBytes, maxSessionBytes, maxKeyBytes } = roomOf(work.code, work.state, work.now.monotonic);
+  const code = codeAt(work.code, tip.version);
+  const heading: Heading = {
+    now: Math.max(tip.now, clock.due.now, wallOfMajority(work)),
+    clockMs: clock.ms,
+    leader: `${raft.self.toString(36)}-${raft.term}`,
+    maxSessionBytes,
+    maxKeyBytes,
+    keyMs: code.idempotencyKeyMs,
+    ...(tip.service === undefined && { shape: shapeOf(code) }),
+  };
+  const { node, isForDebugger } = work;
+  return {
+    code,
+    node,
+    index: raft.log.lastIndex + 1,
+    heading,
+    maxBytes,
+    isHeapLimit: maxBytes < work.code.maxBytes,
+    isForDebugger,
+  };
+}
+
+function proposeSteps(work: Work, tip: Replica, clock: Clock, steps: readonly MigrationStep[]): void {
+  const { heading, index } = deciderOf(work, tip, clock);
+  const replica = steps.reduce(
+    (soFar, step) => takeMigrationStep(unobserved(work), soFar, index, step),
+    beginEntry(tip, heading),
+  );
+  if (!append(work, heading, steps, { index, replica, answers: [] })) return;
+  const last = steps.at(-1);
+  changeLead(work, { staged: last?.type === 'Stage' ? leadOf(work).staged + last.edits.length : 0 });
+}
+
+function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOwn): void {
+  const { limiter, state, group } = work;
+  const { queue, queuedBytes, isOwnFirst, overruns, ownRefusal } = leadOf(work);
+  const decider = deciderOf(work, tip, clock);
+  const { heading, index } = decider;
+  const first: Draft = {
+    replica: beginEntry(tip, heading),
+    queue,
+    queuedBytes,
+    open: undefined,
+    decisions: emptyFifo(),
+    answers: emptyFifo(),
+    bytes: 0,
+  };
+  const decideNext = (by: Decider, draft: Draft): Draft | undefined => {
+    if (draft.bytes >= state.tuning.maxAppendBytes) return undefined;
+    const request = fifoPeek(draft.queue);
+    const own =
+      request === undefined || (isOwnFirst && draft.open === undefined) ? nextOwn(draft.replica) : undefined;
+    return own === undefined ? request && decideRequest(by, draft, request) : decideOwn(by, draft, own);
+  };
+  const kind = group.raft.peers.length === 0 ? 'loneCommands' : 'commands';
+  const completed = runLimited<Draft>(limiter, kind, (draft = first) => decideNext(decider, draft)).at(-1);
+  if (completed === undefined && kind === 'commands' && overruns + 1 < TRIES)
+    return changeLead(work, { overruns: overruns + 1, hasBacklog: true });
+  const last = completed ?? decideNext({ ...decider, refusal: tooSlow(limiter, kind) }, first);
+  const draft = closeRequest(decider, last ?? first);
+  const decisions = fifoToArray(draft.decisions);
+  if (
+    !append(work, heading, decisions, { index, replica: draft.replica, answers: fifoToArray(draft.answers) })
+  )
+    return;
+  const hasBacklog = fifoPeek(draft.queue) !== undefined || nextOwn(draft.replica) !== undefined;
+  const refused = decisions
+    .flatMap(({ ends, commands }) => (ends === undefined ? [] : commands))
+    .find(({ patch }) => patch === undefined);
+  changeLead(work, {
+    queue: draft.queue,
+    queuedBytes: draft.queuedBytes,
+    hasBacklog,
+    overruns: 0,
+    isOwnFirst: hasBacklog && !isOwnFirst,
+    ownRefusal: refused === undefined ? ownRefusal : { outcome: refused.outcome },
+  });
+}
+
+/** False if Raft takes no entry now. The results are then dropped. */
+function append(work: Work, heading: Heading, decisions: readonly Decision[], newest: Ahead): boolean {
+  const proposal = propose(
+    work.group,
+    encodeResults({ ...heading, decisions, digest: digestOf(newest.replica.contents) }),
+  );
+  if (proposal.type === 'Refused') refuseQueue(work, proposal.why);
+  else
+    changeLead(work, { ahead: fifoPush(leadOf(work).ahead, newest), newest, proposedAt: work.now.monotonic });
+  return proposal.type === 'Accepted';
+}
+
+function refuseQueue(work: Work, reason: string): void {
+  turnAway(work, leadOf(work), reason);
+  changeLead(work, { queue: emptyFifo(), queuedBytes: 0, overruns: 0 });
+}
+
+/** When the leader needs its next turn, apart from Raft. */
+export function nextTurnAt({ state: { lead, replica, tuning }, now }: Work): number {
+  if (lead === undefined) return Infinity;
+  if (lead.hasBacklog) return now.monotonic + 1;
+  const hasAgenda = lead.calls.length > 0 || (replica?.service?.agenda.timers.rows.size ?? 0) > 0;
+  const dueAt =
+    hasAgenda && lead.clock !== undefined ? lead.clock.dueAt + tuning.heartbeatIntervalMs : Infinity;
+  return Math.min(dueAt, lead.watchers > 0 ? lead.watched.dueAt : Infinity);
+}

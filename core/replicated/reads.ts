@@ -1,0 +1,162 @@
+/**
+ * Runs the user's reads, always on the committed state. A watch is a read that waits at the leader until its answer has another tag.
+ * The tag is a digest of the answer, so a client can go on at any leader.
+ */
+
+import { mapDelete, mapForEach, mapGet, mapSet } from '../collections/ordered-map.js';
+import { finish, mixText } from '../data/digest.js';
+import { readValue, writeValue } from '../data/tagged-json.js';
+import { codeAt, runRead } from './code.js';
+import type { Watch } from './lead.js';
+import { changeLead, leadOf, replicaOf, respond, usesResults, wallOfMajority } from './leading.js';
+import { MAX_WATCHES } from './limits.js';
+import { retry, type Answer, type Asker, type ReadRequest, type Request } from './protocol.js';
+import { encodeAnswer, tooNew } from './replica.js';
+import type { Work } from './state.js';
+import { runLimited, tooSlow } from './time-limits.js';
+
+export interface OpenRead {
+  readonly asker: Asker;
+  readonly request: string;
+}
+
+interface Reading {
+  readonly answer: string;
+  readonly readsTime: boolean;
+}
+
+/** In election timeouts. It is below the time for which a follower waits for its leader. */
+const LONGEST_WAIT = 4;
+const UNCHANGED = encodeAnswer({ type: 'Unchanged' });
+const DONE = '{"type":"Done"';
+
+/** @param ready reads for which Raft has confirmed the leadership. */
+export function serveReads(
+  work: Work,
+  ready: readonly OpenRead[],
+  answerOwn: (request: Request) => Answer,
+): void {
+  if (ready.length === 0) return;
+  const replica = replicaOf(work);
+  const all = ready.map(({ asker, request: text }) => {
+    const request = readValue(text) as Request;
+    return { asker, request, key: 'read' in request ? writeValue([request.read, request.input]) : '' };
+  });
+  // Equal reads run once. The watchers of one read come back together.
+  const keys = [...new Set(all.map(({ key }) => key))].filter((key) => key !== '');
+  const readings = readAll(work, 'reads', keys);
+  if (keys[0] !== undefined && readings.size === 0)
+    readings.set(keys[0], { answer: encodeAnswer(tooSlow(work.limiter, 'reads')), readsTime: false });
+  for (const { asker, request, key } of all) {
+    const reading = readings.get(key);
+    if (!('read' in request)) respond(work, asker, encodeAnswer(answerOwn(request)));
+    else if (request.version !== undefined && request.version > replica.version)
+      respond(work, asker, tooNew(replica, request.version));
+    else if (reading === undefined)
+      respond(work, asker, encodeAnswer(retry('other reads have used up the time')));
+    else if (request.seen === undefined) respond(work, asker, reading.answer);
+    else beginWatch(work, asker, request, key, reading);
+  }
+}
+
+/** It lacks the reads for which no time was left. */
+function readAll(work: Work, kind: 'reads' | 'watches', keys: readonly string[]): Map<string, Reading> {
+  if (keys.length === 0) return new Map();
+  const { version, contents, now: lastNow } = replicaOf(work);
+  const code = codeAt(work.code, version);
+  const now = Math.max(lastNow, wallOfMajority(work));
+  const readings = runLimited<readonly [string, Reading]>(work.limiter, kind, (_, count) => {
+    const key = keys[count];
+    if (key === undefined) return undefined;
+    const [name, input] = readValue(key) as [string, unknown];
+    let readsTime = false;
+    const context = {
+      get now(): number {
+        readsTime = true;
+        return now;
+      },
+    };
+    const answer = runRead(code, contents, name, input, context, work.isForDebugger);
+    return [key, { answer, readsTime }];
+  });
+  if (readings.some(([, { readsTime }]) => readsTime)) work.readTimes.push(now);
+  return new Map(readings);
+}
+
+/** It has 64 bits. */
+export function tagOf(answer: string): string {
+  return [1, 2].map((seed) => finish(mixText(seed, answer)).toString(36)).join('-');
+}
+
+function tagged(answer: string, tag: string): string {
+  return answer.startsWith(DONE) ? `${answer.slice(0, -1)},"tag":"${tag}"}` : answer;
+}
+
+function beginWatch(
+  work: Work,
+  asker: Asker,
+  { seen, waitMs = Infinity }: ReadRequest,
+  key: string,
+  reading: Reading,
+): void {
+  const { state, now } = work;
+  const tag = tagOf(reading.answer);
+  if (tag !== seen || !reading.answer.startsWith(DONE))
+    return respond(work, asker, tagged(reading.answer, tag));
+  // Beyond the limit, clients poll.
+  if (work.group.raft.role !== 'leader' || !usesResults(work) || leadOf(work).watchers >= MAX_WATCHES)
+    return respond(work, asker, UNCHANGED);
+  const watch = withReading(work, key, reading, tag);
+  const until = now.monotonic + Math.min(waitMs, LONGEST_WAIT * state.tuning.electionTimeoutMs);
+  setWatch(work, key, { ...watch, waiting: [...watch.waiting, { asker, until }] });
+  const { watched } = leadOf(work);
+  changeLead(work, { watched: { ...watched, dueAt: Math.min(watched.dueAt, until) } });
+}
+
+/** Answers those who have seen something else. */
+function withReading(work: Work, key: string, { answer, readsTime }: Reading, tag: string): Watch {
+  const { waiting = [], tag: seen } = mapGet(leadOf(work).watches, key) ?? {};
+  if (seen !== tag) for (const { asker } of waiting) respond(work, asker, tagged(answer, tag));
+  return { tag, index: work.state.applied, readsTime, waiting: seen === tag ? waiting : [] };
+}
+
+function setWatch(work: Work, key: string, watch: Watch): void {
+  const { watches, watchers } = leadOf(work);
+  changeLead(work, {
+    watches: watch.waiting.length === 0 ? mapDelete(watches, key) : mapSet(watches, key, watch),
+    watchers: watchers + watch.waiting.length - (mapGet(watches, key)?.waiting.length ?? 0),
+  });
+}
+
+/** Runs the reads of the watches again: at once after a quiet time, and otherwise once in a heartbeat. */
+export function checkWatches(work: Work): void {
+  const { watches, watched } = leadOf(work);
+  if (watches.size === 0) return;
+  const { applied, tuning } = work.state;
+  const now = work.now.monotonic;
+  const mayRun = now - watched.at >= tuning.heartbeatIntervalMs;
+  if (now < watched.dueAt && !(mayRun && watched.index < applied)) return;
+  const isStale = ({ index, readsTime }: Watch): boolean => mayRun && (index < applied || readsTime);
+  const stale: string[] = [];
+  mapForEach(watches, (key, watch) => {
+    if (isStale(watch)) stale.push(key);
+  });
+  const readings = readAll(work, 'watches', stale);
+  let dueAt = (mayRun ? now : watched.at) + tuning.heartbeatIntervalMs;
+  mapForEach(watches, (key, before) => {
+    const reading = readings.get(key);
+    const watch = reading === undefined ? before : withReading(work, key, reading, tagOf(reading.answer));
+    // Without time for its read, a watch ends. Its client asks again, under the longer limit of a read.
+    const hasEnded = (until: number): boolean => until <= now || (isStale(before) && reading === undefined);
+    for (const { asker, until } of watch.waiting) {
+      if (hasEnded(until)) respond(work, asker, UNCHANGED);
+      else dueAt = Math.min(dueAt, until);
+    }
+    const waiting = watch.waiting.filter(({ until }) => !hasEnded(until));
+    if (watch !== before || waiting.length < before.waiting.length)
+      setWatch(work, key, { ...watch, waiting });
+  });
+  changeLead(work, {
+    watched: { at: stale.length > 0 ? now : watched.at, index: mayRun ? applied : watched.index, dueAt },
+  });
+}

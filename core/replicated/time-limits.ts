@@ -1,0 +1,62 @@
+/**
+ * Interrupts the user's code. Setting a limit costs more than most commands, so all calls of one kind in a turn share it. A call is
+ * blamed only if it had the whole time for itself.
+ */
+
+import type { TimeLimit } from '../machine/entity.js';
+import { refused, type Refused } from './protocol.js';
+
+/**
+ * In election timeouts. A leader that is silent for a whole one loses its entry, so a longer command could never succeed. That does not
+ * hold for the only voter, nor for a read or a migration.
+ */
+const LIMITS = { commands: 0.5, loneCommands: 8, watches: 0.5, reads: 8, migration: 100 } as const;
+
+export type Limited = keyof typeof LIMITS;
+
+/** The number of calls that had returned when the time was up. A turn uses each kind at most once. */
+export type Interruptions = Partial<Record<Limited, number>>;
+
+/** A step tells its interruptions. A replay gives them to the turn, and so stops at the same places. */
+export interface Interrupted {
+  readonly interruptions?: Interruptions | undefined;
+}
+
+export interface Limiter {
+  readonly electionTimeoutMs: number;
+  readonly timeLimitOf: ((limitMs: number) => TimeLimit) | undefined;
+  readonly given: Interruptions | undefined;
+  noted: Interruptions | undefined;
+}
+
+/** Calls `next` until it gives undefined, or the time is up. It may be stopped anywhere and called again, so it must change nothing. */
+export function runLimited<Item>(
+  limiter: Limiter,
+  kind: Limited,
+  next: (last: Item | undefined, count: number) => Item | undefined,
+): readonly Item[] {
+  const items: Item[] = [];
+  const most = limiter.given?.[kind] ?? Infinity;
+  const run = (): void => {
+    while (items.length < most) {
+      const item = next(items.at(-1), items.length);
+      if (item === undefined) return;
+      items.push(item);
+    }
+  };
+  if (limiter.timeLimitOf === undefined) run();
+  else if (!limiter.timeLimitOf(limitMsOf(limiter, kind))(run))
+    limiter.noted = { ...limiter.noted, [kind]: items.length };
+  return items;
+}
+
+function limitMsOf({ electionTimeoutMs }: Limiter, kind: Limited): number {
+  return Math.ceil(LIMITS[kind] * electionTimeoutMs);
+}
+
+export function tooSlow(limiter: Limiter, kind: Limited): Refused {
+  return refused(
+    'handlerFailed',
+    `it did not return within ${limitMsOf(limiter, kind)} ms: look for an endless loop, do less at once, or raise electionTimeoutMs, from which this limit follows`,
+  );
+}

@@ -1,0 +1,36 @@
+/**
+ * The idempotency keys whose replies were dropped for lack of room (`sessions.ts`). Each has the reading of the service's clock at that
+ * moment, and stays for `idempotencyKeyMs` from then on. A retry is then refused, and not applied again.
+ */
+
+import { rowAfter, withoutRow, type Table } from './table.js';
+
+export const DEFAULT_KEY_MS = 86_400_000;
+/** Begins the id of a session that stands for an idempotency key. */
+export const KEY_PREFIX = 'k';
+/** So that the first entry after a quiet day stays cheap. */
+const ENDED_AT_ONCE = 256;
+
+export interface UsedKeys {
+  readonly table: Table;
+  /** How many keys were dropped before their time. */
+  readonly droppedEarly: number;
+}
+
+export interface KeyLimits {
+  readonly maxKeyBytes: number;
+  /** If the definition states it, a full table refuses new keys. Otherwise the oldest go, because release 0.5.0 refused none. */
+  readonly keyMs?: number | undefined;
+}
+
+export function withoutEnded(keys: UsedKeys, clockMs: number, { maxKeyBytes, keyMs }: KeyLimits): UsedKeys {
+  let { table, droppedEarly } = keys;
+  for (let count = 0, row = rowAfter(table, ''); row !== undefined; count += 1, row = rowAfter(table, '')) {
+    const hasEnded = clockMs - Number(row.value) > (keyMs ?? DEFAULT_KEY_MS);
+    const lacksRoom = keyMs === undefined && table.bytes > maxKeyBytes;
+    if (!lacksRoom && !(hasEnded && count < ENDED_AT_ONCE)) break;
+    if (!hasEnded) droppedEarly += 1;
+    table = withoutRow(table, row.key);
+  }
+  return table === keys.table ? keys : { table, droppedEarly };
+}

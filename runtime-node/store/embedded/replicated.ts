@@ -1,0 +1,105 @@
+/** A node of a replicated service in the user's own process. The client talks to its host as to one endpoint, without a socket. */
+
+import { readValue, writeValue } from '../../../core/data/tagged-json.js';
+import { present } from '../../../core/machine/assert.js';
+import { codeIn } from '../../../core/replicated/carried.js';
+import { problemWithRequest, refused } from '../../../core/replicated/protocol.js';
+import type { Replicated } from '../../../sim/replicated/definition.js';
+import type { MachineNodes } from '../../client/machine-nodes.js';
+import { connect, type ReplicatedClient } from '../../client/replicated-client.js';
+import type { MachineServer, MachineServerOptions } from '../../machines/server.js';
+import { reasonOf } from '../../support/reason.js';
+import { StartRefused } from '../../support/start-refused.js';
+
+const ANY_PORT = { host: '127.0.0.1', port: 0 };
+const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
+
+/**
+ * Starts a node of a replicated service in this process, and gives a client of it. Closing that client stops the node.
+ *
+ * Without `node` and `peers`, the node is a cluster of its own. Without `clientAddress`, it serves no HTTP, which the commands of an
+ * operator need. By default it logs nothing. `timeoutMs` is that of the client, whose first call waits for a leader.
+ *
+ * @throws StartRefused with what is wrong and what to do.
+ */
+export async function startReplicated<State, Command, Reply, Reads, Input>(
+  system: Replicated<State, Command, Reply, Reads, Input>,
+  options: Partial<MachineServerOptions> & { readonly dataFolder: string; readonly timeoutMs?: number },
+): Promise<ReplicatedClient<Command | Input, Reply, Reads>> {
+  const code = codeIn(system);
+  if (code === undefined || typeof options?.dataFolder !== 'string')
+    throw new StartRefused('startReplicated takes what defineReplicated gave, and then { dataFolder }');
+  const { node = 1, seeds, clientAddress } = options;
+  const { peers = new Map(seeds === undefined ? [[node, options.peerAddress ?? ANY_PORT]] : []) } = options;
+  if (!(peers instanceof Map))
+    throw new StartRefused("peers must be a Map, such as new Map([[1, { host: '10.0.0.1', port: 2075 }]])");
+  const { peerAddress = peers.get(node) as MachineServerOptions['peerAddress'] | undefined } = options;
+  if (peerAddress === undefined || (options.node === undefined && peers.size !== 1))
+    throw new StartRefused(
+      'give `node`, the id of this node, and its address in `peers` or as `peerAddress`',
+    );
+  // Loaded lazily; otherwise every system that imports `wavetank` would load the whole node.
+  const { startMachineServer } = await import('../../machines/server.js');
+  const { SILENT_LOG } = await import('../../support/log.js');
+  let fatal: string | undefined;
+  const server = await startMachineServer(system, {
+    cluster: 'wavetank',
+    log: SILENT_LOG,
+    ...options,
+    node,
+    peers,
+    peerAddress,
+    clientAddress: clientAddress ?? ANY_PORT,
+    hasNoClientPort: clientAddress === undefined,
+    onFatal(reason) {
+      fatal = reason;
+      options.onFatal?.(reason);
+    },
+  });
+  const nodes = ownNode(server, () => fatal);
+  return connect<Reads>(code.name, code.version, nodes, options.timeoutMs) as ReplicatedClient<
+    Command | Input,
+    Reply,
+    Reads
+  >;
+}
+
+function ownNode(server: MachineServer, whyStopped: () => string | undefined): MachineNodes {
+  const host = present(server.host, () => 'the server has no host');
+  let closing: Promise<void> | undefined;
+
+  async function close(): Promise<void> {
+    // A node that has stopped by itself cannot hand over.
+    await server.handOver?.().catch(() => undefined);
+    await server.stop();
+  }
+
+  return {
+    count: 1,
+    preferred: () => 'this node',
+    passOver: () => undefined,
+    turnTo: () => Promise.resolve(false),
+    isClosed: () => closing !== undefined,
+    close: () => (closing ??= close()),
+    async ask(_endpoint, body, timeoutMs, signal) {
+      const reason = whyStopped();
+      if (reason !== undefined) return { type: 'Unreachable', reason };
+      const request = readValue(body);
+      const problem = problemWithRequest(request);
+      const end = new AbortController();
+      const giveUp = (): void => end.abort(new Error('it gave no answer in time'));
+      const timer = setTimeout(giveUp, Math.min(timeoutMs, LONGEST_TIMEOUT_MS));
+      signal?.addEventListener('abort', giveUp);
+      try {
+        const answer =
+          problem === undefined ? await host.request(request, end.signal) : refused('invalidInput', problem);
+        return { type: 'Answered', status: 200, body: writeValue(answer) };
+      } catch (error) {
+        return { type: 'Lost', reason: reasonOf(error) };
+      } finally {
+        clearTimeout(timer);
+        signal?.removeEventListener('abort', giveUp);
+      }
+    },
+  };
+}

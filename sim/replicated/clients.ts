@@ -1,0 +1,79 @@
+/** What the simulated clients of a replicated service ask: batches of commands, reads and watches. */
+
+import { readValue } from '../../core/data/tagged-json.js';
+import type { Caller } from '../../core/machine/caller.js';
+import { runRead } from '../../core/replicated/code.js';
+import { bytesOf, type OpenState } from '../../core/replicated/contents.js';
+import type { Answer, ReadRequest, Request } from '../../core/replicated/protocol.js';
+import { tagOf } from '../../core/replicated/reads.js';
+import type { Scenario } from '../scenario/scenario.js';
+import type { ClientContext } from '../workload/workload.js';
+import { drawCaller, drawCommands, drawnReads, drawRead, SEEDS } from './draw.js';
+import { livingCopy } from './living.js';
+import { withoutClocks } from './model.js';
+import { stateAt, type Oracle } from './oracle.js';
+import type { Settings } from './storms.js';
+
+/** Each command copies the fields that are no `Map`, and each batch the state. A long run shrinks the batches that would copy more than this. */
+const BATCH_BYTES = 192 << 10;
+const SALT = { read: 0, input: 1, count: 2, commands: 3, caller: 100, watch: 101 };
+
+export function createRequests(
+  { settings, workload }: Scenario<Settings>,
+  oracle: Oracle,
+): (client: ClientContext<Settings, unknown, Answer>) => Request {
+  const { script, maxBatch, isLong = false, resultsAtMs } = settings;
+  /** The first client is never upgraded. Its generator gets the last state of its own version. */
+  let old = oracle.latest;
+
+  /** The client has seen the present answer, so it waits for the commands of others. A long run has no others. */
+  function watching(request: ReadRequest): ReadRequest {
+    if (isLong) return { ...request, seen: '' };
+    const { code, contents } = oracle.latest;
+    const answer = runRead(
+      withoutClocks(code),
+      contents,
+      request.read,
+      livingCopy(request.input),
+      { now: oracle.replica?.now ?? 0 },
+      false,
+    );
+    return { ...request, seen: tagOf(answer), waitMs: workload.clientTimeoutMs >>> 2 };
+  }
+
+  return ({ client, number, below }) => {
+    const session = { id: String(client), number, since: oracle.applied };
+    const scripted = script?.[number - 1];
+    if (scripted !== undefined)
+      return {
+        commands: [readValue(scripted.command)],
+        session,
+        version: Math.min(scripted.clientVersion, oracle.latest.code.version),
+        ...(scripted.caller && { caller: readValue(scripted.caller) as Caller }),
+      };
+    if (oracle.latest.code === old.code) old = oracle.latest;
+    const point = client === 1 && workload.clients > 1 ? old : oracle.latest;
+    const open = (): OpenState => stateAt(point);
+    const { definition, version } = point.code;
+    const reads = drawnReads(definition);
+    const read = reads[below((isLong ? 12 : 4) * reads.length || 1, SALT.read)];
+    if (read !== undefined) {
+      const request = drawRead(definition, read, open, below(SEEDS, SALT.input));
+      return resultsAtMs === 0 && below(2, SALT.watch) === 0 ? watching(request) : request;
+    }
+    const count = 1 + below(maxBatch, SALT.count);
+    const draw = (i: number, many: number): readonly unknown[] =>
+      drawCommands(definition, open, below(SEEDS, SALT.commands + i), many);
+    const commands = isLong
+      ? draw(
+          0,
+          Math.min(
+            count,
+            Math.ceil(BATCH_BYTES / (point.contents.fields.length + bytesOf(point.contents) / maxBatch)),
+          ),
+        )
+      : Array.from({ length: count }, (_, i) => draw(i, 1)[0]);
+    const caller = resultsAtMs === undefined ? undefined : drawCaller(point.code, below(SEEDS, SALT.caller));
+    return { commands, session, version, ...(caller && { caller }) };
+  };
+}

@@ -1,0 +1,71 @@
+import { expect, it } from 'vitest';
+import { MAX_WATCHES } from '../../../core/replicated/limits.js';
+import { defineReplicated } from '../../../sim/replicated/define.js';
+import { done, finalizedCluster, isolate, type Cluster } from './cluster.js';
+
+function watchOf(cluster: Cluster, read: string) {
+  return { read, seen: (cluster.ask({ read, seen: '' }) as { tag: string }).tag };
+}
+
+it('a watch waits until its own answer changes', () => {
+  const cluster = finalizedCluster();
+  cluster.ask({ command: ['a', 1] });
+  const answer = cluster.begin(watchOf(cluster, 'keys'), 2);
+  cluster.ask({ command: ['a', 2] });
+  cluster.run(500);
+  expect(answer()).toBeUndefined();
+
+  cluster.ask({ command: ['b', 1] });
+  cluster.run(20);
+
+  expect(answer()).toMatchObject(done(['a', 'b']));
+});
+
+it('a change just after another one reaches a watch within a heartbeat', () => {
+  const cluster = finalizedCluster();
+  const answer = cluster.begin(watchOf(cluster, 'keys'));
+  cluster.run(500);
+
+  cluster.ask({ command: ['absent'] });
+  cluster.ask({ command: ['a', 1] });
+  cluster.run(100);
+
+  expect(answer()).toMatchObject(done(['a']));
+});
+
+it('a watch ends with its leader, and goes on at the next one', () => {
+  const cluster = finalizedCluster();
+  const watch = watchOf(cluster, 'count');
+  const answer = cluster.begin(watch);
+  cluster.run(100);
+  isolate(cluster, 1);
+  cluster.run(5_000);
+
+  expect([answer()?.type, cluster.ask(watch)?.type]).toEqual(['Retry', 'Unchanged']);
+  cluster.ask({ command: ['a', 1] });
+  expect(cluster.ask(watch)).toMatchObject(done(1));
+});
+
+it('a read gets the time, and its watch needs no command', () => {
+  const cluster = finalizedCluster(
+    defineReplicated({
+      name: 'clock',
+      initial: {},
+      apply: () => 0,
+      reads: { second: (_, __, { now }) => Math.floor(now / 1_000) },
+    }),
+  );
+
+  expect(cluster.ask(watchOf(cluster, 'second'))).toMatchObject(done(4));
+});
+
+it('watches beyond the limit are answered at once, and none is kept after its time', () => {
+  const cluster = finalizedCluster();
+  const watch = watchOf(cluster, 'count');
+  const answers = Array.from({ length: MAX_WATCHES + 1 }, () => cluster.begin(watch));
+  cluster.run(100);
+
+  expect(answers.flatMap((answer) => answer() ?? [])).toEqual([{ type: 'Unchanged' }]);
+  cluster.run(3_000);
+  expect(cluster.state(1).lead).toMatchObject({ watchers: 0, watches: { size: 0 } });
+});

@@ -1,0 +1,191 @@
+/** The sweep of a service with timers, effects, callers and many commands. */
+
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { defineEffect } from '../../../core/machine/effect.js';
+import type { Result } from '../../../core/machine/target.js';
+import { codeIn } from '../../../core/replicated/carried.js';
+import { chooseProfile, runSystem, shrinkRun, type AnySystem } from '../../../sim/index.js';
+import { AgendaCheck } from '../../../sim/replicated/agenda-check.js';
+import { defineReplicated, replicatedSystem } from '../../../sim/replicated/define.js';
+import type { TestedCode } from '../../../sim/replicated/definition.js';
+import { applyAlone } from '../../../sim/replicated/script.js';
+import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
+import { defined } from '../../support/defined.js';
+import { runs } from '../../support/tiers.js';
+
+const charge = defineEffect({
+  name: 'charge',
+  timeoutMs: 200,
+  run: (id: number) => Promise.resolve(id),
+  fake: { initial: new Set<string>(), receive: (keys, _id, key) => keys.add(key).size },
+});
+type Command =
+  { type: 'Order' | 'Due' | 'Cancel' | 'Tick'; id: number } | { type: 'Paid'; result: Result<number> };
+
+const shop = defineReplicated({
+  name: 'shop',
+  initial: { paid: 0, orders: new Map<number, number>() },
+  effects: [charge],
+  apply(state, command: Command, { now, after, at, cancel, call }): void {
+    if (command.type === 'Paid') state.paid += 1;
+    else if (command.type === 'Tick') at(now + 60_000, command, 'tick');
+    else if (command.type === 'Order') {
+      state.orders.set(command.id, now);
+      after(300, { ...command, type: 'Due' }, `${command.id}`);
+    } else {
+      state.orders.delete(command.id);
+      if (command.type === 'Cancel') cancel(`${command.id}`);
+      else call(charge, command.id, { type: 'Paid' });
+    }
+  },
+  reads: {
+    paid: ({ paid }) => paid,
+    ages: ({ orders }, _, { now }) => [...orders.values()].map((at) => now - at),
+  },
+  commands: fc.record({ type: fc.constantFrom('Order', 'Cancel', 'Tick'), id: fc.nat(5) }),
+  eventually: { 'no order stays': ({ orders }) => orders.size === 0 },
+  atEnd: { 'each charge is known': ({ paid }, { fake }) => fake(charge).size === paid },
+});
+const base = shop.definition;
+const calmRun = (system: AnySystem) => runSystem(system, chooseProfile(system, 'calm').storm(1));
+const longRun = (system: AnySystem) => runSystem(system, scenarioOfSeed(system, 2));
+
+it.each(Array.from({ length: runs(30, 2) }, (_, i) => i + 1))(
+  'seed %i is valid, and the steps of the node are pure',
+  (seed) => {
+    const migrate = (old: typeof base.initial) => ({ ...old, orders: new Map(old.orders) });
+    const code = codeIn(
+      seed % 2 === 0 ? defineReplicated({ ...base, version: 2, previous: shop, migrate }) : shop,
+    );
+    const system = replicatedSystem(code as TestedCode, true);
+    const storm = system.storm(seed);
+    const { failure, verdict } = runSystem(system, {
+      ...storm,
+      settings: { ...storm.settings, resultsAtMs: 0 },
+    });
+
+    expect(failure ?? verdict).toBe('valid');
+  },
+);
+
+it('a run has timers, results and watches', () => {
+  expect(calmRun(shop).checked).toMatchObject({
+    'timers and results come once, and not early': true,
+    'a watch gives only new answers': true,
+    'each charge is known': true,
+  });
+});
+
+const ignoringKeys = defineEffect({
+  ...charge,
+  fake: { ...charge.fake, receive: (keys) => keys.add(`${keys.size}`).size },
+});
+
+it.each<[string, Partial<typeof base>]>([
+  ['each charge is known', { effects: [ignoringKeys] }],
+  ['timers and results are not refused', { effects: [] }],
+  ['no order stays', { apply: ({ orders }) => void orders.set(1, 1) }],
+  ['only ada', { always: { 'only ada': (_, { caller }) => caller?.user !== 'bob' } }],
+])('a run finds that "%s" is broken', (property, more) => {
+  expect(calmRun(defineReplicated({ ...base, ...more })).failure?.property).toBe(property);
+});
+
+it('a failure that needs a timer shrinks to one node', () => {
+  const system = defineReplicated({ ...base, always: { early: (_, { command }) => command.type !== 'Due' } });
+
+  expect(shrinkRun(system, system.storm(1))?.scenario.nodes).toBe(1);
+});
+
+it('a timer must not come early, twice, or after it was replaced', () => {
+  const code = codeIn(shop) as TestedCode;
+  const order = (now: number) =>
+    applyAlone(code, code.initial, { command: '{"type":"Tick"}', clientVersion: 1, now });
+  const first = order(0);
+  const fired = { ...first, asks: [], now: 60_000, ends: (defined(first.asks)[0] as { id: string }).id };
+  const following =
+    (...calls: (typeof first)[]) =>
+    () => {
+      const check = new AgendaCheck();
+      for (const call of calls) check.follow(call);
+    };
+
+  expect(following(first, fired)).not.toThrow();
+  expect(following(first, { ...fired, now: 59_999 })).toThrow('before the time');
+  expect(following(first, fired, fired)).toThrow('no timer');
+  expect(following(first, order(1), fired)).toThrow('no timer');
+});
+
+const counting = (atLast: () => unknown) =>
+  defineReplicated({
+    name: 'count',
+    initial: { count: 0 },
+    apply: (state, isOdd: boolean) => ([1_111, 1_112].includes((state.count += 1)) && isOdd ? atLast() : 0),
+    commands: fc.boolean(),
+    always: { zero: (_, { reply }) => reply === 0 },
+  });
+
+it.each([
+  ['zero', () => 1],
+  ['commands and reads are pure', () => Date.now()],
+  ['replies are data', () => /a/],
+])('a long run finds that "%s" is broken after 1,000 commands', (property, atLast) => {
+  expect(longRun(counting(atLast)).failure?.property).toBe(property);
+});
+
+class Counts extends Map<string, number> {
+  override get(key: string): number {
+    return super.get(key) ?? 0;
+  }
+}
+
+const storing = <Value>(make: () => Value, use: (value: Value) => unknown) =>
+  defineReplicated({
+    name: 'kept',
+    initial: { value: make() },
+    apply: (state) => void Object.assign(state, { value: make() }),
+    reads: { use: ({ value }) => use(value) },
+    commands: fc.nat(),
+  });
+
+it.each<[string, AnySystem]>([
+  [
+    'state.value is a Buffer',
+    storing(
+      () => Buffer.from('ab'),
+      (bytes) => bytes.toString('hex'),
+    ),
+  ],
+  [
+    'state.value is a Counts',
+    storing(
+      () => new Counts(),
+      (counts) => counts.get('a'),
+    ),
+  ],
+  [
+    'state.value.twice is a getter',
+    storing(
+      () => ({
+        n: 1,
+        get twice() {
+          return 2 * this.n;
+        },
+      }),
+      (value) => Object.assign(value, { n: 2 }).twice,
+    ),
+  ],
+])('a run finds that %s', (detail, system) => {
+  for (const run of [calmRun, longRun]) expect(run(system).failure?.detail).toContain(detail);
+});
+
+it('a Buffer that is used only as bytes gets a warning', () => {
+  expect(
+    calmRun(
+      storing(
+        () => Buffer.from('ab'),
+        ({ length }) => length,
+      ),
+    ),
+  ).toMatchObject({ verdict: 'valid', warnings: [expect.stringContaining('is a Buffer')] });
+});
