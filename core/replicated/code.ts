@@ -6,7 +6,7 @@ import { describeIssues, validate, type Schema } from '../machine/standard-schem
 import { bytesOfAgenda, type Agenda, type Ask } from './agenda.js';
 import { bytesOf, entriesOf, openContents, type Contents, type OpenState } from './contents.js';
 import { openContext, type CommandContext, type Surroundings } from './context.js';
-import { encodeWithin, MAX_CHANGE_BYTES, MAX_READ_BYTES, MAX_REPLY_BYTES, NotStorable } from './limits.js';
+import { encodeWithin, MAX_ASK_BYTES, MAX_READ_BYTES, MAX_REPLY_BYTES, NotStorable } from './limits.js';
 import { bytesOfPatch, closeWithPatch, type Patch } from './patch.js';
 import { refused, type Refused } from './protocol.js';
 
@@ -103,17 +103,22 @@ export function runCommand(code: Code, before: Contents, command: unknown, call:
     );
     const { contents, patch } = closeWithPatch(before, state);
     const { asks, agenda, readsCaller } = asked;
-    const changed = asks.reduce((sum, ask) => sum + JSON.stringify(ask).length, bytesOfPatch(patch));
-    if (call.leader !== undefined && changed > MAX_CHANGE_BYTES)
+    const askBytes = asks.reduce((sum, ask) => sum + JSON.stringify(ask).length, 0);
+    if (askBytes > MAX_ASK_BYTES)
       throw new NotStorable(
-        `the command writes ${changed} bytes, and the limit is ${MAX_CHANGE_BYTES}: change fewer entries at once, and change a large Map in place`,
+        `the timers and calls of the command have ${askBytes} bytes, and the limit is ${MAX_ASK_BYTES}: set fewer at once`,
         true,
       );
     const bytes = bytesOf(contents) + bytesOfAgenda(agenda);
     const allowed = call.maxBytes * (entriesOf(contents) > entriesOf(before) ? 1 : RESERVE);
     // The user's code may keep its context, and ask for more later.
     if (bytes <= Math.max(allowed, bytesBefore))
-      return { contents, outcome, readsCaller, changes: { patch, asks: [...asks], agenda, bytes: changed } };
+      return {
+        contents,
+        outcome,
+        readsCaller,
+        changes: { patch, asks: [...asks], agenda, bytes: askBytes + bytesOfPatch(patch) },
+      };
     const limit =
       call.isHeapLimit === true
         ? `the heap of a node has room for ${call.maxBytes}: give each node a larger heap, or`

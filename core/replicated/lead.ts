@@ -3,9 +3,12 @@
 import type { Fifo } from '../collections/fifo.js';
 import type { OrderedMap } from '../collections/ordered-map.js';
 import type { Term } from '../machine/units.js';
-import type { EffectCall, Times } from './agenda.js';
+import type { Agenda, EffectCall, Times } from './agenda.js';
+import type { Contents } from './contents.js';
+import type { Edit } from './patch.js';
 import type { Asker, Session } from './protocol.js';
 import type { Replica } from './replica.js';
+import type { Handled, Heading } from './results.js';
 
 export interface Lead {
   readonly term: Term;
@@ -22,8 +25,15 @@ export interface Lead {
   /** The last turn has left work. Timers and clients then take turns in going first. */
   readonly hasBacklog: boolean;
   readonly isOwnFirst: boolean;
-  /** The number of turns in a row whose first command did not return in time. */
-  readonly overruns: number;
+  /** The next command needs a long turn, and so do these reads. */
+  readonly hasSlowCommand: boolean;
+  readonly slowReads: readonly OpenRead[];
+  /** The reads that have used up a long turn, by the digest of their name and input. They are refused until that time. */
+  readonly hungReads: readonly { readonly tag: string; readonly until: number }[];
+  /** The long turn that is announced, and whether the last turn was one. */
+  readonly longTurn: LongTurn | undefined;
+  readonly hasRunLong: boolean;
+  readonly large: LargeResult | undefined;
   /** The committed calls of effects, in their order. */
   readonly calls: readonly OpenCall[];
   /** By the encoded name and input of their read. */
@@ -31,10 +41,31 @@ export interface Lead {
   readonly watchers: number;
   /** When the watches were last checked, at which applied index, and when they are due again. */
   readonly watched: { readonly at: number; readonly index: number; readonly dueAt: number };
-  /** The number of edits of the migration that it has proposed. */
+  /** The number of edits of the migration or of `large` that it has proposed. */
   readonly staged: number;
   /** For the log: why the command of a timer or a result was last refused. */
   readonly ownRefusal: { readonly outcome: string } | undefined;
+}
+
+export interface OpenRead {
+  readonly asker: Asker;
+  readonly request: string;
+}
+
+export interface LongTurn {
+  readonly kind: 'slowCommand' | 'slowReads';
+  readonly at: number;
+  /** How much longer the followers wait. */
+  readonly busyMs: number;
+}
+
+/** A command that has run, and whose rows the leader is proposing. */
+export interface LargeResult extends Pick<Ahead, 'answers'> {
+  readonly heading: Heading;
+  readonly edits: readonly Edit[];
+  readonly handled: Handled;
+  readonly contents: Contents;
+  readonly agenda: Agenda;
 }
 
 export interface Clock {

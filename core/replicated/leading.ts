@@ -33,7 +33,12 @@ export function leadOf(work: Work): Lead {
     proposedAt: work.now.monotonic,
     hasBacklog: false,
     isOwnFirst: false,
-    overruns: 0,
+    hasSlowCommand: false,
+    slowReads: [],
+    hungReads: [],
+    longTurn: undefined,
+    hasRunLong: false,
+    large: undefined,
     calls: [],
     watches: emptyOrderedMap(),
     watchers: 0,
@@ -58,13 +63,15 @@ export function endFormerLead(work: Work): void {
   for (const { answers } of fifoToArray(lead.ahead))
     for (const [asker] of answers) respond(work, asker, encodeAnswer(retry(reason, true)));
   turnAway(work, lead, reason);
+  for (const { asker } of lead.slowReads) respond(work, asker, encodeAnswer(retry(reason)));
   mapForEach(lead.watches, (_, { waiting }) => {
     for (const { asker } of waiting) respond(work, asker, encodeAnswer(retry(reason)));
   });
 }
 
 /** Tells all in the queue to retry. The log may have some commands of the first batch. */
-export function turnAway(work: Work, { queue }: Lead, reason: string): void {
+export function turnAway(work: Work, { queue, large }: Lead, reason: string): void {
+  for (const [asker] of large?.answers ?? []) respond(work, asker, encodeAnswer(retry(reason, true)));
   for (const [place, { asker, isBatch }] of fifoToArray(queue).entries())
     respond(work, asker, encodeAnswer(retry(reason, place === 0 && isBatch)));
 }

@@ -8,8 +8,8 @@ export const MAX_VALUE_BYTES: number = 4 << 20;
 export const MAX_REQUEST_BYTES: number = 2 << 20;
 export const MAX_REPLY_BYTES: number = 256 << 10;
 export const MAX_READ_BYTES: number = 16 << 20;
-/** For the rows, timers and calls that one command writes. Its entry of the log must fit into a frame. */
-export const MAX_CHANGE_BYTES: number = 16 << 20;
+/** For the timers and calls of one command. Its entry of the log must fit into a frame. */
+export const MAX_ASK_BYTES: number = 16 << 20;
 export const MAX_OPEN_CALLS: number = 4_096;
 /** Half of the requests that a node takes by default, so that watches leave room for commands. */
 export const MAX_WATCHES: number = 1_024;

@@ -26,6 +26,7 @@ import { joinCluster, tryFounding } from './founding.js';
 import type { HostFacts } from './host-facts.js';
 import { replicaOf, usesResults } from './leading.js';
 import { MAX_STATE_BYTES } from './limits.js';
+import { allowForLongTurn } from './long-turns.js';
 import { followRoster } from './members.js';
 import { endMigration } from './migration.js';
 import {
@@ -159,9 +160,6 @@ function start(
   if (self === undefined) joinCluster(work, 0);
   applyCommitted(work);
   if (applied?.index === work.state.applied) checkReplay(work, applied.digest);
-  const { replica } = work.state;
-  if (replica?.service !== undefined)
-    checkShape(codeAt(options.code, replica.version), replica.service.shape);
   return close(work, undefined, true);
 }
 
@@ -207,6 +205,7 @@ function open(
     effects: [],
     limiter: {
       electionTimeoutMs: before.tuning.electionTimeoutMs,
+      isLenient: before.replica?.service?.isLenient ?? true,
       timeLimitOf,
       given: interruptions,
       noted: undefined,
@@ -232,6 +231,7 @@ function step(
     else if (event.type === 'TimerFired') hasTimerFired = true;
     else if (event.type === 'WriteCompleted') writeCompleted(work, event.write);
   }
+  allowForLongTurn(work);
   if (hasTimerFired) tick(work.group);
   return close(work, before, hasTimerFired);
 }
@@ -249,13 +249,22 @@ function writeCompleted({ state, group }: Work, write: WriteNumber): void {
 
 function messageReceived(work: Work, message: Message): void {
   const { state, group } = work;
-  const { cluster, from, to, version, wall, applied, digest, heap, body } = message;
+  const { cluster, from, to, version, wall, applied, digest, heap, busyMs, body } = message;
   if (isOutdated(work, message)) return post(work, from, { type: 'Identity' });
   // A late message from before the sender joined must not hide that it has.
   if (cluster !== 0 || state.heard[nodeOf(from)]?.from !== from || state.heard[nodeOf(from)]?.cluster === 0)
     state.heard = {
       ...state.heard,
-      [nodeOf(from)]: { cluster, from, to, version, wall, ...(heap && { heap }), at: work.now.monotonic },
+      [nodeOf(from)]: {
+        cluster,
+        from,
+        to,
+        version,
+        wall,
+        ...(heap && { heap }),
+        ...(busyMs && { busyMs }),
+        at: work.now.monotonic,
+      },
     };
   if (body.type === 'Identity') return;
   if (
@@ -292,6 +301,8 @@ function close(work: Work, before: ReplicatedState | undefined, hasTimerFired: b
   }
   closeReads(work.group);
   applyCommitted(work);
+  if (state.replica?.service?.shape !== before?.replica?.service?.shape)
+    checkShape(work.code, replicaOf(work));
   answerReads(work);
   giveUpProposals(work);
   if (raft.role === 'leader' && usesResults(work)) {
@@ -355,6 +366,7 @@ function sendDurable(work: Work): void {
         applied: state.applied,
         digest: state.digest,
         ...(state.host && { heap: state.host.heap }),
+        ...(state.lead?.longTurn && { busyMs: state.lead.longTurn.busyMs }),
         ...(marks && { marks }),
         body,
       });

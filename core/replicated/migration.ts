@@ -9,9 +9,9 @@
 
 import { codeAfter, runMigration, type Code } from './code.js';
 import { allHaveOurCode, leadOf } from './leading.js';
-import { bytesOfEdit, type Edit, type Patch } from './patch.js';
+import type { Patch } from './patch.js';
 import type { Replica, Service } from './replica.js';
-import type { MigrationStep } from './results.js';
+import { stageOf, type MigrationStep } from './results.js';
 import { shapeOf } from './shape.js';
 import type { Work } from './state.js';
 import { runLimited, tooSlow } from './time-limits.js';
@@ -23,6 +23,8 @@ export function nextMigrationSteps(work: Work, tip: Replica): readonly Migration
   if (service === undefined) return [];
   const next = codeAfter(work.code, tip.version);
   if (service.migratesTo === null) {
+    // These are of a large result that was given up.
+    if (service.staged.rows.size > 0) return [{ type: 'Stage', isFirst: true, edits: [] }];
     // A node tries once after each start, because that may have brought a corrected `migrate`.
     const hasFailed = state.migrated?.version === next?.version && typeof state.migrated?.result === 'string';
     return next === undefined || hasFailed || !allHaveOurCode(work, tip)
@@ -39,11 +41,10 @@ export function nextMigrationSteps(work: Work, tip: Replica): readonly Migration
   const result = migrateOnce(work, next, tip, service);
   if (typeof result === 'string') return [{ type: 'AbortMigration', failure: { version, reason: result } }];
   const { edits, ...patch } = result;
-  let end = staged;
-  for (let bytes = 0; end < edits.length && bytes < state.tuning.partBytes; end += 1)
-    bytes += bytesOfEdit(edits[end] as Edit);
-  const stage = { type: 'Stage', isFirst: staged === 0, edits: edits.slice(staged, end) } as const;
-  return end < edits.length ? [stage] : [stage, { type: 'Switch', version, shape: shapeOf(next), patch }];
+  const stage = stageOf(edits, staged, state.tuning.partBytes);
+  return staged + stage.edits.length < edits.length
+    ? [stage]
+    : [stage, { type: 'Switch', version, shape: shapeOf(next), patch }];
 }
 
 function migrateOnce(

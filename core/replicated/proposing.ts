@@ -17,8 +17,10 @@ import {
   type Draft,
   type OwnItem,
 } from './deciding.js';
-import type { Ahead, Clock } from './lead.js';
+import { batchBytesOf, largeResultOf, withLargeResult } from './large-result.js';
+import type { Ahead, Clock, LargeResult } from './lead.js';
 import { changeLead, leadOf, replicaOf, respond, turnAway, wallOfMajority } from './leading.js';
+import { mayRunLong } from './long-turns.js';
 import { nextMigrationSteps } from './migration.js';
 import { retry, type Asker } from './protocol.js';
 import { encodeAnswer, identityOf, type Applier, type Commands, type Replica } from './replica.js';
@@ -26,6 +28,7 @@ import {
   applyEntry,
   beginEntry,
   encodeResults,
+  stageOf,
   takeMigrationStep,
   type Decision,
   type Heading,
@@ -41,8 +44,6 @@ import { runLimited, tooSlow } from './time-limits.js';
 const REQUEST_BYTES = 512;
 /** In election timeouts: while there are timers, an entry tells the clock this often. A new leader loses only the time since. */
 const CLOCK_EVERY = 2;
-/** A new leader's first scan decodes the rows, and each try gets further (`cells.ts`). Heartbeats leave between the tries. */
-const TRIES = 3;
 
 export function enqueue(work: Work, asker: Asker, request: Commands, length: number): void {
   const { queue, queuedBytes } = leadOf(work);
@@ -73,18 +74,20 @@ export function proposeResults(work: Work): void {
   const committed = replicaOf(work).service?.agenda.calls;
   if (committed !== undefined) advanceCalls(work, committed, clock.due, clock.dueAt === now.monotonic);
   if (group.raft.transfer !== undefined) return refuseQueue(work, 'leadership is being transferred');
-  const steps = nextMigrationSteps(work, tip);
-  if (steps.length > 0 || tip.service === undefined) return proposeSteps(work, tip, clock, steps);
+  const { queue, proposedAt, large, hasSlowCommand } = leadOf(work);
+  if (large !== undefined) return proposeLarge(work, tip, large);
+  const steps = hasSlowCommand ? [] : nextMigrationSteps(work, tip);
+  if (steps.length > 0 || tip.service === undefined)
+    return proposeSteps(work, tip, deciderOf(work, tip, clock).heading, steps);
   if (tip.service.migratesTo !== null) return;
-  const { queue, proposedAt } = leadOf(work);
   const nextOwn = ownItems(work, clock.due);
-  if (fifoPeek(queue) !== undefined || nextOwn(tip) !== undefined)
+  if (hasSlowCommand || fifoPeek(queue) !== undefined || nextOwn(tip) !== undefined)
     return proposeCommands(work, tip, clock, nextOwn);
   if (
     tip.service.agenda.timers.rows.size > 0 &&
     now.monotonic - proposedAt >= CLOCK_EVERY * state.tuning.electionTimeoutMs
   )
-    proposeSteps(work, tip, clock, []);
+    proposeSteps(work, tip, deciderOf(work, tip, clock).heading, []);
 }
 
 /** The replica after the last entry of the log. A leader never changes its log, so its next entry follows just these. */
@@ -101,13 +104,15 @@ function unobserved({ code, node }: Work): Applier {
   return { code, node, isForDebugger: false, calls: undefined };
 }
 
-/** The clock goes on from the log. It leaves out a migration and a pause of this node, in which no client could renew anything. */
+/** The clock goes on from the log. It leaves out a migration, a large result and a pause of this node, in which no client could renew anything. */
 function advanceClock(work: Work, tip: Replica): Clock {
   const { electionTimeoutMs, heartbeatIntervalMs } = work.state.tuning;
   const at = work.now.monotonic;
-  const { clock: last } = leadOf(work);
+  const { clock: last, large } = leadOf(work);
   const passedMs =
-    last === undefined || tip.service?.migratesTo !== null ? 0 : Math.min(at - last.at, electionTimeoutMs);
+    last === undefined || large !== undefined || tip.service?.migratesTo !== null
+      ? 0
+      : Math.min(at - last.at, electionTimeoutMs);
   const ms = (last?.ms ?? tip.service?.clockMs ?? 0) + passedMs * work.timeScale;
   const clock =
     last !== undefined && at - last.dueAt < heartbeatIntervalMs
@@ -155,8 +160,8 @@ function deciderOf(work: Work, tip: Replica, clock: Clock): Decider {
   };
 }
 
-function proposeSteps(work: Work, tip: Replica, clock: Clock, steps: readonly MigrationStep[]): void {
-  const { heading, index } = deciderOf(work, tip, clock);
+function proposeSteps(work: Work, tip: Replica, heading: Heading, steps: readonly MigrationStep[]): void {
+  const index = work.group.raft.log.lastIndex + 1;
   const replica = steps.reduce(
     (soFar, step) => takeMigrationStep(unobserved(work), soFar, index, step),
     beginEntry(tip, heading),
@@ -166,9 +171,22 @@ function proposeSteps(work: Work, tip: Replica, clock: Clock, steps: readonly Mi
   changeLead(work, { staged: last?.type === 'Stage' ? leadOf(work).staged + last.edits.length : 0 });
 }
 
+/** Each entry waits until the one before is committed. */
+function proposeLarge(work: Work, tip: Replica, large: LargeResult): void {
+  const { newest, staged } = leadOf(work);
+  const { heading, edits, handled, answers } = large;
+  if (newest !== undefined) return;
+  if (staged < edits.length)
+    return proposeSteps(work, tip, heading, [stageOf(edits, staged, batchBytesOf(work.state.tuning))]);
+  const index = work.group.raft.log.lastIndex + 1;
+  if (append(work, heading, [handled], { index, replica: withLargeResult(tip, index, large), answers }))
+    changeLead(work, { large: undefined, staged: 0, hasBacklog: true });
+}
+
 function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOwn): void {
-  const { limiter, state, group } = work;
-  const { queue, queuedBytes, isOwnFirst, overruns, ownRefusal } = leadOf(work);
+  const { limiter, state } = work;
+  const { queue, queuedBytes, isOwnFirst, hasSlowCommand, ownRefusal } = leadOf(work);
+  if (hasSlowCommand && !mayRunLong(work, 'slowCommand')) return;
   const decider = deciderOf(work, tip, clock);
   const { heading, index } = decider;
   const first: Draft = {
@@ -180,25 +198,32 @@ function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOw
     answers: emptyFifo(),
     bytes: 0,
   };
+  const batchBytes = batchBytesOf(state.tuning);
+  const fullBytes = hasSlowCommand ? 1 : Math.min(state.tuning.maxAppendBytes, batchBytes);
   const decideNext = (by: Decider, draft: Draft): Draft | undefined => {
-    if (draft.bytes >= state.tuning.maxAppendBytes) return undefined;
+    if (draft.bytes >= fullBytes) return undefined;
     const request = fifoPeek(draft.queue);
     const own =
       request === undefined || (isOwnFirst && draft.open === undefined) ? nextOwn(draft.replica) : undefined;
-    return own === undefined ? request && decideRequest(by, draft, request) : decideOwn(by, draft, own);
+    const next = own === undefined ? request && decideRequest(by, draft, request) : decideOwn(by, draft, own);
+    // A large result must be alone, so that command runs again in the next turn.
+    return draft !== first && (next?.bytes ?? 0) - draft.bytes > batchBytes ? undefined : next;
   };
-  const kind = group.raft.peers.length === 0 ? 'loneCommands' : 'commands';
+  const kind = hasSlowCommand ? 'slowCommand' : 'commands';
   const completed = runLimited<Draft>(limiter, kind, (draft = first) => decideNext(decider, draft)).at(-1);
-  if (completed === undefined && kind === 'commands' && overruns + 1 < TRIES)
-    return changeLead(work, { overruns: overruns + 1, hasBacklog: true });
+  if (completed === undefined && !hasSlowCommand)
+    return changeLead(work, { hasSlowCommand: true, hasBacklog: true });
   const last = completed ?? decideNext({ ...decider, refusal: tooSlow(limiter, kind) }, first);
   const draft = closeRequest(decider, last ?? first);
   const decisions = fifoToArray(draft.decisions);
+  const large = largeResultOf(draft, heading, state.tuning);
   if (
+    large === undefined &&
     !append(work, heading, decisions, { index, replica: draft.replica, answers: fifoToArray(draft.answers) })
   )
     return;
-  const hasBacklog = fifoPeek(draft.queue) !== undefined || nextOwn(draft.replica) !== undefined;
+  const hasBacklog =
+    large !== undefined || fifoPeek(draft.queue) !== undefined || nextOwn(draft.replica) !== undefined;
   const refused = decisions
     .flatMap(({ ends, commands }) => (ends === undefined ? [] : commands))
     .find(({ patch }) => patch === undefined);
@@ -206,7 +231,8 @@ function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOw
     queue: draft.queue,
     queuedBytes: draft.queuedBytes,
     hasBacklog,
-    overruns: 0,
+    hasSlowCommand: false,
+    large,
     isOwnFirst: hasBacklog && !isOwnFirst,
     ownRefusal: refused === undefined ? ownRefusal : { outcome: refused.outcome },
   });
@@ -225,16 +251,24 @@ function append(work: Work, heading: Heading, decisions: readonly Decision[], ne
 }
 
 function refuseQueue(work: Work, reason: string): void {
-  turnAway(work, leadOf(work), reason);
-  changeLead(work, { queue: emptyFifo(), queuedBytes: 0, overruns: 0 });
+  const lead = leadOf(work);
+  turnAway(work, lead, reason);
+  changeLead(work, {
+    queue: emptyFifo(),
+    queuedBytes: 0,
+    hasSlowCommand: false,
+    large: undefined,
+    staged: 0,
+    longTurn: lead.longTurn?.kind === 'slowCommand' ? undefined : lead.longTurn,
+  });
 }
 
 /** When the leader needs its next turn, apart from Raft. */
 export function nextTurnAt({ state: { lead, replica, tuning }, now }: Work): number {
   if (lead === undefined) return Infinity;
-  if (lead.hasBacklog) return now.monotonic + 1;
+  if (lead.hasBacklog || lead.hasRunLong) return now.monotonic + 1;
   const hasAgenda = lead.calls.length > 0 || (replica?.service?.agenda.timers.rows.size ?? 0) > 0;
   const dueAt =
     hasAgenda && lead.clock !== undefined ? lead.clock.dueAt + tuning.heartbeatIntervalMs : Infinity;
-  return Math.min(dueAt, lead.watchers > 0 ? lead.watched.dueAt : Infinity);
+  return Math.min(dueAt, lead.longTurn?.at ?? Infinity, lead.watchers > 0 ? lead.watched.dueAt : Infinity);
 }

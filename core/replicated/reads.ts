@@ -7,18 +7,14 @@ import { mapDelete, mapForEach, mapGet, mapSet } from '../collections/ordered-ma
 import { finish, mixText } from '../data/digest.js';
 import { readValue, writeValue } from '../data/tagged-json.js';
 import { codeAt, runRead } from './code.js';
-import type { Watch } from './lead.js';
+import type { OpenRead, Watch } from './lead.js';
 import { changeLead, leadOf, replicaOf, respond, usesResults, wallOfMajority } from './leading.js';
 import { MAX_WATCHES } from './limits.js';
+import { mayRunLong } from './long-turns.js';
 import { retry, type Answer, type Asker, type ReadRequest, type Request } from './protocol.js';
 import { encodeAnswer, tooNew } from './replica.js';
 import type { Work } from './state.js';
-import { runLimited, tooSlow } from './time-limits.js';
-
-export interface OpenRead {
-  readonly asker: Asker;
-  readonly request: string;
-}
+import { limitMsOf, runLimited, tooSlow, type Limited } from './time-limits.js';
 
 interface Reading {
   readonly answer: string;
@@ -27,6 +23,10 @@ interface Reading {
 
 /** In election timeouts. It is below the time for which a follower waits for its leader. */
 const LONGEST_WAIT = 4;
+/** In election timeouts. The client of a read that hangs has left when the time is up, so its next try gets the refusal. */
+const HUNG_FOR = 20;
+const MAX_SLOW_READS = 4_096;
+const NO_TIME = encodeAnswer(retry('other reads have used up the time'));
 const UNCHANGED = encodeAnswer({ type: 'Unchanged' });
 const DONE = '{"type":"Done"';
 
@@ -36,31 +36,65 @@ export function serveReads(
   ready: readonly OpenRead[],
   answerOwn: (request: Request) => Answer,
 ): void {
-  if (ready.length === 0) return;
+  const turnAway = (reads: readonly OpenRead[]): void => {
+    for (const { asker } of reads) respond(work, asker, NO_TIME);
+  };
+  if (!leadsResults(work)) return turnAway(serveWithin(work, 'slowReads', ready, answerOwn));
+  const left = serveWithin(work, 'reads', ready, answerOwn);
+  if (left.length > 0) {
+    const all = [...leadOf(work).slowReads, ...left];
+    changeLead(work, { slowReads: all.slice(0, MAX_SLOW_READS) });
+    turnAway(all.slice(MAX_SLOW_READS));
+  }
+  const { slowReads } = leadOf(work);
+  if (slowReads.length > 0 && mayRunLong(work, 'slowReads'))
+    changeLead(work, { slowReads: serveWithin(work, 'slowReads', slowReads, answerOwn) });
+}
+
+function leadsResults(work: Work): boolean {
+  return work.group.raft.role === 'leader' && usesResults(work);
+}
+
+/** Returns the reads for which no time was left. */
+function serveWithin(
+  work: Work,
+  kind: 'reads' | 'slowReads',
+  reads: readonly OpenRead[],
+  answerOwn: (request: Request) => Answer,
+): readonly OpenRead[] {
+  if (reads.length === 0) return reads;
   const replica = replicaOf(work);
-  const all = ready.map(({ asker, request: text }) => {
-    const request = readValue(text) as Request;
-    return { asker, request, key: 'read' in request ? writeValue([request.read, request.input]) : '' };
+  const all = reads.map((open) => {
+    const request = readValue(open.request) as Request;
+    return { open, request, key: 'read' in request ? writeValue([request.read, request.input]) : '' };
   });
+  const hung = work.state.lead?.hungReads.filter(({ until }) => work.now.monotonic < until) ?? [];
+  const isHung = (key: string): boolean => hung.some(({ tag }) => tag === tagOf(key));
   // Equal reads run once. The watchers of one read come back together.
-  const keys = [...new Set(all.map(({ key }) => key))].filter((key) => key !== '');
-  const readings = readAll(work, 'reads', keys);
-  if (keys[0] !== undefined && readings.size === 0)
-    readings.set(keys[0], { answer: encodeAnswer(tooSlow(work.limiter, 'reads')), readsTime: false });
-  for (const { asker, request, key } of all) {
+  const keys = [...new Set(all.map(({ key }) => key))].filter((key) => key !== '' && !isHung(key));
+  const readings = readAll(work, kind, keys);
+  if (kind === 'slowReads' && keys[0] !== undefined && readings.size === 0) {
+    const forMs = limitMsOf(work.limiter, kind) + HUNG_FOR * work.state.tuning.electionTimeoutMs;
+    hung.push({ tag: tagOf(keys[0]), until: work.now.monotonic + forMs });
+    if (leadsResults(work)) changeLead(work, { hungReads: hung });
+  }
+  const left: OpenRead[] = [];
+  for (const { open, request, key } of all) {
+    const { asker } = open;
     const reading = readings.get(key);
     if (!('read' in request)) respond(work, asker, encodeAnswer(answerOwn(request)));
     else if (request.version !== undefined && request.version > replica.version)
       respond(work, asker, tooNew(replica, request.version));
-    else if (reading === undefined)
-      respond(work, asker, encodeAnswer(retry('other reads have used up the time')));
+    else if (isHung(key)) respond(work, asker, encodeAnswer(tooSlow(work.limiter, 'slowReads')));
+    else if (reading === undefined) left.push(open);
     else if (request.seen === undefined) respond(work, asker, reading.answer);
     else beginWatch(work, asker, request, key, reading);
   }
+  return left;
 }
 
 /** It lacks the reads for which no time was left. */
-function readAll(work: Work, kind: 'reads' | 'watches', keys: readonly string[]): Map<string, Reading> {
+function readAll(work: Work, kind: Limited, keys: readonly string[]): Map<string, Reading> {
   if (keys.length === 0) return new Map();
   const { version, contents, now: lastNow } = replicaOf(work);
   const code = codeAt(work.code, version);
@@ -104,8 +138,7 @@ function beginWatch(
   if (tag !== seen || !reading.answer.startsWith(DONE))
     return respond(work, asker, tagged(reading.answer, tag));
   // Beyond the limit, clients poll.
-  if (work.group.raft.role !== 'leader' || !usesResults(work) || leadOf(work).watchers >= MAX_WATCHES)
-    return respond(work, asker, UNCHANGED);
+  if (!leadsResults(work) || leadOf(work).watchers >= MAX_WATCHES) return respond(work, asker, UNCHANGED);
   const watch = withReading(work, key, reading, tag);
   const until = now.monotonic + Math.min(waitMs, LONGEST_WAIT * state.tuning.electionTimeoutMs);
   setWatch(work, key, { ...watch, waiting: [...watch.waiting, { asker, until }] });

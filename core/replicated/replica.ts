@@ -40,13 +40,15 @@ export interface Replica {
 export interface Service {
   /** The time in which the cluster had a leader, as far as entries have told it. */
   readonly clockMs: number;
+  /** The cluster has run commands as release 0.5.0 does. It keeps a longer time limit, and another shape only gets a warning. */
+  readonly isLenient: boolean;
   readonly shape: Shape;
   readonly agenda: Agenda;
   readonly keys: UsedKeys;
   /** The number of migrations that have begun, and the version to which the last one still goes. No command is applied meanwhile. */
   readonly migrations: number;
   readonly migratesTo: number | null;
-  /** The batches of that migration so far. */
+  /** The batches of that migration so far, or of a large result. */
   readonly staged: Table;
 }
 

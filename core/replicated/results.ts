@@ -9,13 +9,13 @@ import { present } from '../machine/assert.js';
 import type { Entry } from '../raft/messages.js';
 import { EMPTY_AGENDA, withAsk, withoutItem, type Ask, type Times } from './agenda.js';
 import { codeAt, runCommand, runMigration } from './code.js';
-import { digestOf } from './contents.js';
-import { patched, type Edit, type Patch } from './patch.js';
+import { digestOf, type Contents } from './contents.js';
+import { bytesOfEdit, patched, type Edit, type Patch } from './patch.js';
 import type { Session } from './protocol.js';
 import { applyProposal, type Applier, type Replica, type Result, type Service } from './replica.js';
 import { lastRequestOf, remember } from './sessions.js';
 import type { Shape } from './shape.js';
-import { EMPTY_TABLE, rowsOf, withRow } from './table.js';
+import { EMPTY_TABLE, rowsOf, withRow, type Table } from './table.js';
 import { KEY_PREFIX, withoutEnded, type KeyLimits } from './used-keys.js';
 
 /** A replica after an entry with results. */
@@ -58,6 +58,8 @@ export interface Decided {
   readonly outcome: string;
   readonly readsCaller?: true | undefined;
   readonly patch?: Patch | undefined;
+  /** The edits of the patch are the staged ones. */
+  readonly isStaged?: true;
   readonly asks?: readonly Ask[] | undefined;
 }
 
@@ -100,6 +102,8 @@ export function beginEntry(before: Replica, heading: Heading): Served {
   const { clockMs, now, shape } = heading;
   const service = before.service ?? {
     shape: present(shape, () => 'the first entry with results has no shape'),
+    // Only an entry of release 0.5.0 can have set the time.
+    isLenient: before.now > 0,
     agenda: EMPTY_AGENDA,
     keys: { table: EMPTY_TABLE, droppedEarly: 0 },
     migrations: 0,
@@ -123,8 +127,12 @@ function copyResults(
   const { now, clientVersion, caller, session, ends } = handled;
   const { version, service } = replica;
   let { contents } = replica;
+  let { staged } = service;
   let agenda = ends === undefined ? service.agenda : withoutItem(service.agenda, ends);
-  for (const [i, { command, outcome, readsCaller, patch, asks = [] }] of handled.commands.entries()) {
+  for (const [
+    i,
+    { command, outcome, readsCaller, patch, isStaged, asks = [] },
+  ] of handled.commands.entries()) {
     const before = contents;
     const leader = { agenda, clockMs: heading.clockMs, name: heading.leader };
     // A debugger stops in the user's code at the line that shows the command, on any node.
@@ -139,6 +147,10 @@ function copyResults(
         isForDebugger,
       });
     if (patch !== undefined) contents = patched(before, patch);
+    if (isStaged === true) {
+      contents = withStaged(contents, staged);
+      staged = EMPTY_TABLE;
+    }
     agenda = asks.reduce(withAsk, agenda);
     calls?.push({
       type: 'Command',
@@ -159,7 +171,26 @@ function copyResults(
       ends,
     });
   }
-  return { ...replica, now, contents, service: { ...service, agenda } };
+  return { ...replica, now, contents, service: { ...service, agenda, staged } };
+}
+
+function withStaged(contents: Contents, staged: Table): Contents {
+  return rowsOf(staged).reduce(
+    (soFar, { value }) => patched(soFar, { edits: JSON.parse(value) as Edit[] }),
+    contents,
+  );
+}
+
+/** The batch that begins at this edit. */
+export function stageOf(
+  edits: readonly Edit[],
+  from: number,
+  maxBytes: number,
+): MigrationStep & { readonly type: 'Stage' } {
+  let end = from;
+  for (let bytes = 0; end < edits.length && bytes < maxBytes; end += 1)
+    bytes += bytesOfEdit(edits[end] as Edit);
+  return { type: 'Stage', isFirst: from === 0, edits: edits.slice(from, end) };
 }
 
 export function keepOutcomes(
@@ -210,7 +241,8 @@ export function takeMigrationStep(
       };
     case 'Stage': {
       const soFar = step.isFirst ? EMPTY_TABLE : service.staged;
-      const staged = withRow(soFar, String(soFar.rows.size), JSON.stringify(step.edits));
+      const staged =
+        step.edits.length === 0 ? soFar : withRow(soFar, String(soFar.rows.size), JSON.stringify(step.edits));
       return { ...replica, service: { ...service, staged } };
     }
     case 'Switch': {
@@ -218,10 +250,7 @@ export function takeMigrationStep(
       // A node without this code could not lead, so it must not count as a healthy member.
       const next = codeAt(code, version);
       if (isForDebugger) runMigration(next, before, from);
-      const contents = rowsOf(service.staged).reduce(
-        (soFar, { value }) => patched(soFar, { edits: JSON.parse(value) as Edit[] }),
-        patched(before, { ...step.patch, edits: [] }),
-      );
+      const contents = withStaged(patched(before, { ...step.patch, edits: [] }), service.staged);
       calls?.push({ type: 'Migration', index, before, after: contents, version, from });
       return { ...replica, contents, version, failedUpgrade: null, service: { ...ended, shape } };
     }

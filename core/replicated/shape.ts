@@ -1,7 +1,7 @@
 /** The shape of a state: the kind of each field at the top of `initial`. Another shape needs another version. */
 
 import { isDate } from '../data/date.js';
-import { MissingCode, type Code } from './code.js';
+import { codeAt, MissingCode, type Code } from './code.js';
 import { openContents } from './contents.js';
 
 /** The kind is null for a field that begins without a value. */
@@ -19,9 +19,22 @@ function kindOf(value: unknown): string | null {
     : ([Map, Set, Array, Uint8Array].find((kind) => value instanceof kind)?.name ?? 'object');
 }
 
+/** What a replica has of it. */
+interface Shaped {
+  readonly version: number;
+  readonly service?: { readonly shape: Shape; readonly isLenient: boolean };
+}
+
 /** @throws MissingCode */
-export function checkShape(code: Code, stored: Shape): void {
-  const before = new Map(stored);
+export function checkShape(newest: Code, replica: Shaped): void {
+  const problem = problemWithShape(newest, replica);
+  if (problem !== undefined && replica.service?.isLenient === false) throw new MissingCode(problem);
+}
+
+export function problemWithShape(newest: Code, { version, service }: Shaped): string | undefined {
+  if (service === undefined) return undefined;
+  const code = codeAt(newest, version);
+  const before = new Map(service.shape);
   const after = new Map(shapeOf(code));
   const changes = [...new Set([...before.keys(), ...after.keys()])].flatMap((field) => {
     const was = before.get(field);
@@ -29,9 +42,9 @@ export function checkShape(code: Code, stored: Shape): void {
     if (was === undefined || is === undefined) return `${field} is ${was === undefined ? 'new' : 'gone'}`;
     return was === is || was === null || is === null ? [] : `${field} went from ${was} to ${is}`;
   });
-  if (changes.length === 0) return;
-  throw new MissingCode(
+  if (changes.length === 0) return undefined;
+  return (
     `\`initial\` of "${code.name}" has another shape than the data of version ${code.version}: ${changes.join(', ')}. ` +
-      'Keep the earlier definition as `previous`, raise `version`, and give `migrate`; while you develop, delete the data folders',
+    'Keep the earlier definition as `previous`, raise `version`, and give `migrate`; while you develop, delete the data folders'
   );
 }

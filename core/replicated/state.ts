@@ -62,6 +62,8 @@ export interface Message {
   readonly digest: number;
   /** Of the sender, on a real host. Release 0.5.0 ignores it, and sends none. */
   readonly heap?: Heap;
+  /** The leader may be silent for this long (`long-turns.ts`). */
+  readonly busyMs?: number;
   /** The sender's mark comes first. */
   readonly marks?: readonly Mark[];
   readonly body: Body;

@@ -6,11 +6,17 @@
 import type { TimeLimit } from '../machine/entity.js';
 import { refused, type Refused } from './protocol.js';
 
-/**
- * In election timeouts. A leader that is silent for a whole one loses its entry, so a longer command could never succeed. That does not
- * hold for the only voter, nor for a read or a migration.
- */
-const LIMITS = { commands: 0.5, loneCommands: 8, watches: 0.5, reads: 8, migration: 100 } as const;
+/** In election timeouts. A command or a read that needs more than its first limit runs again, in a long turn (`long-turns.ts`). */
+const LIMITS = {
+  commands: 0.25,
+  reads: 0.25,
+  watches: 0.25,
+  slowCommand: 7,
+  slowReads: 7,
+  migration: 200,
+} as const;
+/** The limit of a long turn in a cluster that began under release 0.5.0, which had none. */
+const LENIENT_LIMIT = 50;
 
 export type Limited = keyof typeof LIMITS;
 
@@ -24,12 +30,13 @@ export interface Interrupted {
 
 export interface Limiter {
   readonly electionTimeoutMs: number;
+  readonly isLenient: boolean;
   readonly timeLimitOf: ((limitMs: number) => TimeLimit) | undefined;
   readonly given: Interruptions | undefined;
   noted: Interruptions | undefined;
 }
 
-/** Calls `next` until it gives undefined, or the time is up. It may be stopped anywhere and called again, so it must change nothing. */
+/** Calls `next` until it gives undefined, or the time is up. It may be stopped anywhere, so it must change nothing. */
 export function runLimited<Item>(
   limiter: Limiter,
   kind: Limited,
@@ -50,8 +57,9 @@ export function runLimited<Item>(
   return items;
 }
 
-function limitMsOf({ electionTimeoutMs }: Limiter, kind: Limited): number {
-  return Math.ceil(LIMITS[kind] * electionTimeoutMs);
+export function limitMsOf({ electionTimeoutMs, isLenient }: Limiter, kind: Limited): number {
+  const isLong = kind === 'slowCommand' || kind === 'slowReads';
+  return Math.ceil((isLenient && isLong ? LENIENT_LIMIT : LIMITS[kind]) * electionTimeoutMs);
 }
 
 export function tooSlow(limiter: Limiter, kind: Limited): Refused {

@@ -32,7 +32,7 @@ let fastest: Evaluate | undefined;
  */
 export function timeLimitOf(limitMs: number, given?: Evaluate): TimeLimit {
   return (work) => {
-    const evaluate = given ?? (fastest ??= byInspector() ?? byVm());
+    const evaluate = given ?? fastestEvaluate();
     for (const ms of [limitMs, Math.ceil(limitMs * SHORT_TRY)]) {
       for (let tries = 1; ; tries += 1) {
         const before = process.cpuUsage();
@@ -44,6 +44,15 @@ export function timeLimitOf(limitMs: number, given?: Evaluate): TimeLimit {
     }
     return false;
   };
+}
+
+/** Runs work once, for a caller that must know when it ends at the latest. */
+export function strictTimeLimitOf(limitMs: number): TimeLimit {
+  return (work) => completes(work, fastestEvaluate(), limitMs);
+}
+
+function fastestEvaluate(): Evaluate {
+  return (fastest ??= byInspector() ?? byVm());
 }
 
 function completes(work: () => void, evaluate: Evaluate, limitMs: number): boolean {

@@ -20,7 +20,7 @@ import type { ClusterVersion } from '../../core/versions/cluster-version.js';
 import type { Deployment } from '../../sim/system/system.js';
 import type { HeapAdvice, HeapGuard } from '../host/heap-watch.js';
 import type { Host } from '../host/host.js';
-import { isDebugged, timeLimitOf } from '../host/time-limit.js';
+import { isDebugged, strictTimeLimitOf } from '../host/time-limit.js';
 import { formatAddress } from '../support/address.js';
 import { heapLimit } from '../support/memory-limit.js';
 import { StartRefused } from '../support/start-refused.js';
@@ -142,7 +142,7 @@ export function replicatedHosting(
         node,
         founders,
         // Under a debugger, the code may be paused for any time.
-        timeLimitOf: isDebugged() ? undefined : timeLimitOf,
+        timeLimitOf: isDebugged() ? undefined : strictTimeLimitOf,
         host: { clusterVersion, heap: { limitBytes: heapLimit() } },
         tuning: { ...tuning, acceptsOtherState: process.env['WAVETANK_ACCEPT_OTHER_STATE'] === '1' },
       }),

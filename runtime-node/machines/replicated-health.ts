@@ -9,6 +9,7 @@ import type { Refused } from '../../core/replicated/protocol.js';
 import { bytesOfState } from '../../core/replicated/replica.js';
 import { roomOf, type Room } from '../../core/replicated/room.js';
 import { nodeOf } from '../../core/replicated/roster.js';
+import { problemWithShape, type Shape } from '../../core/replicated/shape.js';
 import type { ReplicatedState } from '../../core/replicated/state.js';
 import { gauge, type MetricFamily } from '../support/exposition.js';
 import type { Log } from '../support/log.js';
@@ -80,6 +81,7 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
   const loggedAt = new Map<string, number>();
   const said = { leader: NO_NODE, version: 0 };
   let ownRefusal: Lead['ownRefusal'];
+  let shape: Shape | undefined;
   let droppedEarly: number | undefined;
   const report = (level: 'warn' | 'error', event: string, text: string): void => {
     if (performance.now() - (loggedAt.get(event) ?? -Infinity) < REPEAT_MS) return;
@@ -106,6 +108,9 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
         `version ${replica.version} applies commands${replica.version < version ? `, until all nodes have version ${version}` : ''}`,
       );
     said.version = replica.version;
+    const otherShape = replica.service?.shape === shape ? undefined : problemWithShape(code, replica);
+    if (otherShape !== undefined) report('warn', 'other-shape', otherShape);
+    shape = replica.service?.shape;
     const { maxBytes, safeBytes } = roomNow(code, state);
     if (bytesOfState(replica) > safeBytes)
       report(

@@ -99,8 +99,8 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
       drawSettings(below, { hasPrevious: code.previous !== undefined, mayBeginOld: checksNode }),
     paceMs: () => PACE_MS,
     assumes: { disks: 'empty or older', maxClockErrorMs: PACE_MS },
-    machine: (member) => simulatedNode(firstCode(code, member.settings), member),
-    laterVersions: [(member) => simulatedNode(code, member)],
+    machine: (member) => simulatedNode(firstCode(code, member.settings), member, checksNode),
+    laterVersions: [(member) => simulatedNode(code, member, checksNode)],
     leads: ({ raft }) => raft.role === 'leader',
     clients: {
       ask: (_client, _number, below) => ({
@@ -151,9 +151,16 @@ const PENDING: HostFacts = { ...FINALIZED, clusterVersion: 6 };
 /** One turn in this many runs out of time after its first command. */
 const SHORT_TURNS = 8;
 
+/** A long turn delays an election, and can show no bug of the user. */
+function interruptionsOf(entropy: number, hasLongTurns: boolean): Interrupted['interruptions'] {
+  if (entropy % SHORT_TURNS === 0) return { commands: 1 };
+  return hasLongTurns && entropy % SHORT_TURNS === 1 ? { commands: 0, reads: 0 } : undefined;
+}
+
 function simulatedNode(
   code: TestedCode,
   { node, nodes, settings }: { readonly node: number; readonly nodes: number; readonly settings: Settings },
+  checksNode: boolean,
 ): ReplicatedMachine {
   const { script, timeScale, resultsAtMs } = settings;
   const machine = createReplicatedMachine({
@@ -175,7 +182,7 @@ function simulatedNode(
       const own: typeof turn & Interrupted = {
         ...turn,
         now: scaled(turn.now, turn.events.find((event) => event.type === 'RequestReceived')?.request),
-        interruptions: turn.entropy % SHORT_TURNS === 0 ? { commands: 1 } : undefined,
+        interruptions: interruptionsOf(turn.entropy, checksNode && script === undefined && resultsAtMs === 0),
       };
       const finalizes =
         state.host?.clusterVersion === PENDING.clusterVersion &&

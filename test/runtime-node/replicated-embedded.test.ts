@@ -55,7 +55,7 @@ async function optionsOfTest() {
     folder,
     dataFolder: join(folder, 'data'),
     timeoutMs: 600_000,
-    tuning: { electionTimeoutMs: 100, heartbeatIntervalMs: 20 },
+    tuning: { electionTimeoutMs: 300, heartbeatIntervalMs: 20 },
   };
 }
 

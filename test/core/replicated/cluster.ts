@@ -92,6 +92,8 @@ export function handCluster(
     delays: (_from: number, _to: number, _message: Message): number[] => [0],
     syncMs: (_node: number) => 0,
     interrupted: {} as Interrupted,
+    /** A node that takes no turn. Its events wait. */
+    blocked: 0,
     time: () => time,
     /** Lets time pass in which no node takes a turn. */
     pause: (ms: number) => void (time += ms),
@@ -123,9 +125,11 @@ export function handCluster(
     },
     run(ms: number, isDone = () => false) {
       for (const end = time + ms; time < end && !isDone(); time += 5) {
-        const due = queue.filter(({ at }) => at <= time);
-        queue = queue.filter(({ at }) => at > time);
+        const isDue = ({ at, node }: (typeof queue)[number]) => at <= time && node !== cluster.blocked;
+        const due = queue.filter(isDue);
+        queue = queue.filter((each) => !isDue(each));
         for (const [node, { machine, state }] of nodes) {
+          if (node === cluster.blocked) continue;
           const events = due.filter((each) => each.node === node).map(({ event }) => event);
           if ((state.timerAt ?? Infinity) <= time) events.push({ type: 'TimerFired' });
           if (events.length > 0)

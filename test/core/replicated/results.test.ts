@@ -119,22 +119,11 @@ describe('when the time is up', () => {
   it('a command or a read that had all of it is refused', () => {
     const cluster = finalizedCluster();
     const slow = { code: 'handlerFailed', reason: expect.stringContaining('did not return') };
-    cluster.interrupted = { interruptions: { commands: 0, reads: 0 } };
+    cluster.interrupted = { interruptions: { commands: 0, reads: 0, slowCommand: 0, slowReads: 0 } };
 
     expect([cluster.ask({ command: ['a', 1] }), cluster.ask({ read: 'count' })]).toMatchObject([slow, slow]);
     cluster.interrupted = {};
     expect(cluster.ask({ command: ['a', 1] })).toEqual(done(1));
-  });
-
-  it('a command that is slow only at first gets another turn', () => {
-    const cluster = finalizedCluster();
-    cluster.interrupted = { interruptions: { commands: 0 } };
-    const answer = cluster.begin({ command: ['a', 1] });
-    cluster.run(5);
-    cluster.interrupted = {};
-    cluster.run(100);
-
-    expect(answer()).toEqual(done(1));
   });
 
   it('the rest of a batch runs later, also under another leader', () => {
@@ -167,16 +156,68 @@ it('the requests that wait at the leader have a limit', () => {
   expect(answers.map((answer) => answer()?.type)).toEqual(['Done', 'Done', 'Retry']);
 });
 
-it('a command that writes too much is refused', () => {
-  const apply = ({ values }: typeof map.definition.initial) => {
-    for (const key of 'abcdef') values.set(key, 'x'.repeat(3 << 20));
-    return 0;
-  };
-  const cluster = finalizedCluster(defineReplicated({ ...map.definition, apply }), {}, 1);
+it('a command whose timers are too large for an entry is refused', () => {
+  const system = defineReplicated({
+    name: 'timers',
+    initial: {},
+    apply(_, __: string, { after }) {
+      for (let i = 0; i < 90; i += 1) after(60_000, 'x'.repeat(200_000));
+    },
+  });
 
-  expect(cluster.ask({ command: 1 })).toMatchObject({
-    code: 'limitReached',
-    reason: expect.stringContaining('fewer entries'),
+  expect(finalizedCluster(system, {}, 1).ask({ command: '' })).toMatchObject({ code: 'limitReached' });
+});
+
+describe('a command that writes more than an entry holds', () => {
+  const filling = defineReplicated({
+    ...map.definition,
+    apply(state, [key, count]: readonly [string, unknown?]) {
+      for (let i = 0; i < Number(count); i += 1) state.values.set(key + i, 'x'.repeat(100));
+      return state.values.size;
+    },
+  });
+  const large = {
+    ...batch,
+    commands: [
+      ['a', 1],
+      ['b', 100],
+      ['c', 1],
+    ],
+  };
+  const whole = { outcomes: [1, 101, 102].map(done) };
+  const stagedAt = (cluster: Cluster, node: number) => cluster.state(node).replica?.service?.staged.rows.size;
+
+  function halfStaged() {
+    const cluster = finalizedCluster(filling, { partBytes: 100, snapshotAfterBytes: 1 });
+    const answer = cluster.begin(large);
+    cluster.run(1_000, () => stagedAt(cluster, 2) === 3);
+    expect([cluster.ask({ read: 'keys' }), answer()]).toEqual([done(['a0']), undefined]);
+    return { cluster, answer };
+  }
+
+  it('takes effect whole and once, while a follower restarts and the members change', () => {
+    const { cluster, answer } = halfStaged();
+    cluster.start(2);
+    cluster.begin({ change: { add: [simulatedMember(4, 'learner')], promote: [], remove: [] } });
+    cluster.run(5_000);
+
+    expect([answer(), cluster.ask(large)]).toMatchObject([whole, whole]);
+    expect([digestsOf(cluster).size, stagedAt(cluster, 2), cluster.state(1).replica?.roster.length]).toEqual([
+      1, 0, 4,
+    ]);
+  });
+
+  it('leaves nothing if its leader is cut off, and runs again for a retry', () => {
+    const { cluster, answer } = halfStaged();
+    isolate(cluster, 1);
+    cluster.run(5_000);
+
+    expect([answer()?.type, stagedAt(cluster, 2), cluster.ask({ read: 'keys' })]).toEqual([
+      'Retry',
+      0,
+      done(['a0']),
+    ]);
+    expect(cluster.ask(large)).toMatchObject(whole);
   });
 });
 
@@ -209,6 +250,17 @@ describe('the upgrade from release 0.5.0', () => {
     cluster.run(5_000, () => cluster.leader() > 0);
 
     expect([cluster.ask(keyed)?.type, cluster.ask(keyed)]).toEqual(['Retry', done(1)]);
+  });
+
+  it('leaves a longer time limit, and lets another shape start', () => {
+    const cluster = pending();
+    cluster.ask(keyed);
+    cluster.begin({ host: { clusterVersion: 7 } });
+    cluster.run(2_000);
+    restart(cluster, ALL, defineReplicated({ name: 'map', initial: { more: 0 }, apply: () => 0 }));
+    cluster.interrupted = { interruptions: { commands: 0, slowCommand: 0 } };
+
+    expect(cluster.ask({ command: 1 })).toMatchObject({ reason: expect.stringContaining('within 30000 ms') });
   });
 
   it('leaves a context that a program can store', () => {
@@ -284,6 +336,14 @@ it.each([
   const changed = defineReplicated({ name: 'map', initial, apply: () => 0 });
 
   expect(() => finalizedCluster().start(2, changed)).toThrow(reason);
+});
+
+it('a node with an empty folder and another shape stops when it gets the data', () => {
+  const cluster = finalizedCluster();
+  cluster.disks.delete(3);
+  cluster.start(3, defineReplicated({ name: 'map', initial: {}, apply: () => 0 }));
+
+  expect(() => cluster.run(10_000)).toThrow('values is gone');
 });
 
 describe('a migration in batches', () => {

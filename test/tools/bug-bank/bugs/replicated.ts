@@ -109,9 +109,29 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/replicated/room.ts', '1 / 64', '1'),
     ),
     bug(
-      'replicated-one-try',
-      "a new leader's first scan is refused",
-      edit('core/replicated/proposing.ts', 'TRIES = 3', 'TRIES = 1'),
+      'replicated-large-not-alone',
+      'a large result after another command stays in one entry',
+      edit('core/replicated/proposing.ts', 'draft !== first &&', 'false &&'),
+    ),
+    bug(
+      'replicated-large-not-applied',
+      'followers leave out the batches of a large result',
+      edit('core/replicated/results.ts', 'isStaged === true', 'false'),
+    ),
+    bug(
+      'replicated-large-left-over',
+      'a new leader keeps the batches of a large result',
+      edit('core/replicated/migration.ts', 'service.staged.rows.size > 0', 'false'),
+    ),
+    bug(
+      'replicated-upgraded-is-strict',
+      'a cluster of release 0.5.0 gets the new limits',
+      edit('core/replicated/results.ts', 'before.now > 0', 'false'),
+    ),
+    bug(
+      'replicated-shape-only-at-start',
+      'a node with another shape joins',
+      edit('core/replicated/machine.ts', '!== before?.replica?.service?.shape', '&& before === undefined'),
     ),
     bug(
       'replicated-stale-tip',
@@ -160,7 +180,7 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-changes-unbounded',
       'a command writes more than a frame holds',
-      edit('core/replicated/code.ts', 'changed > MAX_CHANGE_BYTES', 'false'),
+      edit('core/replicated/code.ts', 'askBytes > MAX_ASK_BYTES', 'false'),
     ),
     bug(
       'replicated-results-early',
@@ -221,6 +241,33 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
       'replicated-migration-after-rollback',
       'a migration stops a node that has gone back',
       edit('core/replicated/migration.ts', '|| hasGoneBack', ''),
+    ),
+  ],
+  'test/core/replicated/long-turns.test.ts': [
+    bug(
+      'replicated-slow-refused',
+      'a slow command gets no long turn',
+      edit('core/replicated/proposing.ts', 'completed === undefined && !hasSlowCommand', 'false'),
+    ),
+    bug(
+      'replicated-long-turn-election',
+      'followers campaign during a long turn',
+      edit('core/replicated/long-turns.ts', 'heard?.busyMs !== undefined', 'false'),
+    ),
+    bug(
+      'replicated-long-turn-steps-down',
+      'a leader steps down after a long turn',
+      edit('core/replicated/long-turns.ts', 'now.monotonic + RECOVERY *', '0 *'),
+    ),
+    bug(
+      'replicated-hung-read-repeated',
+      'each retry of a read that hangs blocks the leader',
+      edit('core/replicated/reads.ts', '{ hungReads: hung }', '{}'),
+    ),
+    bug(
+      'replicated-slow-reads-unbounded',
+      'any number of slow reads wait',
+      edit('core/replicated/reads.ts', '4_096', 'Infinity'),
     ),
   ],
   'test/core/replicated/agenda.test.ts': [

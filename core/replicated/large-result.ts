@@ -1,0 +1,44 @@
+/**
+ * A command whose rows are too many for one entry. The leader proposes them in batches, which the replicas only keep, as for a
+ * migration. The last entry has the command and applies them. No other command runs meanwhile, and a new leader drops the batches.
+ */
+
+import { fifoToArray } from '../collections/fifo.js';
+import type { Draft } from './deciding.js';
+import type { LargeResult } from './lead.js';
+import { bytesOfPatch } from './patch.js';
+import type { Replica } from './replica.js';
+import { beginEntry, keepOutcomes, type Heading, type Served } from './results.js';
+import type { Tuning } from './state.js';
+import { EMPTY_TABLE } from './table.js';
+
+/** A batch has this size. A command that writes more gets an entry for itself. */
+export function batchBytesOf({ partBytes }: Tuning): number {
+  return 8 * partBytes;
+}
+
+/** Undefined if the draft fits into one entry. */
+export function largeResultOf(draft: Draft, heading: Heading, tuning: Tuning): LargeResult | undefined {
+  if (draft.bytes <= batchBytesOf(tuning)) return undefined;
+  const [handled] = fifoToArray(draft.decisions);
+  const [decided] = handled?.commands ?? [];
+  if (handled === undefined || decided?.patch === undefined) return undefined;
+  const { patch } = decided;
+  if (patch.edits.length < 2 || bytesOfPatch(patch) <= batchBytesOf(tuning)) return undefined;
+  return {
+    heading,
+    edits: patch.edits,
+    handled: { ...handled, commands: [{ ...decided, patch: { ...patch, edits: [] }, isStaged: true }] },
+    contents: draft.replica.contents,
+    agenda: draft.replica.service.agenda,
+    answers: fifoToArray(draft.answers),
+  };
+}
+
+/** The replica after the last entry. The members may have changed since the command ran. */
+export function withLargeResult(tip: Replica, index: number, large: LargeResult): Served {
+  const { heading, handled, contents, agenda } = large;
+  const begun = beginEntry(tip, heading);
+  const service = { ...begun.service, agenda, staged: EMPTY_TABLE };
+  return keepOutcomes({ ...begun, now: handled.now, contents, service }, index, heading, handled);
+}
