@@ -14,10 +14,15 @@ import type { AttemptReport } from './protocol.js';
 import type { Work } from './state.js';
 import { valueIn, type Table } from './table.js';
 
-/** The effect of the version that has made the call, which fits its input. Without that version, it is that of the next one. */
-export function effectFor(code: Code | undefined, call: EffectCall): Effect | undefined {
-  if (code === undefined || code.version < call.version) return undefined;
-  return effectFor(code.previous, call) ?? code.effects.find(({ name }) => name === call.to);
+/** The effects of this version and the later ones. The first of each name fits the calls of that version best. */
+export function effectsFrom(code: Code | undefined, version: number = 0): readonly Effect[] {
+  return code === undefined || code.version < version
+    ? []
+    : [...effectsFrom(code.previous, version), ...code.effects];
+}
+
+export function effectFor(code: Code, { to, version }: EffectCall): Effect | undefined {
+  return effectsFrom(code, version).find(({ name }) => name === to);
 }
 
 /** @param isDue whether the times have advanced, so that pauses and attempts may have ended. */

@@ -1,6 +1,7 @@
 /** The leader's work at the end of a turn. It makes at most one entry, from requests, due timers, results of effects, or a migration. */
 
 import { emptyFifo, fifoPeek, fifoPush, fifoToArray } from '../collections/fifo.js';
+import { finish, mixText } from '../data/digest.js';
 import { writeValue } from '../data/tagged-json.js';
 import { entryAt } from '../raft/log.js';
 import { propose } from '../raft/replication.js';
@@ -142,7 +143,10 @@ function deciderOf(work: Work, tip: Replica, clock: Clock): Decider {
   const heading: Heading = {
     now: Math.max(tip.now, clock.due.now, wallOfMajority(work)),
     clockMs: clock.ms,
-    leader: `${raft.self.toString(36)}-${raft.term}`,
+    // Two restores of one backup may have the same members and terms.
+    leader: [raft.self, finish(mixText(0, work.state.run)), raft.term]
+      .map((part) => part.toString(36))
+      .join('-'),
     maxSessionBytes,
     maxKeyBytes,
     keyMs: code.idempotencyKeyMs,

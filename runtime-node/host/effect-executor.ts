@@ -13,6 +13,8 @@ export interface Task {
   /** A description of the entity that made the call. */
   readonly caller: string;
   readonly input: Uint8Array;
+  /** For a replicated service: the version of its code that made the call. */
+  readonly version?: number;
 }
 
 export interface Failure extends AttemptFailure {

@@ -18,6 +18,7 @@ import type { RosterMember } from '../../core/replicated/roster.js';
 import type { ReplicatedState, Tuning } from '../../core/replicated/state.js';
 import type { ClusterVersion } from '../../core/versions/cluster-version.js';
 import type { Deployment } from '../../sim/system/system.js';
+import type { Executor } from '../host/effect-executor.js';
 import type { HeapAdvice, HeapGuard } from '../host/heap-watch.js';
 import type { Host } from '../host/host.js';
 import { isDebugged, strictTimeLimitOf } from '../host/time-limit.js';
@@ -32,6 +33,7 @@ import type { ProcessOptions } from './process-options.js';
 import { createAttempts } from './replicated-effects.js';
 import { createHealthLog, replicatedMetrics, whyNotReady } from './replicated-health.js';
 import { MEMBER_ROUTES, statusOf } from './replicated-routes.js';
+import { acceptsOtherState } from './settings.js';
 
 export interface Hosting extends MachineRoutes {
   /** Part of the cluster's name, so that folders and peers of another kind are refused. */
@@ -45,6 +47,7 @@ export interface Hosting extends MachineRoutes {
   follow?(
     transport: PeerTransport,
     hostOf: () => AnyHost,
+    executor: Executor | undefined,
   ): { watch(state: unknown): void; readonly close: () => void };
   handOver?(host: AnyHost): Promise<void>;
   /** The members of the cluster, or why they are not known now. */
@@ -144,7 +147,7 @@ export function replicatedHosting(
         // Under a debugger, the code may be paused for any time.
         timeLimitOf: isDebugged() ? undefined : strictTimeLimitOf,
         host: { clusterVersion, heap: { limitBytes: heapLimit() } },
-        tuning: { ...tuning, acceptsOtherState: process.env['WAVETANK_ACCEPT_OTHER_STATE'] === '1' },
+        tuning: { ...tuning, acceptsOtherState: acceptsOtherState() },
       }),
     finalized: (host, clusterVersion) => tell(host, { clusterVersion }),
     heapGuard: (host) => ({
@@ -165,14 +168,14 @@ export function replicatedHosting(
     whyNotReady,
     routes: { ...MEMBER_ROUTES, ...OPERATOR_ROUTES },
     metrics: (state: ReplicatedState) => replicatedMetrics(code, state),
-    follow(transport, hostOf) {
+    follow(transport, hostOf, executor) {
       const addresses = createAddressBook({ node, peers, log }, transport);
       // The request fails only if the node is stopping.
       const report = (attempt: AttemptReport): void =>
         void hostOf()
           .request({ attempt })
           .catch(() => undefined);
-      const runAttempts = createAttempts(code, report, log);
+      const runAttempts = createAttempts(code, executor, report, log);
       const timer = setInterval(() => {
         addresses.look();
         listAddresses(hostOf(), addresses.unlisted());

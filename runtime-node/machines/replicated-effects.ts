@@ -1,11 +1,11 @@
-/** Runs the attempts of effects that the leader's state shows (`core/replicated/calls.ts`), in the node's own process. */
+/** Runs the attempts of effects that the leader's state shows (`core/replicated/calls.ts`). Without an executor, they run in this process. */
 
 import { utf8Bytes, utf8Text } from '../../core/data/utf8.js';
 import { effectFor, runningAttempts } from '../../core/replicated/calls.js';
 import type { Code } from '../../core/replicated/code.js';
 import type { Lead, OpenCall } from '../../core/replicated/lead.js';
 import type { AttemptReport } from '../../core/replicated/protocol.js';
-import { executorInProcess, type Abort, type Outcome } from '../host/effect-executor.js';
+import { executorInProcess, type Abort, type Executor, type Outcome } from '../host/effect-executor.js';
 import type { Log } from '../support/log.js';
 import { saySeldom } from '../support/rate-limited-log.js';
 
@@ -14,6 +14,7 @@ const LOG_EVERY_MS = 10_000;
 /** Returns a function to call after each turn. Without a `Lead`, it aborts all attempts. */
 export function createAttempts(
   code: Code,
+  executor: Executor | undefined,
   report: (attempt: AttemptReport) => void,
   log: Log,
 ): (lead: Lead | undefined) => void {
@@ -22,7 +23,7 @@ export function createAttempts(
   let known: Lead['calls'] | undefined;
 
   function begin(name: string, { call, failures }: OpenCall): Abort {
-    const { id, to, key } = call;
+    const { id, to, key, version } = call;
     const done = (outcome: Outcome): void => {
       if (outcome instanceof Uint8Array)
         return report({ id, failures, outcome: utf8Text(outcome) as string });
@@ -37,8 +38,8 @@ export function createAttempts(
     };
     const effect = effectFor(code, call);
     if (effect !== undefined)
-      return executorInProcess([effect]).run(
-        { effect: to, key, input: utf8Bytes(call.input), caller: code.name },
+      return (executor ?? executorInProcess([effect])).run(
+        { effect: to, key, input: utf8Bytes(call.input), caller: code.name, version },
         done,
       );
     const later = setImmediate(done, {

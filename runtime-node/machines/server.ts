@@ -3,10 +3,12 @@
 import { refusingBadRequests } from '../../core/machine/bad-requests.js';
 import { DEFAULT_REQUEST_TIMEOUT_MS } from '../../core/machine/tunable.js';
 import { nodeId } from '../../core/machine/units.js';
+import { effectsFrom } from '../../core/replicated/calls.js';
 import { codeIn } from '../../core/replicated/carried.js';
 import { MissingCode } from '../../core/replicated/code.js';
 import { CLUSTER_VERSION } from '../../core/versions/cluster-version.js';
 import type { AnySystem, System } from '../../sim/system/system.js';
+import type { Executor } from '../host/effect-executor.js';
 import { ownOverflow } from '../host/heap-overflow.js';
 import { heapFamilies, watchOwnHeap } from '../host/heap-watch.js';
 import { startHost } from '../host/host.js';
@@ -41,6 +43,8 @@ export interface MachineServerOptions extends ProcessOptions {
   readonly hasNoClientPort?: boolean;
   /** @internal */
   readonly openBackups?: ((host: AnyHost) => Promise<MachineBackups>) | undefined;
+  /** Starts the processes for the effects of a replicated service. @internal */
+  readonly startEffects?: (() => Executor & { readonly stop: () => Promise<void> }) | undefined;
   /** Settings by name: those of `HostTuning`, and for a replicated service the timeouts and limits of Raft. Others get a warning. */
   readonly tuning?: HostTuning | (HostTuning & Readonly<Record<string, unknown>>);
 }
@@ -149,7 +153,9 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       },
     });
     parts.add('transport', () => transport.close());
-    const members = hosting.follow?.(transport, () => host);
+    const effects = effectsFrom(code).length > 0 ? options.startEffects?.() : undefined;
+    parts.add('effect processes', effects?.stop);
+    const members = hosting.follow?.(transport, () => host, effects);
     parts.add('observers', members?.close);
     const machine = refusingBadRequests(hosting.machineAt(clusterVersion));
     let afterTurn = (): void => undefined;

@@ -62,3 +62,7 @@ export function hostSettingsOf(
 export function noEffectOf(what: string, isReplicated: boolean): string {
   return `${what} has no effect on ${isReplicated ? 'a replicated service' : 'a machine of your own'}: leave it out`;
 }
+
+export function acceptsOtherState(): boolean {
+  return process.env['WAVETANK_ACCEPT_OTHER_STATE'] === '1';
+}

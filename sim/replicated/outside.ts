@@ -2,7 +2,7 @@
 
 import { utf8Bytes, utf8Text } from '../../core/data/utf8.js';
 import type { EffectCall } from '../../core/replicated/agenda.js';
-import { runningAttempts } from '../../core/replicated/calls.js';
+import { effectsFrom, runningAttempts } from '../../core/replicated/calls.js';
 import type { AttemptReport } from '../../core/replicated/protocol.js';
 import type { ReplicatedState } from '../../core/replicated/state.js';
 import { createFakes } from '../system/fakes.js';
@@ -36,9 +36,7 @@ export function createOutside(code: TestedCode, host: OutsideHost): Outside {
   const underWay = new Set<() => void>();
   let isOver = false;
   // All versions talk to one service, so they share the newest fake of each name.
-  const effects = new Map(
-    [...(code.previous?.effects ?? []), ...code.effects].map((effect) => [effect.name, effect]),
-  );
+  const effects = new Map(effectsFrom(code).map((effect) => [effect.name, effect]));
   const fakes = createFakes([...effects.values()], {
     seed: host.seed,
     properties: { pure: PURE, succeeds: AUTHORED },

@@ -52,7 +52,6 @@ function serviceWith(run: (key: string, signal: AbortSignal) => Promise<number> 
 async function optionsOfTest() {
   const folder = await temporaryFolder();
   return {
-    folder,
     dataFolder: join(folder, 'data'),
     timeoutMs: 600_000,
     tuning: { electionTimeoutMs: 300, heartbeatIntervalMs: 20 },
@@ -107,7 +106,7 @@ it('over HTTP, `apply` gets the caller of the access file, and a watch needs no 
   const options = await optionsOfTest();
   const port = defined((await freePorts(1))[0]);
   const token = tokenOf('ada');
-  const accessFile = join(options.folder, 'access.json');
+  const accessFile = join(options.dataFolder, '../access.json');
   writeFileSync(accessFile, accessJson({ ada: ['machine:ask'] }));
   await using node = await startReplicated(system, {
     ...options,
@@ -131,6 +130,7 @@ it('over HTTP, `apply` gets the caller of the access file, and a watch needs no 
 
 it.each<[object, string]>([
   [{ dataFolder: undefined }, 'and then { dataFolder }'],
+  [{ pears: new Map() }, 'no option "pears"'],
   [{ peers: { 1: 'a:1' } }, 'peers must be a Map'],
   [{ node: 2, peers: new Map([[1, { host: '127.0.0.1', port: 0 }]]) }, 'its address in `peers`'],
 ])('wrong options are refused (%#)', async (more, message) => {

@@ -16,9 +16,9 @@ const UNUSED: readonly string[] = [
   '--partitions',
   '--thread-balancing',
   '--zone',
-  '--effect-memory',
   '--allow-origin',
 ];
+const ONLY_REPLICATED: readonly string[] = ['--advertise', '--effect-memory'];
 /** Settings of the store that no release has accepted for a machine. */
 const REFUSED_SETTINGS: readonly string[] = ['entityReserveBytes'];
 
@@ -42,7 +42,9 @@ export function checkMachineFlags(
   if (refused !== undefined)
     refuseArguments(command, `${noEffectOf(`the setting ${refused}`, isReplicated)}.`);
   const given = givenFlags(command);
-  const unused = given.filter((flag) => UNUSED.includes(flag) || (flag === '--advertise' && !isReplicated));
+  const unused = given.filter(
+    (flag) => UNUSED.includes(flag) || (ONLY_REPLICATED.includes(flag) && !isReplicated),
+  );
   return [
     ...unused.map((flag) => noEffectOf(flag, isReplicated)),
     ...(given.includes('--memory')

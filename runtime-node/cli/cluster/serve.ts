@@ -124,8 +124,12 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     if (machine !== undefined) {
       const { startMachineServer } = await import('../../machines/server.js');
       const { openReplicatedBackups } = await import('../../store/replicated/backups.js');
+      const { childrenOf, startEffectProcesses } = await import('../../store/effects/processes.js');
+      const { effectProcesses } = options;
       const own = await startMachineServer(machine, {
         ...options,
+        startEffects:
+          effectProcesses && (() => startEffectProcesses(childrenOf(effectProcesses, options), log)),
         openBackups: codeIn(machine) && ((host) => openReplicatedBackups(machine.name, options, host)),
       });
       return stopOnSignals(async (othersGoOn) => {

@@ -6,6 +6,8 @@ import { closeSync, existsSync, fstatSync, readdirSync, readlinkSync, realpathSy
 import { Worker } from 'node:worker_threads';
 
 import { isEffect, type Effect } from '../../../core/machine/effect.js';
+import { effectsFrom } from '../../../core/replicated/calls.js';
+import { codeIn } from '../../../core/replicated/carried.js';
 import { ABORTED, failureIn, perform, type Outcome, type Task } from '../../host/effect-executor.js';
 import { saySeldom } from '../../support/rate-limited-log.js';
 import { guardOutput } from '../../support/terminal.js';
@@ -102,16 +104,17 @@ function onExit(code: number): void {
   endProcess({ reason: `was ended by process.exit(${code})`, ...where() });
 }
 
-async function load(): Promise<readonly Effect[]> {
+async function load(): Promise<(task: Task) => readonly Effect[]> {
   closeFilesIn(settings.dataFolder);
   const beats = await startWatchdog();
-  const { effects } = await readService(settings.file);
+  const { system, effects } = await readService(settings.file);
   // Moves our exit listener behind those of the user's file, because ours does not return.
   process.off('exit', onExit).on('exit', onExit);
   const beat = (): void => void Atomics.add(beats, 0, 1);
   beat();
   setInterval(beat, BEAT_EVERY_MS);
-  return effects.filter(isEffect);
+  const code = codeIn(system);
+  return ({ version }) => (code === undefined ? effects.filter(isEffect) : effectsFrom(code, version));
 }
 
 /** Closes the inherited files of LevelDB. Otherwise the files that it deletes would keep their disk space while this process lives. */
@@ -141,11 +144,11 @@ process.on('uncaughtException', (error) => onStray('an error was thrown and not 
 process.on('exit', onExit);
 // The watchdog thread also notices that the node is gone, but it may not have started yet.
 process.on('disconnect', () => endProcess({ reason: 'has closed its channel to the node' }));
-const effects = await load().catch((error: unknown) => fail('could not start', error));
+const effectsFor = await load().catch((error: unknown) => fail('could not start', error));
 process.on('message', (batch: Batch) =>
   send({ type: 'Taken' }, () => {
     batch.abort.forEach(abort);
-    for (const [number, task] of batch.start) start(effects, number, task);
+    for (const [number, task] of batch.start) start(effectsFor(task), number, task);
   }),
 );
 send({ type: 'Loaded' });

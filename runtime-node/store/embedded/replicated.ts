@@ -12,6 +12,29 @@ import { reasonOf } from '../../support/reason.js';
 import { StartRefused } from '../../support/start-refused.js';
 
 const ANY_PORT = { host: '127.0.0.1', port: 0 };
+const OPTIONS = Object.keys({
+  dataFolder: true,
+  timeoutMs: true,
+  cluster: true,
+  node: true,
+  peers: true,
+  seeds: true,
+  clientAddress: true,
+  peerAddress: true,
+  advertised: true,
+  tls: true,
+  adminApiKeys: true,
+  nodeAuth: true,
+  security: true,
+  log: true,
+  onFatal: true,
+  limits: true,
+  tuning: true,
+  record: true,
+} satisfies Record<
+  Exclude<keyof MachineServerOptions, 'hasNoClientPort' | 'openBackups' | 'startEffects'> | 'timeoutMs',
+  true
+>);
 const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
 
 /**
@@ -19,6 +42,7 @@ const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
  *
  * Without `node` and `peers`, the node is a cluster of its own. Without `clientAddress`, it serves no HTTP, which the commands of an
  * operator need. By default it logs nothing. `timeoutMs` is that of the client, whose first call waits for a leader.
+ * Effects run in this process too, so one that blocks or exits takes the node with it.
  *
  * @throws StartRefused with what is wrong and what to do.
  */
@@ -29,6 +53,9 @@ export async function startReplicated<State, Command, Reply, Reads, Input>(
   const code = codeIn(system);
   if (code === undefined || typeof options?.dataFolder !== 'string')
     throw new StartRefused('startReplicated takes what defineReplicated gave, and then { dataFolder }');
+  const stray = Object.keys(options).find((name) => !OPTIONS.includes(name));
+  if (stray !== undefined)
+    throw new StartRefused(`startReplicated has no option "${stray}"; the options are ${OPTIONS.join(', ')}`);
   const { node = 1, seeds, clientAddress } = options;
   const { peers = new Map(seeds === undefined ? [[node, options.peerAddress ?? ANY_PORT]] : []) } = options;
   if (!(peers instanceof Map))

@@ -7,6 +7,7 @@ import { RecoveryRefused } from '../../../core/recovery/survivors.js';
 import { MissingCode, type Code } from '../../../core/replicated/code.js';
 import type { Stored } from '../../../core/replicated/records.js';
 import { fullClusterName, REPLICATED } from '../../machines/cluster-name.js';
+import { acceptsOtherState } from '../../machines/settings.js';
 import { formatAddress, type Address } from '../../support/address.js';
 import type { LayoutOf } from '../recovery/old-folder.js';
 import { withOldFolders, type Recovery } from '../recovery/recovery.js';
@@ -29,9 +30,8 @@ export function openServiceRecovery(
     );
   };
   const addresses = new Map([...(peers ?? [])].map(([node, address]) => [node, formatAddress(address)]));
-  const acceptsOtherState = process.env['WAVETANK_ACCEPT_OTHER_STATE'] === '1';
   return withOldFolders({ paths, work, layoutOf }, (folders) => {
-    const recovered = recoverReplica(folders, { code, acceptsOtherState });
+    const recovered = recoverReplica(folders, { code, acceptsOtherState: acceptsOtherState() });
     const seed = randomBytes(16).toString('hex');
     return Promise.resolve({
       report: recovered.report,

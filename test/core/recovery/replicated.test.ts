@@ -1,11 +1,12 @@
 import { expect, it } from 'vitest';
+import { defineEffect } from '../../../core/machine/effect.js';
 import { recoverReplica } from '../../../core/recovery/replicated.js';
 import { codeIn } from '../../../core/replicated/carried.js';
 import type { Stored } from '../../../core/replicated/records.js';
 import { ownRecord, sharedRecords } from '../../../core/replicated/refounding.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { defined } from '../../support/defined.js';
-import { handCluster, map } from '../replicated/cluster.js';
+import { finalizedCluster, handCluster, map } from '../replicated/cluster.js';
 
 function folderOf(disks: ReadonlyMap<number, ReadonlyMap<string, Stored>>, node: number) {
   const stored = [...defined(disks.get(node))]
@@ -21,8 +22,9 @@ function refound(
   cluster: ReturnType<typeof handCluster>,
   state: ReturnType<typeof recover>,
   nodes: readonly number[],
+  voters = [1, 2, 3],
 ) {
-  const plan = { seed: 'new', voters: [1, 2, 3] };
+  const plan = { seed: 'new', voters };
   for (const node of nodes) {
     const changes = [...sharedRecords(state, plan), ownRecord(plan, node)].filter(
       (each) => each.type === 'Put',
@@ -51,6 +53,37 @@ it('keeps an acknowledged command that no folder knows to be committed, and does
   expect(cluster.ask({ read: 'keys' }, 1)).toMatchObject({ type: 'Retry' });
   expect(cluster.state(1).raft.log).toEqual(log);
   expect(() => recover([1, 2].map((node) => folderOf(cluster.disks, node)))).toThrow('different clusters');
+});
+
+it('keeps the key of an open call, and gives new calls other keys than any cluster before', () => {
+  const mail = defineEffect({
+    name: 'mail',
+    timeoutMs: 60_000,
+    run: (_: null) => Promise.resolve(0),
+    fake: { initial: {}, receive: () => 0 },
+  });
+  const system = defineReplicated({
+    name: 'mails',
+    initial: {},
+    effects: [mail],
+    apply: (_, __, { send }) => send(mail, null),
+  });
+  const cluster = finalizedCluster(system, {}, 1);
+  const keysAfterCommand = () => {
+    cluster.ask({ command: 1 });
+    return defined(cluster.state(1).lead).calls.map(({ call }) => call.key);
+  };
+  const [open] = keysAfterCommand();
+  const recovered = recover([folderOf(cluster.disks, 1)], system);
+
+  const keys = [keysAfterCommand()];
+  while (keys.length < 3) {
+    refound(cluster, recovered, [1], [1]);
+    keys.push(keysAfterCommand());
+  }
+
+  expect(keys.map(([first]) => first)).toEqual([open, open, open]);
+  expect(new Set(keys.flat()).size).toBe(4);
 });
 
 it('does not count an older copy for a majority', () => {
