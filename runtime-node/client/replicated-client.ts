@@ -14,13 +14,18 @@ import { openMachineNodes, type MachineNodes } from './machine-nodes.js';
 import { askNodes, type Heard } from './machine-request.js';
 import { sleepUnlessAborted } from './retry-policy.js';
 
-/** The input of a read, and the options. A read that takes only the time has an input without a type. @opaque */
-export type ReadArguments<Read> = Read extends (state: never, input: infer Input, context: never) => unknown
+/** The input of a read, and the options. @opaque */
+export type ReadArguments<Read> = Read extends (state: never, input: infer Input) => unknown
   ? undefined extends Input
     ? [input?: Input, options?: CallOptions]
-    : [Input] extends [never]
-      ? [input?: undefined, options?: CallOptions]
-      : [input: Input, options?: CallOptions]
+    : [input: Input, options?: CallOptions]
+  : never;
+
+/** What a read returns, or its function of the time. @opaque */
+export type ReadAnswer<Read> = Read extends (...given: never) => infer Output
+  ? Output extends (context: never) => infer Timed
+    ? Timed
+    : Output
   : never;
 
 /** A client of a replicated state machine. Its methods throw `WavetankError`. */
@@ -35,7 +40,7 @@ export interface ReplicatedClient<Command, Reply, Reads>
       watch<Name extends keyof Reads & string>(
         name: Name,
         ...rest: ReadArguments<Reads[Name]>
-      ): AsyncGenerator<Reads[Name] extends (...given: never) => infer Output ? Output : never, void>;
+      ): AsyncGenerator<ReadAnswer<Reads[Name]>, void>;
     }> {
   /**
    * Applies a command once, however often the client must send it. With an `idempotencyKey`, another call with that key gets the
@@ -46,7 +51,7 @@ export interface ReplicatedClient<Command, Reply, Reads>
   read<Name extends keyof Reads & string>(
     name: Name,
     ...rest: ReadArguments<Reads[Name]>
-  ): Promise<Reads[Name] extends (...given: never) => infer Output ? Output : never>;
+  ): Promise<ReadAnswer<Reads[Name]>>;
   close(): Promise<void>;
 }
 

@@ -1,5 +1,6 @@
 /** Makes a system of a user's state machine on Wavetank's Raft. `runtime-node/docs/replicated.md` is its guide. */
 
+import { carrying } from '../../core/machine/definition-fields.js';
 import type { Clocks } from '../../core/machine/machine.js';
 import { wallMs } from '../../core/machine/units.js';
 import { carryingCode } from '../../core/replicated/carried.js';
@@ -23,6 +24,7 @@ import { EPOCH_MS } from '../world/clock.js';
 import { replicatedAbstraction } from './abstraction.js';
 import {
   codeOf,
+  warningsOfAdded,
   type AnyDefinition,
   type ReadsOf,
   type Replicated,
@@ -73,6 +75,7 @@ export function defineReplicated<
     `version ${untested.version} of "${code.name}" has no \`commands\`, so the simulator has nothing to send. Give it an arbitrary of fast-check`;
   return {
     ...refusing(replicatedSystem(code, false), mistake),
+    ...carrying([], warningsOfAdded(code.definition)),
     definition: inherited,
   } as unknown as Replicated<State, Command, Reply, Reads, Input>;
 }

@@ -21,9 +21,16 @@ import { FAILURE_OPTIONS, type FailureOptions } from '../system/accept.js';
 import { CHECK_KINDS, problemWithAddedChecks } from '../system/checks.js';
 import type { AnySystem } from '../system/system.js';
 
-/** The reads of a replicated state machine, by name. Each may take one input, and gets the time in milliseconds since 1970. */
+/** The reads of a replicated state machine, by name. Each may take one input. One that needs the time returns a function, which gets `{ now }`. */
 export type ReadsOf<State> = Readonly<
-  Record<string, (state: State, input: never, context: { readonly now: number }) => unknown>
+  // The result may be anything. `unknown` would give that function's argument no type.
+  Record<
+    string,
+    (
+      state: State,
+      input: never,
+    ) => ((context: { readonly now: number }) => unknown) | NonNullable<unknown> | null | undefined
+  >
 >;
 
 /** The argument of `defineReplicated`. */
@@ -179,12 +186,20 @@ export function codeOf(definition: AnyDefinition): TestedCode {
     definition,
     initial: closeContents(definition.initial),
     apply: definition.apply.bind(definition),
-    reads: new Map(
-      Object.entries(reads).map(([read, run]) => [read, run.bind(reads)]),
-    ) as unknown as Code['reads'],
+    reads: new Map(Object.entries(reads).map(([read, run]) => [read, withTime(run.bind(reads))])),
     migrate: definition.migrate?.bind(definition) ?? ((old) => old),
     migrateCommand: definition.migrateCommand?.bind(definition) ?? ((old) => old),
     previous: codeIn(definition.previous) as TestedCode | undefined,
+  };
+}
+
+/** A third argument would reach the optional parameters of programs of release 0.5.0. No read of theirs could return a function. */
+function withTime(
+  read: (state: OpenState, input: never) => unknown,
+): (state: OpenState, input: unknown, context: object) => unknown {
+  return (state, input, context) => {
+    const result = read(state, input as never);
+    return typeof result === 'function' ? (result as (context: object) => unknown)(context) : result;
   };
 }
 
@@ -222,7 +237,6 @@ function problemWith(definition: AnyDefinition): string | undefined {
     problemWithSchema(definition.schema, 'schema') ??
     problemWithCount('version', version, Number.MAX_SAFE_INTEGER) ??
     problemWithCount('maxBytes', maxBytes, MAX_STATE_BYTES) ??
-    problemWithAdded(addedFieldsOf(definition)) ??
     problemWithPrevious(definition) ??
     problemWithInitial(definition.initial, maxBytes)
   );
@@ -230,14 +244,19 @@ function problemWith(definition: AnyDefinition): string | undefined {
 
 /** A definition of release 0.5.0 could keep its own data under these names, and still may. */
 function addedFieldsOf(definition: AnyDefinition): AddedFields {
-  const read = unknownFields(definition.name, definition, []).flatMap(({ field, isRead }) =>
-    isRead ? field : [],
-  );
-  const isOwn = (field: keyof AddedFields): boolean =>
-    read.includes(field) && problemWithAdded({ [field]: definition[field] }) !== undefined;
+  const fields = ADDED_FIELDS.map((field) => [field, definition[field]] as const);
   return Object.fromEntries(
-    ADDED_FIELDS.filter((field) => !isOwn(field)).map((field) => [field, definition[field]]),
+    fields.filter(([field, value]) => problemWithAdded({ [field]: value }) === undefined),
   );
+}
+
+export function warningsOfAdded(definition: AnyDefinition): readonly string[] {
+  return ADDED_FIELDS.flatMap((field) => {
+    const problem = problemWithAdded({ [field]: definition[field] });
+    return problem === undefined
+      ? []
+      : `${definition.name}: "${field}" is ignored: ${problem}. If the field is your own, rename it`;
+  });
 }
 
 function problemWithAdded({ effects = [], idempotencyKeyMs = 1, callers }: AddedFields): string | undefined {

@@ -49,10 +49,10 @@ export function drawCaller({ callers }: TestedCode, seed: number): Caller | unde
     : (drawFrom('`callers`', callers, () => ({}), seed)[0] as Caller);
 }
 
-/** The reads that take no input, or have a generator for it. A read that takes the time must declare an input, and may not need it. */
+/** The reads that take no input, or have a generator for it. */
 export function drawnReads({ reads = {}, inputs = {} }: AnyDefinition): readonly string[] {
   return Object.entries(reads).flatMap(([name, read]) =>
-    read.length !== 2 || Object.hasOwn(inputs, name) ? name : [],
+    read.length < 2 || Object.hasOwn(inputs, name) ? name : [],
   );
 }
 

@@ -41,7 +41,10 @@ function serviceWith(run: (key: string, signal: AbortSignal) => Promise<number> 
     },
     reads: {
       sum: ({ sum }) => sum,
-      time: (_, __, { now }) => now,
+      time:
+        () =>
+        ({ now }) =>
+          now,
       loop(state) {
         for (;;) state.sum += 1;
       },

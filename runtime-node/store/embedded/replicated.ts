@@ -10,6 +10,7 @@ import { connect, type ReplicatedClient } from '../../client/replicated-client.j
 import type { MachineServer, MachineServerOptions } from '../../machines/server.js';
 import { reasonOf } from '../../support/reason.js';
 import { StartRefused } from '../../support/start-refused.js';
+import { printWarnings } from '../definition-warnings.js';
 
 const ANY_PORT = { host: '127.0.0.1', port: 0 };
 const OPTIONS = Object.keys({
@@ -56,6 +57,7 @@ export async function startReplicated<State, Command, Reply, Reads, Input>(
   const stray = Object.keys(options).find((name) => !OPTIONS.includes(name));
   if (stray !== undefined)
     throw new StartRefused(`startReplicated has no option "${stray}"; the options are ${OPTIONS.join(', ')}`);
+  printWarnings([system]);
   const { node = 1, seeds, clientAddress } = options;
   const { peers = new Map(seeds === undefined ? [[node, options.peerAddress ?? ANY_PORT]] : []) } = options;
   if (!(peers instanceof Map))

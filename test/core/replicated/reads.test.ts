@@ -52,11 +52,26 @@ it('a read gets the time, and its watch needs no command', () => {
       name: 'clock',
       initial: {},
       apply: () => 0,
-      reads: { second: (_, __, { now }) => Math.floor(now / 1_000) },
+      reads: {
+        second:
+          () =>
+          ({ now }) =>
+            Math.floor(now / 1_000),
+      },
     }),
   );
 
   expect(cluster.ask(watchOf(cluster, 'second'))).toMatchObject(done(4));
+});
+
+it('an optional parameter of a read keeps its default', () => {
+  const reads = {
+    page: (_: object, from: number, size: number = 10): unknown => from + size,
+    none: (): void => undefined,
+  };
+  const cluster = finalizedCluster(defineReplicated({ name: 'pages', initial: {}, apply: () => 0, reads }));
+
+  expect(cluster.ask({ read: 'page', input: 5 })).toEqual(done(15));
 });
 
 it('watches beyond the limit are answered at once, and none is kept after its time', () => {

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { warningsOf } from '../../../core/machine/definition-fields.js';
 import { codeIn } from '../../../core/replicated/carried.js';
 import { runSystem, shrinkRun, type AnySystem } from '../../../sim/index.js';
 import { defineReplicated, replicatedSystem } from '../../../sim/replicated/define.js';
@@ -159,12 +160,17 @@ it.each<[object, string]>([
   [{ inputs: { cuont: fc.nat() } }, 'inputs has "cuont"'],
   [{ previous: first }, 'this version must be higher'],
   [{ version: 2, previous: base }, 'what defineReplicated gave'],
-  [{ effects: [{}] }, 'what defineEffect gave'],
-  [{ idempotencyKeyMs: 0 }, 'idempotencyKeyMs must be'],
-  [{ callers: ['ada'] }, 'callers must be an arbitrary'],
   [{ maxBytes: 2 ** 30 }, 'maxBytes must be'],
 ])('a wrong definition is refused (%#)', (more, message) => {
   expect(() => defineReplicated({ ...base, ...more })).toThrow(message);
+});
+
+it.each<[object, string]>([
+  [{ effects: [{}] }, 'what defineEffect gave'],
+  [{ idempotencyKeyMs: 0 }, 'idempotencyKeyMs must be'],
+  [{ callers: ['ada'] }, 'callers must be an arbitrary'],
+])('a field that release 0.5.0 left to the user only gets a warning (%#)', (more, message) => {
+  expect(warningsOf(defineReplicated({ ...base, ...more }))).toEqual([expect.stringContaining(message)]);
 });
 
 it('a report numbers each command with its line in the trace, and has the same clock for faults', () => {

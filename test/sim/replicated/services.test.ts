@@ -41,7 +41,10 @@ const shop = defineReplicated({
   },
   reads: {
     paid: ({ paid }) => paid,
-    ages: ({ orders }, _, { now }) => [...orders.values()].map((at) => now - at),
+    ages:
+      ({ orders }) =>
+      ({ now }) =>
+        [...orders.values()].map((at) => now - at),
   },
   commands: fc.record({ type: fc.constantFrom('Order', 'Cancel', 'Tick'), id: fc.nat(5) }),
   eventually: { 'no order stays': ({ orders }) => orders.size === 0 },
