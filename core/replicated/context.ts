@@ -77,6 +77,8 @@ export function openContext(
   }
 
   function after(ms: number, later: unknown, name?: string): void {
+    if (typeof ms !== 'number')
+      throw new TypeError(`after takes a number of milliseconds, but got the type ${typeof ms}`);
     checkDelay(ms);
     setTimer({ now: now + Math.ceil(ms), clockMs: clockMs + Math.ceil(ms) }, later, name);
   }

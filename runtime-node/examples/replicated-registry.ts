@@ -13,9 +13,17 @@ type Command =
 const anyId = fc.constantFrom('a', 'b', 'c');
 const anyService = fc.constantFrom('web', 'mail');
 
+/** Only a timer may send `Expire`. A schema of Zod or Valibot can check the other fields too. */
+function validate(given: unknown) {
+  const value = given as Command | null;
+  const isKnown = value?.type === 'Renew' || value?.type === 'Leave';
+  return isKnown ? { value } : { issues: [{ message: 'the type of a command is Renew or Leave' }] };
+}
+
 export const system = defineReplicated({
   name: 'registry',
   initial: { sessions: new Map<string, Session>() },
+  schema: { '~standard': { version: 1, validate } },
   /** Replies whether the session was there. */
   apply({ sessions }, command: Command, { now, after, cancel }): boolean {
     switch (command.type) {
@@ -31,8 +39,6 @@ export const system = defineReplicated({
       case 'Expire':
         cancel(command.id);
         return sessions.delete(command.id);
-      default:
-        throw new Error('the type of a command is Renew or Leave');
     }
   },
   reads: {

@@ -2,17 +2,20 @@
 
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { createReplicatedClient } from '../../runtime-node/wavetank.js';
 import { mockS3 } from '../runtime-node/store/backups/mock-s3.js';
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { machineCluster, type MachineCluster } from '../upgrades/machine-cluster.js';
 import { run } from '../upgrades/program.js';
+import { createRealCluster, type RealCluster } from './real-cluster.js';
+import { registryFile } from './service-file.js';
 
 const PATIENT = ['--set', 'electionTimeoutMs=2000,requestTimeoutMs=30000'];
 const ALL = [1, 2, 3];
 const prepare = (...args: string[]) => machineCluster('replicated.mjs', { args: [...PATIENT, ...args] });
 const note = (number: number, bytes = 1) => ({ command: { number, bytes }, idempotencyKey: `${number}` });
-const at = ({ endpoints }: MachineCluster, ...nodes: number[]) => [
+const at = ({ endpoints }: RealCluster, ...nodes: number[]) => [
   ...['--timeout', '120000'],
   ...['--endpoints', nodes.map((node) => endpoints[node - 1]).join()],
 ];
@@ -21,6 +24,17 @@ const said = (code: number, text: string) => ({ code, text: expect.stringContain
 async function startFrom(cluster: MachineCluster, folder: string): Promise<void> {
   for (const node of ALL) cpSync(join(folder, `node-${node}`), cluster.folderOf(node), { recursive: true });
   await cluster.restart(ALL, 'current');
+}
+
+async function mockBucket() {
+  const { options, objects } = await mockS3();
+  vi.stubEnv('AWS_ACCESS_KEY_ID', options.accessKeyId);
+  vi.stubEnv('AWS_SECRET_ACCESS_KEY', options.secretAccessKey);
+  vi.stubEnv('AWS_SESSION_TOKEN', '');
+  return {
+    bucket: ['--backup-store', 's3://bucket/ledger', '--backup-s3-endpoint', options.endpoint],
+    objects,
+  };
 }
 
 it('shows its status, hands over, says who may stop, and takes back an older folder', async () => {
@@ -60,13 +74,9 @@ it('shows its status, hands over, says who may stop, and takes back an older fol
 }, 600_000);
 
 it('is restored from an encrypted backup in S3, with its idempotency keys, and then takes a new node', async () => {
-  const { options, objects } = await mockS3();
-  vi.stubEnv('AWS_ACCESS_KEY_ID', options.accessKeyId);
-  vi.stubEnv('AWS_SECRET_ACCESS_KEY', options.secretAccessKey);
-  vi.stubEnv('AWS_SESSION_TOKEN', '');
+  const { bucket, objects } = await mockBucket();
   const folder = await temporaryFolder();
   writeFileSync(join(folder, 'key'), '0123456789abcdef'.repeat(4));
-  const bucket = ['--backup-store', 's3://bucket/ledger', '--backup-s3-endpoint', options.endpoint];
   const store = [...bucket, '--backup-encryption-key-file', join(folder, 'key')];
   const old = await prepare(...store, '--backup-keep-chains', '1');
   await old.restart(ALL, 'current');
@@ -138,3 +148,45 @@ it.each(['current', 6] as const)(
   },
   600_000,
 );
+
+it('the registry is restored from S3, and recovered from one folder, with its sessions and timers', async () => {
+  const { bucket } = await mockBucket();
+  const folder = await temporaryFolder();
+  const system = ['--system', await registryFile()];
+  const open = async (name: string, command?: (peers: string) => string[]) => {
+    const cluster = await createRealCluster(3, 3, [...system, ...PATIENT, ...bucket, '--cluster', name]);
+    onTestFinished(() => cluster.destroy());
+    const peers = ALL.map((node) => `${node}=${cluster.peerAddress(node)}`).join();
+    if (command !== undefined)
+      expect(await run([...command(peers), '--to', join(folder, name), '--cluster', name])).toEqual(
+        said(0, name),
+      );
+    for (const node of ALL) {
+      if (command !== undefined)
+        cpSync(join(folder, name, `node-${node}`), cluster.folderOf(node), { recursive: true });
+      cluster.start(node);
+    }
+    const client = createReplicatedClient({ endpoints: cluster.endpoints, version: 1, timeoutMs: 300_000 });
+    onTestFinished(() => client.close());
+    return { cluster, client, kill: () => Promise.all(ALL.map(cluster.kill)) };
+  };
+  const old = await open('old');
+  for (const [id, ttlMs] of Object.entries({ long: 3_600_000, short: 40_000 }))
+    await old.client.send({ type: 'Renew', id, service: 'web', address: id, ttlMs });
+  await expect(old.client.send({ type: 'Expire', id: 'long' })).rejects.toMatchObject({
+    code: 'invalidInput',
+  });
+  expect(await run(['backup', 'create', ...at(old.cluster, 2)])).toEqual(said(0, '2 keys'));
+  await old.kill();
+
+  const commands = {
+    restored: () => ['restore', ...bucket],
+    recovered: (peers: string) => ['recover', old.cluster.folderOf(2), ...system, '--peers', peers, '--yes'],
+  };
+  for (const [name, command] of Object.entries(commands)) {
+    const { client, kill } = await open(name, command);
+    const hosts = client.watch('hosts', 'web');
+    expect([(await hosts.next()).value, (await hosts.next()).value]).toEqual([['long', 'short'], ['long']]);
+    await kill();
+  }
+}, 900_000);

@@ -1,18 +1,16 @@
 /** A replicated state machine on real processes. */
 
 import { execFile } from 'node:child_process';
-import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { rmSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
-import { projectFiles } from '../../runtime-node/cli/sim/new-files.js';
 import { importFile } from '../../runtime-node/modules/load-module.js';
 import { createReplicatedClient, type Replicated } from '../../runtime-node/wavetank.js';
-import { defined } from '../support/defined.js';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { system as map } from '../tools/bench/replicated-map.js';
 import { createRealCluster, MAIN } from './real-cluster.js';
+import { registryFile, serviceFile } from './service-file.js';
 
 const QUEUE = 'runtime-node/examples/replicated-queue.ts';
 const PATIENT = { timeout: 600_000, interval: 300 };
@@ -117,15 +115,7 @@ it('a state grows to its limit, reaches an emptied node, and survives a restart 
 }, 1_800_000);
 
 it('the registry keeps its sessions and watches through kill -9 of the leader and of all nodes', async () => {
-  const folder = await temporaryFolder();
-  mkdirSync(join(folder, 'node_modules'));
-  symlinkSync(join(MAIN, '../../../..'), join(folder, 'node_modules/wavetank'));
-  symlinkSync(resolve('node_modules/fast-check'), join(folder, 'node_modules/fast-check'));
-  writeFileSync(
-    join(folder, 'service.ts'),
-    defined(projectFiles('new', 'replicated-registry', '*')['service.ts']),
-  );
-  const { cluster, metric, options } = await start(join(folder, 'service.ts'));
+  const { cluster, metric, options } = await start(await registryFile());
   await using client = createReplicatedClient({ ...options, version: 1 });
   const ttlMs = 20_000;
   const renew = (id: string) => client.send({ type: 'Renew', id, service: 'web', address: id, ttlMs });
@@ -153,4 +143,45 @@ it('the registry keeps its sessions and watches through kill -9 of the leader an
   );
   expect((await third).value).toEqual(['b']);
   expect(cluster.logs()).not.toMatch(/state-differs|a turn failed/);
+}, 900_000);
+
+const UNRULY = `
+import { defineEffect, defineReplicated } from 'wavetank';
+const unruly = defineEffect({
+  name: 'unruly', timeoutMs: 600_000, attempts: 1, fake: { initial: {}, receive: () => 0 },
+  async run(how) {
+    if (how === 'exit') process.exit(3);
+    while (how === 'spin');
+    setImmediate(() => { throw new Error('stray'); });
+  },
+});
+export const system = defineReplicated({
+  name: 'unruly', initial: { results: {}, hangs: false }, effects: [unruly],
+  apply(state, { type, how, result }, { call }) {
+    while (type === 'Loop');
+    for (const end = performance.now() + 1_500; type === 'Slow' && performance.now() < end; );
+    if (type === 'Call') call(unruly, how, { type: 'Called', how });
+    if (type === 'Called') state.results[how] = result.ok;
+    state.hangs = type === 'Hang';
+    return type;
+  },
+  reads: { results({ results, hangs }) { while (hangs); return results; } },
+});`;
+
+it('no effect, command or watched read stops a node, and a slow command succeeds', async () => {
+  const { cluster, metric, options } = await start(await serviceFile(UNRULY));
+  await using client = createReplicatedClient({ ...options, version: 1 });
+  const refusal = { code: 'handlerFailed', message: expect.stringContaining('did not return') as unknown };
+
+  for (const [how, isOk] of Object.entries({ stray: true, exit: false, spin: false })) {
+    await client.send({ type: 'Call', how });
+    await expect.poll(() => client.read('results'), PATIENT).toHaveProperty(how, isOk);
+  }
+  expect(await client.send({ type: 'Slow' })).toBe('Slow');
+  await expect(client.send({ type: 'Loop' })).rejects.toMatchObject(refusal);
+  const results = client.watch('results');
+  await results.next();
+  await Promise.all([expect(results.next()).rejects.toMatchObject(refusal), client.send({ type: 'Hang' })]);
+
+  for (const node of [1, 2, 3]) expect(await metric(node, 'differs'), cluster.logs()).toBe(0);
 }, 900_000);

@@ -136,6 +136,12 @@ describe('a timer', () => {
   });
 });
 
+it('a delay must be a number', () => {
+  expect(open(1).ask({ command: { type: 'after', ms: '1000', text: '' } })).toMatchObject({
+    code: 'handlerFailed',
+  });
+});
+
 describe('a call', () => {
   const running = (cluster: Cluster) => [...runningAttempts(cluster.state(cluster.leader()).lead).values()];
   const report = (cluster: Cluster, attempt: OpenCall | undefined, outcome: AttemptReport['outcome']) =>

@@ -51,6 +51,11 @@ export const REPLICATED_OPERATION: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/core/recovery/replicated.test.ts': [
     bug(
+      'replicated-effect-keys-repeat',
+      'two restores give their effects the same keys',
+      edit('core/replicated/proposing.ts', 'finish(mixText(0, work.state.run))', '0'),
+    ),
+    bug(
       'replicated-recovery-drops-tail',
       'a recovery drops the entries that are not known to be committed',
       edit('core/recovery/replicated.ts', 'index <= raft.log.lastIndex', 'index <= raft.commit'),

@@ -272,6 +272,11 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/core/replicated/agenda.test.ts': [
     bug(
+      'replicated-delay-as-text',
+      '`after` takes a text',
+      edit('core/replicated/context.ts', "typeof ms !== 'number'", 'false'),
+    ),
+    bug(
       'replicated-clock-in-pause',
       'timers run while the leader is paused',
       edit('core/replicated/proposing.ts', 'Math.min(at - last.at, electionTimeoutMs)', 'at - last.at'),
