@@ -35,6 +35,8 @@ export function readValue(text: string, deepest: number = DEEPEST): unknown {
   } catch {
     throw new Error('it is not JSON');
   }
+  // Each level takes two characters, and a tag has a `$`, which may be escaped.
+  if (text.length <= 2 * deepest && !text.includes('$') && !text.includes('\\')) return json;
   try {
     return fromJson(json, deepest);
   } catch (error) {

@@ -1,13 +1,19 @@
 /** UTF-8, with the same results in Node and in browsers. */
 
-/** The Encoding Standard defines it exactly. The types of the core have no globals of hosts. */
+/** The Encoding Standard defines them exactly. The types of the core have no globals of hosts. */
 declare const TextDecoder: new (label: string, options: object) => { decode(bytes: Uint8Array): string };
+declare const TextEncoder: new () => { encodeInto(text: string, bytes: Uint8Array): { read: number } };
 
 const REPLACEMENT = 0xfffd;
+const ENCODER = /* @__PURE__ */ new TextEncoder();
+/** From this length on, the engine's encoder is faster than a loop. */
+const LONG_TEXT = 256;
 
 /** The UTF-8 bytes of `text`; a lone surrogate becomes U+FFFD, as everywhere else. */
 export function utf8Bytes(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
+  if (text.length >= LONG_TEXT)
+    return ENCODER.encodeInto(text, bytes).read === text.length ? bytes : wideBytes(text);
   for (let i = 0; i < text.length; i += 1) {
     const code = text.charCodeAt(i);
     // Nearly all keys are ASCII; others are encoded again from the start.

@@ -1,6 +1,6 @@
 /**
  * The decoded rows of a table, for scans. They are kept for each leaf of the table's order, as long as that leaf is in use. So a scan
- * decodes only the rows that have changed since the last one. A user's code gets copies, and never a kept value.
+ * decodes only the rows that have changed since the last one, and sometimes their neighbours. A user's code gets copies, and never a kept value.
  */
 
 import { mapGet } from '../collections/ordered-map.js';
@@ -22,7 +22,8 @@ export interface Cell {
 const LONGEST_KEPT = 1_024;
 
 const kept = new WeakMap<Leaf<string>, readonly Cell[]>();
-const byRow = new WeakMap<Row, Cell>();
+/** By the first row of a leaf: the cells of an earlier form of that leaf. An entry for each row would slow a first scan down. */
+const earlier = new WeakMap<Row, readonly Cell[]>();
 
 /** Like the iterator of a `Map`, it sees the changes that are made meanwhile. */
 export class Scan<Item> {
@@ -67,19 +68,27 @@ function cellsAfter({ rows, order }: Table, place: string): readonly Cell[] | un
   if (leaf === undefined) return undefined;
   let cells = kept.get(leaf);
   if (cells === undefined) {
-    cells = leaf.values.map((key) => cellOf(mapGet(rows, key) as Row));
+    cells = cellsOf(leaf.values.map((key) => mapGet(rows, key) as Row));
     kept.set(leaf, cells);
   }
   return (leaf.keys[0] as string) > place ? cells : cells.filter(({ row }) => row.place > place);
 }
 
-function cellOf(row: Row): Cell {
-  let cell = byRow.get(row);
-  if (cell === undefined) {
-    cell = { row, key: readValue(row.key), value: undefined, isFlat: false };
-    byRow.set(row, cell);
-  }
-  return cell;
+function cellsOf(rows: readonly Row[]): readonly Cell[] {
+  const first = rows[0] as Row;
+  const known = earlier.get(first);
+  const cells = rows.map(
+    (row) =>
+      known?.find((cell) => cell.row === row) ?? {
+        row,
+        key: readValue(row.key),
+        value: undefined,
+        isFlat: false,
+      },
+  );
+  // It keeps replaced rows in memory until the next scan.
+  if (rows.every(({ value }) => value.length <= LONGEST_KEPT)) earlier.set(first, cells);
+  return cells;
 }
 
 function leafAfter(node: TreeNode<string>, place: string): Leaf<string> | undefined {
@@ -102,5 +111,6 @@ export function valueOf(cell: Cell): unknown {
       Object.getPrototypeOf(value) === Object.prototype &&
       !Object.values(value).some(isObject);
   }
+  if (typeof cell.value !== 'object') return cell.value;
   return cell.isFlat ? { ...(cell.value as object) } : copyOf(cell.value);
 }

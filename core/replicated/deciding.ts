@@ -10,9 +10,10 @@ import { textOf } from '../machine/error-text.js';
 import { pauseAfter } from '../machine/retries.js';
 import { newTimer, withAsk, withoutItem, type EffectCall, type Timer } from './agenda.js';
 import { runCommand, type Call, type Code, type Ran } from './code.js';
+import type { Contents } from './contents.js';
 import type { Ahead, Queued } from './lead.js';
 import { refused, type Refused } from './protocol.js';
-import { encodeAnswer, encodeBatch, whyNotRun } from './replica.js';
+import { encodeAnswer, encodeBatch, whyNotRun, type Service } from './replica.js';
 import { keepOutcomes, type Decided, type Handled, type Heading, type Served } from './results.js';
 import { lastRequestOf } from './sessions.js';
 import { valueIn } from './table.js';
@@ -72,8 +73,12 @@ export function decideRequest(decider: Decider, before: Draft, request: Queued):
   );
   // A reply that depends on its caller is not for another user with the same key.
   const known = decided.readsCaller === true ? ofUser(request) : begun.known;
-  const open = { ...begun, known, commands: [...begun.commands, decided] };
-  const draft = { ...before, replica, open, bytes: before.bytes + bytes };
+  // A spread of a spread is slow, and this runs for each command.
+  const { type, now, clientVersion, caller, session } = begun;
+  const commands = [...begun.commands, decided];
+  const open = { type, now, clientVersion, caller, session, place: begun.place, known, commands };
+  const { queue, queuedBytes, decisions, answers } = before;
+  const draft = { replica, queue, queuedBytes, open, decisions, answers, bytes: before.bytes + bytes };
   if (place + 1 < request.commands.length) return draft;
   const closed = closeRequest(decider, draft);
   const last = request.isBatch ? known && lastRequestOf(closed.replica.sessions, known.id) : undefined;
@@ -220,11 +225,11 @@ function decideCommand(
       : { contents: before.contents, outcome: encodeAnswer(refusal), readsCaller: false };
   const { patch, asks = [], agenda = leader.agenda, bytes = 0 } = changes ?? {};
   return {
-    replica: {
-      ...before,
+    replica: withContents(
+      before,
       contents,
-      service: asks.length === 0 ? before.service : { ...before.service, agenda },
-    },
+      asks.length === 0 ? before.service : { ...before.service, agenda },
+    ),
     decided: {
       command,
       outcome: outcome.trimEnd(),
@@ -233,5 +238,21 @@ function decideCommand(
       asks: asks.length === 0 ? undefined : asks,
     },
     bytes: COMMAND_BYTES + command.length + outcome.length + bytes,
+  };
+}
+
+function withContents(replica: Served, contents: Contents, service: Service): Served {
+  const { sessions, version, failedUpgrade, now, roster, rosterVersion, check, differsSince } = replica;
+  return {
+    contents,
+    sessions,
+    version,
+    failedUpgrade,
+    now,
+    roster,
+    rosterVersion,
+    check,
+    differsSince,
+    service,
   };
 }

@@ -34,6 +34,8 @@ export class StoredMap extends Map<unknown, unknown> {
   /** No key is both here and in the base class. It is a list until a key is looked up, which a plain scan never does. */
   #loans: Loan[] | Map<unknown, Loan> = [];
   #scans = 0;
+  /** Until then, a scan need not look into the base class. */
+  #hasDecoded = false;
 
   constructor(table: Table, name: string) {
     super();
@@ -83,7 +85,7 @@ export class StoredMap extends Map<unknown, unknown> {
   }
 
   #lend(cell: Cell): unknown {
-    if (super.has(cell.key)) return super.get(cell.key);
+    if (this.#hasDecoded && super.has(cell.key)) return super.get(cell.key);
     // One scan meets no row twice.
     const known = this.#scans > 1 ? this.#loansByKey()?.get(cell.key) : undefined;
     if (known !== undefined) return known.copy;
@@ -112,6 +114,7 @@ export class StoredMap extends Map<unknown, unknown> {
       const loan = this.#loansByKey()?.get(key);
       if (loan !== undefined) return loan.copy;
       const text = valueIn(this.#table, textOfKey(key));
+      this.#hasDecoded = true;
       if (text !== undefined) super.set(key, readValue(text));
     }
     return super.get(key);
@@ -120,6 +123,7 @@ export class StoredMap extends Map<unknown, unknown> {
   override set(key: unknown, value: unknown): this {
     if (!super.has(key) && !this.has(key)) this.#table = withRow(this.#table, textOfKey(key), '');
     this.#loansByKey()?.delete(key);
+    this.#hasDecoded = true;
     return super.set(key, value);
   }
 

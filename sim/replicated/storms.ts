@@ -1,5 +1,6 @@
 /** The scenarios of a replicated state machine: those of any machine, with changes of members and of the code. */
 
+import { MAX_BATCH } from '../../core/replicated/limits.js';
 import type { Tuning } from '../../core/replicated/state.js';
 import { smooth } from '../faults/generic-profiles.js';
 import { drawMemberChanges } from '../faults/member-plan.js';
@@ -64,8 +65,8 @@ export function timerScaleOf({ script, timeScale }: Settings): number {
   return script === undefined ? timeScale : 1;
 }
 
-/** With the mean size of a batch, a long run has about 1,500 commands. */
-const LONG = { batches: 64, maxBatch: 50, thinkMs: 15, modelledCommands: 20 };
+/** With the mean size of a batch, a long run has about 1,900 commands. */
+const LONG = { batches: 64, maxBatch: MAX_BATCH, thinkMs: 15, modelledCommands: 20 };
 /** A single node leads this long after its start. */
 export const READY_MS: number = 2.5 * PACE_MS;
 
