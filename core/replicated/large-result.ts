@@ -12,19 +12,19 @@ import { beginEntry, keepOutcomes, type Heading, type Served } from './results.j
 import type { Tuning } from './state.js';
 import { EMPTY_TABLE } from './table.js';
 
-/** A batch has this size. A command that writes more gets an entry for itself. */
-export function batchBytesOf({ partBytes }: Tuning): number {
+/** A command that writes more is large. */
+export function largeBytesOf({ partBytes }: Tuning): number {
   return 8 * partBytes;
 }
 
 /** Undefined if the draft fits into one entry. */
 export function largeResultOf(draft: Draft, heading: Heading, tuning: Tuning): LargeResult | undefined {
-  if (draft.bytes <= batchBytesOf(tuning)) return undefined;
+  if (draft.bytes <= largeBytesOf(tuning)) return undefined;
   const [handled] = fifoToArray(draft.decisions);
   const [decided] = handled?.commands ?? [];
   if (handled === undefined || decided?.patch === undefined) return undefined;
   const { patch } = decided;
-  if (patch.edits.length < 2 || bytesOfPatch(patch) <= batchBytesOf(tuning)) return undefined;
+  if (patch.edits.length < 2 || bytesOfPatch(patch) <= largeBytesOf(tuning)) return undefined;
   return {
     heading,
     edits: patch.edits,

@@ -14,6 +14,13 @@ import { limitMsOf } from './time-limits.js';
 const NOTICE = 0.25;
 /** In election timeouts: the time in which the connections recover from the silence. */
 const RECOVERY = 2;
+/** In election timeouts. The batches of a large result keep all nodes busy, and an election would lose them. */
+const STAGING = 4;
+
+/** What the envelopes of this node announce. */
+export function busyMsOf({ state: { lead, tuning } }: Work): number | undefined {
+  return lead?.longTurn?.busyMs ?? (lead?.large && STAGING * tuning.electionTimeoutMs);
+}
 
 /** Whether this turn may take the long time limit. If not, the caller must ask again in each turn. */
 export function mayRunLong(work: Work, kind: LongTurn['kind']): boolean {
@@ -47,5 +54,9 @@ export function allowForLongTurn(work: Work): void {
     // One that was announced in the long turn has an outdated time.
     const { longTurn } = leadOf(work);
     if (longTurn !== undefined) announce(work, longTurn.kind);
+  } else if (state.lead?.large !== undefined) {
+    raft.quorumCheckAt = monotonicMs(
+      Math.max(raft.quorumCheckAt, state.lead.proposedAt + STAGING * state.tuning.electionTimeoutMs),
+    );
   }
 }

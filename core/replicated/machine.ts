@@ -26,7 +26,7 @@ import { joinCluster, tryFounding } from './founding.js';
 import type { HostFacts } from './host-facts.js';
 import { replicaOf, usesResults } from './leading.js';
 import { MAX_STATE_BYTES } from './limits.js';
-import { allowForLongTurn } from './long-turns.js';
+import { allowForLongTurn, busyMsOf } from './long-turns.js';
 import { followRoster } from './members.js';
 import { endMigration } from './migration.js';
 import {
@@ -351,6 +351,7 @@ function sendDurable(work: Work): void {
   }
   const frames = new Map<NodeId, Message[]>();
   const unsent: Unsent[] = [];
+  const busyMs = busyMsOf(work);
   for (const each of [...state.unsent, ...work.outgoing]) {
     const { to, body, after } = each;
     if (Math.max(after, state.selfWrite) > state.durableWrite) unsent.push(each);
@@ -366,7 +367,7 @@ function sendDurable(work: Work): void {
         applied: state.applied,
         digest: state.digest,
         ...(state.host && { heap: state.host.heap }),
-        ...(state.lead?.longTurn && { busyMs: state.lead.longTurn.busyMs }),
+        ...(busyMs && { busyMs }),
         ...(marks && { marks }),
         body,
       });

@@ -18,7 +18,7 @@ import {
   type Draft,
   type OwnItem,
 } from './deciding.js';
-import { batchBytesOf, largeResultOf, withLargeResult } from './large-result.js';
+import { largeBytesOf, largeResultOf, withLargeResult } from './large-result.js';
 import type { Ahead, Clock, LargeResult } from './lead.js';
 import { changeLead, leadOf, replicaOf, respond, turnAway, wallOfMajority } from './leading.js';
 import { mayRunLong } from './long-turns.js';
@@ -181,7 +181,7 @@ function proposeLarge(work: Work, tip: Replica, large: LargeResult): void {
   const { heading, edits, handled, answers } = large;
   if (newest !== undefined) return;
   if (staged < edits.length)
-    return proposeSteps(work, tip, heading, [stageOf(edits, staged, batchBytesOf(work.state.tuning))]);
+    return proposeSteps(work, tip, heading, [stageOf(edits, staged, work.state.tuning.partBytes)]);
   const index = work.group.raft.log.lastIndex + 1;
   if (append(work, heading, [handled], { index, replica: withLargeResult(tip, index, large), answers }))
     changeLead(work, { large: undefined, staged: 0, hasBacklog: true });
@@ -202,8 +202,8 @@ function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOw
     answers: emptyFifo(),
     bytes: 0,
   };
-  const batchBytes = batchBytesOf(state.tuning);
-  const fullBytes = hasSlowCommand ? 1 : Math.min(state.tuning.maxAppendBytes, batchBytes);
+  const largeBytes = largeBytesOf(state.tuning);
+  const fullBytes = hasSlowCommand ? 1 : Math.min(state.tuning.maxAppendBytes, largeBytes);
   const decideNext = (by: Decider, draft: Draft): Draft | undefined => {
     if (draft.bytes >= fullBytes) return undefined;
     const request = fifoPeek(draft.queue);
@@ -211,7 +211,7 @@ function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOw
       request === undefined || (isOwnFirst && draft.open === undefined) ? nextOwn(draft.replica) : undefined;
     const next = own === undefined ? request && decideRequest(by, draft, request) : decideOwn(by, draft, own);
     // A large result must be alone, so that command runs again in the next turn.
-    return draft !== first && (next?.bytes ?? 0) - draft.bytes > batchBytes ? undefined : next;
+    return draft !== first && (next?.bytes ?? 0) - draft.bytes > largeBytes ? undefined : next;
   };
   const kind = hasSlowCommand ? 'slowCommand' : 'commands';
   const completed = runLimited<Draft>(limiter, kind, (draft = first) => decideNext(decider, draft)).at(-1);

@@ -207,6 +207,16 @@ describe('a command that writes more than an entry holds', () => {
     ]);
   });
 
+  it('keeps its leader through two silent seconds', () => {
+    const { cluster, answer } = halfStaged();
+    isolate(cluster, 1);
+    cluster.run(2_000);
+    cluster.delays = () => [0];
+    cluster.run(5_000);
+
+    expect(answer()).toMatchObject(whole);
+  });
+
   it('leaves nothing if its leader is cut off, and runs again for a retry', () => {
     const { cluster, answer } = halfStaged();
     isolate(cluster, 1);

@@ -72,6 +72,26 @@ it.each(Array.from({ length: runs(30, 2) }, (_, i) => i + 1))(
   },
 );
 
+it.each(Array.from({ length: runs(12, 1) }, (_, i) => i + 1))(
+  'seed %i is valid with large results',
+  (seed) => {
+    const pages = defineReplicated({
+      name: 'pages',
+      initial: { pages: new Map<number, string>() },
+      apply(state, count: number) {
+        for (let i = 0; i < count; i += 1) state.pages.set(i, `${count}`.repeat(600));
+      },
+      commands: fc.nat(5),
+    });
+    const system = replicatedSystem(codeIn(pages) as TestedCode, true);
+    const { settings, ...storm } = system.storm(seed);
+    const tuning = { ...settings.tuning, partBytes: 200 };
+    const { failure, verdict } = runSystem(system, { ...storm, settings: { ...settings, tuning } });
+
+    expect(failure ?? verdict).toBe('valid');
+  },
+);
+
 it('a run has timers, results and watches', () => {
   expect(calmRun(shop).checked).toMatchObject({
     'timers and results come once, and not early': true,

@@ -104,6 +104,11 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/core/replicated/results.test.ts': [
     bug(
+      'replicated-large-loses-leader',
+      'a short silence loses a large result',
+      edit('core/replicated/long-turns.ts', 'STAGING = 4', 'STAGING = 0'),
+    ),
+    bug(
       'replicated-keys-fill-heap',
       'used keys overflow a full heap',
       edit('core/replicated/room.ts', '1 / 64', '1'),
