@@ -6,11 +6,21 @@
 import { fifoToArray } from '../collections/fifo.js';
 import type { Draft } from './deciding.js';
 import type { LargeResult } from './lead.js';
-import { bytesOfPatch } from './patch.js';
+import { bytesOfPatch, type Edit } from './patch.js';
 import type { Replica } from './replica.js';
-import { beginEntry, keepOutcomes, type Heading, type Served } from './results.js';
+import {
+  beginEntry,
+  keepOutcomes,
+  stageOf,
+  type Heading,
+  type MigrationStep,
+  type Served,
+} from './results.js';
 import type { Tuning } from './state.js';
 import { EMPTY_TABLE } from './table.js';
+
+/** A batch becomes a row, so it must not exceed the part of a snapshot. An entry has this many. */
+const BATCHES = 4;
 
 /** A command that writes more is large. */
 export function largeBytesOf({ partBytes }: Tuning): number {
@@ -33,6 +43,21 @@ export function largeResultOf(draft: Draft, heading: Heading, tuning: Tuning): L
     agenda: draft.replica.service.agenda,
     answers: fifoToArray(draft.answers),
   };
+}
+
+/** The batches for the next entry. */
+export function stagesOf(
+  edits: readonly Edit[],
+  staged: number,
+  { partBytes }: Tuning,
+): readonly MigrationStep[] {
+  const steps: MigrationStep[] = [];
+  for (let from = staged; from < edits.length && steps.length < BATCHES;) {
+    const step = stageOf(edits, from, partBytes);
+    steps.push(step);
+    from += step.edits.length;
+  }
+  return steps;
 }
 
 /** The replica after the last entry. The members may have changed since the command ran. */

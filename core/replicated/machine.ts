@@ -301,8 +301,8 @@ function close(work: Work, before: ReplicatedState | undefined, hasTimerFired: b
   }
   closeReads(work.group);
   applyCommitted(work);
-  if (state.replica?.service?.shape !== before?.replica?.service?.shape)
-    checkShape(work.code, replicaOf(work));
+  if (state.replica !== undefined && state.replica.service?.shape !== before?.replica?.service?.shape)
+    checkShape(work.code, state.replica);
   answerReads(work);
   giveUpProposals(work);
   if (raft.role === 'leader' && usesResults(work)) {

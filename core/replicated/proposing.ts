@@ -18,7 +18,7 @@ import {
   type Draft,
   type OwnItem,
 } from './deciding.js';
-import { largeBytesOf, largeResultOf, withLargeResult } from './large-result.js';
+import { largeBytesOf, largeResultOf, stagesOf, withLargeResult } from './large-result.js';
 import type { Ahead, Clock, LargeResult } from './lead.js';
 import { changeLead, leadOf, replicaOf, respond, turnAway, wallOfMajority } from './leading.js';
 import { mayRunLong } from './long-turns.js';
@@ -29,7 +29,6 @@ import {
   applyEntry,
   beginEntry,
   encodeResults,
-  stageOf,
   takeMigrationStep,
   type Decision,
   type Heading,
@@ -171,8 +170,11 @@ function proposeSteps(work: Work, tip: Replica, heading: Heading, steps: readonl
     beginEntry(tip, heading),
   );
   if (!append(work, heading, steps, { index, replica, answers: [] })) return;
-  const last = steps.at(-1);
-  changeLead(work, { staged: last?.type === 'Stage' ? leadOf(work).staged + last.edits.length : 0 });
+  const staged = steps.reduce(
+    (sum, step) => (step.type === 'Stage' ? sum + step.edits.length : 0),
+    leadOf(work).staged,
+  );
+  changeLead(work, { staged });
 }
 
 /** Each entry waits until the one before is committed. */
@@ -180,8 +182,8 @@ function proposeLarge(work: Work, tip: Replica, large: LargeResult): void {
   const { newest, staged } = leadOf(work);
   const { heading, edits, handled, answers } = large;
   if (newest !== undefined) return;
-  if (staged < edits.length)
-    return proposeSteps(work, tip, heading, [stageOf(edits, staged, work.state.tuning.partBytes)]);
+  const steps = stagesOf(edits, staged, work.state.tuning);
+  if (steps.length > 0) return proposeSteps(work, tip, heading, steps);
   const index = work.group.raft.log.lastIndex + 1;
   if (append(work, heading, [handled], { index, replica: withLargeResult(tip, index, large), answers }))
     changeLead(work, { large: undefined, staged: 0, hasBacklog: true });

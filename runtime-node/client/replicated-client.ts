@@ -22,10 +22,10 @@ export type ReadArguments<Read> = Read extends (state: never, input: infer Input
   : never;
 
 /** What a read returns, or its function of the time. @opaque */
-export type ReadAnswer<Read> = Read extends (...given: never) => infer Output
-  ? Output extends (context: never) => infer Timed
-    ? Timed
-    : Output
+export type ReadAnswer<Read> = Read extends (
+  ...given: never
+) => ((context: never) => infer Output) | infer Output
+  ? Output
   : never;
 
 /** A client of a replicated state machine. Its methods throw `WavetankError`. */

@@ -104,6 +104,21 @@ it('an effect is tried with one key, also after a restart, and a watch sees its 
   expectTypeOf(await second.read('time')).toBeNumber();
 });
 
+it('a read of a generic service has the type of its value', async () => {
+  async function stored<Value>(value: Value): Promise<Value> {
+    const system = defineReplicated({
+      name: 'box',
+      initial: { value },
+      apply: () => 0,
+      reads: { get: (box) => box.value },
+    });
+    await using node = await startReplicated(system, await optionsOfTest());
+    return await node.read('get');
+  }
+
+  expect(await stored(7)).toBe(7);
+});
+
 it('over HTTP, `apply` gets the caller of the access file, and a watch needs no client', async () => {
   const system = serviceWith();
   const options = await optionsOfTest();

@@ -190,7 +190,7 @@ describe('a command that writes more than an entry holds', () => {
   function halfStaged() {
     const cluster = finalizedCluster(filling, { partBytes: 100, snapshotAfterBytes: 1 });
     const answer = cluster.begin(large);
-    cluster.run(1_000, () => stagedAt(cluster, 2) === 3);
+    cluster.run(1_000, () => stagedAt(cluster, 2) === 4);
     expect([cluster.ask({ read: 'keys' }), answer()]).toEqual([done(['a0']), undefined]);
     return { cluster, answer };
   }

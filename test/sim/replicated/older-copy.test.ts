@@ -15,8 +15,8 @@ function outcomeOf(scenario: Storm) {
   return { verdict, failure, hasOlderCopy };
 }
 
-it('the saved scenario with an older copy of a disk is valid', () => {
-  const text = readFileSync(join(import.meta.dirname, '../../../traces/replicated/older-copy.json'), 'utf8');
+it.each(['older-copy', 'older-copy-results'])('the saved scenario %s is valid', (name) => {
+  const text = readFileSync(join(import.meta.dirname, `../../../traces/replicated/${name}.json`), 'utf8');
 
   expect(outcomeOf(JSON.parse(text) as Storm)).toEqual({ verdict: 'valid', hasOlderCopy: true });
 });

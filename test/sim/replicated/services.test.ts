@@ -143,7 +143,8 @@ const counting = (atLast: () => unknown) =>
   defineReplicated({
     name: 'count',
     initial: { count: 0 },
-    apply: (state, isOdd: boolean) => ([1_111, 1_112].includes((state.count += 1)) && isOdd ? atLast() : 0),
+    apply: (state, isOdd: boolean) =>
+      [1_111, 1_112, 1_113, 1_114, 1_115].includes((state.count += 1)) && isOdd ? atLast() : 0,
     commands: fc.boolean(),
     always: { zero: (_, { reply }) => reply === 0 },
   });

@@ -328,6 +328,11 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/core/replicated/reads.test.ts': [
     bug(
+      'replicated-read-gets-third-argument',
+      'the time reaches an optional parameter of a read',
+      edit('sim/replicated/definition.ts', 'read(state, input as never)', 'read(state, input, context)'),
+    ),
+    bug(
       'replicated-watch-sleeps',
       'a command wakes no watch',
       edit('core/replicated/reads.ts', 'index < applied || readsTime', 'readsTime'),
