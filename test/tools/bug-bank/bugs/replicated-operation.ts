@@ -7,6 +7,15 @@ const bug = bugsOf('state machine');
 export const REPLICATED_OPERATION: Readonly<Record<string, readonly Bug[]>> = {
   'test/sim/replicated/older-copy.test.ts': [
     bug(
+      'replicated-shape-without-replica',
+      'a node that drops its older copy checks the shape of nothing',
+      edit(
+        'core/replicated/machine.ts',
+        'state.replica !== undefined && state.replica.service?.shape',
+        'state.replica?.service?.shape',
+      ),
+    ),
+    bug(
       'replicated-older-copy-unnoticed',
       'an older copy of a folder stays a member',
       edit('core/replicated/older-copy.ts', 'isBehind(marks.own, known)', 'known.reached < 0'),
