@@ -14,7 +14,7 @@ const anyId = fc.constantFrom('a', 'b', 'c');
 const anyService = fc.constantFrom('web', 'mail');
 
 /** Only a timer may send `Expire`. A schema of Zod or Valibot can check the other fields too. */
-function validate(given: unknown) {
+function validate(given: unknown): { value: Command } | { issues: { message: string }[] } {
   const value = given as Command | null;
   const isKnown = value?.type === 'Renew' || value?.type === 'Leave';
   return isKnown ? { value } : { issues: [{ message: 'the type of a command is Renew or Leave' }] };

@@ -29,7 +29,7 @@ export type ReadsOf<State> = Readonly<
     (
       state: State,
       input: never,
-    ) => ((context: { readonly now: number }) => unknown) | NonNullable<unknown> | null | undefined
+    ) => ((context: { readonly now: number }) => unknown) | NonNullable<unknown> | null | undefined | void
   >
 >;
 
