@@ -36,8 +36,9 @@ export function isUnchanged(original: unknown, copy: unknown): boolean {
 
 function haveSameFields(original: Fields, copy: Fields): boolean {
   const names = Object.keys(original);
-  let count = 0;
-  for (const name in copy)
-    if (name !== names[count++] || !isUnchanged(original[name], copy[name])) return false;
-  return count === names.length;
+  const others = Object.keys(copy);
+  return (
+    names.length === others.length &&
+    names.every((name, i) => name === others[i] && isUnchanged(original[name], copy[name]))
+  );
 }
