@@ -35,7 +35,7 @@ import { drawCommand, SEEDS } from './draw.js';
 import { beginReplicated, firstCode } from './hooks.js';
 import { withoutClocks } from './model.js';
 import { simulatedMember } from './orders.js';
-import { scriptedStorms } from './script.js';
+import { scriptedStorms, timeOfNext, withClock } from './script.js';
 import {
   drawSettings,
   loneStorms,
@@ -181,10 +181,13 @@ function simulatedNode(
   };
   return {
     start: (boot) => machine.start({ ...boot, now: scaled(boot.now) }),
-    step(state, turn) {
+    step(before, turn) {
+      const next = settings.hasScriptedClock === true ? timeOfNext(before, script) : undefined;
+      const state = next === undefined ? before : withClock(before, next, turn.now.monotonic);
+      const now = scaled(turn.now, turn.events.find((event) => event.type === 'RequestReceived')?.request);
       const own: typeof turn & Interrupted = {
         ...turn,
-        now: scaled(turn.now, turn.events.find((event) => event.type === 'RequestReceived')?.request),
+        now: next === undefined ? now : { ...now, wall: wallMs(next) },
         interruptions: interruptionsOf(turn.entropy, checksNode && script === undefined && resultsAtMs === 0),
       };
       const finalizes =

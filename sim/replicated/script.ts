@@ -1,13 +1,16 @@
 /**
  * Shrinks a failure of the user's code. It needs no cluster, but only the commands in the order of the log, with their times.
- * Those that do not matter are removed on the model, and a single node gets the rest as a script.
+ * Those that do not matter are removed on the model, and a single node gets the rest as a script. Before each command, the
+ * clocks jump to its time, and the due timers fire.
  */
 
 import { readValue } from '../../core/data/tagged-json.js';
-import { EMPTY_AGENDA } from '../../core/replicated/agenda.js';
+import { dueTimer, EMPTY_AGENDA, withAsk, withoutItem, type Agenda } from '../../core/replicated/agenda.js';
 import { codeAt, runCommand, runMigration } from '../../core/replicated/code.js';
 import { bytesOf, type Contents } from '../../core/replicated/contents.js';
 import type { Applied } from '../../core/replicated/replica.js';
+import { lastRequestOf } from '../../core/replicated/sessions.js';
+import type { ReplicatedState } from '../../core/replicated/state.js';
 import { smooth } from '../faults/generic-profiles.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { namesIn } from '../system/checks.js';
@@ -23,16 +26,24 @@ import { PACE_MS, READY_MS, type ScriptedCommand, type Settings } from './storms
 const MAX_TRIES = 2_000;
 /** For all tries together. A command that the model follows counts once more for each KiB of the state. */
 const MAX_WORK = 100_000;
+/** Of the only client. */
+const SESSION = 's1';
 const GAP_MS = 20;
+/** A leader looks at its timers once in a heartbeat. */
+const GAP_FOR_TIMERS_MS = PACE_MS;
+/** Timers may set each other for ever. */
+const MAX_TIMERS_IN_GAP = 100;
 
-/** Applies a command as a node does. Its timers and calls have no sequel. */
+/** Applies a command as a node does. @param ends the timer that the command is for. */
 export function applyAlone(
   code: TestedCode,
   before: Contents,
   { command, clientVersion, now, caller }: ScriptedCommand,
+  agenda: Agenda = EMPTY_AGENDA,
+  ends?: string,
 ): AppliedCommand {
   const { version, maxBytes } = code;
-  const leader = { agenda: EMPTY_AGENDA, clockMs: 0, name: 'alone' };
+  const leader = { agenda, clockMs: now, name: 'alone' };
   const {
     contents: after,
     outcome,
@@ -43,6 +54,7 @@ export function applyAlone(
     leader,
     now,
     version: clientVersion,
+    isOwn: ends !== undefined,
     maxBytes,
     isForDebugger: false,
   });
@@ -62,6 +74,7 @@ export function applyAlone(
     leader,
     readsCaller,
     asks: changes?.asks ?? [],
+    ends,
   };
 }
 
@@ -79,6 +92,7 @@ interface Search {
   readonly first: TestedCode;
   /** False if one of the user's invariants is broken. */
   readonly needsModel: boolean;
+  readonly hasTimers: boolean;
   work: number;
 }
 
@@ -86,17 +100,34 @@ function brokenBy(search: Search, calls: readonly Applied[]): string | undefined
   const { newest, first, needsModel } = search;
   return failureBy(() => {
     let [state, contents] = [first.definition.initial, first.initial];
-    for (const recorded of calls) {
-      const code = codeAt(newest, recorded.version);
-      const call =
-        recorded.type === 'Command'
-          ? applyAlone(code, contents, recorded)
-          : migrateAlone(code, contents, recorded);
+    let code = first;
+    let agenda = EMPTY_AGENDA;
+    const follow = (call: Applied): void => {
       if (needsModel) ({ state } = followCall(code, state, call));
       contents = call.after;
+      if (call.type === 'Command') agenda = (call.asks ?? []).reduce(withAsk, agenda);
       search.work += 1 + ((needsModel ? bytesOf(contents) : contents.fields.length) >>> 10);
       checkInvariants(code, call);
+    };
+    const fireTimers = (now: number, before: number): void => {
+      for (let i = 0; i < MAX_TIMERS_IN_GAP; i += 1) {
+        const timer = dueTimer(agenda, { clockMs: before, now: before });
+        if (timer === undefined) return;
+        agenda = withoutItem(agenda, timer.id);
+        const own = { command: timer.command, clientVersion: timer.version, now: Math.max(now, timer.now) };
+        follow(applyAlone(code, contents, own, agenda, timer.id));
+      }
+    };
+    for (const recorded of calls) {
+      if (recorded.type === 'Command') fireTimers(recorded.now, recorded.now);
+      code = codeAt(newest, recorded.version);
+      follow(
+        recorded.type === 'Command'
+          ? applyAlone(code, contents, recorded, agenda)
+          : migrateAlone(code, contents, recorded),
+      );
     }
+    fireTimers(0, Number.MAX_SAFE_INTEGER);
   }, 0)?.property;
 }
 
@@ -113,7 +144,7 @@ function fewest(all: readonly Applied[], fails: (calls: readonly Applied[]) => b
   return calls;
 }
 
-/** None if the failure needs the cluster, a timer or a result. */
+/** None if the failure needs the cluster, or the result of an effect. */
 export function scriptedStorms<S, M, Q, A, D>(
   system: System<Settings, S, M, Q, A, D>,
   code: TestedCode,
@@ -137,7 +168,16 @@ export function scriptedStorms<S, M, Q, A, D>(
   const invariants = [first, code].flatMap(({ definition }) =>
     namesIn(definition.always, definition.invariants),
   );
-  const search = { newest: code, first, needsModel: !invariants.includes(failure.property), work: 0 };
+  const hasTimers = all.some(
+    (call) => call.type === 'Command' && call.asks?.some(({ type }) => type === 'Timer'),
+  );
+  const search = {
+    newest: code,
+    first,
+    needsModel: !invariants.includes(failure.property),
+    hasTimers,
+    work: 0,
+  };
   const fails = (calls: readonly Applied[]): boolean =>
     search.work < MAX_WORK && guardOutside(() => brokenBy(search, calls)) === failure.property;
   return fails(all)
@@ -145,7 +185,7 @@ export function scriptedStorms<S, M, Q, A, D>(
         scenarioOf(
           { ...scenario, settings: { ...scenario.settings, isUpgrade: first !== code } },
           fewest(all, fails),
-          search.needsModel,
+          search,
         ),
       ]
     : [];
@@ -154,7 +194,7 @@ export function scriptedStorms<S, M, Q, A, D>(
 function scenarioOf(
   scenario: Scenario<Settings>,
   calls: readonly Applied[],
-  needsModel: boolean,
+  { needsModel, hasTimers }: Search,
 ): Scenario<Settings> {
   const { spares: _, ...quiet } = smooth(withoutFaults(scenario));
   const script = calls.flatMap((call) =>
@@ -168,7 +208,8 @@ function scenarioOf(
       : [],
   );
   const migration = calls.findIndex(({ type }) => type === 'Migration');
-  const timeOf = (i: number): number => READY_MS * (migration >= 0 && i >= migration ? 2 : 1) + i * GAP_MS;
+  const timeOf = (i: number): number =>
+    READY_MS * (migration >= 0 && i >= migration ? 2 : 1) + i * (hasTimers ? GAP_FOR_TIMERS_MS : GAP_MS);
   const operations = script.map((__, i) => ({ client: 1, number: i + 1, atUs: 1_000 * timeOf(i), node: 1 }));
   const atMs = timeOf(script.length);
   return {
@@ -178,6 +219,7 @@ function scenarioOf(
       ...quiet.settings,
       ...(needsModel && quiet.settings.modelledCommands !== undefined && { modelledCommands: calls.length }),
       script,
+      ...(hasTimers && { hasScriptedClock: true }),
       tuning: { electionTimeoutMs: PACE_MS / 2 },
     },
     workload: {
@@ -194,4 +236,17 @@ function scenarioOf(
     calm: { ...quiet.calm, atMs },
     minimumMs: atMs,
   };
+}
+
+/** The time of the first command that this node has not applied, or else of the last one. */
+export function timeOfNext({ replica }: ReplicatedState, script: Settings['script']): number | undefined {
+  const done = replica && lastRequestOf(replica.sessions, SESSION)?.number;
+  return (script?.[done ?? 0] ?? script?.at(-1))?.now;
+}
+
+export function withClock(state: ReplicatedState, ms: number, at: number): ReplicatedState {
+  const { lead } = state;
+  return lead?.clock === undefined
+    ? state
+    : { ...state, lead: { ...lead, clock: { ...lead.clock, ms, at } } };
 }

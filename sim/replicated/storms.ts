@@ -21,6 +21,8 @@ export interface Settings {
   /** A long run: the commands of a batch are drawn together, and reads are rare. */
   readonly isLong?: true;
   readonly tuning: Partial<Tuning>;
+  /** Between the commands of `script`, the clocks of timers have the time of the next one. */
+  readonly hasScriptedClock?: boolean;
   /** In a shrunk scenario: the command of each operation, in place of a drawn one. */
   readonly script?: readonly ScriptedCommand[];
 }
@@ -60,7 +62,7 @@ export function drawSettings(
   };
 }
 
-/** A script gives each command its time, and no timer should come between them. */
+/** A script gives each command its time. */
 export function timerScaleOf({ script, timeScale }: Settings): number {
   return script === undefined ? timeScale : 1;
 }
@@ -103,7 +105,7 @@ export function longRun(storm: Scenario<Settings>): Scenario<Settings> {
   };
 }
 
-/** For a failure that needs a timer or a result, and so has no script: one node and single commands, which a shrinker can remove. */
+/** For a failure without a script: one node and single commands, which a shrinker can remove. */
 export function loneStorms(failing: Scenario<Settings>): readonly Scenario<Settings>[] {
   if (failing.settings.resultsAtMs !== 0 || failing.settings.script !== undefined) return [];
   const lone = longRun(failing);

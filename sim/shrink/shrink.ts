@@ -186,11 +186,12 @@ function allPasses<S>({ hand, take, settle }: Search<S>, options: ShrinkOptions<
   const { best: scenario, failure: first } = hand;
   let before = sizeOf(scenario, first);
   if (paceMs !== undefined && operationsOf !== undefined && scenario.draws !== undefined) {
-    // A replicated state machine offers a scenario that it has shrunk itself.
-    if (options.smallStorms !== undefined && take(smallerStorm(options.smallStorms(scenario)))) return before;
+    // A replicated state machine offers a scenario that it has shrunk itself, or else a storm on one node.
+    const isReplaced = options.smallStorms !== undefined && take(smallerStorm(options.smallStorms(scenario)));
+    if (isReplaced && hand.best.workload.operations !== undefined) return before;
     const hasClients = scenario.workload.clients > 0;
     if (hasClients) take(planOperations(operationsOf));
-    before = sizeOf(hand.best, first);
+    if (!isReplaced) before = sizeOf(hand.best, first);
     // Runs of programs are expensive. So they are shortened and their faults are removed before any new search.
     const ofPrograms = hasClients ? undefined : options.smaller;
     if (ofPrograms !== undefined)

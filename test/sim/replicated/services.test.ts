@@ -114,10 +114,29 @@ it.each<[string, Partial<typeof base>]>([
   expect(calmRun(defineReplicated({ ...base, ...more })).failure?.property).toBe(property);
 });
 
-it('a failure that needs a timer shrinks to one node', () => {
-  const system = defineReplicated({ ...base, always: { early: (_, { command }) => command.type !== 'Due' } });
+it('a failure that needs a timer between two commands shrinks to these', () => {
+  const door = defineReplicated({
+    name: 'door',
+    initial: { opened: new Map<number, true>() },
+    apply({ opened }, { type, id }: { type: string; id: number }, { after }) {
+      if (type === 'Ring') after(100, { type: 'Open', id });
+      if (type === 'Open') opened.set(id, true);
+      return type === 'Enter' && opened.has(id);
+    },
+    commands: fc.record({ type: fc.constantFrom('Ring', 'Enter'), id: fc.nat(300) }),
+    always: { 'nobody enters': (_, { reply }) => !reply },
+  });
 
-  expect(shrinkRun(system, system.storm(1))?.scenario.nodes).toBe(1);
+  expect(shrinkRun(door, scenarioOfSeed(door, 2))?.scenario.settings).toHaveProperty('script.length', 2);
+});
+
+it('a failure that needs a result shrinks to one command on one node', () => {
+  const system = defineReplicated({ ...base, always: { unpaid: ({ paid }) => paid === 0 } });
+
+  expect(shrinkRun(system, system.storm(1))?.scenario).toMatchObject({
+    nodes: 1,
+    workload: { operations: [{}] },
+  });
 });
 
 it('a timer must not come early, twice, or after it was replaced', () => {

@@ -350,6 +350,16 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/sim/replicated/services.test.ts': [
     bug(
+      'replicated-script-without-timers',
+      'no timer fires between the commands of a script',
+      edit('sim/replicated/script.ts', 'hasScriptedClock: true', 'hasScriptedClock: false'),
+    ),
+    bug(
+      'replicated-lone-storm-not-shrunk',
+      'a storm on one node counts as shrunk',
+      edit('sim/shrink/shrink.ts', ' && hand.best.workload.operations !== undefined', ''),
+    ),
+    bug(
       'replicated-model-forgets-class',
       'the model forgets the class of a Buffer',
       edit(
