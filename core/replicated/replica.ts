@@ -258,10 +258,14 @@ export function identityOf(request: Commands): Omit<Session, 'since'> | undefine
   return session && { id: `f${session.id}`, number: session.number };
 }
 
-export function tooNew({ version }: Replica, clientVersion: number): string {
+export function tooNew({ version, failedUpgrade }: Replica, clientVersion: number): string {
+  const remedy =
+    failedUpgrade === null
+      ? 'start all nodes with the new code'
+      : 'its `migrate` has failed, as `wavetank status` shows';
   return encodeAnswer(
     retry(
-      `the client has version ${clientVersion}, and the cluster still runs version ${version}: start all nodes with the new code`,
+      `the client has version ${clientVersion}, and the cluster still runs version ${version}: ${remedy}`,
     ),
   );
 }

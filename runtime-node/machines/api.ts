@@ -47,6 +47,8 @@ export interface MachineBackups {
 export interface MachineRoutes {
   problemWith(request: unknown): string | undefined;
   withCaller?(request: unknown, caller: Caller): unknown;
+  /** Adds the header `Idempotency-Key`. */
+  withKey?(request: unknown, header: string): unknown;
   statusOf?(answer: unknown): number;
   whyNotReady?(state: unknown): string | undefined;
   /** Why the node takes no request now. */
@@ -170,7 +172,9 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
         if (busy !== undefined) throw new BadRequest(`${NOTHING.executed}: ${busy}`, 429);
         const user = callerOf(request)?.user();
         const caller = user && { user: user.name, ...(user.claims && { claims: user.claims }) };
-        const answer = await ask((caller && own.withCaller?.(data, caller)) ?? data);
+        const key = String(request.headers['idempotency-key'] ?? '');
+        const keyed = key === '' ? data : (own.withKey?.(data, key) ?? data);
+        const answer = await ask((caller && own.withCaller?.(keyed, caller)) ?? keyed);
         return send(reply.code(own.statusOf?.(answer) ?? 200), writeValue(answer, 'answer'));
       },
     },

@@ -1,6 +1,8 @@
 /** What differs between the nodes of a user's own protocol and those of a replicated state machine. */
 
+import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { writeValue } from '../../core/data/tagged-json.js';
 import { withListsByEntry } from '../../core/machine/list-layout.js';
 import type { Machine } from '../../core/machine/machine.js';
 import { nodeId } from '../../core/machine/units.js';
@@ -31,7 +33,7 @@ import { REPLICATED } from './cluster-name.js';
 import { askMembers, OPERATOR_ROUTES } from './operator-routes.js';
 import type { ProcessOptions } from './process-options.js';
 import { createAttempts } from './replicated-effects.js';
-import { createHealthLog, replicatedMetrics, whyNotReady } from './replicated-health.js';
+import { createHealthLog, replicatedMetrics, warningsOfNode, whyNotReady } from './replicated-health.js';
 import { MEMBER_ROUTES, statusOf } from './replicated-routes.js';
 import { acceptsOtherState } from './settings.js';
 
@@ -49,6 +51,7 @@ export interface Hosting extends MachineRoutes {
     hostOf: () => AnyHost,
     executor: Executor | undefined,
   ): { watch(state: unknown): void; readonly close: () => void };
+  warnings?(state: unknown): readonly string[];
   handOver?(host: AnyHost): Promise<void>;
   /** The members of the cluster, or why they are not known now. */
   members(ask: MachineContext['ask']): Promise<Members | string>;
@@ -164,6 +167,8 @@ export function replicatedHosting(
     problemWith: problemWithRequest,
     withCaller: (request: object, caller) =>
       'command' in request || 'commands' in request ? { ...request, caller } : request,
+    withKey,
+    warnings: (state: ReplicatedState) => warningsOfNode(code, state),
     statusOf,
     whyNotReady,
     routes: { ...MEMBER_ROUTES, ...OPERATOR_ROUTES },
@@ -201,4 +206,13 @@ export function replicatedHosting(
         await sleep(HAND_OVER_PAUSE_MS);
     },
   };
+}
+
+/** Release 0.5.0 ignored the header, so its clients may send one value with different commands. Each of those has its own key. */
+function withKey(request: object, header: string): object {
+  if (!('command' in request)) return request;
+  const idempotencyKey = createHash('sha256')
+    .update(`${header}\n${writeValue(request.command)}`)
+    .digest('base64url');
+  return { idempotencyKey, ...request };
 }

@@ -83,13 +83,13 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
   let ownRefusal: Lead['ownRefusal'];
   let shape: Shape | undefined;
   let droppedEarly: number | undefined;
-  const report = (level: 'warn' | 'error', event: string, text: string): void => {
+  const report: Report = (level, event, text) => {
     if (performance.now() - (loggedAt.get(event) ?? -Infinity) < REPEAT_MS) return;
     loggedAt.set(event, performance.now());
     log[level]({ event }, text);
   };
   return (state) => {
-    const { raft, replica, heard, cluster } = state;
+    const { raft, replica } = state;
     const { leader, term, leftOutAt } = raft;
     if (leader !== said.leader)
       log.info(
@@ -101,7 +101,7 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
     if (leftOutAt > 0)
       report('warn', 'removed', 'this node was removed from the cluster: stop it, or add it again');
     if (replica === undefined) return;
-    const { contents, differsSince, failedUpgrade } = replica;
+    reportProblems(code, state, report);
     if (replica.version !== said.version)
       log.info(
         { event: 'version' },
@@ -111,38 +111,6 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
     const otherShape = replica.service?.shape === shape ? undefined : problemWithShape(code, replica);
     if (otherShape !== undefined) report('warn', 'other-shape', otherShape);
     shape = replica.service?.shape;
-    const { maxBytes, safeBytes } = roomNow(code, state);
-    if (bytesOfState(replica) > safeBytes)
-      report(
-        'warn',
-        'state-large-for-heap',
-        `the state has ${bytesOfState(replica)} bytes. Beyond ${safeBytes}, the node with the smallest heap may run out of memory when it starts or catches up: remove data, or give each node a heap of eight times the state (NODE_OPTIONS=--max-old-space-size=MB)`,
-      );
-    const cause = maxBytes < code.maxBytes ? 'the room in the heap of a node' : 'maxBytes';
-    if (bytesOfState(replica) >= NEARLY_FULL * maxBytes)
-      report(
-        'warn',
-        'state-nearly-full',
-        `the state has ${bytesOfState(replica)} bytes. At ${maxBytes} (${cause}), commands that add data are refused: remove what is no longer needed`,
-      );
-    if (contents.fields.length > COSTLY_FIELDS_BYTES)
-      report(
-        'warn',
-        'state-fields-large',
-        `each command copies ${contents.fields.length} bytes of the state, and the limit is ${MAX_VALUE_BYTES}: keep what grows in a Map at the top of the state`,
-      );
-    if (differsSince > 0)
-      report(
-        'error',
-        'state-differs',
-        `at index ${differsSince} of the log, this node has another state than the leader, whose answers the clients got. So it will not lead. One of the two runs changed code without a new \`version\`, or the code is not pure. Give this node the leader's code and an empty data folder`,
-      );
-    if (failedUpgrade !== null && failedUpgrade.version <= version)
-      report(
-        'error',
-        'upgrade-failed',
-        `\`migrate\` of version ${failedUpgrade.version} has failed, so version ${replica.version} goes on: ${failedUpgrade.reason}. Correct it, and ${replica.service === undefined ? `give it version ${version + 1}` : 'restart the nodes'}`,
-      );
     if (state.lead?.ownRefusal !== undefined && state.lead.ownRefusal !== ownRefusal)
       report(
         'error',
@@ -157,12 +125,69 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
         'the room for idempotency keys is full, so the oldest last less than 24 hours, and a late retry would run again. Give the definition an `idempotencyKeyMs`',
       );
     droppedEarly = replica.service?.keys.droppedEarly;
-    const foreign = Object.values(heard).find((each) => each.cluster !== 0 && each.cluster !== cluster);
-    if (foreign !== undefined)
-      report(
-        'error',
-        'other-cluster',
-        `the data folder of node ${nodeOf(foreign.from)} belongs to another cluster than this node's. Empty the wrong one, and start its node with --join`,
-      );
   };
+}
+
+/** For `wavetank status`. */
+export function warningsOfNode(code: Code, state: ReplicatedState): readonly string[] {
+  const warnings: string[] = [];
+  reportProblems(code, state, (_level, _event, text) => warnings.push(text));
+  const { version = code.version, failedUpgrade } = state.replica ?? {};
+  if (version < code.version && failedUpgrade === null)
+    warnings.push(
+      `it has version ${code.version} of the code; version ${version} applies commands until all nodes have that`,
+    );
+  const failing = state.lead?.calls.find(({ error }) => error !== undefined);
+  if (failing !== undefined)
+    warnings.push(`a call of the effect "${failing.call.to}" has failed, and is tried again: see the log`);
+  return warnings;
+}
+
+type Report = (level: 'warn' | 'error', event: string, text: string) => void;
+
+/** The problems that last until somebody acts. */
+function reportProblems(code: Code, state: ReplicatedState, report: Report): void {
+  const { version } = code;
+  const { replica, heard, cluster } = state;
+  if (replica === undefined) return;
+  const { contents, differsSince, failedUpgrade } = replica;
+  const { maxBytes, safeBytes } = roomNow(code, state);
+  if (bytesOfState(replica) > safeBytes)
+    report(
+      'warn',
+      'state-large-for-heap',
+      `the state has ${bytesOfState(replica)} bytes. Beyond ${safeBytes}, the node with the smallest heap may run out of memory when it starts or catches up: remove data, or give each node a heap of eight times the state (NODE_OPTIONS=--max-old-space-size=MB)`,
+    );
+  const cause = maxBytes < code.maxBytes ? 'the room in the heap of a node' : 'maxBytes';
+  if (bytesOfState(replica) >= NEARLY_FULL * maxBytes)
+    report(
+      'warn',
+      'state-nearly-full',
+      `the state has ${bytesOfState(replica)} bytes. At ${maxBytes} (${cause}), commands that add data are refused: remove what is no longer needed`,
+    );
+  if (contents.fields.length > COSTLY_FIELDS_BYTES)
+    report(
+      'warn',
+      'state-fields-large',
+      `each command copies ${contents.fields.length} bytes of the state, and the limit is ${MAX_VALUE_BYTES}: keep what grows in a Map at the top of the state`,
+    );
+  if (differsSince > 0)
+    report(
+      'error',
+      'state-differs',
+      `at index ${differsSince} of the log, this node has another state than the leader, whose answers the clients got. So it will not lead. One of the two runs changed code without a new \`version\`, or the code is not pure. Give this node the leader's code and an empty data folder`,
+    );
+  if (failedUpgrade !== null && failedUpgrade.version <= version)
+    report(
+      'error',
+      'upgrade-failed',
+      `\`migrate\` of version ${failedUpgrade.version} has failed, so version ${replica.version} goes on: ${failedUpgrade.reason}. Correct it, and ${replica.service === undefined ? `give it version ${version + 1}` : 'restart the nodes'}`,
+    );
+  const foreign = Object.values(heard).find((each) => each.cluster !== 0 && each.cluster !== cluster);
+  if (foreign !== undefined)
+    report(
+      'error',
+      'other-cluster',
+      `the data folder of node ${nodeOf(foreign.from)} belongs to another cluster than this node's. Empty the wrong one, and start its node with --join`,
+    );
 }

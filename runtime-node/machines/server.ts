@@ -27,6 +27,7 @@ import { upgradeFamilies } from '../upgrades/reporting.js';
 import { createMachineApi, type MachineBackups } from './api.js';
 import { fullClusterName } from './cluster-name.js';
 import { ownHosting, replicatedHosting, type AnyHost } from './hosting.js';
+import { watchLowDisk } from './low-disk.js';
 import type { ProcessOptions } from './process-options.js';
 import { hostSettingsOf } from './settings.js';
 import { upgradeRoutes } from './upgrade-routes.js';
@@ -179,6 +180,8 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
     );
     parts.add('observers', heap.stop);
     afterTurn = heap.afterTurn;
+    const disk = code && watchLowDisk(storage.folder, log);
+    parts.add('observers', disk?.stop);
     const backups = await options.openBackups?.(host);
     parts.add('backups', backups?.close);
     let { clientAddress } = options;
@@ -198,6 +201,7 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
         clientAddress: formatAddress(clientAddress),
         peerAddress: formatAddress(transport.address),
         clusterVersion: upgrade.version(),
+        warnings: [...(hosting.warnings?.(host.state()) ?? []), ...(disk?.warnings() ?? [])],
       }),
       transport,
       common: {

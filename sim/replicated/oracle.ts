@@ -152,7 +152,7 @@ export class Oracle {
       () => (point.model === undefined ? openContents(call.after) : stateAt(point)),
       this.reached,
     );
-    if (call.type !== 'Command') return;
+    if (call.type !== 'Command') return this.#checkFields(code, call);
     const done = call.after === call.before ? undefined : call.outcome;
     if (digestOf(call.before) !== digestOf(call.after) || (call.asks?.length ?? 0) > 0) this.#count(CHANGES);
     this.agenda.follow(call);
@@ -186,6 +186,15 @@ export class Oracle {
     this.#losesSomething = lost !== undefined;
     if (lost !== undefined) this.warnings.add(`${lost}: store plain data instead`);
     return result.state;
+  }
+
+  #checkFields({ definition, version }: TestedCode, { after }: Applied): void {
+    const state = openContents(after);
+    for (const [field, value] of Object.entries(definition.initial))
+      if (value !== undefined && !(field in state))
+        this.warnings.add(
+          `after the upgrade to version ${version}, the state lacks "${field}" of \`initial\`: let \`migrate\` add it`,
+        );
   }
 
   #checkOwn(call: AppliedCommand): void {

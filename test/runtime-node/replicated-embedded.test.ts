@@ -119,7 +119,7 @@ it('a read of a generic service has the type of its value', async () => {
   expect(await stored(7)).toBe(7);
 });
 
-it('over HTTP, `apply` gets the caller of the access file, and a watch needs no client', async () => {
+it('over HTTP, `apply` gets the caller of the access file, and neither a watch nor a key needs a client', async () => {
   const system = serviceWith();
   const options = await optionsOfTest();
   const port = defined((await freePorts(1))[0]);
@@ -134,8 +134,8 @@ it('over HTTP, `apply` gets the caller of the access file, and a watch needs no 
   const url = `http://127.0.0.1:${port}`;
   await using client = createReplicatedClient(system, { endpoints: [url], token, timeoutMs: 600_000 });
   const headers = { 'content-type': 'application/json', authorization: `Bearer ${token}` };
-  const post = (body: object) =>
-    fetch(`${url}/v1/ask`, { method: 'POST', headers, body: JSON.stringify(body) });
+  const post = (body: object, more = {}) =>
+    fetch(`${url}/v1/ask`, { method: 'POST', headers: { ...headers, ...more }, body: JSON.stringify(body) });
   const watch = async (seen: string) => (await (await post({ read: 'sum', seen })).json()) as { tag: string };
 
   expect([await client.send({ type: 'Who' }), await node.send({ type: 'Who' })]).toEqual(['ada', undefined]);
@@ -144,6 +144,10 @@ it('over HTTP, `apply` gets the caller of the access file, and a watch needs no 
   expect(await watch(tag)).toEqual({ type: 'Unchanged' });
   await node.send({ type: 'Add' });
   expect(await watch(tag)).toMatchObject({ value: 1 });
+
+  for (const note of ['a', 'a', 'b'])
+    await post({ command: { type: 'Add', note } }, { 'idempotency-key': 'k' });
+  expect(await node.read('sum')).toBe(3);
 });
 
 it.each<[object, string]>([

@@ -232,3 +232,17 @@ it('a Buffer that is used only as bytes gets a warning', () => {
     ),
   ).toMatchObject({ verdict: 'valid', warnings: [expect.stringContaining('is a Buffer')] });
 });
+
+it('a new field that no `migrate` adds gets a warning', () => {
+  const previous = counting(() => 0);
+  const system = defineReplicated({
+    ...previous.definition,
+    version: 2,
+    previous,
+    initial: { count: 0, more: 0 },
+    migrate: (old) => old as never,
+  });
+  const seeds = [2, 3, 4, 6].map((seed) => runSystem(system, scenarioOfSeed(system, seed)));
+
+  expect(seeds.flatMap(({ warnings = [] }) => warnings).join()).toContain('lacks "more"');
+});

@@ -348,7 +348,31 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/replicated/reads.ts', '>= MAX_WATCHES', '< 0'),
     ),
   ],
+  'test/runtime-node/replicated-embedded.test.ts': [
+    bug(
+      'replicated-header-ignored',
+      'a command with the same Idempotency-Key runs twice',
+      edit('runtime-node/machines/api.ts', "key === ''", 'true'),
+    ),
+  ],
+  'test/runtime-node/replicated-warnings.test.ts': [
+    bug(
+      'replicated-small-disk-is-low',
+      'a small disk always gets a warning',
+      edit('runtime-node/machines/low-disk.ts', 'Math.min', 'Math.max'),
+    ),
+    bug(
+      'replicated-status-silent',
+      'the status hides a failed migration',
+      edit('runtime-node/machines/replicated-health.ts', 'warnings.push(text)', 'text'),
+    ),
+  ],
   'test/sim/replicated/services.test.ts': [
+    bug(
+      'replicated-missing-field-unnoticed',
+      'a migration may leave out a new field',
+      edit('sim/replicated/oracle.ts', '!(field in state)', 'false'),
+    ),
     bug(
       'replicated-script-without-timers',
       'no timer fires between the commands of a script',
