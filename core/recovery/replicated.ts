@@ -5,7 +5,7 @@ import { groupId, monotonicMs } from '../machine/units.js';
 import { hasQuorum, votersOf } from '../raft/configuration.js';
 import { entryAt } from '../raft/log.js';
 import { restoreRaft, type RaftState } from '../raft/state.js';
-import type { Code } from '../replicated/code.js';
+import { codeAt, type Code } from '../replicated/code.js';
 import { digestOf } from '../replicated/contents.js';
 import { progressOf } from '../replicated/marks.js';
 import { restoreRecords, type Restored, type Stored } from '../replicated/records.js';
@@ -96,5 +96,7 @@ function applyLog({ folder, raft, applied }: Survivor, { code, acceptsOtherState
         `this code makes another state of the commands in ${folder.name} than its node had. Give --system the code that the node ran, or accept the difference with WAVETANK_ACCEPT_OTHER_STATE=1.`,
       );
   }
+  // It throws if the new nodes could not start with this code.
+  codeAt(code, replica.version);
   return replica;
 }

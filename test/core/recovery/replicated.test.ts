@@ -100,6 +100,12 @@ it('does not count an older copy for a majority', () => {
   });
 });
 
+it('refuses code that is older than the data', () => {
+  const cluster = finalizedCluster(defineReplicated({ ...map.definition, version: 2 }), {}, 1);
+
+  expect(() => recover([folderOf(cluster.disks, 1)], map)).toThrow('needs version 2');
+});
+
 it('refuses code that makes another state of the commands of release 0.5.0', () => {
   const cluster = handCluster(map, {}, 1, { 1: 1e9 });
   cluster.ask({ command: ['a', 1] });

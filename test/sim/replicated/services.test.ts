@@ -119,15 +119,17 @@ it('a failure that needs a timer between two commands shrinks to these', () => {
     name: 'door',
     initial: { opened: new Map<number, true>() },
     apply({ opened }, { type, id }: { type: string; id: number }, { after }) {
-      if (type === 'Ring') after(100, { type: 'Open', id });
+      if (type === 'Ring') after(60_000, { type: 'Open', id });
       if (type === 'Open') opened.set(id, true);
       return type === 'Enter' && opened.has(id);
     },
     commands: fc.record({ type: fc.constantFrom('Ring', 'Enter'), id: fc.nat(300) }),
     always: { 'nobody enters': (_, { reply }) => !reply },
   });
+  const long = scenarioOfSeed(door, 2);
+  const settings = { ...(long.settings as object), timeScale: 1_000 };
 
-  expect(shrinkRun(door, scenarioOfSeed(door, 2))?.scenario.settings).toHaveProperty('script.length', 2);
+  expect(shrinkRun(door, { ...long, settings })?.scenario.settings).toHaveProperty('script.length', 2);
 });
 
 it('a failure that needs a result shrinks to one command on one node', () => {

@@ -60,6 +60,11 @@ export const REPLICATED_OPERATION: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/core/recovery/replicated.test.ts': [
     bug(
+      'replicated-recovery-old-code',
+      'a recovery accepts code that cannot start',
+      edit('core/recovery/replicated.ts', 'codeAt(code, replica.version);', ''),
+    ),
+    bug(
       'replicated-effect-keys-repeat',
       'two restores give their effects the same keys',
       edit('core/replicated/proposing.ts', 'finish(mixText(0, work.state.run))', '0'),
