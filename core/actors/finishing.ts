@@ -1,7 +1,7 @@
 /**
  * Marks the records of committed transactions as finished, if possible without an extra log entry. When all participants have
- * applied a commit, its `Finish` rides on the actor's next short commit (`CommitAtOnce`) in the partition that has the record
- * (the anchor). If no such commit comes soon, the `Finish` is sent as its own request. If either is lost, the anchor's intent
+ * applied a commit, its `Finish` rides on the actor's next short or one-round commit in the partition that has the record.
+ * If no such commit comes soon, the `Finish` is sent as its own request. If either is lost, that partition's intent
  * resolver finishes the record.
  */
 
@@ -34,9 +34,11 @@ export function finishLater(turn: Turn, own: Finishing & Alarms, operation: Fini
   setAlarm(own, FINISHING_ALARM, turn.now.monotonic + WAIT_MS);
 }
 
-/** If the request is a short commit (`CommitAtOnce` with participants), attaches a waiting `Finish` for the same partition to it. */
+/** If the request opens the record of a short or one-round commit, attaches a waiting `Finish` for the same partition to it. */
 export function withUnfinished(own: Finishing, request: Operation): Operation {
-  if (request.type !== 'CommitAtOnce' || request.participants === undefined) return request;
+  const isShort = request.type === 'CommitAtOnce' && request.participants !== undefined;
+  const isOneRound = request.type === 'Prepare' && request.oneRound === true;
+  if (!isShort && !isOneRound) return request;
   const at = own.unfinished.findIndex(({ group }) => group === request.group);
   if (at < 0) return request;
   const { transaction } = own.unfinished[at] as FinishOperation;

@@ -102,3 +102,9 @@ export function whyDisabled(turn: Turn, feature: Feature, things: string): strin
     'upgrade every node, then run `wavetank upgrade finalize`'
   );
 }
+
+/** Whether this node may begin one-round commits. An earlier release would take their prepares for ordinary ones, and abort them. */
+export function commitsInOneRound(turn: Turn): boolean {
+  const { shortCommits, oneRoundCommits } = turn.options;
+  return shortCommits === 1 && oneRoundCommits === 1 && isEnabled(turn, 'oneRoundCommits');
+}

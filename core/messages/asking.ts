@@ -2,7 +2,7 @@
 
 import type { GroupId, NodeId, Term } from '../machine/units.js';
 import type { ClientAnswer, Operation, PageItem, RequestId, ScanOperation } from '../operations/command.js';
-import type { TransactionId } from '../operations/transaction-command.js';
+import type { StagedWrite, TransactionId } from '../operations/transaction-command.js';
 import type { CallSite } from './call-site.js';
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { FinalizingStep } from '../transactions/commit-state.js';
@@ -57,6 +57,8 @@ export interface Ask {
   readonly asker: Asker;
   /** Pass the same id when a request is repeated after `mustRetry`, so that it takes effect once. If absent, the request gets a new id. */
   readonly requestId?: RequestId;
+  /** For a `Settle` that may wait for another write of its partition (`gateway/riders.ts`): the writes that it applies. */
+  readonly settles?: readonly StagedWrite[];
   /** The transaction on whose behalf the request is made. That transaction's own locks do not block the request. */
   readonly within?: TransactionId;
   /** Milliseconds until the answer is `mustRetry`; absent for `requestTimeoutMs`. */

@@ -60,7 +60,7 @@ import { reclaimAt } from '../actors/key-values/state.js';
 import { leaderBytes } from '../actors/table-bytes.js';
 import { addKeyBytes } from '../actors/consensus/state.js';
 import { writesApplied } from '../partition/write-count.js';
-import { joiningAlarm } from '../actors/gateway/joining.js';
+import { sendingAlarm } from '../actors/gateway/riders.js';
 import { withinBytes } from '../actors/entities/resting.js';
 import { closeEntities } from '../actors/entities/state.js';
 
@@ -336,6 +336,7 @@ function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeSta
   if (ranges !== undefined) state.ranges = ranges;
   if (consensus.raftContext.pause !== undefined) state.pause = consensus.raftContext.pause;
   if (consensus.bytesSincePacking > 0) state.bytesSincePacking = consensus.bytesSincePacking;
+  if (gateway.riders.length > 0) state.riders = gateway.riders;
   if (gateway.hasSpareCpu === true) state.hasSpareCpu = true;
   if (turn.hosting.state !== undefined) state.hosting = turn.hosting.state;
   if (turn.routing.state !== undefined) state.routing = turn.routing.state;
@@ -398,7 +399,7 @@ function earliestAlarm(turn: NodeTurn): MonotonicMs | undefined {
     (isMuted ? undefined : consensus.groupAlarms?.at) ?? never,
     identity.state === undefined ? never : identityAlarm(identity.state),
     gateway.requestAlarms?.at ?? never,
-    joiningAlarm(gateway) ?? never,
+    sendingAlarm(gateway) ?? never,
     (turn.coordinator ?? before.coordination)?.alarms?.at ?? never,
     (turn.scripts ?? before.scripts)?.alarms?.at ?? never,
     (turn.entities ?? before.entities)?.alarms?.at ?? never,

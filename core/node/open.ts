@@ -129,6 +129,7 @@ export function openNode(
       joining: state.joining,
       hasSpareCpu: state.hasSpareCpu,
       arrived: EMPTY_LIST,
+      riders: state.riders ?? EMPTY_LIST,
     },
     consensus,
     writer,

@@ -18,7 +18,7 @@ import type { ValueStore } from '../actors/background-writer/values.js';
 import type { ConsensusGroup, PendingRead } from '../actors/consensus/state.js';
 import type { Coordination } from '../actors/coordinator/state.js';
 import type { Entities } from '../actors/entities/state.js';
-import type { ClientRequest, InternalRequests, Joining } from '../actors/gateway/state.js';
+import type { ClientRequest, InternalRequests, Joining, Rider } from '../actors/gateway/state.js';
 import type { Acquired, Floors } from '../actors/holds/holds.js';
 import type { Hosting } from '../actors/hosting/state.js';
 import type { Placement } from '../actors/placement/state.js';
@@ -78,6 +78,7 @@ export interface NodeState {
   readonly requestAlarms: DeadlineHeap | undefined;
   readonly internal?: InternalRequests | undefined;
   readonly joining?: Joining | undefined;
+  readonly riders?: readonly Rider[];
   readonly hasSpareCpu?: boolean | undefined;
 
   // The node-wide state of consensus. See `Consensus` for the fields.

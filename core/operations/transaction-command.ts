@@ -4,6 +4,7 @@
  * The commit is two-phase commit over replicated participants with one canonical record (Gray and Lamport, "Consensus on
  * Transaction Commit", 2006, section 2; Corbett et al., "Spanner", 2012, section 4.2.1): write intents in the log of every
  * partition that is written, and a decision by compare-and-set in the log of one of them, the anchor.
+ * A one-round commit needs no such decision (`transactions/votes.ts`).
  */
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
@@ -156,10 +157,14 @@ export interface PrepareOperation extends Writing {
   /** The partition that stores the transaction's commit or abort decision. */
   readonly anchor: GroupId;
   /**
-   * All participants; present only if `group` is the `anchor`. The partition then creates the transaction's decision record, as
-   * undecided.
+   * All participants; present only if `group` is the `anchor`, or with `oneRound`. The partition then creates the transaction's
+   * record, as undecided.
    */
   readonly participants?: readonly Participant[];
+  /** The transaction is committed as soon as all participants are prepared. The anchor answers with the revisions of its writes. */
+  readonly oneRound?: true;
+  /** With `oneRound`: an earlier transaction whose record is closed too, which saves a separate `Finish`. */
+  readonly finishes?: TransactionId;
   readonly writes: readonly StagedWrite[];
   /** Observations of keys that the transaction writes here: checked before the write intents are placed. */
   readonly reads: readonly Observation[];
@@ -230,10 +235,12 @@ export interface ValidateOperation extends UnderLocks {
 /**
  * Decides an undecided transaction; an earlier decision stands, and is returned. `group` is the partition that stores the
  * decision record. An abort creates a record if there is none, so that later requests of the transaction find it. A commit
- * without a record is refused.
+ * without a record is refused. A prepared participant of a one-round commit decides nothing, and answers `prepared`.
  */
 export interface DecideOperation extends InTransaction {
   readonly type: 'Decide';
+  /** From the resolver of a one-round commit, which has no `since`: an abort refuses later prepares, but records no decision. */
+  readonly oneRound?: true;
   /** The outcome is to include the revisions, if the transaction was committed in one step. */
   readonly show?: true;
   readonly decision: Decision;
@@ -251,6 +258,8 @@ export type Decision =
 /** Turns write intents into versions, or removes them. Repeating it has no effect. */
 export interface SettleOperation extends InTransaction {
   readonly type: 'Settle';
+  /** From the resolver of a one-round commit. It is ignored if the writes are settled, because its decision may then be wrong. */
+  readonly oneRound?: true;
   readonly decision: Decision;
   readonly ephemeral?: true;
 }
@@ -339,7 +348,7 @@ export interface TransactionOutcome {
   readonly at?: Timestamp;
   /** All participants, as in the record; only with a decision. */
   readonly participants?: readonly Participant[];
-  /** For a commit in one step: the new revision of each written key, in the order of the writes. */
+  /** For a commit in one step or one round: the new revision of each written key, in the order of the writes. */
   readonly revisions?: readonly Revision[];
   /**
    * The transaction whose write intent or lock is in conflict; where a lock was granted, the transaction that now has

@@ -34,7 +34,10 @@ export function problemWithTransaction(operation: TransactionOperation): string 
   switch (operation.type) {
     case 'Prepare': {
       const { anchor, participants, ephemeral, writes, reads } = operation;
-      if (participants !== undefined && (anchor !== group || ephemeral === true)) {
+      const isOneRound = operation.oneRound === true;
+      if (isOneRound && (writes.length === 0 || participants?.some((one) => one.group !== group) !== true))
+        return 'each group of a one-round commit must write, and get the other participants';
+      if (participants !== undefined && ((anchor !== group && !isOneRound) || ephemeral === true)) {
         return 'only the group that holds the record gets the participants';
       }
       if (participants === undefined && writes.length === 0) return 'nothing is written';

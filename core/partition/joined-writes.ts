@@ -60,9 +60,8 @@ export function applyJoined(
     }
     const { contents: changed, outcome, reason, pages } = executeNamed(contents, applying, write);
     const answer = (reason === undefined ? { outcome } : { outcome, reason }) as JoinedAnswer;
-    // A commit that is too old is put off. The `Finish` that rides on it is then undone, and comes again with the commit.
-    const undoesFinish =
-      wasPutOff(answer) && operation.type === 'CommitAtOnce' && operation.finishes !== undefined;
+    // A prepare or commit that is too old is put off. The `Finish` that rides on it is then undone, and comes again with it.
+    const undoesFinish = wasPutOff(answer) && 'finishes' in operation;
     const after = undoesFinish ? { ...changed, transactions: contents.transactions } : changed;
     const previous = contents;
     contents = after.ownership ? withOwnership({ before: contents, after, index, operation, pages }) : after;

@@ -205,8 +205,13 @@ export function superseding(
  * The first version of a key that has no entry. Its revision is above those of all removed keys, because the key may have existed
  * before.
  */
-export function firstVersion(contents: Contents, fresh: Fresh, life: Lifetime, apart: Separated): NewVersion {
-  const first = firstRevisionOf(contents);
+export function firstVersion(
+  contents: Contents,
+  fresh: Fresh,
+  life: Lifetime,
+  apart: Separated,
+  first: number = firstRevisionOf(contents),
+): NewVersion {
   if (first === 0) return superseding(contents, undefined, false, fresh, life, apart);
   const above = { ...fresh, revisions: first + (fresh.revisions ?? 1) };
   const { entry } = superseding(contents, undefined, false, above, life, apart);

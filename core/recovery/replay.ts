@@ -20,7 +20,7 @@ import { NOTHING_SEPARATED, type Separated } from '../partition/contents.js';
 import { missingForEntry } from '../partition/paging/footprint.js';
 import { takeStalePages } from '../partition/paging/paged-maps.js';
 import { applyEntry, applyNothing, EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
-import { recordOf } from '../partition/transactions/transaction-records.js';
+import { recordOf, voteOf } from '../partition/transactions/transaction-records.js';
 import {
   forEachPrepared,
   preparedIn,
@@ -80,6 +80,8 @@ export interface Sighting {
   keys?: readonly string[];
   /** The log entry that committed or aborted the transaction's writes in this partition, with the decision. */
   end?: { readonly index: LogIndex; readonly decision: Decision };
+  /** The record is only what a resolver's probe has left. It does not show that the partition ever had the writes. */
+  isOnlyProbed?: true;
 }
 
 /**
@@ -235,8 +237,13 @@ function sight({ state, sightings }: Replayed, transaction: TransactionId): Sigh
 function noteTransaction(partition: Replayed, before: PartitionState, operation: Operation): void {
   if (!('transaction' in operation) || operation.type === 'GetDecision') return;
   const { transaction } = operation;
+  // A resolver's late `Settle` has no effect, and its decision may be wrong.
+  if (operation.type === 'Settle' && operation.oneRound === true && voteOf(before, transaction) === undefined)
+    return;
+  const isNew = !partition.sightings.has(transaction);
   const sighting = sight(partition, transaction);
   if (sighting === undefined || sighting.end !== undefined) return;
+  if (isNew && operation.type === 'Decide' && operation.oneRound === true) sighting.isOnlyProbed = true;
   const { state } = partition;
   const index = state.applied;
   if (operation.type === 'Settle') {

@@ -11,7 +11,7 @@ import { mapForEach, mapGet, mapSet } from '../collections/ordered-map.js';
 import { logIndex, type GroupId, type LogIndex } from '../machine/units.js';
 import type { Decision, TransactionId } from '../operations/transaction-command.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
-import { decisionOf } from '../partition/transactions/transaction-records.js';
+import { decisionOf, voteOf } from '../partition/transactions/transaction-records.js';
 import { preparedIn } from '../partition/transactions/write-intents.js';
 import { timestampOf } from '../transactions/names.js';
 import { applyOwn, type Reading, type Replayed, type Sighting } from './replay.js';
@@ -82,7 +82,7 @@ function judge(
   recordsFrom: number,
 ): TransactionFate | undefined {
   const sightings = witnesses.flatMap(({ sightings: all }) => all.get(transaction) ?? []);
-  const at = sightings.map(commitTimeOf).find((time) => time !== undefined);
+  const at = sightings.map(commitTimeOf).find((time) => time !== undefined) ?? timeByVotes(sightings);
   const groups = new Set([
     ...witnesses.map(({ log }) => log.raft.group),
     ...sightings.flatMap(({ prepared }) => prepared?.anchor ?? []),
@@ -120,7 +120,7 @@ function judge(
   const isAborted =
     witnesses.some(({ sightings: all }) => isAbort(all.get(transaction))) ||
     partitions.every(({ log }) => log.isComplete || !groups.has(log.raft.group));
-  const mayBeTorn = !isAborted && (has('ended') || mayHaveForgotten(sightings, partitions));
+  const mayBeTorn = !isAborted && (has('ended') || mayHaveForgotten(transaction, sightings, partitions));
   return { transaction, fate: mayBeTorn ? 'unknown' : 'aborted', at, parts };
 }
 
@@ -129,20 +129,39 @@ function commitTimeOf({ record, end }: Sighting): Timestamp | undefined {
   return record?.state === 'Committed' ? record.at : undefined;
 }
 
+/** The time of a one-round commit that is prepared in all its partitions, and settled in none. */
+function timeByVotes(sightings: readonly Sighting[]): Timestamp | undefined {
+  const votes = sightings.flatMap(({ record }) => (record?.oneRound === true ? record : []));
+  if (votes.length !== votes[0]?.participants.length) return undefined;
+  return votes.map(({ at }) => at).reduce((a, b) => (compareTimestamps(a, b) < 0 ? b : a));
+}
+
 function isAbort({ record, end }: Sighting = {}): boolean {
   return record?.state === 'Aborted' || end?.decision.type === 'Abort';
 }
 
 /**
  * Whether the snapshot of the partition that decides the transaction (its anchor) is so far ahead that it may already have
- * dropped the record of a commit.
+ * dropped the record of a commit. For a one-round commit, that is each participant whose vote is missing.
  */
-function mayHaveForgotten(sightings: readonly Sighting[], partitions: readonly Replayed[]): boolean {
-  if (sightings.some(({ record }) => record?.state === 'Undecided')) return false;
-  return sightings.some(({ prepared }) => {
+function mayHaveForgotten(
+  transaction: TransactionId,
+  sightings: readonly Sighting[],
+  partitions: readonly Replayed[],
+): boolean {
+  if (sightings.some(({ record }) => record?.state === 'Undecided' && record.oneRound !== true)) return false;
+  return sightings.some(({ prepared, record }) => {
     if (prepared === undefined) return false;
-    const { retries, lastModified } = snapshotOf(partitions.find(({ group }) => group === prepared.anchor));
-    return retries.forgotten > 0 && compareTimestamps(lastModified, prepared.preparedAt) >= 0;
+    const deciders = record?.oneRound === true ? record.participants : [{ group: prepared.anchor }];
+    return partitions.some((partition) => {
+      if (
+        !deciders.some(({ group }) => group === partition.group) ||
+        voteOf(partition.state, transaction) !== undefined
+      )
+        return false;
+      const { retries, lastModified } = snapshotOf(partition);
+      return retries.forgotten > 0 && compareTimestamps(lastModified, prepared.preparedAt) >= 0;
+    });
   });
 }
 
@@ -168,7 +187,7 @@ function stateOfPart(
   at: Timestamp | undefined,
 ): Part['state'] {
   const sighting = partition.sightings.get(transaction);
-  if (sighting === undefined) {
+  if (sighting === undefined || sighting.isOnlyProbed === true) {
     // Writes are prepared at or before the commit time. So a snapshot that has reached this time includes them, and has merely
     // forgotten the transaction.
     const isPast = at !== undefined && compareTimestamps(snapshotOf(partition).lastModified, at) >= 0;
@@ -203,7 +222,8 @@ export function* endTransaction(partition: Replayed, fate: TransactionFate): Rea
  */
 function withDecision(state: PartitionState, transaction: TransactionId, decision: Decision): PartitionState {
   const record = decisionOf(state, transaction);
-  if (record === undefined) return state;
+  // The `Settle` that follows replaces a vote.
+  if (record === undefined || record.oneRound === true) return state;
   const decided =
     decision.type === 'Commit'
       ? ({ ...record, state: 'Committed', at: decision.at } as const)

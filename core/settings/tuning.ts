@@ -336,6 +336,26 @@ export const NODE_TUNING = {
     about:
       'With 1, the last prepare of a transaction carries its decision where possible, and scripts with fixed keys first run without locks. With 0, every step of a commit has its own log entry.',
   },
+  oneRoundCommits: {
+    default: 1,
+    least: 0,
+    most: 1,
+    about:
+      'With 1 and shortCommits, a transaction that writes every key that it has read is committed as soon as all its partitions have stored its writes. If one of them loses its majority meanwhile, all keys of the transaction wait for it.',
+  },
+  settleWaitMs: {
+    default: 20,
+    least: 0,
+    most: 1_000,
+    about:
+      'After a script has committed in one round, its last step waits this long for another write, to share a log entry. Watches and stale reads see the script so much later.',
+  },
+  scriptLockWaitMs: {
+    default: 1_000,
+    least: 0,
+    about:
+      'Longest wait of a script for locks that other transactions hold, unless its own timeout is shorter. Then it is aborted.',
+  },
   detectLostLocks: {
     default: 1,
     least: 0,

@@ -27,6 +27,14 @@ export function mayBeShort(parts: readonly Part[], anchorMayRead: boolean): bool
   return parts.length > 1 && parts.every((part) => part.participant.ephemeral !== true && fits(part));
 }
 
+/** Each participant of a one-round commit lists all others, and may have to ask them all. */
+const MAX_ONE_ROUND_PARTS = 16;
+
+/** Whether the commit can take one round (`CommitInput.oneRound`). Like a short commit, it has no step that validates reads. */
+export function mayTakeOneRound(parts: readonly Part[]): boolean {
+  return parts.length <= MAX_ONE_ROUND_PARTS && mayBeShort(parts, false);
+}
+
 /** One job (a request to send) for each participant or lock check that the commit's present step concerns. */
 export function jobsOf(commit: Commit): readonly Job[] {
   const { step, checks, parts } = commit;
@@ -36,8 +44,8 @@ export function jobsOf(commit: Commit): readonly Job[] {
   return jobs;
 }
 
-function concerns({ step, parts, isShort, decision }: Commit, place: number): boolean {
-  if (step === 'CheckingLocks') return true;
+function concerns({ step, parts, isShort, oneRound, decision }: Commit, place: number): boolean {
+  if (step === 'CheckingLocks' || oneRound === true) return true;
   const part = parts[place] as Part;
   const isLast = isShort && part.record === true;
   switch (step) {
@@ -61,7 +69,7 @@ function takesPart({ writes, record }: Part): boolean {
 
 /** Builds the request that the job with this index sends in the commit's present step. */
 export function requestOf(commit: Commit, job: number): TransactionOperation {
-  const { transaction, step, commitAt, origin } = commit;
+  const { transaction, step, commitAt, origin, oneRound } = commit;
   const place = (commit.jobs[job] as Job).part;
   if (step === 'CheckingLocks') return commit.checks[place] as TransactionOperation;
   const part = commit.parts[place] as Part;
@@ -85,7 +93,14 @@ export function requestOf(commit: Commit, job: number): TransactionOperation {
           writes,
           reads: ofWritten(part, true),
         },
-        { ephemeral, participants: part.record && participantsOf(commit), since, lockTerm, origin },
+        {
+          ephemeral,
+          participants: (oneRound ?? part.record) && participantsOf(commit),
+          since,
+          lockTerm,
+          origin,
+          oneRound,
+        },
       );
     case 'Validating':
       return withPresent(
@@ -115,7 +130,7 @@ export function requestOf(commit: Commit, job: number): TransactionOperation {
 
 type Fields = Omit<CommitAtOnceOperation, 'type'> &
   Pick<ValidateOperation, 'at'> &
-  Pick<DecideOperation, 'show'>;
+  Pick<DecideOperation, 'show' | 'oneRound'>;
 type OptionalFields = { readonly [Name in keyof Fields]?: Fields[Name] | undefined };
 
 /** Adds the optional fields that have a value to a new request. */

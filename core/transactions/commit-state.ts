@@ -1,7 +1,7 @@
 /** The state of a commit, and the effects that its steps give to the session or script that drives it (`commit.ts`). */
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
-import type { GroupId, MonotonicMs, Term } from '../machine/units.js';
+import type { GroupId, MonotonicMs, Revision, Term } from '../machine/units.js';
 import type { CommitRefusal } from '../operations/commit-refusal.js';
 import type {
   Decision,
@@ -24,6 +24,8 @@ export interface CommitInput {
    * prepared, one log entry in the anchor writes its keys and decides.
    */
   readonly isShort: boolean;
+  /** A one-round commit prepares all participants at once, and needs no decision (`votes.ts`). It is not short. */
+  readonly oneRound?: true | undefined;
   /** The kinds of conflict after which the commit retries instead of aborting. */
   readonly waitsFor: 'nothing' | 'intents' | 'intents and locks';
   /** A key whose new revision the result of the commit must include. It must be in the partition that stores the decision. */
@@ -46,8 +48,10 @@ export interface Commit extends CommitInput {
   readonly decision: Decision | undefined;
   /** A participant may have placed write intents, so an abort must be recorded and sent to the participants. */
   readonly tainted: boolean;
-  /** Why the `CommitAtOnce` request failed. It becomes the verdict if the abort that follows is recorded. */
+  /** Why a `CommitAtOnce` or a one-round `Prepare` failed. It becomes the verdict if the abort that follows is recorded. */
   readonly refusal: Aborted | undefined;
+  /** For a one-round commit: the revisions that the anchor has promised. */
+  readonly revisions?: readonly Revision[] | undefined;
 }
 
 export type CommitEffect =
@@ -64,7 +68,7 @@ export type CommitEffect =
     }
   /** The result is known. Requests may still follow. */
   | { readonly type: 'Ended'; readonly verdict: Verdict }
-  /** All participants of a short commit (`isShort`) have applied it, so its decision record in `anchor` can be closed at any time. */
+  /** All participants of a short or one-round commit have applied it, so its record in `anchor` can be closed at any time. */
   | { readonly type: 'Settled'; readonly anchor: GroupId }
   /** Nothing is left to do: the node can remove the commit, or its session. */
   | { readonly type: 'Gone' };

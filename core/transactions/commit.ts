@@ -5,7 +5,7 @@
  *
  * It is serializable because all write intents are placed before the first read is validated: of two transactions that each write
  * what the other has read, at least one sees the other's write intent. It is atomic because the one decision record alone says
- * whether the transaction is committed.
+ * whether the transaction is committed. In a one-round commit, the votes of all participants say that (`votes.ts`).
  */
 
 import { withFields } from '../collections/with-fields.js';
@@ -26,6 +26,7 @@ import type {
   CommitInput,
   FinalizingStep,
   Job,
+  Part,
   Verdict,
 } from './commit-state.js';
 import { timestampOf } from './names.js';
@@ -60,7 +61,7 @@ export function openCommit<Own extends Commit>(commit: Own, now: MonotonicMs): C
 
 /** A copy of a commit, or a new one that `startCommit` is to begin. */
 export function commitFrom(from: CommitInput & Partial<Commit>): Commit {
-  return {
+  const commit: CommitTurn['commit'] = {
     transaction: from.transaction,
     parts: from.parts,
     checks: from.checks,
@@ -77,6 +78,12 @@ export function commitFrom(from: CommitInput & Partial<Commit>): Commit {
     tainted: from.tainted ?? false,
     refusal: from.refusal,
   };
+  // Other commits lack these fields, as in the states of saved traces.
+  if (from.oneRound === true) {
+    commit.oneRound = true;
+    commit.revisions = from.revisions;
+  }
+  return commit;
 }
 
 export function startCommit(turn: CommitTurn): void {
@@ -133,7 +140,7 @@ export function jobAnswered(
     case 'Validating':
       return validated(turn, heard);
     case 'Deciding':
-      return decided(turn, heard);
+      return turn.commit.oneRound === true ? probed(turn, heard) : decided(turn, heard);
     case 'Settling':
     case 'Finishing':
       if (outcome?.code === TransactionCode.done) return jobDone(turn, job);
@@ -172,7 +179,11 @@ function committedAtOnce(turn: CommitTurn, heard: Heard): void {
   return decide(turn, { type: 'Abort' });
 }
 
-function committed({ parts, shownKey }: Commit, { at, revisions }: TransactionOutcome): Verdict {
+function committed(
+  { parts, shownKey }: Commit,
+  at: Timestamp | undefined,
+  revisions: Commit['revisions'],
+): Verdict {
   const isStored = parts.some(
     ({ participant, writes }) => participant.ephemeral !== true && writes.length > 0,
   );
@@ -185,17 +196,22 @@ function committed({ parts, shownKey }: Commit, { at, revisions }: TransactionOu
 function prepared(turn: CommitTurn, heard: Heard): void {
   const { commit } = turn;
   const { outcome } = heard;
-  if (outcome?.code === TransactionCode.prepared && outcome.at !== undefined) {
-    commit.commitAt = laterOf(commit.commitAt, outcome.at);
-    commit.tainted = true;
-    return jobDone(turn, heard.job);
-  }
+  if (outcome?.code === TransactionCode.prepared && outcome.at !== undefined)
+    return partPrepared(turn, heard, outcome.at);
   // Write intents may exist although the prepare failed: an unanswered request may have taken effect, and so may a copy that an
   // earlier leader got.
   const isRefused = outcome?.code === TransactionCode.aborted;
   if (!isRefused || outcome.refusal === 'lostLock' || outcome.refusal === 'rangeQuiesced')
     commit.tainted = true;
   failed(turn, heard);
+}
+
+function partPrepared(turn: CommitTurn, { job, outcome }: Heard, at: Timestamp): void {
+  const { commit } = turn;
+  commit.commitAt = laterOf(commit.commitAt, at);
+  if (outcome?.revisions !== undefined) commit.revisions = outcome.revisions;
+  commit.tainted = true;
+  jobDone(turn, job);
 }
 
 function validated(turn: CommitTurn, heard: Heard): void {
@@ -216,18 +232,30 @@ function laterOf(known: Timestamp | undefined, at: Timestamp): Timestamp {
  */
 function failed(turn: CommitTurn, heard: Heard): void {
   const { commit } = turn;
-  if (commit.verdict === undefined && mayWait(commit, heard)) return pause(turn, heard);
-  announce(turn, failure(turn, heard));
+  if ((commit.verdict ?? commit.refusal) === undefined && mayWait(commit, heard)) return pause(turn, heard);
+  // Another copy of a failed `Prepare` may take effect, and so complete a one-round commit. Only a probe excludes that.
+  if (commit.oneRound === true) commit.refusal ??= failure(turn, heard);
+  else announce(turn, failure(turn, heard));
   commit.jobs = commit.jobs.map((job) => (job.state === 'paused' ? inState(job, 'done') : job));
   jobDone(turn, heard.job);
 }
 
 /** Whether to try again after a conflict with another transaction's write intent or lock. */
-function mayWait({ transaction, waitsFor }: Commit, { attempt, outcome }: Heard): boolean {
+function mayWait(
+  { transaction, waitsFor, oneRound, parts }: Commit,
+  { job, attempt, outcome }: Heard,
+): boolean {
   if (outcome?.code !== TransactionCode.aborted || outcome.blocker === undefined) return false;
   if (waitsFor === 'nothing' || (waitsFor === 'intents' && outcome.blockerAnchor === undefined)) return false;
   const [own, other] = [timestampOf(transaction), timestampOf(outcome.blocker)];
   const isOlder = other === undefined || (own !== undefined && compareTimestamps(own, other) < 0);
+  // One-round commits often each get a part of the same keys. The younger gives way soon if that costs little: a script runs
+  // again, and a key that was read is probably about to change.
+  const givesWay =
+    oneRound === true &&
+    outcome.blockerAnchor !== undefined &&
+    (waitsFor === 'intents' || (parts[job] as Part).reads.length > 0);
+  if (givesWay && !isOlder) return attempt === 0;
   return attempt < (isOlder ? MAX_TRIES_OF_THE_OLDER : MAX_TRIES_OF_THE_YOUNGER);
 }
 
@@ -270,6 +298,7 @@ function jobDone(turn: CommitTurn, job: number): void {
 /** All requests of the step are answered: continues with the next one. */
 function stepDone(turn: CommitTurn): void {
   const { commit } = turn;
+  if (commit.oneRound === true) return oneRoundStepDone(turn);
   const { step, verdict, parts, tainted, isShort, decision, commitAt, latest } = commit;
   switch (step) {
     case 'CheckingLocks':
@@ -300,6 +329,22 @@ function stepDone(turn: CommitTurn): void {
   }
 }
 
+function oneRoundStepDone(turn: CommitTurn): void {
+  const { commit, effects } = turn;
+  const { step, refusal, commitAt, revisions, parts, decision } = commit;
+  if (step === 'CheckingLocks') return startStep(turn, 'Preparing');
+  if (step === 'Preparing' && refusal !== undefined) return decide(turn, { type: 'Abort' });
+  if (step === 'Settling') {
+    if (decision?.type === 'Commit')
+      for (const { participant } of parts) effects.push({ type: 'Settled', anchor: participant.group });
+    return end(turn);
+  }
+  // All participants have answered the prepare or the probe with their vote.
+  announce(turn, committed(commit, commitAt, revisions));
+  commit.decision = { type: 'Commit', at: commitAt as Timestamp };
+  startStep(turn, 'Settling');
+}
+
 function decide(turn: CommitTurn, decision: Decision): void {
   const { transaction, verdict, latest } = turn.commit;
   assert(
@@ -320,15 +365,33 @@ const TOO_LATE: Aborted = {
 /** Handles the answer of the partition with the decision record. The recorded decision may differ from the requested one. */
 function decided(turn: CommitTurn, heard: Heard): void {
   const { commit } = turn;
-  const { job, attempt, outcome, reason } = heard;
+  const { job, outcome } = heard;
   if (outcome?.code === TransactionCode.committed || outcome?.code === TransactionCode.aborted) {
     const isCommitted = outcome.code === TransactionCode.committed;
-    announce(turn, isCommitted ? committed(commit, outcome) : (commit.refusal ?? TOO_LATE));
+    announce(
+      turn,
+      isCommitted ? committed(commit, outcome.at, outcome.revisions) : (commit.refusal ?? TOO_LATE),
+    );
     // With a single participant, the one request has already applied the result.
     if (commit.parts.length === 1) return end(turn);
     commit.decision = isCommitted ? { type: 'Commit', at: timeOfCommit(commit, outcome) } : { type: 'Abort' };
     return jobDone(turn, job);
   }
+  decideAgain(turn, heard);
+}
+
+/** Handles a participant's answer to the request to abort a one-round commit. One abort is enough, but a commit needs all votes. */
+function probed(turn: CommitTurn, heard: Heard): void {
+  const { code, at } = heard.outcome ?? {};
+  const hasVoted = code === TransactionCode.prepared || code === TransactionCode.committed;
+  if (hasVoted && at !== undefined) return partPrepared(turn, heard, at);
+  if (code !== TransactionCode.aborted) return decideAgain(turn, heard);
+  announce(turn, turn.commit.refusal ?? TOO_LATE);
+  startStep(turn, 'Settling');
+}
+
+function decideAgain(turn: CommitTurn, heard: Heard): void {
+  const { attempt, outcome, reason } = heard;
   // `doesNotExist` means that the partition with the decision record was removed, so asking again is useless.
   const isGone = outcome?.code === TransactionCode.doesNotExist;
   if (attempt < MAX_DECIDE_TRIES && !isGone)

@@ -4,7 +4,7 @@ import { mapForEach } from '../collections/ordered-map.js';
 import type { GroupId } from '../machine/units.js';
 import type { Observation, Participant, StagedWrite } from '../operations/transaction-command.js';
 import { SessionCode } from './calls.js';
-import { mayBeShort } from './commit-requests.js';
+import { mayBeShort, mayTakeOneRound } from './commit-requests.js';
 import type { Part, Verdict } from './commit-state.js';
 import { commitFrom, openCommit, startCommit, type CommitTurn } from './commit.js';
 import { observationOf } from './key-view.js';
@@ -83,11 +83,16 @@ function freeze(turn: SessionTurn, waiters: readonly Waiter[]): void {
   const parts = isOneRead(turn, all) ? [] : withLockTerms(all, locks);
   const isDurable = session.options.decisionDurability === 'durable';
   const { onlySets, origin } = session.options;
+  // Writes that are neither locked nor read need not fail in a conflict. But prepared at once, they would block each other.
+  const isLocked = session.options.locking === 'pessimistic' && onlySets !== 'blind';
+  const isBlind = !isLocked && parts.some(({ reads, writes }) => reads.length < writes.length);
+  const isOneRound = turn.context.oneRoundCommits === true && !isBlind && mayTakeOneRound(parts);
   const commit = commitFrom({
     transaction: session.id,
     parts,
     checks: checksBefore(turn, parts, locks),
-    isShort: turn.context.shortCommits === true && mayBeShort(parts, false),
+    oneRound: isOneRound ? true : undefined,
+    isShort: !isOneRound && turn.context.shortCommits === true && mayBeShort(parts, false),
     waitsFor: onlySets === 'blind' ? 'nothing' : 'intents and locks',
     shownKey: session.lastKey,
     origin,

@@ -250,6 +250,8 @@ export interface SessionContext {
   readonly map?: PartitionMap | undefined;
   /** Whether a commit may skip the prepare step in the partition that stores its decision; see `CommitInput.isShort`. */
   readonly shortCommits?: boolean;
+  /** Whether a commit may take one round; see `CommitInput.oneRound`. */
+  readonly oneRoundCommits?: boolean;
   /** The most keys that a session may write, and locks that it may hold; 0 or absent for no limit. */
   readonly maxMutations?: number;
   /** A partition's applied index, as far as this node knows. */

@@ -108,6 +108,8 @@ export const CLUSTER_VERSIONS = {
       'fourthRunRules',
       // The log of a replicated service has the results of commands. Its state has timers, calls of effects and used keys.
       'replicatedResults',
+      // A transaction is committed as soon as all its partitions are prepared.
+      'oneRoundCommits',
     ],
   },
 } as const;

@@ -21,6 +21,8 @@ export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeI
     maxKeyBytesInMemory: 512 << 20,
     hotRevisions: MAX_HISTORY,
     shortCommits: 0,
+    oneRoundCommits: 0,
+    scriptLockWaitMs: 0,
     detectLostLocks: 0,
     maxJoinedWrites: 1,
     versionsPerBlock: 0,

@@ -56,7 +56,12 @@ function playerOf(segment: Segment, systems: readonly AnySystem[]): Player {
 }
 
 function nodePlayer(recorded: Extract<RecordedMachine, { type: 'Node' }>, hosted: HostedEntities): Player {
-  const options = recorded.options as Omit<NodeOptions, 'entities'>;
+  // A recording of an earlier release lacks these settings.
+  const options = {
+    oneRoundCommits: 0,
+    scriptLockWaitMs: 0,
+    ...(recorded.options as Omit<NodeOptions, 'entities'>),
+  };
   let counts: number[] = [];
   const timeLimit: TimeLimit = (_, batch) => {
     batch?.runFirst(counts.shift() ?? 0);

@@ -35,6 +35,7 @@ import { newNumber, setAlarm, withoutSpentAlarms } from '../alarms.js';
 import { FINISHING_ALARM, finishLater, withUnfinished } from '../finishing.js';
 import { withHolding } from '../holdings.js';
 import { isLastRelease } from '../operation-kinds.js';
+import { commitsInOneRound } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';
 import { basisOf, groupView, hasRecentIndex, isHosted, mapOf } from '../views.js';
 import { refuse, tell, tooLate, wishOf } from './answers.js';
@@ -72,6 +73,8 @@ export function called(turn: Turn, own: Coordinator, place: CallerPlace, call: S
   tell(turn, place, answerOf(verdict, wishOf(call), anchorKey));
 }
 
+const CONTENDED_MS = 1_000;
+
 /** Handles a partition's answer to a request of a session. */
 export function answered(turn: Turn, own: Coordinator, session: string, reply: AskerAnswer): void {
   const number = mapGet(own.numbers, session);
@@ -79,6 +82,8 @@ export function answered(turn: Turn, own: Coordinator, session: string, reply: A
   if (hasReleasedLocks(radixGet(own.sessions, number) as SessionState)) lockedTooLate(turn, reply);
   const { asker, answer } = reply;
   const { reason } = answer;
+  if (answer.family === 'transaction' && answer.blockerAnchor !== undefined && commitsInOneRound(turn))
+    own.contendedUntil = monotonicMs(turn.now.monotonic + CONTENDED_MS);
   const told: Told = { type: 'Told', outcome: outcomeIn(answer), ...(reason !== undefined && { reason }) };
   if (asker.type === 'Session') step(turn, own, number, { type: 'Answered', ask: asker.step, told });
 }
@@ -122,6 +127,7 @@ export function step(
     partitions: turn.options.partitions,
     map: mapVersion(map) === 0 ? undefined : map,
     shortCommits: turn.options.shortCommits === 1,
+    oneRoundCommits: commitsInOneRound(turn) && turn.now.monotonic >= (own.contendedUntil ?? 0),
     maxMutations: turn.options.maxTransactionMutations,
     appliedOf: (group) => {
       if (isHosted(turn, group)) return groupView(turn, group).partition.applied;

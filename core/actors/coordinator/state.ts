@@ -38,6 +38,8 @@ export interface Coordinator extends Admissions<WaitingStart>, Finishing {
   deadlocks: number;
   /** The memory of large sessions (`memory.ts`). */
   holdings?: Holdings | undefined;
+  /** A commit has met a write intent. Until this time sessions use short commits, which block each other less than one-round ones. */
+  contendedUntil?: MonotonicMs;
 }
 
 /** The state of the coordinator between turns. */

@@ -53,6 +53,7 @@ import { isKeyWrite, isRead } from '../../operations/operation-table.js';
 import { alone, requestFor, resultFor } from './joined-requests.js';
 import { batchesOf, join, noteAnswered, takeWaiting } from './joining.js';
 import { answerWith, newRequest } from './requests.js';
+import { needsRider, ride, takeRiders } from './riders.js';
 import {
   LEFT_IN_LOG,
   UNKNOWN_UNTIL_RETRIED,
@@ -146,6 +147,8 @@ function accept(turn: Turn, own: Gateway, accepted: Accepted, joins: boolean): v
   if (joins && mayJoin(turn, operation)) return join(own, accepted as Member);
   // Send the writes that wait for a batch first, so that this write does not overtake them.
   if (isKeyWrite(operation) && !isEphemeral(operation)) sendWaitingWrites(turn, own, true);
+  else if (own.riders.length > 0 && needsRider(own, accepted.group, operation))
+    sendWaitingWrites(turn, own, true);
   begin(turn, own, newRequest(turn, accepted));
 }
 
@@ -155,9 +158,14 @@ function accept(turn: Turn, own: Gateway, accepted: Accepted, joins: boolean): v
  */
 export function sendWaitingWrites(turn: Turn, own: Gateway, isUrgent: boolean = false): void {
   const waiting = takeWaiting(turn, own, isUrgent);
-  if (waiting.length === 0) return;
+  const riders = takeRiders(turn, own, waiting, isUrgent);
+  if (waiting.length + riders.length === 0) return;
   const since = own.joining?.since;
-  for (const members of batchesOf(turn, waiting)) begin(turn, own, requestFor(turn, own, members, since));
+  // Riders go first, because they end write intents that the other writes may meet. They do not count as unanswered.
+  for (const members of batchesOf(turn, riders.length === 0 ? waiting : [...riders, ...waiting])) {
+    const hasOnlyRiders = members.at(-1)?.settles !== undefined;
+    begin(turn, own, requestFor(turn, own, members, hasOnlyRiders ? undefined : since));
+  }
 }
 
 function continued(
@@ -182,13 +190,18 @@ function continued(
 }
 
 /** Handles a request of an actor of this node. */
-function asked(turn: Turn, own: Gateway, { operation, asker, requestId, within, timeoutMs }: Ask): void {
+function asked(
+  turn: Turn,
+  own: Gateway,
+  { operation, asker, requestId, within, timeoutMs, settles }: Ask,
+): void {
   const { options, now } = turn;
   const token = newToken(own);
   const group = routeOperation(mapOf(turn), operation);
   const deadline = monotonicMs(now.monotonic + (timeoutMs ?? options.requestTimeoutMs));
   const isOfTransaction = asker.type !== 'Resolver' && 'transaction' in operation;
   const accepted = { token, group, requestId, operation, deadline, within, asker };
+  if (settles !== undefined && mayJoin(turn, operation)) return ride(turn, own, accepted as Member, settles);
   accept(turn, own, accepted, isOfTransaction || asker.type === 'Script');
 }
 

@@ -82,7 +82,8 @@ export function takeWaiting({ now, options }: Turn, own: Gateway, isUrgent: bool
 export function noteAnswered(turn: Turn, own: Gateway, { countedSince, members }: ClientRequest): void {
   const { joining } = own;
   if (joining === undefined || joining.since !== countedSince) return;
-  const unanswered = joining.unanswered - (members?.length ?? 1);
+  let unanswered = joining.unanswered - (members?.length ?? 1);
+  for (const member of members ?? EMPTY_LIST) if (member?.settles !== undefined) unanswered += 1;
   const { waiting, since, sentAt } = joining;
   const peak = Math.max(joining.peak, joining.unanswered + waiting.length + own.arrived.length);
   const { until, expected } = waitAfterAnswer(turn, joining, unanswered, peak);
@@ -148,7 +149,7 @@ export function batchesOf(
       continue;
     }
     const batchKey = 2 * group + ('resource' in operation ? 1 : 0);
-    const keys = keysOf(operation);
+    const keys = member.settles ?? keysOf(operation);
     let batch = open.get(batchKey);
     if (
       batch === undefined ||

@@ -19,7 +19,7 @@ import { assert } from '../../machine/assert.js';
 import type { GroupId, LogIndex, MonotonicMs, NodeId } from '../../machine/units.js';
 import type { Asker } from '../../messages/asking.js';
 import type { RequestId, Work } from '../../operations/command.js';
-import type { JoinableOperation, TransactionId } from '../../operations/transaction-command.js';
+import type { JoinableOperation, StagedWrite, TransactionId } from '../../operations/transaction-command.js';
 import { isRead } from '../../operations/operation-table.js';
 
 /** The state of the gateway. */
@@ -42,6 +42,8 @@ export interface Gateway {
   hasSpareCpu: boolean | undefined;
   /** The writes of this turn that are to be sent in batches. Empty between turns. */
   arrived: readonly Member[];
+  /** Oldest first. */
+  riders: readonly Rider[];
 }
 
 /** The state of collecting small writes into batches (`joining.ts`). */
@@ -65,6 +67,14 @@ export interface Member extends Pick<ClientRequest, 'token' | 'group' | 'deadlin
   readonly operation: JoinableOperation;
   /** Undefined if the caller gave no id. */
   readonly requestId: RequestId | undefined;
+  /** Only for a rider. */
+  readonly settles?: readonly StagedWrite[];
+}
+
+/** A `Settle` that waits for another write of its partition (`riders.ts`). */
+export interface Rider extends Member {
+  readonly settles: readonly StagedWrite[];
+  readonly until: MonotonicMs;
 }
 
 export interface InternalRequests {

@@ -7,8 +7,10 @@
  * that time it asks only if an operation waits for the transaction. If a commit's record is not finished in time, the leader of
  * the record's group settles all participants, and then finishes the record.
  *
- * Nothing here is needed for safety, and no clock but this leader's own is used. A group without unresolved transactions pays one
- * comparison, and can be quiescent.
+ * For a one-round commit it asks all other participants instead, and counts their votes (`transactions/votes.ts`).
+ *
+ * Safety does not depend on when it acts, and no clock but this leader's own is used. A group without unresolved transactions
+ * pays one comparison, and can be quiescent.
  */
 
 import {
@@ -35,7 +37,8 @@ import {
   type Participant,
   type TransactionId,
 } from '../../operations/transaction-command.js';
-import { forEachUnfinished } from '../../partition/transactions/transaction-records.js';
+import { forEachUnfinished, voteOf } from '../../partition/transactions/transaction-records.js';
+import { decisionIn, ownVote, withVote, type Votes } from '../../transactions/votes.js';
 import { leadingState } from '../leader-state.js';
 import { send, type GroupView, type LeaderView, type Turn } from '../turn.js';
 import {
@@ -133,7 +136,8 @@ function findUnresolved(turn: Turn, own: IntentResolver, state: ResolverState): 
       unresolved = withNew(turn, unresolved, 'ephemeral', transaction);
     });
   }
-  forEachUnfinished(partition, (transaction, { state: decided }) => {
+  forEachUnfinished(partition, (transaction, { state: decided, oneRound }) => {
+    if (oneRound === true) return;
     unresolved = withNew(turn, unresolved, decided === 'Committed' ? 'committed' : 'undecided', transaction);
   });
   own.state = { ...state, unresolved };
@@ -165,7 +169,7 @@ function transactionChanged(
     ? withNew(turn, state.unresolved, space, transaction)
     : withoutItem(state.unresolved, itemName(space, transaction));
   const record = space === 'persistent' ? mapGet(contents.transactions.open, transaction) : undefined;
-  if (record !== undefined) {
+  if (record !== undefined && record.oneRound !== true) {
     const decided = record.state === 'Committed' ? 'committed' : 'undecided';
     unresolved = withNew(turn, unresolved, decided, transaction);
   } else if (space === 'persistent') {
@@ -208,8 +212,9 @@ function resolveNow(
   const item = unresolved === undefined ? undefined : itemNamed(unresolved, itemName(space, transaction));
   if (unresolved === undefined || item?.at === undefined) return;
   // A transaction that only blocks another transaction is left to its coordinator at first, which nearly always settles it in
-  // time.
-  const askedAt = item.askedAt ?? (isAwaited ? Number.NEGATIVE_INFINITY : item.since);
+  // time. But the coordinator of a one-round commit is in no hurry (`gateway/riders.ts`).
+  const isUrgent = isAwaited || voteOf(own.group.partition, transaction) !== undefined;
+  const askedAt = item.askedAt ?? (isUrgent ? Number.NEGATIVE_INFINITY : item.since);
   const at = monotonicMs(Math.max(now.monotonic, askedAt + ASK_AGAIN_MS));
   if (at < item.at) own.state = { ...state, unresolved: withItem(unresolved, { ...item, at }) };
 }
@@ -221,6 +226,8 @@ function lookAt(turn: Turn, own: IntentResolver, item: UnresolvedItem): void {
   if (kind === 'persistent' || kind === 'ephemeral') {
     const prepared = preparedIn(contentsOf(own, kind), transaction);
     if (prepared === undefined) return drop(own, item);
+    const vote = voteOf(partition, transaction);
+    if (vote !== undefined) return askForVotes(turn, own, item, ownVote(raft.group, vote), isOver);
     const group = prepared.anchor;
     return isOver
       ? ask(turn, own, item, [{ type: 'Decide', group, transaction, decision: { type: 'Abort' } }])
@@ -236,6 +243,33 @@ function lookAt(turn: Turn, own: IntentResolver, item: UnresolvedItem): void {
   const decision: Decision = { type: 'Commit', at: record.at };
   const settles = record.participants.map((one) => settleOf(one, transaction, decision));
   ask(turn, own, item, settles.length === 0 ? [{ type: 'Finish', group, transaction }] : settles);
+}
+
+function askForVotes(
+  turn: Turn,
+  own: IntentResolver,
+  item: UnresolvedItem,
+  votes: Votes,
+  probes: boolean,
+): void {
+  const { transaction } = item;
+  const questions = votes.missing.map((group): Operation =>
+    probes
+      ? { type: 'Decide', group, transaction, decision: { type: 'Abort' }, oneRound: true }
+      : { type: 'GetDecision', group, transaction },
+  );
+  ask(turn, own, { ...item, votes }, questions);
+}
+
+function voteCounted(turn: Turn, own: IntentResolver, item: UnresolvedItem): void {
+  if (item.awaited > 0) return put(own, item);
+  const { transaction, since } = item;
+  const decision = item.votes?.decision;
+  const { group } = own.group.raft;
+  if (decision !== undefined)
+    ask(turn, own, item, [{ type: 'Settle', group, transaction, decision, oneRound: true }]);
+  else if (turn.now.monotonic < endOfGrace(turn, since)) askAgainInGrace(turn, own, item);
+  else later(turn, own, item);
 }
 
 function settleOf(
@@ -285,7 +319,8 @@ function answered(
   switch (operation.type) {
     case 'GetDecision':
     case 'Decide':
-      return decisionKnown(turn, own, left, answer);
+      if (left.votes === undefined) return decisionKnown(turn, own, left, answer);
+      return voteCounted(turn, own, { ...left, votes: withVote(left.votes, operation.group, answer) });
     case 'Settle':
     case 'Finish': {
       const failed = left.failed || answer.code !== TransactionCode.done;
@@ -314,17 +349,13 @@ function decisionKnown(turn: Turn, own: IntentResolver, item: UnresolvedItem, an
   if (code !== TransactionCode.undecided && code !== TransactionCode.doesNotExist) {
     return later(turn, own, item);
   }
-  const isAwaited = own.state !== undefined && mapGet(own.state.awaited, transaction) === true;
-  const soon = turn.now.monotonic + (isAwaited ? ASK_AGAIN_MS : Number.POSITIVE_INFINITY);
-  put(own, { ...item, at: monotonicMs(Math.min(soon, endOfGrace(turn, item.since))) });
+  askAgainInGrace(turn, own, item);
 }
 
-/** The commit or abort decision in an answer; undefined if the answer has none, or is not about a transaction. */
-function decisionIn(answer: ClientAnswer): Decision | undefined {
-  if (answer.family !== 'transaction') return undefined;
-  if (answer.code === TransactionCode.aborted) return { type: 'Abort' };
-  if (answer.code !== TransactionCode.committed || answer.at === undefined) return undefined;
-  return { type: 'Commit', at: answer.at };
+function askAgainInGrace(turn: Turn, own: IntentResolver, item: UnresolvedItem): void {
+  const isAwaited = own.state !== undefined && mapGet(own.state.awaited, item.transaction) === true;
+  const soon = turn.now.monotonic + (isAwaited ? ASK_AGAIN_MS : Number.POSITIVE_INFINITY);
+  put(own, { ...item, at: monotonicMs(Math.min(soon, endOfGrace(turn, item.since))) });
 }
 
 function later(turn: Turn, own: IntentResolver, item: UnresolvedItem): void {

@@ -14,6 +14,7 @@ import {
 } from '../../collections/ordered-map.js';
 import type { MonotonicMs } from '../../machine/units.js';
 import type { TransactionId } from '../../operations/transaction-command.js';
+import type { Votes } from '../../transactions/votes.js';
 
 export interface Unresolved {
   readonly items: OrderedMap<UnresolvedItem>;
@@ -43,6 +44,8 @@ export interface UnresolvedItem {
   /** The number of answers that are still awaited, and whether any answer so far was a failure. */
   readonly awaited: number;
   readonly failed: boolean;
+  /** For a one-round commit: what the answers to the newest requests have said. */
+  readonly votes?: Votes;
 }
 
 export const NOTHING_UNRESOLVED: Unresolved = {

@@ -305,7 +305,7 @@ function transactionApplied(turn: Turn, own: KeyValues, operation: Operation, ou
   const { type, transaction } = operation;
   releaseAfter(turn, own, operation, outcome);
   notifyResolver(turn, own, 'persistent', transaction);
-  if (type === 'CommitAtOnce' && operation.finishes !== undefined)
+  if ('finishes' in operation && operation.finishes !== undefined)
     notifyResolver(turn, own, 'persistent', operation.finishes);
   resolveBlocker(turn, own, 'persistent', outcome);
   if (type === 'Settle') resume(turn, own, transaction);

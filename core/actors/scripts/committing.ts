@@ -5,7 +5,7 @@ import { withFields } from '../../collections/with-fields.js';
 import type { AskerAnswer } from '../../messages/asking.js';
 import type { CallSite } from '../../messages/call-site.js';
 import { OWN_REQUEST_ID_PREFIX, type RequestId } from '../../operations/command.js';
-import type { CommitInput, Verdict } from '../../transactions/commit-state.js';
+import type { CommitInput, Part, Verdict } from '../../transactions/commit-state.js';
 import {
   jobAnswered,
   commitFrom,
@@ -75,7 +75,12 @@ function step(
     const operation = withUnfinished(own, effect.operation);
     const asker = { type: 'Commit', commit: number, step: effect.step, job: effect.job } as const;
     const requestId = effect.once && (`${OWN_REQUEST_ID_PREFIX}${effect.once}:${transaction}` as RequestId);
-    send(turn, { to: 'gateway', type: 'Ask', operation, asker, ...(requestId && { requestId }) });
+    // After a conflict, other transactions probably wait for the same keys.
+    const mayRide = commit.oneRound === true && verdict?.type === 'Committed' && !isBlocked;
+    if (mayRide && requestId && commit.jobs[effect.job]?.attempt === 0) {
+      const settles = (commit.parts[effect.job] as Part).writes;
+      send(turn, { to: 'gateway', type: 'Ask', operation, asker, requestId, settles });
+    } else send(turn, { to: 'gateway', type: 'Ask', operation, asker, ...(requestId && { requestId }) });
   }
   const retryAt = nextRetryOf(commit);
   const isPaused = retryAt < Number.POSITIVE_INFINITY;

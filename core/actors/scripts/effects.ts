@@ -4,6 +4,7 @@
  */
 
 import { unreachable } from '../../machine/assert.js';
+import { monotonicMs } from '../../machine/units.js';
 import type { AskerAnswer } from '../../messages/asking.js';
 import type { CallSite } from '../../messages/call-site.js';
 import type {
@@ -35,11 +36,20 @@ import {
 } from '../../transactions/script-operations.js';
 import { DEFAULT_ADMISSION_WAIT_MS } from '../../transactions/start.js';
 import { enter, moveUp } from '../admission.js';
-import { newNumber } from '../alarms.js';
+import { newNumber, setAlarm } from '../alarms.js';
 import { whyLeaseMustWait } from '../long-leases.js';
 import { send, type Turn } from '../turn.js';
 import { queueScan, takeScans, whyRowsDoNotFit } from './memory.js';
-import { answered, newRun, runWaiting, saveRun, saveWait, type ScriptRun, type Scripts } from './state.js';
+import {
+  answered,
+  newRun,
+  runWaiting,
+  saveRun,
+  saveWait,
+  type ScriptRun,
+  type Scripts,
+  type Wait,
+} from './state.js';
 import { mapOf } from '../views.js';
 
 type PointRead = GetOperation | ExistsOperation;
@@ -121,7 +131,7 @@ function sessionOptionsOf(turn: Turn, run: ScriptRun, effect: BeginEffect): Sess
     decisionDurability,
     locking,
     // The script enforces its own timeout. The session lasts longer, so that it is the script that reports the timeout.
-    timeoutMs: timeoutMs + 1_000,
+    timeoutMs: lockWaitMs(turn, effect) + timeoutMs + 1_000,
     admissionWaitMs: admissionWaitMs ?? 0,
     ...(snapshotMs !== undefined && { readTimestamp: endOf(snapshotMs) }),
     asyncRelease,
@@ -167,13 +177,38 @@ export function sessionBegun(turn: Turn, own: Scripts, site: CallSite, handle: T
   }
   const locks =
     run.blind === undefined ? locksInOrder(wait.effect.locks, turn.options.partitions, mapOf(turn)) : [];
-  saveWait(own, begun, site, { locks });
+  const mayWait = lockWaitMs(turn, wait.effect) > 0;
+  saveWait(own, begun, site, mayWait ? { locks, lockingSince: turn.now.monotonic } : { locks });
   lockNext(turn, own, site, locks);
 }
 
-function lockNext(turn: Turn, own: Scripts, site: CallSite, [next]: readonly LockInTransaction[]): void {
-  if (next === undefined) answered(turn, own, site, { type: 'Begun' });
-  else operate(turn, own, site, next);
+export function lockNext(
+  turn: Turn,
+  own: Scripts,
+  site: CallSite,
+  [next]: readonly LockInTransaction[],
+): void {
+  if (next === undefined) return answered(turn, own, site, { type: 'Begun' });
+  const { once: _once, ...queued } = next;
+  operate(turn, own, site, turn.options.scriptLockWaitMs > 0 ? queued : next);
+}
+
+function lockWaitMs({ options }: Turn, effect: BeginEffect): number {
+  return Math.min(options.scriptLockWaitMs, effect.options.timeoutMs);
+}
+
+const MAX_LOCK_PAUSE_MS = 20;
+
+/** Lets a script ask again for a lock that is taken, which keeps its place in the queue. Returns false if it has waited enough. */
+function waitForLock(turn: Turn, own: Scripts, site: CallSite, run: ScriptRun): boolean {
+  const { effect, lockingSince } = run.waits[site.place] as Wait;
+  if (effect.type !== 'Begin' || lockingSince === undefined) return false;
+  const waitedMs = turn.now.monotonic - lockingSince;
+  if (waitedMs >= lockWaitMs(turn, effect)) return false;
+  const continueAt = monotonicMs(turn.now.monotonic + Math.min(2 + (waitedMs >> 4), MAX_LOCK_PAUSE_MS));
+  saveRun(own, site.run, { ...run, continueAt });
+  setAlarm(own, site.run, continueAt);
+  return true;
 }
 
 // Operations of scripts on keys.
@@ -267,6 +302,9 @@ function end(turn: Turn, own: Scripts, site: CallSite, type: 'Commit' | 'Rollbac
   send(turn, { to: 'coordinator', type: 'CallSession', site, call });
 }
 
+/** Locks do not prevent these: a write that was already in the log when they were granted still takes effect. */
+const CONFLICTS: readonly SessionAnswer['refusal'][] = ['conflict', 'stagedBaseMoved', 'prepareExhausted'];
+
 /** A session answers the call of a script. */
 export function sessionAnswered(turn: Turn, own: Scripts, site: CallSite, answer: SessionAnswer): void {
   const run = runWaiting(own, site);
@@ -304,8 +342,11 @@ export function sessionAnswered(turn: Turn, own: Scripts, site: CallSite, answer
     case SessionCode.errored:
       return stop(ScriptCode.errored);
     default:
+      if (code === SessionCode.alreadyLocked && waitForLock(turn, own, site, run)) return;
       if (answer.refusal === 'lostLock') return stop(ScriptCode.mustRetry);
       if (wait.effect.type === 'Commit' && firstEvaluation(turn, run) !== undefined)
+        return beginAgain(turn, own, site.run, run);
+      if (wait.effect.type === 'Commit' && run.restart !== undefined && CONFLICTS.includes(answer.refusal))
         return beginAgain(turn, own, site.run, run);
       if (answer.refusal === 'rangeQuiesced') return stop(ScriptCode.mustRetry);
       return stop(ScriptCode.aborted);
@@ -324,9 +365,13 @@ export function firstEvaluation({ now, options }: Turn, { blind }: ScriptRun): E
 
 /** Runs a script that had no locks again, in a session. */
 export function beginAgain(turn: Turn, own: Scripts, number: number, run: ScriptRun): void {
-  const { evaluation, effects } = (run.blind as NonNullable<ScriptRun['blind']>).step;
+  const restart = (run.blind ?? run.restart) as NonNullable<ScriptRun['blind']>;
+  const { evaluation, effects } = restart.step;
   const effect = effects[0] as BeginEffect;
   const round = run.round + 1;
-  saveRun(own, number, newRun({ ...run, evaluation, waits: [{ effect }], round }, undefined));
+  const again = newRun({ ...run, evaluation, waits: [{ effect }], round }, undefined);
+  const mayRestart =
+    effect.options.locking === 'pessimistic' && turn.now.monotonic - restart.at < lockWaitMs(turn, effect);
+  saveRun(own, number, mayRestart ? { ...again, restart } : again);
   begin(turn, own, { run: number, round, place: 0 }, effect);
 }

@@ -18,7 +18,7 @@ import { ScriptCode, type Answer } from '../../script/effects.js';
 import type { Plan } from '../../script/plan.js';
 import { onlySets } from '../../script/planner.js';
 import { keyOf } from '../../script/statement.js';
-import { mayBeShort } from '../../transactions/commit-requests.js';
+import { mayBeShort, mayTakeOneRound } from '../../transactions/commit-requests.js';
 import type { CommitInput, Part } from '../../transactions/commit-state.js';
 import { evaluateOn, hasFixedKeys, UNREAD, viewOfRead } from '../../transactions/fixed-keys.js';
 import { fixedPartsOf } from '../../transactions/fixed-parts.js';
@@ -27,6 +27,7 @@ import { newNumber, setAlarm } from '../alarms.js';
 import { joinsWrites, mayJoin } from '../joinable.js';
 import { whyLeaseMustWait } from '../long-leases.js';
 import { newTimestamp } from '../outbox.js';
+import { commitsInOneRound } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';
 import { hasRecentIndex, mapOf } from '../views.js';
 import { beginAgain, firstEvaluation } from './effects.js';
@@ -105,12 +106,14 @@ function evaluate(
       return true;
     }
   }
+  const isOneRound = commitsInOneRound(turn) && mayTakeOneRound(parts);
   const input: CommitInput = {
     // This commit writes a transaction record, which needs an id that is never used again, even if the clock goes back.
     transaction: transactionIdOf(stamp, `${turn.incarnation}.s${newNumber(own)}`),
     parts,
     checks: EMPTY_LIST,
-    isShort: mayBeShort(parts, true),
+    oneRound: isOneRound ? true : undefined,
+    isShort: !isOneRound && mayBeShort(parts, true),
     // Wait for another transaction's write intents only if the script has read nothing. Otherwise a key that it has read is
     // probably about to change, and waiting would be useless.
     waitsFor: views.some(({ observed }) => observed) ? 'nothing' : 'intents',

@@ -90,6 +90,8 @@ export interface ScriptRun {
    */
   readonly blind:
     { readonly step: Extract<ScriptStep, { readonly type: 'Needs' }>; readonly at: MonotonicMs } | undefined;
+  /** The former `blind` of a script that has restarted in a session, if it may restart once more. */
+  readonly restart?: ScriptRun['blind'];
 }
 
 /** The stages of a script that runs without a session (`sessionless.ts`). */
@@ -147,6 +149,8 @@ export interface Wait {
   readonly call?: StoreCall;
   /** The locks that must still be acquired before the script's transaction counts as begun. */
   readonly locks?: readonly LockInTransaction[];
+  /** When the script began to ask for them; absent if it does not wait for locks. */
+  readonly lockingSince?: MonotonicMs;
   /** The answer of a single command that is being committed. */
   readonly single?: Answer;
 }

@@ -9,6 +9,7 @@ import type { Stamped } from '../../operations/log-entry.js';
 import type { KeyEntry } from '../../operations/entries.js';
 import type { StagedWrite } from '../../operations/transaction-command.js';
 import { withChanges, type Contents, type Separated } from '../contents.js';
+import { firstRevisionOf } from '../dead/removed.js';
 import { beforeExtension } from '../earlier-expiries.js';
 import { firstVersion, FOR_EVER, lifetime, superseding } from '../keys.js';
 import type { HistoryChange } from '../mvcc/archived-revisions.js';
@@ -24,6 +25,8 @@ export interface Publication {
   /** None of the keys was changed after this time, nor at it. */
   readonly unchangedSince: Timestamp;
   readonly apart: Separated;
+  /** The result of `promiseRevisions` when the writes were prepared; undefined or empty if nothing was promised. */
+  readonly promised: readonly Revision[] | undefined;
 }
 
 export interface Published {
@@ -48,13 +51,27 @@ export function publish(
     const { key } = write;
     const current = mapGet(keys, key);
     checkUnchanged(key, current, publication.unchangedSince);
-    const entry = archiveVersions(archive, key, newVersion(contents, current, write, publication), apart);
+    const promised = publication.promised?.[revisions.length];
+    const version = newVersion(contents, current, write, publication, promised);
+    const entry = archiveVersions(archive, key, version, apart);
+    assert(
+      promised === undefined || promised === entry.revision,
+      () => `the key "${key}" gets revision ${entry.revision}, but ${promised} was promised`,
+    );
     keys = mapSet(keys, key, entry);
     revisions.push(entry.revision);
   }
   const after = withChanges(contents, keys, contents.transactions, contents.lastModified);
   const pages = closeArchive(archive, after);
   return pages === undefined ? { contents: after, revisions } : { contents: after, revisions, pages };
+}
+
+/** The revisions that the writes will get. A new key keeps its promise even if other keys are removed meanwhile. */
+export function promiseRevisions(contents: Contents, writes: readonly StagedWrite[]): readonly Revision[] {
+  return writes.map((write) => {
+    const known = mapGet(contents.keys, write.key)?.revision ?? firstRevisionOf(contents) - 1;
+    return (write.type === 'Extend' ? known : known + write.revisions) as Revision;
+  });
 }
 
 function checkUnchanged(key: string, current: KeyEntry | undefined, since: Timestamp): void {
@@ -71,18 +88,21 @@ function newVersion(
   current: KeyEntry | undefined,
   write: StagedWrite,
   { index, command, at, apart }: Publication,
+  promised: Revision | undefined,
 ): NewVersion {
+  const first =
+    promised === undefined || write.type === 'Extend' ? undefined : promised + 1 - write.revisions;
   switch (write.type) {
     case 'Set': {
       const { value, revisions, noRevision, expiresMs } = write;
       const fresh = { value, lastModified: at, revisions };
       const life = lifetime(index, command, expiresMs);
-      if (current === undefined) return firstVersion(contents, fresh, life, apart);
+      if (current === undefined) return firstVersion(contents, fresh, life, apart, first);
       return superseding(contents, current, noRevision !== true, fresh, life, apart);
     }
     case 'Delete': {
       const fresh = { value: null, lastModified: at, deleted: true, revisions: write.revisions };
-      if (current === undefined) return firstVersion(contents, fresh, FOR_EVER, apart);
+      if (current === undefined) return firstVersion(contents, fresh, FOR_EVER, apart, first);
       return superseding(contents, current, true, fresh, FOR_EVER, apart);
     }
     case 'Extend': {

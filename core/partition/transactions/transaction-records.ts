@@ -46,6 +46,15 @@ export function decisionOf(
   return record?.state === 'Settled' ? undefined : record;
 }
 
+/** The record of a one-round commit that is prepared here, and not settled yet. */
+export function voteOf(
+  { transactions }: HasTransactions,
+  transaction: TransactionId,
+): TransactionRecord | undefined {
+  const record = mapGet(transactions.open, transaction);
+  return record?.oneRound === true ? record : undefined;
+}
+
 /** The decision of the newest transaction whose id has this prefix. */
 export function newestDecision(
   { transactions }: HasTransactions,
@@ -130,7 +139,11 @@ export function abortRecord(participants: readonly Participant[], index: LogInde
 export function decisionOutcome(record: TransactionRecord | undefined): TransactionOutcome {
   const family = 'transaction';
   if (record === undefined) return { family, code: TransactionCode.doesNotExist };
-  const { state, at, participants } = record;
+  const { state, at, participants, revisions } = record;
+  if (record.oneRound === true) {
+    const code = TransactionCode.prepared;
+    return revisions.length === 0 ? { family, code, at } : { family, code, at, revisions };
+  }
   switch (state) {
     case 'Committed':
       return { family, code: TransactionCode.committed, at, participants };

@@ -7,6 +7,7 @@
  */
 
 import { compareTimestamps, type Timestamp } from '../../clock/hybrid-clock.js';
+import { EMPTY_LIST } from '../../collections/list.js';
 import { mapGet } from '../../collections/ordered-map.js';
 import { assert } from '../../machine/assert.js';
 import type { LogIndex } from '../../machine/units.js';
@@ -21,14 +22,21 @@ import {
 } from '../contents.js';
 import { isLive } from '../mvcc/key-history.js';
 import { checkObservations, foreignIntent, type Conflict } from './observations.js';
-import { preparedIn, withoutPrepared, withPrepared, type TransactionRecord } from './write-intents.js';
-import { publish } from './publish.js';
+import {
+  preparedIn,
+  withoutPrepared,
+  withPrepared,
+  type TransactionRecord,
+  type Transactions,
+} from './write-intents.js';
+import { promiseRevisions, publish } from './publish.js';
 import {
   abortRecord,
   decisionOf,
   decisionOutcome,
   newestDecision,
   recordOf,
+  voteOf,
   withClosed,
   withOpen,
   withReceipt,
@@ -59,15 +67,9 @@ export interface Moment {
 export function writeTransaction(contents: Contents, moment: Moment, operation: TransactionWrite): Change {
   switch (operation.type) {
     case 'Prepare':
-      return prepare(contents, moment, operation);
-    case 'CommitAtOnce': {
-      const { finishes: transaction } = operation;
-      return commitAtOnce(
-        transaction === undefined ? contents : finish(contents, moment, { transaction }).contents,
-        moment,
-        operation,
-      );
-    }
+      return prepare(afterFinish(contents, moment, operation.finishes), moment, operation);
+    case 'CommitAtOnce':
+      return commitAtOnce(afterFinish(contents, moment, operation.finishes), moment, operation);
     case 'Decide':
       return decide(contents, moment, operation);
     case 'Settle':
@@ -99,9 +101,10 @@ export function readTransaction(contents: Contents, operation: TransactionRead):
 
 function prepare(contents: Contents, moment: Moment, operation: PrepareOperation): Change {
   const { transaction, anchor, writes, reads, participants, since } = operation;
+  const record = recordOf(contents, transaction);
+  if (record?.oneRound === true) return { contents, outcome: decisionOutcome(record) };
   const before = preparedIn(contents, transaction);
   if (before !== undefined) return { contents, outcome: preparedAt(before.preparedAt) };
-  const record = recordOf(contents, transaction);
   if (record !== undefined && record.state !== 'Undecided') {
     const reason = `the transaction ${transaction} is ${record.state.toLowerCase()} already`;
     return { contents, ...refused(contents, { reason }) };
@@ -114,7 +117,20 @@ function prepare(contents: Contents, moment: Moment, operation: PrepareOperation
   const { index, command } = moment;
   const at = nextStamp(contents, command.stampedAt);
   let { transactions } = contents;
-  if (record === undefined && participants !== undefined) {
+  let outcome = preparedAt(at);
+  if (operation.oneRound === true && participants !== undefined) {
+    const revisions = anchor === operation.group ? promiseRevisions(contents, writes) : EMPTY_LIST;
+    const vote: TransactionRecord = {
+      state: 'Undecided',
+      at,
+      participants,
+      revisions,
+      index,
+      oneRound: true,
+    };
+    transactions = withOpen(transactions, transaction, vote);
+    outcome = decisionOutcome(vote);
+  } else if (record === undefined && participants !== undefined) {
     const opened: TransactionRecord = { state: 'Undecided', at, participants, revisions: [], index };
     transactions = withOpen(transactions, transaction, opened);
   }
@@ -127,7 +143,7 @@ function prepare(contents: Contents, moment: Moment, operation: PrepareOperation
       origin === undefined ? prepared : { ...prepared, origin },
     );
   }
-  return { contents: withChanges(contents, contents.keys, transactions, at), outcome: preparedAt(at) };
+  return { contents: withChanges(contents, contents.keys, transactions, at), outcome };
 }
 
 function commitAtOnce(contents: Contents, moment: Moment, operation: CommitAtOnceOperation): Change {
@@ -146,7 +162,7 @@ function commitAtOnce(contents: Contents, moment: Moment, operation: CommitAtOnc
   const next = nextStamp(contents, command.stampedAt);
   const { notBefore = next } = operation;
   const at = compareTimestamps(notBefore, next) > 0 ? notBefore : next;
-  const publication = { index, command, at, unchangedSince: at, apart };
+  const publication = { index, command, at, unchangedSince: at, apart, promised: undefined };
   const { contents: published, revisions, pages } = publish(contents, writes, publication);
   if (!isRecorded) {
     const after = withChanges(published, published.keys, published.transactions, at);
@@ -186,12 +202,18 @@ function decide(contents: Contents, moment: Moment, operation: DecideOperation):
   const { transaction, decision, participants = [], since } = operation;
   const { index } = moment;
   const record = decisionOf(contents, transaction);
+  if (record?.oneRound === true) return { contents, outcome: decisionOutcome(record) };
   if (operation.show === true && record !== undefined && record.revisions.length > 0)
     return { contents, ...committedBefore(contents, transaction, record) };
   if (record !== undefined && record.state !== 'Undecided') {
     return { contents, outcome: decisionOutcome(record) };
   }
   if (record === undefined && isTooOld(moment, since)) return { contents, ...tooOld(moment) };
+  if (record === undefined && operation.oneRound === true) {
+    // The request may concern a commit that this partition has forgotten. A late coordinator would believe a recorded abort.
+    const transactions = withReceipt(contents, transaction, index);
+    return { contents: { ...contents, transactions }, outcome: outcomeOf(TransactionCode.aborted) };
+  }
   if (record !== undefined && decision.type === 'Commit') {
     const { at } = decision;
     if (compareTimestamps(at, record.at) < 0) {
@@ -209,10 +231,15 @@ function decide(contents: Contents, moment: Moment, operation: DecideOperation):
 
 function settle(contents: Contents, { index, command, apart }: Moment, operation: SettleOperation): Change {
   const { transaction, decision } = operation;
-  checkAgainstRecord(contents, operation);
   const outcome = outcomeOf(TransactionCode.done);
+  const vote = voteOf(contents, transaction);
+  if (vote === undefined && operation.oneRound === true) return { contents, outcome };
+  if (vote === undefined) checkAgainstRecord(contents, operation);
   const prepared = preparedIn(contents, transaction);
-  const settled = withReceipt(contents, transaction, index);
+  const settled =
+    vote === undefined
+      ? withReceipt(contents, transaction, index)
+      : withVoteSettled(contents, operation, vote, index);
   if (prepared === undefined) return { contents: { ...contents, transactions: settled }, outcome };
   const transactions = withoutPrepared(settled, transaction, prepared);
   if (decision.type === 'Abort') return { contents: { ...contents, transactions }, outcome };
@@ -224,7 +251,7 @@ function settle(contents: Contents, { index, command, apart }: Moment, operation
     () =>
       `${transaction} was committed at ${at.wall} ms, before it was prepared, at ${unchangedSince.wall} ms`,
   );
-  const publication = { index, command, at, unchangedSince, apart };
+  const publication = { index, command, at, unchangedSince, apart, promised: vote?.revisions };
   const { contents: published, pages } = publish(contents, writes, publication);
   const { lastModified } = contents;
   const latest = compareTimestamps(at, lastModified) > 0 ? at : lastModified;
@@ -233,6 +260,19 @@ function settle(contents: Contents, { index, command, apart }: Moment, operation
     outcome,
     ...(pages === undefined ? {} : { pages }),
   };
+}
+
+/** Replaces a vote by the decision. The record of a commit stays open, because the other participants may still ask for it. */
+function withVoteSettled(
+  { transactions }: Contents,
+  { transaction, decision }: SettleOperation,
+  { participants, revisions }: TransactionRecord,
+  index: LogIndex,
+): Transactions {
+  if (decision.type === 'Abort')
+    return withClosed(transactions, transaction, abortRecord(participants, index));
+  const record: TransactionRecord = { state: 'Committed', at: decision.at, participants, revisions, index };
+  return withOpen(transactions, transaction, record);
 }
 
 /** If this partition has the record, it must agree with the request. */
@@ -244,6 +284,10 @@ function checkAgainstRecord(contents: Contents, { transaction, decision }: Settl
       ? record.state === 'Committed' && compareTimestamps(record.at, decision.at) === 0
       : record.state === 'Aborted';
   assert(agrees, () => `${transaction} is ${record.state}, but is to be settled as ${decision.type}`);
+}
+
+function afterFinish(contents: Contents, moment: Moment, transaction: TransactionId | undefined): Contents {
+  return transaction === undefined ? contents : finish(contents, moment, { transaction }).contents;
 }
 
 function finish(

@@ -69,7 +69,7 @@ export interface PreparedTransaction {
 /**
  * A partition's record of a transaction:
  *
- * - `Undecided`, `Committed`, `Aborted`: the decision. Only one partition of the transaction, its anchor, stores that.
+ * - `Undecided`, `Committed`, `Aborted`: the decision. Only the anchor stores that, or each participant of a one-round commit.
  * - `Settled`: this partition has applied the commit or abort. A later request to prepare the transaction here is refused.
  */
 export interface TransactionRecord {
@@ -77,10 +77,12 @@ export interface TransactionRecord {
   /** Undecided: when it was prepared here. Committed: the time of its versions. Otherwise zero. */
   readonly at: Timestamp;
   readonly participants: readonly Participant[];
-  /** For `CommitAtOnce` (a commit without a prepare step): the new revisions of the written keys. Otherwise empty. */
+  /** For `CommitAtOnce`, and in the anchor of a one-round commit: the new revisions of the written keys. Otherwise empty. */
   readonly revisions: readonly Revision[];
   /** The index of the entry that opened, decided, or closed it. */
   readonly index: LogIndex;
+  /** Only while `Undecided`: this is a vote for a one-round commit, which may be committed already. Only a `Settle` changes it. */
+  readonly oneRound?: true;
 }
 
 /** The part of a partition's contents that is needed here. @opaque */

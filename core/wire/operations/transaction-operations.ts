@@ -57,11 +57,13 @@ const needs = repeated(10, LOCK_NEED); // The locks to acquire or release. A rel
 const lockTerm = optional(unsigned<Term>(15));
 const origin = optional(text(16)); // For Prepare and CommitAtOnce: the transaction's label for watch events.
 
-/** Only for a CommitAtOnce with participants: an earlier transaction whose decision record is closed too, as by Finish. */
+/** For a Prepare or CommitAtOnce with participants: an earlier transaction whose decision record is closed too, as by Finish. */
 const finishes = optional(text<TransactionId>(14, checkedTransaction));
 const anchor = unsigned<GroupId>(4, positive); // The partition that stores the transaction's decision.
+/** For Prepare, Decide and Settle: the transaction commits in one round. From cluster version 7 on. */
+const oneRound = optional(bool<true>(20));
 
-const PREPARING = { ...common, anchor, participants, writes, reads, since };
+const PREPARING = { ...common, anchor, participants, writes, reads, since, finishes, oneRound };
 const COMMITTING = { ...common, writes, reads, since };
 
 const JOINED_PREPARE = hotMessage<Omit<PrepareOperation, 'ephemeral'>>('JoinedPrepare', {
@@ -86,6 +88,7 @@ const JOINED_SETTLE = hotMessage<Omit<SettleOperation, 'ephemeral'>>('JoinedSett
   type: 'Settle',
   ...common,
   decision,
+  oneRound,
 });
 
 const JOINED_FINISH = hotMessage<FinishOperation>('JoinedFinish', { type: 'Finish', ...common });
@@ -157,8 +160,9 @@ export const TRANSACTION_OPERATION = numbered<Alone>(
        * CommitAtOnce.
        */
       show: optional(bool(13)),
+      oneRound,
     },
-    Settle: { type: 'Settle', ...common, decision, ephemeral },
+    Settle: { type: 'Settle', ...common, decision, ephemeral, oneRound },
     Finish: { type: 'Finish', ...common },
     GetDecision: { type: 'GetDecision', group: common.group, transaction: text(3, checkedTransaction) },
     AcquireTransactionLocks: {

@@ -14,7 +14,7 @@ import {
 import { malformed, positive, readNested, type Reader } from '../fields.js';
 import { PARTICIPANT } from '../operations/transaction-outcomes.js';
 import { KEPT_WRITE } from '../operations/transaction-parts.js';
-import { called, choice, list, needed, text, unsigned } from '../schema/kinds.js';
+import { bool, called, choice, list, needed, text, unsigned } from '../schema/kinds.js';
 import { hotMessage } from '../schema/hot-message.js';
 import { message, within, type Named } from '../schema/message.js';
 import { optional } from '../schema/optional.js';
@@ -51,8 +51,9 @@ export const TRANSACTION_RECORD = hotMessage<OfTransaction<TransactionRecord>>(
       state: choice(2, ['Undecided', 'Committed', 'Aborted', 'Settled'], 1),
       at: timestamp(3), // When the transaction was prepared (while undecided) or committed. Absent in the other states.
       participants: repeated(4, PARTICIPANT),
-      revisions: list(5), // The new revisions of the written keys, if the transaction was committed by CommitAtOnce.
+      revisions: list(5), // The new revisions of the written keys, for CommitAtOnce and the anchor of a one-round commit.
       index: unsigned(6, positive), // The entry that opened, decided or closed it.
+      oneRound: optional(bool(7)), // It is undecided, and belongs to a one-round commit. From cluster version 7 on.
     }),
   },
   (reader, { record: { state, at } }) => {

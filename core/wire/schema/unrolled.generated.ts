@@ -386,8 +386,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'JoinedPrepare type=Prepare group():16 transaction():26 anchor():32 participants?():42 writes():50 reads():58 since?:72 lockTerm?:120 origin?:130':
-  ({ group, transaction, anchor, participants, writes, reads, since, lockTerm, origin }: Columns<'group' | 'transaction' | 'anchor' | 'participants' | 'writes' | 'reads' | 'since' | 'lockTerm' | 'origin'>, rule) => ({
+  'JoinedPrepare type=Prepare group():16 transaction():26 anchor():32 participants?():42 writes():50 reads():58 since?:72 finishes?():114 oneRound?:160 lockTerm?:120 origin?:130':
+  ({ group, transaction, anchor, participants, writes, reads, since, finishes, oneRound, lockTerm, origin }: Columns<'group' | 'transaction' | 'anchor' | 'participants' | 'writes' | 'reads' | 'since' | 'finishes' | 'oneRound' | 'lockTerm' | 'origin'>, rule) => ({
     write(writer, it) {
       group.write(writer, 16, it.group);
       transaction.write(writer, 26, it.transaction);
@@ -396,11 +396,13 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       writes.write(writer, 50, it.writes);
       reads.write(writer, 58, it.reads);
       if (it.since !== undefined) since.write(writer, 72, it.since);
+      if (it.finishes !== undefined) finishes.write(writer, 114, it.finishes);
       if (it.lockTerm !== undefined) lockTerm.write(writer, 120, it.lockTerm);
       if (it.origin !== undefined) origin.write(writer, 130, it.origin);
+      if (it.oneRound !== undefined) oneRound.write(writer, 160, it.oneRound);
     },
     read(reader) {
-      let $group = group.initial, $transaction = transaction.initial, $anchor = anchor.initial, $participants = participants.initial, $writes = writes.initial, $reads = reads.initial, $since = since.initial, $lockTerm = lockTerm.initial, $origin = origin.initial;
+      let $group = group.initial, $transaction = transaction.initial, $anchor = anchor.initial, $participants = participants.initial, $writes = writes.initial, $reads = reads.initial, $since = since.initial, $finishes = finishes.initial, $oneRound = oneRound.initial, $lockTerm = lockTerm.initial, $origin = origin.initial;
       while (reader.pos < reader.len) {
         const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
         if (tag === 16) $group = group.read(reader, group.what, $group);
@@ -410,6 +412,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else if (tag === 50) $writes = writes.read(reader, writes.what, $writes);
         else if (tag === 58) $reads = reads.read(reader, reads.what, $reads);
         else if (tag === 72) $since = since.read(reader, since.what, $since);
+        else if (tag === 114) $finishes = finishes.read(reader, finishes.what, $finishes);
+        else if (tag === 160) $oneRound = oneRound.read(reader, oneRound.what, $oneRound);
         else if (tag === 120) $lockTerm = lockTerm.read(reader, lockTerm.what, $lockTerm);
         else if (tag === 130) $origin = origin.read(reader, origin.what, $origin);
         else skipField(reader, tag);
@@ -419,6 +423,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       made.writes = writes.value(reader, $writes, writes.what);
       made.reads = reads.value(reader, $reads, reads.what);
       if ($since !== since.initial) made.since = $since;
+      if ($finishes !== finishes.initial) made.finishes = finishes.value(reader, $finishes, finishes.what);
+      if ($oneRound !== oneRound.initial) made.oneRound = $oneRound;
       if ($lockTerm !== lockTerm.initial) made.lockTerm = $lockTerm;
       if ($origin !== origin.initial) made.origin = $origin;
       rule?.(reader, made);
@@ -469,23 +475,26 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'JoinedSettle type=Settle group():16 transaction():26 decision():66':
-  ({ group, transaction, decision }: Columns<'group' | 'transaction' | 'decision'>, rule) => ({
+  'JoinedSettle type=Settle group():16 transaction():26 decision():66 oneRound?:160':
+  ({ group, transaction, decision, oneRound }: Columns<'group' | 'transaction' | 'decision' | 'oneRound'>, rule) => ({
     write(writer, it) {
       group.write(writer, 16, it.group);
       transaction.write(writer, 26, it.transaction);
       decision.write(writer, 66, it.decision);
+      if (it.oneRound !== undefined) oneRound.write(writer, 160, it.oneRound);
     },
     read(reader) {
-      let $group = group.initial, $transaction = transaction.initial, $decision = decision.initial;
+      let $group = group.initial, $transaction = transaction.initial, $decision = decision.initial, $oneRound = oneRound.initial;
       while (reader.pos < reader.len) {
         const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
         if (tag === 16) $group = group.read(reader, group.what, $group);
         else if (tag === 26) $transaction = transaction.read(reader, transaction.what, $transaction);
         else if (tag === 66) $decision = decision.read(reader, decision.what, $decision);
+        else if (tag === 160) $oneRound = oneRound.read(reader, oneRound.what, $oneRound);
         else skipField(reader, tag);
       }
       const made: Record<string, unknown> = { type: 'Settle', group: group.value(reader, $group, group.what), transaction: transaction.value(reader, $transaction, transaction.what), decision: decision.value(reader, $decision, decision.what) };
+      if ($oneRound !== oneRound.initial) made.oneRound = $oneRound;
       rule?.(reader, made);
       return made;
     },
@@ -1177,8 +1186,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'TransactionRecord name():10 record{state():16 at:26 participants():34 revisions:42 index():48}':
-  ({ name, state, at, participants, revisions, index }: Columns<'name' | 'state' | 'at' | 'participants' | 'revisions' | 'index'>, rule) => ({
+  'TransactionRecord name():10 record{state():16 at:26 participants():34 revisions:42 index():48 oneRound?:56}':
+  ({ name, state, at, participants, revisions, index, oneRound }: Columns<'name' | 'state' | 'at' | 'participants' | 'revisions' | 'index' | 'oneRound'>, rule) => ({
     write(writer, it) {
       name.write(writer, 10, it.name);
       state.write(writer, 16, (it.record as Properties).state);
@@ -1186,9 +1195,10 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       participants.write(writer, 34, (it.record as Properties).participants);
       revisions.write(writer, 42, (it.record as Properties).revisions);
       index.write(writer, 48, (it.record as Properties).index);
+      if ((it.record as Properties).oneRound !== undefined) oneRound.write(writer, 56, (it.record as Properties).oneRound);
     },
     read(reader) {
-      let $name = name.initial, $state = state.initial, $at = at.initial, $participants = participants.initial, $revisions = revisions.initial, $index = index.initial;
+      let $name = name.initial, $state = state.initial, $at = at.initial, $participants = participants.initial, $revisions = revisions.initial, $index = index.initial, $oneRound = oneRound.initial;
       while (reader.pos < reader.len) {
         const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
         if (tag === 10) $name = name.read(reader, name.what, $name);
@@ -1197,9 +1207,10 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else if (tag === 34) $participants = participants.read(reader, participants.what, $participants);
         else if (tag === 42) $revisions = revisions.read(reader, revisions.what, $revisions);
         else if (tag === 48) $index = index.read(reader, index.what, $index);
+        else if (tag === 56) $oneRound = oneRound.read(reader, oneRound.what, $oneRound);
         else skipField(reader, tag);
       }
-      const $record: Record<string, unknown> = { state: state.value(reader, $state, state.what), at: $at, participants: participants.value(reader, $participants, participants.what), revisions: $revisions, index: index.value(reader, $index, index.what) };
+      const $record: Record<string, unknown> = $oneRound === oneRound.initial ? { state: state.value(reader, $state, state.what), at: $at, participants: participants.value(reader, $participants, participants.what), revisions: $revisions, index: index.value(reader, $index, index.what) } : { state: state.value(reader, $state, state.what), at: $at, participants: participants.value(reader, $participants, participants.what), revisions: $revisions, index: index.value(reader, $index, index.what), oneRound: $oneRound };
       const made: Record<string, unknown> = { name: name.value(reader, $name, name.what), record: $record };
       rule?.(reader, made);
       return made;

@@ -6,6 +6,7 @@
 
 import { compareTimestamps, type Timestamp } from '../../../core/clock/hybrid-clock.js';
 import type { Operation } from '../../../core/operations/command.js';
+import { isRead } from '../../../core/operations/operation-table.js';
 import { TransactionCode, type Participant } from '../../../core/operations/transaction-command.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { Reference } from './reference.js';
@@ -39,6 +40,7 @@ interface Course {
   decided: Decided | undefined;
   /** Whether its coordinator crashed before it ended. */
   orphaned: boolean;
+  isOneRound: boolean;
 }
 
 /** Matches the name of a transaction that a script runs without a session. */
@@ -47,6 +49,8 @@ const WITHOUT_SESSION = /\.s\d+$/;
 /** @param reach records a coverage point. */
 export function createTransactionRules(reach: (feature: string) => void): TransactionRules {
   const courses = new Map<string, Course>();
+  /** The one-round commits that are prepared everywhere and settled nowhere. */
+  const unsettled = new Set<Course>();
   const courseOf = (name: string): Course => {
     let course = courses.get(name);
     if (course === undefined) {
@@ -58,6 +62,7 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
         participants: [],
         decided: undefined,
         orphaned: false,
+        isOneRound: false,
       };
       courses.set(name, course);
     }
@@ -68,7 +73,12 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
     const { decided } = course;
     const words = committed ? 'committed' : 'aborted';
     if (decided !== undefined) {
-      const isSame = decided.committed === committed && isSameTime(decided.at, at) && decided.group === group;
+      // Each participant of a one-round commit may record its end. Before any prepare, the logs do not show the kind of commit.
+      const isAnyGroup = course.isOneRound || (!committed && course.prepared.size === 0);
+      const isSame =
+        decided.committed === committed &&
+        isSameTime(decided.at, at) &&
+        (isAnyGroup || decided.group === group);
       if (isSame) return;
       broken(
         'decisions stand',
@@ -111,6 +121,7 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
   ): void => {
     const { decided } = course;
     course.settled.set(group, type);
+    unsettled.delete(course);
     const isRight =
       type === 'Commit'
         ? decided?.committed === true && isSameTime(decided.at, at)
@@ -119,6 +130,18 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
     const was =
       decided === undefined ? 'nothing was decided' : `it was ${decided.committed ? 'committed' : 'aborted'}`;
     broken('all is settled as it was decided', course, `group ${group} settles it as ${type}, but ${was}`);
+  };
+
+  const voted = (course: Course, group: number): void => {
+    const { participants, prepared, settled } = course;
+    course.isOneRound = true;
+    if (settled.has(group)) broken('decisions stand', course, `group ${group} prepares it after settling it`);
+    if (participants.some((one) => !prepared.has(one.group))) return;
+    const latest = [...prepared.values()].reduce((a, b) => (compareTimestamps(a, b) < 0 ? b : a));
+    decide(course, group, true, latest);
+    checkPrepared(course, latest);
+    if (settled.size === 0) unsettled.add(course);
+    reach('a transaction committed in one round');
   };
 
   const finish = (course: Course): void => {
@@ -142,15 +165,16 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
       return code === TransactionCode.committed ? reach('a script committed without a session') : undefined;
     const course = courseOf(operation.transaction);
     const { group } = operation;
+    if ('finishes' in operation && operation.finishes !== undefined) finish(courseOf(operation.finishes));
     switch (operation.type) {
       case 'Prepare':
         if (code !== TransactionCode.prepared || at === undefined) return;
         course.prepared.set(group, at);
         if (operation.writes.length > 0) course.writing.add(group);
         if (operation.participants !== undefined) course.participants = operation.participants;
+        if (operation.oneRound === true) voted(course, group);
         return;
       case 'CommitAtOnce':
-        if (operation.finishes !== undefined) finish(courseOf(operation.finishes));
         if (code !== TransactionCode.committed) return;
         decide(course, group, true, at);
         reach('a transaction committed at once');
@@ -161,6 +185,9 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
         reach('the last prepare carried the decision');
         return;
       case 'Decide': {
+        if (code === TransactionCode.prepared) reach('a probe found a vote');
+        // A late resolver may probe a partition that has forgotten the commit.
+        if (operation.oneRound === true && course.settled.has(group)) return;
         if (code !== TransactionCode.committed && code !== TransactionCode.aborted) return;
         const isFirst = course.decided === undefined;
         decide(course, group, code === TransactionCode.committed, at);
@@ -169,6 +196,7 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
       }
       case 'Settle':
         if (effect.settled === undefined) return;
+        if (operation.oneRound === true) reach(`a resolver counted the votes: ${operation.decision.type}`);
         settle(
           course,
           group,
@@ -188,7 +216,10 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
   };
 
   return {
-    executed({ effects }, index, operation) {
+    executed({ effects, group }, index, operation) {
+      const event = operation && eventOf(operation);
+      if (event !== undefined && [...unsettled].some(({ prepared }) => prepared.has(group)))
+        reach(`an unsettled commit met ${event}`);
       const effect = effects[index];
       if (effect?.parts === undefined) return executed(effect, index, operation);
       if (effect.first !== index) return reach('joined writes were repeated');
@@ -204,6 +235,7 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
         const isUnderWay = course.writing.size > course.settled.size;
         if (!isUnderWay || course.orphaned || !course.name.startsWith(`${node}.`)) continue;
         course.orphaned = true;
+        if (unsettled.has(course)) reach('an unsettled commit lost its coordinator');
         reach(
           course.decided === undefined
             ? 'a coordinator crashed before the decision'
@@ -219,6 +251,13 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
       return undefined;
     },
   };
+}
+
+/** Names the operations that must take a commit into account before it is settled. */
+function eventOf(operation: Operation): string | undefined {
+  if (operation.type === 'FreezeRange') return 'the move of a range';
+  if (operation.type === 'Validate') return operation.transaction === 'backup' ? 'a backup' : undefined;
+  return isRead(operation) && 'at' in operation ? 'a snapshot read' : undefined;
 }
 
 function isSameTime(a: Timestamp | undefined, b: Timestamp | undefined): boolean {

@@ -22,6 +22,8 @@ const NO_LIMITS: readonly TunableName[] = [
   'requestTimeoutMs',
   'forwardTimeoutMs',
   'intentGraceMs',
+  'settleWaitMs',
+  'scriptLockWaitMs',
   'expirySweepMs',
   'placementIntervalMs',
   'placementSettleMs',

@@ -10,6 +10,7 @@ import { withTinyLimits } from '../limits/tiny-limits.js';
 import { withPendingUpgrade } from '../pending-upgrade.js';
 import { hostingEntities, withSideClients } from '../side-clients/scenarios.js';
 import { withThreads } from '../threads/scenarios.js';
+import { withOneRound } from '../transactions/one-round.js';
 import { withCutPromotion } from './cut-promotion.js';
 import { profileNames, profileScenario, withOptions, type ProfileName } from './services.js';
 import { pacesOfSeed } from '../run-length.js';
@@ -21,7 +22,7 @@ import type { KeyValueScenario } from '../settings.js';
  * other profile does.
  */
 const SHARES: Readonly<Partial<Record<ProfileName, number>>> = {
-  mixed: 20,
+  mixed: 16,
   storm: 5,
   steps: 4,
   rounds: 3,
@@ -32,6 +33,7 @@ const SHARES: Readonly<Partial<Record<ProfileName, number>>> = {
   transactions: 3,
   'cold-transactions': 2,
   'commit-steps': 2,
+  'one-round': 4,
   'hot-sequences': 2,
   snapshots: 2,
   expiries: 2,
@@ -74,6 +76,10 @@ function withFullHeaps(scenario: KeyValueScenario): KeyValueScenario {
 
 /** The scenario of a seed in the default sweep. */
 export function sweepScenario(seed: number): KeyValueScenario {
+  return withOneRound(drawScenario(seed));
+}
+
+function drawScenario(seed: number): KeyValueScenario {
   const profile = profileOfSeed(seed);
   // This profile chooses its own length and options.
   if (profile === 'limits') return profileScenario(profile, seed);

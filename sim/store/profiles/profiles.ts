@@ -46,6 +46,7 @@ export const FOCUSED_PROFILES: readonly ProfileName[] = profileNames.filter(
       'big',
       'cold-keys',
       'short-commits',
+      'one-round',
       'yielding',
       'backups',
       'ranges',

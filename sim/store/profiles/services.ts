@@ -29,6 +29,7 @@ import {
   transact,
   yieldingBase,
 } from '../transactions/scenarios.js';
+import { aimAtOneRound } from '../transactions/one-round.js';
 import {
   crowd,
   flipBits,
@@ -142,6 +143,12 @@ const PROFILES = {
       'Transactions whose last prepare carries the decision, and scripts without locks, with crashes, late messages or contention.',
     change: (storm) =>
       shortenCommits(storm.seed % 2 === 0 ? transact(storm) : delay(contend(ofKinds(storm, UNSEATING)))),
+  },
+  'one-round': {
+    about:
+      'Transactions that commit in one round and settle late, beside crashes, backups, splits, moves or threads.',
+    change: aimAtOneRound,
+    isPlanned: true,
   },
   yielding: {
     about:

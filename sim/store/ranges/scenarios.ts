@@ -109,7 +109,11 @@ function rangeTuning(seed: number): Partial<NodeSettings> {
   };
 }
 
-function drawRangeCommands(seed: number, keys: readonly string[], gapMs: number): readonly OperatorCommand[] {
+export function drawRangeCommands(
+  seed: number,
+  keys: readonly string[],
+  gapMs: number,
+): readonly OperatorCommand[] {
   const stream = streamOf(seed, 'fault', 'range commands');
   const spaceOf = (key: string): string => key.slice(0, key.lastIndexOf('/'));
   const spaces = [...new Set(keys.map(spaceOf))];

@@ -5,6 +5,7 @@ import { radixForEach, radixGet, type RadixArray } from '../../../core/collectio
 import { MAIN_THREAD } from '../../../core/messages/thread-post.js';
 import type { NodeState } from '../../../core/node/state.js';
 import type { GroupTransfer } from '../../../core/node/threads/parcel.js';
+import { forEachUnfinished } from '../../../core/partition/transactions/transaction-records.js';
 import { isJoint } from '../../../core/raft/configuration.js';
 import { parcelsIn, type ThreadStep } from './machine.js';
 
@@ -29,6 +30,11 @@ const UNDER_WAY: Readonly<Record<string, (transfer: GroupTransfer) => boolean>> 
     (keyValues?.ephemeral.state.keys.size ?? 0) + (locks?.ephemeral.state.locks.size ?? 0) > 0,
   'with locks of transactions': ({ group }) => (group.keyValues?.locks?.persistent?.locks.size ?? 0) > 0,
   'with prepared transactions': ({ group }) => group.partition.transactions.prepared.size > 0,
+  'with the vote of a one-round commit': ({ group }) => {
+    let hasVote = false;
+    forEachUnfinished(group.partition, (_, { oneRound }) => void (hasVote ||= oneRound === true));
+    return hasVote;
+  },
   'with ranges': ({ group }) => group.partition.ownership !== undefined,
   'while it writes a checkpoint': ({ writing }) => writing.length > 0,
   'while it sends a snapshot': ({ sending }) => sending.length > 0,

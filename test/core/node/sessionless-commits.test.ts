@@ -126,7 +126,7 @@ it('a commit is not earlier than a change that the script has read', () => {
 it.each([C, `${A}/c`])(
   'a script that only sets keys waits for a write intent, without a session: %s',
   (other) => {
-    const driver = new Driver(3);
+    const driver = new Driver(3, { oneRoundCommits: 0 });
     const node = followerOf(driver, 2);
     let second: () => RunAnswer | undefined = () => undefined;
 
@@ -155,7 +155,7 @@ it('two scripts that meet the write intents of each other both commit', () => {
 });
 
 it('nobody asks for the decision of a young transaction that is only in the way of another', () => {
-  const driver = new Driver(3);
+  const driver = new Driver(3, { oneRoundCommits: 0 });
   const asked: InFlight[] = [];
   const isNoCommit = (one: InFlight) => {
     if (forwards('GetDecision', 2)(one)) asked.push(one);
@@ -172,7 +172,7 @@ it('nobody asks for the decision of a young transaction that is only in the way 
 });
 
 it('a script goes on in a session when a write intent stays', () => {
-  const driver = new Driver(3);
+  const driver = new Driver(3, { oneRoundCommits: 0 });
   const node = followerOf(driver, 2);
   start(driver, node, `set "${A}" "1" set "${B}" "1"`);
   const isNoCommit = (one: InFlight) => !forwards('CommitAtOnce', 2)(one);

@@ -6,6 +6,7 @@ import { get, groupOf, set, textOf, type InFlight } from './support.js';
 
 const [A, B] = [keyIn(1), keyIn(2)];
 const BOTH = `set "${A}" "a" set "${B}" "b"`;
+const SHORT = { oneRoundCommits: 0, scriptLockWaitMs: 0 };
 let token = 1_000_000;
 
 /** Gives the answer, once there is one. */
@@ -27,7 +28,7 @@ const logOf = ({ cluster }: Driver, group: number) =>
   commandsAfter(cluster.leader(group), 0, group).map(({ operation }) => operation.type);
 
 it('two partitions take three entries, and a record is finished by the next commit or after a while', () => {
-  const driver = new Driver(1);
+  const driver = new Driver(1, SHORT);
 
   run(driver, BOTH);
   run(driver, BOTH);
@@ -39,7 +40,7 @@ it('two partitions take three entries, and a record is finished by the next comm
 });
 
 it('a transaction that has read a key which it does not write takes the separate steps', () => {
-  const driver = new Driver(1);
+  const driver = new Driver(1, SHORT);
 
   run(driver, `get "${keyIn(3)}" ${BOTH}`);
 
@@ -66,7 +67,7 @@ it.each([
 });
 
 it.each([A, B])('a script without locks is aborted by a lock on %s, and writes nothing', (key) => {
-  const driver = new Driver(1);
+  const driver = new Driver(1, SHORT);
   const holder = driver.start(1, { locking: 'pessimistic' });
   driver.do(1, holder, put(key, 'held'));
 
@@ -81,7 +82,7 @@ it.each([A, B])('a script without locks is aborted by a lock on %s, and writes n
 });
 
 it('a script that meets a write intent commits after the other one', () => {
-  const driver = new Driver(1);
+  const driver = new Driver(1, SHORT);
 
   const both = [start(driver, BOTH), start(driver, BOTH)];
   driver.cluster.pass(100);
@@ -90,7 +91,7 @@ it('a script that meets a write intent commits after the other one', () => {
 });
 
 it('a script learns its revision from the record when the answer of the commit is lost', () => {
-  const driver = new Driver(3);
+  const driver = new Driver(3, SHORT);
   for (const text of ['0', '1']) driver.plain(1, set(B, text));
   const anchor = driver.cluster.leader(2).id;
   const isKept = ({ message }: InFlight) => message.type !== 'ForwardAnswer' || message.group !== 2;

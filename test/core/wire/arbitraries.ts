@@ -262,6 +262,7 @@ const reads = fc.array(observation, { maxLength: 4 });
 const since = index;
 const lockTerm = numbers(1) as fc.Arbitrary<Term>;
 const refusal = fc.constantFrom(...COMMIT_REFUSALS.slice(1));
+const oneRound = fc.constant(true as const);
 const inTransaction = { group: someGroup, transaction };
 
 const transactionOperation: fc.Arbitrary<TransactionOperation> = fc.oneof(
@@ -273,7 +274,7 @@ const transactionOperation: fc.Arbitrary<TransactionOperation> = fc.oneof(
       writes: stagedWrites,
       reads,
     },
-    { participants, since, ephemeral, lockTerm, origin: key },
+    { participants, since, ephemeral, lockTerm, origin: key, finishes: inTransaction.transaction, oneRound },
   ),
   withOptional(
     { type: fc.constant('CommitAtOnce' as const), ...inTransaction, writes: stagedWrites, reads },
@@ -293,9 +294,9 @@ const transactionOperation: fc.Arbitrary<TransactionOperation> = fc.oneof(
   ),
   withOptional(
     { type: fc.constant('Decide' as const), ...inTransaction, decision },
-    { participants, since, show: fc.constant(true as const) },
+    { participants, since, show: fc.constant(true as const), oneRound },
   ),
-  withOptional({ type: fc.constant('Settle' as const), ...inTransaction, decision }, { ephemeral }),
+  withOptional({ type: fc.constant('Settle' as const), ...inTransaction, decision }, { ephemeral, oneRound }),
   fc.record({ type: fc.constantFrom('Finish' as const, 'GetDecision' as const), ...inTransaction }),
   withOptional(
     {
@@ -834,7 +835,8 @@ const known: fc.Arbitrary<(first: number) => Known> = fc
     for (const { name, isOpen, at, ...rest } of records) {
       last += 1;
       const timed = rest.state === 'Undecided' || rest.state === 'Committed';
-      const record = { ...rest, at: timed ? at : ZERO_TIMESTAMP, index: last as LogIndex };
+      const vote = rest.state === 'Undecided' && isOpen && { oneRound: true as const };
+      const record = { ...rest, ...vote, at: timed ? at : ZERO_TIMESTAMP, index: last as LogIndex };
       const staysOpen = rest.state === 'Undecided' || (rest.state === 'Committed' && isOpen);
       transactions = (staysOpen ? withOpen : withClosed)(transactions, name, record);
     }

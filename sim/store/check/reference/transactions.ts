@@ -29,10 +29,12 @@ export interface PreparedFact {
   readonly at: Timestamp;
   readonly anchor: number;
   readonly writes: readonly StagedWrite[];
+  /** For the anchor of a one-round commit: the floors at the prepare, from which new keys get their revisions. */
+  readonly floors?: Floors;
 }
 
 export interface RecordFact {
-  readonly state: 'undecided' | 'committed' | 'aborted' | 'settled';
+  readonly state: 'voted' | 'undecided' | 'committed' | 'aborted' | 'settled';
   /** The commit timestamp if the transaction is committed, or the time of its preparation if it is undecided. */
   readonly at: Timestamp | undefined;
   readonly participants: readonly Participant[];
@@ -95,6 +97,23 @@ export function writeTransaction(facts: HasFacts, course: Course, operation: Tra
       operation.reads.every((read) => canValidate(facts, read, index));
     if (!isServed) return told('aborted');
   }
+  if ('finishes' in operation && operation.finishes !== undefined) {
+    const isPutOff = course.isJoined === true && record === undefined && isTooOld(course, operation);
+    if (!isPutOff)
+      writeTransaction(facts, course, {
+        type: 'Finish',
+        group: operation.group,
+        transaction: operation.finishes,
+      });
+  }
+  if (record?.state === 'voted' && operation.type !== 'Settle') return told('prepared', { at: record.at });
+  const receipt: RecordFact = {
+    state: 'settled',
+    at: undefined,
+    participants: [],
+    closed: true,
+    closedAt: index,
+  };
   switch (operation.type) {
     case 'Prepare': {
       if (part !== undefined) return told('prepared', { at: part.at });
@@ -106,7 +125,7 @@ export function writeTransaction(facts: HasFacts, course: Course, operation: Tra
       const at = course.stamp();
       if (record === undefined && participants !== undefined) {
         put(records, transaction, index, {
-          state: 'undecided',
+          state: operation.oneRound === true ? 'voted' : 'undecided',
           at,
           participants,
           closed: false,
@@ -114,16 +133,14 @@ export function writeTransaction(facts: HasFacts, course: Course, operation: Tra
         });
       }
       if (writes.length > 0) {
-        put(prepared, transaction, index, { at, anchor, writes });
+        const promises = operation.oneRound === true && anchor === operation.group;
+        put(prepared, transaction, index, { at, anchor, writes, ...(promises && { floors: course.floors }) });
         for (const { key } of writes) put(facts.transactions.intents, key, index, transaction);
       }
       return told('prepared', { at });
     }
     case 'CommitAtOnce': {
-      const { group, writes, reads, participants, notBefore, finishes } = operation;
-      const isPutOff = course.isJoined === true && record === undefined && isTooOld(course, operation);
-      if (finishes !== undefined && !isPutOff)
-        writeTransaction(facts, course, { type: 'Finish', group, transaction: finishes });
+      const { group, writes, reads, participants, notBefore } = operation;
       if (record?.state === 'committed') return told('committed', { at: record.at });
       if (record?.state === 'undecided') return told('errored');
       if (record !== undefined) return told('aborted');
@@ -150,6 +167,10 @@ export function writeTransaction(facts: HasFacts, course: Course, operation: Tra
       if (record?.state === 'aborted') return told('aborted');
       const mine = record?.state === 'undecided' ? record : undefined;
       if (mine === undefined && isTooOld(course, operation)) return told('mustRetry');
+      if (operation.oneRound === true) {
+        if (record === undefined) put(records, transaction, index, receipt);
+        return told('aborted');
+      }
       if (mine === undefined || decision.type === 'Abort') {
         const some = mine?.participants ?? participants;
         put(records, transaction, index, {
@@ -166,21 +187,21 @@ export function writeTransaction(facts: HasFacts, course: Course, operation: Tra
       return told('committed', { at: decision.at });
     }
     case 'Settle': {
-      if (record === undefined) {
-        put(records, transaction, index, {
-          state: 'settled',
-          at: undefined,
-          participants: [],
-          closed: true,
-          closedAt: index,
-        });
-      }
+      const { decision } = operation;
+      if (record?.state === 'voted') {
+        const ended: RecordFact =
+          decision.type === 'Commit'
+            ? { ...record, state: 'committed', at: decision.at }
+            : { ...receipt, state: 'aborted' };
+        put(records, transaction, index, ended);
+      } else if (operation.oneRound === true) return told('done');
+      if (record === undefined) put(records, transaction, index, receipt);
       if (part === undefined) return told('done');
       put(prepared, transaction, index, null);
       for (const { key } of part.writes) put(facts.transactions.intents, key, index, null);
-      const { decision } = operation;
       if (decision.type === 'Abort') return { ...told('done'), settled: part };
-      const wrote = part.writes.map((write) => publishKey(facts.keys, course, write, decision.at));
+      const moment = { ...course, floors: part.floors ?? course.floors };
+      const wrote = part.writes.map((write) => publishKey(facts.keys, moment, write, decision.at));
       course.comeTo(decision.at);
       return { ...told('done'), wrote, settled: part };
     }
@@ -349,6 +370,8 @@ function codeOf(record: RecordFact | undefined): TransactionCode {
     case undefined:
     case 'settled':
       return TransactionCode.doesNotExist;
+    case 'voted':
+      return TransactionCode.prepared;
     case 'undecided':
       return TransactionCode.undecided;
     case 'committed':
@@ -386,7 +409,7 @@ export function wrongTransaction(
   if (record?.closed === true && record.closedAt <= retries.forgotten) return undefined;
   const open = mapGet(transactions.open, name);
   const known = open ?? mapGet(transactions.closed, name);
-  const state = known?.state.toLowerCase();
+  const state = known?.oneRound === true ? 'voted' : known?.state.toLowerCase();
   if (state !== record?.state)
     return `as ${state ?? 'unknown'}, but it must be ${record?.state ?? 'unknown'}`;
   if (known === undefined || record === undefined) return undefined;

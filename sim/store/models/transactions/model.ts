@@ -30,7 +30,12 @@ import {
 import { answerRead } from '../../../../core/partition/execute.js';
 import { applyCommand, EMPTY_PARTITION, type PartitionState } from '../../../../core/partition/partition.js';
 import { intentsIn, isAhead } from '../../../../core/partition/transactions/blocking.js';
-import { forEachUnfinished } from '../../../../core/partition/transactions/transaction-records.js';
+import {
+  decisionOf,
+  decisionOutcome,
+  forEachUnfinished,
+  voteOf,
+} from '../../../../core/partition/transactions/transaction-records.js';
 import { forEachPrepared, preparedIn } from '../../../../core/partition/transactions/write-intents.js';
 import {
   SessionCode,
@@ -40,6 +45,7 @@ import {
 } from '../../../../core/transactions/calls.js';
 import type { SessionState } from '../../../../core/transactions/session-state.js';
 import { newSession, stepSession } from '../../../../core/transactions/session.js';
+import { ownVote, withVote } from '../../../../core/transactions/votes.js';
 import { putValue, type Fingerprint } from '../../../explore/fingerprint.js';
 import { sometimesHolds, type Breach, type Property, type StateModel } from '../../../explore/model.js';
 import { misunderstood, type Mistake } from './mistakes.js';
@@ -55,6 +61,8 @@ export interface TransactionBound {
   readonly impatience: number;
   /** How often a session retries after a conflict. */
   readonly retries: number;
+  /** Whether the transactions commit in one round. */
+  readonly oneRound?: boolean;
 }
 
 export const DEFAULT_TRANSACTION_BOUND: TransactionBound = {
@@ -189,6 +197,7 @@ function step(
   const context = {
     now,
     partitions: 2,
+    oneRoundCommits: setup.bound.oneRound === true,
     appliedOf: (group: GroupId) => (world.partitions[group - 1] as PartitionState).applied,
   };
   const { state, effects } = stepSession(known.session, input, context);
@@ -296,7 +305,8 @@ function actions(setup: Setup, world: TransactionWorld): readonly TransactionAct
     if (!forsaken && isOfCommit && world.losses < bound.losses) found.push({ type: 'Lose', client, ask });
   }
   world.partitions.forEach((state, place) => {
-    forEachPrepared(state, (name, { anchor }) => {
+    forEachPrepared(state, (name) => {
+      const anchor = askedBy(world, place + 1, name);
       const client = ids.indexOf(name);
       const end = decisionIn(world, anchor, name);
       if (end !== undefined) found.push({ type: 'SettleFor', client, group: place + 1 });
@@ -381,7 +391,7 @@ function nextOf(
       const transaction = idOf(client);
       const group = action.group as GroupId;
       const part = preparedIn(world.partitions[group - 1] as PartitionState, transaction);
-      const decision = part && decisionIn(world, part.anchor, transaction);
+      const decision = part && decisionIn(world, askedBy(world, group, transaction), transaction);
       if (decision === undefined) return undefined;
       return apply(setup, world, group, `s${client}.${group}`, {
         type: 'Settle',
@@ -423,9 +433,18 @@ function isLeft(world: TransactionWorld, client: number, bound: TransactionBound
   return world.clients[client]?.session === undefined || world.impatience < bound.impatience;
 }
 
+/** The partition that a prepared one asks for the decision: the anchor, or in a one-round commit the other one. */
+function askedBy(world: TransactionWorld, group: number, name: TransactionId): number {
+  const state = world.partitions[group - 1] as PartitionState;
+  return voteOf(state, name) === undefined ? (preparedIn(state, name)?.anchor ?? group) : 3 - group;
+}
+
 function decisionIn(world: TransactionWorld, anchor: number, name: TransactionId): Decision | undefined {
-  const { transactions } = world.partitions[anchor - 1] as PartitionState;
-  const record = mapGet(transactions.open, name) ?? mapGet(transactions.closed, name);
+  const record = decisionOf(world.partitions[anchor - 1] as PartitionState, name);
+  const other = (3 - anchor) as GroupId;
+  const vote = voteOf(world.partitions[other - 1] as PartitionState, name);
+  if (vote !== undefined)
+    return withVote(ownVote(other, vote), anchor as GroupId, decisionOutcome(record)).decision;
   if (record?.state === 'Committed') return { type: 'Commit', at: record.at } as const;
   return record?.state === 'Aborted' ? ({ type: 'Abort' } as const) : undefined;
 }

@@ -107,7 +107,7 @@ export const JOINED_WRITES: readonly Bug[] = [
   bug(
     'joined-writes-never-sent',
     'writes that wait for others have no alarm',
-    edit('core/node/close.ts', '    joiningAlarm(gateway) ?? never,\n', ''),
+    edit('core/node/close.ts', '    sendingAlarm(gateway) ?? never,\n', ''),
   ),
   bug(
     'joined-sent-after-deadline',

@@ -168,8 +168,8 @@ const MISTAKES: readonly Bug[] = [
     'a transaction is committed at the time when the first of its intents was placed',
     edit(
       COMMIT,
-      'commit.commitAt = laterOf(commit.commitAt, outcome.at);',
-      'if (laterOf(commit.commitAt, outcome.at) !== outcome.at || !commit.commitAt) commit.commitAt = outcome.at;',
+      'commit.commitAt = laterOf(commit.commitAt, at);',
+      'if (laterOf(commit.commitAt, at) !== at || !commit.commitAt) commit.commitAt = at;',
     ),
   ),
   bug(

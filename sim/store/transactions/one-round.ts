@@ -1,0 +1,69 @@
+/** Scenarios with one-round commits. A long `settleWaitMs` keeps transactions prepared everywhere and settled nowhere. */
+
+import { sizesOf } from '../../faults/storm.js';
+import { takeBackups } from '../backups/scenarios.js';
+import { withTinyLimit } from '../limits/tiny-limits.js';
+import { drawRangeCommands, placeReplicas, splitUnderTransactions } from '../ranges/scenarios.js';
+import type { KeyValueScenario } from '../settings.js';
+import { addSideClients } from '../side-clients/scenarios.js';
+import { withThreads } from '../threads/scenarios.js';
+import { delay, faultsAtCommits, transact } from './scenarios.js';
+
+type Change = (storm: KeyValueScenario) => KeyValueScenario;
+
+const withPairs: Change = (scenario) => addSideClients(scenario, ['pairs']);
+
+function splitPairs(storm: KeyValueScenario): KeyValueScenario {
+  const scenario = withPairs(splitUnderTransactions(storm));
+  const keys = ['pair-0/0', 'pair-0/15', 'pair-0/3', 'pair-2/1', 'pair-2/17', 'pair-2/22'];
+  const ranges = {
+    strikes: [],
+    ...scenario.settings.ranges,
+    commands: drawRangeCommands(storm.seed, keys, 500),
+  };
+  return { ...scenario, settings: { ...scenario.settings, ranges } };
+}
+
+const AIMS: readonly Change[] = [
+  transact,
+  (storm) => withPairs(faultsAtCommits(storm)),
+  (storm) => takeBackups(withPairs(faultsAtCommits(storm))),
+  splitPairs,
+  (storm) => withThreads(withPairs(faultsAtCommits(storm))),
+  (storm) => withTinyLimit(delay(withPairs(faultsAtCommits(storm))), 'retryWindow', 24),
+  (storm) => withPairs(placeReplicas(storm)),
+];
+
+/** By seed: crashes, faults between steps, backups, splits, threads, late requests for forgotten records, or moves of replicas. */
+export function aimAtOneRound(storm: KeyValueScenario): KeyValueScenario {
+  const aimed = (AIMS[storm.seed % AIMS.length] as Change)(storm);
+  const node = {
+    ...aimed.settings.node,
+    ...oneRoundSettings(storm.seed),
+    // Only scripts without a session leave their settling for later.
+    shortCommits: 1,
+    maxJoinedWrites: 4,
+    maxConcurrentScripts: 0,
+    maxScripts: 10_000,
+    maxUnsettledTransactions: 16_384,
+  };
+  return { ...aimed, settings: { ...aimed.settings, node } };
+}
+
+/** Lets two of three scenarios with short commits use one-round commits too. */
+export function withOneRound(scenario: KeyValueScenario): KeyValueScenario {
+  const { seed, settings } = scenario;
+  if (settings.node.shortCommits !== 1 || !sizesOf(seed)('one round', [false, true, true])) return scenario;
+  return { ...scenario, settings: { ...settings, node: { ...settings.node, ...oneRoundSettings(seed) } } };
+}
+
+function oneRoundSettings(
+  seed: number,
+): Record<'oneRoundCommits' | 'settleWaitMs' | 'scriptLockWaitMs', number> {
+  const pick = sizesOf(seed);
+  return {
+    oneRoundCommits: 1,
+    settleWaitMs: pick('wait to settle', [0, 20, 300, 1_000, 1_000]),
+    scriptLockWaitMs: pick('wait for locks', [0, 30, 1_000]),
+  };
+}
