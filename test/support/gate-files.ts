@@ -12,6 +12,7 @@ export const LONG_IN_GATE: readonly string[] = [
 
 /** The files that need too much processor time for `npm test`. */
 export const SLOW: readonly string[] = [
+  'test/core/node/commit-counts.test.ts',
   'test/core/node/deadlocks.test.ts',
   'test/core/node/effect-queues.test.ts',
   'test/core/node/entities.test.ts',
@@ -29,6 +30,7 @@ export const SLOW: readonly string[] = [
   'test/core/node/snapshot-transfer.test.ts',
   'test/core/node/upgrade.test.ts',
   'test/core/node/values.test.ts',
+  'test/sim/explore/one-round.test.ts',
   'test/sim/replicated/checks.test.ts',
   'test/sim/replicated/older-copy.test.ts',
   'test/sim/replicated/services.test.ts',

@@ -20,6 +20,7 @@ import { withFloorOf } from '../../../core/recovery/meta-group.js';
 import { planRecovery } from '../../../core/recovery/plan.js';
 import { replay } from '../../../core/recovery/replay.js';
 import { survivorsOf, type Folder } from '../../../core/recovery/survivors.js';
+import { judgeTransactions } from '../../../core/recovery/transactions.js';
 import { reportText } from '../../../runtime-node/store/recovery/report-text.js';
 import { perform } from './simulated-disks.js';
 
@@ -256,6 +257,65 @@ describe('a transaction over two partitions', () => {
 
     expect([fates, text(1, 'x'), text(1, 'later')]).toEqual([['aborted'], 'old', undefined]);
     expect(report.partitions[1]).toMatchObject({ last: 5, kept: 3 });
+  });
+});
+
+describe('a one-round commit', () => {
+  const transaction = '1.90.0.run';
+  const writes = [{ type: 'Set', key: 'k', value: utf8Bytes('new'), revisions: 1 }];
+  const participants = [{ group: 1 }, { group: 2 }];
+  const vote = { type: 'Prepare', transaction, anchor: 1, reads: [], writes, participants, oneRound: true };
+  const settle = { type: 'Settle', transaction, decision: { type: 'Commit', at: stamp(102) } };
+  const probe = { type: 'Decide', transaction, decision: { type: 'Abort' }, oneRound: true };
+  const folderOf = (...logs: Line[][]) => {
+    const logOf = (group: number) => ({
+      lines: [set('k', 'old'), ...(logs[group - 1] ?? []).map((line) => ({ ...line, group }))],
+    });
+    return folder(1, { 1: logOf(1), 2: logOf(2) });
+  };
+
+  /** The fates if the first `length` entries of partition 1 are in its snapshot. */
+  function fatesWithSnapshot(from: Folder, length: number, forgotten = 0) {
+    const partitions = [1, 2].map((group) => {
+      const log = bestLog(groupId(group), survivorsOf([from]));
+      const { lastIndex } = log.raft.log;
+      if (group === 2) return perform(replay(log, lastIndex, tuning));
+      const { state } = perform(replay(log, logIndex(length), tuning));
+      const snapshot = {
+        index: length,
+        term: 1,
+        state: { ...state, retries: { ...state.retries, forgotten } },
+      } as never;
+      return perform(replay({ ...log, raft: { ...log.raft, snapshot } }, lastIndex, tuning));
+    });
+    return judgeTransactions(partitions).map(({ fate }) => fate);
+  }
+
+  it.each<[string, string, Line[], Line[], string[]]>([
+    ['prepared everywhere', 'committed', [vote], [set('later', ''), vote], ['new', 'new']],
+    ['settled in one partition', 'committed', [vote], [vote, settle], ['new', 'new']],
+    ['prepared in one partition', 'aborted', [vote], [], ['old', 'old']],
+    ['refused after a probe', 'aborted', [vote], [probe, vote], ['old', 'old']],
+    ['settled, while a deposed leader has only a probe', 'torn', [vote, settle], [probe], ['new', 'old']],
+  ])('that is %s is %s', (_, fate, first, second, texts) => {
+    const { fates, text } = recover([folderOf(first, second)]);
+
+    expect([fates, text(1, 'k'), text(2, 'k')]).toEqual([[fate], ...texts]);
+  });
+
+  it('stays committed after the abort of a late resolver', () => {
+    const late = { ...probe, type: 'Settle' };
+
+    expect(fatesWithSnapshot(folderOf([vote, settle, late], [vote]), 3)).toEqual(['committed']);
+  });
+
+  it('is unknown if the partition without a vote may have forgotten it', () => {
+    const from = folderOf([set('a', ''), set('b', '')], [{ ...vote, anchor: 2 }]);
+
+    expect([0, 1].flatMap((forgotten) => fatesWithSnapshot(from, 3, forgotten))).toEqual([
+      'aborted',
+      'unknown',
+    ]);
   });
 });
 

@@ -28,6 +28,7 @@ const RUNS: readonly (readonly [profile: string, seed: number, every: number])[]
   ['transactions', 4, 52],
   ['transactions', 8, 52],
   ['short-commits', 1, 39],
+  ['one-round', 15, 13],
   ['cold-transactions', 5, 26],
   ['cold-keys', 8, 13],
   ['membership', 9, 26],

@@ -16,6 +16,18 @@ describe('two transactions on two partitions with a crash', () => {
   });
 
   it.each([
+    [0, 'both commit'],
+    [1, 'one commits and its coordinator is gone'],
+  ])('keep every promise if they commit in one round (%i crashes)', (crashes, goal) => {
+    const model = transactionModel({ ...BOUND, crashes, oneRound: true });
+
+    const { breach, reached } = explore(model, { order: 'breadth', maxStates: 30_000 });
+
+    expect(breach?.property).toBeUndefined();
+    expect(reached).toContain(goal);
+  });
+
+  it.each([
     ['observations ignored', 'serializable'],
     ['settled unasked', 'assertions hold'],
   ] as const)('show that somebody errs: %s', (mistake, property) => {
