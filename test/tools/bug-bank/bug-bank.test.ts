@@ -11,6 +11,7 @@ import { REPLICATED_OPERATION } from './bugs/replicated-operation.js';
 import { MACHINE_CHECKS } from './bugs/machine-checks.js';
 import { AGEING } from './bugs/packing.js';
 import { MEMORY_BY_TEST } from './bugs/memory.js';
+import { ONE_ROUND_BY_TEST } from './bugs/one-round.js';
 import { PROJECT_FILES } from './bugs/project-files.js';
 import { READERS } from './bugs/readers.js';
 import { RECORDINGS } from './bugs/recordings.js';
@@ -33,6 +34,7 @@ const ALL = [
     COMPARISONS,
     MACHINE_CHECKS,
     MEMORY_BY_TEST,
+    ONE_ROUND_BY_TEST,
     PROJECT_FILES,
     READERS,
     RECORDINGS,

@@ -36,6 +36,7 @@ import { REPLICATIONS } from './bugs/replication.js';
 import { RUNTIME } from './bugs/runtime.js';
 import { SEQUENCE_BUGS } from './bugs/sequences.js';
 import { SERVICES } from './bugs/services.js';
+import { ONE_ROUND } from './bugs/one-round.js';
 import { SHORT_COMMITS } from './bugs/short-commits.js';
 import { YIELDING } from './bugs/yielding.js';
 import { SNAPSHOTS } from './bugs/snapshots.js';
@@ -93,6 +94,7 @@ export const BUGS: readonly Bug[] = [
   ...BACKUPS,
   ...TRANSACTION_BUGS,
   ...SHORT_COMMITS,
+  ...ONE_ROUND,
   ...YIELDING,
   ...TURNS,
   ...RANGES,

@@ -1,0 +1,151 @@
+/** Mistakes in one-round commits, their riders, and the waits of scripts. */
+
+import { bugsOf, edit, under, type Bug } from './bug.js';
+
+const bug = bugsOf('transactions');
+
+const COMMIT = 'core/transactions/commit.ts';
+const VOTES = 'core/transactions/votes.ts';
+const PARTITION = 'core/partition/transactions/two-phase-commit.ts';
+const RESOLVER = 'core/actors/intent-resolver/resolver.ts';
+const RECOVERY = 'core/recovery/transactions.ts';
+const SCRIPTS = 'core/actors/scripts/effects.ts';
+
+export const ONE_ROUND: readonly Bug[] = [
+  bug(
+    'vote-own-time',
+    'a resolver commits at its own prepare time',
+    edit(VOTES, 'compareTimestamps(answer.at, votes.at) > 0', 'false'),
+  ),
+  bug(
+    'vote-missing-aborts',
+    'a resolver aborts without a probe',
+    edit(VOTES, 'answer.code === TransactionCode.aborted', 'answer.code >= TransactionCode.aborted'),
+  ),
+  bug(
+    'vote-closed',
+    'a participant closes its record when it settles',
+    edit(
+      PARTITION,
+      'return withOpen(transactions, transaction, record)',
+      'return withClosed(transactions, transaction, record)',
+    ),
+  ),
+  bug(
+    'vote-taken-back',
+    'a probe aborts a prepared participant',
+    edit(
+      PARTITION,
+      'if (record?.oneRound === true) return { contents, outcome: decisionOutcome(record) };\n  if (operation.show',
+      'if (operation.show',
+    ),
+  ),
+].map((mistake) => under('one-round', mistake));
+
+/** Sweeps seldom or never reach these. */
+export const ONE_ROUND_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
+  'test/sim/explore/one-round.test.ts': [
+    bug(
+      'refusal-aborts',
+      'a coordinator reports an abort without a probe',
+      edit(COMMIT, 'if (commit.oneRound === true) commit.refusal', 'if (false) commit.refusal'),
+    ),
+    bug(
+      'probe-leaves-nothing',
+      'a probed participant accepts a late prepare',
+      edit(
+        PARTITION,
+        'const transactions = withReceipt(contents, transaction, index);',
+        'const { transactions } = contents;',
+      ),
+    ),
+    bug(
+      'probe-decides',
+      'a late probe records the abort of a forgotten commit',
+      edit(PARTITION, 'record === undefined && operation.oneRound === true', 'false'),
+    ),
+    bug(
+      'late-settle-counts',
+      'the abort of a late resolver stops the partition',
+      edit(PARTITION, 'vote === undefined && operation.oneRound === true', 'false'),
+    ),
+    bug(
+      'late-prepare-finishes',
+      'the `Finish` on a postponed prepare takes effect',
+      edit('core/partition/joined-writes.ts', "'finishes' in operation", "operation.type === 'CommitAtOnce'"),
+    ),
+    bug(
+      'one-vote-commits',
+      'a resolver commits with one of two missing votes',
+      edit(VOTES, 'missing.length > 0', 'false'),
+    ),
+  ],
+  'test/core/partition/one-round.test.ts': [
+    bug(
+      'promise-forgotten',
+      'a new key gets another revision than the client was told',
+      edit(PARTITION, 'promised: vote?.revisions', 'promised: undefined'),
+    ),
+  ],
+  'test/core/recovery/rules.test.ts': [
+    bug(
+      'recover-ignores-votes',
+      'a recovery drops a commit that is settled nowhere',
+      edit(RECOVERY, ' ?? timeByVotes(sightings)', ''),
+    ),
+    bug(
+      'recover-trusts-probe',
+      'a recovery takes a probe for published writes',
+      edit(RECOVERY, ' || sighting.isOnlyProbed === true', ''),
+    ),
+    bug(
+      'recover-asks-anchor',
+      'a recovery assumes that only the anchor may have forgotten',
+      edit(RECOVERY, 'deciders = record?.oneRound === true', 'deciders = false'),
+    ),
+    bug(
+      'recover-late-abort',
+      'a recovery believes a late resolver',
+      edit('core/recovery/replay.ts', 'voteOf(before, transaction) === undefined', 'false'),
+    ),
+  ],
+  'test/core/node/one-round-commits.test.ts': [
+    bug(
+      'one-round-ungated',
+      'commits take one round during an upgrade',
+      edit('core/actors/previous-release.ts', " && isEnabled(turn, 'oneRoundCommits')", ''),
+    ),
+    bug(
+      'rider-blocks-others',
+      'a blocked commit waits for the rider of another node',
+      edit(RESOLVER, 'isUrgent ?', 'isAwaited ?'),
+    ),
+    bug(
+      'rider-stays',
+      'a rider waits although its node needs its key',
+      edit('core/actors/gateway/riders.ts', 'rider.settles.some(isMet)', 'false'),
+    ),
+    bug(
+      'sessions-ignore-contention',
+      'sessions on hot keys keep preparing at once',
+      edit('core/actors/coordinator/sessions.ts', 'own.contendedUntil ?? 0', '0'),
+    ),
+    bug(
+      'script-waits-for-ever',
+      'a script waits for a lock beyond its limit',
+      edit(SCRIPTS, 'waitedMs >= lockWaitMs(turn, effect)', 'false'),
+    ),
+  ],
+  'test/core/node/commit-counts.test.ts': [
+    bug(
+      'younger-holds-on',
+      'two commits that block each other both wait',
+      edit(COMMIT, 'givesWay && !isOlder', 'false'),
+    ),
+    bug(
+      'locked-script-fails',
+      'a write that overtakes its locks aborts a script',
+      edit(SCRIPTS, 'CONFLICTS.includes(answer.refusal)', 'false'),
+    ),
+  ],
+};
