@@ -12,6 +12,7 @@ import { radixGet } from '../collections/radix-array.js';
 import type { GroupId, MonotonicMs, NodeId, WriteNumber } from '../machine/units.js';
 import type { HeartbeatAnswers, NodeMessage } from '../messages/node-message.js';
 import type { PartitionState } from '../partition/partition.js';
+import { isSpared } from '../raft/append-quorum.js';
 import type { AppendAccepted } from '../raft/messages.js';
 import { placeOf, reachedByMembers } from '../raft/progress.js';
 import type { RaftState } from '../raft/state.js';
@@ -80,10 +81,13 @@ function isOnlyNoted(state: NodeState, from: NodeId, message: NodeMessage, timer
 
 function acceptsCommitted(raft: Raft | undefined, from: NodeId, { term, index }: AppendAccepted): boolean {
   if (!leadsSteadily(raft, term)) return false;
-  const progress = raft.peers[placeOf(raft.peers, from)];
-  // The follower must already have been sent all entries. Otherwise its answer opens the window for further entries, and must not
-  // wait.
-  const hasAll = progress?.mode === 'replicate' && progress.next > raft.log.lastIndex;
+  const place = placeOf(raft.peers, from);
+  const progress = raft.peers[place];
+  // The follower must already have been sent all that it is to get. Otherwise its answer opens the window for further entries, and
+  // must not wait.
+  const hasAll =
+    progress?.mode === 'replicate' &&
+    (progress.next > raft.log.lastIndex || isSpared(raft.appendQuorum, place));
   return hasAll && index <= raft.commit;
 }
 

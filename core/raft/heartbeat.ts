@@ -24,6 +24,7 @@ export function heartbeatTick<Image>(turn: RaftTurn<Image>): void {
   const { raft, context } = turn;
   if (raft.role !== 'leader' || context.now < raft.heartbeatAt) return;
   raft.heartbeatAt = nextHeartbeatAt(context);
+  turn.sendsToAll = true;
   for (let i = 0; i < raft.peers.length; i += 1) {
     const progress = raft.peers[i] as Progress;
     replacePeer(turn, i, recoverLost(turn, progress));

@@ -46,6 +46,8 @@ export function readIndexRequested<Image>(
   { batch }: ReadIndexRequest,
 ): void {
   const { raft } = turn;
+  // The follower needs the entries up to the read index.
+  turn.sendsToAll = true;
   if (raft.role === 'leader') turn.newAsks = added(turn.newAsks, { node: from, batch });
   else send(turn, from, { type: 'ReadIndexRefused', term: raft.term, batch }, afterHardState(turn));
 }

@@ -11,6 +11,7 @@ import { assert } from '../machine/assert.js';
 import { buggify } from '../machine/bend.js';
 import { logIndex, type LogIndex, type NodeId, type Term } from '../machine/units.js';
 import { radixGet } from '../collections/radix-array.js';
+import { chooseFollowers, isSpared } from './append-quorum.js';
 import { appendEntry, entriesFrom, entryAt, lastNotAbove, payloadBytes, termAt } from './log.js';
 import type { Append, AppendAccepted, AppendRefused, Entry } from './messages.js';
 import {
@@ -71,11 +72,13 @@ export function propose<Image>(turn: RaftTurn<Image>, payload: Uint8Array): Prop
   return { type: 'Accepted', index: raft.log.lastIndex, term: raft.term };
 }
 
-/** Sends every follower the entries that its window allows; called once, when the turn closes. */
+/** Sends the followers the entries that their windows allow; called once, when the turn closes. */
 export function replicate<Image>(turn: RaftTurn<Image>): void {
   const { raft } = turn;
+  chooseFollowers(turn);
   for (let i = 0; i < raft.peers.length; i += 1) {
     let progress = raft.peers[i] as Progress;
+    if (progress.mode === 'replicate' && isSpared(raft.appendQuorum, i)) continue;
     while (maySend(turn, progress)) progress = sendAppend(turn, progress);
     replacePeer(turn, i, progress);
   }

@@ -54,6 +54,21 @@ export interface RaftOptions {
   readonly maxClockDriftPercent: number;
   readonly quiesceAfterMs: number;
   readonly readFallbackMs?: number;
+  readonly appendFallbackMs?: number;
+}
+
+/** A leader's choice of followers for new entries (`append-quorum.ts`). A set of followers has one bit for each place in `peers`. */
+export interface AppendQuorum {
+  readonly spared: number;
+  readonly slow: number;
+  /** The number of watched entries in a row that a majority had before the leader and the chosen followers all had them. */
+  readonly misses: number;
+  /** The index of an entry that is not committed yet, or 0. If that still holds at `fallbackAt`, no follower is spared. */
+  readonly watched: number;
+  readonly fallbackAt: MonotonicMs;
+  /** The first entry after either time goes to all followers. */
+  readonly compareAt: MonotonicMs;
+  readonly busyUntil: MonotonicMs;
 }
 
 /** One member of a Raft group. A caller reads `role`, `leader`, `term`, `commit`, `config`, `snapshot` and `log`, and passes the rest on. @opaque */
@@ -116,6 +131,8 @@ export interface RaftState<Image> {
   /** Reads that wait for the confirmation of their round, oldest first. */
   readonly readRounds: Fifo<ReadRound>;
   readonly readQuorum?: ReadQuorum | undefined;
+  /** Absent without `appendFallbackMs`, as in the states of saved traces. */
+  readonly appendQuorum?: AppendQuorum | undefined;
   /** Reads that arrived before the leader's first entry was committed. */
   readonly earlyReads: readonly number[];
   /** Followers' requests for a read index that arrived before that entry was committed. */
@@ -335,7 +352,7 @@ export function restartRaft<Image>(
  * and one such object permanently slows all code that reads these states.
  */
 export function copyOfRaft<Image>(state: RaftState<Image>): RaftState<Image> {
-  return {
+  const copy: RaftState<Image> & { appendQuorum?: AppendQuorum } = {
     group: state.group,
     self: state.self,
     config: state.config,
@@ -373,6 +390,8 @@ export function copyOfRaft<Image>(state: RaftState<Image>): RaftState<Image> {
     rest: state.rest,
     busyAt: state.busyAt,
   };
+  if (state.appendQuorum !== undefined) copy.appendQuorum = state.appendQuorum;
+  return copy;
 }
 
 /** The configuration in force, with its index. */
@@ -384,5 +403,9 @@ export function newestOf(configs: readonly PlacedConfiguration[]): PlacedConfigu
 export function nextDeadline<Image>(raft: RaftState<Image>): MonotonicMs | undefined {
   if (raft.rest.asleep) return undefined;
   if (raft.role !== 'leader') return raft.electionDeadline;
-  return monotonicMs(Math.min(raft.heartbeatAt, readFallbackAt(raft) ?? Infinity));
+  const { appendQuorum: quorum } = raft;
+  const mayFallBack = quorum !== undefined && quorum.spared !== 0 && quorum.watched !== 0;
+  return monotonicMs(
+    Math.min(raft.heartbeatAt, readFallbackAt(raft) ?? Infinity, mayFallBack ? quorum.fallbackAt : Infinity),
+  );
 }

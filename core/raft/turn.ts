@@ -83,6 +83,8 @@ export interface RaftTurn<Image> {
   /** Whether this turn has made its own copy of the list of peers. */
   ownsPeers: boolean;
   draws: number;
+  /** No follower is spared in this turn (`append-quorum.ts`). */
+  sendsToAll: boolean;
 }
 
 export function openTurn<Image>(state: RaftState<Image>, context: TurnContext): RaftTurn<Image> {
@@ -103,6 +105,7 @@ export function openTurn<Image>(state: RaftState<Image>, context: TurnContext): 
     membersChanged: false,
     ownsPeers: false,
     draws: 0,
+    sendsToAll: false,
   };
 }
 

@@ -36,6 +36,12 @@ export const NODE_TUNING = {
     about:
       'A leader asks only its fastest majority to confirm frequent reads. It asks the other followers when about this time has passed without an answer. With 0, it always asks all.',
   },
+  appendFallbackMs: {
+    default: 20,
+    least: 0,
+    about:
+      'A leader sends frequent entries at once only to a fast majority. The other followers get them with the next heartbeat, or when about this time has passed without a commit. With 0, all get them at once.',
+  },
   maxClockDriftPercent: {
     default: 1,
     least: 0,

@@ -18,6 +18,7 @@ import {
 import { isPartKey } from '../../core/replicated/records.js';
 import type { RosterMember } from '../../core/replicated/roster.js';
 import type { ReplicatedState, Tuning } from '../../core/replicated/state.js';
+import { NODE_TUNING } from '../../core/settings/tuning.js';
 import type { ClusterVersion } from '../../core/versions/cluster-version.js';
 import type { Deployment } from '../../sim/system/system.js';
 import type { Executor } from '../host/effect-executor.js';
@@ -150,7 +151,11 @@ export function replicatedHosting(
         // Under a debugger, the code may be paused for any time.
         timeLimitOf: isDebugged() ? undefined : strictTimeLimitOf,
         host: { clusterVersion, heap: { limitBytes: heapLimit() } },
-        tuning: { ...tuning, acceptsOtherState: acceptsOtherState() },
+        tuning: {
+          appendFallbackMs: NODE_TUNING.appendFallbackMs.default,
+          ...tuning,
+          acceptsOtherState: acceptsOtherState(),
+        },
       }),
     finalized: (host, clusterVersion) => tell(host, { clusterVersion }),
     heapGuard: (host) => ({

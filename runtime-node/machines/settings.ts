@@ -22,6 +22,7 @@ const OF_EVERY_HOST: readonly string[] = [...OF_CLIENT_PORT, 'requestTimeoutMs',
 const OF_REPLICATED = new Map<string, readonly [field: keyof Tuning, least: number]>([
   ['heartbeatIntervalMs', ['heartbeatIntervalMs', 1]],
   ['electionTimeoutMs', ['electionTimeoutMs', 1]],
+  ['appendFallbackMs', ['appendFallbackMs', 0]],
   ['maxAppendBytes', ['maxAppendBytes', 1]],
   ['maxInflightAppends', ['maxInflightAppends', 1]],
   ['maxInflightBytes', ['maxInflightBytes', 1]],

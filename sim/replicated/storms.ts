@@ -58,6 +58,7 @@ export function drawSettings(
       partBytes: one('partBytes', [200, 2_000]),
       maxSessionBytes: one('maxSessionBytes', [300, 100_000, 100_000]),
       maxPromotionLag: 8,
+      appendFallbackMs: one('appendFallbackMs', [0, 20]),
     },
   };
 }

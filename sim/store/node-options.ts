@@ -27,6 +27,7 @@ export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeI
     maxJoinedWrites: 1,
     versionsPerBlock: 0,
     readFallbackMs: 0,
+    appendFallbackMs: 0,
     node,
     voters,
     partitions: settings.partitions,

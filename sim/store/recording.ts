@@ -58,6 +58,7 @@ function playerOf(segment: Segment, systems: readonly AnySystem[]): Player {
 function nodePlayer(recorded: Extract<RecordedMachine, { type: 'Node' }>, hosted: HostedEntities): Player {
   // A recording of an earlier release lacks these settings.
   const options = {
+    appendFallbackMs: 0,
     oneRoundCommits: 0,
     scriptLockWaitMs: 0,
     ...(recorded.options as Omit<NodeOptions, 'entities'>),

@@ -15,6 +15,7 @@ const NO_LIMITS: readonly TunableName[] = [
   'electionTimeoutMs',
   'leaseMs',
   'readFallbackMs',
+  'appendFallbackMs',
   'maxClockDriftPercent',
   'maxClockErrorMs',
   'quiesceAfterMs',

@@ -74,9 +74,16 @@ function withFullHeaps(scenario: KeyValueScenario): KeyValueScenario {
   return { ...scenario, settings: { ...settings, fillsHeaps: true } };
 }
 
+/** In three of four scenarios, frequent entries go at once only to a majority. */
+function withSparedFollowers(scenario: KeyValueScenario): KeyValueScenario {
+  const { settings, seed } = scenario;
+  const appendFallbackMs = sizesOf(seed)('append fallback', [0, 2, 20, 50]);
+  return { ...scenario, settings: { ...settings, node: { ...settings.node, appendFallbackMs } } };
+}
+
 /** The scenario of a seed in the default sweep. */
 export function sweepScenario(seed: number): KeyValueScenario {
-  return withOneRound(drawScenario(seed));
+  return withSparedFollowers(withOneRound(drawScenario(seed)));
 }
 
 function drawScenario(seed: number): KeyValueScenario {

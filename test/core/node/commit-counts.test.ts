@@ -61,26 +61,26 @@ it.each(SCRIPTS)('a script that %s takes no more rounds in two partitions than i
   expect(two.ms - one.ms).toBeLessThan(1.2);
 });
 
-it('a transaction in a loop takes at most 9.5 steps and 5 syncs', async () => {
+it('a transaction in a loop takes at most 7.5 steps and 3.5 syncs', async () => {
   const cluster = startTimedCluster();
 
   const { steps, syncs } = await loop(cluster, 1, 300, (nth) =>
     runScript(cluster, 1, SET(...pairOf(nth, 4_000))),
   );
 
-  expect(steps).toBeLessThanOrEqual(9.5);
-  expect(syncs).toBeLessThanOrEqual(5);
+  expect(steps).toBeLessThanOrEqual(7.5);
+  expect(syncs).toBeLessThanOrEqual(3.5);
 });
 
-it('a put in a loop takes at most 4.3 steps and 3.1 syncs', async () => {
+it('a put in a loop takes at most 3.5 steps and 2.2 syncs', async () => {
   const cluster = startTimedCluster();
 
   const { steps, syncs } = await loop(cluster, 1, 300, (nth) =>
     cluster.ask(cluster.leaderOf(groupOf(`k${nth}`)), { operation: put(`k${nth}`, '1') }),
   );
 
-  expect(steps).toBeLessThanOrEqual(4.3);
-  expect(syncs).toBeLessThanOrEqual(3.1);
+  expect(steps).toBeLessThanOrEqual(3.5);
+  expect(syncs).toBeLessThanOrEqual(2.2);
 });
 
 it.each(SCRIPTS)('no script that %s fails among twelve clients on eight keys', async (_, source) => {

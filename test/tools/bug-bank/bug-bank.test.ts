@@ -11,6 +11,7 @@ import { REPLICATED_OPERATION } from './bugs/replicated-operation.js';
 import { MACHINE_CHECKS } from './bugs/machine-checks.js';
 import { AGEING } from './bugs/packing.js';
 import { MEMORY_BY_TEST } from './bugs/memory.js';
+import { APPEND_QUORUM } from './bugs/append-quorum.js';
 import { ONE_ROUND_BY_TEST } from './bugs/one-round.js';
 import { PROJECT_FILES } from './bugs/project-files.js';
 import { READERS } from './bugs/readers.js';
@@ -31,6 +32,7 @@ const ALL = [
   ...FALSE_ALARMS,
   ...[
     AGEING,
+    APPEND_QUORUM,
     COMPARISONS,
     MACHINE_CHECKS,
     MEMORY_BY_TEST,

@@ -61,6 +61,8 @@ export const MUST_REACH: readonly string[] = [
   'log compacted behind a snapshot',
   'snapshot installed beyond the log',
   'restart with a log',
+  'follower spared new entries',
+  'slow follower passed over',
   'leader fell asleep',
   'leader fell asleep without a silent follower',
   'follower fell asleep',
@@ -134,6 +136,7 @@ export function createCoveragePoints(reach: Reach): CoveragePoints {
         reach('snapshot during a joint configuration');
       }
       if (before.role !== after.role) changeOfRole(reach, before, after);
+      if (before.appendQuorum !== after.appendQuorum) changeOfChoice(reach, before, after);
       if (before.log !== after.log) changeOfLog(reach, before, after);
       if (before.commit !== after.commit && after.role === 'leader' && before.commit < after.termStart - 1) {
         if (after.commit >= after.termStart)
@@ -160,6 +163,13 @@ function changeOfRest(reach: (feature: string) => void, before: Raft, after: Raf
     return;
   }
   reach('sleeping follower woken');
+}
+
+function changeOfChoice(reach: Reach, before: Raft, after: Raft): void {
+  const isNew = (set: 'spared' | 'slow'): boolean =>
+    ((after.appendQuorum?.[set] ?? 0) & ~(before.appendQuorum?.[set] ?? 0)) !== 0;
+  if (isNew('spared')) reach('follower spared new entries');
+  if (isNew('slow')) reach('slow follower passed over');
 }
 
 function changeOfRole(reach: Reach, before: Raft, after: Raft): void {

@@ -1,0 +1,117 @@
+/**
+ * Chooses the followers that get new entries at once. A majority is enough, and each further follower would take a turn and a sync
+ * for every entry. The others are _spared_: they get the entries in one append, at the latest with the next heartbeat.
+ *
+ * The leader prefers the lowest ids, so that the groups of a node share frames and syncs. Now and then, and whenever a commit is
+ * late, an entry goes to all followers. One that keeps answering after the majority is slow, and is not chosen until it has been
+ * among the first again. To Raft a spared follower has a slow link, so a bad choice costs time but breaks no guarantee.
+ */
+
+import { radixGet } from '../collections/radix-array.js';
+import { monotonicMs } from '../machine/units.js';
+import { isJoint, majorityOf } from './configuration.js';
+import { newestOf, type AppendQuorum, type Progress, type RaftState } from './state.js';
+import type { RaftTurn } from './turn.js';
+
+/** A spared follower gets its entries when they are this many or this large, so that it takes them without a long pause. */
+const MAX_SPARED_ENTRIES = 32;
+const MAX_SPARED_BYTES = 64 << 10;
+/** In heartbeat intervals: how often an entry goes to all followers, to compare their delays. */
+const COMPARE_EVERY = 10;
+/** Followers with equal delays take turns at being first, so one miss means nothing. */
+const MISSES_OF_A_SLOW_ONE = 5;
+/** The bits of a small integer. */
+const MAX_PEERS = 30;
+
+/**
+ * Decides which followers get no entries in this turn. Only new entries and deadlines change the choice, so an
+ * event that may wait (`node/waiting-events.ts`) sends nothing.
+ */
+export function chooseFollowers<Image>(turn: RaftTurn<Image>): void {
+  const { raft, context } = turn;
+  const { now, options } = context;
+  const { appendFallbackMs = 0, heartbeatIntervalMs } = options;
+  const hasNewEntries = turn.changedFrom !== 0;
+  const before = raft.appendQuorum;
+  if (appendFallbackMs === 0 || raft.role !== 'leader') return;
+  if (!hasNewEntries && (before === undefined || (before.spared === 0 && before.watched === 0))) return;
+
+  let {
+    spared = 0,
+    slow = 0,
+    misses = 0,
+    watched = 0,
+    fallbackAt = now,
+    compareAt = now,
+    busyUntil = now,
+  } = before ?? {};
+  if (watched !== 0 && watched <= raft.commit) {
+    const first = holdersOf(raft, watched);
+    const late = chosenPeers(raft, slow) & ~first;
+    // While the leader's own disk is late, the majority needs one more follower.
+    misses = late === 0 && raft.durable.lastIndex >= watched ? 0 : misses + 1;
+    slow = (slow & ~first) | (misses % MISSES_OF_A_SLOW_ONE === 0 ? late : 0);
+    watched = 0;
+  }
+  if (hasNewEntries) {
+    // A rare entry goes to all: it would share its append with no other.
+    const isForAll = misses > 0 || now >= compareAt || now >= busyUntil;
+    spared = isForAll ? 0 : peersToSpare(turn, chosenPeers(raft, slow));
+    busyUntil = monotonicMs(now + heartbeatIntervalMs);
+    if (isForAll && watched === 0) compareAt = monotonicMs(now + COMPARE_EVERY * heartbeatIntervalMs);
+  }
+  if (watched === 0 && raft.commit < raft.log.lastIndex) {
+    watched = raft.log.lastIndex;
+    // The time is rounded to a multiple of the setting, so that the groups of a node share one timer.
+    fallbackAt = monotonicMs(Math.ceil(now / appendFallbackMs + 0.5) * appendFallbackMs);
+  }
+  if (turn.sendsToAll || raft.transfer !== undefined || (watched !== 0 && now >= fallbackAt)) spared = 0;
+  raft.appendQuorum = { spared, slow, misses, watched, fallbackAt, compareAt, busyUntil };
+}
+
+export function isSpared(quorum: AppendQuorum | undefined, place: number): boolean {
+  return quorum !== undefined && (quorum.spared & (1 << place)) !== 0;
+}
+
+function holdersOf<Image>({ peers }: RaftState<Image>, index: number): number {
+  return peers.reduce((bits, { match }, place) => (match >= index ? bits | (1 << place) : bits), 0);
+}
+
+/** The followers that make a majority with the leader; none if there are too few, or while the members change. */
+function chosenPeers<Image>(raft: RaftState<Image>, slow: number): number {
+  const { peers, config } = raft;
+  if (peers.length > MAX_PEERS || isJoint(config) || newestOf(raft.configs).index > raft.commit) return 0;
+  let needed = majorityOf(config.voters.length) - 1;
+  let chosen = 0;
+  for (let place = 0; place < peers.length && needed > 0; place += 1) {
+    if ((slow & (1 << place)) !== 0 || !isReplicatingVoter(raft, peers[place] as Progress)) continue;
+    chosen |= 1 << place;
+    needed -= 1;
+  }
+  return needed === 0 ? chosen : 0;
+}
+
+function isReplicatingVoter<Image>({ config }: RaftState<Image>, { mode, peer }: Progress): boolean {
+  return mode === 'replicate' && config.voters.includes(peer);
+}
+
+function peersToSpare<Image>(turn: RaftTurn<Image>, chosen: number): number {
+  const { raft } = turn;
+  let spared = 0;
+  for (let place = 0; place < raft.peers.length && chosen !== 0; place += 1) {
+    const progress = raft.peers[place] as Progress;
+    const isOther = (chosen & (1 << place)) === 0 && isReplicatingVoter(raft, progress);
+    if (isOther && lacksLittle(turn, progress)) spared |= 1 << place;
+  }
+  return spared;
+}
+
+/** A spared follower must still count as caught up for `may-stop` and for a handover, so it stays well within `maxPromotionLag`. */
+function lacksLittle<Image>({ raft: { log }, context }: RaftTurn<Image>, { next }: Progress): boolean {
+  const most = Math.min(MAX_SPARED_ENTRIES, context.options.maxPromotionLag >> 1);
+  if (next <= log.baseIndex || log.lastIndex - next >= most) return false;
+  let bytes = 0;
+  for (let index: number = next; index <= log.lastIndex; index += 1)
+    bytes += radixGet(log.entries, index)?.payload.length ?? 0;
+  return bytes < MAX_SPARED_BYTES;
+}
