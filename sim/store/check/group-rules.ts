@@ -231,6 +231,8 @@ function catchUp(
         );
     }
     execute(reference, command?.value, window);
+    if (history.committed[index]?.config !== undefined)
+      transactions.met(reference.group, 'a change of replicas');
     if (command === undefined) continue;
     transactions.executed(reference, index, soleOperationOf(command.value));
     ranges.executed(reference, index, soleOperationOf(command.value));

@@ -16,6 +16,8 @@ import type { Effect } from './reference/state.js';
 export interface TransactionRules {
   /** Called when a group's reference model has executed the entry at `index`. `operation` is the entry's only operation. */
   executed(reference: Reference, index: number, operation: Operation | undefined): void;
+  /** Notes for the coverage that this has happened in a group. */
+  met(group: number, event: string): void;
   crashed(node: number): void;
   /** The outcome in the logs of the transactions whose names have this prefix. There is at most one. */
   endOf(prefix: string): 'committed' | 'aborted' | undefined;
@@ -49,7 +51,7 @@ const WITHOUT_SESSION = /\.s\d+$/;
 /** @param reach records a coverage point. */
 export function createTransactionRules(reach: (feature: string) => void): TransactionRules {
   const courses = new Map<string, Course>();
-  /** The one-round commits that are prepared everywhere and settled nowhere. */
+  /** The one-round commits that are prepared somewhere and settled nowhere. */
   const unsettled = new Set<Course>();
   const courseOf = (name: string): Course => {
     let course = courses.get(name);
@@ -135,12 +137,12 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
   const voted = (course: Course, group: number): void => {
     const { participants, prepared, settled } = course;
     course.isOneRound = true;
+    if (settled.size === 0) unsettled.add(course);
     if (settled.has(group)) broken('decisions stand', course, `group ${group} prepares it after settling it`);
     if (participants.some((one) => !prepared.has(one.group))) return;
     const latest = [...prepared.values()].reduce((a, b) => (compareTimestamps(a, b) < 0 ? b : a));
     decide(course, group, true, latest);
     checkPrepared(course, latest);
-    if (settled.size === 0) unsettled.add(course);
     reach('a transaction committed in one round');
   };
 
@@ -215,11 +217,18 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
     }
   };
 
+  const met = (group: number, event: string): void => {
+    for (const { prepared, decided } of unsettled) {
+      if (!prepared.has(group)) continue;
+      reach(`${decided?.committed === true ? 'an unsettled' : 'a partly prepared'} commit met ${event}`);
+    }
+  };
+
   return {
+    met,
     executed({ effects, group }, index, operation) {
       const event = operation && eventOf(operation);
-      if (event !== undefined && [...unsettled].some(({ prepared }) => prepared.has(group)))
-        reach(`an unsettled commit met ${event}`);
+      if (event !== undefined) met(group, event);
       const effect = effects[index];
       if (effect?.parts === undefined) return executed(effect, index, operation);
       if (effect.first !== index) return reach('joined writes were repeated');
@@ -235,7 +244,8 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
         const isUnderWay = course.writing.size > course.settled.size;
         if (!isUnderWay || course.orphaned || !course.name.startsWith(`${node}.`)) continue;
         course.orphaned = true;
-        if (unsettled.has(course)) reach('an unsettled commit lost its coordinator');
+        if (unsettled.has(course) && course.decided?.committed === true)
+          reach('an unsettled commit lost its coordinator');
         reach(
           course.decided === undefined
             ? 'a coordinator crashed before the decision'

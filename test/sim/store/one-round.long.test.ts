@@ -8,6 +8,8 @@ it.each([
   ['a resolver counted the votes: Commit', 22],
   ['an unsettled commit lost its coordinator', 31],
   ['an unsettled commit met a backup', 16],
+  ['a partly prepared commit met a backup', 16],
+  ['an unsettled commit met a change of replicas', 6],
   ['an unsettled commit met a snapshot read', 18],
   ['an unsettled commit met the move of a range', 17],
   ['partition moved with the vote of a one-round commit', 32],

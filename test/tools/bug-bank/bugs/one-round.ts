@@ -23,6 +23,15 @@ export const ONE_ROUND: readonly Bug[] = [
     edit(VOTES, 'answer.code === TransactionCode.aborted', 'answer.code >= TransactionCode.aborted'),
   ),
   bug(
+    'vote-passed-by-watermark',
+    'watches and backups do not wait for a commit that is settled nowhere',
+    edit(
+      'core/watches/cursor.ts',
+      'compareTimestamps(preparedAt, watermark) <= 0',
+      'compareTimestamps(preparedAt, watermark) <= 0 && state.transactions.open.size < state.transactions.prepared.size',
+    ),
+  ),
+  bug(
     'vote-closed',
     'a participant closes its record when it settles',
     edit(
