@@ -21,7 +21,7 @@ import { closeReads, closeTurn, receive, tick } from '../raft/step.js';
 import { drawElectionTimeout, openTurn } from '../raft/turn.js';
 import { endTransfers, offerSnapshot, partReceived, partWanted, snapshotOffered } from './catch-up.js';
 import { codeAt, MissingCode, type Code } from './code.js';
-import { digestOf } from './contents.js';
+import { bytesOf, digestOf } from './contents.js';
 import { joinCluster, tryFounding } from './founding.js';
 import type { HostFacts } from './host-facts.js';
 import { replicaOf, usesResults } from './leading.js';
@@ -206,6 +206,7 @@ function open(
     limiter: {
       electionTimeoutMs: before.tuning.electionTimeoutMs,
       isLenient: before.replica?.service?.isLenient ?? true,
+      stateBytes: before.replica === undefined ? 0 : bytesOf(before.replica.contents),
       timeLimitOf,
       given: interruptions,
       noted: undefined,

@@ -17,6 +17,8 @@ const LIMITS = {
 } as const;
 /** The limit of a long turn in a cluster that began under release 0.5.0, which had none. */
 const LENIENT_LIMIT = 50;
+/** A long turn may scan or rewrite the whole state. So it gets one more election timeout for this many bytes. */
+const BYTES_FOR_A_TIMEOUT = 2 << 20;
 
 export type Limited = keyof typeof LIMITS;
 
@@ -31,6 +33,7 @@ export interface Interrupted {
 export interface Limiter {
   readonly electionTimeoutMs: number;
   readonly isLenient: boolean;
+  readonly stateBytes: number;
   readonly timeLimitOf: ((limitMs: number) => TimeLimit) | undefined;
   readonly given: Interruptions | undefined;
   noted: Interruptions | undefined;
@@ -57,9 +60,10 @@ export function runLimited<Item>(
   return items;
 }
 
-export function limitMsOf({ electionTimeoutMs, isLenient }: Limiter, kind: Limited): number {
-  const isLong = kind === 'slowCommand' || kind === 'slowReads';
-  return Math.ceil((isLenient && isLong ? LENIENT_LIMIT : LIMITS[kind]) * electionTimeoutMs);
+export function limitMsOf({ electionTimeoutMs, isLenient, stateBytes }: Limiter, kind: Limited): number {
+  if (kind !== 'slowCommand' && kind !== 'slowReads') return Math.ceil(LIMITS[kind] * electionTimeoutMs);
+  const forState = Math.floor(stateBytes / BYTES_FOR_A_TIMEOUT);
+  return ((isLenient ? LENIENT_LIMIT : LIMITS[kind]) + forState) * electionTimeoutMs;
 }
 
 export function tooSlow(limiter: Limiter, kind: Limited): Refused {

@@ -419,3 +419,13 @@ describe('a migration in batches', () => {
     expect(cluster.state(1).replica).toMatchObject({ failedUpgrade: null, version: 2 });
   });
 });
+
+it('gives a command more time in a large state', () => {
+  const cluster = finalizedCluster(map, {}, 1);
+  for (const key of ['a', 'b']) cluster.ask({ command: [key, 'x'.repeat(1 << 20)] });
+  cluster.interrupted = { interruptions: { commands: 0, slowCommand: 0 } };
+
+  expect(cluster.ask({ command: ['c', 1] })).toMatchObject({
+    reason: expect.stringContaining('within 4800 ms'),
+  });
+});

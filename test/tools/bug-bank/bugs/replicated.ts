@@ -104,6 +104,11 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/core/replicated/results.test.ts': [
     bug(
+      'replicated-limit-ignores-size',
+      'a large state cannot be rewritten in time',
+      edit('core/replicated/time-limits.ts', ' + forState', ''),
+    ),
+    bug(
       'replicated-large-loses-leader',
       'a short silence loses a large result',
       edit('core/replicated/long-turns.ts', 'STAGING = 4', 'STAGING = 0'),
