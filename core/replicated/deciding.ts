@@ -254,5 +254,5 @@ function withContents(replica: Served, contents: Contents, service: Service): Se
     check,
     differsSince,
     service,
-  };
+  } satisfies Record<keyof Served, unknown>;
 }

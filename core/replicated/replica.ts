@@ -249,9 +249,11 @@ export function whyNotRun(
   return version > replica.version ? tooNew(replica, version) : undefined;
 }
 
+export const BATCH_PREFIX = 's';
+
 /** An idempotency key is a session whose number is the digest of its command. The prefixes keep the three kinds of id apart. */
 export function identityOf(request: Commands): Omit<Session, 'since'> | undefined {
-  if ('commands' in request) return { id: `s${request.session.id}`, number: request.session.number };
+  if ('commands' in request) return { id: BATCH_PREFIX + request.session.id, number: request.session.number };
   const { idempotencyKey, command, session } = request;
   if (idempotencyKey !== undefined)
     return { id: KEY_PREFIX + idempotencyKey, number: mixText(0, writeValue(command)) };

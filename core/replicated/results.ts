@@ -102,7 +102,7 @@ export function beginEntry(before: Replica, heading: Heading): Served {
   const { clockMs, now, shape } = heading;
   const service = before.service ?? {
     shape: present(shape, () => 'the first entry with results has no shape'),
-    // Only an entry of release 0.5.0 can have set the time.
+    // An entry of release 0.5.0 has set the time. So would a change of members before this entry, which only loosens the rules.
     isLenient: before.now > 0,
     agenda: EMPTY_AGENDA,
     keys: { table: EMPTY_TABLE, droppedEarly: 0 },

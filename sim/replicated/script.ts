@@ -8,7 +8,7 @@ import { readValue } from '../../core/data/tagged-json.js';
 import { dueTimer, EMPTY_AGENDA, withAsk, withoutItem, type Agenda } from '../../core/replicated/agenda.js';
 import { codeAt, runCommand, runMigration } from '../../core/replicated/code.js';
 import { bytesOf, type Contents } from '../../core/replicated/contents.js';
-import type { Applied } from '../../core/replicated/replica.js';
+import { BATCH_PREFIX, type Applied } from '../../core/replicated/replica.js';
 import { lastRequestOf } from '../../core/replicated/sessions.js';
 import type { ReplicatedState } from '../../core/replicated/state.js';
 import { smooth } from '../faults/generic-profiles.js';
@@ -27,7 +27,7 @@ const MAX_TRIES = 2_000;
 /** For all tries together. A command that the model follows counts once more for each KiB of the state. */
 const MAX_WORK = 100_000;
 /** Of the only client. */
-const SESSION = 's1';
+const SESSION = `${BATCH_PREFIX}1`;
 const GAP_MS = 20;
 /** A leader looks at its timers once in a heartbeat. */
 const GAP_FOR_TIMERS_MS = PACE_MS;

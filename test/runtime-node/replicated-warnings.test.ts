@@ -4,6 +4,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { watchLowDisk } from '../../runtime-node/machines/low-disk.js';
 import { warningsOfNode } from '../../runtime-node/machines/replicated-health.js';
 import { SILENT_LOG } from '../../runtime-node/support/log.js';
+import { defineEffect } from '../../core/machine/effect.js';
 import { codeIn } from '../../core/replicated/carried.js';
 import { defineReplicated } from '../../sim/replicated/define.js';
 import { defined } from '../support/defined.js';
@@ -29,6 +30,29 @@ it('names a version that waits for other nodes, and then its failed migration', 
   expect(cluster.ask({ read: 'count', version: 2 })).toMatchObject({
     reason: expect.stringContaining('has failed'),
   });
+});
+
+it('names an effect whose call has failed', () => {
+  const pay = defineEffect({
+    name: 'pay',
+    timeoutMs: 1_000,
+    run: (amount: number) => Promise.resolve(amount),
+    fake: { initial: {}, receive: (_, amount) => amount },
+  });
+  const shop = defineReplicated({
+    name: 'shop',
+    initial: {},
+    effects: [pay],
+    apply: (_, amount: number, context) => context.send(pay, amount),
+  });
+  const cluster = finalizedCluster(shop, {}, 1);
+  cluster.ask({ command: 5 });
+  const warningsAfter = (ms: number) => {
+    cluster.run(ms);
+    return warningsOfNode(defined(codeIn(shop)), cluster.state(1));
+  };
+
+  expect([500, 1_000].map(warningsAfter)).toEqual([[], [expect.stringContaining('effect "pay" has failed')]]);
 });
 
 it('names a low disk while it lasts, and logs it once', async () => {
