@@ -17,3 +17,6 @@ export const DEFAULT_RAFT_OPTIONS: RaftOptions = {
   maxClockDriftPercent: 1,
   quiesceAfterMs: 0,
 };
+
+/** The `appendFallbackMs` of real nodes. */
+export const APPEND_FALLBACK_MS = 20;

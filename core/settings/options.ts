@@ -90,8 +90,16 @@ export const DEFAULT_NODE_OPTIONS: Omit<FullNodeOptions, 'node' | 'voters' | 'ad
 /** Adds the default of every optional setting that is absent. */
 export function withDefaultTuning(options: NodeOptions): FullNodeOptions {
   const optional = OPTIONAL_TUNABLES.map((name) => [name, options[name] ?? DEFAULT_TUNING[name]]);
-  return { ...options, ...Object.fromEntries(optional) } as FullNodeOptions;
+  const full = { ...options, ...Object.fromEntries(optional) } as FullNodeOptions;
+  const isTooShort = full.retryWindow < LEAST_WINDOW_TO_SPARE;
+  return isTooShort && full.appendFallbackMs > 0 ? { ...full, appendFallbackMs: 0 } : full;
 }
+
+/**
+ * A node dates its requests by its own replica, and a spared one (`raft/append-quorum.ts`) can lack a few thousand joined writes.
+ * In a shorter retry window than this, those requests would be refused as too old.
+ */
+const LEAST_WINDOW_TO_SPARE = 8_192;
 
 /** Whether old revisions of keys are removed. */
 export function limitsHistory(options: NodeOptions): boolean {

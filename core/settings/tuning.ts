@@ -11,6 +11,7 @@ import {
 } from '../machine/tunable.js';
 import { MAX_HOLDS } from '../operations/hold-command.js';
 import { RETRY_WINDOW } from '../partition/retry-table.js';
+import { APPEND_FALLBACK_MS } from '../raft/defaults.js';
 
 export const NODE_TUNING = {
   heartbeatIntervalMs: {
@@ -37,10 +38,10 @@ export const NODE_TUNING = {
       'A leader asks only its fastest majority to confirm frequent reads. It asks the other followers when about this time has passed without an answer. With 0, it always asks all.',
   },
   appendFallbackMs: {
-    default: 20,
+    default: APPEND_FALLBACK_MS,
     least: 0,
     about:
-      'A leader sends frequent entries at once only to a fast majority. The other followers get them with the next heartbeat, or when about this time has passed without a commit. With 0, all get them at once.',
+      'A leader sends frequent entries at once only to a fast majority. The other followers get them with the next heartbeat, or when about this time has passed without a commit. With 0, or a retryWindow below 8,192, all get them at once.',
   },
   maxClockDriftPercent: {
     default: 1,

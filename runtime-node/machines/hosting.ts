@@ -18,7 +18,7 @@ import {
 import { isPartKey } from '../../core/replicated/records.js';
 import type { RosterMember } from '../../core/replicated/roster.js';
 import type { ReplicatedState, Tuning } from '../../core/replicated/state.js';
-import { NODE_TUNING } from '../../core/settings/tuning.js';
+import { APPEND_FALLBACK_MS } from '../../core/raft/defaults.js';
 import type { ClusterVersion } from '../../core/versions/cluster-version.js';
 import type { Deployment } from '../../sim/system/system.js';
 import type { Executor } from '../host/effect-executor.js';
@@ -152,7 +152,7 @@ export function replicatedHosting(
         timeLimitOf: isDebugged() ? undefined : strictTimeLimitOf,
         host: { clusterVersion, heap: { limitBytes: heapLimit() } },
         tuning: {
-          appendFallbackMs: NODE_TUNING.appendFallbackMs.default,
+          appendFallbackMs: APPEND_FALLBACK_MS,
           ...tuning,
           acceptsOtherState: acceptsOtherState(),
         },

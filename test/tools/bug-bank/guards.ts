@@ -185,6 +185,11 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'no run waits for a run that is gone',
   },
   {
+    scenario: 'spared-beyond-retry-window',
+    mistakes: ['spared-beyond-retry-window'],
+    breaks: 'answers make sense',
+  },
+  {
     scenario: 'workflow-second-cancel',
     mistakes: ['run-second-cancel-silent'],
     breaks: 'a cancellation has an effect, or says why not',

@@ -34,7 +34,7 @@ export const TURNS: readonly Bug[] = [
   bug(
     'window-waits',
     'an acknowledgement waits although it opens the window for further entries',
-    edit(WAITING, ' && progress.next > raft.log.lastIndex', ''),
+    edit(WAITING, 'progress.next > raft.log.lastIndex', 'true'),
   ),
   bug(
     'confirmation-waits',
@@ -44,11 +44,12 @@ export const TURNS: readonly Bug[] = [
   bug(
     'read-fallback-unset',
     'a leader that asks only some followers for a read sets no timer to ask the others',
-    edit(
-      'core/raft/state.ts',
-      'Math.min(raft.heartbeatAt, readFallbackAt(raft) ?? Infinity)',
-      'raft.heartbeatAt',
-    ),
+    edit('core/raft/state.ts', 'readFallbackAt(raft) ?? Infinity', 'Infinity'),
+  ),
+  bug(
+    'spared-beyond-retry-window',
+    'the requests of a spared follower are refused as too old',
+    edit('core/settings/options.ts', 'full.retryWindow < LEAST_WINDOW_TO_SPARE', 'false'),
   ),
   placementBug(
     'leaders-oscillate',
