@@ -6,5 +6,7 @@ import type { Commit } from './commits.js';
 
 export function mayBeTrimmed(node: NodeSettings, history: readonly Commit[], revision: number): boolean {
   const { persistentRevisionRetentionCount: count, persistentRevisionRetentionAgeMs: ageMs } = node;
-  return (count > 0 || ageMs > 0) && revision < history.length - Math.max(count, MAX_HISTORY);
+  // Either limit alone removes a revision.
+  const kept = ageMs > 0 ? MAX_HISTORY : Math.max(count, MAX_HISTORY);
+  return (count > 0 || ageMs > 0) && revision < history.length - kept;
 }

@@ -190,6 +190,11 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'answers make sense',
   },
   {
+    scenario: 'events-beyond-their-age',
+    mistakes: ['check-expects-aged-events'],
+    breaks: 'subscribers get each event once, and in order',
+  },
+  {
     scenario: 'workflow-second-cancel',
     mistakes: ['run-second-cancel-silent'],
     breaks: 'a cancellation has an effect, or says why not',

@@ -92,6 +92,11 @@ export const FALSE_ALARMS: readonly Bug[] = [
     edit('sim/store/entities/retention.ts', '(count > 0 || ageMs > 0)', 'false'),
   ),
   falseAlarm(
+    'check-expects-aged-events',
+    'a subscriber is expected to get events that are within the count, but beyond the age',
+    edit('sim/store/entities/retention.ts', 'ageMs > 0 ?', 'false ?'),
+  ),
+  falseAlarm(
     'check-expects-deleted-reply',
     'a backup is expected to have a deletion of a kept reply that was removed later',
     edit('sim/store/backups/rules.ts', '(isReplyKey(key) ? wrongReply : wrongKey)', 'wrongKey'),
