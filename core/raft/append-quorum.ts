@@ -2,9 +2,9 @@
  * Chooses the followers that get new entries at once. A majority is enough, and each further follower would take a turn and a sync
  * for every entry. The others are _spared_: they get the entries in one append, at the latest with the next heartbeat.
  *
- * The leader prefers the lowest ids, so that the groups of a node share frames and syncs. Now and then, and whenever a commit is
- * late, an entry goes to all followers. One that keeps answering after the majority is slow, and is not chosen until it has been
- * among the first again. To Raft a spared follower has a slow link, so a bad choice costs time but breaks no guarantee.
+ * The leader prefers the lowest ids, so that the groups of a node share frames and syncs. Periodically, and whenever a commit is
+ * late, an entry goes to all followers. One that repeatedly answers after the commit counts as slow, and is not chosen until
+ * it is in time again. To Raft a spared follower has a slow link, so a bad choice costs time but breaks no guarantee.
  */
 
 import { radixGet } from '../collections/radix-array.js';

@@ -61,7 +61,7 @@ export interface RaftOptions {
 export interface AppendQuorum {
   readonly spared: number;
   readonly slow: number;
-  /** The number of watched entries in a row that a majority had before the leader and the chosen followers all had them. */
+  /** How many watched entries in a row were committed without a chosen follower, or without the leader's own copy. */
   readonly misses: number;
   /** The index of an entry that is not committed yet, or 0. If that still holds at `fallbackAt`, no follower is spared. */
   readonly watched: number;
