@@ -16,7 +16,7 @@ import type { System } from '../system/system.js';
 import type { TraceLine } from '../trace/record.js';
 import type { NodeObserver } from './check/node-observer.js';
 import { checkingWaits } from './check/waiting-rules.js';
-import { MUST_REACH } from './check/raft/coverage-points.js';
+import { APPEND_GOALS, MUST_REACH } from './check/raft/coverage-points.js';
 import { LIMIT_GOALS, withLimitGoals } from './limits/goals.js';
 import { bytesOf, kindOf } from './message-info.js';
 import { beginMonths } from './months/run-hooks.js';
@@ -85,7 +85,7 @@ export function keyValueSystem(
     storm: stormScenario,
     flavours: FOCUSED_PROFILES.map((name) => (seed) => scenarioOf(name, seed)),
     sometimes: MUST_REACH,
-    rareGoals: LIMIT_GOALS,
+    rareGoals: [...LIMIT_GOALS, ...APPEND_GOALS],
     parcels: { kindOf, bytesOf },
     isState: isStateKey,
     smaller: smallerKeyValue,

@@ -48,6 +48,9 @@ const MEMBERSHIP = [
   'transfer aborted',
 ] as const;
 
+/** Only the default sweep sets `appendFallbackMs`, so a sweep of one profile cannot reach these. */
+export const APPEND_GOALS: readonly string[] = ['follower spared new entries', 'slow follower passed over'];
+
 /** The coverage points that a full sweep must reach. */
 export const MUST_REACH: readonly string[] = [
   'election won',
@@ -61,8 +64,6 @@ export const MUST_REACH: readonly string[] = [
   'log compacted behind a snapshot',
   'snapshot installed beyond the log',
   'restart with a log',
-  'follower spared new entries',
-  'slow follower passed over',
   'leader fell asleep',
   'leader fell asleep without a silent follower',
   'follower fell asleep',
