@@ -25,6 +25,8 @@ const OFFERS: readonly Offer[] = [
   { work: 'put', outstanding: 256, seconds: 10 },
   { work: 'get', perSecond: 1_000, seconds: 15 },
   { work: 'get', outstanding: 256, seconds: 3 },
+  { work: 'transaction', outstanding: 64, seconds: 10 },
+  { work: 'transaction', outstanding: 1, seconds: 3 },
 ];
 
 interface System {

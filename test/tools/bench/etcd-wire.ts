@@ -2,19 +2,22 @@
 
 import protobuf from 'protobufjs';
 
-import { VALUE, type Wire } from './service-task.js';
+import { SET_TWO_KEYS, VALUE, type Wire } from './service-task.js';
 import { openUnaryCalls, type Answered, type UnaryCalls } from './unary-calls.js';
 
 /** The part of etcd's API that is used here (rpc.proto of its version 3). */
 const SCHEMA = `
   syntax = "proto3";
   message Request { bytes key = 1; bytes value = 2; }
+  message Operation { Request request_put = 2; }
+  message Transaction { repeated Operation success = 2; }
   message RangeAnswer { int64 count = 4; }
   message Header { uint64 member_id = 2; }
   message StatusAnswer { Header header = 1; uint64 leader = 4; }
 `;
 const { root } = protobuf.parse(SCHEMA, { keepCase: true });
 const REQUEST = root.lookupType('Request');
+const TRANSACTION = root.lookupType('Transaction');
 const RANGE_ANSWER = root.lookupType('RangeAnswer');
 const STATUS_ANSWER = root.lookupType('StatusAnswer');
 
@@ -24,6 +27,13 @@ export async function openEtcdWire(ports: readonly number[]): Promise<Wire> {
   if (leader === undefined) throw new Error('no node of etcd says that it leads');
   return {
     ask(_, question, answered) {
+      if (question.type === 'script' && question.script === SET_TWO_KEYS) {
+        const keys = ['@a', '@b'].map((name) => Buffer.from(question.parameters?.[name] ?? ''));
+        const success = keys.map((key) => ({ request_put: { key, value: VALUE } }));
+        return leader.call('/etcdserverpb.KV/Txn', TRANSACTION.encode({ success }).finish(), (answer) =>
+          answered(answer !== undefined),
+        );
+      }
       if (question.type !== 'put' && question.type !== 'get')
         throw new Error(`etcd is not asked for this: ${question.type}`);
       const key = Buffer.from(question.key);

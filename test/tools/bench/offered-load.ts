@@ -1,12 +1,12 @@
-/** Puts or gets of 10,000 keys: at a fixed rate whatever the answers do, or with a fixed number outstanding. */
+/** Puts, gets or transactions of 10,000 keys: at a fixed rate whatever the answers do, or with a fixed number outstanding. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import type { Wire } from './service-task.js';
+import { SET_TWO_KEYS, VALUE, type Question, type Wire } from './service-task.js';
 
 /** It has `perSecond` or `outstanding`, and ends after `seconds` or `count` requests. */
 export interface Offer {
-  readonly work: 'put' | 'get';
+  readonly work: 'put' | 'get' | 'transaction';
   readonly perSecond?: number;
   readonly outstanding?: number;
   readonly seconds?: number;
@@ -21,6 +21,13 @@ export interface Answers {
 }
 
 const KEYS = Array.from({ length: 10_000 }, (_, i) => `bench-${String(i).padStart(10, '0')}`);
+
+/** Seven of eight such pairs are in two partitions. */
+function setTwoKeys(place: number): Question {
+  const other = (place + 1 + Math.floor(Math.random() * (KEYS.length - 1))) % KEYS.length;
+  const parameters = { '@a': KEYS[place] as string, '@b': KEYS[other] as string, '@value': VALUE.toString() };
+  return { type: 'script', script: SET_TWO_KEYS, parameters };
+}
 
 /** Resolves when every request has its answer. */
 export function offerLoad(wire: Wire, offer: Offer): Promise<Answers> {
@@ -39,7 +46,7 @@ export function offerLoad(wire: Wire, offer: Offer): Promise<Answers> {
       const place = count < Infinity && asked < KEYS.length ? asked : Math.floor(Math.random() * KEYS.length);
       const key = firstNewKey === undefined ? (KEYS[place] as string) : `order-${1e9 + firstNewKey + asked}`;
       asked += 1;
-      wire.ask(asked, { type: work, key }, (isGood) => {
+      wire.ask(asked, work === 'transaction' ? setTwoKeys(place) : { type: work, key }, (isGood) => {
         const now = performance.now();
         if (isGood) latenciesMs.push(now - dueAt);
         else failed += 1;

@@ -47,5 +47,6 @@ export interface Wire {
 export const SEQUENCES = 64;
 /** In Base64: 256 bytes. */
 export const VALUE = Buffer.alloc(256, 'v');
+export const SET_TWO_KEYS = 'set @a @value set @b @value';
 export const OWNER = Buffer.from('bench-owner');
 export const LEASE_MS = 30_000;
