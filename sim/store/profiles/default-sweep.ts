@@ -74,7 +74,7 @@ function withFullHeaps(scenario: KeyValueScenario): KeyValueScenario {
   return { ...scenario, settings: { ...settings, fillsHeaps: true } };
 }
 
-/** In three of four scenarios, frequent entries go at once only to a majority. */
+/** In three of four scenarios that save turns, frequent entries go at once only to a majority. */
 function withSparedFollowers(scenario: KeyValueScenario): KeyValueScenario {
   const { settings, seed } = scenario;
   const appendFallbackMs = sizesOf(seed)('append fallback', [0, 2, 20, 50]);

@@ -48,6 +48,30 @@ describe('a frequent entry', () => {
     expect(receivers(startLeader().reconfigure([1, 2], [3]))).toEqual([2, 3]);
   });
 
+  it.each([
+    [30, 15],
+    [31, 31],
+  ])('of a leader with %i followers goes to %i', (followers, count) => {
+    const voters = Array.from({ length: followers + 1 }, (_, i) => i + 1);
+
+    expect(receivers(startLeader({}, voters).propose('a'))).toHaveLength(count);
+  });
+
+  it('goes to a majority again after a comparison, although some entry is always uncommitted', () => {
+    const leader = startLeader();
+
+    const sent = Array.from({ length: 300 }, () => {
+      const before = leader.state.log.lastIndex;
+      const to = receivers(leader.propose('a'));
+      leader.durable();
+      leader.receive(2, say.accepted(1, before));
+      leader.pass(4);
+      return to;
+    });
+
+    expect(sent.slice(-10).filter((to) => to.includes(3)).length).toBeLessThanOrEqual(1);
+  });
+
   it('needs no timer once it is committed', () => {
     const leader = startLeader();
     write(leader, [2, 3]);

@@ -73,6 +73,7 @@ export function upgradeScenario(seed: number, release: ClusterVersion): UpgradeS
     ...settings.node,
     meta: true,
     checksIdentity: true,
+    appendFallbackMs: pick('append fallback', [0, 20]),
     // All that a node must leave out until the upgrade is finalized.
     shortCommits: 1,
     oneRoundCommits: 1,

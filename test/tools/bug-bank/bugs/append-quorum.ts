@@ -40,5 +40,18 @@ export const APPEND_QUORUM: Readonly<Record<string, readonly Bug[]>> = {
       'a spared follower prevents a stop',
       edit(QUORUM, 'context.options.maxPromotionLag >> 1', 'Infinity'),
     ),
+    bug(
+      'spared-compares-for-ever',
+      'overlapping entries all go to all',
+      edit(QUORUM, '&& spared === 0)', '&& hasNewEntries)'),
+    ),
+    bug('spared-beyond-bits', 'followers share a bit', edit(QUORUM, 'peers.length > MAX_PEERS || ', '')),
+  ],
+  'test/core/node/values.test.ts': [
+    bug(
+      'spared-on-any-host',
+      'a commit needs a timer on a host that saves no turns',
+      edit('core/settings/options.ts', 'full.savesTurns !== true || ', ''),
+    ),
   ],
 };
