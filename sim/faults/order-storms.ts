@@ -5,7 +5,7 @@
  * so they interrupt an operation, an election or a recovery that is under way.
  */
 
-import type { Fault, LateTypes } from '../scenario/fault.js';
+import type { Fault, FaultChain, LateTypes } from '../scenario/fault.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { asFault, quietSquall } from '../scenario/timed-rules.js';
 import { drawBelow, drawBetween, drawLogarithmic, drawOne, streamOf, type Stream } from '../world/chance.js';
@@ -15,11 +15,13 @@ import { drawNodes } from './storm.js';
 /** A minimum and a maximum duration, in multiples of the system's `paceMs`. */
 export type Paces = readonly [number, number];
 
-interface OrderStorm {
+export interface OrderStorm {
   readonly about: string;
   readonly length: Paces;
   /** The mean pause of a client between two operations. */
   readonly think: Paces;
+  /** The number of clients, if it is not drawn. */
+  readonly clients?: number;
   /** Whether most runs use the smallest cluster, in which fewer messages must go wrong together. */
   readonly prefersFewNodes: boolean;
   /** Sets the network, the disks and the faults, until `calm.atMs`. */
@@ -55,6 +57,14 @@ export const ORDER_STORMS = {
     think: [1 / 16, 1 / 4],
     prefersFewNodes: true,
     draw: (base, paceMs) => withLostWrites(asStorm('steps', base, paceMs), paceMs),
+  },
+  chains: {
+    about: 'A minority is always cut off, and each fault interrupts the recovery from the one before.',
+    length: [20, 28],
+    think: [1 / 10, 1 / 2],
+    clients: 3,
+    prefersFewNodes: true,
+    draw: drawChain,
   },
 } as const satisfies Readonly<Record<string, OrderStorm>>;
 
@@ -163,6 +173,39 @@ function drawShifting<Settings>(base: Scenario<Settings>, paceMs: number): Scena
     ...quiet,
     network: { ...quiet.network, minDelayUs: Math.ceil(maxDelayUs / 16), maxDelayUs, slowChance: 0 },
     faults: drawBelow(stream, 4, 0, 4) === 0 ? cuts : [atRaces, ...cuts],
+  };
+}
+
+/** Draws a scenario of the profile `chains`. Messages are fast, so that few timeouts fire between two faults. */
+function drawChain<Settings>(base: Scenario<Settings>, paceMs: number): Scenario<Settings> {
+  const stream = streamOf(base.seed, 'storm', 'chain');
+  const quiet = asStorm('rounds', base, paceMs);
+  // Either all kinds of step get faults, or a few kinds get them again and again.
+  const focus = drawOne(stream, [1, 4], 0, 1);
+  const chain: FaultChain = {
+    paceMs,
+    answerChance: drawOne(stream, [500_000, 900_000], 0, 2),
+    kindChance: 1_000_000 / focus,
+    strikeChance: focus * drawOne(stream, [60_000, 120_000], 0, 3),
+    cutChance: drawOne(stream, [500_000, 900_000], 0, 4),
+    restartChance: drawOne(stream, [100_000, 400_000, 700_000], 0, 5),
+    blockChance: drawOne(stream, [0, 500_000], 0, 6),
+    stallsDisks: drawBelow(stream, 4, 0, 7) > 0,
+  };
+  const maxDelayUs = paceMs * drawOne(stream, [2, 8], 0, 8);
+  const maxSyncUs = Math.ceil(maxDelayUs * drawOne(stream, [1 / 5, 4], 0, 9));
+  return {
+    ...quiet,
+    network: {
+      ...quiet.network,
+      minDelayUs: Math.ceil(maxDelayUs / 16),
+      maxDelayUs,
+      slowChance: drawOne(stream, [0, 150_000], 0, 10),
+      slowMaxDelayUs: 10 * maxDelayUs,
+      duplicateChance: 0,
+    },
+    disk: { ...quiet.disk, minSyncUs: Math.ceil(maxSyncUs / 8), maxSyncUs },
+    faults: [{ ...quietSquall(0, base.calm.atMs), chain }],
   };
 }
 

@@ -3,7 +3,7 @@
  *
  * A network fault is injected before the step's effects, so that it hits the step's messages. All other faults come after the
  * effects. A drawn fault is reported as one that waits for its step. A scenario that has those faults in place of the rules gives
- * the same run.
+ * the same run. A chain (`chain.ts`) stays in its scenario, because its cuts have no fixed end.
  */
 
 import type { Fault } from '../scenario/fault.js';
@@ -11,6 +11,7 @@ import { kindOf } from '../scenario/fault-kinds.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { rulesIn } from '../scenario/timed-rules.js';
 import type { World } from '../world/world.js';
+import { createChain } from './chain.js';
 import { createRaces, type Races } from './races.js';
 import { createStepInjector } from './step-injection.js';
 
@@ -25,12 +26,28 @@ export type StepFaults = (
 const US_PER_MS = 1_000;
 
 /**
- * Creates the function that injects faults at steps. Undefined if the scenario has no `StepRule` and no fault with `atStep`.
+ * Creates the function that injects faults at steps. Undefined if the scenario has no `StepRule`, no chain and no fault with `atStep`.
  *
  * @param inject injects a fault now.
  * @param onDrawn is called with every fault that a rule draws.
  */
 export function createStepFaults<S, M, Q, A, D>(
+  world: World<S, M, Q, A, D>,
+  scenario: Scenario,
+  messageType: (message: unknown) => string,
+  inject: (fault: Fault) => void,
+  onDrawn?: (fault: Fault) => void,
+): StepFaults | undefined {
+  const single = createSingleFaults(world, scenario, messageType, inject, onDrawn);
+  const chain = createChain(world, scenario, messageType, inject);
+  if (single === undefined || chain === undefined) return single ?? chain;
+  return (...step) => {
+    const rests = [single(...step), chain(...step)];
+    return () => rests.forEach((rest) => rest?.());
+  };
+}
+
+function createSingleFaults<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
   scenario: Scenario,
   messageType: (message: unknown) => string,

@@ -102,6 +102,24 @@ const lateTypes: Shape = {
   optional: [],
 };
 
+const chain: Shape = {
+  type: 'record',
+  about: 'Meanwhile, a minority is cut off, and one fault follows another at steps of the other nodes.',
+  fields: {
+    paceMs: milliseconds('The time in which the system reacts.', 1),
+    answerChance: perMillion('The answers that get a fault.'),
+    kindChance: perMillion('The other kinds of step that are chosen.'),
+    strikeChance: perMillion(
+      'The steps that get a fault, of the first of a chosen kind since the last fault.',
+    ),
+    cutChance: perMillion('The faults that cut another node off.'),
+    restartChance: perMillion('The faults that restart nodes.'),
+    blockChance: perMillion('The faults that block a type of message.'),
+    stallsDisks: { type: 'truth', about: 'A disk stalls if its node sends before a write is durable.' },
+  },
+  optional: [],
+};
+
 /** For each fault: its description, and its fields besides `type`. */
 const FAULTS: {
   readonly [T in Fault['type']]: readonly [
@@ -165,6 +183,7 @@ const FAULTS: {
       maxDelayUs: microseconds('The longest delay, in microseconds.'),
       stepRule,
       lateTypes,
+      chain,
     },
   ],
   Lag: [
@@ -374,7 +393,7 @@ const FAULTS: {
 /** The optional fields of each type of fault. */
 const OPTIONAL: { readonly [T in Fault['type']]?: readonly (keyof FaultOf<T> & string)[] } = {
   Isolate: ['only', 'lateMs', 'atByte', 'afterWrites', 'sparedBytes', 'again'],
-  Squall: ['stepRule', 'lateTypes'],
+  Squall: ['stepRule', 'lateTypes', 'chain'],
   FullDisk: ['freeBytes'],
   BitRot: ['how'],
   Crash: ['signal', 'atFileChange', 'lostMs'],

@@ -85,6 +85,7 @@ export type NetworkFault =
       /** While the `Squall` lasts, this rule draws further faults at steps of the nodes. */
       readonly stepRule?: StepRule;
       readonly lateTypes?: LateTypes;
+      readonly chain?: FaultChain;
     } & Window)
   /** Every message to the target takes `delayMs` longer. */
   | ({ readonly type: 'Lag'; readonly delayMs: number } & TimedFault)
@@ -111,6 +112,32 @@ export interface LateTypes {
   /** The delay is drawn between `minMs` and `maxMs`, on a logarithmic scale. */
   readonly minMs: number;
   readonly maxMs: number;
+}
+
+/**
+ * While a `Squall` lasts, a minority of the nodes is cut off, and one fault follows another at steps of the other nodes. Chances are
+ * per million.
+ *
+ * @opaque
+ */
+export interface FaultChain {
+  readonly paceMs: number;
+  /** The chance of a fault at a step that answers a client. */
+  readonly answerChance: number;
+  /** The chance that another kind of step, such as `sends Vote`, is chosen for the run. */
+  readonly kindChance: number;
+  /** The chance of a fault at the first step of a chosen kind since the last fault. */
+  readonly strikeChance: number;
+  /** The chances that a fault cuts another node off, restarts nodes, and blocks a type of message. It may do all three. */
+  readonly cutChance: number;
+  readonly restartChance: number;
+  readonly blockChance: number;
+  /** The disk of a node stalls if it sends or answers before its write is durable. A fault at an answer then restarts that node. */
+  readonly stallsDisks: boolean;
+}
+
+export function hasChain(fault: Fault): fault is FaultOf<'Squall'> & { readonly chain: FaultChain } {
+  return fault.type === 'Squall' && fault.chain !== undefined;
 }
 
 /** The kinds of damage to the log files of a disk: a flipped bit, a misdirected write, a removed file, or a truncated file. */

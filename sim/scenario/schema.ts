@@ -7,7 +7,7 @@
 
 import { checkComparison, COMPARISON_SHAPE } from './comparison.js';
 import { count, faultShape, microseconds, milliseconds, perMillion } from './fault-shapes.js';
-import { changesMembers, destroyed, isOrder, type Fault } from './fault.js';
+import { changesMembers, destroyed, hasChain, isOrder, type Fault } from './fault.js';
 import { canActOn, kindOf, type HostKind } from './fault-kinds.js';
 import { highestNodeOf, INTERVENTION_SHAPES } from './intervention.js';
 import { machinesOf, type Scenario } from './scenario.js';
@@ -440,6 +440,10 @@ function checkFault(
         'It acts only on programs.',
       );
   }
+  if (hasChain(fault) && hosts !== undefined)
+    refuse('chain', 'a chain', 'left out', 'It acts only on machines. Use a stepRule.');
+  if (hasChain(fault) && fault.atStep !== undefined)
+    refuse('atStep', 'a step', 'left out', 'A chain begins at atMs, and chooses its own steps.');
   if ('node' in fault) exists('node', fault.node);
   if (fault.atStep !== undefined) exists('atStep.node', fault.atStep.node);
   if ('side' in fault) {

@@ -43,7 +43,7 @@ export function withoutRules(faults: readonly Fault[]): readonly Fault[] {
     if (fault.type !== 'Squall' || fault.stepRule === undefined) return [fault];
     const { stepRule: _rule, ...squall } = fault;
     return squall.lossChance + squall.duplicateChance + squall.corruptChance + squall.maxDelayUs === 0 &&
-      squall.lateTypes === undefined
+      (squall.lateTypes ?? squall.chain) === undefined
       ? []
       : [squall];
   });

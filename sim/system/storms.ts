@@ -6,7 +6,7 @@ import type { Scenario, WorkloadSettings } from '../scenario/scenario.js';
 import { asStorm, STORM_KINDS, withLostWrites, type StormKind } from '../faults/storm-kinds.js';
 import { drawConditions, drawFaults } from '../faults/storm.js';
 import { GENERIC_PROFILES, type GenericProfile } from '../faults/generic-profiles.js';
-import { drawPaces, ORDER_STORMS, type Paces } from '../faults/order-storms.js';
+import { drawPaces, ORDER_STORMS, type OrderStorm, type Paces } from '../faults/order-storms.js';
 import { drawBelow, drawOne, streamOf } from '../world/chance.js';
 import { ALL_PROFILES } from './choose-profile.js';
 import { limitsIn, type CostLimits } from './cost-limits.js';
@@ -64,13 +64,28 @@ function kindOfSeed(seed: number): ProfileName {
  */
 const CALM_ONE_OF = 4;
 
-export function defaultStorm<Settings>(
-  plan: StormPlan<Settings>,
-  seed: number,
-  size?: number,
-): Scenario<Settings> {
+/**
+ * The seeds up to `after` only rotate through the mix, which has every kind of fault and finds most bugs. Of the later ones,
+ * `count` in `of` are chains. That period shares no factor with the others here, so the remaining seeds still have every combination.
+ */
+const CHAINS = { after: 3 * MIX.length, count: 3, of: 5 };
+
+export function defaultStorm<Settings>(plan: StormPlan<Settings>, seed: number): Scenario<Settings> {
+  const isChain = seed > CHAINS.after && (seed - 1) % CHAINS.of >= CHAINS.of - CHAINS.count;
+  // A chain needs links, and delays their messages.
+  const mayChain = plan.assumes.linkMs === undefined && plan.sizes.some((size) => size > 1);
+  return isChain && mayChain && !isCalm(plan, seed)
+    ? stormOf(plan, 'chains', seed, 0)
+    : mixedStorm(plan, seed);
+}
+
+function isCalm<Settings>({ atMost }: StormPlan<Settings>, seed: number): boolean {
+  return limitsIn(atMost).length > 0 && seed % CALM_ONE_OF === 1;
+}
+
+function mixedStorm<Settings>(plan: StormPlan<Settings>, seed: number, size?: number): Scenario<Settings> {
   if (limitsIn(plan.atMost).length === 0) return stormOf(plan, kindOfSeed(seed), seed, 0, size);
-  const kind = seed % CALM_ONE_OF === 1 ? 'calm' : kindOfSeed(seed - Math.ceil(seed / CALM_ONE_OF));
+  const kind = isCalm(plan, seed) ? 'calm' : kindOfSeed(seed - Math.ceil(seed / CALM_ONE_OF));
   return stormOf(plan, kind, seed, 0, size);
 }
 
@@ -78,18 +93,26 @@ export const SIZED_STORM = Symbol('sized storm');
 
 export interface WithSizedStorm<Settings> {
   /** Draws a scenario with any number of nodes, and with the length of those in the default mix. @throws Error for an unknown profile. */
-  readonly [SIZED_STORM]?: (profile: string, seed: number, nodes: number) => Scenario<Settings>;
+  readonly [SIZED_STORM]?: (profile: string, seed: number, nodes?: number) => Scenario<Settings>;
 }
 
 export function sizedStorm<Settings>(plan: StormPlan<Settings>): WithSizedStorm<Settings> {
   return {
     [SIZED_STORM](profile, seed, nodes) {
-      if (profile === ALL_PROFILES) return defaultStorm(plan, seed, nodes);
+      if (profile === ALL_PROFILES) return mixedStorm(plan, seed, nodes);
       if (profilesOf(plan).some(({ name }) => name === profile))
         return stormOf(plan, profile as ProfileName, seed, 0, nodes);
       throw new Error(`the system "${plan.name}" has no profile "${profile}"`);
     },
   };
+}
+
+/** The default scenario of a seed without chains, for a caller that changes its faults. */
+export function stormOfMix<Settings>(
+  system: WithSizedStorm<Settings> & Pick<Profile<Settings>, 'storm'>,
+  seed: number,
+): Scenario<Settings> {
+  return system[SIZED_STORM]?.(ALL_PROFILES, seed) ?? system.storm(seed);
 }
 
 export function profilesOf<Settings>(plan: StormPlan<Settings>): readonly Profile<Settings>[] {
@@ -137,9 +160,12 @@ function stormOf<Settings>(
   leastMs: number,
   size?: number,
 ): Scenario<Settings> {
+  // A fixed delay rules a chain out, and its run would have no faults at all.
+  if (profile === 'chains' && plan.assumes.linkMs !== undefined)
+    return stormOf(plan, 'steps', seed, leastMs, size);
   const below = (name: string, n: number): number => drawBelow(streamOf(seed, 'setting', name), n, 0);
   const settings = plan.settings(below);
-  const order = isOrderStorm(profile) ? ORDER_STORMS[profile] : undefined;
+  const order: OrderStorm | undefined = isOrderStorm(profile) ? ORDER_STORMS[profile] : undefined;
   const drawnNodes = plan.sizes[below('nodes', plan.sizes.length)] ?? 1;
   const hasFewest = order?.prefersFewNodes === true && drawBelow(streamOf(seed, 'storm', 'nodes'), 3, 0) > 0;
   const nodes = size ?? (hasFewest ? Math.min(drawnNodes, ...plan.sizes) : drawnNodes);
@@ -148,6 +174,7 @@ function stormOf<Settings>(
   const { atMs, workload } = drawClients(
     plan.workload && {
       ...(profile === 'calm' && clientsWithLongTimeout(plan.atMost, paceMs)),
+      ...(order?.clients !== undefined && { clients: order.clients }),
       ...plan.workload,
     },
     seed,

@@ -40,7 +40,11 @@ export function drawNode<S, M, Q, A, D>(
   attempt: number,
 ): NodeId {
   const nodes = world.calm ? world.nodes.filter(({ calm }) => calm) : nodesInUse(world);
-  return drawOne(stream, nodes.length > 0 ? nodes : world.nodes, number * 64 + attempt, 7).id;
+  const drawWith = (salt: number): NodeId =>
+    drawOne(stream, nodes.length > 0 ? nodes : world.nodes, number * 64 + attempt, salt).id;
+  const node = drawWith(7);
+  // A chain of faults advances with answers, so fewer clients should wait at the nodes that it has cut off.
+  return world.chain?.cutOff.includes(node) === true ? drawWith(10) : node;
 }
 
 /** Calls `done` once, when the operation is answered or the client gives it up. */

@@ -124,6 +124,13 @@ export interface World<State, Message, Request, Answer, Stored> {
   calm: boolean;
   /** Set at the first broken property; the run stops there. */
   failure: Failure | undefined;
+  /** The chain of faults that is under way. `pass` calls `send` at once, later or never. @internal */
+  chain?:
+    | {
+        readonly cutOff: readonly number[];
+        pass(from: number, to: number, message: unknown, send: () => void): void;
+      }
+    | undefined;
 }
 
 /** Gets the events of a run that an observer cannot see. */
@@ -367,6 +374,7 @@ export function createWorld<State, Message, Request, Answer, Stored>(
     reportSpace: undefined,
     passFault: undefined,
     divert: undefined,
+    chain: undefined,
     onStep: undefined,
     listeners: NOTHING,
     branchUs: undefined,
@@ -636,6 +644,17 @@ export function sendMessage<S, M, Q, A, D>(
   to: NodeId,
   message: M,
   sentUs = world.nowUs,
+): void {
+  if (world.chain === undefined) transmit(world, from, to, message, sentUs);
+  else world.chain.pass(from, to, message, () => transmit(world, from, to, message, world.nowUs));
+}
+
+function transmit<S, M, Q, A, D>(
+  world: AnyWorld<S, M, Q, A, D>,
+  from: NodeId,
+  to: NodeId,
+  message: M,
+  sentUs: number,
 ): void {
   const { network } = world;
   const link = linkOf(network, from, to);

@@ -97,6 +97,7 @@ export const SLOW: readonly string[] = [
   'test/sim/page/open-file.test.ts',
   'test/sim/purity.test.ts',
   'test/sim/schedule/laws.test.ts',
+  'test/sim/search/chains.test.ts',
   'test/sim/search/clients.test.ts',
   'test/sim/store/default-sweep.test.ts',
   'test/sim/store/entities/callers.test.ts',

@@ -10,7 +10,7 @@ import { failuresOf } from '../planted/share.js';
 import type { Section } from './table.js';
 
 const PROTOCOLS = ['raft', 'kafka-isr', 'redlock'];
-const KINDS = [...new Set(MIX)];
+const KINDS = [...new Set(MIX), 'chains'];
 const CPU_SECONDS = 4;
 /** Where the compared sweeps begin, and how long each is at most. */
 const STARTS = [1, 1_001, 2_001, 3_001];

@@ -5,6 +5,7 @@ import { FORMS } from './bugs/forms.js';
 import { HOSTS } from './bugs/hosts.js';
 import { NODE_HEALTH } from './bugs/node-health.js';
 import { ASSERTIONS } from './bugs/assertions.js';
+import { CHAINS } from './bugs/chains.js';
 import { COMPARISONS } from './bugs/comparisons.js';
 import { REPLICATED } from './bugs/replicated.js';
 import { REPLICATED_OPERATION } from './bugs/replicated-operation.js';
@@ -33,6 +34,7 @@ const ALL = [
   ...[
     AGEING,
     APPEND_QUORUM,
+    CHAINS,
     COMPARISONS,
     MACHINE_CHECKS,
     MEMORY_BY_TEST,

@@ -1,0 +1,50 @@
+/** Mistakes in chains of faults. No sweep of the store reaches them, so each is listed under its test. */
+
+import { bugsOf, edit, type Bug } from './bug.js';
+
+const bug = bugsOf('runtime');
+
+export const CHAINS: Readonly<Record<string, readonly Bug[]>> = {
+  'test/sim/search/chains.test.ts': [
+    bug(
+      'chain-loses-on-reliable-links',
+      'a chain loses messages of reliable links',
+      edit('sim/faults/chain.ts', 'settings.network.neverLoses !== true', 'true'),
+    ),
+    bug(
+      'chain-overtakes',
+      'a new message overtakes a held one on an ordered link',
+      edit('sim/faults/chain.ts', ' && !this.#held.isBehind(route)', ''),
+    ),
+    bug(
+      'chain-releases-out-of-order',
+      'a held message overtakes another on an ordered link',
+      edit('sim/faults/held-messages.ts', 'this.isBehind(message) || ', ''),
+    ),
+    bug(
+      'chain-keeps-messages',
+      'the end of a chain loses its held messages',
+      edit('sim/faults/chain.ts', 'chain?.end();', ''),
+    ),
+    bug(
+      'chain-holds-all',
+      'a chain holds any number of messages',
+      edit('sim/faults/held-messages.ts', '> MAX_HELD', '> Infinity'),
+    ),
+    bug(
+      'chain-spares-stalled',
+      'an answer restarts no node with a stalled disk',
+      edit('sim/faults/chain.ts', '? this.#takeStalled()', '? []'),
+    ),
+    bug(
+      'chain-with-fixed-delay',
+      'a chain delays messages that have a fixed delay',
+      edit('sim/system/storms.ts', "profile === 'chains' &&", 'false &&'),
+    ),
+    bug(
+      'chain-for-calm-seed',
+      'a chain takes a seed that checks costs',
+      edit('sim/system/storms.ts', ' && !isCalm(plan, seed)', ''),
+    ),
+  ],
+};
