@@ -225,11 +225,11 @@ export {
   /** @deprecated */ mergeSweeps,
   /** @deprecated */ joinStretches,
   /** @deprecated */ remainingSeeds,
-  /** @deprecated */ ENOUGH_SEEDS,
   /** @deprecated */ neverReached,
   /** @deprecated */ verdictOf,
   /** @deprecated */ wouldHaveShown,
 } from './sweep/report.js';
+export { /** @deprecated */ ENOUGH_SEEDS } from './system/property.js';
 export { /** @deprecated */ chooseProfile } from './system/choose-profile.js';
 export {
   /** @deprecated */ plainSubject,

@@ -7,6 +7,7 @@ import { gapsOfComparison, mergeComparisons, type ComparisonSummary } from '../c
 import { keyOf } from '../system/accept.js';
 import { IMPURE } from '../system/guard.js';
 import { addOutcomes, type Outcome } from '../system/outcome.js';
+import { ENOUGH_SEEDS } from '../system/property.js';
 import { VACUOUS, type Report } from '../system/run.js';
 import type { AnySystem, Verdict } from '../system/system.js';
 import { gapsInEvidence } from './evidence.js';
@@ -392,9 +393,7 @@ export function seedsDone({ verdicts }: SweepReport): number {
   return verdicts.valid + verdicts.invalid + verdicts.unknown;
 }
 
-/** From this number of seeds on, a required coverage point that no seed reached counts as untested. */
-export const ENOUGH_SEEDS = 200;
-/** The same for rare goals. */
+/** As `ENOUGH_SEEDS`, for rare goals. */
 export const MANY_SEEDS = 10_000;
 
 /** The goals of a system, for the plan of its sweep. */

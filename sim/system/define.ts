@@ -161,6 +161,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     judgesMajority:
       assumes.majorityAnswers === true ||
       properties.some(({ type, withHistory }) => type === 'eventually' && withHistory === undefined),
+    hasOwnGoals: properties.some(({ type, needsNoFault }) => type === 'sometimes' && needsNoFault !== true),
     workload: workload && (workload.workload ?? {}),
   };
   const uncheckedMachineOf =

@@ -29,6 +29,9 @@ export interface Member<State, Stored> {
 /** A condition on the cluster. It returns true if it holds, and otherwise false or a text that says what is wrong. */
 export type Predicate<State, Stored> = (cluster: Cluster<State, Stored>) => boolean | string;
 
+/** From this number of seeds on, a required coverage point that no seed reached counts as untested. */
+export const ENOUGH_SEEDS = 200;
+
 /** A named condition on a cluster. Make one with `always`, `sometimes`, `eventually` or `atEnd`. */
 export interface Property<State, Stored> {
   readonly type: 'always' | 'sometimes' | 'eventually';
@@ -40,6 +43,8 @@ export interface Property<State, Stored> {
   readonly staysForPaces?: number;
   /** An `eventually` that is true again and again, but never for that long, gives only a warning. */
   readonly mayRelapse?: boolean;
+  /** A `sometimes` that runs of every profile reach. @internal */
+  readonly needsNoFault?: boolean;
   /** For an `eventually` that also sees the clients' history. It is called instead of `holds`. */
   readonly withHistory?: (
     cluster: Cluster<State, Stored>,

@@ -65,8 +65,12 @@ export function replicatedLog<State, Entry, Stored = unknown>(
     const begin = begins[name];
     return { type: 'always', name, begin, holds: (cluster) => begin()(cluster) };
   });
-  const goal = (name: string, isReached: (view: View<Entry>) => boolean): Property<State, Stored> =>
-    sometimes(name, ({ up }) => up.some((member) => isReached(viewOf(description, member))));
+  const goal = (name: string, isReached: (view: View<Entry>) => boolean): Property<State, Stored> => ({
+    ...sometimes<State, Stored>(name, ({ up }) =>
+      up.some((member) => isReached(viewOf(description, member))),
+    ),
+    needsNoFault: true,
+  });
   return [
     ...invariants,
     ...(description.leads === undefined ? [] : [goal('a node leads', ({ leads }) => leads)]),

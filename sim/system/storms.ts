@@ -10,6 +10,7 @@ import { drawPaces, ORDER_STORMS, type OrderStorm, type Paces } from '../faults/
 import { drawBelow, drawOne, streamOf } from '../world/chance.js';
 import { ALL_PROFILES } from './choose-profile.js';
 import { limitsIn, type CostLimits } from './cost-limits.js';
+import { ENOUGH_SEEDS } from './property.js';
 import type { Profile } from './system.js';
 
 /** The facts about a system that are needed to draw its scenarios. */
@@ -27,6 +28,8 @@ export interface StormPlan<Settings> {
    * scenario.
    */
   readonly judgesMajority: boolean;
+  /** Whether the author has written a `sometimes`. */
+  readonly hasOwnGoals: boolean;
   /** The workload settings that the author has fixed; undefined for a system without clients. */
   readonly workload: Partial<WorkloadSettings> | undefined;
 }
@@ -66,17 +69,24 @@ const CALM_ONE_OF = 4;
 
 /**
  * The seeds up to `after` only rotate through the mix, which has every kind of fault and finds most bugs. Of the later ones,
- * `count` in `of` are chains. That period shares no factor with the others here, so the remaining seeds still have every combination.
+ * `count` in `of` are chains. They are drawn, because with a period some shards would get nothing else.
+ *
+ * A goal may need a fault that chains lack, such as a clock jump. So the mix keeps all seeds within which a goal must be reached.
  */
 const CHAINS = { after: 3 * MIX.length, count: 3, of: 5 };
 
 export function defaultStorm<Settings>(plan: StormPlan<Settings>, seed: number): Scenario<Settings> {
-  const isChain = seed > CHAINS.after && (seed - 1) % CHAINS.of >= CHAINS.of - CHAINS.count;
+  const after = plan.hasOwnGoals ? ENOUGH_SEEDS : CHAINS.after;
+  const isChain = seed > after && drawBelow(streamOf(seed, 'storm', 'is chain'), CHAINS.of, 0) < CHAINS.count;
   // A chain needs links, and delays their messages.
-  const mayChain = plan.assumes.linkMs === undefined && plan.sizes.some((size) => size > 1);
+  const mayChain = plan.assumes.linkMs === undefined && plan.sizes.some(hasLinks);
   return isChain && mayChain && !isCalm(plan, seed)
     ? stormOf(plan, 'chains', seed, 0)
     : mixedStorm(plan, seed);
+}
+
+function hasLinks(nodes: number): boolean {
+  return nodes > 1;
 }
 
 function isCalm<Settings>({ atMost }: StormPlan<Settings>, seed: number): boolean {
@@ -166,9 +176,10 @@ function stormOf<Settings>(
   const below = (name: string, n: number): number => drawBelow(streamOf(seed, 'setting', name), n, 0);
   const settings = plan.settings(below);
   const order: OrderStorm | undefined = isOrderStorm(profile) ? ORDER_STORMS[profile] : undefined;
-  const drawnNodes = plan.sizes[below('nodes', plan.sizes.length)] ?? 1;
+  const sizes = profile === 'chains' ? plan.sizes.filter(hasLinks) : plan.sizes;
+  const drawnNodes = sizes[below('nodes', Math.max(1, sizes.length))] ?? 1;
   const hasFewest = order?.prefersFewNodes === true && drawBelow(streamOf(seed, 'storm', 'nodes'), 3, 0) > 0;
-  const nodes = size ?? (hasFewest ? Math.min(drawnNodes, ...plan.sizes) : drawnNodes);
+  const nodes = size ?? (hasFewest ? Math.min(drawnNodes, ...sizes) : drawnNodes);
   const paceMs = plan.paceMs(settings);
   const drawnMs = drawPaces(streamOf(seed, 'storm', 'length'), order?.length ?? STORM_PACES, paceMs, 0);
   const { atMs, workload } = drawClients(

@@ -645,8 +645,9 @@ export function sendMessage<S, M, Q, A, D>(
   message: M,
   sentUs = world.nowUs,
 ): void {
-  if (world.chain === undefined) transmit(world, from, to, message, sentUs);
-  else world.chain.pass(from, to, message, () => transmit(world, from, to, message, world.nowUs));
+  const isLost = takeLoss(linkOf(world.network, from, to));
+  if (world.chain === undefined) transmit(world, from, to, message, sentUs, isLost);
+  else world.chain.pass(from, to, message, () => transmit(world, from, to, message, world.nowUs, isLost));
 }
 
 function transmit<S, M, Q, A, D>(
@@ -655,13 +656,13 @@ function transmit<S, M, Q, A, D>(
   to: NodeId,
   message: M,
   sentUs: number,
+  isLost: boolean,
 ): void {
   const { network } = world;
   const link = linkOf(network, from, to);
   const { connection } = link;
   // A message that an intervention drops still goes through the network's draws, so that the delays of the other messages do not
   // change.
-  const isLost = takeLoss(link);
   for (const { atUs, corrupt } of arrivals(network, from, to, message, sentUs)) {
     if (isLost) continue;
     if (corrupt !== undefined && network.settings.checksums) continue;

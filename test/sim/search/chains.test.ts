@@ -1,8 +1,13 @@
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { createMachine } from '../../../core/index.js';
+import { defineExercise } from '../../../runtime-node/exercises/define.js';
+import { limitedSystem } from '../../../runtime-node/exercises/stage.js';
 import { HeldMessages, MAX_HELD } from '../../../sim/faults/held-messages.js';
 import {
   chooseProfile,
   parseScenario,
+  replicatedLog,
   runSystem,
   shrinkRun,
   systemsOf,
@@ -11,8 +16,10 @@ import {
   type Assumptions,
   type Scenario,
 } from '../../../sim/index.js';
+import { defineReplicated } from '../../../sim/replicated/define.js';
 import { hasChain, type Fault, type FaultChain } from '../../../sim/scenario/fault.js';
 import { quietSquall } from '../../../sim/scenario/timed-rules.js';
+import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 import { stormOfMix } from '../../../sim/system/storms.js';
 import { defined } from '../../support/defined.js';
 import { ECHO, observing, PINGS, quiet, seeds, systemOf, TELLER, type Rest } from './small-systems.js';
@@ -46,7 +53,7 @@ function scenarioOf(system: AnySystem, ...faults: Fault[]): Scenario {
 }
 
 /** The numbers of the notes, by link. */
-function notesOf(system: AnySystem, ...faults: Fault[]) {
+function notesOf(system: AnySystem, faults: readonly Fault[], change: Partial<Scenario> = {}) {
   const sent: Record<string, number[]> = {};
   const got: Record<string, number[]> = {};
   const options = observing(() => ({
@@ -58,13 +65,17 @@ function notesOf(system: AnySystem, ...faults: Fault[]) {
         if (effect.type === 'Send') (sent[`${node}>${effect.to}`] ??= []).push(effect.messages[0].number);
     },
   }));
-  const { felt } = runSystem(system, { ...scenarioOf(system, ...faults), minimumMs: 2 * END_MS }, options);
+  const { felt } = runSystem(
+    system,
+    { ...scenarioOf(system, ...faults), minimumMs: 2 * END_MS, ...change },
+    options,
+  );
   return { sent, got, felt };
 }
 
 describe('a chain of faults', () => {
   it.each([2, 3, 5])('loses and reorders messages on the links of each of %i nodes', (nodes) => {
-    const { sent, got } = notesOf(tellers({}, nodes), chainOf());
+    const { sent, got } = notesOf(tellers({}, nodes), [chainOf()]);
 
     expect(Object.keys(sent).filter((link) => got[link]?.length === sent[link]?.length)).toEqual([]);
     expect(Object.values(got)).not.toEqual(Object.values(got).map((list) => list.toSorted((a, b) => a - b)));
@@ -73,7 +84,7 @@ describe('a chain of faults', () => {
   it('only delays the messages of reliable and ordered links, also if a second chain replaces it', () => {
     const system = tellers({ linksLose: false, linksKeepOrder: true });
 
-    const { sent, got, felt } = notesOf(system, chainOf({ blockChance: 500_000 }), chainOf({}, END_MS / 2));
+    const { sent, got, felt } = notesOf(system, [chainOf({ blockChance: 500_000 }), chainOf({}, END_MS / 2)]);
 
     expect(felt['message slow']).toBeGreaterThan(20);
     expect(got).toEqual(sent);
@@ -81,10 +92,38 @@ describe('a chain of faults', () => {
 
   it('restarts nodes only if the system allows that', () => {
     const crashesOf = (assumes: Assumptions) =>
-      notesOf(tellers(assumes), chainOf({ restartChance: 200_000 })).felt['Crash'];
+      notesOf(tellers(assumes), [chainOf({ restartChance: 200_000 })]).felt['Crash'];
 
     expect(crashesOf({})).toBeGreaterThan(0);
     expect(crashesOf({ maxDown: 0 })).toBeUndefined();
+  });
+
+  it('gives fewer requests to a node that is cut off', () => {
+    const { sent } = notesOf(tellers({}), [chainOf({ answerChance: 0, paceMs: END_MS })]);
+
+    const requests = Object.values(sent).map(({ length }) => length);
+    expect(2 * Math.min(...requests)).toBeLessThan(Math.max(...requests));
+  });
+
+  it('lets an intervention lose the message that it names', () => {
+    const system = tellers({});
+    const arrived = defined(notesOf(system, [chainOf()]).got['1>2']);
+    const nth = defined(arrived[arrived.length >>> 1]);
+
+    const { got } = notesOf(system, [chainOf()], {
+      interventions: [{ type: 'Lose', atUs: 0, from: 1, to: 2, nth }],
+    });
+
+    expect(got['1>2']).toEqual(arrived.filter((number) => number !== nth));
+  });
+
+  it.each([
+    { nodes: [1, 3], size: 3 },
+    { nodes: [1], size: 1 },
+  ])('has $size of the sizes $nodes', ({ nodes, size }) => {
+    const system = chooseProfile(systemOf(ECHO, { ...PINGS, nodes }), 'chains');
+
+    expect(new Set(seeds(12).map((seed) => system.storm(seed).nodes))).toEqual(new Set([size]));
   });
 
   it('holds a bounded number of messages, and sends the oldest', () => {
@@ -153,23 +192,70 @@ describe('a chain that stalls disks', () => {
 });
 
 describe('the default sweep', () => {
-  const chainsOf = (rest: Rest): readonly number[] => {
-    const system = systemOf(ECHO, { ...PINGS, ...rest });
-    return seeds(56).filter((seed) => system.storm(seed).faults.some(hasChain));
-  };
+  const chainsIn = (system: AnySystem): readonly number[] =>
+    seeds(248).filter((seed) => scenarioOfSeed(system, seed).faults.some(hasChain));
+  const chainsOf = (rest: Rest): readonly number[] => chainsIn(systemOf(ECHO, { ...PINGS, ...rest }));
 
   it('has chains in three of five seeds after the first 48', () => {
-    expect(chainsOf({})).toEqual([49, 50, 53, 54, 55]);
+    const chains = chainsOf({});
+
+    expect(chains[0]).toBeGreaterThan(48);
+    expect(Math.round((5 * chains.length) / 200)).toBe(3);
+  });
+
+  it.each([2, 5, 10])('gives chains to each of %i shards', (shards) => {
+    expect(new Set(chainsOf({}).map((seed) => seed % shards)).size).toBe(shards);
   });
 
   it('keeps the seeds without faults that cost limits need', () => {
-    expect(chainsOf({ atMost: { answerMs: 100 } })).toEqual([50, 54, 55]);
+    expect(chainsOf({ atMost: { answerMs: 100 } })).toEqual(chainsOf({}).filter((seed) => seed % 4 !== 1));
+  });
+
+  it('keeps the 200 seeds within which a goal must be reached', () => {
+    const chains = chainsOf({ properties: ({ sometimes }) => [sometimes('a rare state', () => false)] });
+
+    expect(chains).toEqual(chainsOf({}).filter((seed) => seed > 200));
+  });
+
+  it('does not wait for the goals of `replicatedLog`', () => {
+    const chains = chainsOf({ properties: () => replicatedLog({ term: () => 1, leads: () => false }) });
+
+    expect(chains).toEqual(chainsOf({}));
   });
 
   it.each([{ nodes: [1] }, { assumes: { linkMs: 5 } }])('keeps its mix with %j', (rest) => {
     const system = systemOf(ECHO, { ...PINGS, ...rest });
 
-    expect(system.storm(50)).toEqual(stormOfMix(system, 50));
+    for (const seed of chainsOf({}).slice(0, 8)) expect(system.storm(seed)).toEqual(stormOfMix(system, seed));
+  });
+
+  it('of an exercise has no chains', () => {
+    const exercise = defineExercise({
+      name: 'echo',
+      nodes: [3],
+      paceMs: 100,
+      workload: workloads.uniqueIds({
+        requests: { generate: () => 'next' },
+        results: { generate: (id: number) => id },
+      }),
+      stages: [{ name: 'one', points: 1 }],
+    });
+    const machine = ({ node, nodes }: { node: number; nodes: number }) =>
+      createMachine({ node, nodes, actors: { one: ECHO } });
+
+    expect(chainsIn(limitedSystem(exercise, defined(exercise.stages[0]), { machine }))).toEqual([]);
+  });
+
+  it('of a replicated service has no chains, but it passes their profile', () => {
+    const system = defineReplicated({
+      name: 'sum',
+      initial: { sum: 0 },
+      apply: (state, more: number) => (state.sum += more),
+      commands: fc.nat(5),
+    });
+
+    expect(chainsIn(system)).toEqual([]);
+    expect(runSystem(system, chooseProfile(system, 'chains').storm(1)).verdict).toBe('valid');
   });
 });
 

@@ -46,5 +46,44 @@ export const CHAINS: Readonly<Record<string, readonly Bug[]>> = {
       'a chain takes a seed that checks costs',
       edit('sim/system/storms.ts', ' && !isCalm(plan, seed)', ''),
     ),
+    bug(
+      'chain-for-goal-seed',
+      'a chain takes a seed that a goal may need',
+      edit('sim/system/storms.ts', 'plan.hasOwnGoals ?', 'false ?'),
+    ),
+    bug(
+      'chain-waits-for-log-goals',
+      'the goals of a replicated log put chains off',
+      edit('sim/system/define.ts', ' && needsNoFault !== true', ''),
+    ),
+    bug(
+      'chain-by-period',
+      'some shards have only chains',
+      edit(
+        'sim/system/storms.ts',
+        "drawBelow(streamOf(seed, 'storm', 'is chain'), CHAINS.of, 0)",
+        'seed % CHAINS.of',
+      ),
+    ),
+    bug(
+      'chain-on-one-node',
+      'most chains have a single node',
+      edit('sim/system/storms.ts', '.filter(hasLinks)', ''),
+    ),
+    bug(
+      'chain-in-every-mix',
+      'exercises and replicated services get chains',
+      edit('sim/system/storms.ts', 'system[SIZED_STORM]?.(ALL_PROFILES, seed) ?? ', ''),
+    ),
+    bug(
+      'chain-keeps-clients',
+      'clients do not avoid a node that is cut off',
+      edit('sim/workload/operation.ts', '? drawWith(10)', '? node'),
+    ),
+    bug(
+      'chain-ignores-loss',
+      'an intervention loses no message during a chain',
+      edit('sim/world/world.ts', 'world.nowUs, isLost)', 'world.nowUs, false)'),
+    ),
   ],
 };
