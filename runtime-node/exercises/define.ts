@@ -4,7 +4,6 @@ import type { Scenario } from '../../sim/scenario/scenario.js';
 import { suggest } from '../../sim/scenario/shape.js';
 import { chooseProfile } from '../../sim/system/choose-profile.js';
 import type { Definition } from '../../sim/system/define.js';
-import { stormOfMix } from '../../sim/system/storms.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { inWords } from '../../sim/world/authored.js';
 import { defineSystem } from '../store/systems.js';
@@ -110,8 +109,7 @@ function stageSystem(
   return {
     ...system,
     ...forTools,
-    storm: (seed) =>
-      changed(kinds[(seed + kinds.length - 1) % kinds.length]?.storm(seed) ?? stormOfMix(system, seed)),
+    storm: (seed) => changed((kinds[(seed + kinds.length - 1) % kinds.length] ?? system).storm(seed)),
     profiles: (system.profiles ?? []).map((profile) => ({
       ...profile,
       storm: (seed) => changed(profile.storm(seed)),

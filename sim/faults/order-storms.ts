@@ -59,7 +59,7 @@ export const ORDER_STORMS = {
     draw: (base, paceMs) => withLostWrites(asStorm('steps', base, paceMs), paceMs),
   },
   chains: {
-    about: 'A minority is always cut off, and each fault interrupts the recovery from the one before.',
+    about: 'A minority is always cut off, and faults interrupt recoveries. With linkMs, the same as steps.',
     length: [20, 28],
     think: [1 / 10, 1 / 2],
     clients: 3,

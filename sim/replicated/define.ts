@@ -17,7 +17,7 @@ import { namesIn } from '../system/checks.js';
 import { defineSystem } from '../system/define.js';
 import { formOf } from '../system/form-of.js';
 import { plainSubject } from '../system/plain-subject.js';
-import { SIZED_STORM, stormOfMix, type WithSizedStorm } from '../system/storms.js';
+import { SIZED_STORM, type WithSizedStorm } from '../system/storms.js';
 import { refusing } from '../system/stray-fields.js';
 import type { System } from '../system/system.js';
 import { EPOCH_MS } from '../world/clock.js';
@@ -123,12 +123,10 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
     sizes: [1, 3, 5],
     isState: isPartKey,
     rules: { ...base.rules, hasSchedules: false, orders: () => 'members' },
-    storm: (seed) => withMemberChanges(withUpgrade(stormOfMix(base, seed))),
+    storm: (seed) => withMemberChanges(withUpgrade(base.storm(seed))),
     sweepStorm(seed) {
       // A program may copy the system, and give it storms of its own.
-      return seed % 4 !== 1 && this.storm === system.storm
-        ? longRun(stormOfMix(base, seed))
-        : this.storm(seed);
+      return seed % 4 !== 1 && this.storm === system.storm ? longRun(base.storm(seed)) : this.storm(seed);
     },
     profiles: base.profiles.map((profile) => ({
       ...profile,

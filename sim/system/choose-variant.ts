@@ -3,6 +3,7 @@
 import type { Scenario } from '../scenario/scenario.js';
 import { suggest } from '../scenario/shape.js';
 import { formOf } from './form-of.js';
+import { withSweepStorm } from './sweep-storm.js';
 import type { System } from './system.js';
 
 /**
@@ -26,10 +27,12 @@ export function chooseVariant<Settings, S, M, Q, A, D>(
     (storm: (seed: number) => Scenario<Settings>) =>
     (seed: number): Scenario<Settings> => ({ ...storm(seed), variant });
   const { profiles } = system;
-  const { flavours } = formOf(system).sweeping;
+  const { flavours, sweepStorm } = formOf(system).sweeping;
+  const storm = of((seed) => system.storm(seed));
   return {
     ...system,
-    storm: of((seed) => system.storm(seed)),
+    storm,
+    ...(sweepStorm && withSweepStorm(storm, of(sweepStorm))),
     ...(flavours && { flavours: flavours.map(of) }),
     ...(profiles && {
       profiles: profiles.map((profile) => ({ ...profile, storm: of((seed) => profile.storm(seed)) })),

@@ -28,7 +28,8 @@ import { always, atEnd, eventually, sometimes, withProperties, type PropertyMake
 import type { Property } from './property.js';
 import { rulesFor } from './rules.js';
 import { createRunHooks, drawOperation } from './run-hooks.js';
-import { defaultStorm, profilesOf, sizedStorm, type StormPlan } from './storms.js';
+import { chainOfSeed, defaultStorm, profilesOf, sizedStorm, type StormPlan } from './storms.js';
+import { withSweepStorm } from './sweep-storm.js';
 import { refusing } from './stray-fields.js';
 import type { System, Variant } from './system.js';
 import { createAnswerProbe } from './who-answers.js';
@@ -161,7 +162,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     judgesMajority:
       assumes.majorityAnswers === true ||
       properties.some(({ type, withHistory }) => type === 'eventually' && withHistory === undefined),
-    hasOwnGoals: properties.some(({ type, needsNoFault }) => type === 'sometimes' && needsNoFault !== true),
+    easyGoals: properties.filter(({ needsNoFault }) => needsNoFault === true).map((goal) => goal.name),
     workload: workload && (workload.workload ?? {}),
   };
   const uncheckedMachineOf =
@@ -191,7 +192,10 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     rules: rulesFor(plan, Object.keys(variants ?? {})),
     messageType: typeOf,
     leads: (state, group) => group === 1 && callAuthored('leads', () => definition.leads?.(state)) === true,
-    storm: (seed) => defaultStorm(plan, seed),
+    ...withSweepStorm(
+      (seed) => defaultStorm(plan, seed),
+      (seed, goals) => chainOfSeed(plan, seed, goals),
+    ),
     profiles: profilesOf(plan),
     surround: guardOutside,
     deployment: {

@@ -28,8 +28,8 @@ export interface StormPlan<Settings> {
    * scenario.
    */
   readonly judgesMajority: boolean;
-  /** Whether the author has written a `sometimes`. */
-  readonly hasOwnGoals: boolean;
+  /** The names of the goals that need no fault. */
+  readonly easyGoals: readonly string[];
   /** The workload settings that the author has fixed; undefined for a system without clients. */
   readonly workload: Partial<WorkloadSettings> | undefined;
 }
@@ -75,14 +75,18 @@ const CALM_ONE_OF = 4;
  */
 const CHAINS = { after: 3 * MIX.length, count: 3, of: 5 };
 
-export function defaultStorm<Settings>(plan: StormPlan<Settings>, seed: number): Scenario<Settings> {
-  const after = plan.hasOwnGoals ? ENOUGH_SEEDS : CHAINS.after;
+/** The chain that a sweep runs in place of `defaultStorm`, if any. */
+export function chainOfSeed<Settings>(
+  plan: StormPlan<Settings>,
+  seed: number,
+  goals: readonly string[],
+): Scenario<Settings> | undefined {
+  const hasOwnGoals = goals.some((name) => !plan.easyGoals.includes(name));
+  const after = hasOwnGoals ? ENOUGH_SEEDS : CHAINS.after;
   const isChain = seed > after && drawBelow(streamOf(seed, 'storm', 'is chain'), CHAINS.of, 0) < CHAINS.count;
   // A chain needs links, and delays their messages.
   const mayChain = plan.assumes.linkMs === undefined && plan.sizes.some(hasLinks);
-  return isChain && mayChain && !isCalm(plan, seed)
-    ? stormOf(plan, 'chains', seed, 0)
-    : mixedStorm(plan, seed);
+  return isChain && mayChain && !isCalm(plan, seed) ? stormOf(plan, 'chains', seed, 0) : undefined;
 }
 
 function hasLinks(nodes: number): boolean {
@@ -93,7 +97,11 @@ function isCalm<Settings>({ atMost }: StormPlan<Settings>, seed: number): boolea
   return limitsIn(atMost).length > 0 && seed % CALM_ONE_OF === 1;
 }
 
-function mixedStorm<Settings>(plan: StormPlan<Settings>, seed: number, size?: number): Scenario<Settings> {
+export function defaultStorm<Settings>(
+  plan: StormPlan<Settings>,
+  seed: number,
+  size?: number,
+): Scenario<Settings> {
   if (limitsIn(plan.atMost).length === 0) return stormOf(plan, kindOfSeed(seed), seed, 0, size);
   const kind = isCalm(plan, seed) ? 'calm' : kindOfSeed(seed - Math.ceil(seed / CALM_ONE_OF));
   return stormOf(plan, kind, seed, 0, size);
@@ -103,26 +111,18 @@ export const SIZED_STORM = Symbol('sized storm');
 
 export interface WithSizedStorm<Settings> {
   /** Draws a scenario with any number of nodes, and with the length of those in the default mix. @throws Error for an unknown profile. */
-  readonly [SIZED_STORM]?: (profile: string, seed: number, nodes?: number) => Scenario<Settings>;
+  readonly [SIZED_STORM]?: (profile: string, seed: number, nodes: number) => Scenario<Settings>;
 }
 
 export function sizedStorm<Settings>(plan: StormPlan<Settings>): WithSizedStorm<Settings> {
   return {
     [SIZED_STORM](profile, seed, nodes) {
-      if (profile === ALL_PROFILES) return mixedStorm(plan, seed, nodes);
+      if (profile === ALL_PROFILES) return defaultStorm(plan, seed, nodes);
       if (profilesOf(plan).some(({ name }) => name === profile))
         return stormOf(plan, profile as ProfileName, seed, 0, nodes);
       throw new Error(`the system "${plan.name}" has no profile "${profile}"`);
     },
   };
-}
-
-/** The default scenario of a seed without chains, for a caller that changes its faults. */
-export function stormOfMix<Settings>(
-  system: WithSizedStorm<Settings> & Pick<Profile<Settings>, 'storm'>,
-  seed: number,
-): Scenario<Settings> {
-  return system[SIZED_STORM]?.(ALL_PROFILES, seed) ?? system.storm(seed);
 }
 
 export function profilesOf<Settings>(plan: StormPlan<Settings>): readonly Profile<Settings>[] {

@@ -6,6 +6,7 @@ import { limitedSystem } from '../../../runtime-node/exercises/stage.js';
 import { HeldMessages, MAX_HELD } from '../../../sim/faults/held-messages.js';
 import {
   chooseProfile,
+  chooseVariant,
   parseScenario,
   replicatedLog,
   runSystem,
@@ -20,7 +21,6 @@ import { defineReplicated } from '../../../sim/replicated/define.js';
 import { hasChain, type Fault, type FaultChain } from '../../../sim/scenario/fault.js';
 import { quietSquall } from '../../../sim/scenario/timed-rules.js';
 import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
-import { stormOfMix } from '../../../sim/system/storms.js';
 import { defined } from '../../support/defined.js';
 import { ECHO, observing, PINGS, quiet, seeds, systemOf, TELLER, type Rest } from './small-systems.js';
 
@@ -226,7 +226,24 @@ describe('the default sweep', () => {
   it.each([{ nodes: [1] }, { assumes: { linkMs: 5 } }])('keeps its mix with %j', (rest) => {
     const system = systemOf(ECHO, { ...PINGS, ...rest });
 
-    for (const seed of chainsOf({}).slice(0, 8)) expect(system.storm(seed)).toEqual(stormOfMix(system, seed));
+    for (const seed of chainsOf({}).slice(0, 8))
+      expect(scenarioOfSeed(system, seed)).toEqual(system.storm(seed));
+  });
+
+  it('of a variant has the same chains', () => {
+    const system = systemOf(ECHO, { ...PINGS, variants: { other: { about: 'Another one.' } } });
+    const seed = defined(chainsIn(system)[0]);
+
+    expect(scenarioOfSeed(chooseVariant(system, 'other'), seed)).toEqual({
+      ...scenarioOfSeed(system, seed),
+      variant: 'other',
+    });
+  });
+
+  it('of a copy that wraps `storm` has no chains', () => {
+    const system = systemOf(ECHO, PINGS);
+
+    expect(chainsIn({ ...system, storm: (seed) => system.storm(seed) })).toEqual([]);
   });
 
   it('of an exercise has no chains', () => {

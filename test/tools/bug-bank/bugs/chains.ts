@@ -49,12 +49,12 @@ export const CHAINS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'chain-for-goal-seed',
       'a chain takes a seed that a goal may need',
-      edit('sim/system/storms.ts', 'plan.hasOwnGoals ?', 'false ?'),
+      edit('sim/system/storms.ts', 'hasOwnGoals ?', 'false ?'),
     ),
     bug(
       'chain-waits-for-log-goals',
       'the goals of a replicated log put chains off',
-      edit('sim/system/define.ts', ' && needsNoFault !== true', ''),
+      edit('sim/system/define.ts', 'needsNoFault === true', 'false'),
     ),
     bug(
       'chain-by-period',
@@ -72,8 +72,13 @@ export const CHAINS: Readonly<Record<string, readonly Bug[]>> = {
     ),
     bug(
       'chain-in-every-mix',
-      'exercises and replicated services get chains',
-      edit('sim/system/storms.ts', 'system[SIZED_STORM]?.(ALL_PROFILES, seed) ?? ', ''),
+      'chains replace the storms of a copied system',
+      edit('sim/system/sweep-storm.ts', 'this.storm === storm', 'true'),
+    ),
+    bug(
+      'chain-without-variant',
+      'a sweep runs no variant',
+      edit('sim/system/choose-variant.ts', 'of(sweepStorm)', 'sweepStorm'),
     ),
     bug(
       'chain-keeps-clients',
