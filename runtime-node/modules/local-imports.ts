@@ -17,9 +17,34 @@ const ENDINGS = ['.ts', '.tsx', '.js', '.jsx', '.json'];
 const required = createRequire(import.meta.url);
 const tsconfigCache = new Map<string, unknown>();
 
+const fileMatchers = new Map<string, readonly [GetTsconfig.TsConfigResult, GetTsconfig.FileMatcher][]>();
+
+/** The nearest `tsconfig.json`. If that does not include the file, the one of its `references` that does, as for `tsc --build`. */
 export function tsconfigOf(file: string): GetTsconfig.TsConfigResult | null {
-  const { getTsconfig } = required('get-tsconfig') as typeof GetTsconfig;
-  return getTsconfig(dirname(file), 'tsconfig.json', tsconfigCache);
+  const { createFilesMatcher, getTsconfig, parseTsconfig } = required('get-tsconfig') as typeof GetTsconfig;
+  const nearest = getTsconfig(dirname(file), 'tsconfig.json', tsconfigCache);
+  if (nearest?.config.references === undefined) return nearest;
+  if (!fileMatchers.has(nearest.path)) {
+    const referenced = nearest.config.references.flatMap((reference) => {
+      const path = resolve(
+        nearest.path,
+        '..',
+        reference.path,
+        reference.path.endsWith('.json') ? '' : 'tsconfig.json',
+      );
+      try {
+        return { path, config: parseTsconfig(path) };
+      } catch {
+        // It may belong to a part that is not installed, such as a front end.
+        return [];
+      }
+    });
+    fileMatchers.set(
+      nearest.path,
+      [nearest, ...referenced].map((each) => [each, createFilesMatcher(each)]),
+    );
+  }
+  return fileMatchers.get(nearest.path)?.find(([, includes]) => includes(resolve(file)))?.[0] ?? nearest;
 }
 
 /** The user's file that `specifier` names when `parent` imports it. Undefined for a package or a missing file. */

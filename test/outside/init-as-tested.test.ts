@@ -1,8 +1,8 @@
 /** `wavetank init --record` on services whose files do not tell what their tests show. */
 
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import pg from 'pg';
@@ -202,3 +202,157 @@ it('without the database, the first line says so, and no trial runs', async () =
   expect(report.split('\n')[0]).toMatch(new RegExp(`no server at port ${port}. Start their database`));
   expect(report).not.toContain('Trying the service');
 });
+
+const SEARCH = ['sim', '--seeds', '1', '--jobs', '1', '--shrink-seconds', '0'];
+
+/** Returns the text of a `.env` file. */
+async function walletsIn(database: string, more = '') {
+  await sql('postgres', `create database ${database}`);
+  await sql(
+    database,
+    `create table wallets (id int primary key, cents int); insert into wallets values (1, 9); ${more}`,
+  );
+  return `STORE=${urlOf('postgres', database)}`;
+}
+
+it('each request gets the stubbed login and the outside answers of its own test', async () => {
+  const cwd = projectOf(
+    `'/pay': async (q, headers) => {
+      const request = { headers };
+      require('./auth.cjs').check(request, {}, () => {});
+      if (request.user?.name !== 'Zoë' || /wavetank/.test(Object.keys(headers))) return 401;
+      if (!(await (await fetch('http://accounts/rights')).json())) return 204;
+      ${RACE} }`,
+    {
+      '.env': await walletsIn('mocked'),
+      'auth.cjs': 'exports.check = () => {};',
+      'server.js': `const app = require('./app.cjs'); app.build(app.connect()).listen(3000);`,
+      'test.js': `const app = require('./app.cjs'); const pool = app.connect(); const real = fetch; let calls = 0;
+        require('${ROOT}/node_modules/jest-mock').spyOn(require('./auth.cjs'), 'check').mockImplementation((request) => (request.user = { name: 'Zoë' }));
+        globalThis.fetch = async (url, how) => (url.includes('accounts') ? Response.json(calls++ > 0) : real(url, how));
+        require('./send.cjs')(app.build(pool), ['/pay', '/pay']).finally(() => pool.end());`,
+    },
+  );
+
+  const report = await wavetank(cwd, 'init', '--test-command', 'node --env-file=.env test.js');
+
+  expect(report).toContain('2 of 2 recorded requests succeed');
+  expect(report).not.toContain('differs');
+  expect(await wavetank(cwd, ...SEARCH)).toMatch(/^broken +race/m);
+}, 600_000);
+
+it("the trial prints how its database differs, and has the server's isolation and the bytes of rows", async () => {
+  const cwd = projectOf(
+    `'/pay': async (q) => { if ((await q('table migrations'))[0].text !== 'a\\r\\n') return 500; ${RACE} }`,
+    {
+      // pg_dump leaves out an index that is not valid.
+      '.env': await walletsIn(
+        'differing',
+        `create table migrations as select E'a\\r\\n' as text; create unique index half on wallets (cents);
+      update pg_index set indisvalid = false where indexrelid = 'half'::regclass`,
+      ),
+      'server.js': `const app = require('./app.cjs'); app.build(app.connect()).listen(3000);`,
+      'test.js': `const app = require('./app.cjs'); const pool = app.connect(); require('./send.cjs')(app.build(pool), ['/pay']).finally(() => pool.end());`,
+    },
+  );
+  const configure = (change: string) =>
+    sql('postgres', `alter system ${change}`).then(() => sql('postgres', 'select pg_reload_conf()'));
+  await configure("set default_transaction_isolation = 'serializable'");
+
+  const report = await wavetank(cwd, 'init', '--test-command', 'node --env-file=.env test.js').finally(() =>
+    configure('reset all'),
+  );
+
+  expect(report.match(/the database differs.*/g)).toEqual([
+    expect.stringMatching(/index public.half: .* but none in the simulator/),
+  ]);
+  expect(committed(cwd)).toMatch(/"default_transaction_isolation" = 'serializable'.*E'a\\r\n'/s);
+}, 600_000);
+
+it('a service that does not start is unknown, and the trial goes on from an edit', async () => {
+  const cwd = projectOf(`'/pay': async () => 200`, {
+    'server.js': `if (process.argv[2] !== 'go') throw new Error('say go'); require('./app.cjs').build({}).listen(4711);`,
+    'wavetank.requests.jsonl': '{"wavetank":"requests","version":2}\n{"method":"POST","path":"/pay"}',
+  });
+  const system = join(cwd, 'wavetank.system.mjs');
+  expect(await wavetank(cwd, 'init')).toMatch(/^Not ready.*init --retry/s);
+  const stopped = await wavetank(cwd, ...SEARCH);
+  expect(stopped).toMatch(/^unknown:/m);
+  expect(stopped).toContain('say go');
+
+  writeFileSync(system, readFileSync(system, 'utf8').replace('expose:', "argv: ['go'], expose:"));
+
+  expect(await wavetank(cwd, 'init', '--retry')).toMatch(
+    /^Not ready: 1 of 1 .*No request changes data.*url: 'http:\/\/server:4711'/s,
+  );
+}, 600_000);
+
+it('a script that nobody has named reaches only loopback addresses', async () => {
+  const cwd = projectOf('', {
+    'package.json': '{ "scripts": { "test-e2e": "node test.js" } }',
+    'server.js': '',
+    // A server of its own, on this computer's other address, stands for a deployed one.
+    'test.js': `const net = require('net');
+      const { address } = Object.values(require('os').networkInterfaces()).flat().find((each) => !/^127|:/.test(each.address));
+      for (const [name, host] of [['near', '127.0.0.1'], ['far', address]]) {
+        const server = net.createServer((socket) => socket.end()).unref().listen(0, host, () =>
+          net.connect(server.address().port, host, () => console.log(name, 'reached')).on('error', ({ code }) => console.log(name, code)));
+      }`,
+  });
+
+  const report = await wavetank(cwd, 'init', '--record');
+
+  expect(report).toMatch(
+    /`npm run test-e2e`. It can reach no other computer.*far ENETUNREACH.*near reached/s,
+  );
+  expect(await wavetank(cwd, 'init', '--test-command', 'node test.js')).toContain('far reached');
+}, 600_000);
+
+it.each(['5.22.0', '6.19.0'])(
+  'Prisma %s is recorded and compared without its native engine',
+  async (version) => {
+    const cwd = writeProject({
+      '.env': await walletsIn(`prisma${parseInt(version)}`),
+      'empty.node': '',
+      'schema.prisma': `generator client {\n provider = "prisma-client-js"\n}\ndatasource db {\n provider = "postgresql"\n url = env("STORE")\n}
+      model wallets {\n id Int @id\n cents Int\n}`,
+      'app.js': `const db = (exports.db = new (require('@prisma/client').PrismaClient)());
+      exports.server = require('http').createServer((_, response) => db.$transaction(async ({ wallets }) => {
+        const { cents } = await wallets.findFirst();
+        await wallets.update({ where: { id: 1 }, data: { cents: cents - 1 } });
+      }, { maxWait: 60_000, timeout: 3_600_000 }).then(() => 200, () => 500).then((status) => response.writeHead(status, { connection: 'close' }).end()));`,
+      'server.js': `require('./app.js').server.listen(3000);`,
+      'test.js': `const { db, server } = require('./app.js');
+      server.unref().listen(0, '127.0.0.1', async () => {
+        await fetch('http://127.0.0.1:' + server.address().port, { method: 'POST' });
+        console.log(await db.$queryRawUnsafe('select $1 as n', 1), await db.wallets.create({ data: { id: 1, cents: 0 } }).catch(({ code }) => code));
+      });`,
+    });
+    const env = {
+      ...process.env,
+      CHECKPOINT_DISABLE: '1',
+      PRISMA_QUERY_ENGINE_LIBRARY: join(cwd, 'empty.node'),
+      PRISMA_SCHEMA_ENGINE_BINARY: '/bin/true',
+    };
+    execFileSync(
+      'npm',
+      [
+        'install',
+        '--ignore-scripts',
+        '--prefer-offline',
+        '--no-audit',
+        `prisma@${version}`,
+        `@prisma/client@${version}`,
+      ],
+      { cwd },
+    );
+    execFileSync('node_modules/.bin/prisma', ['generate'], { cwd, env });
+    symlinkSync(ROOT, join(cwd, 'node_modules/wavetank'));
+
+    const report = await wavetank(cwd, 'init', '--test-command', 'node --env-file=.env test.js');
+
+    expect(report).toMatch(/replayed 1 of 1 routes.*is swapped.*\[ \{ n: 1n \} \] P2002/s);
+    expect(await wavetank(cwd, ...SEARCH)).toMatch(/^broken +race.*at app.js:3.*at app.js:4/ms);
+  },
+  600_000,
+);

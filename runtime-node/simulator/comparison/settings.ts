@@ -38,6 +38,8 @@ export interface ComparisonOptions {
   readonly sources: readonly ('recorded' | 'requests')[];
   readonly ignore: readonly string[];
   readonly isStrict: boolean;
+  /** Set by `init`, which only asks which requests replay. Its tours need neither source lines nor repeats. */
+  readonly isBrief?: boolean;
   readonly trials: number;
   /** The maximum number of keys on one Valkey host; more end the run. */
   readonly maxKeys: number;

@@ -47,7 +47,7 @@ export function withComparison(
     }),
     // The tour (the comparison's first phase) uses the reporting machine, which notes the source line that sends each statement.
     machineOf: (scenario) =>
-      scenario.comparison?.type === 'tour' && reporting !== undefined
+      scenario.comparison?.type === 'tour' && reporting !== undefined && options.isBrief !== true
         ? reporting(scenario)
         : plain.machineOf(scenario),
     begin(scenario, context) {

@@ -55,7 +55,7 @@ export function partsOfTour(
 }
 
 export function* makeTour(trials: Trials, steps: readonly RequestStep[]): Script<Tour> {
-  const { stores, polled } = trials.service;
+  const { stores, polled, options } = trials.service;
   const sequences = new Map<number, RequestStep[]>();
   for (const step of steps) {
     const place = Math.floor(step.number / STEPS_PER_SEQUENCE);
@@ -67,7 +67,8 @@ export function* makeTour(trials: Trials, steps: readonly RequestStep[]): Script
     for (const visit of yield* walkBestWay(trials, sequence)) {
       const { number, route } = visit.step;
       counts.set(route, (counts.get(route) ?? 0) + Number(succeeds(visit.outcome)));
-      const isRepeated = succeeds(visit.outcome) && (counts.get(route) ?? 0) <= REPEATED;
+      const isRepeated =
+        options.isBrief !== true && succeeds(visit.outcome) && (counts.get(route) ?? 0) <= REPEATED;
       const trial = { type: 'serial', start: { step: number }, calls: [{ step: number }] } as const;
       visits.push(isRepeated ? { ...visit, again: yield* trials.make(trial) } : visit);
     }
@@ -105,7 +106,8 @@ function* walkBestWay(trials: Trials, steps: readonly RequestStep[]): Script<rea
       ...(step.number === from && tables && { tables }),
     })),
   );
-  return misses(linked) < misses(direct) ? linked : yield* walk(trials, steps);
+  if (misses(linked) < misses(direct)) return linked;
+  return trials.service.options.isBrief === true ? direct : yield* walk(trials, steps);
 }
 
 function* walk(trials: Trials, given: readonly RequestStep[]): Script<readonly Visit[]> {

@@ -16,6 +16,7 @@ import { checkFields } from './definition-checks.js';
 import { withDetachedCopy } from './detached-copy.js';
 import { forwardsOf } from './forwarding.js';
 import { clientsAmong } from './http/clients.js';
+import { OWN_ANSWERS_FILE } from './outside/mock-headers.js';
 import type { Program } from './program.js';
 import { loadingSettings, type LoadingSettings } from './loading-options.js';
 import type { HostSettings } from './run/host.js';
@@ -55,6 +56,9 @@ export interface ProcessesDefinition<
   readonly variants?: Readonly<Record<string, { readonly about: string; readonly env: Environment }>>;
 }
 
+/** The hosts of each system with `httpClients`, for the trial of an edited system file. */
+export const definitions: WeakMap<object, Pick<ProcessesDefinition, 'processes' | 'paceMs'>> = new WeakMap();
+
 const HOST_NAME = /^[a-z][a-z\d.-]*$/;
 const MAX_HOSTS = 64;
 /** The least `finishWithinMs`, as a multiple of `paceMs`. Every run goes on for three times `paceMs` after its faults end. */
@@ -85,6 +89,9 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
   const clients = clientsAmong(processes, Math.ceil(paceMs), postgres);
   const loading = programs.map(({ bundle, options }, place) =>
     databases[place] === undefined ? loadingSettings(bundle.file, options) : undefined,
+  );
+  const mockedHosts = names.filter(
+    (_, place) => programs[place]?.options.files?.[OWN_ANSWERS_FILE] !== undefined,
   );
   const servers = databases.map((database, place) => {
     let server: Server | undefined;
@@ -169,6 +176,7 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
         graceMs: options.graceMs ?? GRACE_MS,
         maxSteps: options.maxSteps ?? MAX_STEPS,
         tellsCauses: comparison !== undefined,
+        ...(service === undefined && node !== clients?.node && { mockedHosts }),
         ...(isForStory && {
           tells: service === undefined && node !== clients?.node ? 'requests and lines' : 'requests',
         }),
@@ -178,12 +186,14 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
   });
   if (clients === undefined) return system;
   const outside = programs.flatMap(({ service }, place) => (service?.faults === undefined ? [] : place + 1));
-  return withComparison(
+  const compared = withComparison(
     system,
     { names, clients: clients.node, postgres, outside },
     clients.comparison,
     prepare,
   );
+  definitions.set(compared, definition);
+  return compared;
 }
 
 function problemWith(

@@ -37,6 +37,11 @@ export interface ProgramOptions {
     Record<string, ((...args: never[]) => unknown) | (new (...args: never[]) => unknown)>
   >;
   /**
+   * Functions that give each recorded request what the tests' stub gave it, such as `['./src/auth.ts#auth.getSession']`. The file
+   * of requests has the names.
+   */
+  readonly recordedStubs?: readonly string[];
+  /**
    * Stand-ins for the programs that it starts, by their names: fixed output, or the file of a Node program that gets the arguments. For instance
    * `{ git: { stdout: 'abc123\n' }, ffmpeg: './test/ffmpeg.js' }`. Without one, every program but Node and a simple shell is missing.
    */
@@ -68,7 +73,7 @@ export interface ProgramOptions {
 
 export type LoadingSettings = Pick<
   HostSettings,
-  'place' | 'envFiles' | 'preload' | 'replace' | 'stubs' | 'commands'
+  'place' | 'envFiles' | 'preload' | 'replace' | 'stubs' | 'recordedStubs' | 'commands'
 >;
 
 export function realPathOf(file: string | URL): string {
@@ -132,6 +137,12 @@ export function loadingSettings(entry: string, options: ProgramOptions): Loading
     ),
     stubs: Object.fromEntries(Object.entries(stubs).map(([name, stub]) => [name, stubText(name, stub)])),
     commands: commandsOf(commands),
+    recordedStubs: Object.fromEntries(
+      (options.recordedStubs ?? []).map((name) => [
+        name,
+        moduleOf('recordedStubs', resolve(projectFolderOf(entry), name.replace(/#[^#]*$/, ''))),
+      ]),
+    ),
   };
 }
 

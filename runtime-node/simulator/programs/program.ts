@@ -14,7 +14,7 @@ import { codeAt, type Bundle } from './loader/code.js';
 import { sourcesOf } from './loader/sources.js';
 import { forwardsOf } from './forwarding.js';
 import { loadingSettings, realPathOf, type ProgramOptions } from './loading-options.js';
-import { isRecordOf, type Rules } from './option-rules.js';
+import { isListOf, isRecordOf, type Rules } from './option-rules.js';
 import { projectAt } from './project.js';
 
 export type { ProgramOptions };
@@ -85,6 +85,7 @@ const OPTIONS = [
   'preload',
   'replace',
   'stubs',
+  'recordedStubs',
   'commands',
   'expose',
   'forward',
@@ -102,6 +103,10 @@ const FORMS: Rules = {
     `be a whole number of milliseconds from 1 to ${MAX_GRACE_MS}`,
   ],
   argv: [Array.isArray, `be a list, such as ['--port', '3000']`],
+  recordedStubs: [
+    isListOf((name) => typeof name === 'string' && /.#./.test(name)),
+    `list files with their exports, such as ['./auth.js#verify']`,
+  ],
   faults: [Array.isArray, `be a list, such as ['network', 'pause']`],
   env: [isRecordOf(() => true), `have variables by name, such as { PORT: '3000' }`],
   files: [

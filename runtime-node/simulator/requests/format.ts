@@ -5,8 +5,8 @@
 
 export const REQUESTS_FILE = 'wavetank.requests.jsonl';
 export const SCHEMA_FILE = 'wavetank.schema.sql';
-/** Version 2 has added `private`, `tested` and `digest` to the first line, and `wrote`, `refused` and `redirect` to a request. */
-export const VERSION = 2;
+/** Version 2 has added `private`, `tested` and `digest` to the first line, and `wrote`, `refused` and `redirect` to a request. Version 3 has added `answers` and `stubs`. */
+export const VERSION = 3;
 /** In `envFrom` and `private`, this stands for the environment of the process. */
 export const FROM_SHELL = '$';
 
@@ -122,6 +122,17 @@ export interface RequestLine {
   readonly redirect?: string;
   /** The time of the request on the service's clock, in ISO 8601. */
   readonly at?: string;
+  /** What outside services answered to its calls, where that differs from their usual answers. */
+  readonly answers?: readonly OutsideLine[];
+  /** What the tests' stubs did for it, by names such as `./auth.js#session.get`. */
+  readonly stubs?: Readonly<Record<string, StubResult>>;
+}
+
+export interface StubResult {
+  /** `next` is for middleware, whose value has the fields that it adds to the request. */
+  readonly type: 'returns' | 'resolves' | 'next';
+  /** A date is `{ "$date": "…" }`. */
+  readonly value?: unknown;
 }
 
 /** An answer of an outside service, as a mock gave it during the recorded tests. The first line that matches a request answers it. */

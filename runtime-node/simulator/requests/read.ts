@@ -71,6 +71,16 @@ const REQUEST: Readonly<Record<keyof RequestLine, Rule>> = {
   ],
   wrote: [(value) => BOOLEAN[0](value) || TABLES[0](value), 'true, false or a list of tables'],
   refused: BOOLEAN,
+  answers: [ROWS[0], 'a list of answers of outside services'],
+  stubs: [
+    (value) =>
+      isRecord(value) &&
+      isWithinDepth(value, MAX_DEPTH) &&
+      Object.values(value).every(
+        (each) => isRecord(each) && /^(?:returns|resolves|next)$/.test(String(each['type'])),
+      ),
+    'like {"./auth.js#check":{"type":"returns","value":1}}',
+  ],
   redirect: matching(/^\//, 'a path such as "/orders/:id"'),
   at: [
     (value) =>
@@ -168,9 +178,9 @@ function checkedHeader(fields: Fields): Partial<HeaderLine> {
     throw new Error(
       `the first line must be ${HEADER}. \`wavetank init --from FILE\` converts HAR, Postman, .http and OpenAPI files`,
     );
-  if (fields['version'] !== 1 && fields['version'] !== VERSION)
+  if (![1, 2, VERSION].includes(fields['version'] as number))
     throw new Error(
-      `the version is ${shown(fields['version'])}, but this Wavetank reads versions 1 and ${VERSION}. Upgrade Wavetank, or record again`,
+      `the version is ${shown(fields['version'])}, but this Wavetank reads versions 1 to ${VERSION}. Upgrade Wavetank, or record again`,
     );
   check(fields, 'the first line', {
     wavetank: TEXT,
@@ -250,6 +260,7 @@ function rowOf(fields: Fields): Row {
 export function requestOf(fields: Fields, earlier: ReadonlySet<string>): Omit<RecordedRequest, 'line'> {
   check(fields, 'a request', REQUEST);
   if (!('path' in fields)) throw new Error('a request needs a path, as in {"method":"GET","path":"/items"}');
+  for (const answer of (fields['answers'] ?? []) as Fields[]) outsideOf(answer);
   const bodies = BODIES.filter((kind) => kind in fields);
   if (bodies.length > 1) throw new Error(`a request has one body, but this one has ${bodies.join(' and ')}`);
   for (const part of (fields['parts'] ?? []) as Fields[]) {

@@ -1,10 +1,14 @@
 /** `recordedService`: an outside service that answers as the mocks of the tests did. */
 
 import { fileURLToPath } from 'node:url';
+import { withoutIds } from '../comparison/routes.js';
 import { httpService, type HttpServiceOptions } from '../programs/outside/http-service.js';
+import { OWN_ANSWERS_FILE } from '../programs/outside/mock-headers.js';
 import { checkOptions } from '../programs/outside/stand-in.js';
 import { isRecordOf } from '../programs/option-rules.js';
 import type { Program } from '../programs/program.js';
+import type { OutsideLine } from './format.js';
+import { keyOfAnswers, requestsIn } from './mocks.js';
 import { readRequestFile } from './read.js';
 import { BadFile, listed, shown } from './text.js';
 
@@ -21,7 +25,8 @@ export function recordedService(
 ): Program {
   checkOptions('recordedService', options, { answers: [isRecordOf(() => true), 'answers by route'] });
   const path = typeof file === 'string' ? file : fileURLToPath(file);
-  const { outside = [] } = readRequestFile(path);
+  const recording = readRequestFile(path);
+  const { outside = [] } = recording;
   const own = outside.filter((line) => line.outside === host);
   if (own.length === 0)
     throw new BadFile(
@@ -33,9 +38,18 @@ export function recordedService(
   const answers = own
     .filter(({ route }, place) => own.findIndex((other) => other.route === route) === place)
     .map(({ outside: _, port: __, route, ...answer }) => [route, answer] as const);
-  return httpService({
+  const isKept = (line: OutsideLine): boolean =>
+    line.outside === host &&
+    ![line.route, withoutIds(line.route)].some((route) => route in (options.answers ?? {}));
+  const byRequest = requestsIn(recording).flatMap(({ answers: lines }) =>
+    lines === undefined ? [] : [[keyOfAnswers(lines), lines.filter(isKept)] as const],
+  );
+  const service = httpService({
     ports: [...new Set([80, 443, ...own.flatMap(({ port }) => port ?? [])])],
     ...options,
     answers: { ...Object.fromEntries(answers), ...options.answers },
   });
+  return byRequest.length === 0
+    ? service
+    : service.with({ files: { [OWN_ANSWERS_FILE]: JSON.stringify(Object.fromEntries(byRequest)) } });
 }

@@ -3,16 +3,20 @@
  * every shard.
  */
 
+import { COMPARISON_OPTIONS } from '../../../sim/comparison/summary.js';
 import { ANSWERS } from '../../../sim/processes/clients.js';
 import { KEEPS_RUNNING } from '../../../sim/processes/lives.js';
+import type { HostStep } from '../../../sim/processes/protocol.js';
 import { NO_SERVER_ERROR } from '../../../sim/processes/request-tally.js';
+import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { failureOfSeed, type SweepPlan } from '../../../sim/sweep/report.js';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
 import { formOf } from '../../../sim/system/form-of.js';
 import type { RequestCounts } from '../../../sim/system/outcome.js';
-import { runSystem } from '../../../sim/system/run.js';
+import { runListened, runSystem } from '../../../sim/system/run.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { inOwnTask } from '../../support/own-task.js';
+import type { ComparisonOptions } from '../comparison/settings.js';
 import type { Finding } from './failure-files.js';
 import { STEPS_END } from './step-limit.js';
 
@@ -59,6 +63,18 @@ export async function runCalm(
   const failure = failureOfSeed({ report, rechecked: false, divergence: undefined });
   if (failure?.verdict !== 'invalid')
     return { warnings, requests: serverErrorsIn(report.requests), accepted };
+  // A service with recorded requests has worked in its tests. So the cause is rather in how the simulator starts it.
+  if (await neverListens(system, scenario)) {
+    const detail = `${failure.detail}\nCorrect the system file, and check it with \`wavetank init --retry\`.`;
+    const unknown = {
+      ...failure,
+      verdict: 'unknown',
+      property: 'the service does not start',
+      detail,
+      profile: calm.name,
+    } as const;
+    return { warnings, notes, endsSweep: true, finding: { failure: unknown, report, scenario } };
+  }
   // Run again with server errors allowed, so that one failing request does not hide the other bugs of a service that otherwise
   // works.
   const looksOn = keepGoing && failure.property === NO_SERVER_ERROR;
@@ -74,6 +90,21 @@ export async function runCalm(
     endsSweep,
     finding: { failure: { ...failure, profile: calm.name }, report, scenario },
   };
+}
+
+/** Whether the system has recorded requests, and their service accepts no connection. */
+async function neverListens(system: AnySystem, scenario: Scenario): Promise<boolean> {
+  const options = Reflect.get(system, COMPARISON_OPTIONS) as ComparisonOptions | undefined;
+  if (options?.recording === undefined) return false;
+  const accepting = new Set<number>();
+  const stepped = (node: number, _before: unknown, _turn: unknown, step: unknown): void => {
+    const sent = (step as HostStep).effects.flatMap((effect) =>
+      effect.type === 'Send' ? effect.messages : [],
+    );
+    if (sent.some(({ type }) => type === 'Accept')) accepting.add(node);
+  };
+  await inOwnTask(() => runListened(system, scenario, { listeners: [{ stepped }] }));
+  return !options.targets.some(({ node }) => accepting.has(node));
 }
 
 /** Keeps only the server errors, with zero counts. All request names stay, in their order. */

@@ -68,3 +68,12 @@ it('the system file reads a private prefix from its variable', () => {
   expect(text).toContain("'*': '/' + recordedEnv(recorded)['DOOR'] + '/v1',");
   expect(text).not.toContain('sesame');
 });
+
+it('on a terminal, a script that nobody has named needs a yes', async () => {
+  const questions: unknown[] = [];
+  const refuse = (...question: unknown[]) => Promise.resolve(questions.push(question) < 0);
+
+  const gathered = await gatherRequests(project({ 'test-e2e': 'exit 1' }), { record: true }, refuse);
+
+  expect([gathered?.source, questions]).toEqual(['', [[expect.stringContaining('npm run test-e2e'), false]]]);
+});

@@ -1,15 +1,19 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { systemText } from '../../../runtime-node/cli/sim/init/files.js';
 import { envOf, guessProject } from '../../../runtime-node/cli/sim/init/guess.js';
 import { readProject } from '../../../runtime-node/cli/sim/init/project.js';
+import { otherDatabasesOf } from '../../../runtime-node/cli/sim/init/services.js';
 import { readStart } from '../../../runtime-node/cli/sim/init/start-script.js';
 import { writeProject, type Files } from '../simulator/programs/projects.js';
 
 const FILES = {
   'src/main.ts': '',
   'my app.js': '',
-  'bin/www': "const port = normalize(process.env.PORT || '4100');",
+  'bin/start.sh': 'set -e\n. ./local.env\ncd "$(dirname "$0")"\nexport A=b\nexec node www "$@"',
+  'bin/www': '',
   'local.env': 'PORT=4200\r\n',
   'node_modules/tool/package.json': '{ "bin": { "serve-it": "cli.js" } }',
   'node_modules/tool/cli.js': '',
@@ -31,7 +35,7 @@ it.each([
     'A="b c" PORT=${PORT:-81} node "my app.js" -r x | pretty',
     { entry: './my app.js', port: 81, argv: ['-r', 'x'], env: { A: 'b c' } },
   ],
-  ['set DEBUG=app:*&& node .\\bin\\www', { entry: './bin/www', port: 4100, env: { DEBUG: 'app:*' } }],
+  ['set DEBUG=app:*&& node .\\bin\\www', { entry: './bin/www', env: { DEBUG: 'app:*' } }],
   [
     'tsc && node -r dotenv/config --import=tsx dist/main',
     { entry: './src/main.ts', preload: ['dotenv/config'] },
@@ -58,6 +62,15 @@ it.each([
     { entry: './node_modules/tool/cli.js', argv: ['db', '--port', '82'], port: 82 },
   ],
   ['node bin/www --listen 0.0.0.0:84', { port: 84 }],
+  [
+    'cd bin && node --env-file=../local.env -r ../src/main.ts www',
+    { entry: './bin/www', cwd: './bin', envFiles: ['./local.env'], preload: ['./src/main.ts'] },
+  ],
+  ['(cd src && make); if [ -f local.env ]; then F=bin/www; else F=none; fi; node $F', { entry: './bin/www' }],
+  [
+    './bin/start.sh fast',
+    { entry: './bin/www', cwd: './bin', argv: ['fast'], envFiles: ['./local.env'], env: { A: 'b' } },
+  ],
   ['node .', { entry: './my app.js', port: 3000 }],
   ['npm start', { entry: './my app.js' }],
 ])('init reads the script %s', (start, expected) => {
@@ -174,11 +187,11 @@ it.each<[string, object, Files, object]>([
     'files of settings',
     { pg: '1' },
     {
-      'config/default.json': '{ "port": 4300, "host": "SHOP_DB_HOST" }',
+      'config/default.json': '{ "host": "SHOP_DB_HOST" }',
       'drizzle.config.ts': "out: './lib/migrations'",
       'lib/migrations/0.sql': '',
     },
-    { port: 4300, env: { SHOP_DB_HOST: 'db' }, schema: { path: './lib/migrations' } },
+    { env: { SHOP_DB_HOST: 'db' }, schema: { path: './lib/migrations' } },
   ],
   [
     'a service that migrates at its start',
@@ -273,7 +286,6 @@ it('init finds a server that package.json does not name', () => {
 
   expect(guessProject(readProject(folder), {})).toMatchObject({
     entry: './shop/start.js',
-    port: { number: 81 },
   });
 });
 
@@ -311,4 +323,58 @@ it('init says that it runs no seeds', () => {
   expect(guess({ dependencies: { pg: '1' }, scripts }, { 'server.js': '' }).notes).toEqual([
     expect.stringContaining('the script "db:seed". If'),
   ]);
+});
+
+it.each([
+  'touch made',
+  '/usr/bin/touch made',
+  'echo > made',
+  'command -p touch made',
+  'PATH=/usr/bin; touch made',
+  'PATH=/usr/bin touch made',
+  'export PATH=/usr/bin; touch made',
+])('to observe the start does not run %s', (command) => {
+  const folder = writeProject({
+    ...FILES,
+    'package.json': JSON.stringify({ scripts: { start: `${command}; node bin/www` } }),
+  });
+
+  const { entry } = readProject(folder);
+
+  expect([entry.start.entry, existsSync(`${folder}/made`)]).toEqual(['bin/www', false]);
+});
+
+it('sources do not run in the folder of their build', () => {
+  const { entry, cwd } = guess({ scripts: { start: 'cd dist && node main.js' } }, { 'dist/main.js': '' });
+
+  expect([entry, cwd]).toEqual(['./src/main.ts', undefined]);
+});
+
+it('init names replicas that it does not take', () => {
+  const { notes } = guess(
+    {},
+    { 'compose.yml': 'services: { x: { image: other, deploy: { replicas: 4 } } }' },
+  );
+
+  expect(notes).toEqual([expect.stringContaining('4 of "x" in compose.yml')]);
+});
+
+it('a compose file that git ignores gives no example', () => {
+  const cwd = writeProject({
+    'server.js': '',
+    '.gitignore': 'compose.yml',
+    'compose.yml': 'a: { environment: { KEY: mine } }',
+  });
+  execFileSync('git', ['init', '-q'], { cwd });
+
+  expect(readProject(cwd).examples).toEqual({});
+});
+
+it.each([
+  [['mongoose'], ['MongoDB']],
+  [['pg', 'sqlite3'], []],
+])('of the packages %j, %j cannot be compared', (names, expected) => {
+  expect(
+    otherDatabasesOf(readProject(writeProject({ ...FILES, 'package.json': needing(...names) }))),
+  ).toEqual(expected);
 });

@@ -13,8 +13,8 @@ import { BETWEEN_LICENSES, licensesOf } from './licenses.js';
 const ROOT = join(import.meta.dirname, '../../../..');
 const FOLDER = 'runtime-node/libraries';
 
-/** The gRPC library needs the first for channelz and ORCA, and the Lua engine the others for files and terminals. We use none of that. */
-const NEVER_LOADED = /^(@grpc\/proto-loader|readline-sync|tmp)$/;
+/** The gRPC library needs the first for channelz and ORCA, the Lua engine two for files and terminals, and pg two for other platforms. We use none of that. */
+const NEVER_LOADED = /^(@grpc\/proto-loader|readline-sync|tmp|pg-native|pg-cloudflare)$/;
 
 const withoutUnused: Plugin = {
   name: 'without-unused',

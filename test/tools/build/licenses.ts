@@ -1,6 +1,6 @@
 /** The licences of the libraries in a bundle. */
 
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const BETWEEN_LICENSES = '\n---\n\n';
@@ -11,7 +11,7 @@ const LEGAL = /^(licen[cs]e|notice|copyright)/i;
 interface Library {
   readonly title: string;
   readonly license: string;
-  /** Empty if the package has no such file. */
+  /** Empty if the package has it neither in a file nor in its README. */
   readonly text: string;
 }
 
@@ -38,7 +38,8 @@ function libraryIn(folder: string): Library {
     Record<'name' | 'version' | 'license', string>
   >;
   const files = readdirSync(folder).filter((file) => LEGAL.test(file));
-  return { title: `${name} ${version}`, license, text: files.sort().map(read).join('\n') };
+  const inReadme = (): string => existsSync(join(folder, 'README.md')) ? (/(?<=^#+ licen[cs]e\n+)[^#]*Copyright[^#]*/im.exec(read('README.md'))?.[0] ?? '') : '';
+return { title: `${name} ${version}`, license, text: files.sort().map(read).join('\n') || inReadme() };
 }
 
 /** Some packages of the AWS SDK only name their licence. Others of the same scope have its text. */

@@ -2,6 +2,7 @@
 
 import { plainRequests } from '../../../simulator/comparison/recorded-load.js';
 import type { RequestFile } from '../../../simulator/requests/format.js';
+import { requestsIn, stubsOf } from '../../../simulator/requests/mocks.js';
 import { guessProject, type Choices, type Guess } from './guess.js';
 import type { Project } from './project.js';
 import type { Variables } from './saved-variables.js';
@@ -58,6 +59,7 @@ export function guessWithRequests(
       (name) => (recorded[name] ?? '').length > 3 && !project.code.includes(recorded[name] ?? ''),
     ),
     outside: hosts,
+    knownStubs: stubsOf(requestsIn(file)),
     forward: Object.fromEntries(forward) as Guess['forward'],
     env: Object.fromEntries(env),
     path,

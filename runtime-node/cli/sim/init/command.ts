@@ -23,11 +23,13 @@ import { headlineOf, installCommands, reasonsOf, reportTrial, trialLines } from 
 import { filesOf, outsideHostsOf, reasonsOfRequests, testedBefore, type Requests } from './request-files.js';
 import { askOnTerminal, asksToRecord, gatherRequests, type RequestFlags } from './requests.js';
 import { RUNNERS } from './runner.js';
+import { otherDatabasesOf, WITHOUT_COMPARISON } from './services.js';
 import { makeTrial } from './trial/trial.js';
 import { isOwnPort } from './variables.js';
 
 interface InitFlags extends Choices, JsonFlag, RequestFlags {
   readonly force?: boolean;
+  readonly retry?: boolean;
   readonly trial: boolean;
   readonly docker?: boolean;
   readonly onlyDocker?: boolean;
@@ -43,7 +45,11 @@ export function initCommand(): Command {
       '--entry <file>',
       'the file that starts the service, from that folder (default: from package.json)',
     )
-    .option('--port <number>', 'the port on which it listens (default: a guess)', wholeNumber('--port', 1))
+    .option(
+      '--port <number>',
+      'the port on which it listens (default: from the trial)',
+      wholeNumber('--port', 1),
+    )
     .addOption(new Option('--runner <name>', "the test runner (default: the project's)").choices(RUNNERS))
     .option(
       '--record',
@@ -67,6 +73,21 @@ export function initCommand(): Command {
     .option('--variable <name=value>', 'a variable of those files; repeatable', variable)
     .option('--host <host:port>', 'the service among the hosts of those files (default: a guess)')
     .option('--force', 'write the files again, and keep the old ones as *.old')
+    .addOption(
+      new Option('--retry', 'try the system file again after your edit, and change no file').conflicts([
+        'entry',
+        'port',
+        'record',
+        'from',
+        'testCommand',
+        'serve',
+        'table',
+        'force',
+        'trial',
+        'docker',
+        'onlyDocker',
+      ]),
+    )
     .option('--no-trial', 'do not try the guesses in the simulator')
     .option('--docker', 'also create a Dockerfile and a compose file, for macOS and Windows')
     .addOption(
@@ -122,6 +143,7 @@ function variable(
 
 async function addTest(folder: string, flags: InitFlags): Promise<void> {
   const [existing] = flags.force === true ? [] : namesIn(folder, SYSTEM_FILE);
+  if (flags.retry === true) return (await import('./retry.js')).retry(folder, existing, flags);
   const wantsRequests = asksToRecord(flags) || flags.from !== undefined;
   if (existing !== undefined && wantsRequests && flags.docker !== true)
     return replaceRequests(folder, existing, flags);
@@ -132,12 +154,17 @@ async function addTest(folder: string, flags: InitFlags): Promise<void> {
   const hasContainer = flags.docker === true;
   const otherWays = hasContainer
     ? ', or use --only-docker'
-    : '. --record or --from replaces only the requests, and --force all files';
+    : '. --retry tries your edit, --record or --from replaces only the requests, and --force all files';
   if (flags.force !== true) mustBeFree(folder, [existing ?? system, test], otherWays);
   if (hasContainer && flags.force !== true) mustBeFree(folder, CONTAINER_FILES);
+  for (const name of otherDatabasesOf(found))
+    process.stderr.write(`The project uses ${name}. ${WITHOUT_COMPARISON}.\n`);
   const hasRequests = exists(folder, REQUESTS_FILE);
-  const canAsk = process.stdin.isTTY && process.stderr.isTTY && flags.json !== true && !hasRequests;
-  const gathered = await gatherRequests(found, flags, canAsk ? askOnTerminal : undefined);
+  const gathered = await gatherRequests(
+    found,
+    flags,
+    hasRequests && !wantsRequests ? undefined : askerFor(flags),
+  );
   const requests = gathered?.lines.length === 0 ? undefined : gathered;
   // The recording is saved at once, so that a trial that is stopped does not lose it.
   const recordedFiles = requests === undefined ? [] : saveRequests(folder, requests, []);
@@ -206,6 +233,10 @@ async function addTest(folder: string, flags: InitFlags): Promise<void> {
   );
 }
 
+function askerFor({ json }: JsonFlag): typeof askOnTerminal | undefined {
+  return process.stdin.isTTY && process.stderr.isTTY && json !== true ? askOnTerminal : undefined;
+}
+
 /** Returns the names of the files. @throws TypeError if the reader would refuse them. */
 function saveRequests(folder: string, requests: Requests, startTables: readonly string[]): readonly string[] {
   const files = filesOf(requests, startTables);
@@ -216,7 +247,7 @@ function saveRequests(folder: string, requests: Requests, startTables: readonly 
 
 async function replaceRequests(folder: string, system: string, flags: InitFlags): Promise<void> {
   const project = readProject(resolve(folder), flags.entry ?? entryIn(textIn(folder, system)));
-  const gathered = await gatherRequests(project, flags, undefined);
+  const gathered = await gatherRequests(project, flags, askerFor(flags));
   if (gathered === undefined || gathered.lines.length === 0)
     throw new Error(`${gathered?.notes.join('\n')}\nNothing was changed`);
   const text = textIn(folder, system);

@@ -44,14 +44,19 @@ export function findEntry(folder: string, manifest: Fields, given: string | unde
       { ...fieldsOf(manifest['nodemonConfig']), ...jsonIn(folder, 'nodemon.json') }['exec'];
     const more = typeof exec === 'string' ? ['--exec', exec] : [];
     return {
-      start: readStart(script, scripts, NO_START, more),
+      start: readStart(script, scripts, { ...NO_START, folder }, more),
       source: `the script "${name}"`,
       script: name,
     };
   });
   const named = (entry: unknown, source: string): Omit<Entry, 'file'>[] =>
     typeof entry === 'string'
-      ? [{ start: { ...(starts[0]?.start ?? NO_START), entry, isCommand: false, argv: [] }, source }]
+      ? [
+          {
+            start: { ...(starts[0]?.start ?? NO_START), cwd: '.', entry, isCommand: false, argv: [] },
+            source,
+          },
+        ]
       : [];
   const candidates =
     given !== undefined

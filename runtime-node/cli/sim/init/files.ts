@@ -7,7 +7,15 @@ import { inspect } from 'node:util';
 import { REQUESTS_FILE, SCHEMA_FILE } from '../../../simulator/requests/format.js';
 import { GOES_ON } from '../new-files.js';
 import type { PackageManager } from '../package-manager.js';
-import { ANY_ANSWER, envFilesOfSchema, envOf, loadingOfSchema, MAX_STEPS, type Guess } from './guess.js';
+import {
+  ANY_ANSWER,
+  envFilesOfSchema,
+  envOf,
+  loadingOfSchema,
+  MAX_STEPS,
+  seenFrom,
+  type Guess,
+} from './guess.js';
 import { ownHosts, urlOf, type OwnHost } from './hosts.js';
 import { BUILT_CONFIG } from './next-build.js';
 import type { Replay } from './trial/evidence.js';
@@ -34,7 +42,7 @@ export function testCommand(guess: Guess, { name, exec }: PackageManager): strin
 
 const MAX_OPTIONS_CHARS = 100;
 
-const literal = (value: unknown): string =>
+export const literal = (value: unknown): string =>
   inspect(value, {
     depth: null,
     breakLength: Infinity,
@@ -87,12 +95,12 @@ export function systemText(guess: Guess, replay?: Replay): string {
     `env: ${env.length <= MAX_OPTIONS_CHARS ? env : `{\n${envLines.join('')}  }`}`,
     `expose: [${guess.port.number}]`,
     ...(Object.keys(guess.forward).length === 0 ? [] : [`forward: ${literal(guess.forward)}`]),
-    // Set `cwd` if the entry file is outside the project, as when a workspace installs its package in a parent folder.
-    ...(guess.entry.startsWith('../') ? [`cwd: ${file('./')}`] : []),
+    ...(guess.cwd === undefined ? [] : [`cwd: ${file(guess.cwd)}`]),
     ...(isRecorded ? [`maxSteps: ${MAX_STEPS.toLocaleString('en').replaceAll(',', '_')}`] : []),
-    ...list('envFiles', envFiles.map(literal)),
+    ...list('envFiles', seenFrom(guess.cwd, envFiles).map(literal)),
     ...list('exclude', exclude.map(literal)),
     ...list('argv', argv.map(literal)),
+    ...list('recordedStubs', (guess.recordedStubs ?? []).map(literal)),
     ...preloadOption(preload, file),
   ];
   const inOneLine = `{ ${options.join(', ')} }`;
@@ -197,7 +205,9 @@ function recordedClients(guess: Guess, replay: Replay | undefined): readonly str
     ...(prefix === undefined ? [] : option('prefix', prefix)),
     ...((replay?.loggedOut.length ?? 0) > 0 ? LOGIN_EXAMPLE : []),
     '      // The routes that do not work as they did in the recording. Any other such route makes the verdict `unknown`.',
-    ...option('notReplayed', replay?.routes.unlisted ?? {}),
+    ...(replay === undefined
+      ? ['      // notReplayed: {}, // `wavetank init --retry` prints them.']
+      : option('notReplayed', replay.routes.unlisted)),
     '      strict: true, // Also fails on findings that rest on a judgement, such as a job that nobody takes up again.',
     "      // ignore: ['audit_log', 'users.last_seen_at'], // Tables and columns that may differ.",
     '    }),',
@@ -231,7 +241,10 @@ function postgresLines(guess: Guess, host: string, file: (path: string) => strin
   const ofScript = [
     ...(Object.keys(env).length === 0 ? [] : [`env: { ...options.env, ${literal(env).slice(2)}`]),
     ...(cwd === undefined ? [] : [`cwd: ${file(cwd)}`]),
-    ...list('envFiles', envFiles.join() === guess.envFiles.join() ? [] : envFiles.map(literal)),
+    ...list(
+      'envFiles',
+      envFiles.join() === seenFrom(guess.cwd, guess.envFiles).join() ? [] : envFiles.map(literal),
+    ),
     ...preloadOption(preload.length === 0 ? [] : [...guess.preload, ...preload], file),
   ];
   const prepare = (path: string, more: string): string =>

@@ -25,8 +25,12 @@ export interface Choices {
 /** The settings that `init` has inferred for simulating a service. File paths begin with "./" or "../". */
 export interface Guess {
   readonly name: string;
+  /** The system file whose hosts are tried, in place of those that the other fields describe. */
+  readonly edited?: string;
   readonly entry: string;
   readonly argv: readonly string[];
+  /** The working directory, if it is not the one that `program` chooses. */
+  readonly cwd?: string;
   /** The variables, without those of `port` and `services`. */
   readonly env: Variables;
   /** The variables of the request file. Undefined without that file. */
@@ -47,6 +51,9 @@ export interface Guess {
   readonly path: string;
   /** The paths to try if that one always fails. */
   readonly sparePaths?: readonly string[];
+  /** The stubs that the requests have met, the most used first, and those that the service replays. */
+  readonly knownStubs?: readonly string[];
+  readonly recordedStubs?: readonly string[];
   /** The outside hosts that answer each request with an empty object. */
   readonly standIns?: readonly string[];
   /** The option `prefix` of the clients. */
@@ -85,6 +92,8 @@ export function guessProject(project: Project, choices: Choices): Guess {
       typeof manifest['name'] === 'string' && manifest['name'] !== '' ? manifest['name'] : basename(folder),
     entry: localPath(project, file),
     argv,
+    // A workspace may install the package with the entry file in a parent folder.
+    ...(localPath(project, file).startsWith('../') && { cwd: './' }),
     ...loadingOf(
       project,
       usesNext(project) ? { ...start, env: { ...start.env, NODE_ENV: 'production' } } : start,
@@ -170,14 +179,16 @@ export function loadingOfSchema(guess: Guess): Loading {
       (name) => !guess.envFiles.includes(name) && !guess.exclude.includes(name.slice(2)),
     ),
     preload: preload.filter((name) => !guess.preload.includes(name)),
-    ...((cwd !== undefined || isOutside) && { cwd: cwd ?? './' }),
+    ...(((cwd ?? guess.cwd) !== undefined || isOutside) && { cwd: cwd ?? './' }),
   };
 }
 
 /** The env files of the service and of the script, relative to the working directory of the migration program. */
 export function envFilesOfSchema(guess: Guess): readonly string[] {
   const { envFiles, cwd } = loadingOfSchema(guess);
-  return [...guess.envFiles, ...envFiles].map((name) =>
-    cwd === undefined ? name : posix.relative(cwd, name),
-  );
+  return seenFrom(cwd, [...guess.envFiles, ...envFiles]);
+}
+
+export function seenFrom(cwd: string | undefined, files: readonly string[]): readonly string[] {
+  return files.map((name) => (cwd === undefined ? name : posix.relative(cwd, name)));
 }

@@ -1,7 +1,7 @@
 /** The hosts that run the project's own code: the replicas of the service, and its workers. The trial and the system file share them. */
 
 import { MAX_REPLICAS, type Replicas } from './deployment/deployment.js';
-import { envOf, type Guess } from './guess.js';
+import { envOf, seenFrom, type Guess } from './guess.js';
 import type { Variables } from './saved-variables.js';
 
 export interface OwnHost {
@@ -45,7 +45,7 @@ export function ownHosts(guess: Guess): readonly OwnHost[] {
           env: Object.fromEntries(Object.entries(each.env).filter(([name]) => !(name in addresses))),
           worker: {
             argv: each.argv,
-            envFiles: [...new Set([...guess.envFiles, ...each.envFiles])],
+            envFiles: seenFrom(guess.cwd, [...new Set([...guess.envFiles, ...each.envFiles])]),
             preload: [...new Set([...guess.preload, ...each.preload])],
           },
         },

@@ -16,9 +16,15 @@ export interface Loading {
   readonly cwd?: string;
 }
 
-export function loadingOf(project: Project, { env, envFiles, preload }: Start): Loading {
+export function loadingOf(project: Project, { env, envFiles, preload, cwd, entry = '' }: Start): Loading {
   const { folder } = project;
+  const place = resolve(folder, cwd);
+  // Sources that run in place of a build do not get its folder, which may be missing or old.
+  const isBuild =
+    resolve(folder, entry).startsWith(place) && sourceFile(folder, entry)?.startsWith(place) === false;
+  const isOwn = place !== folder && existsSync(place) && !isBuild;
   return {
+    ...(isOwn && { cwd: localPath(project, cwd) }),
     env,
     envFiles: envFiles
       .filter((name) => existsSync(resolve(folder, name)))

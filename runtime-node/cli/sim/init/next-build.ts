@@ -4,12 +4,14 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { installedAt } from '../../../modules/manifest.js';
+import { fieldsOf, type Fields } from './packages.js';
 import type { Variables } from './saved-variables.js';
 import type { Start } from './start-script.js';
 
 interface Project {
   readonly folder: string;
   readonly code: string;
+  readonly manifest: Fields;
   readonly entry: { readonly start: Start };
 }
 
@@ -57,15 +59,18 @@ export function asInProduction(start: Start): Start {
 }
 
 /** It runs the tool and not the script "build", which may also migrate a database. Returns why it has failed. */
-export function buildNext({ folder, entry }: Project, variables: Variables): string | undefined {
+export function buildNext({ folder, entry, manifest }: Project, variables: Variables): string | undefined {
   const place = entry.start.argv.slice(1, 2).filter((word) => isNext(entry.start) && !word.startsWith('-'));
+  const [, command = ''] =
+    /\bnext build\b([^&|;]*)/.exec(String(fieldsOf(manifest['scripts'])['build'])) ?? [];
+  const flags = command.match(/--(?:webpack|turbo(?:pack)?|no-[\w-]+)\b/g) ?? [];
   const tool = installedAt(folder, 'next/dist/bin/next');
   if (tool === undefined)
     return 'next is not installed. Install it, and run `wavetank init --force --record`';
   process.stderr.write(
     'Running `next build`, because the simulator needs the build (--no-trial skips this).\n',
   );
-  const { status } = spawnSync(process.execPath, [tool, 'build', ...place], {
+  const { status } = spawnSync(process.execPath, [tool, 'build', ...place, ...flags], {
     cwd: folder,
     env: { ...variables, ...process.env, NEXT_TELEMETRY_DISABLED: '1' },
     stdio: ['ignore', 2, 2],

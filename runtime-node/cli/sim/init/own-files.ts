@@ -1,6 +1,6 @@
 /** Lists the files of a project that its developers share, which excludes those that git ignores. */
 
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -28,4 +28,8 @@ export function ownFiles(folder: string): readonly string[] {
       else if (entry.isDirectory() && !/^(?:\.|node_modules$)/.test(entry.name))
         places.push(`${place}${entry.name}/`);
   return files.filter((name) => !name.endsWith('.local'));
+}
+
+export function isIgnored(folder: string, name: string): boolean {
+  return spawnSync('git', ['check-ignore', '--quiet', name], { cwd: folder }).status === 0;
 }

@@ -7,6 +7,7 @@ import { manifestIn } from '../../../modules/manifest.js';
 import type { Tested } from '../../../simulator/requests/format.js';
 import { packageManagerOf, type PackageManager } from '../package-manager.js';
 import { findEntry, type Entry } from './entry.js';
+import { isIgnored } from './own-files.js';
 import { notInstalled, type Fields } from './packages.js';
 import { COMPOSE, readCompose, type Compose } from './compose.js';
 import { envVariables, type Variables } from './saved-variables.js';
@@ -20,7 +21,7 @@ export interface Project {
   readonly code: string;
   /** The text of the project's configuration files, including Prisma schemas. */
   readonly settings: string;
-  /** The text of the compose files. */
+  /** The text of the compose files that git does not ignore. */
   readonly composeText: string;
   readonly compose: Compose;
   /**
@@ -52,7 +53,13 @@ export function readProject(folder: string, givenEntry?: string): Project {
     places.flatMap((place) =>
       namesIn(resolve(folder, place), names).map((name) => textIn(resolve(folder, place), name)),
     );
-  const composeTexts = texts(COMPOSE, '.', 'docker', '.devcontainer');
+  const composeFiles = ['.', 'docker', '.devcontainer'].flatMap((place) =>
+    namesIn(resolve(folder, place), COMPOSE).map((name) => `${place}/${name}`),
+  );
+  const ignored = composeFiles.filter((name) => isIgnored(folder, name));
+  const composeTexts = composeFiles
+    .filter((name) => !ignored.includes(name))
+    .map((name) => textIn(folder, name));
   const compose = readCompose(composeTexts);
   const ofStages = namesIn(folder, /^\.env\.|.\.env$/).filter((name) => !EXAMPLE.test(name));
   const ownFiles = ['.env', '.env.local', ...entry.start.envFiles];
@@ -72,7 +79,7 @@ export function readProject(folder: string, givenEntry?: string): Project {
     composeText: composeTexts.join('\n'),
     compose,
     own: envVariables(ownTexts),
-    ownText: [...ownTexts, ...ofStages.map((name) => textIn(folder, name))].join('\n'),
+    ownText: [...ownTexts, ...[...ofStages, ...ignored].map((name) => textIn(folder, name))].join('\n'),
     examples: { ...compose.variables, ...envVariables(texts(EXAMPLE, '.')) },
     uninstalled: notInstalled(folder, manifest),
   };

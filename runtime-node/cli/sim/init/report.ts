@@ -11,7 +11,7 @@ import type { Project } from './project.js';
 import { describeSchema } from './schema.js';
 import { describeService } from './services.js';
 import { adviceOf, outcomeOf } from './trial/advice.js';
-import { works, type Replay } from './trial/evidence.js';
+import { seesNoData, works, type Replay } from './trial/evidence.js';
 import type { Trial } from './trial/rounds.js';
 import { KINDS } from './variables.js';
 
@@ -75,7 +75,10 @@ export function reportTrial(project: Project, { guess, evidence, corrections, ru
 function isUseless(replay: Replay | undefined): boolean {
   return (
     replay !== undefined &&
-    (replay.problem !== undefined || replay.routes.isTooFew || (replay.sent > 0 && replay.succeeded === 0))
+    (replay.problem !== undefined ||
+      replay.routes.isTooFew ||
+      seesNoData(replay) ||
+      (replay.sent > 0 && replay.succeeded === 0))
   );
 }
 
@@ -109,6 +112,7 @@ export function trialLines(
     ...(advice.length === 0
       ? []
       : [`${result === 'works' ? 'Check' : 'Correct'} this in ${system}:`, ...indented(advice)]),
+    ...(result === 'fails' ? ['After your edit, `wavetank init --retry` goes on from it.'] : []),
   ];
 }
 

@@ -6,6 +6,7 @@ import { REQUESTS_FILE } from '../../../simulator/requests/format.js';
 import { usesNext } from './next-build.js';
 import { fieldsOf } from './packages.js';
 import type { Project } from './project.js';
+import type { TestCommand } from './recording/record.js';
 import { testedBefore, withinLimits, type Requests } from './request-files.js';
 
 export interface RequestFlags {
@@ -17,6 +18,9 @@ export interface RequestFlags {
   readonly variable?: Readonly<Record<string, string>>;
   readonly host?: string;
 }
+
+/** @param usual the answer that Enter gives. */
+type Ask = (question: string, usual?: boolean) => Promise<boolean>;
 
 const SCRIPTS = /^test(?:[:-](?:integration|int|api|e2e))?$/;
 /** Matches test scripts that send no HTTP requests from Node: browser tests, and the placeholder that `npm init` writes. */
@@ -39,7 +43,7 @@ export function testCommandsOf({ manifest, tool }: Project): readonly string[] {
 export async function gatherRequests(
   project: Project,
   flags: RequestFlags,
-  ask: ((question: string) => Promise<boolean>) | undefined,
+  ask: Ask | undefined,
 ): Promise<Requests | undefined> {
   const { from, host, variable: variables } = flags;
   if (from !== undefined) {
@@ -53,7 +57,7 @@ export async function gatherRequests(
   }
   const commands = flags.testCommand === undefined ? testCommandsOf(project) : [flags.testCommand];
   if (asksToRecord(flags)) {
-    if (commands.length > 0) return record(project, commands, flags);
+    if (commands.length > 0) return record(project, await allowed(commands, flags, ask), flags);
     throw new Error(
       'package.json has no script "test". Name the command with --test-command, or give requests with --from FILE',
     );
@@ -65,25 +69,46 @@ export async function gatherRequests(
     ...(usesNext(project) ? ['Afterwards it runs `next build`.'] : []),
     'Record the tests?',
   ];
-  return (await ask?.(question.join('\n'))) === true ? record(project, commands, flags) : undefined;
+  return (await ask?.(question.join('\n'))) === true
+    ? record(project, await allowed(commands, flags, ask), flags)
+    : undefined;
+}
+
+/** The user expects the script "test", or the command of --test-command. Any other needs a yes, or else is confined. */
+async function allowed(
+  commands: readonly string[],
+  { testCommand }: RequestFlags,
+  ask: Ask | undefined,
+): Promise<readonly TestCommand[]> {
+  const chosen: TestCommand[] = [];
+  for (const command of commands) {
+    const isExpected = command === testCommand || command.endsWith(' test');
+    if (
+      isExpected ||
+      ask === undefined ||
+      (await ask(`Run \`${command}\`? Check that it is aimed at no deployed server.`, false))
+    )
+      chosen.push({ command, isConfined: !isExpected && ask === undefined });
+  }
+  return chosen;
 }
 
 export function asksToRecord({ record: isAsked, testCommand, serve, table }: RequestFlags): boolean {
   return isAsked === true || (testCommand ?? serve ?? table) !== undefined;
 }
 
-/** Enter means yes. The end of the input means no. */
-export async function askOnTerminal(question: string): Promise<boolean> {
+/** The end of the input means no. */
+export async function askOnTerminal(question: string, usual = true): Promise<boolean> {
   const terminal = createInterface({ input: process.stdin, output: process.stderr, terminal: false });
   const ended = new Promise<string>((resolve) => terminal.once('close', () => resolve('no')));
-  const answer = await Promise.race([terminal.question(`${question} [Y/n] `), ended]);
+  const answer = await Promise.race([terminal.question(`${question} ${usual ? '[Y/n]' : '[y/N]'} `), ended]);
   terminal.close();
-  return /^(?:y|yes)?$/i.test(answer.trim());
+  return answer.trim() === '' ? usual : /^y(?:es)?$/i.test(answer.trim());
 }
 
 async function record(
   project: Project,
-  commands: readonly string[],
+  commands: readonly TestCommand[],
   { serve, table = [] }: RequestFlags,
 ): Promise<Requests> {
   const recorder = await import('./recording/record.js');

@@ -76,22 +76,15 @@ export function schemasOf(project: Project): readonly Schema[] {
     commands.flatMap(([command, source]) => {
       const start = typeof command === 'string' ? readStart(command, scripts) : undefined;
       if (start === undefined || WRITES_SQL.test(start.entry ?? '')) return [];
-      const cwd = resolve(folder, ...start.leftOut.flatMap((each) => /^cd (.+)/.exec(each)?.[1] ?? []));
-      const file = entryFile(start.isCommand ? folder : cwd, manifest, start);
-      const from = (name: string): string => localPath(project, resolve(cwd, name));
-      const loading = loadingOf(project, {
-        ...start,
-        envFiles: start.envFiles.map(from),
-        preload: start.preload.map((name) => (name.startsWith('.') ? from(name) : name)),
-      });
-      return file === undefined || !existsSync(cwd)
+      const file = entryFile(folder, manifest, start);
+      return file === undefined
         ? []
         : {
             type: 'program',
             entry: localPath(project, file),
             argv: start.argv,
             source,
-            loading: { ...loading, ...(cwd !== folder && { cwd: localPath(project, cwd) }) },
+            loading: loadingOf(project, start),
           };
     });
   const named = [

@@ -29,6 +29,16 @@ const CLIENTS: Readonly<Record<Kind, RegExp>> = {
 /** Queue libraries whose Lua scripts need more than the Redis model supports. */
 const QUEUES = /^(bull|bullmq|bee-queue)$/;
 const UNMODELLED = /^(mysql2?|mongodb|mongoose|amqplib|kafkajs|nats)$/;
+const OTHER_DATABASES = {
+  SQLite: /^(?:(?:better-)?sqlite3?|@libsql\/client)$/,
+  MongoDB: /^mongo(?:db|ose)$/,
+  MySQL: /^(?:mysql2?|mariadb)$/,
+  'SQL Server': /^(?:mssql|sqlserver)$/,
+};
+
+export const WITHOUT_COMPARISON =
+  'The comparison reads only Postgres, Valkey and Redis. With data in files or SQLite, the seeds still find crashes and hangs, and check your own `always`. Another server needs a model as a host';
+
 /** The names of host variables that identify the kind of server unambiguously. */
 const HOSTS: Readonly<Record<Kind, RegExp>> = {
   postgres: /(^|_)(POSTGRES(QL)?|PG)_?HOST$/,
@@ -114,18 +124,20 @@ export function describeService({ maker, host, why, env }: Service): string {
   return `${what} on the host "${host}", for ${why}, in ${Object.keys(env).join(', ')}`;
 }
 
+/** Names the databases of a project without Postgres that cannot be compared. */
+export function otherDatabasesOf({ manifest, settings }: Project): readonly string[] {
+  const names = [...dependenciesOf(manifest), ...(settings.match(/(?<=\bprovider *= *")\w+/g) ?? [])];
+  if (names.some((name) => CLIENTS.postgres.test(name) || name === 'postgresql')) return [];
+  return Object.entries(OTHER_DATABASES).flatMap(([database, client]) =>
+    names.some((name) => client.test(name)) ? database : [],
+  );
+}
+
 export function notesOnServices({ manifest }: Project): readonly string[] {
-  const dependencies = dependenciesOf(manifest);
-  return [
-    ...(dependencies.includes('@prisma/client') &&
-    !dependencies.some((name) => name.startsWith('@prisma/adapter-'))
-      ? ["Prisma's native engine cannot run: use a driver adapter, such as @prisma/adapter-pg"]
-      : []),
-    ...dependencies
-      .filter((name) => UNMODELLED.test(name))
-      .map(
-        (name) =>
-          `${name} reaches no real server: if the service uses it, add a model as a host, or use \`replace\``,
-      ),
-  ];
+  return dependenciesOf(manifest)
+    .filter((name) => UNMODELLED.test(name))
+    .map(
+      (name) =>
+        `${name} reaches no real server: if the service uses it, add a model as a host, or use \`replace\``,
+    );
 }

@@ -17,6 +17,8 @@ export interface Library {
   readonly folder: string;
   /** The feature that needs the library, for error messages. */
   readonly user: string;
+  /** Whether it is a program with a `main`. */
+  readonly isProgram?: boolean;
 }
 
 const PRELOAD: Library = { folder: 'databases/preload', user: 'a real database' };
@@ -45,7 +47,15 @@ export function libraryFile(library: Library = PRELOAD): string {
 function compile(library: Library, file: string): void {
   const [compiler = 'cc', ...own] = (process.env['CC']?.trim() || 'cc').split(/\s+/);
   const sources = librarySources(library).filter((source) => source.endsWith('.c'));
-  const words = [...own, ...COMPILER_FLAGS, '-o', file, ...sources, '-ldl', '-lrt'];
+  const words = [
+    ...own,
+    ...(library.isProgram === true ? [] : COMPILER_FLAGS),
+    '-o',
+    file,
+    ...sources,
+    '-ldl',
+    '-lrt',
+  ];
   const { error, status, stderr } = spawnSync(compiler, words, {
     encoding: 'utf8',
     timeout: COMPILE_LIMIT_MS,

@@ -10,6 +10,7 @@ import { readLogin } from '../../comparison/login.js';
 import { isPrefix, withPrefix } from '../../comparison/prefix.js';
 import { RECORDED, requestsOfSeed } from '../../comparison/recorded-load.js';
 import { DEFAULT_TRIALS, MAX_KEYS, type ComparisonOptions, type Target } from '../../comparison/settings.js';
+import { withMockHeaders } from '../../requests/mocks.js';
 import { readRequestFile } from '../../requests/read.js';
 import { realPathOf } from '../loading-options.js';
 import { codeAt, type Bundle } from '../loader/code.js';
@@ -104,6 +105,7 @@ type Settled = Omit<HttpClientsOptions, 'login'> &
   Pick<ClientsPlan, 'waitsForStart'> &
   Pick<ComparisonOptions, 'recording' | 'login'>;
 
+const givenOptions = new WeakMap<object, HttpClientsOptions>();
 const optionsOf = new WeakMap<Bundle, Settled>();
 
 /**
@@ -133,8 +135,13 @@ function clientsHost(options: HttpClientsOptions, waitsForStart: boolean): Progr
       ? undefined
       : withPrefix(readRequestFile(realPathOf(options.recorded)), options.prefix);
   const login = options.login === undefined ? undefined : readLogin(options.login);
+  givenOptions.set(code, options);
   optionsOf.set(code, { ...options, waitsForStart, recording, login });
   return programOf(code, { faults: options.faults ?? ['network'] });
+}
+
+export function clientOptionsOf({ bundle }: Program): HttpClientsOptions | undefined {
+  return givenOptions.get(bundle);
 }
 
 /** The plan of the HTTP clients among the programs; undefined if no host has `httpClients`. @throws TypeError */
@@ -162,7 +169,9 @@ export function clientsAmong(
     return { node: names.indexOf(hostname) + 1, origin, prefix: pathname.replace(/\/$/, '') };
   });
   const { clients = 3, retries = 0, timeoutMs = 2 * paceMs, setup = {}, requests, final = {} } = options;
-  const { recording, login, notReplayed, compare, ignore = [] } = options;
+  const { login, notReplayed, compare, ignore = [] } = options;
+  const stubs = Object.values(processes).flatMap((each) => each.options.recordedStubs ?? []);
+  const recording = options.recording && withMockHeaders(options.recording, stubs);
   const replayed = requests === undefined ? recording : undefined;
   const named = {
     setup: Object.entries(setup),
@@ -208,6 +217,7 @@ export function clientsAmong(
       ],
       ignore,
       isStrict: options.strict === true,
+      isBrief: !waitsForStart,
       trials: (typeof compare === 'object' ? compare.trials : undefined) ?? DEFAULT_TRIALS,
       maxKeys: MAX_KEYS,
     },

@@ -22,6 +22,20 @@ interface Attempt {
 
 const NEEDS_LINUX = 'Addons run only on Linux: run the simulation in a container, or in WSL on Windows.';
 
+/** These addons only measure the real process. */
+const TELEMETRY =
+  /^(?:@sentry(?:-internal)?\/.*|@(?:datadog|newrelic)\/native-metrics|(?:@datadog\/)?pprof|(?:gc|event-loop)-stats)$/;
+
+/** Each member is a function or class that does nothing. */
+function emptyAddon(): object {
+  return new Proxy(
+    {},
+    {
+      get: (_, name) => (name === 'then' || name === '__esModule' ? undefined : function nothing(): void {}),
+    },
+  );
+}
+
 export class Addons {
   /** The files of packages that are being evaluated, outermost first. */
   readonly #evaluating: string[] = [];
@@ -40,6 +54,13 @@ export class Addons {
       const cause = `Its package seemed to have a fallback. To load the addon, name its file in the option \`preload\`.`;
       this.#tried ??= { addon, cause };
       throw codedError('ERR_DLOPEN_FAILED', `${addon} is not simulated`);
+    }
+    if (TELEMETRY.test(owner ?? '')) {
+      module.exports = emptyAddon();
+      return this.process.notify({
+        type: 'Warning',
+        text: `${owner} only does telemetry, so its addon is an empty stand-in.`,
+      });
     }
     const failed = this.#load(module, path, addon, owner);
     if (failed === undefined) {

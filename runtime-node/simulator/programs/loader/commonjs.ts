@@ -38,6 +38,7 @@ export function createModuleClass(loader: Registry): ModuleClass {
     load(filename) {
       this.filename = filename;
       (Module._extensions[posix.extname(filename)] ?? Module._extensions['.js'])?.(this, filename);
+      loader.mocks?.patch(filename, () => this.exports);
       this.loaded = true;
     },
     _compile(text, filename) {

@@ -54,7 +54,7 @@ export class EsModule implements Importable {
 
   binding(name: string): Binding | undefined {
     const known = this.#declared(name);
-    if (known !== undefined) return known;
+    if (known !== undefined) return this.context.loader.mocks?.binding(this.path, name, known) ?? known;
     const { common } = this;
     if (common !== undefined && this.shape.exports.size + this.shape.stars.length === 0)
       return () => (name === 'default' ? common.exports : (common.exports as Record<string, unknown>)[name]);
@@ -102,8 +102,11 @@ export class EsModule implements Importable {
     let pending: Promise<unknown> | undefined;
     this.#outcome = () => pending;
     const run = (): Promise<unknown> | undefined => {
-      const step = this.context.loader.addons.around(this.path, () => this.#body.next());
-      return this.source.unit.hasTopLevelAwait ? (step as Promise<unknown>) : undefined;
+      const { addons, mocks } = this.context.loader;
+      const step = addons.around(this.path, () => this.#body.next());
+      const patch = (): undefined => void mocks?.patch(this.path, () => this.namespace());
+      if (!this.source.unit.hasTopLevelAwait) return patch();
+      return mocks === undefined ? (step as Promise<unknown>) : (step as Promise<unknown>).then(patch);
     };
     try {
       const waits = this.#evaluateDependencies();

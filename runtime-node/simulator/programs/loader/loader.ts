@@ -8,7 +8,8 @@ import { Addons } from './addons.js';
 import { createModuleClass } from './commonjs.js';
 import { EsModules } from './es-modules.js';
 import { codedError } from './names.js';
-import type { CommonModule, ModuleClass, Registry } from './registry.js';
+import { swapPrismaEngine } from './prisma.js';
+import type { CommonModule, Mocks, ModuleClass, Registry } from './registry.js';
 import type { Source, Sources } from './sources.js';
 
 export const loaders: WeakMap<Process, Loader> = new WeakMap();
@@ -36,6 +37,7 @@ export class Loader implements Registry {
   readonly loaded = new Map<string, Source>();
   main = '';
   mainModule: CommonModule | undefined;
+  mocks: Mocks | undefined;
   #mainText: string | undefined;
   readonly #replacements: readonly (readonly [string, string])[];
 
@@ -123,6 +125,7 @@ export class Loader implements Registry {
 
   sourceOf(path: string, text: string = this.textOf(path)): Source {
     const source = this.sources.sourceOf(path, text, path.startsWith('data:') ? 'module' : undefined);
+    if (!this.loaded.has(path)) swapPrismaEngine(this, path, text);
     this.loaded.set(path, source);
     return source;
   }

@@ -18,12 +18,20 @@ export interface Registry {
   /** The path of the entry file. */
   readonly main: string;
   mainModule: CommonModule | undefined;
+  readonly mocks: Mocks | undefined;
   builtin(name: string): unknown;
   find: Sources['resolve'];
   resolve(specifier: string, parent: string, condition: Condition): string;
   textOf(path: string): string;
   sourceOf(path: string, text?: string): Source;
   isEsModule(path: string): boolean;
+}
+
+export interface Mocks {
+  /** Puts the recorded stubs into the exports of a file that has run. */
+  patch(path: string, exports: () => unknown): void;
+  /** The same for a function that an ES module exports, which cannot be assigned. */
+  binding(path: string, name: string, original: () => unknown): () => unknown;
 }
 
 export interface CommonModule {

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServiceRequest } from '../../../../sim/processes/outside-services.js';
 import { textOfBody } from '../http/body-text.js';
 import { ANSWERS_FILE, problemWithAnswer, type ServiceAnswer } from './answers.js';
+import { ANSWERS_HEADER, OWN_ANSWERS_FILE } from './mock-headers.js';
 import { matchRoute, parseRoute, type Route } from './routes.js';
 import { createServing, MAX_BYTES, notify, ports } from './serving.js';
 
@@ -49,7 +50,7 @@ function dispatch(incoming: IncomingMessage, bytes: Buffer, response: ServerResp
     return fail(
       `httpService got ${method} ${path}, but its \`answers\` have only ${routes.map(({ key }) => key).join(', ')}. Add '${method} ${path}', or '*' for all other requests.`,
     );
-  const headers = Object.fromEntries(
+  const { [ANSWERS_HEADER]: key, ...headers } = Object.fromEntries(
     Object.entries(incoming.headers).map(([name, value = '']) => [name, [value].flat().join(', ')]),
   );
   void serve({
@@ -67,11 +68,23 @@ function dispatch(incoming: IncomingMessage, bytes: Buffer, response: ServerResp
         body: bodyOf(bytes, headers),
       };
       notify({ type: 'ServiceRequestReceived', request: structuredClone(request) });
-      const answer = await answerOf(found.answer, request);
+      const answer = recordedAnswer(key, request) ?? (await answerOf(found.answer, request));
       if (answer.delayMs !== undefined) await sleep(answer.delayMs);
       return () => send(response, answer);
     },
   });
+}
+
+/** The answer that the test of the causing request gave. */
+function recordedAnswer(
+  key: string | undefined,
+  { method, path }: ServiceRequest,
+): ServiceAnswer | undefined {
+  if (key === undefined) return undefined;
+  const all = require(OWN_ANSWERS_FILE) as Readonly<
+    Record<string, readonly (ServiceAnswer & { readonly route: string })[]>
+  >;
+  return all[key]?.find(({ route }) => matchRoute(parseRoute(route) as Route, method, path) !== undefined);
 }
 
 async function answerOf(answerer: Answerer, request: ServiceRequest): Promise<ServiceAnswer> {

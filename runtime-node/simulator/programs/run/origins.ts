@@ -33,7 +33,8 @@ const FRAMES = { searched: 60, told: 3 };
 const START_MS = 5_000;
 const MAX_SETTLED = 1_000;
 const NOWHERE: Context = { sites: [], trigger: undefined, way: 'event' };
-const DIRECT = new Set(['PROMISE', 'TickObject', 'Immediate']);
+/** The resources that continue the code that made them. Prisma makes one for each query, and enters it at once. */
+const DIRECT = new Set(['PROMISE', 'TickObject', 'Immediate', 'prisma-client-request']);
 const WITH_CAUSE = new Set([
   'Log',
   'Fact',
@@ -46,8 +47,9 @@ const WITH_CAUSE = new Set([
   'ServiceRequestReceived',
   'ServiceFaultInjected',
 ]);
-/** Files that are not the user's code. Wavetank's `note` is listed too, because a linked Wavetank is outside `node_modules`. */
-const NOT_OF_USER = /\/node_modules\/|\/runtime-node\/facts\/[\w-]+\.[jt]s$/;
+/** Files that are not the user's code. Wavetank's own are listed too, because a linked Wavetank is outside `node_modules`. */
+const NOT_OF_USER =
+  /\/node_modules\/|\/runtime-node\/(?:facts|libraries|simulator\/programs\/(?:loader|prisma))\/[\w-]+\.[jt]s$/;
 const HTTP_REQUEST = /^[A-Z]+ \S+ HTTP\/1\.[01]\r\n/;
 const { captureStackTrace } = Error;
 const { defineProperty, getOwnPropertyDescriptor } = Reflect;

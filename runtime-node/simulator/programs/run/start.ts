@@ -8,6 +8,7 @@ import type { Code } from '../loader/code.js';
 import { Context } from '../loader/context.js';
 import { HOOKS } from '../loader/hooks.js';
 import { Loader, loaders, type ThreadStart } from '../loader/loader.js';
+import { mocksOf } from '../loader/mocks.js';
 import { sourcesOf } from '../loader/sources.js';
 import { applyStubs } from '../loader/stubs.js';
 import { createGlobals, type Invocation } from '../node/globals.js';
@@ -21,6 +22,10 @@ export interface StartSettings extends Invocation {
   /** The replacements for modules, by name. Here and in `preload`, files are given by their real paths. */
   readonly replace: Readonly<Record<string, string>>;
   readonly preload: readonly string[];
+  /** The file of each stub that recorded requests replay, by its name. */
+  readonly recordedStubs?: Readonly<Record<string, string>>;
+  /** The hosts that have answers for single recorded requests. */
+  readonly mockedHosts?: readonly string[];
   readonly envFiles?: readonly string[];
 }
 
@@ -50,6 +55,7 @@ export function startProgram(
   showRealArchitecture(loader);
   settings.prepare?.(require);
   applyStubs(loader, settings.stubs);
+  loader.mocks = mocksOf(loader, settings.recordedStubs, settings.mockedHosts);
   let pending: Promise<unknown> | undefined;
   const next = (step: () => typeof pending): unknown =>
     (pending = pending === undefined ? step() : pending.then(step));

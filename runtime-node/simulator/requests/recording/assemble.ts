@@ -4,7 +4,7 @@ import { relative, resolve } from 'node:path';
 import { many } from '../../../../sim/story/rows.js';
 import { isRefusal, redirectOf } from '../../comparison/replay.js';
 import { decoded, linkedRequests, type Exchange } from '../exchanges.js';
-import { MAX_BODY_BYTES, type Line, type RequestLine } from '../format.js';
+import { MAX_BODY_BYTES, type Line, type RequestLine, type StubResult } from '../format.js';
 import { parsed } from '../links.js';
 import { listed } from '../text.js';
 import { tablesOfCode } from './code-tables.js';
@@ -15,6 +15,7 @@ import {
   MAX_TABLE_ROWS,
   MIGRATIONS,
   type AnswerEvent,
+  type CallEvent,
   type DatabaseEvent,
   type Event,
   type Problem,
@@ -49,6 +50,8 @@ interface Seen {
   wrote: boolean | undefined;
   /** The tables that it has certainly written. */
   readonly targets: Set<string>;
+  readonly calls: CallEvent[];
+  readonly stubs: Record<string, StubResult>;
 }
 
 type Answered = Seen & { readonly answer: AnswerEvent };
@@ -82,7 +85,7 @@ export function assemble(
     .filter(({ problem, subject }) => (problem !== 'large' && problem !== 'hidden') || used.has(subject));
   const subjects = (kind: string): readonly string[] =>
     [...new Set(problems.filter(({ problem }) => problem === kind).map(({ subject }) => subject))].sort();
-  const seen = threads.map(requestsOf);
+  const seen = threads.map((thread) => requestsOf(folder, thread));
   const answered = seen.map((all) => all.filter((each): each is Answered => each.answer !== undefined));
   const ofService = serviceRequests(answered);
   const byFile = new Map<string, Answered[]>();
@@ -113,6 +116,7 @@ export function assemble(
   );
   const names = new Set([...used].map((key) => key.slice(key.indexOf('.') + 1)));
   const mustRepeat = (table: string): boolean => names.has(table) && !aside.has(table);
+  const outside = outsideOf(threads, new Set([...ofService].map(({ request }) => request.port)));
   const changeTo = tableChanges();
   const lines = [...byFile.keys()].sort().flatMap((key): Line[] => {
     const all = byFile.get(key) ?? [];
@@ -124,16 +128,18 @@ export function assemble(
           .replace(/^(?:.*node_modules.*)?$/, 'tests'),
       },
       ...all.flatMap((each, place) => {
+        const answers = outside.answersTo(each.calls);
         const request = {
           ...withHost(requests[place] as RequestLine, each.request),
           ...effectsOf(each, usesPostgres, mustRepeat),
+          ...(answers.length > 0 && { answers }),
+          ...(Object.keys(each.stubs).length > 0 && { stubs: each.stubs }),
         };
         const tables = tablesBefore.get(each);
         return tables === undefined ? [request] : [{ tables: changeTo(tables) }, request];
       }),
     ];
   });
-  const outside = outsideOf(threads, new Set([...ofService].map(({ request }) => request.port)));
   const leftOut = (all: readonly Answered[], why: string): readonly string[] =>
     all.length === 0 ? [] : [`left out ${many(all.length, 'request')} ${why}: ${listed(all.map(labelOf))}`];
   const notes = [
@@ -176,7 +182,7 @@ export function assemble(
       };
 }
 
-function requestsOf(events: readonly Event[]): readonly Seen[] {
+function requestsOf(folder: string, events: readonly Event[]): readonly Seen[] {
   const requests = new Map<number, Seen>();
   const states = new Map<string, TableState>();
   const traced = new Set(
@@ -190,8 +196,18 @@ function requestsOf(events: readonly Event[]): readonly Seen[] {
     const seen = 'id' in event ? requests.get(event.id) : undefined;
     if (event.type === 'variables') variables = event.values;
     else if (event.type === 'request')
-      requests.set(event.id, { request: event, variables, wrote: false, targets: new Set() });
+      requests.set(event.id, {
+        request: event,
+        variables,
+        wrote: false,
+        targets: new Set(),
+        calls: [],
+        stubs: {},
+      });
     else if (event.type === 'database') database = event;
+    else if (event.type === 'call') requests.get(event.cause ?? 0)?.calls.push(event);
+    else if (event.type === 'stub' && seen !== undefined)
+      seen.stubs[`./${relative(folder, event.file).replaceAll('\\', '/')}#${event.keys}`] = event.result;
     else if (event.type === 'wrote')
       for (const each of event.ids.flatMap((id) => requests.get(id) ?? [])) {
         const isCertain = event.ids.length === 1 && (event.isTraced || !keepsContext(each.request.id));

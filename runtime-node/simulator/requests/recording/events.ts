@@ -1,7 +1,7 @@
 /** The events that the processes of a test run write while they are recorded. Each thread appends JSON lines to its own file. */
 
 import { createHash } from 'node:crypto';
-import type { TestedDatabase } from '../format.js';
+import type { StubResult, TestedDatabase } from '../format.js';
 import type { Definition } from './usage.js';
 
 export type Variables = Readonly<Record<string, string>>;
@@ -56,6 +56,8 @@ export interface CallEvent {
   readonly url: string;
   /** Whether this thread was serving a request at the time, so that the call may come from the service and not from a test. */
   readonly isInside: boolean;
+  /** The request that has caused it. */
+  readonly cause?: number | undefined;
   /** Each call is written without this, and again with it if the answer may have come from a mock. */
   readonly answer?: Pick<AnswerEvent, 'status' | 'headers' | 'base64'>;
 }
@@ -79,7 +81,7 @@ export interface Surroundings {
     readonly rights: string;
     readonly memberOf: readonly string[];
   }[];
-  /** The settings of the database and the role, as `name=value`. A later one takes precedence. */
+  /** The settings of the server, the database and the role, as `name=value`. A later one takes precedence. */
   readonly settings: readonly string[];
   /** The materialized views that have data, as names for SQL. */
   readonly materialized: readonly string[];
@@ -89,6 +91,8 @@ export interface DumpEvent extends Surroundings {
   readonly type: 'dump';
   readonly schema: string;
   readonly sql: string;
+  /** The result of `outlineFor`. */
+  readonly outline?: Variables;
   /** The version of the tests' Postgres. */
   readonly major: number;
 }
@@ -107,6 +111,14 @@ export type Event =
     }
   | RequestEvent
   | CallEvent
+  /** A stub was called while this request was open. `keys` lead to it from the exports of the file. */
+  | {
+      readonly type: 'stub';
+      readonly id: number;
+      readonly file: string;
+      readonly keys: string;
+      readonly result: StubResult;
+    }
   /** A DNS lookup of this host has succeeded, so its calls were answered by a real server and not by a mock. */
   | { readonly type: 'lookup'; readonly host: string }
   /** A later answer to the same request replaces an earlier one. */
@@ -135,6 +147,8 @@ export interface Setup {
   readonly shell: readonly string[];
   readonly dumpTool?: DumpTool | undefined;
   readonly hasPglite: boolean;
+  /** The folder of a `@prisma/client` whose engine is swapped, and the file that stands in. */
+  readonly prisma?: Readonly<Record<'client' | 'engine', string>>;
   /** The tables to record although no request may use them. */
   readonly tables: readonly string[];
 }

@@ -12,6 +12,8 @@ import { FIRST_FREE_PORT, LOCAL_HOST, type CallEvent, type Event, type Variables
 
 export interface Outside {
   readonly lines: readonly OutsideLine[];
+  /** The answers to the calls of one request that differ from those lines. */
+  readonly answersTo: (calls: readonly CallEvent[]) => readonly OutsideLine[];
   /** The environment variables that held the addresses of mock servers, with the simulated hosts' addresses as their new values. */
   readonly addresses: Variables;
   /** The servers on this computer that the tests have called, but that were not recorded. */
@@ -43,7 +45,7 @@ export function outsideOf(
   ]);
   const [unrecorded, lost] = [new Set<string>(), new Set<string>()];
   const addresses: Record<string, string> = {};
-  const lines: OutsideLine[] = [];
+  const lines = new Map<CallEvent, OutsideLine>();
   let variables: Variables = {};
 
   /**
@@ -78,13 +80,25 @@ export function outsideOf(
         : isMocked
           ? { outside: hostname, ...(given !== '' && { port }) }
           : undefined);
-    if (answer !== undefined && place !== undefined) lines.push({ ...place, ...answer });
+    if (answer !== undefined && place !== undefined) lines.set(event, { ...place, ...answer });
     else if (answer !== undefined) lost.add(isLocal ? 'a mock server whose address is in no variable' : host);
   }
-  const hosts = [...new Set(lines.map(({ outside }) => outside))].sort();
+  const hosts = [...new Set([...lines.values()].map(({ outside }) => outside))].sort();
   const others = [...lost, ...hosts.splice(MAX_ANSWERS.hosts)];
+  const chosen = (all: readonly OutsideLine[]): readonly OutsideLine[] =>
+    hosts.flatMap((host) => routesOf(all.filter(({ outside }) => outside === host)));
+  const usual = chosen([...lines.values()]);
+  const usualTexts = new Set(usual.map((line) => JSON.stringify(line)));
   return {
-    lines: hosts.flatMap((host) => routesOf(lines.filter(({ outside }) => outside === host))),
+    lines: usual,
+    answersTo(calls) {
+      const own = chosen(calls.flatMap((call) => lines.get(call) ?? []));
+      const unusual = own
+        .filter((line) => !usualTexts.has(JSON.stringify(line)))
+        .map(({ route }) => withoutIds(route));
+      // A route with an id would hide the usual answers for single ids.
+      return own.filter(({ route }) => unusual.includes(withoutIds(route)));
+    },
     addresses,
     unrecorded: [...unrecorded].sort(),
     notes:

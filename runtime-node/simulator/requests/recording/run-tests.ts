@@ -42,6 +42,7 @@ const SERVICE = { pollMs: 100, startMinutes: 5 };
  * The output of the tests goes to `output`. Ctrl-C ends them, and keeps what was recorded.
  *
  * @param serve a command that starts the service, for tests that expect it to run.
+ * @param prisma the folder of a `@prisma/client` whose engine is swapped.
  */
 export async function runTests(
   folder: string,
@@ -49,6 +50,7 @@ export async function runTests(
   output: 'ignore' | number = 2,
   serve?: string,
   tables: readonly string[] = [],
+  prisma?: string,
 ): Promise<TestRun> {
   const place = mkdtempSync(join(tmpdir(), 'wavetank-recording-'));
   let service: ChildProcess | undefined;
@@ -64,7 +66,7 @@ export async function runTests(
   };
   process.on('SIGINT', keepGoing).once('SIGTERM', stop).once('SIGHUP', stop);
   try {
-    const options = { cwd: folder, env: await install(place, folder, tables), shell: true };
+    const options = { cwd: folder, env: await install(place, folder, tables, prisma), shell: true };
     if (serve !== undefined) {
       // The service gets its own process group, so that `end` also reaches the processes that its shell has started.
       service = spawn(serve, {
@@ -111,14 +113,24 @@ function end(service: ChildProcess | undefined): void {
 }
 
 /** Returns the variables for the tests. */
-async function install(place: string, folder: string, tables: readonly string[]): Promise<NodeJS.ProcessEnv> {
+async function install(
+  place: string,
+  folder: string,
+  tables: readonly string[],
+  prisma: string | undefined,
+): Promise<NodeJS.ProcessEnv> {
   const [preload, bin] = [join(place, 'preload.cjs'), join(place, BIN_FOLDER)];
   const { build } = await import('esbuild');
   // The recorder is bundled into one CommonJS file. That loads before any of the project's loaders, and does not change how Node
   // starts the main file.
   await build({
-    entryPoints: [join(HERE, `../preload/main${extname(HERE)}`)],
-    outfile: preload,
+    entryPoints: {
+      preload: join(HERE, `../preload/main${extname(HERE)}`),
+      ...(prisma !== undefined && { engine: join(HERE, `../../../programs/prisma/engine${extname(HERE)}`) }),
+    },
+    outdir: place,
+    outExtension: { '.js': '.cjs' },
+    define: { 'import.meta.url': '__filename' },
     bundle: true,
     platform: 'node',
     target: 'node20',
@@ -128,6 +140,7 @@ async function install(place: string, folder: string, tables: readonly string[])
     shell: Object.entries(process.env).map(([name, value]) => digestOf(name, value)),
     tables,
     dumpTool: findDumpTool(),
+    ...(prisma !== undefined && { prisma: { client: prisma, engine: join(place, 'engine.cjs') } }),
     hasPglite: ['', '.pnpm/node_modules/'].some(
       (parent) => installedAt(folder, `${parent}@electric-sql/pglite`) !== undefined,
     ),

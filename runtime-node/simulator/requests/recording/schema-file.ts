@@ -6,7 +6,7 @@ import { hider, type PrivateValues } from '../private-values.js';
 import { sealed, UNEDITED } from '../seal.js';
 import { listed } from '../text.js';
 import type { RecordedDatabase } from './database.js';
-import { MIGRATIONS, type DumpEvent } from './events.js';
+import { MIGRATIONS, type DumpEvent, type Variables } from './events.js';
 import { rowOf } from './rows.js';
 import type { TableState } from './table-lines.js';
 import { Definitions } from './usage.js';
@@ -58,6 +58,18 @@ export class CopiedSchema {
     ]);
     const hide = hider(this.privateValues, (value) => names.has(value) || isCommon(value), withheld);
     return sealed(hide(schemaText(recorded, dump, this.tables(startTables))));
+  }
+
+  /** How a simulated database differs from that of the tests. @param outline its result of `outlineFor`. */
+  differences(outline: Variables): readonly string[] {
+    const { outline: tested = outline } = this.dump;
+    return Object.keys({ ...tested, ...outline })
+      .filter((name) => tested[name] !== outline[name])
+      .sort()
+      .map(
+        (name) =>
+          `${name}: ${tested[name] ?? 'none'} in the tests, but ${outline[name] ?? 'none'} in the simulator`,
+      );
   }
 
   notes(startTables: readonly string[]): readonly string[] {
@@ -112,10 +124,16 @@ function settingSql(setting: string): string {
   return `ALTER DATABASE ${DATABASE} SET ${identifier(name)} = ${sql}`;
 }
 
+/** A carriage return is escaped, because the reader of the file and git change line ends. */
+function valueOf(value: string | null = null): string {
+  if (value === null) return 'NULL';
+  return value.includes('\r') ? literal(value).replace(/^'/, "E'").replaceAll('\r', '\\r') : literal(value);
+}
+
 function insertsOf(key: string, { columns, rows }: TableState): readonly string[] {
   const table = (key.includes('.') ? key.split(/\.(.*)/s, 2) : ['public', key]).map(identifier).join('.');
   const parsed = rows.map((record) => rowOf(columns, record));
-  const valueOf = (value: string | null = null): string => (value === null ? 'NULL' : literal(value));
+
   const values = parsed.map((row) => `\n  (${columns.map((column) => valueOf(row[column])).join(', ')})`);
   const numbers = columns.filter((column) =>
     parsed.every((row) => /^[1-9]\d{0,17}$/.test(row[column] ?? '')),

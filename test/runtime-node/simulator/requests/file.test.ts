@@ -76,7 +76,7 @@ it.each([
 });
 
 it('a file has a known version, and bounded requests', () => {
-  expect(() => requestsOf('{"wavetank":"requests","version":3}')).toThrow('f:1: the version is 3');
+  expect(() => requestsOf('{"wavetank":"requests","version":4}')).toThrow('f:1: the version is 4');
   expect(() => requestsOf('{\n"log": {}\n}')).toThrow(/^f:1: the first line must be .*--from/);
   expect(() => requestsOf(HEADER)).toThrow('f: the file has no request');
   expect(() => written([{ path: '/', body: 'x'.repeat(MAX_BODY_BYTES + 1) }])).toThrow('larger than 1 MiB');

@@ -354,9 +354,92 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/outside/init-as-tested.test.ts': [
     bug(
+      'answers-of-another-test',
+      'all requests get the first answer of a mock',
+      edit('runtime-node/simulator/requests/recording/assemble.ts', 'answers.length > 0', 'false'),
+    ),
+    bug(
+      'login-stub-unused',
+      'a stubbed login is not replayed',
+      edit('runtime-node/cli/sim/init/trial/corrections.ts', 'TRIED_STUBS = 3', 'TRIED_STUBS = 0'),
+    ),
+    bug(
+      'server-isolation-lost',
+      "the settings of the tests' server are not copied",
+      edit('runtime-node/simulator/requests/recording/preload/catalog.ts', 'reset_val <> boot_val', 'false'),
+    ),
+    bug(
+      'no-start-invalid',
+      'a service that does not start is invalid',
+      edit('runtime-node/simulator/sweep/calm-run.ts', 'await neverListens(system, scenario)', 'false'),
+    ),
+    bug(
+      'script-unconfined',
+      'an unnamed script reaches other computers',
+      edit('runtime-node/cli/sim/init/requests.ts', '!isExpected && ask === undefined', 'false'),
+    ),
+    bug(
+      'raw-parameter-untyped',
+      "Prisma's raw parameters are texts",
+      edit('runtime-node/simulator/programs/prisma/adapter.ts', 'ids.length > 0', 'false'),
+    ),
+
+    bug(
       'job-tables-lost',
       'the tables of a background job are not copied',
       edit('runtime-node/simulator/requests/recording/assemble.ts', '[...used, ...ofCode]', 'used'),
+    ),
+  ],
+  'test/runtime-node/cli/init.test.ts': [
+    bug(
+      'dry-run-unrestricted',
+      'observing a start script changes files',
+      edit('runtime-node/cli/sim/init/dry-run.ts', 'set -fr', 'set -f'),
+    ),
+    bug(
+      'ignored-compose-shared',
+      'an ignored compose file counts as committed',
+      edit('runtime-node/cli/sim/init/project.ts', 'isIgnored(folder, name)', 'false'),
+    ),
+    bug(
+      'untaken-replicas-untold',
+      'replicas that are not taken go unmentioned',
+      edit('runtime-node/cli/sim/init/deployment/deployment.ts', 'others.length > 0', 'false'),
+    ),
+  ],
+  'test/runtime-node/cli/init-recording.test.ts': [
+    bug(
+      'script-unasked',
+      'an unnamed script runs without a question',
+      edit('runtime-node/cli/sim/init/requests.ts', "command.endsWith(' test')", 'true'),
+    ),
+  ],
+  'test/runtime-node/simulator/programs/stand-ins.test.ts': [
+    bug(
+      'telemetry-refused',
+      'an addon for telemetry stops the service',
+      edit('runtime-node/simulator/programs/loader/addons.ts', "TELEMETRY.test(owner ?? '')", 'false'),
+    ),
+    bug(
+      'old-prisma-swapped',
+      'the engine of any Prisma is swapped',
+      edit('runtime-node/simulator/programs/loader/prisma.ts', '!isSwappable(version)', 'false'),
+    ),
+    bug(
+      'tsconfig-references-ignored',
+      'a referenced tsconfig is ignored',
+      edit('runtime-node/modules/local-imports.ts', '[nearest, ...referenced]', '[nearest]'),
+    ),
+  ],
+  'test/runtime-node/simulator/requests/recording/stubs.test.ts': [
+    bug(
+      'unlinked-request-lost',
+      'an injected request without a link is lost',
+      edit(
+        'runtime-node/simulator/requests/recording/preload/servers.ts',
+        'linked?.url === undefined',
+        'false',
+      ),
     ),
   ],
   'test/outside/init-calm-run.test.ts': [

@@ -53,7 +53,8 @@ export function guessDeployment(
   port: number,
 ): { readonly deployment: Deployment; readonly notes: readonly string[] } {
   const { folder, manifest } = project;
-  const all = ownProcesses(project, port, findDeclarations(project))
+  const declared = findDeclarations(project);
+  const all = ownProcesses(project, port, declared)
     .filter(({ name, replicas }) => replicas > 0 && (!ONE_OFF.test(name) || isNamedAfter(project, name)))
     .map((found): Process => {
       const start = readStart(found.command ?? '', fieldsOf(manifest['scripts']));
@@ -83,6 +84,14 @@ export function guessDeployment(
       );
   }
   const replicas = largest !== undefined && largest.replicas > 1 ? replicasOf(project, largest) : undefined;
+  const taken = [replicas, ...workers.values()].map((each) => each?.source);
+  const others = declared
+    .map((each) => replicasOf(project, each))
+    .filter(({ count, source }) => count > 1 && !taken.includes(source));
+  if (others.length > 0)
+    notes.push(
+      `these replicas are not taken: ${others.map(({ count, source }) => `${count} of ${source}`).join(', ')}. If one is your service, copy the host \`server\`, and give \`url\` a list`,
+    );
   return { deployment: { replicas, workers: [...workers.values()] }, notes };
 }
 

@@ -6,6 +6,8 @@ import { suggest } from '../../../../../sim/scenario/shape.js';
 import { localFilesOf, sourceText } from '../../../../modules/local-imports.js';
 import { shouldWrite } from '../../../../simulator/comparison/replay.js';
 import { assemble, type Recording } from '../../../../simulator/requests/recording/assemble.js';
+import { confined } from '../../../../simulator/requests/recording/confinement.js';
+import { findDumpTool } from '../../../../simulator/requests/recording/dump-tool.js';
 import { runTests } from '../../../../simulator/requests/recording/run-tests.js';
 import { CopiedSchema } from '../../../../simulator/requests/recording/schema-file.js';
 import { withOneSchema } from '../../../../simulator/requests/recording/worker-schemas.js';
@@ -14,30 +16,49 @@ import { quoted } from '../../../../support/quoted.js';
 import { printable } from '../../../../support/terminal.js';
 import { guessDeployment } from '../deployment/deployment.js';
 import { guessPort } from '../port.js';
+import { nativePrismaOf } from '../prisma.js';
 import { localPath, type Project } from '../project.js';
 import type { Requests } from '../request-files.js';
 import { settle } from './settings.js';
 
+export interface TestCommand {
+  readonly command: string;
+  /** Whether it may reach only this computer. */
+  readonly isConfined: boolean;
+}
+
 /** @param serve the command that starts the service, or true for its start script. */
 export async function record(
   project: Project,
-  commands: readonly string[],
+  commands: readonly TestCommand[],
   serve: string | true | undefined,
   tables: readonly string[],
 ): Promise<Requests> {
+  const { client, refusal } = nativePrismaOf(project);
+  if (refusal !== undefined) process.stderr.write(printable(`${refusal}\n`));
   const runs = [];
-  for (const command of commands) {
+  const skipped: string[] = [];
+  for (const { command, isConfined } of commands) {
+    const line = isConfined ? confined(command) : command;
+    if (line === undefined) {
+      skipped.push(
+        `\`${command}\` has not run, because only Linux with a C compiler can keep it from other computers. To run it, name it with --test-command`,
+      );
+      continue;
+    }
+    const limit = isConfined ? ' It can reach no other computer, unless --test-command names it.' : '';
     process.stderr.write(
-      printable(`Recording \`${command}\`. If it waits for changes, end it with Ctrl-C.\n`),
+      printable(`Recording \`${command}\`.${limit} If it waits for changes, end it with Ctrl-C.\n`),
     );
     runs.push({
       command,
       ...(await runTests(
         project.folder,
-        command,
+        line,
         undefined,
         serve === true ? startCommandOf(project) : serve,
         tables,
+        client,
       )),
     });
   }
@@ -51,7 +72,10 @@ export async function record(
     failure === undefined ? [] : `\`${command}\` has failed with ${failure}`,
   );
   // Strip `NAME=value` assignments from the commands, because they can hold secrets.
-  const source = commands.join(' and ').replace(/\b[A-Z_][A-Z\d_]*=(?:"[^"]*"|'[^']*'|\S*) */g, '');
+  const source = runs
+    .map(({ command }) => command)
+    .join(' and ')
+    .replace(/\b[A-Z_][A-Z\d_]*=(?:"[^"]*"|'[^']*'|\S*) */g, '');
   const { database, rowCounts, refused } = recording;
   // Without its database a service may still answer, but only with errors.
   const lacksServer =
@@ -64,7 +88,7 @@ export async function record(
       source,
       lines: [],
       settings: {},
-      notes: [whyEmpty(project, recording, failures), ...recording.notes],
+      notes: [...skipped, whyEmpty(project, recording, failures), ...recording.notes],
     };
   return {
     source,
@@ -79,8 +103,10 @@ export async function record(
     rowCounts,
     schema: database?.dump && new CopiedSchema(database, database.dump, privateValues, isCommon),
     notes: [
+      ...skipped,
       ...failures.map((text) => `${text}. The requests that it sent are kept`),
       ...recording.notes,
+      ...notesOnVersion(database?.dump?.major),
       ...notes,
       ...tables
         .filter((key) => !rowCounts.has(key))
@@ -90,6 +116,15 @@ export async function record(
         ),
     ],
   };
+}
+
+function notesOnVersion(tested = 0): readonly string[] {
+  const installed = findDumpTool()?.major ?? tested;
+  return installed >= tested
+    ? []
+    : [
+        `the tests run on Postgres ${tested}, but the simulator on ${installed}, which loses or weakens newer parts of a schema. If the trial prints a difference, put version ${tested} first in PATH, and record again`,
+      ];
 }
 
 /** The texts of the project's files that the service and its workers import. */

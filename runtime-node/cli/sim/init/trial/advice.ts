@@ -5,8 +5,17 @@ import { readableLog } from '../../../../../sim/processes/log-line.js';
 import { oneLine } from '../../../../../sim/story/rows.js';
 import { usesNext } from '../next-build.js';
 import { fieldsOf } from '../packages.js';
+import { WITHOUT_COMPARISON } from '../services.js';
 import { KINDS, SERVERS } from '../variables.js';
-import { complaintsOf, isOfLogin, works, type Address, type Evidence, type Replay } from './evidence.js';
+import {
+  complaintsOf,
+  isOfLogin,
+  seesNoData,
+  works,
+  type Address,
+  type Evidence,
+  type Replay,
+} from './evidence.js';
 import {
   isLocal,
   kindAt,
@@ -41,6 +50,9 @@ export function outcomeOf({ guess, evidence }: Round): readonly string[] {
   if (works(evidence))
     return [
       ...(replay === undefined ? [`GET ${guess.path} gets HTTP ${status}.`] : replayLines(replay)),
+      ...(evidence.differences ?? []).map(
+        (text) => `the database differs, so findings can be false: ${text}`,
+      ),
       ...warnings.slice(0, MAX_WARNINGS).map((text) => `warning: ${text}`),
     ];
   const ports = listens.map(({ port }) => port).join(' and ');
@@ -95,6 +107,9 @@ export function adviceOf(round: Round): readonly string[] {
       !Object.keys(env).some((name) => readsVariable(round.project, evidence, name)),
   );
   return [
+    ...(seesNoData(evidence.replay)
+      ? [`No request changes data that can be compared. ${WITHOUT_COMPARISON}.`]
+      : []),
     ...(missesRequests(evidence) ? causesOfMisses(round) : []),
     ...strays,
     ...(strays.length > 0 ? [] : unused).map(

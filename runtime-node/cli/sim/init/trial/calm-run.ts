@@ -14,17 +14,31 @@ import { defineProcesses } from '../../../../simulator/programs/define.js';
 import { clientsWithShortTimeout } from '../../../../simulator/programs/http/clients.js';
 import { httpService } from '../../../../simulator/programs/outside/http-service.js';
 import { mailServer } from '../../../../simulator/programs/outside/mail-server.js';
-import { program, programOf, type Program } from '../../../../simulator/programs/program.js';
+import {
+  program,
+  programOf,
+  type Program,
+  type ProgramOptions,
+} from '../../../../simulator/programs/program.js';
 import { redis } from '../../../../simulator/redis-model/program.js';
 import { surround } from '../../../../simulator/programs/run/machine.js';
 import { REQUESTS_FILE, SCHEMA_FILE } from '../../../../simulator/requests/format.js';
 import { recordedService } from '../../../../simulator/requests/recorded-service.js';
 import { inOwnTask } from '../../../../support/own-task.js';
 import { reasonOf } from '../../../../support/reason.js';
-import { ANY_ANSWER, envFilesOfSchema, envOf, loadingOfSchema, MAX_STEPS, type Guess } from '../guess.js';
+import {
+  ANY_ANSWER,
+  envFilesOfSchema,
+  envOf,
+  loadingOfSchema,
+  MAX_STEPS,
+  seenFrom,
+  type Guess,
+} from '../guess.js';
 import { ownHosts, urlOf } from '../hosts.js';
 import { builtConfigIn } from '../next-build.js';
 import { NO_SCHEMA } from '../schema.js';
+import { loadEdited, type Edited } from './edited.js';
 import { isOfLogin, NO_EVIDENCE, works, type Evidence } from './evidence.js';
 import { Recorder } from './recorder.js';
 import { replay, type ReplayPlan } from './replay.js';
@@ -33,6 +47,8 @@ const HERE = fileURLToPath(import.meta.url);
 const PROBE = join(HERE, '..', `probe${extname(HERE)}`);
 /** These paths are tried at the end, if the guessed request has never succeeded. */
 const OTHER_PATHS = ['/', '/health', '/healthz', '/api/health', '/status', '/ping', '/api'];
+
+const codes = new Map<string, Program['bundle']>();
 
 class SchemaError extends Error {}
 
@@ -49,7 +65,7 @@ export async function runCalm(folder: string, guess: Guess, plan: ReplayPlan): P
 }
 
 async function runOnce(folder: string, guess: Guess, plan: ReplayPlan): Promise<Evidence> {
-  const record = new Recorder(realpathSync(folder), guess);
+  const record = new Recorder(realpathSync(folder), guess, plan.role);
   let system: ProcessSystem;
   try {
     system = await systemOf(folder, guess, (exchange) => record.exchanged(exchange));
@@ -89,7 +105,54 @@ async function systemOf(
   guess: Guess,
   exchanged: (exchange: HttpExchange) => void,
 ): Promise<ProcessSystem> {
-  const { argv, envFiles, exclude, port, schema, paceMs } = guess;
+  const { paceMs } = guess;
+  const edited = guess.edited === undefined ? undefined : await loadEdited(folder, guess.edited);
+  const processes = edited === undefined ? await guessedHosts(folder, guess) : editedHosts(edited, guess);
+  const others = OTHER_PATHS.filter((path) => path !== guess.path).map((path) => ({ path }));
+  processes['clients'] = clientsWithShortTimeout({
+    url: urlOf(guess),
+    ...(guess.recorded && { recorded: resolve(folder, REQUESTS_FILE) }),
+    ...(edited?.clients.login && { login: edited.clients.login }),
+    ...(guess.prefix !== undefined && { prefix: guess.prefix }),
+    requests: { get: { path: guess.path } },
+    final: { other: ({ all }) => (all('get').length > 0 ? [] : others) },
+  });
+  return defineProcesses({
+    name: guess.name,
+    processes,
+    ...(paceMs !== undefined && { paceMs }),
+    always: {
+      'the answers are recorded'({ exchanges }) {
+        exchanges.slice(-1).forEach(exchanged);
+        return true;
+      },
+    },
+  });
+}
+
+function editedHosts({ processes, server }: Edited, guess: Guess): Record<string, Program> {
+  const { port, recordedStubs = [] } = guess;
+  const { expose = [], preload = [] } = server.options;
+  return {
+    ...processes,
+    server: server.with({
+      env: envOf(guess),
+      expose: [...expose, port.number],
+      recordedStubs,
+      preload: [PROBE, ...preload],
+    }),
+  };
+}
+
+/** The runs share the code of an entry file, and with it all that the loader has resolved and compiled. */
+async function loaded(entry: string, options: ProgramOptions): Promise<Program> {
+  const code = codes.get(entry) ?? (await program(entry, options)).bundle;
+  codes.set(entry, code);
+  return programOf(code, options);
+}
+
+async function guessedHosts(folder: string, guess: Guess): Promise<Record<string, Program>> {
+  const { argv, envFiles, exclude, port, schema } = guess;
   const file = (path: string): string => resolve(folder, path);
   const moduleOf = (name: string): string => (name.startsWith('.') ? file(name) : name);
   const preload = guess.preload.map(moduleOf);
@@ -97,14 +160,15 @@ async function systemOf(
     env: { ...envOf(guess), ...(guess.hasBuiltConfig === true && builtConfigIn(folder)) },
     expose: [port.number],
     forward: guess.forward,
+    recordedStubs: guess.recordedStubs ?? [],
     ...(guess.recorded && { maxSteps: MAX_STEPS }),
-    ...(guess.entry.startsWith('../') && { cwd: folder }),
-    envFiles,
+    ...(guess.cwd !== undefined && { cwd: file(guess.cwd) }),
+    envFiles: seenFrom(guess.cwd, envFiles),
     exclude,
     argv,
     ...(preload.length > 0 && { preload }),
   };
-  const server = await program(file(guess.entry), options);
+  const server = await loaded(file(guess.entry), options);
 
   async function tables(): Promise<PostgresOptions> {
     if (schema.type === 'recorded') return { schema: file(SCHEMA_FILE) };
@@ -135,37 +199,19 @@ async function systemOf(
     }
   }
 
-  const probed = Object.assign({ ...server.bundle }, { tellsReads: true });
+  const probed = Object.assign(server.bundle, { tellsReads: true });
   const processes: Record<string, Program> = {};
   for (const { name, entry, env, worker } of ownHosts(guess)) {
     const own = { ...options, env: { ...options.env, ...env } };
     processes[name] =
       worker === undefined
         ? programOf(probed, { ...own, preload: [PROBE, ...preload] })
-        : await program(file(entry), { ...own, ...worker, preload: worker.preload.map(moduleOf) });
+        : await loaded(file(entry), { ...own, ...worker, preload: worker.preload.map(moduleOf) });
   }
   const makers = { postgres: database, redis, valkey, mailServer };
   for (const service of Object.values(guess.services))
     if (service !== undefined) processes[service.host] = await makers[service.maker]();
   for (const host of guess.outside) processes[host] = recordedService(file(REQUESTS_FILE), host);
   for (const host of guess.standIns ?? []) processes[host] = httpService(ANY_ANSWER);
-  const others = OTHER_PATHS.filter((path) => path !== guess.path).map((path) => ({ path }));
-  processes['clients'] = clientsWithShortTimeout({
-    url: urlOf(guess),
-    ...(guess.recorded && { recorded: file(REQUESTS_FILE) }),
-    ...(guess.prefix !== undefined && { prefix: guess.prefix }),
-    requests: { get: { path: guess.path } },
-    final: { other: ({ all }) => (all('get').length > 0 ? [] : others) },
-  });
-  return defineProcesses({
-    name: guess.name,
-    processes,
-    ...(paceMs !== undefined && { paceMs }),
-    always: {
-      'the answers are recorded'({ exchanges }) {
-        exchanges.slice(-1).forEach(exchanged);
-        return true;
-      },
-    },
-  });
+  return processes;
 }

@@ -1,10 +1,10 @@
-/** The process of one calm run. It gets a guess, and sends back the evidence. */
+/** The process of the calm runs. For each guess, it sends back the evidence. */
 
 import type { Guess } from '../guess.js';
 import { runCalm } from './calm-run.js';
 import type { ReplayPlan } from './replay.js';
 
 process.once('disconnect', () => process.exit());
-process.once('message', ([guess, plan]: [Guess, ReplayPlan]) => {
-  void runCalm(process.cwd(), guess, plan).then((evidence) => process.send?.(evidence, () => process.exit()));
+process.on('message', ([guess, plan]: [Guess, ReplayPlan]) => {
+  void runCalm(process.cwd(), guess, plan).then((evidence) => process.send?.(evidence));
 });

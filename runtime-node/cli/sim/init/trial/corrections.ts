@@ -29,27 +29,39 @@ const EXISTS = /^(42P0[467]|42701|42710|42723)$/;
  * of these, and a longer start would leave little of it to the running service.
  */
 const START_PACES = 4;
+const TRIED_STUBS = 3;
 
 /** Returns the corrections of the guess that are worth trying after a trial run, the likeliest first. */
 export function correctionsOf(round: Round): readonly Correction[] {
   // No setting of the service mends a copy of the schema that Postgres refuses.
   if (round.evidence.isOfSchema === true && round.guess.schema.type === 'recorded') return [];
+  if (round.guess.edited !== undefined)
+    return [
+      takePrefix,
+      replayLogin,
+      allowTypeScript,
+      findPort,
+      giveVariables,
+      takeStageOfTests,
+      takeSparePath,
+    ].flatMap((rule) => [...rule(round)]);
   const rules: readonly Rule[] =
     round.evidence.obstacle === undefined
       ? [
           takePrefix,
+          replayLogin,
           allowTypeScript,
           reachServers,
           renameHosts,
           takeStageForLogin,
           logIn,
           useRealRedis,
+          findPort,
           addStartRows,
           makeTables,
           giveVariables,
           hideOwnVariables,
           forwardPorts,
-          findPort,
           answerOutsideCalls,
           takeStageOfTests,
           takeSparePath,
@@ -89,6 +101,19 @@ function* takePrefix({ guess, evidence }: Round): Iterable<Correction> {
       isBetter(next, evidence) ||
       (evidence.replay?.routes.replayed === 0 && (next.replay?.notFound ?? notFound) < notFound),
   };
+}
+
+/** Other stubs are not replayed, because they would hide the service's code. That of the login is among the most used. */
+function* replayLogin({ guess, evidence }: Round): Iterable<Correction> {
+  const { knownStubs = [], recordedStubs = [] } = guess;
+  const refused = evidence.replay?.loggedOut.length ?? 0;
+  for (const name of refused === 0 ? [] : knownStubs.slice(0, TRIED_STUBS))
+    if (!recordedStubs.includes(name))
+      yield {
+        guess: { ...guess, recordedStubs: [...recordedStubs, name] },
+        text: `let ${name} answer as the tests' stub did, because it refuses the login without`,
+        holds: (next) => isBetter(next, evidence) && (next.replay?.loggedOut.length ?? refused) < refused,
+      };
 }
 
 /** Some packages load `.ts` files only if they find a loader for them. One that looks for ts-jest is content with its variable. */

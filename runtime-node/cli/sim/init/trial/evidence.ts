@@ -22,6 +22,8 @@ export interface Replay {
   readonly sent: number;
   readonly succeeded: number;
   readonly notFound: number;
+  /** Whether a request that should write has succeeded. */
+  readonly hasWriter?: boolean;
   readonly routes: ReplaySummary;
   /** The routes that are refused for lack of a login. */
   readonly loggedOut: readonly string[];
@@ -60,6 +62,9 @@ export interface Evidence {
   readonly queries?: Readonly<Record<'atStart' | 'later', readonly string[]>>;
   /** The tables that had rows in the tests, and that these queries found empty. */
   readonly startTables?: readonly string[];
+  /** The catalog and settings of the simulated Postgres, and how they differ from those of the tests. */
+  readonly outline?: Readonly<Record<string, string>>;
+  readonly differences?: readonly string[];
   /** The service has created a table. */
   readonly makesTables?: boolean;
   /** The error messages of Postgres, with their SQLSTATEs. */
@@ -93,6 +98,11 @@ export function isOfLogin({ code }: Evidence['sqlErrors'][number]): boolean {
 
 export function works({ readyMs, failure, obstacle }: Evidence): boolean {
   return readyMs !== undefined && (failure ?? obstacle) === undefined;
+}
+
+/** Requests that should write succeed, but change nothing that the comparison reads. */
+export function seesNoData(replay: Replay | undefined): boolean {
+  return replay?.hasWriter === true && replay.routes.replayed === 0;
 }
 
 /** How far the service got. A correction that lowers this is taken back. */

@@ -14,10 +14,15 @@ import type { RequestStep } from '../../../../../sim/scenario/comparison.js';
 import type { Scenario } from '../../../../../sim/scenario/scenario.js';
 import { chooseProfile } from '../../../../../sim/system/choose-profile.js';
 import { beginRun, type Report } from '../../../../../sim/system/run.js';
+import { Questions } from '../../../../simulator/comparison/questions.js';
+import { runScript, type Script } from '../../../../simulator/comparison/script.js';
 import { scenarioOfJob } from '../../../../simulator/comparison/system.js';
+import { literal } from '../../../../simulator/databases/postgres/sql-script.js';
 import { forwardsOf } from '../../../../simulator/programs/forwarding.js';
 import { addressOf } from '../../../../simulator/programs/kernel/addresses.js';
 import { exitedWith } from '../../../../simulator/programs/node/ending.js';
+import { outlineFor } from '../../../../simulator/requests/recording/preload/catalog.js';
+import { reasonOf } from '../../../../support/reason.js';
 import type { Guess } from '../guess.js';
 import { ownHosts } from '../hosts.js';
 import { localPath } from '../project.js';
@@ -49,7 +54,9 @@ export class Recorder {
   /** Set once the guessed request is done. Errors that the other paths cause are not the fault of the guess. */
   #isTryingOthers = false;
   #isOver = false;
+  #postgres: number | undefined;
   #isReplaying = false;
+  #questions: Questions | undefined;
   /** The hosts by their IP addresses. Some clients, such as nodemailer, look a name up and connect to its address. */
   readonly #hosts = new Map<string, string>();
   /** The open connections to Postgres. */
@@ -58,6 +65,7 @@ export class Recorder {
   constructor(
     readonly folder: string,
     readonly guess: Guess,
+    readonly role?: string,
   ) {
     this.#exits = new Map(ownHosts(guess).map(({ name }) => [name, 0]));
   }
@@ -101,17 +109,38 @@ export class Recorder {
         {
           started: (node, _boot, step): void => {
             this.#hosts.set(addressOf(node), step.state.name);
+            if (step.state.name === this.guess.services.postgres?.host) this.#postgres = node;
             this.#see(step, run.world.nowUs / 1_000);
           },
           stepped: (_node, _before, _turn, step): void => this.#see(step, run.world.nowUs / 1_000),
         },
       ],
     });
-    while (!run.advance(Infinity, 1)) if (this.#isOver) return undefined;
+    while (!run.advance(Infinity, 1)) {
+      if (this.#isOver) return undefined;
+      if (this.evidence.readyMs !== undefined && this.#questions === undefined)
+        runScript(
+          run.world,
+          this.#readOutline((this.#questions = new Questions(run.world))),
+          () => undefined,
+        );
+    }
     return run.report();
   }
 
-  #see({ state, effects, realReads = [] }: HostStep, nowMs: number): void {
+  *#readOutline(questions: Questions): Script {
+    const node = this.#postgres;
+    if (this.role === undefined || node === undefined) return;
+    try {
+      const results = yield* questions.ask(node, { sql: outlineFor(literal(this.role)) });
+      this.#add({ outline: Object.fromEntries(results.at(-1) as [string, string][]) });
+    } catch (error) {
+      this.#add({ differences: [`its catalog cannot be read: ${reasonOf(error)}`] });
+    }
+  }
+
+  #see({ state, effects, realReads = [], probes = [] }: HostStep, nowMs: number): void {
+    if (!this.#isReplaying) for (const probe of probes) this.#questions?.hear(probe);
     this.#isOver ||= nowMs > this.#deadlineMs && this.evidence.readyMs === undefined;
     if (state.name !== 'server' && this.#exits.has(state.name)) this.#seeEnd(state);
     const sent = effects.flatMap((effect) => (effect.type === 'Send' ? effect.messages : []));

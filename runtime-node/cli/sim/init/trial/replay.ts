@@ -8,6 +8,7 @@ import {
   neverSucceeded,
   replays,
   shouldSucceed,
+  shouldWrite,
   summarizeReplay,
 } from '../../../../simulator/comparison/replay.js';
 import { resultOf } from '../../../../simulator/comparison/runs.js';
@@ -22,6 +23,8 @@ export interface ReplayPlan {
   readonly isWhole: boolean;
   /** The prefixes to try on routes that are not found. */
   readonly prefixes: readonly string[];
+  /** The tests' role in Postgres. With it, the run gives an `outline`. */
+  readonly role?: string | undefined;
 }
 
 const SAMPLE = { inAll: 60, perSequence: 8 };
@@ -53,6 +56,7 @@ export async function replay(
     sent: visits.length,
     succeeded: visits.filter(replays).length,
     notFound: visits.filter(({ outcome }) => outcome.answers[0]?.status === 404).length,
+    hasWriter: visits.some((visit) => replays(visit) && shouldWrite(visit.step.recorded as StepRequest)),
     failing: neverSucceeded(visits),
     loggedOut: [...missedRoutes(visits)].flatMap(([route, visit]) => (isLoggedOut(visit) ? route : [])),
     routes: summarizeReplay(all, { ...options, notReplayed: {} }),

@@ -67,6 +67,10 @@ export function missingTable({ sqlErrors }: Evidence): string | undefined {
 
 /** Whether the service works, but a recorded request does not. If all routes that write replay, a 404 is of a route that only the tests have. */
 export function missesRequests({ replay }: Evidence): boolean {
+  const { replayed = 0, writing, partly = {} } = replay?.routes ?? {};
+  const lost = [...Object.keys(partly), ...(replay?.loggedOut ?? [])];
+  // Nothing more could be compared, so no further run is worth its time.
+  if (replayed > 0 && replayed === writing && lost.length === 0) return false;
   return (
     replay !== undefined &&
     replay.succeeded + (replay.routes.missing.length === 0 ? replay.notFound : 0) < replay.sent

@@ -7,7 +7,7 @@ import { rewriteLine } from '../../../../support/terminal.js';
 import { envOf, type Guess } from '../guess.js';
 import type { Project } from '../project.js';
 import { filesOf, type Requests } from '../request-files.js';
-import { attempt } from './attempt.js';
+import { Attempts } from './attempt.js';
 import { works, type Evidence } from './evidence.js';
 import { candidatesOf } from './prefixes.js';
 import { tryGuess, type Trial } from './rounds.js';
@@ -22,6 +22,7 @@ export async function makeTrial(
   requests: Requests | undefined,
   obstacle?: string,
 ): Promise<Trial> {
+  const attempts = new Attempts(project.folder);
   let runs = 0;
   let saved = first.schema;
 
@@ -38,20 +39,29 @@ export async function makeTrial(
     const what = isWhole ? `Sending all of ${REQUESTS_FILE}` : 'Trying the service in the simulator';
     const evidence = await withProgress(
       `${what}, run ${(runs += 1)}`,
-      attempt(project.folder, guess, { isWhole, prefixes }),
+      attempts.run(guess, { isWhole, prefixes, role: project.tested?.database?.user }),
     );
     const { atStart = [], later = [] } = evidence.queries ?? {};
     const readBy = (queries: readonly string[]): readonly string[] =>
       requests?.schema?.tablesWithRows(queries) ?? [];
     const unrecorded = readBy(later).filter((key) => requests?.rowCounts?.has(key) !== true);
-    return { ...evidence, startTables: [...new Set([...readBy(atStart), ...unrecorded])] };
+    const differences = evidence.outline && requests?.schema?.differences(evidence.outline);
+    return {
+      ...evidence,
+      ...(differences && { differences }),
+      startTables: [...new Set([...readBy(atStart), ...unrecorded])],
+    };
   }
 
-  const trial = await tryGuess(project, first, run, obstacle);
-  save(trial.guess);
-  const isSample = works(trial.evidence) && trial.evidence.replay?.isWhole === false;
-  const evidence = isSample ? await run(trial.guess, true) : trial.evidence;
-  return { ...trial, evidence, runs };
+  try {
+    const trial = await tryGuess(project, first, run, obstacle);
+    save(trial.guess);
+    const isSample = works(trial.evidence) && trial.evidence.replay?.isWhole === false;
+    const evidence = isSample ? await run(trial.guess, true) : trial.evidence;
+    return { ...trial, evidence, runs };
+  } finally {
+    attempts.close();
+  }
 }
 
 async function withProgress<Result>(text: string, work: Promise<Result>): Promise<Result> {

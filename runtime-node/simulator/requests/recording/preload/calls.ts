@@ -50,7 +50,15 @@ function mayBeOfTest({ url, isInside }: Call): boolean {
 /** Records a call, and returns it if its answer may be needed too. */
 function beginCall(journal: Journal, method: string, url: string): Call | undefined {
   if (!/^https?:/.test(url) || !URL.canParse(url)) return undefined;
-  const call: Call = { type: 'call', method: method.toUpperCase(), url, isInside: journal.open.length > 0 };
+  const { open } = journal;
+  const cause = open.find((each) => each === journal.cause.getStore()) ?? open.at(-1);
+  const call: Call = {
+    type: 'call',
+    method: method.toUpperCase(),
+    url,
+    isInside: open.length > 0,
+    cause: cause?.id,
+  };
   journal.write(call);
   if (!mayBeOfTest(call)) return call;
   // The simulated service finds a mock only at a fixed port, or through a variable.

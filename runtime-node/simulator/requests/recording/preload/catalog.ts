@@ -67,6 +67,32 @@ export const DEFINITIONS = `select json_build_object('schema', n.nspname, 'name'
 export const FOREIGN_KEYS = `select to_json(concat_ws(' ', nspname, relname, conname))
   from pg_constraint k join pg_class c on c.oid = conrelid join pg_namespace n on n.oid = relnamespace where contype = 'f' order by k.oid`;
 
+/** The settings that decide what concurrent statements do, and how text is read. */
+const DECISIVE = `name in ('default_transaction_isolation', 'default_transaction_deferrable', 'default_transaction_read_only',
+  'lock_timeout', 'statement_timeout', 'idle_in_transaction_session_timeout', 'deadlock_timeout', 'standard_conforming_strings')`;
+
+/** Gives a name and a definition for all that the simulated database must share with that of the tests. Both are asked this. */
+export const outlineFor = (role: string): string => `set local search_path = pg_catalog;
+  with own as (select c.oid, relrowsecurity, format('%s.%s', nspname, relname) as label from pg_class c join pg_namespace n on n.oid = relnamespace
+    where relkind in ('r', 'p', 'v', 'm') and ${isOwn('pg_class', 'c.oid')})
+  select format('column %s.%s', label, attname), concat_ws(' ', format_type(atttypid, atttypmod), case when attnotnull then 'not null' end,
+      case attgenerated when 's' then 'stored' when 'v' then 'virtual' end)
+    from own join pg_attribute on attrelid = own.oid where attnum > 0 and not attisdropped
+  union all select format('constraint %s of %s', conname, label), case contype when 'c' then 'CHECK' else pg_get_constraintdef(k.oid) end
+    from own join pg_constraint k on conrelid = own.oid where contype <> 'n' and conparentid = 0
+  union all select format('index %s', indexrelid::regclass), regexp_replace(pg_get_indexdef(indexrelid), ' WHERE .*', ' WHERE ...')
+    from own join pg_index on indrelid = own.oid where indisunique
+  union all select format('trigger %s of %s', tgname, label), format('%s, mode %s', tgfoid::regproc, tgenabled)
+    from own join pg_trigger on tgrelid = own.oid where not tgisinternal
+  union all select format('policy %s of %s', polname, label), case when relrowsecurity then 'on' else 'off' end from own join pg_policy on polrelid = own.oid
+  union all select 'extension ' || extname, 'installed' from pg_extension
+  union all select 'setting ' || name, coalesce(
+      (select split_part(pair, '=', 2) from pg_db_role_setting, unnest(setconfig) pair where split_part(pair, '=', 1) = name
+        and setdatabase in (0, (select oid from pg_database where datname = current_database()))
+        and setrole in (0, (select oid from pg_roles where rolname = ${role})) order by setrole desc, setdatabase desc limit 1),
+      case source when 'client' then boot_val else reset_val end)
+    from pg_settings where ${DECISIVE}`;
+
 /** Gives the `Surroundings`: what `pg_dump` leaves out, because it belongs to the server. */
 export const SURROUNDINGS = `with recursive here as (select oid, datdba from pg_database where datname = current_database()),
   me as (select oid from pg_roles where rolname = session_user),
@@ -80,6 +106,7 @@ export const SURROUNDINGS = `with recursive here as (select oid, datdba from pg_
           case when rolcreatedb then 'CREATEDB' end, case when rolcreaterole then 'CREATEROLE' end, case when not rolinherit then 'NOINHERIT' end, 'LOGIN'),
         'memberOf', array(select distinct pg_get_userbyid(roleid) from pg_auth_members where member = r.oid order by 1))
       from pg_roles r where oid in (select oid from used) and rolname !~ '^pg_' order by rolname),
-    'settings', array(select unnest(setconfig) from pg_db_role_setting
+    'settings', array(select name || '=' || reset_val from pg_settings where ${DECISIVE} and source <> 'client' and reset_val <> boot_val)
+      || array(select unnest(setconfig) from pg_db_role_setting
       where setdatabase in (0, (select oid from here)) and setrole in (0, (select oid from me)) order by setrole, setdatabase),
     'materialized', array(select format('%s.%I', relnamespace::regnamespace, relname) from pg_class where relkind = 'm' and relispopulated order by oid))`;

@@ -20,6 +20,8 @@ export interface OpenRequest {
   usesDatabase: boolean;
   isTraced: boolean;
   isDropped?: true;
+  /** Records what stubs have done since it began. */
+  readonly recordStubs?: (() => void) | undefined;
 }
 
 /** The placeholder `app` of all requests that go to a handler which takes a Fetch API `Request`. */
@@ -30,6 +32,8 @@ const MAX_OPEN = 64;
 export class Journal {
   /** Gets the globals of the code under test, before each request. */
   onRequest: ((globals: object) => void) | undefined;
+  /** Gives `recordStubs` of a request that begins. */
+  followStubs: ((id: number, globals: object) => () => void) | undefined;
   /** The request that has caused the running code. It is only a hint: a pool or a native driver can lose the context. */
   readonly cause = new AsyncLocalStorage<OpenRequest | undefined>();
   #open: OpenRequest[] = [];
@@ -74,6 +78,7 @@ export class Journal {
       isAnswered,
       usesDatabase: false,
       isTraced: false,
+      recordStubs: this.followStubs?.(this.#count, globals),
     };
     this.write({ type: 'request', id: request.id, file, atMs: nowMs, ...head });
     this.#open.push(request);
@@ -109,7 +114,7 @@ export class Journal {
   }
 
   answer(
-    { id, app, inside, usesDatabase, isTraced }: OpenRequest,
+    { id, app, inside, usesDatabase, isTraced, recordStubs }: OpenRequest,
     answer: Pick<AnswerEvent, 'route' | 'status' | 'headers' | 'base64'>,
   ): void {
     const numberOf = (each: object): number => {
@@ -125,6 +130,7 @@ export class Journal {
       isTraced,
       ...answer,
     });
+    recordStubs?.();
   }
 
   sawStatement(cause: OpenRequest | undefined): void {

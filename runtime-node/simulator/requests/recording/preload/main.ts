@@ -16,15 +16,17 @@ import { watchConnections } from './connections.js';
 import { watchHandlers } from './handlers.js';
 import { Journal } from './journal.js';
 import { watchPglite } from './pglite.js';
+import { swapPrismaEngine } from './prisma.js';
 import { schemaCopier } from './schemas.js';
 import { watchServers } from './servers.js';
+import { watchStubs } from './stubs.js';
 import { TableReader } from './tables.js';
 import { watchSandboxes } from './test-scope.js';
 
 type Spawn = (this: unknown, options: { envPairs?: string[] }) => unknown;
 
 const output = join(__dirname, `${randomUUID()}.jsonl`);
-const { shell, dumpTool, hasPglite, tables } = JSON.parse(
+const { shell, dumpTool, hasPglite, prisma, tables } = JSON.parse(
   readFileSync(join(__dirname, SETUP_FILE), 'utf8'),
 ) as Setup;
 const journal = new Journal(new Set(shell), watchSandboxes(enterSandbox), (event) => {
@@ -43,6 +45,8 @@ watchHandlers(journal);
 watchConnections(journal, reader);
 if (hasPglite) watchPglite(Object.prototype, reader);
 watchCalls(journal);
+watchStubs(journal);
+if (prisma !== undefined) swapPrismaEngine(prisma);
 reachChildren();
 reportListening();
 reportRefusals();

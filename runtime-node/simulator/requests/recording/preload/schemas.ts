@@ -3,12 +3,12 @@
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { reasonOf } from '../../../../support/reason.js';
-import { MAX_SCHEMAS, type DumpTool, type Surroundings } from '../events.js';
+import { MAX_SCHEMAS, type DumpTool, type Surroundings, type Variables } from '../events.js';
 import { inOrderOfCreation } from '../foreign-keys.js';
-import { FOREIGN_KEYS, SURROUNDINGS } from './catalog.js';
+import { FOREIGN_KEYS, outlineFor, SURROUNDINGS } from './catalog.js';
 import { dumpSchema } from './dump.js';
 import type { Journal } from './journal.js';
-import { askJson, readOnly, type Session } from './session.js';
+import { ask, askJson, readOnly, type Session } from './session.js';
 
 /** A failure is recorded as a problem; this never rejects. */
 export type SchemaCopier = (session: Session, schema: string, major: number) => Promise<void>;
@@ -27,8 +27,11 @@ export function schemaCopier(journal: Journal, tool: DumpTool | undefined, folde
       if (readdirSync(folder).filter((name) => name.endsWith(MARK)).length >= MAX_SCHEMAS) return;
       const [surroundings] = await readOnly(session, () => askJson<Surroundings>(session, SURROUNDINGS));
       const created = await readOnly(session, () => askJson<string>(session, FOREIGN_KEYS));
+      const outline = Object.fromEntries(
+        await readOnly(session, () => ask(session, outlineFor('session_user'))),
+      ) as Variables;
       const sql = inOrderOfCreation(await dumpSchema(session, major, tool, folder), created);
-      journal.write({ type: 'dump', schema, sql, major, ...(surroundings as Surroundings) });
+      journal.write({ type: 'dump', schema, sql, major, outline, ...(surroundings as Surroundings) });
       writeFileSync(mark, '');
     } catch (error) {
       failures += 1;

@@ -4,7 +4,9 @@
  */
 
 import { subscribe } from 'node:diagnostics_channel';
+import { EventEmitter } from 'node:events';
 import { ServerResponse, type IncomingMessage, type Server } from 'node:http';
+import { Duplex, Readable } from 'node:stream';
 import { Bytes, type Journal, type OpenRequest } from './journal.js';
 
 type Method = (this: unknown, ...args: unknown[]) => unknown;
@@ -24,7 +26,15 @@ const INJECTED = {};
 const requests = new WeakMap<IncomingMessage, OpenRequest>();
 const routes = new WeakMap<IncomingMessage, string>();
 
+/** An injector, such as Hapi's, may make its request just before its response, and not link the two. */
+let newestStream: (Readable & { readonly method?: string }) | undefined;
+
+const remember = (stream: Readable): void => void (newestStream = stream);
+
 export function watchServers(journal: Journal): void {
+  after(journal, EventEmitter, 'init', function () {
+    if (this instanceof Readable && !(this instanceof Duplex)) remember(this);
+  });
   const prototype = ServerResponse.prototype as ServerResponse;
   const assignSocket = Reflect.get(prototype, 'assignSocket') as Method;
   prototype.assignSocket = function (this: ServerResponse, socket) {
@@ -45,7 +55,9 @@ export function watchServers(journal: Journal): void {
 }
 
 function follow(journal: Journal, response: ServerResponse, app: object): void {
-  const { req: message } = response as Partial<ServerResponse>;
+  const { req: linked } = response as Partial<ServerResponse>;
+  const isUnlinked = linked?.url === undefined && newestStream?.method === linked?.method;
+  const message = isUnlinked ? (newestStream as IncomingMessage | undefined) : linked;
   // Skip a response without a real request, such as one that a mocking library creates.
   if (typeof message?.method !== 'string' || !message.url || requests.has(message)) return;
   const { method, url: path } = message;
@@ -93,13 +105,13 @@ export function after(
   journal: Journal,
   owner: object,
   name: string,
-  look: (...args: unknown[]) => void,
+  look: (this: unknown, ...args: unknown[]) => void,
 ): void {
   const original = Reflect.get(owner, name) as Method | undefined;
   if (original === undefined) return;
   Reflect.set(owner, name, function (this: unknown, ...args: unknown[]) {
     const result = original.apply(this, args);
-    journal.guarded(() => look(...args));
+    journal.guarded(() => look.apply(this, args));
     return result;
   });
 }
