@@ -271,7 +271,7 @@ it("the trial prints how its database differs, and has the server's isolation an
 
 it('a service that does not start is unknown, and the trial goes on from an edit', async () => {
   const cwd = projectOf(`'/pay': async () => 200`, {
-    'server.js': `if (process.argv[2] !== 'go') throw new Error('say go'); require('./app.cjs').build({}).listen(4711);`,
+    'server.js': `if (process.argv[2] !== 'go') throw new Error('say go'); require('./app.cjs').build({}).listen(7 * 673);`,
     'wavetank.requests.jsonl': '{"wavetank":"requests","version":2}\n{"method":"POST","path":"/pay"}',
   });
   const system = join(cwd, 'wavetank.system.mjs');

@@ -13,7 +13,7 @@ const FILES = {
   'src/main.ts': '',
   'my app.js': '',
   'bin/start.sh': 'set -e\n. ./local.env\ncd "$(dirname "$0")"\nexport A=b\nexec node www "$@"',
-  'bin/www': '',
+  'bin/www': "const port = normalize(process.env.PORT || '4100');",
   'local.env': 'PORT=4200\r\n',
   'node_modules/tool/package.json': '{ "bin": { "serve-it": "cli.js" } }',
   'node_modules/tool/cli.js': '',
@@ -35,7 +35,7 @@ it.each([
     'A="b c" PORT=${PORT:-81} node "my app.js" -r x | pretty',
     { entry: './my app.js', port: 81, argv: ['-r', 'x'], env: { A: 'b c' } },
   ],
-  ['set DEBUG=app:*&& node .\\bin\\www', { entry: './bin/www', env: { DEBUG: 'app:*' } }],
+  ['set DEBUG=app:*&& node .\\bin\\www', { entry: './bin/www', port: 4100, env: { DEBUG: 'app:*' } }],
   [
     'tsc && node -r dotenv/config --import=tsx dist/main',
     { entry: './src/main.ts', preload: ['dotenv/config'] },
@@ -187,11 +187,11 @@ it.each<[string, object, Files, object]>([
     'files of settings',
     { pg: '1' },
     {
-      'config/default.json': '{ "host": "SHOP_DB_HOST" }',
+      'config/default.json': '{ "port": 4300, "host": "SHOP_DB_HOST" }',
       'drizzle.config.ts': "out: './lib/migrations'",
       'lib/migrations/0.sql': '',
     },
-    { env: { SHOP_DB_HOST: 'db' }, schema: { path: './lib/migrations' } },
+    { port: 4300, env: { SHOP_DB_HOST: 'db' }, schema: { path: './lib/migrations' } },
   ],
   [
     'a service that migrates at its start',
@@ -286,6 +286,7 @@ it('init finds a server that package.json does not name', () => {
 
   expect(guessProject(readProject(folder), {})).toMatchObject({
     entry: './shop/start.js',
+    port: { number: 81 },
   });
 });
 

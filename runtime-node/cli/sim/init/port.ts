@@ -1,4 +1,4 @@
-/** The port that a service is told. The trial takes the one of its `listen`, if that differs. */
+/** The port on which a service listens, as far as its files show it. The trial takes that of its `listen`, if that differs. */
 
 import type { Project } from './project.js';
 import { isOwnPort } from './variables.js';
@@ -13,9 +13,17 @@ export interface Port {
 
 type Candidate = readonly [value: unknown, source: string];
 
+const LISTEN = /\.listen\(\s*(?:\{[^}]*?port:\s*)?(\d{2,5})\b/;
+const DEFAULTS = [
+  /\b(?:(?:APP|SERVER|HTTP|API|WEB)_)?PORT\b['"\])\s]*(?:\|\||\?\?|=)\s*['"]?(\d{2,5})\b/,
+  /\bport"?\s*[:=]\s*(?!(?:6379|543\d+|3306|27017|5672|9092|4222|25|465|587|1025)\b)(\d{2,5})\b/,
+];
 const USUAL_NAME = /^((APP|SERVER|HTTP|API|WEB)_)?PORT$/;
 
-export function guessPort({ entry, code, own, examples }: Project, given: number | undefined): Port {
+export function guessPort(
+  { entry, code, settings, own, examples }: Project,
+  given: number | undefined,
+): Port {
   const { start, source } = entry;
   const names = Object.keys({ ...start.env, ...own, ...examples }).filter(isOwnPort);
   // A variable with an unusual name could hold the port of any other server. So it is taken only if it is the only port variable
@@ -29,7 +37,10 @@ export function guessPort({ entry, code, own, examples }: Project, given: number
       /(?:^| )(?:--port|-p|--listen)[ =](?:\S*:)?(\d+)\b/.exec(start.argv.join(' '))?.[1] ?? start.env[name],
       source,
     ],
+    [LISTEN.exec(code)?.[1], 'the code'],
     [own[name] ?? examples[name], 'a file of variables'],
+    ...DEFAULTS.map((pattern): Candidate => [pattern.exec(code)?.[1], 'the code']),
+    ...DEFAULTS.map((pattern): Candidate => [pattern.exec(settings)?.[1], 'a file of settings']),
   ];
   const found = candidates.find(([value]) => /^[1-9]\d*$/.test(String(value)) && Number(value) < 65_536);
   const variables = [...new Set(['PORT', name])];
