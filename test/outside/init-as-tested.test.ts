@@ -2,7 +2,7 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import pg from 'pg';
@@ -10,7 +10,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { writeProject, type Files } from '../runtime-node/simulator/programs/projects.js';
 import { ROOT } from '../runtime-node/simulator/programs/support.js';
 import { freePort, OrdinaryServer } from '../tools/packages/databases/ordinary-server.js';
-import { needPostgres } from './programs.js';
+import { needPostgres, needPrisma } from './programs.js';
 
 const server = new OrdinaryServer('postgres', await freePort());
 const urlOf = (user: string, database: string) =>
@@ -36,8 +36,11 @@ async function sql(database: string, statements: string) {
   await client.query(statements).finally(() => client.end());
 }
 
-async function wavetank(cwd: string, ...args: string[]) {
-  const child = spawn(process.execPath, [join(ROOT, 'dist/runtime-node/cli/main.js'), ...args], { cwd });
+const MAIN = join(ROOT, 'dist/runtime-node/cli/main.js');
+const wavetank = (cwd: string, ...args: string[]) => outputOf(cwd, process.execPath, MAIN, ...args);
+
+async function outputOf(cwd: string, program: string, ...args: string[]) {
+  const child = spawn(program, args, { cwd });
   const [output, errors] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
   return output + errors;
 }
@@ -291,28 +294,33 @@ it('a script that nobody has named reaches only loopback addresses', async () =>
   const cwd = projectOf('', {
     'package.json': '{ "scripts": { "test-e2e": "node test.js" } }',
     'server.js': '',
-    // A server of its own, on this computer's other address, stands for a deployed one.
     'test.js': `const net = require('net');
-      const { address } = Object.values(require('os').networkInterfaces()).flat().find((each) => !/^127|:/.test(each.address));
-      for (const [name, host] of [['near', '127.0.0.1'], ['far', address]]) {
+      for (const [name, host] of [['near', '127.0.0.1'], ['far', '192.0.2.1']]) {
         const server = net.createServer((socket) => socket.end()).unref().listen(0, host, () =>
           net.connect(server.address().port, host, () => console.log(name, 'reached')).on('error', ({ code }) => console.log(name, code)));
       }`,
   });
+  // In a network namespace of its own, a second address stands for a deployed server.
+  const script = 'ip link set lo up && ip address add 192.0.2.1/32 dev lo && exec "$0" "$@"';
+  const init = (...flags: string[]) =>
+    outputOf(cwd, 'unshare', '-rn', 'sh', '-c', script, process.execPath, MAIN, 'init', ...flags);
 
-  const report = await wavetank(cwd, 'init', '--record');
+  const report = await init('--record');
 
-  expect(report).toMatch(
-    /`npm run test-e2e`. It can reach no other computer.*far ENETUNREACH.*near reached/s,
-  );
-  expect(await wavetank(cwd, 'init', '--test-command', 'node test.js')).toContain('far reached');
+  expect(report).toMatch(/`npm run test-e2e`. It can reach no other computer.*far ENETUNREACH/s);
+  expect(report).toContain('near reached');
+  expect(await init('--test-command', 'node test.js')).toContain('far reached');
 }, 600_000);
 
 it.each(['5.22.0', '6.19.0'])(
   'Prisma %s is recorded and compared without its native engine',
   async (version) => {
+    const packages = needPrisma(version);
     const cwd = writeProject({
       '.env': await walletsIn(`prisma${parseInt(version)}`),
+      'node_modules/wavetank': `-> ${ROOT}`,
+      'node_modules/prisma': `-> ${join(packages, 'prisma')}`,
+      'package.json': JSON.stringify({ dependencies: { '@prisma/client': version } }),
       'empty.node': '',
       'schema.prisma': `generator client {\n provider = "prisma-client-js"\n}\ndatasource db {\n provider = "postgresql"\n url = env("STORE")\n}
       model wallets {\n id Int @id\n cents Int\n}`,
@@ -331,23 +339,13 @@ it.each(['5.22.0', '6.19.0'])(
     const env = {
       ...process.env,
       CHECKPOINT_DISABLE: '1',
+      PRISMA_GENERATE_SKIP_AUTOINSTALL: '1',
       PRISMA_QUERY_ENGINE_LIBRARY: join(cwd, 'empty.node'),
       PRISMA_SCHEMA_ENGINE_BINARY: '/bin/true',
     };
-    execFileSync(
-      'npm',
-      [
-        'install',
-        '--ignore-scripts',
-        '--prefer-offline',
-        '--no-audit',
-        `prisma@${version}`,
-        `@prisma/client@${version}`,
-      ],
-      { cwd },
-    );
-    execFileSync('node_modules/.bin/prisma', ['generate'], { cwd, env });
-    symlinkSync(ROOT, join(cwd, 'node_modules/wavetank'));
+    // Prisma generates beside its client, so that is a copy.
+    cpSync(join(packages, '@prisma/client'), join(cwd, 'node_modules/@prisma/client'), { recursive: true });
+    execFileSync(process.execPath, ['node_modules/prisma/build/index.js', 'generate'], { cwd, env });
 
     const report = await wavetank(cwd, 'init', '--test-command', 'node --env-file=.env test.js');
 

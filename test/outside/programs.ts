@@ -10,13 +10,21 @@ import { join } from 'node:path';
  * @throws Error that says how to get it.
  */
 export function needProgram(packageName: string, program: string = packageName): string {
-  const cache = process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache');
-  return need(join(cache, `wavetank-${packageName}`, 'bin', program));
+  return need(join(cachedAs(packageName), 'bin', program));
+}
+
+/** The `node_modules` with that version of Prisma's command and client, without native engines. */
+export function needPrisma(version: string): string {
+  return need(join(cachedAs(`prisma-${version}`), 'node_modules'));
 }
 
 /** The oldest Postgres that we support, or the newest one. Other users must be able to run it, so it does not lie in the home folder. */
 export function needPostgres(version: '15' | 'newest'): string {
   return need(join(tmpdir(), `wavetank-postgresql-${version}`, 'bin', 'postgres'));
+}
+
+function cachedAs(name: string): string {
+  return join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), `wavetank-${name}`);
 }
 
 function need(path: string): string {
