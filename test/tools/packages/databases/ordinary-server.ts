@@ -6,7 +6,7 @@ import { chownSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { SETTINGS, type DatabaseCase } from './systems.js';
+import type { DatabaseCase } from './systems.js';
 
 export const LOOPBACK = '127.0.0.1';
 const NOBODY = 65_534;
@@ -21,6 +21,7 @@ export class OrdinaryServer {
   constructor(
     readonly kind: DatabaseCase['server'],
     readonly port: number,
+    readonly settings: Readonly<Record<string, string | number>> = {},
   ) {
     if (this.#user.uid !== undefined) chownSync(this.#cwd, NOBODY, NOBODY);
   }
@@ -57,7 +58,7 @@ export class OrdinaryServer {
         ...this.#user,
       });
     const settings = {
-      ...SETTINGS,
+      ...this.settings,
       listen_addresses: LOOPBACK,
       port: this.port,
       unix_socket_directories: '',

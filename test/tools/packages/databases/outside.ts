@@ -9,7 +9,7 @@ import type { Noted } from '../properties.js';
 import { freePort, LOOPBACK, OrdinaryServer } from './ordinary-server.js';
 import { ACCOUNTS, NEVER } from './properties.js';
 import { Relay } from './relay.js';
-import { urlOfProgram, type DatabaseCase } from './systems.js';
+import { SETTINGS, urlOfProgram, type DatabaseCase } from './systems.js';
 
 /** The codes with which Node exits by itself. */
 const EXITS = { uncaught: 1, unsettledAwait: 13 };
@@ -185,7 +185,7 @@ async function installTogether({ admin, programs }: Scene): Promise<void> {
 
 export async function runOutside(chosen: DatabaseCase): Promise<Findings> {
   const { default: pg } = await import('pg');
-  const server = new OrdinaryServer(chosen.server, await freePort());
+  const server = new OrdinaryServer(chosen.server, await freePort(), SETTINGS);
   const relay = await new Relay(server.port).listen();
   const urlAt = (port: number): string =>
     chosen.server === 'valkey'
