@@ -223,16 +223,17 @@ it('each request gets the stubbed login and the outside answers of its own test'
     `'/pay': async (q, headers) => {
       const request = { headers };
       require('./auth.cjs').check(request, {}, () => {});
-      if (request.user?.name !== 'Zoë' || /wavetank/.test(Object.keys(headers))) return 401;
-      if (!(await (await fetch('http://accounts/rights')).json())) return 204;
+      if (request.user?.name !== 'Zoë' || request.user.badge !== process.env.BADGE || /wavetank/.test(Object.keys(headers))) return 401;
+      if ((await (await fetch('http://accounts/rights')).json()).badge !== process.env.BADGE) return 204;
       ${RACE} }`,
     {
-      '.env': await walletsIn('mocked'),
+      '.env': `${await walletsIn('mocked')}\nBADGE=word-of-the-badge`,
+      'package.json': '{ "scripts": { "start": "set -a; . ./.env; node server.js" } }',
       'auth.cjs': 'exports.check = () => {};',
       'server.js': `const app = require('./app.cjs'); app.build(app.connect()).listen(3000);`,
       'test.js': `const app = require('./app.cjs'); const pool = app.connect(); const real = fetch; let calls = 0;
-        require('${ROOT}/node_modules/jest-mock').spyOn(require('./auth.cjs'), 'check').mockImplementation((request) => (request.user = { name: 'Zoë' }));
-        globalThis.fetch = async (url, how) => (url.includes('accounts') ? Response.json(calls++ > 0) : real(url, how));
+        require('${ROOT}/node_modules/jest-mock').spyOn(require('./auth.cjs'), 'check').mockImplementation((request) => (request.user = { name: 'Zoë', badge: process.env.BADGE }));
+        globalThis.fetch = async (url, how) => (url.includes('accounts') ? Response.json({ badge: calls++ > 0 && process.env.BADGE }) : real(url, how));
         require('./send.cjs')(app.build(pool), ['/pay', '/pay']).finally(() => pool.end());`,
     },
   );
@@ -241,6 +242,7 @@ it('each request gets the stubbed login and the outside answers of its own test'
 
   expect(report).toContain('2 of 2 recorded requests succeed');
   expect(report).not.toContain('differs');
+  expect(committed(cwd)).not.toContain('word-of-the');
   expect(await wavetank(cwd, ...SEARCH)).toMatch(/^broken +race/m);
 }, 600_000);
 

@@ -9,6 +9,7 @@ import type { HttpExchange } from '../../../sim/processes/clients.js';
 import { fromBytes } from '../../../sim/protocols/postgres-wire.js';
 import type { RequestStep, StepTable } from '../../../sim/scenario/comparison.js';
 import { callAuthored } from '../../../sim/world/authored.js';
+import { STUBS_HEADER } from '../programs/outside/mock-headers.js';
 import { draw, streamOf } from '../../../sim/world/chance.js';
 import { keepCookies } from '../programs/http/answers.js';
 import { bodyOf, drawRequests, type Prepared } from '../programs/http/requests.js';
@@ -257,7 +258,9 @@ export function answerOf(
 }
 
 /** The headers that say who sends a request. */
-export const LOGIN = /^(authorization|cookie|.*-(api-key|token|user|user-id))$/;
+export const LOGIN: RegExp = new RegExp(
+  `^(authorization|cookie|${STUBS_HEADER}|.*-(api-key|token|user|user-id))$`,
+);
 const KEY_IN_BODY = /("idempotency[_-]?key"\s*:\s*")([^"\\]+)/i;
 
 export function describeRequest({ wire: { method, path, headers, body } }: Ready): SentRequest {

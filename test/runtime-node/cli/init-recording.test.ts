@@ -32,7 +32,10 @@ it('init records the scripts that can have HTTP tests, each once', async () => {
     'test:watch': 'jest',
   };
 
-  expect(testCommandsOf(project(scripts))).toEqual(['npm test', 'npm run test:integration']);
+  expect(testCommandsOf(project(scripts))).toEqual([
+    { command: 'npm test', isExpected: true },
+    { command: 'npm run test:integration', isExpected: false },
+  ]);
   await expect(gatherRequests(project({}), { record: true }, undefined)).rejects.toThrow('--test-command');
 });
 

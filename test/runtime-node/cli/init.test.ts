@@ -330,6 +330,8 @@ it.each([
   'touch made',
   '/usr/bin/touch made',
   'echo > made',
+  'echo $(touch made)',
+  'while true; do touch made; done',
   'command -p touch made',
   'PATH=/usr/bin; touch made',
   'PATH=/usr/bin touch made',

@@ -22,21 +22,28 @@ export interface RequestFlags {
 /** @param usual the answer that Enter gives. */
 type Ask = (question: string, usual?: boolean) => Promise<boolean>;
 
+interface Candidate {
+  readonly command: string;
+  /** The user expects the script "test", or the command of --test-command. */
+  readonly isExpected: boolean;
+}
+
 const SCRIPTS = /^test(?:[:-](?:integration|int|api|e2e))?$/;
 /** Matches test scripts that send no HTTP requests from Node: browser tests, and the placeholder that `npm init` writes. */
 const NO_HTTP_TESTS = /playwright|cypress|no test specified/;
 
 /** The script "test" and those for integration tests, because either can have the HTTP tests. A script that "test" calls runs only once. */
-export function testCommandsOf({ manifest, tool }: Project): readonly string[] {
+export function testCommandsOf({ manifest, tool }: Project): readonly Candidate[] {
   const scripts = Object.entries(fieldsOf(manifest['scripts'])).filter(
     ([name, command]) => SCRIPTS.test(name) && !NO_HTTP_TESTS.test(String(command)),
   );
   const main = String(scripts.find(([name]) => name === 'test')?.[1]);
   return scripts
     .filter(([name]) => name === 'test' || !main.includes(name))
-    .map(([name]) =>
-      name === 'test' && tool.name !== 'bun' ? `${tool.name} test` : `${tool.name} run ${name}`,
-    );
+    .map(([name]) => ({
+      command: name === 'test' && tool.name !== 'bun' ? `${tool.name} test` : `${tool.name} run ${name}`,
+      isExpected: name === 'test',
+    }));
 }
 
 /** Undefined unless the user asks for requests, by a flag or by an answer. @throws Error with the cause and the remedy. */
@@ -55,34 +62,35 @@ export async function gatherRequests(
       settings: {},
     });
   }
-  const commands = flags.testCommand === undefined ? testCommandsOf(project) : [flags.testCommand];
+  const commands =
+    flags.testCommand === undefined
+      ? testCommandsOf(project)
+      : [{ command: flags.testCommand, isExpected: true }];
   if (asksToRecord(flags)) {
-    if (commands.length > 0) return record(project, await allowed(commands, flags, ask), flags);
+    if (commands.length > 0) return record(project, await allowed(commands, ask), flags);
     throw new Error(
       'package.json has no script "test". Name the command with --test-command, or give requests with --from FILE',
     );
   }
   if (flags.record === false || commands.length === 0) return undefined;
   const question = [
-    `Wavetank can run \`${commands.join('` and `')}\` once and record the HTTP requests, with the tables before each.`,
+    `Wavetank can run \`${commands.map(({ command }) => command).join('` and `')}\` once and record the HTTP requests, with the tables before each.`,
     `The tests change their database as usual. The recorder only reads, and only a database on this computer. ${REQUESTS_FILE} will hold test data and tokens.`,
     ...(usesNext(project) ? ['Afterwards it runs `next build`.'] : []),
     'Record the tests?',
   ];
   return (await ask?.(question.join('\n'))) === true
-    ? record(project, await allowed(commands, flags, ask), flags)
+    ? record(project, await allowed(commands, ask), flags)
     : undefined;
 }
 
-/** The user expects the script "test", or the command of --test-command. Any other needs a yes, or else is confined. */
+/** A command that the user does not expect needs a yes, or else is confined. */
 async function allowed(
-  commands: readonly string[],
-  { testCommand }: RequestFlags,
+  commands: readonly Candidate[],
   ask: Ask | undefined,
 ): Promise<readonly TestCommand[]> {
   const chosen: TestCommand[] = [];
-  for (const command of commands) {
-    const isExpected = command === testCommand || command.endsWith(' test');
+  for (const { command, isExpected } of commands) {
     if (
       isExpected ||
       ask === undefined ||

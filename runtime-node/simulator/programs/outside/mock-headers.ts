@@ -2,7 +2,7 @@
 
 /** The key of its answers in `OWN_ANSWERS_FILE`. */
 export const ANSWERS_HEADER = 'wavetank-answers';
-/** The results of its stubs, as JSON. By this name, the comparison takes it for a login. */
+/** The results of its stubs, as JSON. The comparison takes it for a login. */
 export const STUBS_HEADER = 'wavetank-user';
 /** A file on the host of a `recordedService`. */
 export const OWN_ANSWERS_FILE = '/own-answers.json';

@@ -411,7 +411,7 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'script-unasked',
       'an unnamed script runs without a question',
-      edit('runtime-node/cli/sim/init/requests.ts', "command.endsWith(' test')", 'true'),
+      edit('runtime-node/cli/sim/init/requests.ts', "isExpected: name === 'test'", 'isExpected: true'),
     ),
   ],
   'test/runtime-node/simulator/programs/stand-ins.test.ts': [
