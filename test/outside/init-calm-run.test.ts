@@ -29,3 +29,11 @@ it('a worker that ends fails the trial', async () => {
 
   expect(failure).toBe('the host "worker" ends with exit code 0');
 });
+
+it("the failure has the message of the service's last error, and none of its fields", async () => {
+  const { failure } = await evidenceOf({
+    'server.cjs': `console.error(Object.assign(new Error('no column'), { severity: 'ERROR' })); process.exit(1);`,
+  });
+
+  expect(failure).toBe('the service ends with exit code 1, after "Error: no column"');
+});

@@ -206,6 +206,33 @@ it('a folder that the service reads is not also the schema', async () => {
   expect(guess.schema.type).toBe('none');
 });
 
+it.each([
+  [true, 'none'],
+  [false, 'sql'],
+])(
+  'if its own migrations fail on the schema, and work without (%s), the schema is: %s',
+  async (helps, type) => {
+    const sqlErrors = [{ code: '42703', message: 'column "old" does not exist' }];
+
+    const { guess } = await trial({ ...WITH_PG, 'db/schema.sql': '' }, ({ schema }) =>
+      helps && schema.type === 'none' ? USES_DB : { failure: 'exit code 1', makesTables: true, sqlErrors },
+    );
+
+    expect(guess.schema.type).toBe(type);
+  },
+);
+
+it('sources that miss a file give way to their build, or the advice is to make it', async () => {
+  const files = { 'package.json': '{ "scripts": { "build": "tsc", "start": "cd dist && node src/main.js" } }', 'src/main.ts': '' };
+  const service = ({ entry }: Guess) => (entry.endsWith('.js') ? WORKS : { failure: "ENOENT: open '/a.json'" });
+
+  const unbuilt = await trial(files, service);
+  const built = await trial({ ...files, 'dist/src/main.js': '' }, service);
+
+  expect(unbuilt.advice).toEqual([expect.stringContaining('`npm run build`, and then')]);
+  expect(built).toMatchObject({ result: 'works', guess: { entry: './dist/src/main.js', cwd: './dist' } });
+});
+
 it('a migration program that fails gives way to the files of SQL', async () => {
   const manifest = '{ "dependencies": { "pg": "1" }, "scripts": { "migrate": "node up.js" } }';
 

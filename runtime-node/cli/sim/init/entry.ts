@@ -152,6 +152,15 @@ export function sourceFile(folder: string, name: string): string | undefined {
   return /\.(sh|json|ya?ml|config\.c?js)$/.test(file ?? '') ? undefined : file;
 }
 
+/** The file that the project's build has made of a TypeScript source, if it exists. */
+export function builtFile(folder: string, source: string): string | undefined {
+  const { outDir = 'dist', rootDir = 'src' } = readTsconfig(folder);
+  const script = resolve(folder, source).replace(/\.([cm]?)tsx?$/, '.$1js');
+  return [rootDir, '.']
+    .map((root) => resolve(folder, outDir, relative(resolve(folder, root), script)))
+    .find((file) => existsSync(file));
+}
+
 /** @returns `problem` if it cannot be read, for instance because it extends a package that is not installed. */
 export function readTsconfig(folder: string): Partial<Record<'outDir' | 'rootDir' | 'problem', string>> {
   try {

@@ -178,6 +178,16 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/cli/init-trial.test.ts': [
     bug(
+      'build-untried',
+      'the build is not tried when the sources miss a file',
+      edit('runtime-node/cli/sim/init/trial/corrections.ts', 'entry !== guess.entry', 'false'),
+    ),
+    bug(
+      'pushed-schema-kept',
+      "a schema stays although the service's migrations fail on it",
+      edit('runtime-node/cli/sim/init/trial/corrections.ts', 'failsToMigrate(evidence)', 'false'),
+    ),
+    bug(
       'role-is-superuser',
       "the tests' role becomes a superuser",
       edit('runtime-node/cli/sim/init/as-tested.ts', "guess.schema.type !== 'recorded' &&", 'true &&'),
@@ -443,6 +453,11 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     ),
   ],
   'test/outside/init-calm-run.test.ts': [
+    bug(
+      'field-as-error',
+      'a field of an error is shown in place of its message',
+      edit('runtime-node/cli/sim/init/trial/recorder.ts', '!FIELD.test(line)', 'true'),
+    ),
     bug(
       'schema-error-lacks-server',
       'a broken schema counts as a missing Postgres',

@@ -3,6 +3,7 @@
 import { describeReplay, failingLines } from '../../../../../sim/comparison/summary.js';
 import { readableLog } from '../../../../../sim/processes/log-line.js';
 import { oneLine } from '../../../../../sim/story/rows.js';
+import { builtFile } from '../entry.js';
 import { usesNext } from '../next-build.js';
 import { fieldsOf } from '../packages.js';
 import { WITHOUT_COMPARISON } from '../services.js';
@@ -23,6 +24,7 @@ import {
   missesRequests,
   missingTable,
   readsVariable,
+  sourcesMissFile,
   strayAddresses,
   type Round,
 } from './round.js';
@@ -162,6 +164,8 @@ function* causesOf(round: Round): Iterable<string> {
     yield `The service needs its build. Run \`${tool.exec} next build\`.`;
   else if ('build' in scripts && NEEDS_BUILD.test(complaints))
     yield `The service may need its build. Run \`${tool.name} run build\`.`;
+  else if ('build' in scripts && sourcesMissFile(round) && builtFile(project.folder, guess.entry) === undefined)
+    yield `Its sources miss a file that its build may find. Run \`${tool.name} run build\`, and then \`wavetank init --force --no-record\`.`;
   else if (/Cannot find (module|package)/i.test(complaints))
     yield `A module is missing. Run \`${tool.name} install\`, and what generates code.`;
   if (evidence.listens.length === 0 && evidence.hasFinished === true)

@@ -2,13 +2,15 @@
 
 import { TYPESCRIPT } from '../../../../modules/local-imports.js';
 import { prefixed } from '../../../../simulator/comparison/prefix.js';
+import { builtFile } from '../entry.js';
 import { envOf, type Guess } from '../guess.js';
 import { fieldsOf } from '../packages.js';
+import { localPath } from '../project.js';
 import { describeSchema, MIGRATES_ITSELF, NO_SCHEMA, schemasOf, type Schema } from '../schema.js';
 import { readStart } from '../start-script.js';
 import { exampleValue, isOwnPort, isRedisLogin, isSecret, STAGE } from '../variables.js';
 import { isBetter, isOfLogin, progressOf, works, type Evidence } from './evidence.js';
-import { missedVariables, missesRequests, missingTable, type Correction, type Round } from './round.js';
+import { missedVariables, missesRequests, missingTable, sourcesMissFile, type Correction, type Round } from './round.js';
 import {
   answerOutsideCalls,
   dropUnused,
@@ -51,6 +53,7 @@ export function correctionsOf(round: Round): readonly Correction[] {
           takePrefix,
           replayLogin,
           allowTypeScript,
+          takeBuild,
           reachServers,
           renameHosts,
           takeStageForLogin,
@@ -126,6 +129,21 @@ function* allowTypeScript({ guess, evidence }: Round): Iterable<Correction> {
     };
 }
 
+function* takeBuild(round: Round): Iterable<Correction> {
+  const { project, guess, evidence } = round;
+  if (!sourcesMissFile(round)) return;
+  const inBuild = (name: string): string =>
+    TYPESCRIPT.test(name) ? localPath(project, builtFile(project.folder, name) ?? name) : name;
+  const entry = inBuild(guess.entry);
+  const place = localPath(project, project.entry.start.cwd);
+  if (entry !== guess.entry)
+    yield {
+      guess: { ...guess, entry, preload: guess.preload.map(inBuild), ...(entry.startsWith(`${place}/`) && { cwd: place }) },
+      text: `took ${entry}, because its sources miss a file. Build again after each change`,
+      holds: (next) => isBetter(next, evidence),
+    };
+}
+
 /** One page can fail although the API works, for example without the build of a front end. */
 function* takeSparePath({ guess, evidence }: Round): Iterable<Correction> {
   if (works(evidence) || (evidence.statuses[guess.path] ?? 0) < 500) return;
@@ -166,7 +184,11 @@ function* makeTables({ project, guess, evidence }: Round): Iterable<Correction> 
     each.type === 'sql' &&
     evidence.sqlFiles.some((file) => `${file}/`.startsWith(each.path.replace(/\/?$/, '/')));
   const isMadeTwice = !works(evidence) && evidence.sqlErrors.some(({ code }) => EXISTS.test(code));
-  if (isRead(schema) || (isMadeTwice && schema.type !== 'none'))
+  const isCertain = isRead(schema) || isMadeTwice;
+  // Tests may push the newest schema without a history. An old migration then fails on it, also with `if not exists`.
+  const failsToMigrate = (run: Evidence): boolean =>
+    !works(run) && run.makesTables === true && run.sqlErrors.length > 0;
+  if (schema.type !== 'none' && (isCertain || failsToMigrate(evidence)))
     yield {
       guess: {
         ...guess,
@@ -175,7 +197,10 @@ function* makeTables({ project, guess, evidence }: Round): Iterable<Correction> 
       },
       text: `left out ${describeSchema(schema)}, because it makes its tables at its start`,
       holds: (next) =>
-        works(next) || (progressOf(next) >= progressOf(evidence) && missingTable(next) === undefined),
+        works(next) ||
+        (progressOf(next) >= progressOf(evidence) &&
+          missingTable(next) === undefined &&
+          (isCertain || !failsToMigrate(next))),
     };
   const problem =
     evidence.isOfSchema === true

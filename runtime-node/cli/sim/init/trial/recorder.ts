@@ -39,6 +39,8 @@ const MAX_SIGHTINGS = 100;
 const MAX_QUERIES = 2_000;
 /** Matches the query in a statement, such as the end of `insert … select`. */
 const QUERY = /select\b.*/is;
+/** Node prints the fields of an error in this way, after its message. */
+const FIELD = /^ +\w+: '/;
 
 interface Session {
   readonly reader: PostgresReader;
@@ -236,7 +238,9 @@ export class Recorder {
     this.#isOver = true;
     if (host !== 'server') return this.#add({ failure: `the host "${host}" ends with ${how}` });
     const { log } = this.evidence;
-    const last = hasFinished ? undefined : (log.findLast((line) => /error/i.test(line)) ?? log.at(-1));
+    const last = hasFinished
+      ? undefined
+      : (log.findLast((line) => /error/i.test(line) && !FIELD.test(line)) ?? log.at(-1));
     this.#add({
       hasFinished,
       failure: `the service ends with ${how}${last === undefined ? '' : `, after "${last.trim()}"`}`,

@@ -3,10 +3,11 @@
  * and advice build on this.
  */
 
+import { TYPESCRIPT } from '../../../../modules/local-imports.js';
 import { envOf, type Guess } from '../guess.js';
 import type { Project } from '../project.js';
 import { KINDS, namesInText, SERVERS, type Kind } from '../variables.js';
-import { complaintsOf, type Address, type Evidence } from './evidence.js';
+import { complaintsOf, works, type Address, type Evidence } from './evidence.js';
 
 export interface Round {
   readonly project: Project;
@@ -59,6 +60,11 @@ export function isLocal(host: string): boolean {
  */
 export function readsVariable({ code, settings }: Project, { variables }: Evidence, name: string): boolean {
   return name in variables && (!('WAVETANK' in variables) || `${code} ${settings}`.includes(name));
+}
+
+/** Sources may name a file from the place that they have in the build, or one that the build copies. */
+export function sourcesMissFile({ guess, evidence }: Round): boolean {
+  return !works(evidence) && TYPESCRIPT.test(guess.entry) && complaintsOf(evidence).includes('ENOENT');
 }
 
 export function missingTable({ sqlErrors }: Evidence): string | undefined {
