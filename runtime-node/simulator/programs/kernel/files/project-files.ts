@@ -2,6 +2,7 @@
 
 import { lstatSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { posix } from 'node:path';
+import { present } from '../../../../../core/machine/assert.js';
 import type { RealRead } from '../../../../../sim/processes/protocol.js';
 import type { Project } from '../../project.js';
 import { FileFailure, FOLDER, LINK, REGULAR, type Original } from './inode.js';
@@ -16,6 +17,8 @@ export class ProjectFiles {
   cachedBytes = 0;
   /** The oldest entry is evicted first. */
   readonly #cache = new Map<string, { readonly value: unknown; readonly bytes: number }>();
+  /** A new iterator would have to skip the slots of all evicted entries. */
+  readonly #oldest = this.#cache.entries();
 
   constructor(
     readonly project: Project,
@@ -63,8 +66,8 @@ export class ProjectFiles {
     if (bytes > this.maxCachedBytes) return value;
     this.#cache.set(key, { value, bytes });
     this.cachedBytes += bytes;
-    for (const [oldest, entry] of this.#cache) {
-      if (this.cachedBytes <= this.maxCachedBytes) break;
+    while (this.cachedBytes > this.maxCachedBytes) {
+      const [oldest, entry] = present(this.#oldest.next().value, () => 'the cache has bytes, but no entry');
       this.#cache.delete(oldest);
       this.cachedBytes -= entry.bytes;
     }
