@@ -223,8 +223,12 @@ it.each([
 );
 
 it('sources that miss a file give way to their build, or the advice is to make it', async () => {
-  const files = { 'package.json': '{ "scripts": { "build": "tsc", "start": "cd dist && node src/main.js" } }', 'src/main.ts': '' };
-  const service = ({ entry }: Guess) => (entry.endsWith('.js') ? WORKS : { failure: "ENOENT: open '/a.json'" });
+  const files = {
+    'package.json': '{ "scripts": { "build": "tsc", "start": "cd dist && node src/main.js" } }',
+    'src/main.ts': '',
+  };
+  const service = ({ entry }: Guess) =>
+    entry.endsWith('.js') ? WORKS : { failure: "ENOENT: open '/a.json'" };
 
   const unbuilt = await trial(files, service);
   const built = await trial({ ...files, 'dist/src/main.js': '' }, service);

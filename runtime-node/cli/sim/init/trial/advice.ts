@@ -164,7 +164,11 @@ function* causesOf(round: Round): Iterable<string> {
     yield `The service needs its build. Run \`${tool.exec} next build\`.`;
   else if ('build' in scripts && NEEDS_BUILD.test(complaints))
     yield `The service may need its build. Run \`${tool.name} run build\`.`;
-  else if ('build' in scripts && sourcesMissFile(round) && builtFile(project.folder, guess.entry) === undefined)
+  else if (
+    'build' in scripts &&
+    sourcesMissFile(round) &&
+    builtFile(project.folder, guess.entry) === undefined
+  )
     yield `Its sources miss a file that its build may find. Run \`${tool.name} run build\`, and then \`wavetank init --force --no-record\`.`;
   else if (/Cannot find (module|package)/i.test(complaints))
     yield `A module is missing. Run \`${tool.name} install\`, and what generates code.`;

@@ -10,7 +10,14 @@ import { describeSchema, MIGRATES_ITSELF, NO_SCHEMA, schemasOf, type Schema } fr
 import { readStart } from '../start-script.js';
 import { exampleValue, isOwnPort, isRedisLogin, isSecret, STAGE } from '../variables.js';
 import { isBetter, isOfLogin, progressOf, works, type Evidence } from './evidence.js';
-import { missedVariables, missesRequests, missingTable, sourcesMissFile, type Correction, type Round } from './round.js';
+import {
+  missedVariables,
+  missesRequests,
+  missingTable,
+  sourcesMissFile,
+  type Correction,
+  type Round,
+} from './round.js';
 import {
   answerOutsideCalls,
   dropUnused,
@@ -138,7 +145,12 @@ function* takeBuild(round: Round): Iterable<Correction> {
   const place = localPath(project, project.entry.start.cwd);
   if (entry !== guess.entry)
     yield {
-      guess: { ...guess, entry, preload: guess.preload.map(inBuild), ...(entry.startsWith(`${place}/`) && { cwd: place }) },
+      guess: {
+        ...guess,
+        entry,
+        preload: guess.preload.map(inBuild),
+        ...(entry.startsWith(`${place}/`) && { cwd: place }),
+      },
       text: `took ${entry}, because its sources miss a file. Build again after each change`,
       holds: (next) => isBetter(next, evidence),
     };
