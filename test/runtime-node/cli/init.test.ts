@@ -331,7 +331,7 @@ it.each([
   '/usr/bin/touch made',
   'echo > made',
   'echo $(touch made)',
-  'while true; do touch made; done',
+  'while true; do touch made {1..999}; done',
   'command -p touch made',
   'PATH=/usr/bin; touch made',
   'PATH=/usr/bin touch made',
