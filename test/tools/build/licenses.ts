@@ -38,8 +38,11 @@ function libraryIn(folder: string): Library {
     Record<'name' | 'version' | 'license', string>
   >;
   const files = readdirSync(folder).filter((file) => LEGAL.test(file));
-  const inReadme = (): string => existsSync(join(folder, 'README.md')) ? (/(?<=^#+ licen[cs]e\n+)[^#]*Copyright[^#]*/im.exec(read('README.md'))?.[0] ?? '') : '';
-return { title: `${name} ${version}`, license, text: files.sort().map(read).join('\n') || inReadme() };
+  const inReadme = (): string =>
+    existsSync(join(folder, 'README.md'))
+      ? (/(?<=^#+ licen[cs]e\n+)[^#]*Copyright[^#]*/im.exec(read('README.md'))?.[0] ?? '')
+      : '';
+  return { title: `${name} ${version}`, license, text: files.sort().map(read).join('\n') || inReadme() };
 }
 
 /** Some packages of the AWS SDK only name their licence. Others of the same scope have its text. */

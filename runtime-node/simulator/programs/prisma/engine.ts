@@ -48,14 +48,12 @@ export function engineLibrary(client: string): object {
   glue.__wbg_set_wasm(exports);
   exports.__wbindgen_start?.();
   const errorKind = /^(?:5|6\.[0-3])\./.test(version) ? 'Postgres' : 'postgres';
-function QueryEngine(options: Options, log: Log, own?: object): object {
+  function QueryEngine(options: Options, log: Log, own?: object): object {
     if (!isForPostgres(options.datamodel))
       throw new Error(`Prisma's native engine cannot run. ${PRISMA_REMEDY}`);
     const make = (adapter: object): Engine =>
       new glue.QueryEngine(options, (line) => log(line.replace(TYPES_COMMENT, '')), adapter);
-    return own === undefined
-      ? withConnections(make, options, errorKind)
-      : make(own);
+    return own === undefined ? withConnections(make, options, errorKind) : make(own);
   }
   return { version: () => ({ commit: version, version }), QueryEngine };
 }
