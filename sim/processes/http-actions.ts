@@ -62,7 +62,7 @@ export class HttpActions {
           isNamed: label !== undefined,
           client: who,
           server: /\/\/([^:/]+)/.exec(origin)?.[1] ?? '',
-          route: routeOf(method, path),
+          ...namesOf(method, path),
         };
         const place = line.n + IN_STEP.output;
         const action = actionAt(
@@ -141,7 +141,7 @@ export class HttpActions {
       isNamed: false,
       client,
       server,
-      route: routeOf(call.method, call.path),
+      ...namesOf(call.method, call.path),
     };
     const calls = this.#calls.get(connection.id) ?? [];
     this.#calls.set(connection.id, calls);
@@ -213,6 +213,7 @@ function messageText(line: string, message: Message, reason?: string): string {
   return `${withBody(line, shown, reason)}${isCut ? ' (only a part)' : ''}`;
 }
 
-function routeOf(method: string, path: string): string {
-  return `${method} ${path.replace(/\?.*/s, '').replace(/[^/]*\d[^/]*/g, ':id')}`;
+function namesOf(method: string, path: string): Pick<Request, 'target' | 'route'> {
+  const plain = path.replace(/\?.*/s, '');
+  return { target: `${method} ${plain}`, route: `${method} ${plain.replace(/[^/]*\d[^/]*/g, ':id')}` };
 }

@@ -34,7 +34,9 @@ export interface Request {
   /** The sender, such as `client 2`. */
   readonly client: string;
   readonly server: string;
-  /** The request's method and path, without ids. */
+  /** The request's method and path, without its query. */
+  readonly target: string;
+  /** The same without each part that may be an id. It is a guess, which only serves to group requests. */
   readonly route: string;
   /** The status of the answer that the client got. */
   status?: number;

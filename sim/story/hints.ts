@@ -120,11 +120,11 @@ function unhandledRejection({ run, failure }: Evidence): Hint | undefined {
     ];
   return cause.status === undefined
     ? [
-        `A promise in the handler of ${cause.route} was rejected, and nothing handles that. That ends the process.`,
+        `A promise in the handler of ${cause.target} was rejected, and nothing handles that. That ends the process.`,
         `Catch errors in the handler and answer with 500. A promise that is not awaited needs its own .catch().${orPackage}`,
       ]
     : [
-        `Work that ${cause.route} has started failed after its answer, and nothing handles that. That ends the process.`,
+        `Work that ${cause.target} has started failed after its answer, and nothing handles that. That ends the process.`,
         `Give each timer, and each promise that is not awaited, its own catch.${orPackage}`,
       ];
 }

@@ -179,8 +179,8 @@ describe('the story of programs', () => {
   it.each([
     [`await fetch('http://mail.example.com')`, /calls mail\.example\.com.*mailServer\(\)/],
     [`await fetch('http://127.0.0.1:1025')`, /port 1025 of localhost.*mailServer\(\)/],
-    [`await Promise.reject(new Error('no'))`, /handler of GET \/users\/:id.*Catch errors/],
-    [`response.end(); await sleep(50); await Promise.reject(new Error('no'))`, /failed after its answer/],
+    [`await Promise.reject(new Error('no'))`, /handler of GET \/v1\/users\/7 was.*Catch errors/],
+    [`response.end(); await sleep(50); await Promise.reject(new Error('no'))`, /\/v1\/.*after its answer/],
     [`connect(6379, 'peer')`, /connection to peer failed.*client\.on\('error'/],
     [`get('http://peer')`, /waits for ever for an answer of peer.*AbortSignal/],
   ])('names the usual cause where a handler does %s', async (handler, hint) => {
@@ -191,7 +191,7 @@ describe('the story of programs', () => {
       server:
         await folder.program(`import { createServer, get } from 'node:http'; import { connect } from 'node:net';
         createServer(async (_, response) => { ${handler}; }).listen(80);`),
-      clients: httpClients({ url: 'http://server', clients: 1, requests: { read: { path: '/users/7' } } }),
+      clients: httpClients({ url: 'http://server', clients: 1, requests: { read: { path: '/v1/users/7' } } }),
     };
 
     const report = await reportOfCalmRun(

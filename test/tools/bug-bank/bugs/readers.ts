@@ -34,6 +34,11 @@ export const READERS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/simulator/programs/stories.test.ts': [
     bug(
+      'guessed-route-shown',
+      'a cause names a guessed route',
+      edit('sim/story/hints.ts', 'of ${cause.target}', 'of ${cause.route}'),
+    ),
+    bug(
       'log-of-the-start',
       'a server error comes with the log lines of the start',
       edit('sim/processes/lives.ts', 'atMs >= sentAtMs', 'atMs >= -sentAtMs'),
