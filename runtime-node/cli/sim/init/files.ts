@@ -173,7 +173,7 @@ const LOGIN_EXAMPLE = [
   "      //     { path: '/signup', body: { email: 'ann@example.com', password: 'only-for-tests' } },",
   "      //     { path: '/login', body: { email: 'ann@example.com', password: 'only-for-tests' } },",
   '      //   ],',
-  "      //   headers: { authorization: 'Bearer {{token}}' }, // Leave it out for a cookie.",
+  "      //   headers: { authorization: 'Bearer {{token}}' }, // Leave it out for a cookie. A fixed API key needs no `requests`.",
   '      // },',
 ];
 
