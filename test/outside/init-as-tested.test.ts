@@ -255,7 +255,7 @@ it("the trial prints how its database differs, and has the server's isolation an
         'differing',
         `create table migrations as select E'a\\r\\n' as text; create unique index half on wallets (cents);
       update pg_index set indisvalid = false where indexrelid = 'half'::regclass`,
-      ),
+      ).then((line) => `${line}?statement_timeout=654321`),
       'server.js': `const app = require('./app.cjs'); app.build(app.connect()).listen(3000);`,
       'test.js': `const app = require('./app.cjs'); const pool = app.connect(); require('./send.cjs')(app.build(pool), ['/pay']).finally(() => pool.end());`,
     },
@@ -271,6 +271,7 @@ it("the trial prints how its database differs, and has the server's isolation an
   expect(report.match(/the database differs.*/g)).toEqual([
     expect.stringMatching(/index public.half: .* but none in the simulator/),
   ]);
+  expect(committed(cwd)).not.toContain('"statement_timeout"');
   expect(committed(cwd)).toMatch(/"default_transaction_isolation" = 'serializable'.*E'a\\r\n'/s);
 }, 600_000);
 
@@ -304,8 +305,10 @@ it('a script that nobody has named reaches only loopback addresses', async () =>
   });
   // In a network namespace of its own, a second address stands for a deployed server.
   const script = 'ip link set lo up && ip address add 192.0.2.1/32 dev lo && exec "$0" "$@"';
+  // Root needs no user namespace, which a container may forbid.
+  const spaces = process.getuid?.() === 0 ? '-n' : '-rn';
   const init = (...flags: string[]) =>
-    outputOf(cwd, 'unshare', '-rn', 'sh', '-c', script, process.execPath, MAIN, 'init', ...flags);
+    outputOf(cwd, 'unshare', spaces, 'sh', '-c', script, process.execPath, MAIN, 'init', ...flags);
 
   const report = await init('--record');
 

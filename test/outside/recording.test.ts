@@ -1,5 +1,6 @@
 /** Records small projects under each test runner, on an ordinary Postgres. */
 
+import { readFileSync } from 'node:fs';
 import { dirname, delimiter, join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { assemble } from '../../runtime-node/simulator/requests/recording/assemble.js';
@@ -80,6 +81,42 @@ it('starts a service that the tests expect to run', async () => {
   expect((await record()).unrecorded).toEqual([`127.0.0.1:${port}`]);
   expect((await record('node server.cjs')).lines).toContainEqual(expect.objectContaining({ path: '/a' }));
   await expect(record('exit 1')).rejects.toThrow('`exit 1` has ended');
+});
+
+/** A policy runs `effect` in the recorder's query. Returns what the service's own statement, which skips that policy, then gets. */
+async function recordWithPolicy(effect: string) {
+  const folder = writeProject({
+    ...FILES,
+    'test.mjs': `import pg from 'pg'; import { writeFileSync } from 'node:fs';
+      const db = new pg.Client(process.env.DATABASE_URL).on('error', () => {});
+      await db.connect();
+      await db.query(\`begin; create table notes as select 1 as id; create role reader; grant all on notes to reader;
+        create function effect() returns boolean security definer return ${effect};
+        alter table notes enable row level security; create policy own on notes using (effect());
+        set role reader; set idle_in_transaction_session_timeout = '1h'\`);
+      new Request('http://localhost/notes');
+      writeFileSync('result', 'no answer');
+      writeFileSync('result', await db.query('select from notes limit 0').then(() => 'ok', ({ code }) => String(code)));
+      new Response('');
+      await db.end();`,
+  });
+  const { threads } = await runTests(folder, 'node test.mjs', 'ignore');
+  return { ...assemble(folder, threads), result: readFileSync(join(folder, 'result'), 'utf8') };
+}
+
+it("the driver learns why Postgres has ended its session during the recorder's query", async () => {
+  const { result, notes } = await recordWithPolicy('pg_terminate_backend(pg_backend_pid())');
+
+  expect(result).toBe('57P01');
+  expect(notes).toContainEqual(expect.stringContaining('could not be read: the connection has ended'));
+});
+
+it("the tests' timeout for idle transactions is off while the recorder reads", async () => {
+  const { result, rowCounts } = await recordWithPolicy(
+    "current_setting('idle_in_transaction_session_timeout') = '0'",
+  );
+
+  expect([result, ...rowCounts.values()]).toEqual(['ok', 1]);
 });
 
 it.each([

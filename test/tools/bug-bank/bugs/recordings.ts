@@ -203,7 +203,50 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/cli/sim/init/trial/prefixes.ts', '!byRoute.has(step.route) &&', 'false &&'),
     ),
   ],
+  'test/outside/recording.test.ts': [
+    bug(
+      'session-end-unseen',
+      'the recorder waits for the answer of an ended session',
+      edit('runtime-node/simulator/requests/recording/preload/connections.ts', 'connection.ended();', ''),
+    ),
+    bug(
+      'fatal-error-hidden',
+      'the recorder hides why a session ends',
+      edit(
+        'runtime-node/simulator/requests/recording/preload/connections.ts',
+        "errorOf(body).severity !== 'ERROR'",
+        'false',
+      ),
+    ),
+    bug(
+      'recorder-idles-out',
+      "the recorder's transaction can time out",
+      edit(
+        'runtime-node/simulator/requests/recording/preload/session.ts',
+        "session_timeout: '0'",
+        "session_timeout: '1h'",
+      ),
+    ),
+  ],
   'test/runtime-node/simulator/requests/recording/recorder.test.ts': [
+    bug(
+      'probe-recorded',
+      'a request that no handler reads is recorded',
+      edit(
+        'runtime-node/simulator/requests/recording/preload/handlers.ts',
+        'streamed !== undefined',
+        'false',
+      ),
+    ),
+    bug(
+      'stream-locked',
+      "the recorder locks a request's stream",
+      edit(
+        'runtime-node/simulator/requests/recording/preload/handlers.ts',
+        'highWaterMark: 0',
+        'highWaterMark: 1',
+      ),
+    ),
     bug(
       'job-write-counts',
       "a job's write counts for an open request",
@@ -363,6 +406,15 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     ),
   ],
   'test/outside/init-as-tested.test.ts': [
+    bug(
+      'driver-timeout-copied',
+      "a driver's timeout becomes that of the database",
+      edit(
+        'runtime-node/simulator/requests/recording/preload/catalog.ts',
+        "'lock', 'statement', ",
+        "'lock', ",
+      ),
+    ),
     bug(
       'answers-of-another-test',
       'all requests get the first answer of a mock',

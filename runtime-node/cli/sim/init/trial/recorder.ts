@@ -135,7 +135,7 @@ export class Recorder {
     if (this.role === undefined || node === undefined) return;
     try {
       const results = yield* questions.ask(node, { sql: outlineFor(literal(this.role)) });
-      this.#add({ outline: Object.fromEntries(results.at(-1) as [string, string][]) });
+      this.#add({ outline: Object.fromEntries(results.flat() as [string, string][]) });
     } catch (error) {
       this.#add({ differences: [`its catalog cannot be read: ${reasonOf(error)}`] });
     }

@@ -70,6 +70,10 @@ export const FOREIGN_KEYS = `select to_json(concat_ws(' ', nspname, relname, con
 /** The settings that decide what concurrent statements do, and how text is read. */
 const DECISIVE = `name in ('default_transaction_isolation', 'default_transaction_deferrable', 'default_transaction_read_only',
   'lock_timeout', 'statement_timeout', 'idle_in_transaction_session_timeout', 'deadlock_timeout', 'standard_conforming_strings')`;
+/** The recorder's own timeouts hide that a value is from the driver, which will send it in the simulator too. */
+const OWN_TIMEOUTS_OFF = ['lock', 'statement', 'idle_in_transaction_session']
+  .map((name) => `set local ${name}_timeout to default;`)
+  .join(' ');
 
 /** Gives a name and a definition for all that the simulated database must share with that of the tests. Both are asked this. */
 export const outlineFor = (role: string): string => `set local search_path = pg_catalog;
@@ -85,8 +89,8 @@ export const outlineFor = (role: string): string => `set local search_path = pg_
   union all select format('trigger %s of %s', tgname, label), format('%s, mode %s', tgfoid::regproc, tgenabled)
     from own join pg_trigger on tgrelid = own.oid where not tgisinternal
   union all select format('policy %s of %s', polname, label), case when relrowsecurity then 'on' else 'off' end from own join pg_policy on polrelid = own.oid
-  union all select 'extension ' || extname, 'installed' from pg_extension
-  union all select 'setting ' || name, coalesce(
+  union all select 'extension ' || extname, 'installed' from pg_extension;
+  ${OWN_TIMEOUTS_OFF} select 'setting ' || name, coalesce(
       (select split_part(pair, '=', 2) from pg_db_role_setting, unnest(setconfig) pair where split_part(pair, '=', 1) = name
         and setdatabase in (0, (select oid from pg_database where datname = current_database()))
         and setrole in (0, (select oid from pg_roles where rolname = ${role})) order by setrole desc, setdatabase desc limit 1),
@@ -94,7 +98,8 @@ export const outlineFor = (role: string): string => `set local search_path = pg_
     from pg_settings where ${DECISIVE}`;
 
 /** Gives the `Surroundings`: what `pg_dump` leaves out, because it belongs to the server. */
-export const SURROUNDINGS = `with recursive here as (select oid, datdba from pg_database where datname = current_database()),
+export const SURROUNDINGS = `${OWN_TIMEOUTS_OFF}
+  with recursive here as (select oid, datdba from pg_database where datname = current_database()),
   me as (select oid from pg_roles where rolname = session_user),
   used(oid) as (select oid from me union select datdba from here
     union select refobjid from pg_shdepend where dbid = (select oid from here) and refclassid = 'pg_authid'::regclass

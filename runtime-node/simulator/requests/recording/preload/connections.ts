@@ -5,7 +5,7 @@
  */
 
 import { Socket } from 'node:net';
-import { message, MessageReader, toBytes } from '../../../../../sim/protocols/postgres-wire.js';
+import { errorOf, message, MessageReader, toBytes } from '../../../../../sim/protocols/postgres-wire.js';
 import { wrapReadCallback } from '../../../programs/node-internals/read-callback.js';
 import type { Journal } from './journal.js';
 import type { Session } from './session.js';
@@ -48,10 +48,15 @@ export function textOf(data: unknown): string {
  * Passes a socket's input through the filter before the Postgres driver gets it, whether the driver reads the stream or uses the
  * option `onread`.
  */
-function filterInput(socket: Socket, statements: Statements, filter: (text: string) => string): void {
+function filterInput(connection: Connection, filter: (text: string) => string): void {
+  const { socket, statements } = connection;
   const push = Reflect.get(socket, 'push') as Method;
   socket.push = (data: unknown, encoding) => {
-    if (data === null) return push.call(socket, data, encoding) === true;
+    if (data === null) {
+      // Node would now end the socket and then destroy it, but the gate holds `end` until the recorder has its answer.
+      connection.ended();
+      return push.call(socket, data, encoding) === true;
+    }
     const passed = filter(textOf(data));
     return (
       passed === '' || statements.deliver(() => push.call(socket, Buffer.from(passed, 'latin1'))) === true
@@ -121,6 +126,7 @@ class Connection implements Session {
   readonly #fromDriver = new MessageReader();
   readonly #fromServer = new MessageReader();
   #status = 'I';
+  #hasEnded = false;
   #question:
     | { answer: string; readonly resolve: (answer: string) => void; readonly reject: (error: Error) => void }
     | undefined;
@@ -131,11 +137,11 @@ class Connection implements Session {
     reader: TableReader,
   ) {
     this.statements = new Statements(reader, this);
-    filterInput(socket, this.statements, (text) => this.#received(text));
+    filterInput(this, (text) => this.#received(text));
     // The end of the connection is detected by wrapping `destroy`, because a driver can remove all listeners of its socket.
     const destroy = Reflect.get(socket, 'destroy') as Method;
     socket.destroy = (...args) => {
-      this.#question?.reject(new Error('the connection has ended'));
+      this.ended();
       destroy.apply(socket, args);
       return socket;
     };
@@ -161,9 +167,14 @@ class Connection implements Session {
     }
   }
 
+  ended(): void {
+    this.#hasEnded = true;
+    this.#question?.reject(new Error('the connection has ended'));
+  }
+
   exchange(sql: string): Promise<string> {
     return new Promise((resolve, reject) => {
-      if (this.socket.destroyed) return reject(new Error('the connection has ended'));
+      if (this.#hasEnded) return reject(new Error('the connection has ended'));
       this.#question = { answer: '', resolve, reject };
       this.write.call(this.socket, Buffer.from(message('Q', `${toBytes(sql)}\0`), 'latin1'));
     });
@@ -176,8 +187,9 @@ class Connection implements Session {
     for (let next; (next = this.#fromServer.next()) !== undefined;) {
       const { type, body } = next;
       const question = this.#question;
-      // Pass a notification (type `A`) to the driver even while the recorder's own query is running.
-      if (question === undefined || type === 'A') {
+      // A notification (type `A`), and the reason why the session ends, are for the driver even during the recorder's own query.
+      const isFatal = type === 'E' && errorOf(body).severity !== 'ERROR';
+      if (question === undefined || type === 'A' || isFatal) {
         passed += message(type, body);
         if (type === 'Z') this.#status = body;
         continue;

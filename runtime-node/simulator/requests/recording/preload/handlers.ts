@@ -9,7 +9,8 @@ import { Bytes, HANDLER, type Journal, type OpenRequest } from './journal.js';
 interface Call {
   readonly request: OpenRequest;
   isAnswered: boolean;
-
+  /** Its body is a stream that nobody has read to its end. Axios makes such a request to test the platform. */
+  isUnread: boolean;
   base64: string;
 }
 
@@ -31,10 +32,16 @@ export function watchHandlers(journal: Journal): void {
     (original: typeof Request) =>
       new Proxy(original, {
         construct(target, args: unknown[], newTarget): object {
-          const made = Reflect.construct(target, args, newTarget) as Request;
+          if (args[0] instanceof original) return Reflect.construct(target, args, newTarget) as Request;
+          const stream = tapBody(args[1]);
+          const made = Reflect.construct(
+            target,
+            stream ? args.with(1, stream.init) : args,
+            newTarget,
+          ) as Request;
           // A subclass, such as `NextRequest`, may have a getter for `url` that works only after its own constructor.
           const url = Reflect.get(original.prototype, 'url', made);
-          if (!(args[0] instanceof original)) journal.guarded(() => begin(journal, made, url));
+          journal.guarded(() => begin(journal, made, url, stream?.bytes));
           return made;
         },
       }),
@@ -71,7 +78,34 @@ function wrapGlobal<Class>(name: string, wrap: (original: Class) => Class): void
   Object.defineProperty(globalThis, name, { get, set, configurable: true });
 }
 
-function begin(journal: Journal, made: Request, url: string): void {
+/** Copies a body that is a stream while its user reads it. A clone of the request would lock the stream, so that `cancel` fails. */
+function tapBody(given: unknown): { readonly init: object; readonly bytes: Promise<Bytes> } | undefined {
+  const init = Object(given) as Readonly<Record<string | symbol, unknown>>;
+  const source = init['body'];
+  if (!(source instanceof ReadableStream) || source.locked) return undefined;
+  const copy = new Bytes();
+  let reader: ReadableStreamDefaultReader<unknown> | undefined;
+  let finish: (bytes: Bytes) => void;
+  const bytes = new Promise<Bytes>((resolve) => (finish = resolve));
+  const body = new ReadableStream(
+    {
+      async pull(controller): Promise<void> {
+        reader ??= source.getReader();
+        const { done, value } = await reader.read();
+        copy.add(value);
+        if (!done) return controller.enqueue(value);
+        controller.close();
+        finish(copy);
+      },
+      cancel: (reason): Promise<void> => (reader ?? source).cancel(reason),
+    },
+    { highWaterMark: 0 },
+  );
+  // The options may have getters, and may be a request themselves.
+  return { init: new Proxy({}, { get: (_, key): unknown => (key === 'body' ? body : init[key]) }), bytes };
+}
+
+function begin(journal: Journal, made: Request, url: string, streamed: Promise<Bytes> | undefined): void {
   const { host, hostname, pathname, search } = new URL(url);
   // A server's adapter and an HTTP client also create `Request` objects. Those are not direct calls of a handler.
   if (!LOCAL.test(hostname) || journal.open.some(({ app }) => app !== HANDLER)) return;
@@ -83,17 +117,24 @@ function begin(journal: Journal, made: Request, url: string): void {
   const call: Call = {
     request: journal.begin(head, HANDLER, () => call.isAnswered),
     isAnswered: false,
+    isUnread: streamed !== undefined,
     base64: '',
   };
   calls.enterWith(call);
   callsByRequest.set(made, call);
-  made
-    .clone()
-    .arrayBuffer()
-    .then(
-      (bytes) => journal.body(call.request, new Bytes().add(new Uint8Array(bytes))),
-      () => undefined,
-    );
+  const body =
+    streamed ??
+    made
+      .clone()
+      .arrayBuffer()
+      .then((all) => new Bytes().add(new Uint8Array(all)));
+  body.then(
+    (bytes) => {
+      call.isUnread = false;
+      journal.body(call.request, bytes);
+    },
+    () => undefined,
+  );
 }
 
 function answer(journal: Journal, made: Response, body: unknown): void {
@@ -104,6 +145,7 @@ function answer(journal: Journal, made: Response, body: unknown): void {
   call.isAnswered ||= (body ?? null) !== null || made.status !== 200;
   call.base64 = new Bytes().add(body).base64() || call.base64;
   const tell = (): void => {
+    if (call.isUnread) return;
     const headers = Object.fromEntries(
       [...made.headers].map(([name, value]) => [
         name,

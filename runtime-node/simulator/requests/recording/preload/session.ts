@@ -21,6 +21,8 @@ const SETTINGS = Object.entries({
   transaction_read_only: 'on',
   lock_timeout: '400ms',
   statement_timeout: '10s',
+  // The session is idle while `pg_dump` starts.
+  idle_in_transaction_session_timeout: '0',
   jit: 'off',
   datestyle: 'ISO',
   intervalstyle: 'postgres',

@@ -312,3 +312,22 @@ it('what a worker asks a mock is kept, and a test can still leave an endless ans
     { outside: 'bus-api', route: 'GET /events', status: 200, body: 'a' },
   ]);
 });
+
+it('a request with a stream is recorded only if a handler reads it, and its maker can still cancel the stream', async () => {
+  const folder = writeProject({
+    'test.mjs': `const post = (path, body) => new Request('http://localhost' + path, { method: 'POST', body, duplex: 'half' });
+      const [first, second] = [new ReadableStream(), new ReadableStream()];
+      post('/probe', first);
+      await new Promise(setImmediate);
+      await first.cancel();
+      await post('/probe', second).body.cancel();
+      new Response('');
+      new Response(await post('/read', new Blob(['a', 'b']).stream()).text());`,
+  });
+
+  const { threads, failure } = await runTests(folder, 'node test.mjs', 'ignore');
+
+  const { lines } = assemble(folder, threads);
+  expect(failure).toBeUndefined();
+  expect(lines.filter((line) => 'path' in line)).toMatchObject([{ path: '/read', body: 'ab' }]);
+}, 600_000);
