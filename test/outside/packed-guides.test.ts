@@ -103,6 +103,7 @@ it('the guide on two commands finds the race of its template, and none after the
   run(folder, `node ${JSON.stringify(join(ROOT, MAIN))} ${rest} --wavetank '*'`);
   install(project);
 
+  expect(manifestOf(project).dependencies).toHaveProperty('light-my-request', expect.stringMatching(/^~/));
   expect(follow(project, 'two-commands.md', { DATABASE_URL: '' })).toBe(4);
 });
 

@@ -25,6 +25,8 @@ export const PROGRAMS_EXAMPLE = 'lock-worker';
 export const POSTGRES_EXAMPLE = 'postgres';
 /** An HTTP service with ordinary tests and a race, in a folder. `wavetank init` is left to the user. */
 export const TICKETS_EXAMPLE = 'tickets';
+/** Fastify needs the second package, whose later versions need Node 22. */
+const FASTIFY = ['fastify', 'light-my-request'];
 export type Example =
   keyof typeof EXAMPLES | typeof PROGRAMS_EXAMPLE | typeof POSTGRES_EXAMPLE | typeof TICKETS_EXAMPLE;
 
@@ -102,7 +104,7 @@ export function projectFiles(
         type: 'module',
         engines,
         scripts: { start: 'tsc --noEmit false --outDir dist && node dist/server.js', test: 'vitest run' },
-        dependencies: versionsOf('fastify', 'pg'),
+        dependencies: versionsOf(...FASTIFY, 'pg'),
         devDependencies: { ...versionsOf('@types/node', '@types/pg', 'typescript', 'vitest'), wavetank },
       }),
     };
@@ -139,7 +141,7 @@ export function projectFiles(
       },
       dependencies: {
         ...(isService && versionsOf('fast-check')),
-        ...(hasPostgres ? versionsOf('fastify', 'kysely', 'pg') : { wavetank }),
+        ...(hasPostgres ? versionsOf(...FASTIFY, 'kysely', 'pg') : { wavetank }),
         ...(example === 'sharded-bank' && versionsOf('immer')),
         ...(isApplication && versionsOf('zod')),
       },
