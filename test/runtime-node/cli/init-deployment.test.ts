@@ -166,3 +166,19 @@ it('a damaged deployment file gives a whole number of replicas, or none', () => 
   });
   fc.assert(property, { seed: 1, numRuns: 150 });
 });
+
+it.each([
+  ['k8s/a.yaml', pods('a', 'shop', 2)],
+  ['fly.toml', 'app = "shop"\n[http_service]\nmin_machines_running = 2\n'],
+])('%s may have any line ends, and gets a note if its syntax is broken', (name, text) => {
+  const guess = (content: string) => guessDeployment(shop({ [name]: content }), 3000);
+
+  for (const end of ['\r', '\r\n'])
+    expect(guess(text.replaceAll('\n', end))).toMatchObject({
+      deployment: { replicas: { count: 2 } },
+      notes: [],
+    });
+  expect(guess(text.replace(']', '')).notes).toEqual([
+    expect.stringContaining(`cannot be parsed: ./${name}`),
+  ]);
+});

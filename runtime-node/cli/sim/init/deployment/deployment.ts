@@ -5,6 +5,7 @@
 
 import { basename } from 'node:path';
 import { isInPackage } from '../../../../modules/local-imports.js';
+import { listed } from '../../../../simulator/requests/text.js';
 import { entryFile } from '../entry.js';
 import { loadingOf, type Loading } from '../loading.js';
 import { fieldsOf } from '../packages.js';
@@ -43,6 +44,7 @@ export const ONE_SERVER: Deployment = { workers: [] };
 /** Each host loads its program in each run, and few bugs need more than two. */
 export const MAX_REPLICAS = 3;
 const MAX_WORKERS = 3;
+const HOW_TO_REPLICATE = 'copy the host `server`, and give `url` a list';
 const ONE_OFF =
   /(?:^|[^a-z])(?:migrat[a-z]+|seed[a-z]*|release|setup|init|tests?|e2e|lint|console)(?![a-z])/i;
 /** A longer or odder value may be an address or a secret of production. */
@@ -53,7 +55,8 @@ export function guessDeployment(
   port: number,
 ): { readonly deployment: Deployment; readonly notes: readonly string[] } {
   const { folder, manifest } = project;
-  const declared = findDeclarations(project);
+  const unreadable = new Set<string>();
+  const declared = findDeclarations(project, unreadable);
   const all = ownProcesses(project, port, declared)
     .filter(({ name, replicas }) => replicas > 0 && (!ONE_OFF.test(name) || isNamedAfter(project, name)))
     .map((found): Process => {
@@ -90,7 +93,11 @@ export function guessDeployment(
     .filter(({ count, source }) => count > 1 && !taken.includes(source));
   if (others.length > 0)
     notes.push(
-      `these replicas are not taken: ${others.map(({ count, source }) => `${count} of ${source}`).join(', ')}. If one is your service, copy the host \`server\`, and give \`url\` a list`,
+      `these replicas are not taken: ${others.map(({ count, source }) => `${count} of ${source}`).join(', ')}. If one is your service, ${HOW_TO_REPLICATE}`,
+    );
+  if (unreadable.size > 0)
+    notes.push(
+      `these files cannot be parsed: ${listed([...unreadable].map((file) => localPath(project, file)))}. If they give your service replicas, ${HOW_TO_REPLICATE}`,
     );
   return { deployment: { replicas, workers: [...workers.values()] }, notes };
 }

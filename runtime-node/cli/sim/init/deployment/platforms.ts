@@ -30,6 +30,9 @@ export function readFly(text: string): readonly Declaration[] {
     ...sectionOf(settings, 'services'),
     ...sectionOf(settings, 'http_service'),
   ]);
+  // The reader of settings skips a line that it cannot parse.
+  if (/^\s*min_machines_running\b/m.test(text) && !/^\d+$/.test(service['min_machines_running'] ?? ''))
+    throw new SyntaxError('min_machines_running is not a number of a service');
   const processes = sectionOf(settings, 'processes');
   const image = settings.get('build.image');
   return (processes.length > 0 ? processes : [['app', ''] as const]).map(([name, command]) => {

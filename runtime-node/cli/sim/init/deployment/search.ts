@@ -48,10 +48,12 @@ const FORMATS: readonly (readonly [files: RegExp, tool: string, read: Reader])[]
 ];
 const PLACE =
   /^\.?(?:deploy(?:ments?)?|docker|k8s|kube(?:rnetes)?|kustomize|manifests|helm|(?:helm-)?charts?|infra(?:structure)?|(?:dev)?ops)$/;
+const COUNT = /replica|scale|instances|formation|machines/i;
 const MAX_FOLDERS = 200;
 const MAX_FILES = 500;
 
-export function findDeclarations({ folder, tool }: Project): readonly Found[] {
+/** @param unreadable gets each file that may have a count of replicas, but cannot be parsed. */
+export function findDeclarations({ folder, tool }: Project, unreadable: Set<string>): readonly Found[] {
   const above = foldersFrom(folder);
   const root = above.find((each) => existsSync(join(each, '.git'))) ?? tool.root;
   const tops = above.filter((each) => each === folder || each.length >= root.length);
@@ -68,7 +70,7 @@ export function findDeclarations({ folder, tool }: Project): readonly Found[] {
       )
         places.add(join(place, name));
     }
-  return files.slice(0, MAX_FILES).flatMap(declarationsIn);
+  return files.slice(0, MAX_FILES).flatMap((file) => declarationsIn(file, unreadable));
 }
 
 function entriesIn(folder: string): readonly Dirent[] {
@@ -80,14 +82,16 @@ function entriesIn(folder: string): readonly Dirent[] {
   }
 }
 
-function declarationsIn(file: string): readonly Found[] {
+function declarationsIn(file: string, unreadable: Set<string>): readonly Found[] {
   const folder = dirname(file);
   const [, tool, read] = FORMATS.find(([names]) => names.test(basename(file))) ?? [];
   const scope = tool === 'kubernetes' ? tool : `${tool} ${folder}`;
+  const text = textIn(folder, file).replace(/\r\n?/g, '\n');
   try {
-    return read?.(textIn(folder, file), folder).map((each) => ({ ...each, file, scope })) ?? [];
+    return read?.(text, folder).map((each) => ({ ...each, file, scope })) ?? [];
   } catch {
     // Many such files are templates, which are valid only after a tool has filled them in.
+    if (COUNT.test(text)) unreadable.add(file);
     return [];
   }
 }
