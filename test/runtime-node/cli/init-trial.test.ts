@@ -401,16 +401,23 @@ it('each route gets the prefix with which it is found', async () => {
   expect(prefix).toEqual({ '*': '/shop/v2', 'GET /c': '/hooks', 'GET /health': '' });
 });
 
-it('Next.js runs from its build', async () => {
+it.each([
+  ['.next', 'other/.next'],
+  ['out/web', 'out/web'],
+])('Next.js runs from its build in %s, if %s has one', async (taken, built) => {
   const files = {
     'package.json': '{ "scripts": { "dev": "next dev --turbo -p 81" }, "dependencies": { "next": "1" } }',
     'node_modules/next/package.json': '{ "name": "next", "bin": "cli.js" }',
     'node_modules/next/cli.js': '',
     'next.config.ts': '',
+    'other/package.json': '{}',
+    [`${built}/package.json`]: '{}',
+    [`${built}/required-server-files.json`]: '{}',
   };
 
   const { guess, advice, text } = await trial(files, () => ({ failure: 'there is no build' }));
 
+  expect(text).toContain(`'./${taken}/required-server-files.json'`);
   expect(text).toContain('_CONFIG: JSON.stringify(built.config)');
   expect([guess.argv, advice]).toEqual([['start', '-p', '81'], [expect.stringContaining('next build')]]);
 });

@@ -16,7 +16,7 @@ import { packageManagerOf } from '../package-manager.js';
 import { asTested, guessWithRequests } from './as-tested.js';
 import { fileNames, systemText, testCommand, testText } from './files.js';
 import { guessProject, type Choices } from './guess.js';
-import { BUILD_NOTE, buildNext, usesNext } from './next-build.js';
+import { BUILD_NOTE, buildNext, builtConfigOf, usesNext } from './next-build.js';
 import { exists, moveAway, replace } from './old-files.js';
 import { manifestOf, namesIn, readProject, textIn } from './project.js';
 import { headlineOf, installCommands, reasonsOf, reportTrial, trialLines } from './report.js';
@@ -179,7 +179,8 @@ async function addTest(folder: string, flags: InitFlags): Promise<void> {
     : whyEmpty !== undefined && read === undefined
       ? 'there are no requests'
       : undefined;
-  const tried = flags.trial ? await makeTrial(project, first, requests, obstacle) : undefined;
+  const built = mayBuild ? { ...first, builtConfig: builtConfigOf(project) } : first;
+  const tried = flags.trial ? await makeTrial(project, built, requests, obstacle) : undefined;
   const guess = tried?.guess ?? first;
   const run = testCommand(guess, tool);
   const files = {

@@ -68,7 +68,8 @@ function importOf({ isCommonJs }: Guess, names: string, from: string): string {
 
 /** @param replay the result of the last trial run. */
 export function systemText(guess: Guess, replay?: Replay): string {
-  const { isCommonJs, argv, preload, envFiles, exclude, paceMs, hasBuiltConfig = false } = guess;
+  const { isCommonJs, argv, preload, envFiles, exclude, paceMs, builtConfig } = guess;
+  const hasBuiltConfig = builtConfig !== undefined;
   const services = Object.values(guess.services).filter((service) => service !== undefined);
   const isRecorded = guess.recorded !== undefined;
   const imported = [
@@ -119,9 +120,7 @@ export function systemText(guess: Guess, replay?: Replay): string {
           `for (const name of ${literal(guess.unset)}) delete ofTests[name];`,
         ]),
     ...(hasBuiltConfig
-      ? [
-          `const built = JSON.parse(readFileSync(${file(BUILT_CONFIG.file)}, 'utf8')); // From \`next build\`.`,
-        ]
+      ? [`const built = JSON.parse(readFileSync(${file(builtConfig)}, 'utf8')); // From \`next build\`.`]
       : []),
     '// `expose` lets the clients in, even if the service listens only on localhost.',
     `const options = ${inOneLine.length <= MAX_OPTIONS_CHARS ? inOneLine : `{\n  ${options.join(',\n  ')},\n}`};`,

@@ -8,7 +8,7 @@ import type { HttpServiceOptions } from '../../../simulator/programs/outside/htt
 import { guessDeployment, type Deployment } from './deployment/deployment.js';
 import { readTsconfig } from './entry.js';
 import { loadingOf, type Loading } from './loading.js';
-import { BUILD_NOTE, needsBuiltConfig, usesNext } from './next-build.js';
+import { BUILD_NOTE, builtConfigOf, usesNext } from './next-build.js';
 import { guessPort, type Port } from './port.js';
 import { localPath, type Project } from './project.js';
 import { guessRunner, type Runner } from './runner.js';
@@ -39,8 +39,8 @@ export interface Guess {
   readonly privateNames?: readonly string[];
   /** Those of them that the service does not get. */
   readonly unset?: readonly string[];
-  /** Whether Next.js gets the configuration of its build. */
-  readonly hasBuiltConfig?: boolean;
+  /** The file from which Next.js gets the configuration of its build. */
+  readonly builtConfig?: string | undefined;
   readonly envFiles: readonly string[];
   readonly exclude: readonly string[];
   readonly preload: readonly string[];
@@ -98,7 +98,7 @@ export function guessProject(project: Project, choices: Choices): Guess {
       project,
       usesNext(project) ? { ...start, env: { ...start.env, NODE_ENV: 'production' } } : start,
     ),
-    ...(needsBuiltConfig(project) && { hasBuiltConfig: true }),
+    builtConfig: builtConfigOf(project),
     exclude: [],
     forward: {},
     outside: [],

@@ -1,7 +1,7 @@
 /** A service of Next.js runs in the simulator as in production, from its build. Its development server is a native compiler. */
 
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { installedAt } from '../../../modules/manifest.js';
 import { fieldsOf, type Fields } from './packages.js';
@@ -23,19 +23,47 @@ export const BUILD_NOTE =
  * this file through this variable instead, and so does the simulated one.
  */
 export const BUILT_CONFIG = {
-  file: './.next/required-server-files.json',
+  file: 'required-server-files.json',
   variable: '__NEXT_PRIVATE_STANDALONE_CONFIG',
 };
 
-export function needsBuiltConfig(project: Project): boolean {
+/** The path of that file, if the project needs it. `distDir` can move the build, so the newest one within two levels is taken. */
+export function builtConfigOf(project: Project): string | undefined {
+  if (!needsBuiltConfig(project)) return undefined;
+  const below = (place: string): readonly string[] =>
+    foldersIn(join(project.folder, place)).map((name) => `${place}/${name}`);
+  const builtAtMs = (file: string): number => statSync(join(project.folder, file)).mtimeMs;
+  const [newest = `./.next/${BUILT_CONFIG.file}`] = below('.')
+    .flatMap((place) => [place, ...below(place)])
+    .map((place) => `${place}/${BUILT_CONFIG.file}`)
+    .filter((file) => existsSync(join(project.folder, file)))
+    .sort((a, b) => builtAtMs(b) - builtAtMs(a));
+  return newest;
+}
+
+/** A folder with its own manifest is a build, or another project with another build. */
+function foldersIn(place: string): readonly string[] {
+  try {
+    return readdirSync(place).filter(
+      (name) =>
+        name !== 'node_modules' &&
+        (existsSync(join(place, name, BUILT_CONFIG.file)) || !existsSync(join(place, name, 'package.json'))),
+    );
+  } catch {
+    // It is a file, or belongs to another user.
+    return [];
+  }
+}
+
+function needsBuiltConfig(project: Project): boolean {
   return (
     usesNext(project) &&
     ['ts', 'mts'].some((ending) => existsSync(join(project.folder, `next.config.${ending}`)))
   );
 }
 
-export function builtConfigIn(folder: string): Variables {
-  const { config } = JSON.parse(readFileSync(join(folder, BUILT_CONFIG.file), 'utf8')) as {
+export function builtConfigIn(file: string): Variables {
+  const { config } = JSON.parse(readFileSync(file, 'utf8')) as {
     readonly config: unknown;
   };
   return { [BUILT_CONFIG.variable]: JSON.stringify(config) };

@@ -157,7 +157,7 @@ async function guessedHosts(folder: string, guess: Guess): Promise<Record<string
   const moduleOf = (name: string): string => (name.startsWith('.') ? file(name) : name);
   const preload = guess.preload.map(moduleOf);
   const options = {
-    env: { ...envOf(guess), ...(guess.hasBuiltConfig === true && builtConfigIn(folder)) },
+    env: { ...envOf(guess), ...(guess.builtConfig !== undefined && builtConfigIn(file(guess.builtConfig))) },
     expose: [port.number],
     forward: guess.forward,
     recordedStubs: guess.recordedStubs ?? [],
