@@ -2,7 +2,7 @@
 
 import { lstatSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { deserialize, serialize } from 'node:v8';
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { constants, gunzipSync, gzipSync } from 'node:zlib';
 import { processEndOf } from '../../../sim/processes/process-end.js';
 import type { HostRequest, HostState, HostStep, RealRead, Segment } from '../../../sim/processes/protocol.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
@@ -49,7 +49,11 @@ export function cachedTemplate(key: unknown, make: () => Prepared): Image {
 /** A damaged file counts as missing. */
 function readEntry(path: string | undefined): Entry | undefined {
   try {
-    return path === undefined ? undefined : (deserialize(gunzipSync(readFileSync(path))) as Entry);
+    if (path === undefined) return undefined;
+    const packed = readFileSync(path);
+    // The last four bytes have the size of the content. One chunk that holds it all saves a copy.
+    const chunkSize = packed.readUInt32LE(packed.length - 4) + constants.Z_MIN_CHUNK;
+    return deserialize(gunzipSync(packed, { chunkSize })) as Entry;
   } catch {
     return undefined;
   }
