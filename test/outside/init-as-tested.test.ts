@@ -275,6 +275,29 @@ it("the trial prints how its database differs, and has the server's isolation an
   expect(committed(cwd)).toMatch(/"default_transaction_isolation" = 'serializable'.*E'a\\r\n'/s);
 }, 600_000);
 
+it('a schema may have a dot, and a text may look like a line that the dump leaves out', async () => {
+  const cwd = projectOf(
+    `'/pay': async (q) => {
+      const [{ note }] = await q('update "my.sch".notes set note = default from "my.sch".migrations returning note');
+      return note.includes('STATISTICS') ? 200 : 500; }`,
+    {
+      '.env': await walletsIn(
+        'dotted',
+        `create schema "my.sch"; create table "my.sch".migrations as select 1 as id;
+        create table "my.sch".notes (note text default '\nALTER TABLE a ALTER b SET STATISTICS 1;\n');
+        alter table "my.sch".notes alter note set statistics 77; insert into "my.sch".notes values ('')`,
+      ),
+      'server.js': `const app = require('./app.cjs'); app.build(app.connect()).listen(3000);`,
+      'test.js': `const app = require('./app.cjs'); const pool = app.connect(); require('./send.cjs')(app.build(pool), ['/pay']).finally(() => pool.end());`,
+    },
+  );
+
+  const report = await wavetank(cwd, 'init', '--test-command', 'node --env-file=.env test.js');
+
+  expect(report).toContain('replayed 1 of 1 routes');
+  expect(committed(cwd)).not.toMatch(/STATISTICS 77|-- Name:|\\restrict/);
+}, 600_000);
+
 it('a service that does not start is unknown, and the trial goes on from an edit', async () => {
   const cwd = projectOf(`'/pay': async () => 200`, {
     'server.js': `if (process.argv[2] !== 'go') throw new Error('say go'); require('./app.cjs').build({}).listen(7 * 673);`,

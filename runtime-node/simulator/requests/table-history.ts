@@ -5,6 +5,7 @@
 
 import { assert } from '../../../core/machine/assert.js';
 import type { RecordedTables, Row, Table, TableChange } from './format.js';
+import { splitTableKey } from './table-key.js';
 import { shown } from './text.js';
 
 interface Version {
@@ -67,8 +68,7 @@ export class TableHistory {
   }
 
   #table(key: string): History {
-    const dot = key.indexOf('.');
-    const [schema, name] = dot < 0 ? ['public', key] : [key.slice(0, dot), key.slice(dot + 1)];
+    const [schema, name] = splitTableKey(key);
     const table = this.#tables.get(`${schema}.${name}`) ?? {
       schema,
       name,

@@ -94,6 +94,24 @@ export function* partsOf(script: string, variables: Variables): Generator<Script
   if (start !== undefined) yield { sql: sql + text.slice(copied), line: lineAt(start) };
 }
 
+/** Removes the matches of a global pattern, except those that begin inside a string, a quoted name or a comment. */
+export function withoutMatches(text: string, pattern: RegExp): string {
+  let kept = '';
+  let copied = 0;
+  let at = 0;
+  for (const { 0: match, index } of text.matchAll(pattern)) {
+    while (at < index) {
+      TOKEN.lastIndex = at;
+      const token = TOKEN.exec(text)?.[0] ?? '';
+      at = /^\s/.test(token) ? Math.min(index, at + token.length) : endOf(text, token, at + token.length);
+    }
+    if (at > index) continue;
+    kept += text.slice(copied, index);
+    copied = index + match.length;
+  }
+  return kept + text.slice(copied);
+}
+
 /** The value of `:name`, `:'name'` or `:"name"`. As in `psql`, an undefined variable stays as it is. */
 export function variableAt(
   text: string,

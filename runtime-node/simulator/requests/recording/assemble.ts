@@ -6,6 +6,7 @@ import { isRefusal, redirectOf } from '../../comparison/replay.js';
 import { decoded, linkedRequests, type Exchange } from '../exchanges.js';
 import { MAX_BODY_BYTES, type Line, type RequestLine, type StubResult } from '../format.js';
 import { parsed } from '../links.js';
+import { splitTableKey } from '../table-key.js';
 import { listed } from '../text.js';
 import { tablesOfCode } from './code-tables.js';
 import { databaseOf, type RecordedDatabase } from './database.js';
@@ -114,7 +115,7 @@ export function assemble(
   const aside = new Set(
     kept.flatMap(({ request, targets }) => (request.method === 'GET' ? [...targets] : [])),
   );
-  const names = new Set([...used].map((key) => key.slice(key.indexOf('.') + 1)));
+  const names = new Set([...used].map((key) => splitTableKey(key)[1]));
   const mustRepeat = (table: string): boolean => names.has(table) && !aside.has(table);
   const outside = outsideOf(threads, new Set([...ofService].map(({ request }) => request.port)));
   const changeTo = tableChanges();

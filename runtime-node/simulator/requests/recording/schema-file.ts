@@ -1,9 +1,10 @@
 /** The text of `wavetank.schema.sql`: the roles of the tests' database, its dump, and the rows that the service needs at its start. */
 
-import { identifier, literal } from '../../databases/postgres/sql-script.js';
+import { identifier, literal, withoutMatches } from '../../databases/postgres/sql-script.js';
 import { SCHEMA_FILE } from '../format.js';
 import { hider, type PrivateValues } from '../private-values.js';
 import { sealed, UNEDITED } from '../seal.js';
+import { splitTableKey } from '../table-key.js';
 import { listed } from '../text.js';
 import type { RecordedDatabase } from './database.js';
 import { MIGRATIONS, type DumpEvent, type Variables } from './events.js';
@@ -107,7 +108,7 @@ function schemaText(recorded: RecordedDatabase, dump: DumpEvent, tables: readonl
       ...(major < 15 ? ['GRANT CREATE ON SCHEMA public TO PUBLIC'] : []),
       ...settings.filter((each) => !MAY_BE_SECRET.test(each)).map(settingSql),
     ]),
-    LEFT_OUT.reduce((sql, pattern) => sql.replace(pattern, ''), dump.sql).trim(),
+    LEFT_OUT.reduce(withoutMatches, dump.sql).trim(),
     '',
     statements([
       'RESET ALL',
@@ -131,7 +132,7 @@ function valueOf(value: string | null = null): string {
 }
 
 function insertsOf(key: string, { columns, rows }: TableState): readonly string[] {
-  const table = (key.includes('.') ? key.split(/\.(.*)/s, 2) : ['public', key]).map(identifier).join('.');
+  const table = splitTableKey(key).map(identifier).join('.');
   const parsed = rows.map((record) => rowOf(columns, record));
 
   const values = parsed.map((row) => `\n  (${columns.map((column) => valueOf(row[column])).join(', ')})`);

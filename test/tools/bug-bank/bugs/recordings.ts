@@ -178,6 +178,11 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/cli/init-trial.test.ts': [
     bug(
+      'moved-build-missed',
+      'a build of Next.js in another folder is missed',
+      edit('runtime-node/cli/sim/init/next-build.ts', '[place, ...below(place)]', '[place]'),
+    ),
+    bug(
       'build-untried',
       'the build is not tried when the sources miss a file',
       edit('runtime-node/cli/sim/init/trial/corrections.ts', 'entry !== guess.entry', 'false'),
@@ -343,6 +348,16 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/cli/init-deployment.test.ts': [
     bug(
+      'broken-deployment-silent',
+      'a broken deployment file gets no note',
+      edit('runtime-node/cli/sim/init/deployment/search.ts', 'COUNT.test(text)', 'false'),
+    ),
+    bug(
+      'deployment-line-ends',
+      'a carriage return ends no line',
+      edit('runtime-node/cli/sim/init/deployment/search.ts', '/\\r\\n?/g', '/\\r\\n/g'),
+    ),
+    bug(
       'database-replicas-count',
       "the service gets its database's replicas",
       edit('runtime-node/cli/sim/init/deployment/ownership.ts', 'all.filter(isOwn)', 'all'),
@@ -406,6 +421,16 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     ),
   ],
   'test/outside/init-as-tested.test.ts': [
+    bug(
+      'text-of-dump-cut',
+      'a line inside a string is left out of the dump',
+      edit('runtime-node/simulator/databases/postgres/sql-script.ts', 'at > index', 'false'),
+    ),
+    bug(
+      'dotted-schema-split',
+      'a schema is split at its dot',
+      edit('runtime-node/simulator/requests/recording/preload/catalog.ts', "s.nspname like '%.%'", 'false'),
+    ),
     bug(
       'driver-timeout-copied',
       "a driver's timeout becomes that of the database",

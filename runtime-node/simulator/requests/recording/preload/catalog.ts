@@ -17,7 +17,8 @@ const isOwn = (catalog: string, oid: string): string =>
     and not exists (select from pg_depend where classid = '${catalog}'::regclass and objid = ${oid} and deptype = 'e')`;
 
 const keyOf = (oid: string): string =>
-  `(select case when s.nspname = 'public' and r.relname not like '%.%' then r.relname::text else s.nspname || '.' || r.relname end
+  `(select case when s.nspname = 'public' and r.relname not like '%.%' then r.relname::text
+      when s.nspname like '%.%' then format('%I.%s', s.nspname, r.relname) else s.nspname || '.' || r.relname end
     from pg_class r join pg_namespace s on s.oid = r.relnamespace where r.oid = coalesce(pg_partition_root(${oid})::oid, ${oid}))`;
 
 /** Gives a `CatalogTable` for each table. */
