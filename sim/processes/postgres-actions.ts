@@ -6,6 +6,7 @@
 import { firstWhere } from '../../core/collections/binary-search.js';
 import { assert } from '../../core/machine/assert.js';
 import { postgresCalls, type Statement, type StatementState } from '../protocols/postgres-statements.js';
+import { locksRows, termsOf, writesIn } from '../protocols/sql-terms.js';
 import { valuesInSql, withoutValues, withValues } from '../protocols/sql-text.js';
 import { withFault, type Action } from '../story/actions.js';
 import { oneLine } from '../story/rows.js';
@@ -19,7 +20,6 @@ import { tableAccesses } from './sql-accesses.js';
 
 type SessionFault = HostFaultOf<'SessionFault'>;
 
-const LOCKS = /\bfor (no key )?(update|share)\b/i;
 const ONE_SNAPSHOT = /\b(repeatable read|serializable)\b/i;
 const MAX_SQL_CHARS = 200;
 
@@ -152,7 +152,8 @@ export class PostgresSession {
     if (this.#transaction.length === 0) [this.#hasOneSnapshot, this.#snapshot] = [false, undefined];
     if (/^(begin|start|set)\b/i.test(shape)) this.#hasOneSnapshot ||= ONE_SNAPSHOT.test(shape);
     else this.#snapshot = this.#hasOneSnapshot ? (this.#snapshot ?? place) : place;
-    if (/^(select|with)\b/i.test(shape) && !LOCKS.test(shape) && !/\b(insert|update|delete)\b/i.test(shape))
+    const terms = termsOf(shape);
+    if (/^(select|with)\b/i.test(shape) && !locksRows(terms) && writesIn(terms).length === 0)
       action.seesUpTo = this.#snapshot ?? place;
     for (const waiter of this.#waiters.splice(0)) addBlocker(waiter, action);
     this.#transaction.push(action);

@@ -4,12 +4,11 @@ import { maskOfIds } from '../../../sim/comparison/new-ids.js';
 import { ANY_TABLE, type Outcome, type Statement } from '../../../sim/comparison/outcome.js';
 import { timeIn } from '../../../sim/comparison/times.js';
 import { MAX_ROW_BYTES } from '../../../sim/protocols/postgres-statements.js';
+import { locksRows, termsOf, writesIn } from '../../../sim/protocols/sql-terms.js';
 import { fingerprint } from '../../../sim/system/fingerprint.js';
 import type { Stores } from './stores.js';
 import type { Pending, Seen } from './traffic.js';
 
-const LOCKS =
-  /^(?:lock|update|delete|insert)\b|\bfor (?:no key |key )?(?:update|share)\b|\bpg_\w*advisory\w*_lock/i;
 const STAMP = /\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d(?:\.\d+)?/g;
 /** The length of a row or a value. That of a time depends on its trailing zeros. */
 const LENGTH = /\0\0../gs;
@@ -34,7 +33,7 @@ export function statementsOf(
     const touched = stores.tablesOf(server, sent);
     // A statement that uses an SQL function or a view may write, even if it looks like a read.
     const writes = sent.writes || touched.tables.includes(ANY_TABLE);
-    const locks = kind === 'sql' && isInTransaction && (writes || LOCKS.test(sent.subject));
+    const locks = kind === 'sql' && isInTransaction && (writes || takesLock(sent.subject));
     // The answer to an insert has only what the request has made itself.
     const content = touched.insertsInto === undefined ? answer : '';
     const isKnown = (kind === 'sql' || kind === 'command') && content.length < MAX_ROW_BYTES;
@@ -51,4 +50,10 @@ export function statementsOf(
       ...(source !== undefined && { source }),
     };
   });
+}
+
+function takesLock(sql: string): boolean {
+  const terms = termsOf(sql);
+  const isAdvisory = terms.some(({ value }) => /^pg_\w*advisory\w*_lock/.test(value));
+  return terms[0]?.key === 'lock' || isAdvisory || locksRows(terms) || writesIn(terms).length > 0;
 }

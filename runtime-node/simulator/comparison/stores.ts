@@ -9,6 +9,7 @@ import {
 } from '../../../sim/comparison/outcome.js';
 import { without } from '../../../sim/comparison/rows.js';
 import type { Notice } from '../../../sim/processes/protocol.js';
+import { isName, mentionsIn, outlineOf, termsOf } from '../../../sim/protocols/sql-terms.js';
 import type { StepTable } from '../../../sim/scenario/comparison.js';
 import { closestName } from '../../../sim/scenario/shape.js';
 import { isReading, tableOfCall, type Sent } from './dialects.js';
@@ -35,9 +36,6 @@ interface Received {
   /** The idempotency key, or the content of a PUT or DELETE. Requests to one route with the same identity count as one. */
   readonly identity: string | undefined;
 }
-
-const NAMES = /"((?:[^"]|"")+)"|[\p{L}_][\p{L}\d_$]*/gu;
-const TARGETS = /\b(?:into|update|delete from)(?: only)? ((?:"[^"]*"|[^\s("])+)/gi;
 
 export class Stores {
   /** The entries of `ignore` that have matched something. */
@@ -212,15 +210,14 @@ export class Stores {
   tablesOf(server: number, { kind, subject }: Sent): Pick<Statement, 'tables' | 'insertsInto' | 'targets'> {
     if (kind !== 'sql') return { tables: subject === '' ? [] : [subject] };
     const labels = this.#labels.get(server);
-    const tablesIn = (text: string): readonly string[] =>
-      [...text.matchAll(NAMES)].flatMap(
-        ([word, quoted]) => labels?.get(quoted?.replaceAll('""', '"') ?? word.toLowerCase()) ?? [],
-      );
-    const tables = [...new Set(tablesIn(subject))];
-    const targets = [...subject.matchAll(TARGETS)].flatMap(([, name = '']) => tablesIn(name));
+    const terms = termsOf(subject);
+    const tables = [...new Set(terms.filter(isName).flatMap(({ value }) => labels?.get(value) ?? []))];
+    const targets = mentionsIn(terms).flatMap(({ name, use = 'read' }) =>
+      use === 'read' ? [] : (labels?.get(name) ?? []),
+    );
     const [first] = tables;
     const onlyInserts =
-      first !== undefined && /^insert\b/i.test(subject) && !/\b(on conflict|select)\b/i.test(subject);
+      first !== undefined && /^insert (?!.* (?:on conflict|select) )/.test(outlineOf(terms));
     return { tables, ...(targets.length > 0 && { targets }), ...(onlyInserts && { insertsInto: first }) };
   }
 

@@ -1,5 +1,7 @@
 /** Splits a file of SQL into statements, as `psql` does. So each can run in its own transaction, and an error has a line number. */
 
+import { isBlank, tokenAt } from '../../../../sim/protocols/sql-tokens.js';
+
 export interface ScriptStatement {
   readonly sql: string;
   /** The line number, from 1. */
@@ -18,11 +20,6 @@ export interface MetaCommand {
 
 export type Variables = ReadonlyMap<string, string>;
 
-const NAME = String.raw`[A-Za-z_\x80-\uffff]`;
-const TOKEN = new RegExp(
-  String.raw`\s+|--[^\n]*|\/\*|::|[eE]'|['"]|\$(?:${NAME}[\w\x80-\uffff]*)?\$|${NAME}[\w$\x80-\uffff]*|[^]`,
-  'y',
-);
 const VARIABLE = /:(['"]?)([\w\x80-\uffff]+)\1/y;
 const ROUTINE = /^create (or replace )?(function|procedure) /;
 const SENDS = /^\\g(exec)?\s*;?\s*$/;
@@ -57,11 +54,11 @@ export function* partsOf(script: string, variables: Variables): Generator<Script
   let words = '';
   if (text.includes('\0')) throw new Error(`${lineAt(text.indexOf('\0'))}: SQL cannot have the character 0`);
   for (let at = 0; at < text.length;) {
-    TOKEN.lastIndex = at;
-    const token = TOKEN.exec(text)?.[0] ?? '';
+    const found = tokenAt(text, at);
+    const token = found.text;
     const from = at;
-    at = token === '\\' ? endOfLine(text, at) : endOf(text, token, at + token.length);
-    if (/^(\s|--|\/\*)/.test(token) || (token === ';' && start === undefined)) continue;
+    at = token === '\\' ? endOfLine(text, at) : at + token.length;
+    if (isBlank(found) || (token === ';' && start === undefined)) continue;
     const command = token === '\\' ? text.slice(from, at) : undefined;
     if (command !== undefined && start === undefined) {
       yield { command, line: lineAt(from) };
@@ -126,22 +123,6 @@ export function variableAt(
     value: quote === '' ? value : quote === '"' ? identifier(value) : literal(value),
     end: VARIABLE.lastIndex,
   };
-}
-
-/** The end of a string, a quoted name or a comment that begins with the token. If it is unterminated, the server will report that. */
-function endOf(text: string, token: string, at: number): number {
-  if (token === '/*' || /^e'$/i.test(token)) {
-    const marks = token === '/*' ? /\/\*|\*\//g : /\\[^]|''|'/g;
-    marks.lastIndex = at;
-    for (let depth = 1, mark; (mark = marks.exec(text)?.[0]) !== undefined;) {
-      depth += mark === '/*' ? 1 : mark === '*/' || mark === "'" ? -1 : 0;
-      if (depth === 0) return marks.lastIndex;
-    }
-    return text.length;
-  }
-  if (!/^(['"]|\$.*\$)$/s.test(token)) return at;
-  const end = text.indexOf(token, at);
-  return end < 0 ? text.length : end + token.length;
 }
 
 function endOfLine(text: string, at: number): number {

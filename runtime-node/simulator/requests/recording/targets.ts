@@ -3,12 +3,14 @@
  * nothing about a write in a `with` clause. So that counts only if it is unconditional, or if the reported row comes from it.
  */
 
-import { namesIn, tokensOf } from './usage.js';
+import { termsOf, type Term } from '../../../../sim/protocols/sql-terms.js';
+import { MAX_CHARS } from './usage.js';
 
 /** A token outside of parentheses. An opening parenthesis has the tokens up to its end. */
 interface Word {
+  /** A keyword or a mark. Any other term has a `"` before its value. */
   readonly text: string;
-  readonly inside: string[];
+  readonly inside: Term[];
 }
 
 const WRITE = /^(?:insert|update|delete|merge)$/;
@@ -17,7 +19,7 @@ const ADDS_ROWS = /^(?:union|right|full|group|having|order|distinct)$/;
 
 /** The names have no schema. */
 export function targetsOf(sql: string): readonly string[] {
-  const words = wordsOf(tokensOf(sql));
+  const words = wordsOf(termsOf(sql.slice(0, MAX_CHARS)));
   if (words.slice(0, -1).some(({ text }) => text === ';')) return [];
   const start =
     words[0]?.text === 'with' ? words.findIndex(({ text }) => WRITE.test(text) || text === 'select') : 0;
@@ -47,7 +49,10 @@ export function targetsOf(sql: string): readonly string[] {
 
 function tableOf([verb = '', ...rest]: readonly string[]): readonly string[] {
   return WRITE.test(verb)
-    ? namesIn(rest.find((word) => !/^(?:into|from|only)$/.test(word)) ?? '').slice(-1)
+    ? rest
+        .filter((word) => !/^(?:into|from|only)$/.test(word))
+        .slice(0, 1)
+        .map((word) => word.replace(/^"/, ''))
     : [];
 }
 
@@ -60,15 +65,15 @@ function sourceOf(query: readonly string[]): string | undefined {
 
 const textsOf = (words: readonly Word[]): readonly string[] => words.map(({ text }) => text);
 
-function wordsOf(tokens: readonly string[]): readonly Word[] {
+function wordsOf(terms: readonly Term[]): readonly Word[] {
   const words: Word[] = [];
   let depth = 0;
-  for (const token of tokens) {
-    if (token === ')') depth -= 1;
-    if (depth > 0) words.at(-1)?.inside.push(token);
-    else if (token !== ')')
-      words.push({ text: token.includes('"') ? token : token.toLowerCase(), inside: [] });
-    if (token === '(') depth += 1;
+  for (const term of terms) {
+    const { key, value } = term;
+    if (key === ')') depth -= 1;
+    if (depth > 0) words.at(-1)?.inside.push(term);
+    else if (key !== ')') words.push({ text: key || `"${value}`, inside: [] });
+    if (key === '(') depth += 1;
   }
   return words;
 }

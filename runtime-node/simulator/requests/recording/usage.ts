@@ -1,5 +1,13 @@
 /** Finds the tables that a statement needs: those that it names, and those behind foreign keys, views, functions, triggers and policies. */
 
+import {
+  mentionsIn,
+  termsOf,
+  writesIn,
+  type Mention,
+  type Term,
+} from '../../../../sim/protocols/sql-terms.js';
+
 /** A table, view or function of the tests' database. */
 export interface Definition {
   readonly schema: string;
@@ -25,35 +33,8 @@ export interface Usage {
   readonly mayWrite: boolean;
 }
 
-interface Mention {
-  readonly schema: string | undefined;
-  readonly name: string;
-  readonly isCall: boolean;
-}
-
-const NAME = String.raw`"(?:[^"]|"")+"|[\p{L}_][\p{L}\d_$]*`;
-const NAMES = new RegExp(NAME, 'gu');
-const TOKENS = new RegExp(
-  String.raw`--.*|/\*[^]*?(?:\*/|$)|[eE]'(?:[^'\\]|\\[^])*'|'[^']*'|(?:${NAME})(?:\s*\.\s*(?:${NAME}))*|[(),;]`,
-  'gu',
-);
-const BEFORE_TABLE = /^(?:from|join|into|update|table|only|using|truncate|copy|lock|view|concurrently)$/;
-const AFTER_TABLES = /^(?:select|where|set|values|group|order|returning|window|;)$/;
-const WRITES = /\b(?:(?:insert|merge)\s+into|delete\s+from|truncate|update\s+(?:\S+\s+){1,4}set)\b/i;
-const DELETES = /\b(?:delete|truncate)\b/i;
-const ASSIGNMENTS = /\bset\b[^]*?(?=\b(?:where|returning)\b|$)/gi;
 /** Of a longer statement only both ends are examined. Its middle is a list of values. */
-const MAX_CHARS = 1 << 20;
-
-export const namesIn = (text: string): readonly string[] =>
-  (text.match(NAMES) ?? []).map((word) =>
-    word.startsWith('"') ? word.slice(1, -1).replaceAll('""', '"') : word.toLowerCase(),
-  );
-
-/** Without comments and strings. */
-export function tokensOf(sql: string): readonly string[] {
-  return (sql.slice(0, MAX_CHARS).match(TOKENS) ?? []).filter((token) => !/^(?:--|\/\*|e?')/i.test(token));
-}
+export const MAX_CHARS = 1 << 20;
 
 export class Definitions {
   readonly #byName = new Map<string, Definition[]>();
@@ -86,7 +67,7 @@ export class Definitions {
       if (each.key !== null) need(each.key);
       for (const code of isWritten ? [each.code, each.onWrite] : [each.code])
         // A function can build a statement from its string literals, so those are searched too.
-        texts.add(code).add(code.replaceAll("'", ' '));
+        texts.add(code).add(code.replace(/'|\$\w*\$/g, ' '));
     };
     const cascade = ({ key }: Definition['referrers'][number]): void => {
       for (const each of this.#byKey.get(key) ?? []) {
@@ -96,12 +77,13 @@ export class Definitions {
     };
     let mayWrite = false;
     for (const text of texts) {
-      const isWrite = WRITES.test(text);
-      const assigned = isWrite ? namesIn(text.match(ASSIGNMENTS)?.join(' ') ?? '') : [];
-      const isDelete = isWrite && DELETES.test(text);
+      const terms = termsOf(text.slice(0, MAX_CHARS));
+      const isWrite = writesIn(terms).length > 0;
+      const assigned = isWrite ? assignedIn(terms) : [];
+      const isDelete = isWrite && terms.some(({ key }) => key === 'delete' || key === 'truncate');
       mayWrite ||= isWrite;
       this.#hasOtherPath ||= /search_path|\bset\s+schema\b/i.test(text);
-      for (const each of mentionsIn(text).flatMap((mention) => this.#find(mention))) {
+      for (const each of mentionsIn(terms).flatMap((mention) => this.#find(mention))) {
         use(each, isWrite);
         for (const referrer of each.referrers)
           if (isDelete || referrer.columns.some((column) => assigned.includes(column))) cascade(referrer);
@@ -110,34 +92,20 @@ export class Definitions {
     return { tables, mayWrite };
   }
 
-  #find({ schema, name, isCall }: Mention): readonly Definition[] {
+  #find({ schema, name, use, isCall }: Mention): readonly Definition[] {
     const all = (this.#byName.get(name) ?? []).filter(
-      (each) => each.isFunction === isCall && each.schema === (schema ?? each.schema),
+      (each) => (each.isFunction ? isCall : use !== undefined) && each.schema === (schema ?? each.schema),
     );
     const visible = all.filter(({ isVisible }) => isVisible);
     return visible.length === 0 || this.#hasOtherPath ? all : visible;
   }
 }
 
-/** The names that stand where a table or a function can. So a column that is named like a table does not count. */
-function mentionsIn(sql: string): readonly Mention[] {
-  const tokens = tokensOf(sql);
-  const mentions: Mention[] = [];
-  /** For each open parenthesis, whether a comma in it separates tables. */
-  const listsTables = [false];
-  let isTableNext = false;
-  for (const [place, token] of tokens.entries()) {
-    const word = token.toLowerCase();
-    const [name, schema] = namesIn(token).toReversed();
-    if (name !== undefined && isTableNext) mentions.push({ schema, name, isCall: false });
-    if (name !== undefined && tokens[place + 1] === '(') mentions.push({ schema, name, isCall: true });
-    if (word === '(') {
-      listsTables.push(false);
-      continue;
-    }
-    isTableNext = BEFORE_TABLE.test(word) || (word === ',' && listsTables.at(-1) === true);
-    if (word === ')') listsTables.pop();
-    else if (isTableNext || AFTER_TABLES.test(word)) listsTables.splice(-1, 1, isTableNext);
-  }
-  return mentions;
+/** The terms of the `set` clauses, among which are the assigned columns. */
+function assignedIn(terms: readonly Term[]): readonly string[] {
+  let isInside = false;
+  return terms.flatMap(({ key, value }) => {
+    if (/^(?:set|where|returning)$/.test(key)) isInside = key === 'set';
+    return isInside ? value : [];
+  });
 }

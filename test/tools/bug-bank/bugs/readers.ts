@@ -80,12 +80,24 @@ export const READERS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'escape-ends-string',
       'an escaped quote ends a string of SQL',
-      edit('sim/protocols/sql-text.ts', '[Ee]', '[X]'),
+      edit('sim/protocols/sql-tokens.ts', '[Ee]', '[X]'),
     ),
     bug(
       'cut-character-decoded',
       'an incomplete character is decoded',
       edit('sim/protocols/postgres-wire.ts', 'wide.length < length', 'wide.length < 2'),
+    ),
+  ],
+  'test/sim/processes/sql-tokens.test.ts': [
+    bug(
+      'flat-comments',
+      'comments of SQL do not nest',
+      edit('sim/protocols/sql-tokens.ts', 'depth += 1', 'depth += 0'),
+    ),
+    bug(
+      'merge-only-reads',
+      'a merge is no write',
+      edit('sim/protocols/sql-terms.ts', " || before === 'merge'", ''),
     ),
   ],
 };

@@ -103,11 +103,7 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'column-counts-as-table',
       'a column that is named like a table gets it copied',
-      edit(
-        'runtime-node/simulator/requests/recording/usage.ts',
-        'name !== undefined && isTableNext',
-        'name !== undefined',
-      ),
+      edit('sim/protocols/sql-terms.ts', 'use = next', "use = next ?? 'read'"),
     ),
     bug(
       'referrers-always-copied',
