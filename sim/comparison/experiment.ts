@@ -5,18 +5,19 @@ import { ask, type Asking } from './asking.js';
 import { judgeTrial, type Learning } from './judge-trial.js';
 import type { Outcome } from './outcome.js';
 import { listTrials } from './trial-list.js';
-import { SEVERITY, severityOf, type Failure, type Reference } from './verdict.js';
+import { headlineOf, SEVERITY, severityOf, type Reference, type Verdict } from './verdict.js';
 
 export interface Examiner extends Learning {
-  /** Whether the user's `accept` option covers this failure. */
-  accepts(failing: Failing): boolean;
+  /** The level that the user's options give a finding. Undefined if it is accepted. */
+  levelOf(failing: Failing): Verdict['level'] | undefined;
 }
 
+/** A trial with a failure or a warning. */
 export interface Failing {
   readonly trial: Trial;
   readonly outcome: Outcome;
   readonly references: readonly Reference[];
-  readonly verdict: Failure;
+  readonly verdict: Verdict;
 }
 
 export interface Conclusion {
@@ -25,7 +26,8 @@ export interface Conclusion {
    * state, or cannot conflict.
    */
   readonly trials: number;
-  readonly warnings: readonly string[];
+  /** The first trial of each different warning. */
+  readonly warnings: readonly Failing[];
   /** The worst first. */
   readonly failings: readonly Failing[];
   /** Why the experiment, or a part of it, could not be run, although its request succeeded when it was first sent alone (in the tour). */
@@ -46,7 +48,7 @@ export function* examine(
   first?: Trial,
   only?: 'first',
 ): Asking<Conclusion> {
-  const warnings = new Set<string>();
+  const warnings = new Map<string, Failing>();
   const failings: Failing[] = [];
   let trials = 0;
   let untried: string | undefined;
@@ -60,14 +62,16 @@ export function* examine(
     const { problem } = references.find((each) => each.outcome.problem !== undefined)?.outcome ?? {};
     if (problem !== undefined) return void (untried ??= problem);
     trials += 1;
-    if (verdict?.level === 'warning') warnings.add(verdict.text);
-    const failing = verdict?.level === 'fails' && { trial, outcome, references, verdict };
-    if (failing !== false && !examiner.accepts(failing)) failings.push(failing);
+    if (verdict === undefined) return;
+    const failing = { trial, outcome, references, verdict };
+    const level = examiner.levelOf(failing);
+    if (level === 'fails') failings.push({ ...failing, verdict: { ...verdict, level } });
+    if (level === 'warning' && !warnings.has(headlineOf(verdict))) warnings.set(headlineOf(verdict), failing);
   }
   if (first !== undefined) {
     yield* attempt(first);
     if (failings.length > 0 || (only !== undefined && trials > 0))
-      return { trials, warnings: [...warnings], failings };
+      return { trials, warnings: [...warnings.values()], failings };
     trials = 0;
     delete examiner.sideData;
   }
@@ -85,7 +89,7 @@ export function* examine(
   untried ??= list.untried;
   return {
     trials,
-    warnings: [...warnings],
+    warnings: [...warnings.values()],
     failings: failings.sort(
       (a, b) => severityOf(b.verdict) - severityOf(a.verdict) || Number(isShared(a)) - Number(isShared(b)),
     ),

@@ -17,7 +17,7 @@ import {
   type View,
 } from './rows.js';
 import { isLog, sideNames } from './side-data.js';
-import { FAILURES, NOT_DONE, TWICE, type Rules } from './verdict.js';
+import { headlineOf, NOT_DONE, TWICE, type Rules } from './verdict.js';
 
 /** With the report's indent, a line has at most 120 characters. */
 const WIDTH = 109;
@@ -32,7 +32,7 @@ export function describeFailing(failing: Failing, rules: Rules): string {
   const requests = trial.calls.map((_, call) => `${'AB'[call]}  ${describeCall(trial, outcome, call)}`);
   const names = ignoreNames(failing, rules).map((name) => `'${name.replace(/['\\]/g, '\\$&')}'`);
   return [
-    verdict.text ?? FAILURES[verdict.property],
+    headlineOf(verdict),
     ...requests,
     ...(repeats === 0
       ? []

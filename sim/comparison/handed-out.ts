@@ -2,7 +2,7 @@
 
 import type { Outcome } from './outcome.js';
 import { ANSWERS, cellsOf, columnOf, valuesIn } from './rows.js';
-import type { Failure, Reference, Rules } from './verdict.js';
+import type { Reference, Rules, Verdict } from './verdict.js';
 
 const TOKEN = /^(?:Bearer )?[\w.%+/=*~-]{16,}$/;
 /** A text and its signature. Such a token may be the same each time. */
@@ -14,7 +14,7 @@ export function judgeHandedOut(
   outcome: Outcome,
   orders: readonly Reference[],
   rules: Rules,
-): Failure | undefined {
+): Verdict | undefined {
   const serial = orders.map((each) => each.outcome);
   return judgeTokens(outcome, serial, rules) ?? judgeSpent(outcome, serial);
 }
@@ -23,7 +23,7 @@ export function judgeHandedOut(
  * Fails if the answers have more tokens that are stored nowhere than those of any serial order: a second signed token for one
  * code, or a key that the other request has overwritten.
  */
-function judgeTokens(outcome: Outcome, orders: readonly Outcome[], { noise }: Rules): Failure | undefined {
+function judgeTokens(outcome: Outcome, orders: readonly Outcome[], { noise }: Rules): Verdict | undefined {
   const serial = orders.map(unstoredTokens);
   for (const [field, values] of unstoredTokens(outcome)) {
     const most = Math.max(...serial.map((each) => each.get(field)?.length ?? Infinity));
@@ -72,7 +72,7 @@ function unstoredTokens({ answers, changes, requests }: Outcome): ReadonlyMap<st
 }
 
 /** Fails if a stored value goes to an outside service twice, which each order sends once and then replaces, such as a refresh token. */
-function judgeSpent(outcome: Outcome, orders: readonly Outcome[]): Failure | undefined {
+function judgeSpent(outcome: Outcome, orders: readonly Outcome[]): Verdict | undefined {
   const replaced = Object.values(outcome.changes).flatMap(({ removed, added }) => {
     const kept = new Set(valuesIn(added));
     return added.length === 0

@@ -76,17 +76,21 @@ function judgeSuccess(
   if (is(changes, ONCE)) return undefined;
   if (is(changes, TWICE) || hasMoreCalls(request)) return fails('done twice', ONCE);
   if (first.status === 202 || first.status >= 300)
-    return warning('it is answered with success, although a write is lost');
+    return warning('ignored write', 'it is answered with success, although a write is lost', apartFrom(ONCE));
   // If the service has stored its main work and has ignored the failure of one other write, that is only a warning.
   const spared = apartFrom(ONCE);
   const hasMainWork = apartFrom(NOT_DONE).some((table) => !spared.includes(table));
   if (trial.fault === 'lost statement' && hasMainWork && !storesOnlyLogs(outcome, once, rules))
-    return warning(`it is answered with success, although its write to ${spared.join(', ')} has failed`);
+    return warning(
+      'ignored write',
+      `it is answered with success, although its write to ${spared.join(', ')} has failed`,
+      spared,
+    );
   return fails('answered but not done', ONCE);
 }
 
 /** The first attempt has got an error, or no answer. */
-function judgeError(request: Interrupted, { is, fails }: Comparing): Verdict | undefined {
+function judgeError(request: Interrupted, { is, apartFrom, fails }: Comparing): Verdict | undefined {
   const { outcome, hasKey } = request;
   const { answers, changes, beforeRetry = changes } = outcome;
   const isWhole = is(beforeRetry, NOT_DONE, ONCE);
@@ -94,8 +98,13 @@ function judgeError(request: Interrupted, { is, fails }: Comparing): Verdict | u
   // The retry gets 401 if a restart of the service has lost the login session in its memory. That is not a failure.
   if (isWhole && answers.at(-1)?.status === 401) return undefined;
   if (is(changes, ONCE) || (!hasKey && is(changes, TWICE)))
-    return isWhole ? undefined : warning('it is half done until the client sends it again');
-  if (isWhole && is(changes, NOT_DONE)) return warning('it does not succeed when the client sends it again');
+    return isWhole
+      ? undefined
+      : warning('half done until retry', 'it is half done until the client sends it again', [
+          ...request.kinds.keys(),
+        ]);
+  if (isWhole && is(changes, NOT_DONE))
+    return warning('retry fails', 'it does not succeed when the client sends it again', apartFrom(ONCE));
   if (hasKey && (isWhole || is(changes, TWICE) || hasMoreCalls(request))) return fails('retry doubles', ONCE);
   return fails('half done', ONCE);
 }
@@ -120,7 +129,7 @@ function warningOfExcused(request: Interrupted, differing: readonly string[]): V
   );
   return tables.length === 0
     ? undefined
-    : warning(`after a fault, ${tables.join(', ')} may not fit the rest of its work`);
+    : warning('side data', `after a fault, ${tables.join(', ')} may not fit the rest of its work`, tables);
 }
 
 /**

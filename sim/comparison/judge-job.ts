@@ -67,7 +67,11 @@ export function judgeJob(
   );
   const isGivenUp = differing.some((table) => polled.includes(table) && moved.includes(table));
   if (!isDurable || isGivenUp || !differing.some(isTable))
-    return warning(`if the process dies in its background job, the work in ${missing.join(', ')} is lost`);
+    return warning(
+      'lost job',
+      `if the process dies in its background job, the work in ${missing.join(', ')} is lost`,
+      missing,
+    );
   const text = 'the process dies in a background job, and nothing finishes that job within six hours';
   return { level: 'fails', property: 'half done', tables: differing, text, isJudgement: true };
 }

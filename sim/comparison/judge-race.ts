@@ -10,7 +10,6 @@ import {
   ofKinds,
   SEVERITY,
   warning,
-  type Failure,
   type Reference,
   type Rules,
   type Verdict,
@@ -43,12 +42,13 @@ export function judgeRace(
     : undefined;
   if (fitting.some(matches)) return ofOthers ?? ofError;
   if (orders.some(matches)) {
-    if (!isAccepted) return ofError ?? warning('a request is refused, although its work is stored');
+    if (!isAccepted)
+      return ofError ?? warning('refused but done', 'a request is refused, although its work is stored');
     if (ofOthers !== undefined) return ofOthers;
     const isIdempotent = outcome.requests.every(({ method }) => method === 'PUT' || method === 'DELETE');
     return isIdempotent
       ? undefined
-      : warning('both succeed, although in each order one is refused. The rows are right');
+      : warning('both succeed', 'both succeed, although in each order one is refused. The rows are right');
   }
 
   const candidates = fitting.length > 0 ? fitting : orders;
@@ -75,7 +75,11 @@ export function judgeRace(
   if (ofOthers?.level === 'fails' && ofOthers.tables.length === 0 && ofOthers.isJudgement !== true)
     return { ...ofOthers, tables, isOfKeys };
   if (onlyIn((table) => rules.noise.has(table)))
-    return warning(`no order leaves these rows in ${named}, but the requests choose their rows by chance`);
+    return warning(
+      'random rows',
+      `no order leaves these rows in ${named}, but the requests choose their rows by chance`,
+      tables,
+    );
   if (isAccepted) {
     const bodies = ({ answers: given, outcome: of }: Omit<Reference, 'name'>): View =>
       viewOf(of, answersOf({ answers: given.filter((each) => each !== undefined) }), rules.noise);
@@ -83,15 +87,19 @@ export function judgeRace(
       (each) => differingTables(bodies(each), bodies({ answers, outcome })).length === 0,
     );
     if (hasSerialAnswers && fitsSome(fitting))
-      return warning(`each table fits some order, but not the same one (${named})`);
+      return warning('mixed orders', `each table fits some order, but not the same one (${named})`, tables);
     const serial = fitting.map((each) => view(each.outcome));
     if (tables.every((table) => isMerged(table, own, serial, outcome)))
-      return warning(`a row of ${named} gets some columns from each request`);
+      return warning('mixed orders', `a row of ${named} gets some columns from each request`, tables);
     const isRecord = (table: string, other: View): boolean =>
       isLog(table, all, rules) ||
       (rules.unread.includes(table) && own.get(table)?.length === other.get(table)?.length);
     if (!isOfKeys && onlyIn(isRecord))
-      return warning(`no order leaves these rows in ${named}, which only records what happened`);
+      return warning(
+        'side data',
+        `no order leaves these rows in ${named}, which only records what happened`,
+        tables,
+      );
   } else {
     const isSurplus = (table: string, other: View): boolean =>
       rules.unread.includes(table) && surplus(other.get(table), own.get(table)).length === 0;
@@ -104,7 +112,7 @@ export function judgeRace(
     )
       return ofError;
     if (fitsSome([...fitting, ...orders]))
-      return warning(`a refused request leaves a part of its work in ${named}`);
+      return warning('refused but done', `a refused request leaves a part of its work in ${named}`, tables);
   }
   const isStored = tables.every((table) =>
     ['table', 'keys'].includes(outcome.changes[table]?.kind ?? 'table'),
@@ -121,13 +129,14 @@ function judgeErrors(
   orders: readonly Reference[],
 ): Verdict | undefined {
   if (sqlState === DEADLOCK && answers.some(({ isSuccess }) => !isSuccess))
-    return warning('two requests deadlock in Postgres, and one of them fails');
+    return warning('deadlock', 'two requests deadlock in Postgres, and one of them fails');
   const error = answers.find(
     ({ status }, call) =>
       (status === 500 || status === 0) && orders.every((each) => each.answers[call]?.status !== status),
   );
   if (error === undefined) return undefined;
   return warning(
+    'error in overlap',
     exception === undefined
       ? `a request gets ${error.status === 0 ? 'no answer' : 'the status 500'} only when they overlap`
       : `the service throws only when they overlap: ${exception}`,
@@ -135,7 +144,7 @@ function judgeErrors(
 }
 
 /** The columns to which a difference is limited. Undefined if whole rows differ, or if these columns are all of the work. */
-function limitOf(own: View, serial: View): Failure['limited'] {
+function limitOf(own: View, serial: View): Verdict['limited'] {
   const byTable = differingTables(own, serial).map((table) => differingColumns(table, own, serial));
   if (byTable.length === 0 || !byTable.every((each) => each !== undefined)) return undefined;
   const columns = byTable.flat();

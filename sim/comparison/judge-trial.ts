@@ -28,7 +28,6 @@ import {
   outcomeNamed,
   TWICE,
   warning,
-  type Failure,
   type Reference,
   type Rules,
   type Verdict,
@@ -92,8 +91,7 @@ export function* judgeTrial(trial: Trial, outcome: Outcome, rules: Learning): As
   if (verdict?.level !== 'fails' || rules.isStrict) return { verdict, references };
   const isExcused = judge(trial, outcome, allowed, { ...rules, isLenient: true })?.level !== 'fails';
   if (verdict.isJudgement !== true && !isExcused) return { verdict, references };
-  const text = verdict.text ?? `${verdict.property} in ${verdict.tables.join(', ')}`;
-  return { verdict: warning(`${text}. With \`strict: true\`, this fails`), references };
+  return { verdict: { ...verdict, level: 'warning' }, references };
 }
 
 function judge(
@@ -132,7 +130,7 @@ function exceptJournals(
   const tables = journalsIn([outcome, ...references.map((each) => each.outcome)], rules);
   return tables.length === 0 || judgeWithout(tables, trial, outcome, references, rules)?.level === 'fails'
     ? undefined
-    : warning(`only ${tables.join(', ')} is wrong, to which most routes add a row`);
+    : warning('side data', `only ${tables.join(', ')} is wrong, to which most routes add a row`, tables);
 }
 
 /** Whether two jobs have read the same rows before either wrote them. Such an outcome is no serial order. */
@@ -152,7 +150,7 @@ function* afterWaits(
   trial: Trial,
   outcome: Outcome,
   references: readonly Reference[],
-  failure: Failure,
+  failure: Verdict,
   rules: Rules,
 ): Asking<Verdict> {
   const { property, tables } = failure;
@@ -194,7 +192,11 @@ function* afterWaits(
           later.changes[table].removed.length === 0,
       );
     if (tables.length > 0 && (verdict?.level !== 'fails' || isCompleted))
-      return warning(`the data in ${tables.join(', ')} is wrong for a while, but right within ${time}`);
+      return warning(
+        'wrong for a while',
+        `the data in ${tables.join(', ')} is wrong for a while, but right within ${time}`,
+        tables,
+      );
     const stored = tables.filter((table) => outcome.changes[table]?.kind !== 'calls');
     const isSwept = (table: string): boolean => {
       const left = surplus(view(outcome).get(table), once && view(once).get(table));
@@ -210,7 +212,11 @@ function* afterWaits(
       stored.length > 0 &&
       stored.every(isSwept)
     )
-      return warning(`it leaves a row in ${stored.join(', ')}, which a job marks within ${time}`);
+      return warning(
+        'wrong for a while',
+        `it leaves a row in ${stored.join(', ')}, which a job marks within ${time}`,
+        stored,
+      );
   }
   return failure;
 }

@@ -39,8 +39,8 @@ export interface Statement {
   readonly call?: number;
   /** A request sends a statement before its answer (`in time`) or right after it (`late`). All others are `background` work. */
   readonly when: 'in time' | 'late' | 'background';
-  /** The source line that sends the statement. It is recorded only in the tour, the first phase of the comparison. */
-  readonly source?: string;
+  /** The source lines that send the statement, the innermost first. They are recorded only in the tour, the first phase of the comparison. */
+  readonly lines?: readonly string[];
 }
 
 export const ANY_TABLE = '*';

@@ -5,6 +5,7 @@
 
 import { groupBy } from '../../core/collections/group-by.js';
 import { atMost, many } from '../story/rows.js';
+import { byCause, headOf, namesOf, warningText, type Found, type Grouped } from './findings.js';
 
 /** The `profile` of a failure that the comparison has found. */
 export const COMPARISON = 'comparison';
@@ -28,6 +29,8 @@ export interface BatchSummary {
   readonly warnings: readonly string[];
   /** The warnings about requests once more, each as its routes and its text. */
   readonly warned?: readonly (readonly [routes: string, text: string])[];
+  /** Its failures and warnings in full. Reports of release 0.5.0 lack this. */
+  readonly findings?: readonly Found[];
   /** The reasons why a part of the batch could not be judged. Each makes the verdict `unknown`. */
   readonly problems: readonly string[];
   /** Set if the batch has found a failure. A resumed sweep runs such a batch again, because only running it writes the failure's files. */
@@ -86,7 +89,7 @@ export interface ComparisonSummary {
   readonly batches: Readonly<Record<string, BatchSummary>>;
 }
 
-const MOST = { routes: 8, perAnswer: 3, perWarning: 2, warnings: 10 };
+const MOST = { routes: 8, perAnswer: 3, warnings: 10 };
 
 const list = (names: readonly string[]): string => atMost(names, MOST.routes, 'in --json').join(', ');
 
@@ -188,19 +191,23 @@ export function failingLines(answers: Readonly<Record<string, string>>): readonl
   return atMost(lines, MOST.routes, 'in --json');
 }
 
-/** One line for each text, with the routes that it is about. */
-function warningsOfBatches({ batches }: ComparisonSummary): readonly string[] {
-  const all = Object.values(batches);
-  const byText = groupBy(
-    all.flatMap(({ warned = [] }) => warned),
-    ([, text]) => text,
-  );
+export function findingsOfComparison(summary: ComparisonSummary | undefined): readonly Grouped[] {
+  return byCause(Object.values(summary?.batches ?? {}).flatMap(({ findings = [] }) => findings));
+}
+
+function warningsOfBatches(summary: ComparisonSummary): readonly string[] {
+  const older = Object.values(summary.batches).filter(({ findings }) => findings === undefined);
   return [
-    ...[...byText].map(
-      ([text, some]) =>
-        `${atMost([...new Set(some.map(([routes]) => routes))], MOST.perWarning, 'in --json').join(', ')}: ${text}`,
-    ),
-    ...new Set(all.flatMap(({ warned, warnings }) => (warned === undefined ? warnings : []))),
+    ...findingsOfComparison(summary)
+      .filter(({ level }) => level === 'warning')
+      .map(warningText),
+    ...[
+      ...groupBy(
+        older.flatMap(({ warned = [] }) => warned),
+        ([, text]) => text,
+      ),
+    ].map(([text, some]) => headOf([...new Set(some.map(([routes]) => routes))], text)),
+    ...new Set(older.flatMap(({ warned, warnings }) => (warned === undefined ? warnings : []))),
   ];
 }
 
@@ -233,5 +240,8 @@ export function comparisonLines(summary: ComparisonSummary | undefined): readonl
       MOST.warnings,
       'of the comparison in --json',
     ).map((text) => `warning: ${text}`),
+    ...findingsOfComparison(summary)
+      .filter(({ level, others }) => level === 'fails' && others.length > 0)
+      .map((each) => `one cause, and so one report: ${namesOf(each)}`),
   ];
 }

@@ -33,12 +33,35 @@ export const FAILURES = {
   'retry doubles': 'a retry with the same idempotency key does the work again',
 } as const;
 
-/** How bad a failure is. A race may spoil only some texts or numbers of work that is otherwise right. */
-export const SEVERITY = { texts: 1, numbers: 2, worst: 3 } as const;
+/** The properties that only warn, unless `failOn` has them. */
+export const WARNINGS = [
+  'deadlock',
+  'error in overlap',
+  'both succeed',
+  'refused but done',
+  'mixed orders',
+  'random rows',
+  'side data',
+  'half done until retry',
+  'retry fails',
+  'ignored write',
+  'wrong for a while',
+  'lost job',
+] as const;
 
-export interface Failure {
-  readonly level: 'fails';
-  readonly property: keyof typeof FAILURES;
+export type Property = keyof typeof FAILURES | (typeof WARNINGS)[number];
+
+export const PROPERTIES: readonly string[] = [...Object.keys(FAILURES), ...WARNINGS];
+
+export const failsByDefault = (property: string): property is keyof typeof FAILURES =>
+  Object.hasOwn(FAILURES, property);
+
+/** How bad a failure is. A race may spoil only some texts or numbers of work that is otherwise right. */
+export const SEVERITY = { warning: 0, texts: 1, numbers: 2, worst: 3 } as const;
+
+export interface Verdict {
+  readonly level: 'fails' | 'warning';
+  readonly property: Property;
   readonly tables: readonly string[];
   /** What is wrong, in place of the usual text of the property. */
   readonly text?: string;
@@ -49,8 +72,6 @@ export interface Failure {
   /** Set if the failure rests on a judgement. Without the option `strict` it is a warning. */
   readonly isJudgement?: boolean;
 }
-
-export type Verdict = Failure | { readonly level: 'warning'; readonly text: string };
 
 /** The result of sending the requests one at a time, in one order. A trial is correct if it leaves the same data as a reference. */
 export interface Reference {
@@ -70,8 +91,21 @@ export interface Rules extends Omit<Knowledge, 'noise'> {
   readonly isLenient?: boolean;
 }
 
-export const warning = (text: string): Verdict => ({ level: 'warning', text });
-export const severityOf = ({ limited }: Failure): number => limited?.severity ?? SEVERITY.worst;
+export function warning(property: Property, text: string, tables: readonly string[] = []): Verdict {
+  return { level: 'warning', property, text, tables };
+}
+
+/** A warning that `failOn` has raised ranks last, so that it hides no other failure. */
+export function severityOf({ property, limited }: Verdict): number {
+  return failsByDefault(property) ? (limited?.severity ?? SEVERITY.worst) : SEVERITY.warning;
+}
+
+/** What is wrong, in one line. */
+export function headlineOf({ level, property, tables, text }: Verdict): string {
+  if (!failsByDefault(property)) return text ?? property;
+  if (level === 'fails') return text ?? FAILURES[property];
+  return `${text ?? `${property} in ${tables.join(', ')}`}. With \`strict: true\`, this fails`;
+}
 
 export function outcomeNamed(references: readonly Reference[], name: string): Outcome {
   return present(

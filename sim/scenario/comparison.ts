@@ -176,6 +176,8 @@ export type ComparisonJob = { readonly steps: readonly RequestStep[]; readonly i
       readonly experiment: Experiment;
       readonly first?: Trial;
       readonly only?: 'first';
+      /** The property of the warning that this scenario is about. Here it fails. */
+      readonly warning?: string;
       readonly knowledge: Knowledge;
     }
 );
@@ -344,9 +346,10 @@ export const COMPARISON_SHAPE: Shape = {
         experiment: EXPERIMENT,
         first: TRIAL,
         only: choice('The only trial.', 'first'),
+        warning: text('The property of a warning, which fails here.'),
         knowledge: KNOWLEDGE,
       },
-      ...['first', 'only'],
+      ...['first', 'only', 'warning'],
     ),
   },
 };

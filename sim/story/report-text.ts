@@ -5,11 +5,15 @@ import type { FailureReport } from './report.js';
 import { labelled, rowsText, describeMs } from './rows.js';
 
 export function failureText(report: FailureReport, isVerbose: boolean = false): string {
+  return reportText(report, 'broken', isVerbose);
+}
+
+export function reportText(report: FailureReport, heading: 'broken' | 'warning', isVerbose: boolean): string {
   const { seed, property, atMs, size, shrinking, commands, verbose } = report;
   const { detail, conditions } = isVerbose ? verbose : report;
   return [
     ...labelled('seed', [String(seed)]),
-    ...labelled('broken', [`${property}, at ${Math.ceil(atMs)} ms`, ...detail]),
+    ...labelled(heading, [`${property}, at ${Math.ceil(atMs)} ms`, ...detail]),
     ...labelled('time', atMs < HOUR_MS ? [] : [describeMs(atMs)]),
     ...(shrinking === undefined
       ? labelled('run', [size])

@@ -54,6 +54,7 @@ export const SLOW: readonly string[] = [
   'test/runtime-node/security/peer-port.test.ts',
   'test/runtime-node/simulator/check/check.test.ts',
   'test/runtime-node/simulator/comparison/parallel.test.ts',
+  'test/runtime-node/simulator/comparison/warnings.test.ts',
   'test/runtime-node/simulator/programs/built-ins.test.ts',
   'test/runtime-node/simulator/programs/check.test.ts',
   'test/runtime-node/simulator/programs/determinism.test.ts',

@@ -88,7 +88,7 @@ export function simCommand(): Command {
     .option('--save <file>', 'with --seed: write the scenario to this file, as JSON to be changed by hand')
     .option(
       '--verbose',
-      'with a failure: also show all settings, the last states and the whole text of the check',
+      'with a failure: also show all settings, the last states and the whole text of the check. Tell the stories of warnings',
     )
     .option('--json', 'print one JSON object')
     .addHelpText(

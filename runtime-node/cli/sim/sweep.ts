@@ -17,6 +17,7 @@ import { createFindings } from '../../simulator/sweep/findings.js';
 import { SIM_EXIT_CODES } from '../../simulator/sweep/report-text.js';
 import { describeSweep, sweepJson, type Again } from '../../simulator/sweep/sweep-text.js';
 import { runSweep } from '../../simulator/sweep/sweep.js';
+import { saveWarnings } from '../../simulator/sweep/warning-files.js';
 import { printable } from '../../support/terminal.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { runtimeFlagsOf } from './runtime-sweep.js';
@@ -92,6 +93,11 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
     const all = await runSweep(system, {
       ...options,
       onFinding: findings.add,
+      onWarning: saveWarnings(
+        system,
+        flags,
+        flags.verbose === true && !isJson ? (each) => printReport(each, false, 'warning') : undefined,
+      ),
       onStanding: (now) => (standing = now),
     }).catch((error: unknown) => {
       if (error instanceof BadFile) refuseArguments(command, error.message);

@@ -6,14 +6,16 @@ import {
   type Examiner,
   type Failing,
 } from '../../../sim/comparison/experiment.js';
-import { severityOf } from '../../../sim/comparison/verdict.js';
+import { headlineOf, severityOf, type Verdict } from '../../../sim/comparison/verdict.js';
 import type { Knowledge, RequestStep, Trial } from '../../../sim/scenario/comparison.js';
 import { acceptedAs, type FailureOptions } from '../../../sim/system/accept.js';
 
-/** A trial that has failed, without its bulky outcomes. */
+/** A trial with a failure or a warning, without its bulky outcomes. */
 export interface Suspect {
   readonly trial: Trial;
   readonly property: string;
+  readonly level: Verdict['level'];
+  readonly text: string;
   readonly routes: string;
   /** The routes, and the columns of a limited race. */
   readonly place: string;
@@ -23,7 +25,8 @@ export interface Suspect {
   readonly isShared: boolean;
 }
 
-export interface Examined extends Omit<Conclusion, 'failings'> {
+export interface Examined extends Omit<Conclusion, 'failings' | 'warnings'> {
+  readonly warnings: readonly Suspect[];
   /** The worst first. */
   readonly suspects: readonly Suspect[];
   /** The entries of `accept` that have covered a failure. */
@@ -33,6 +36,7 @@ export interface Examined extends Omit<Conclusion, 'failings'> {
 
 export interface Judging extends FailureOptions {
   readonly isStrict: boolean;
+  readonly failOn: readonly string[];
 }
 
 /** The place of a race with more wrong columns names their tables. */
@@ -52,7 +56,7 @@ export function routesOf(
 }
 
 export function examinerFor(
-  { accept, isStrict }: Judging,
+  { accept, isStrict, failOn }: Judging,
   steps: readonly RequestStep[],
   knowledge: Knowledge,
   isFresh: boolean,
@@ -69,6 +73,8 @@ export function examinerFor(
     return {
       trial,
       property,
+      level: verdict.level,
+      text: headlineOf(verdict),
       routes,
       place,
       tables,
@@ -76,19 +82,23 @@ export function examinerFor(
       isShared: isShared(failing),
     };
   }
-  function accepts(failing: Failing): boolean {
-    const { property, routes, place } = suspectOf(failing);
+  function levelOf(failing: Failing): Verdict['level'] | undefined {
+    const { property, level, routes, place } = suspectOf(failing);
     const [name] = [place, routes].flatMap(
       (each) => acceptedAs(accept, { property, detail: '', place: each }) ?? [],
     );
-    if (name !== undefined) accepted.add(name);
-    return name !== undefined;
+    if (name !== undefined) return void accepted.add(name);
+    const isRaised = [property, `${property}: ${routes}`, `${property}: ${place}`].some((each) =>
+      failOn.includes(each),
+    );
+    return isRaised ? 'fails' : level;
   }
-  const examiner: Examiner = { ...knowledge, noise: new Set(knowledge.noise), isFresh, isStrict, accepts };
+  const examiner: Examiner = { ...knowledge, noise: new Set(knowledge.noise), isFresh, isStrict, levelOf };
   return {
     examiner,
-    sum: ({ failings, ...rest }) => ({
+    sum: ({ failings, warnings, ...rest }) => ({
       ...rest,
+      warnings: warnings.map(suspectOf),
       suspects: failings.map(suspectOf),
       accepted: [...accepted],
       learned: {

@@ -26,7 +26,14 @@ export type KnownOutcomes = Map<string, readonly Outcome[]>;
 
 /** @param run makes the trials one after another, in a fresh run. */
 export function decide(
-  { steps, experiment, first, only, knowledge }: Extract<ComparisonJob, { readonly type: 'experiment' }>,
+  {
+    steps,
+    experiment,
+    first,
+    only,
+    warning,
+    knowledge,
+  }: Extract<ComparisonJob, { readonly type: 'experiment' }>,
   judging: Judging,
   known: KnownOutcomes,
   run: (trials: readonly Trial[]) => readonly Outcome[],
@@ -51,7 +58,8 @@ export function decide(
     known.set(name, run(Array<Trial>(isOrder ? REPEATS + 1 : 1).fill(trial)));
     return known.get(name)?.[round];
   }
-  const { examiner, sum } = examinerFor(judging, steps, knowledge, true);
+  const failOn = judging.failOn.concat(warning ?? []);
+  const { examiner, sum } = examinerFor({ ...judging, failOn }, steps, knowledge, true);
   const asking = examine(experiment, examiner, first, only);
   let next = asking.next();
   while (next.done !== true) {

@@ -129,7 +129,9 @@ export function beginComparison(runner: Runner, scenario: Scenario<Environment>,
         result?.problem ?? 'the requests of this scenario no longer succeed and write. Run the sweep again';
       return {
         compared: result,
-        warnings: isChecked() ? (examined?.warnings ?? []) : [`nothing was compared: ${reason}`],
+        warnings: isChecked()
+          ? (examined?.warnings.map(({ text }) => text) ?? [])
+          : [`nothing was compared: ${reason}`],
         ...(examined?.accepted[0] !== undefined && {
           accepted: Object.fromEntries(examined.accepted.map((name) => [name, 1])),
         }),

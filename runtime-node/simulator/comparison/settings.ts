@@ -38,6 +38,7 @@ export interface ComparisonOptions {
   readonly sources: readonly ('recorded' | 'requests')[];
   readonly ignore: readonly string[];
   readonly isStrict: boolean;
+  readonly failOn: readonly string[];
   /** Set by `init`, which only asks which requests replay. Its tours need neither source lines nor repeats. */
   readonly isBrief?: boolean;
   readonly trials: number;

@@ -27,7 +27,7 @@ export function statementsOf(
     const timeless = answer.replace(STAMP, (stamp) => (isNow(timeIn(stamp, fromMs)) ? 'now' : stamp));
     return maskOfIds(outcome)(timeless === answer ? answer : timeless.replace(LENGTH, '\0'));
   }
-  return log.map(({ sent, shape, server, source, atUs, request }) => {
+  return log.map(({ sent, shape, server, lines, atUs, request }) => {
     const { kind, isInTransaction, rows, answer } = sent;
     const call = request === undefined ? -1 : requests.indexOf(request);
     const touched = stores.tablesOf(server, sent);
@@ -47,7 +47,7 @@ export function statementsOf(
       ...(call >= 0 && { call }),
       ...(locks && { locks }),
       ...(isKnown && { digest: fingerprint(`${rows} ${comparable(content)}`) }),
-      ...(source !== undefined && { source }),
+      ...(lines.length > 0 && { lines }),
     };
   });
 }

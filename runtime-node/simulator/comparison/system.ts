@@ -57,7 +57,15 @@ export function withComparison(
       const run = (other: Scenario<Environment>): ReturnType<typeof runSystem> =>
         withOwnHosts(() => runSystem(system, other));
       return beginComparison(
-        { hosts, options, known, run, isStrict: options.isStrict, ...(accept && { accept }) },
+        {
+          hosts,
+          options,
+          known,
+          run,
+          isStrict: options.isStrict,
+          failOn: options.failOn,
+          ...(accept && { accept }),
+        },
         scenario,
         withPrivateValues(scenario.comparison, options),
       );

@@ -35,7 +35,7 @@ export interface Seen {
   readonly client: number;
   readonly server: number;
   readonly atUs: number;
-  readonly source: string | undefined;
+  readonly lines: readonly string[];
 }
 
 interface Flow {
@@ -43,7 +43,7 @@ interface Flow {
   /** For each direction, the number of the last segment with data. */
   readonly last: { toClient: number; toServer: number };
   readonly open: Map<Sent, Seen>;
-  readonly sources: { readonly offset: number; readonly line: string | undefined }[];
+  readonly sources: { readonly offset: number; readonly lines: readonly string[] }[];
   isUsed: boolean;
   /** Whether a job has done work in the open transaction. */
   hasWork: boolean;
@@ -102,7 +102,7 @@ export class Traffic {
       // source only for the connection's first statement.
       flow?.sources.push({
         offset: notice.offset,
-        line: way === 'event' && flow.isUsed ? undefined : lines[0],
+        lines: way === 'event' && flow.isUsed ? [] : lines,
       });
     }
     for (const { to, segment } of sends) this.#follow(node, to, segment, nowUs);
@@ -147,7 +147,6 @@ export class Traffic {
             flow.sources.findLastIndex(({ offset }) => offset <= sent.offset),
           ),
         );
-        const source = flow.sources[0]?.line;
         this.#sent(flow, {
           sent,
           shape: shapeOf(sent),
@@ -156,7 +155,7 @@ export class Traffic {
           client: from,
           server: to,
           atUs: nowUs,
-          source,
+          lines: flow.sources[0]?.lines ?? [],
         });
       }
   }

@@ -5,6 +5,7 @@
  */
 
 import { performance } from 'node:perf_hooks';
+import type { Found } from '../../../sim/comparison/findings.js';
 import { knowledgeOf } from '../../../sim/comparison/knowledge.js';
 import { MAX_POINTS } from '../../../sim/comparison/points.js';
 import { mainWritesOf } from '../../../sim/comparison/repeats.js';
@@ -17,6 +18,7 @@ import {
   type Planned,
   type Visit,
 } from '../../../sim/comparison/plan.js';
+import { SEVERITY } from '../../../sim/comparison/verdict.js';
 import { COMPARISON, type BatchSummary, type ComparisonSummary } from '../../../sim/comparison/summary.js';
 import {
   stepsUsedBy,
@@ -45,10 +47,10 @@ import type { ComparisonOptions } from '../comparison/settings.js';
 import { chooseSteps } from '../comparison/steps.js';
 import { comparisonOf, scenarioOfJob, withoutPrivateValues } from '../comparison/system.js';
 import { partsOfTour, untriedOfTours, visitsOf, warningsOfTours } from '../comparison/tour.js';
-import type { Finding } from './failure-files.js';
+import type { Finding, OnWarning } from './failure-files.js';
 import type { Pool } from './pool.js';
 import { createProgress, type Progress } from './progress.js';
-import { keyOfSuspect, Reported } from './suspects.js';
+import { Reported } from './suspects.js';
 
 export interface PhaseOptions {
   readonly jobs: number;
@@ -60,6 +62,7 @@ export interface PhaseOptions {
   readonly isResumable: boolean;
   readonly createPool: () => Pool;
   readonly onFinding: (finding: Finding) => void;
+  readonly onWarning?: OnWarning | undefined;
   /** Gets the report after each batch. */
   readonly onProgress: (report: SweepReport) => void;
 }
@@ -354,7 +357,7 @@ class Comparison {
   ): Promise<BatchSummary> {
     const results = [...examined];
     const problems: string[] = [];
-    const warned: (readonly [string, string])[] = [];
+    const findings: Found[] = [];
     const experimentAt = (at: number): Experiment => (batch[at] as Planned).experiment;
     /** The runs of the experiments whose trials all had fresh starts. */
     const fresh = new Map(batch[0]?.isFresh === true ? [[0, ran]] : []);
@@ -392,19 +395,13 @@ class Comparison {
     const failed = new Set<number>();
     const unconfirmed = new Set<number>();
     const needsReport = (suspect: Suspect, at: number): boolean => {
-      const isCovered =
-        this.#reported.covers(suspect) ||
-        (failed.has(at) && (suspect.isShared || suspect.trial.type === 'fault'));
-      const other = isCovered ? undefined : this.#reported.sameAs(suspect);
-      if (other !== undefined) {
-        this.#reported.add(suspect);
-        warned.push([
-          `"${keyOfSuspect(suspect)}"`,
-          `it comes from the same statement as "${other}", so it has no report of its own`,
-        ]);
-      }
-      if (isCovered || other !== undefined) failed.add(at);
-      return !isCovered && other === undefined;
+      const mayBeSame =
+        suspect.severity > SEVERITY.warning && (suspect.isShared || suspect.trial.type === 'fault');
+      const isCovered = this.#reported.covers(suspect) || (failed.has(at) && mayBeSame);
+      if (!isCovered && this.#reported.firstLike(suspect) === undefined) return true;
+      if (!isCovered) findings.push(this.#reported.add(suspect));
+      failed.add(at);
+      return false;
     };
     for (const { suspect, at } of suspects) {
       if (this.#isOver() || !needsReport(suspect, at)) continue;
@@ -444,10 +441,10 @@ class Comparison {
       }
       if (confirmed === undefined || !needsReport(confirmed, at) || !(await this.#hear(pinned(run, result))))
         continue;
-      this.#reported.add(confirmed);
+      findings.push(this.#reported.add(confirmed));
       failed.add(at);
-      hasFinding = true;
     }
+    hasFinding ||= findings.length > 0;
 
     const sum = { experiments: results.length, pairs: 0, overlaps: 0, faults: 0 };
     const untried = new Set<string>();
@@ -457,23 +454,55 @@ class Comparison {
       if (result.untried !== undefined) untried.add(`${place}, because ${result.untried}`);
       if (result.isCut === true)
         untried.add(`${place} at its later statements, because an experiment tries at most ${MAX_POINTS}`);
-      if (!failed.has(at)) for (const text of new Set(result.warnings)) warned.push([place, text]);
+      for (const warning of failed.has(at) ? [] : result.warnings)
+        findings.push(await this.#warn(experimentAt(at), result, warning));
       const accepted = Object.fromEntries(result.accepted.map((name) => [name, 0]));
       this.report = { ...this.report, ...addOutcomes(this.report, { accepted }) };
       sum[isPair ? 'overlaps' : 'faults'] += result.trials;
       sum.pairs += Number(isPair && result.trials > 0);
     }
+    const warned = findings
+      .filter(({ level }) => level === 'warning')
+      .map(({ routes, text }) => [routes, text] as const);
     const warnings = [...new Set(warned.map((each) => each.join(': ')))];
-    return { ...sum, untried: [...untried], warnings, warned, problems, ...(hasFinding && { hasFinding }) };
+    return {
+      ...sum,
+      untried: [...untried],
+      warnings,
+      warned,
+      findings,
+      problems,
+      ...(hasFinding && { hasFinding }),
+    };
   }
 
-  /** Makes an experiment, or one trial of it, from fresh starts. It runs in this thread, which needs the same outcomes for the report. */
-  async #confirm(experiment: Experiment, { learned }: Examined, suspect?: Suspect): Promise<Ran> {
-    const scenario = this.#scenarioOf({
+  /** A warning is not confirmed from a fresh start. The run of its scenario does that. */
+  async #warn(experiment: Experiment, examined: Examined, warning: Suspect): Promise<Found> {
+    const found = this.#reported.add(warning);
+    if (found.sameAs !== undefined) return found;
+    const job = { ...this.#freshJob(experiment, examined), first: warning.trial, warning: warning.property };
+    const again = await inOwnTask(() =>
+      this.phase.onWarning?.(found.name, withoutPrivateValues(this.#scenarioOf(job), this.options)),
+    );
+    return { ...found, ...(again !== undefined && { again }) };
+  }
+
+  #freshJob(
+    experiment: Experiment,
+    { learned }: Examined,
+  ): Extract<ComparisonJob, { readonly type: 'experiment' }> {
+    return {
       type: 'experiment',
       steps: this.#stepsOf([experiment]),
       experiment,
       knowledge: { ...this.#knowledge, ...learned },
+    };
+  }
+
+  /** Makes an experiment, or one trial of it, from fresh starts. It runs in this thread, which needs the same outcomes for the report. */
+  async #confirm(experiment: Experiment, examined: Examined, suspect?: Suspect): Promise<Ran> {
+    const scenario = this.#scenarioOf({
+      ...this.#freshJob(experiment, examined),
       ...(suspect && { first: suspect.trial, only: 'first' }),
     });
     return { scenario, report: await inOwnTask(() => runSystem(this.system, scenario)) };

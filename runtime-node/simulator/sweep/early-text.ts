@@ -1,6 +1,6 @@
 /** What a sweep prints of a failure while it goes on. */
 
-import { failureText } from '../../../sim/story/report-text.js';
+import { reportText } from '../../../sim/story/report-text.js';
 import type { FailureReport } from '../../../sim/story/report.js';
 import { oneLine } from '../../../sim/story/rows.js';
 import type { SweepFailure } from '../../../sim/sweep/report.js';
@@ -22,7 +22,11 @@ export function printFound(
 }
 
 /** The whole report of a finding of the comparison, which needs no shrinking. */
-export function printReport(report: FailureReport, isVerbose = false): void {
+export function printReport(
+  report: FailureReport,
+  isVerbose = false,
+  heading: 'broken' | 'warning' = 'broken',
+): void {
   if (process.stderr.isTTY) rewriteLine(process.stderr, '');
-  process.stdout.write(`${failureText(report, isVerbose)}\n\n`);
+  process.stdout.write(`${reportText(report, heading, isVerbose)}\n\n`);
 }

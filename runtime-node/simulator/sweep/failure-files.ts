@@ -68,6 +68,9 @@ export interface Finding {
   readonly scenario: Scenario;
 }
 
+/** Gets a warning of the comparison, and the scenario in which it fails. Returns the command that runs it, if it was saved. */
+export type OnWarning = (name: string, scenario: Scenario) => string | undefined;
+
 export function nameOf({ seed, system }: Scenario): string {
   return `wavetank-failure-${system === RUNTIME_SYSTEM ? 'runtime-' : ''}${seed}`;
 }

@@ -1,24 +1,39 @@
-/** Decides which suspects of the comparison need a report: the worst failure of each route, and each faulty statement once. */
+/** Decides which suspects of the comparison need a report: the worst failure of each route, and each cause once. */
 
+import { causeOf } from '../../../sim/comparison/causes.js';
+import type { Found } from '../../../sim/comparison/findings.js';
 import type { Visit } from '../../../sim/comparison/plan.js';
 import { SEVERITY } from '../../../sim/comparison/verdict.js';
 import { keyOf } from '../../../sim/system/accept.js';
-import type { Suspect } from '../comparison/examiner.js';
+import { routesOf, type Suspect } from '../comparison/examiner.js';
 
-export const keyOfSuspect = ({ property, place }: Suspect): string => keyOf({ property, detail: '', place });
+const keyOfSuspect = ({ property, place }: Suspect): string => keyOf({ property, detail: '', place });
 
 export class Reported {
   /** The severity of the worst report, by its property and routes. */
   readonly #worst = new Map<string, number>();
-  /** The names of the reports, by their causes. */
-  readonly #names = new Map<string, string>();
+  /** The first suspect of each finding, by its level with one of its names or causes. */
+  readonly #firsts = new Map<string, Suspect>();
 
   constructor(readonly visits: ReadonlyMap<number, Visit>) {}
 
-  add(suspect: Suspect): void {
-    const { property, routes, severity } = suspect;
-    this.#worst.set(`${property} ${routes}`, Math.max(severity, this.#severityOf(property, routes)));
-    this.#names.set(this.#causeOf(suspect), this.sameAs(suspect) ?? keyOfSuspect(suspect));
+  add(suspect: Suspect): Found {
+    const { property, level, text, routes, severity, trial } = suspect;
+    if (level === 'fails')
+      this.#worst.set(`${property} ${routes}`, Math.max(severity, this.#severityOf(property, routes)));
+    const first = this.firstLike(suspect);
+    // A later suspect adds only its name. Otherwise a chain of pairs would join different causes.
+    for (const key of this.#keysOf(suspect).slice(0, first && 1)) this.#firsts.set(key, first ?? suspect);
+    const { source } = causeOf(trial, this.visits);
+    return {
+      name: keyOfSuspect(suspect),
+      property,
+      level,
+      text,
+      routes: routesOf({ calls: trial.calls }, (step) => this.visits.get(step)?.step.route),
+      ...(source !== undefined && { source }),
+      ...(first && { sameAs: keyOfSuspect(first) }),
+    };
   }
 
   /** Whether a route that may have the bug has a report that is as bad. */
@@ -27,9 +42,11 @@ export class Reported {
     return [routes, ...others].some((each) => this.#severityOf(property, each) >= severity);
   }
 
-  /** The name of the report of another route with the same cause. */
-  sameAs(suspect: Suspect): string | undefined {
-    return this.#names.get(this.#causeOf(suspect));
+  /** The suspect that was reported for the same cause, unless this one is worse. */
+  firstLike(suspect: Suspect): Suspect | undefined {
+    return this.#keysOf(suspect)
+      .flatMap((key) => this.#firsts.get(key) ?? [])
+      .find(({ severity }) => severity >= suspect.severity);
   }
 
   hasWorstRace(route: string): boolean {
@@ -37,15 +54,11 @@ export class Reported {
   }
 
   #severityOf(property: string, routes: string): number {
-    return this.#worst.get(`${property} ${routes}`) ?? 0;
+    return this.#worst.get(`${property} ${routes}`) ?? -1;
   }
 
-  /** It prefers the statement's source line to the route, because one faulty middleware or job fails in every route. */
-  #causeOf({ trial: { calls, at }, property, routes, tables, severity }: Suspect): string {
-    const statements = this.visits
-      .get(calls[0]?.step ?? -1)
-      ?.outcome.statements.filter(({ shape }) => shape === at?.shape);
-    const source = at?.of ?? statements?.[(at?.nth ?? 1) - 1]?.source ?? routes;
-    return JSON.stringify([property, severity, tables, at?.shape, source]);
+  #keysOf(suspect: Suspect): readonly string[] {
+    const { level, property, place, trial } = suspect;
+    return [place, ...causeOf(trial, this.visits).keys].map((key) => `${level} ${property} ${key}`);
   }
 }

@@ -26,7 +26,7 @@ import { addOutcomes } from '../../../sim/system/outcome.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { packageVersion } from '../../support/version.js';
 import { runCalm } from './calm-run.js';
-import type { Finding } from './failure-files.js';
+import type { Finding, OnWarning } from './failure-files.js';
 import { GUIDED_BLOCK, runGuided, type Hear } from './guided.js';
 import { createPool, type Pool } from './pool.js';
 import { createProgress } from './progress.js';
@@ -66,6 +66,7 @@ export interface SweepOptions extends Partial<Tried> {
   readonly onResult?: (result: SeedResult) => void;
   /** Gets each run that is not valid, with its index in the sweep. */
   readonly onFinding?: (finding: Finding, place: number) => void;
+  readonly onWarning?: OnWarning;
 }
 
 /**
@@ -122,6 +123,7 @@ async function runPhases(system: AnySystem, options: SweepOptions, start: SweepR
     isResumable: file !== undefined,
     createPool: () => poolOf(system, options, start, jobs),
     onFinding: (finding) => options.onFinding?.(finding, 0),
+    onWarning: options.onWarning,
     onProgress(report) {
       const soFar = { ...report, count: options.seeds ?? 0 };
       options.signal?.throwIfAborted();

@@ -4,7 +4,7 @@ import { examine } from '../../../sim/comparison/experiment.js';
 import { knowledgeOf } from '../../../sim/comparison/knowledge.js';
 import type { Changes, Outcome, Statement } from '../../../sim/comparison/outcome.js';
 import { planExperiments } from '../../../sim/comparison/plan.js';
-import { severityOf } from '../../../sim/comparison/verdict.js';
+import { headlineOf, severityOf } from '../../../sim/comparison/verdict.js';
 import type { Call, Trial } from '../../../sim/scenario/comparison.js';
 import { outcome, statement } from './outcomes.js';
 
@@ -129,7 +129,7 @@ export function findingsOf(routes: readonly Route[], names: Names, isStrict = tr
         noise: new Set(),
         isFresh: false,
         isStrict,
-        accepts: () => false,
+        levelOf: ({ verdict }) => verdict.level,
       });
       let next = asking.next();
       while (next.done !== true) next = asking.next(run(next.value.trial, next.value.round));
@@ -141,6 +141,6 @@ export function findingsOf(routes: readonly Route[], names: Names, isStrict = tr
         ({ trial, verdict }) => `${verdict.property} ${trial.calls[0]?.step} ${severityOf(verdict)}`,
       ),
     ),
-    warnings: all.flatMap(({ warnings }) => warnings),
+    warnings: all.flatMap(({ warnings }) => warnings.map(({ verdict }) => headlineOf(verdict))),
   };
 }

@@ -136,7 +136,14 @@ describe('an experiment', () => {
   function run(answer: (question: Question) => Outcome, first?: Trial) {
     const asking = examine(
       { type: 'race', start, calls },
-      { noise: new Set(), unread: [], bookkeeping: [], isFresh: true, isStrict: true, accepts: () => false },
+      {
+        noise: new Set(),
+        unread: [],
+        bookkeeping: [],
+        isFresh: true,
+        isStrict: true,
+        levelOf: ({ verdict }) => verdict.level,
+      },
       first,
     );
     let next = asking.next();
@@ -178,7 +185,7 @@ describe('an experiment', () => {
       ),
     );
 
-    expect([failing, warnings]).toEqual([
+    expect([failing, warnings.map(({ verdict }) => verdict.text)]).toEqual([
       undefined,
       ['the data in t is wrong for a while, but right within six minutes'],
     ]);
@@ -195,7 +202,14 @@ describe('an experiment', () => {
     });
     const asking = examine(
       { type: 'faults', start, calls: calls.slice(1) },
-      { noise: new Set(), unread: [], bookkeeping: [], isFresh: false, isStrict: true, accepts: () => false },
+      {
+        noise: new Set(),
+        unread: [],
+        bookkeeping: [],
+        isFresh: false,
+        isStrict: true,
+        levelOf: ({ verdict }) => verdict.level,
+      },
     );
     function answer({ fault, at, calls: sent }: Trial): Outcome {
       if (sent[0]?.as !== undefined) return outcome([404]);

@@ -3,6 +3,7 @@
 import { extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { inspect } from 'node:util';
+import { PROPERTIES } from '../../../../sim/comparison/verdict.js';
 import type { ClientsPlan } from '../../../../sim/processes/clients.js';
 import { suggest } from '../../../../sim/scenario/shape.js';
 import { reasonOf } from '../../../support/reason.js';
@@ -57,6 +58,12 @@ export interface HttpClientsOptions {
   /** Whether the comparison also fails on findings that rest on a judgement, such as a job that nobody takes up again. Default: it warns. */
   readonly strict?: boolean;
   /**
+   * The warnings of the comparison that fail, by name (`deadlock: POST /orders`) or by property. `accept` takes precedence.
+   * Overlaps give `deadlock`, `error in overlap`, `both succeed`, `refused but done`, `mixed orders` and `random rows`. Faults
+   * give `half done until retry`, `retry fails`, `ignored write` and `lost job`. Both give `side data` and `wrong for a while`.
+   */
+  readonly failOn?: readonly string[];
+  /**
    * The tables, columns (as `table.column`), keys of Valkey and hosts of outside services that the comparison ignores. `*`
    * matches any text.
    */
@@ -83,14 +90,14 @@ const HERE = fileURLToPath(import.meta.url);
 const RANGES = { clients: [1, 64], retries: [0, 20], timeoutMs: [1, 3_600_000] } as const;
 const SERVER_ERRORS = ['fail', 'warn', 'allow'];
 const OF_RECORDED = ['prefix', 'login', 'healthPath', 'notReplayed'] as const;
+const OF_COMPARISON = ['ignore', 'strict', 'failOn'] as const;
 const OPTIONS = [
   'url',
   'requests',
   'recorded',
   ...OF_RECORDED,
   'compare',
-  'strict',
-  'ignore',
+  ...OF_COMPARISON,
   'setup',
   'final',
   'overlap',
@@ -217,6 +224,7 @@ export function clientsAmong(
       ],
       ignore,
       isStrict: options.strict === true,
+      failOn: options.failOn ?? [],
       isBrief: !waitsForStart,
       trials: (typeof compare === 'object' ? compare.trials : undefined) ?? DEFAULT_TRIALS,
       maxKeys: MAX_KEYS,
@@ -279,12 +287,9 @@ function problemWithRecorded(options: HttpClientsOptions): string | undefined {
     : `notReplayed is ${inspect(notReplayed)}, but must have a reason for each route, such as { 'POST /photos': 'it needs S3' }`;
 }
 
-function problemWithComparison({
-  recorded,
-  compare,
-  ignore,
-  strict,
-}: HttpClientsOptions): string | undefined {
+function problemWithComparison(options: HttpClientsOptions): string | undefined {
+  const { recorded, compare, ignore = [], strict, failOn = [] } = options;
+  const areNames = isListOf((name) => typeof name === 'string' && name.trim() !== '');
   if (
     recorded !== undefined &&
     !((typeof recorded === 'string' && recorded !== '') || String(recorded).startsWith('file:'))
@@ -301,10 +306,15 @@ function problemWithComparison({
     return `compare is ${inspect(compare)}, but must be true, false or { trials: N }, with a whole number from 1 to ${MAX_TRIALS}`;
   if (typeof (strict ?? false) !== 'boolean')
     return `strict is ${inspect(strict)}, but must be true or false`;
-  if (ignore === undefined && strict === undefined) return undefined;
-  if (ignore !== undefined && !isListOf((name) => typeof name === 'string' && name.trim() !== '')(ignore))
+  if (!areNames(ignore))
     return `ignore is ${inspect(ignore)}, but must be a list such as ['audit_log', 'users.last_seen', 'cache:*']`;
-  return recorded === undefined && compare === undefined
-    ? `${ignore === undefined ? 'strict' : 'ignore'} is an option of the comparison, which is off. Add \`recorded\` or \`compare: true\``
+  if (!areNames(failOn))
+    return `failOn is ${inspect(failOn)}, but must be a list such as ['deadlock', 'both succeed: POST /orders']`;
+  const stray = failOn.map((name) => name.replace(/: .*/s, '')).find((name) => !PROPERTIES.includes(name));
+  if (stray !== undefined)
+    return `failOn has "${stray}", which is no property of the comparison. ${suggest(stray, PROPERTIES)}`;
+  const given = OF_COMPARISON.find((name) => options[name] !== undefined);
+  return given !== undefined && recorded === undefined && compare === undefined
+    ? `${given} is an option of the comparison, which is off. Add \`recorded\` or \`compare: true\``
     : undefined;
 }

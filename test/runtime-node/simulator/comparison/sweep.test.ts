@@ -85,7 +85,7 @@ describe('a sweep', () => {
 
     expect(keys).toEqual(['race: POST /a']);
     expect(comparisonLines(report.comparison)).toContainEqual(
-      expect.stringMatching(/"race: POST \/b": it comes from the same statement/),
+      expect.stringMatching(/^one cause.*'race: POST \/a', 'race: POST \/b', at .*\.ts:\d+$/),
     );
   });
 
@@ -246,6 +246,8 @@ it.each([
   [{ compare: { trial: 5 } }, /compare is \{ trial: 5 \}, but must be/],
   [{ compare: true, ignore: 'audit' }, /ignore is 'audit', but must be a list/],
   [{ compare: true, strict: 'yes' }, /strict is 'yes', but must be/],
+  [{ compare: true, failOn: 'deadlock' }, /failOn is 'deadlock', but must be a list/],
+  [{ compare: true, failOn: ['dedlock: POST /a'] }, /"dedlock", which is no property.*deadlock/],
   [{ strict: true }, /strict is an option of the comparison, which is off/],
   [{ ignore: ['audit'] }, /the comparison, which is off/],
 ])('httpClients refuses %j', (options, error) => {

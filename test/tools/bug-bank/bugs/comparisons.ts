@@ -215,4 +215,28 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/comparison/trial-list.ts', 'areIndependent(a, b, noise);', 'false;'),
     ),
   ],
+  'test/runtime-node/simulator/comparison/causes.test.ts': [
+    bug(
+      'helper-is-cause',
+      'the line of a helper joins different causes',
+      edit('sim/story/own-line.ts', '!isHelper(line, depth)', 'true'),
+    ),
+    bug(
+      'pair-has-order',
+      'both orders of a pair get a report',
+      edit('sim/comparison/causes.ts', 'routes.length > 1', 'false'),
+    ),
+    bug(
+      'cause-hides-worse',
+      'a finding hides a worse one at its line',
+      edit('runtime-node/simulator/sweep/suspects.ts', 'severity >= suspect.severity', 'true'),
+    ),
+  ],
+  'test/runtime-node/simulator/comparison/warnings.test.ts': [
+    bug(
+      'warning-passes-scenario',
+      'the scenario of a warning passes',
+      edit('runtime-node/simulator/comparison/fresh-runs.ts', 'warning ?? []', '[]'),
+    ),
+  ],
 };

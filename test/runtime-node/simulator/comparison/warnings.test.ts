@@ -1,0 +1,62 @@
+import { mkdirSync, readdirSync, rmdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { check, redis } from '../../../../runtime-node/processes/index.js';
+import { MAX_WARNING_FILES, saveWarnings } from '../../../../runtime-node/simulator/sweep/warning-files.js';
+import { comparisonLines } from '../../../../sim/comparison/summary.js';
+import { failureText } from '../../../../sim/story/report-text.js';
+import { ROOT, useFolder } from '../programs/support.js';
+import { ASK, compare, systemOf, type Service } from './support.js';
+
+const folder = useFolder();
+const NAME = 'both succeed: POST /a';
+const SERVICE: Service = {
+  hosts: { cache: await redis({ faults: [] }) },
+  code: `${ASK} serve({ async 'POST /a'() { if (await ask('GET', 'a')) throw 409; await ask('SET', 'a', 1); } });`,
+  lines: [{ method: 'POST', path: '/a' }],
+};
+
+beforeEach(() => process.chdir(folder.path));
+afterEach(() => process.chdir(ROOT));
+
+it('a warning has a name, a line, a story and a scenario', async () => {
+  const system = await systemOf(folder, SERVICE);
+  const stories: string[] = [];
+  const onWarning = saveWarnings(system, { profile: 'all' }, (each) => stories.push(failureText(each)));
+
+  const { keys, report } = await compare(system, { onWarning });
+
+  const text = comparisonLines(report.comparison).join('\n');
+  expect(keys).toEqual([]);
+  expect(text).toMatch(
+    /^warning: POST \/a: both succeed.*\n +'both succeed: POST \/a', at program-1\.ts:\d+$/m,
+  );
+  expect(stories).toEqual([expect.stringMatching(/this run +200, 200.* A .*GET.* B .*SET.*failOn/s)]);
+  await expect(
+    check(system as never, { scenario: /--scenario (\S+)/.exec(text)?.[1] ?? '' }),
+  ).rejects.toThrow(/breaks "both succeed"/);
+});
+
+it.each<[Partial<Service>, string[], boolean]>([
+  [{ accept: { [NAME]: 'known' }, clients: { failOn: ['both succeed'] } }, [], false],
+  [{ clients: { failOn: [NAME] } }, [NAME], false],
+  [{ accept: { race: 'known' }, clients: { failOn: ['both succeed: POST /b'] } }, [], true],
+])('with %j, the failures are %j', async (options, failures, warns) => {
+  const { keys, report } = await compare(await systemOf(folder, { ...SERVICE, ...options }));
+
+  expect([keys, comparisonLines(report.comparison).join().includes('warning')]).toEqual([failures, warns]);
+});
+
+it('the files of warnings have a bound, and one that cannot be written does no harm', () => {
+  const saver = () => saveWarnings({} as never, { profile: 'all' });
+  const save = saver();
+  for (const name of ['gone', 'many']) mkdirSync(name);
+
+  process.chdir('many');
+  for (let count = 0; count <= MAX_WARNING_FILES; count += 1) save(String(count), {} as never);
+  process.chdir('../gone');
+  rmdirSync(join(folder.path, 'gone'));
+
+  expect(readdirSync(join(folder.path, 'many'))).toHaveLength(MAX_WARNING_FILES);
+  expect(saver()('a', {} as never)).toBeUndefined();
+});
