@@ -30,7 +30,6 @@ export function describeFailing(failing: Failing, rules: Rules): string {
   const { trial, outcome, verdict } = failing;
   const { repeats = 0 } = trial.start;
   const requests = trial.calls.map((_, call) => `${'AB'[call]}  ${describeCall(trial, outcome, call)}`);
-  const names = ignoreNames(failing, rules).map((name) => `'${name.replace(/['\\]/g, '\\$&')}'`);
   return [
     headlineOf(verdict),
     ...requests,
@@ -46,6 +45,7 @@ export function describeFailing(failing: Failing, rules: Rules): string {
             : 'The answer to its first write is late, by up to 8 seconds.',
         ]
       : []),
+    ...(trial.fault === 'stall' ? ['Its job stands still for six hours.'] : []),
     ...(trial.type === 'overlap' && trial.at?.of === 'job' && trial.calls[0]?.as !== 'job'
       ? ['B arrives while the background job of A runs.']
       : []),
@@ -53,10 +53,23 @@ export function describeFailing(failing: Failing, rules: Rules): string {
       ? []
       : [`Before, the rows of ${trial.start.aged.join(', ')} were made older.`]),
     ...sideBySide(failing, rules.noise),
-    ...(names.length === 0
-      ? []
-      : [`If that data need not be exact, give httpClients  ignore: [${names.join(', ')}]`]),
+    ...offer('If that data need not be exact', 'ignore', ignoreNames(failing, rules)),
+    ...offer('If the same call does no harm twice', 'idempotent', repeatedCalls(failing)),
   ].join('\n');
+}
+
+function offer(condition: string, option: string, names: readonly string[]): readonly string[] {
+  const entries = names.map((name) => `'${name.replace(/['\\]/g, '\\$&')}'`);
+  return names.length === 0 ? [] : [`${condition}, give httpClients  ${option}: [${entries.join(', ')}]`];
+}
+
+/** The routes of outside services, if the only difference is that they got the same call again. */
+function repeatedCalls({ outcome: { changes }, verdict: { tables } }: Failing): readonly string[] {
+  const isRepeated = (table: string): boolean => {
+    const { kind, added = [] } = changes[table] ?? {};
+    return kind === 'calls' && new Set(added.map((row) => JSON.stringify(row))).size < added.length;
+  };
+  return tables.every(isRepeated) ? tables : [];
 }
 
 function describeCall({ calls }: Trial, { requests }: Outcome, call: number): string {
@@ -68,7 +81,7 @@ function describeCall({ calls }: Trial, { requests }: Outcome, call: number): st
     ...(login === first?.login ? [] : ['another login']),
     ...(idempotencyKey === first?.idempotencyKey ? [] : ['another idempotency key']),
   ];
-  const isSame = call === 1 && !hasJob && calls[0]?.step === calls[1]?.step;
+  const isSame = call === 1 && !hasJob && calls[0]?.step === calls[1]?.step && path === first?.path;
   const text = isSame ? 'the same request' : oneLine(`${method} ${path} ${body}`.trim(), MOST.request);
   return differences.length === 0 ? text : `${text}, with ${differences.join(' and ')}`;
 }

@@ -8,6 +8,7 @@ import {
   isSideTable,
   type Interrupted,
 } from './fault-differences.js';
+import { failedCallOf, judgeFailedCall } from './judge-call.js';
 import { succeeds, type Changes, type Outcome } from './outcome.js';
 import { differingTables, timeless, viewOf, type View } from './rows.js';
 import { isLog, storesOnlyLogs } from './side-data.js';
@@ -24,6 +25,9 @@ import {
   type Verdict,
 } from './verdict.js';
 
+/** The statuses below 500 after which clients usually try again, or log in again. */
+const RETRIED = [401, 408, 409, 423, 425, 429];
+
 /** @param references have the names `NOT_DONE`, `ONCE` and `TWICE`. */
 export function judgeFault(
   trial: Trial,
@@ -33,6 +37,19 @@ export function judgeFault(
 ): Verdict | undefined {
   const request = interruptedOf(outcome, references, rules);
   if (request === undefined) return undefined;
+  const verdict = judgeData(trial, request) ?? judgeStatus(request);
+  const call = failedCallOf(trial, outcome);
+  return call === undefined ? verdict : judgeFailedCall(call, request, verdict);
+}
+
+function judgeStatus({ first: { status }, once }: Interrupted): Verdict | undefined {
+  return succeeds(once) && status >= 400 && status < 500 && !RETRIED.includes(status)
+    ? warning('fault as refusal', `a fault gives the status ${status}, so a client does not try again`)
+    : undefined;
+}
+
+function judgeData(trial: Trial, request: Interrupted): Verdict | undefined {
+  const { outcome, references, rules } = request;
   const decide = (excuses: boolean): Verdict | undefined =>
     request.first.isSuccess
       ? judgeSuccess(trial, request, comparing(request, excuses))
@@ -80,7 +97,8 @@ function judgeSuccess(
   // If the service has stored its main work and has ignored the failure of one other write, that is only a warning.
   const spared = apartFrom(ONCE);
   const hasMainWork = apartFrom(NOT_DONE).some((table) => !spared.includes(table));
-  if (trial.fault === 'lost statement' && hasMainWork && !storesOnlyLogs(outcome, once, rules))
+  const isLost = trial.fault === 'lost statement' || trial.fault === 'error';
+  if (isLost && hasMainWork && !storesOnlyLogs(outcome, once, rules))
     return warning(
       'ignored write',
       `it is answered with success, although its write to ${spared.join(', ')} has failed`,

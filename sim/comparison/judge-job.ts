@@ -42,7 +42,7 @@ export function judgeJob(
     const rows = once.get(table) ?? [];
     const more = surplus(own.get(table), rows);
     const hasCopy = more.some(({ type, text }) => type === 'new' && rows.some((row) => row.text === text));
-    if (!isTable(table)) return hasCopy && !isKilled && outcome.gaveUp !== true;
+    if (!isTable(table)) return hasCopy && fault === 'late answer' && outcome.gaveUp !== true;
     const hasOtherNumber = more.some(({ type, row, cells }) => {
       const right = new Map(rows.find((each) => each.row === row)?.cells);
       return (
@@ -52,6 +52,10 @@ export function judgeJob(
     });
     return !missing.includes(table) && (hasCopy || (hasOtherNumber && !isQueue(table)));
   });
+  if (doubled.length > 0 && fault === 'stall') {
+    const text = 'a background job stands still until another takes it over, and then both do its work';
+    return { level: 'fails', property: 'overtaken job', tables: doubled, text };
+  }
   if (doubled.length > 0)
     return {
       level: 'fails',

@@ -86,6 +86,15 @@ export function judgeRace(
     const hasSerialAnswers = fitting.some(
       (each) => differingTables(bodies(each), bodies({ answers, outcome })).length === 0,
     );
+    const isTorn = (other: View): boolean =>
+      differingTables(own, other).some(
+        (table) =>
+          rules.decisive?.includes(table) === true && differingColumns(table, own, other) === undefined,
+      );
+    if (hasSerialAnswers && fitsSome(fitting) && fitting.every((each) => isTorn(view(each.outcome)))) {
+      const text = `the tables show different orders, and whole rows are missing or extra (${named})`;
+      return { level: 'fails', property: 'torn rows', tables, text };
+    }
     if (hasSerialAnswers && fitsSome(fitting))
       return warning('mixed orders', `each table fits some order, but not the same one (${named})`, tables);
     const serial = fitting.map((each) => view(each.outcome));

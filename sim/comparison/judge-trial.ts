@@ -23,6 +23,7 @@ import {
 import { journalsIn } from './side-data.js';
 import { probeSideData } from './side-probes.js';
 import {
+  failsByDefault,
   NOT_DONE,
   ONCE,
   outcomeNamed,
@@ -88,9 +89,12 @@ export function* judgeTrial(trial: Trial, outcome: Outcome, rules: Learning): As
     verdict = yield* isFaultOfJob(trial)
       ? afterLease(trial, outcome, allowed, rules)
       : afterWaits(trial, outcome, references, verdict, rules);
+  if (verdict !== undefined && !failsByDefault(verdict.property)) verdict = { ...verdict, level: 'warning' };
   if (verdict?.level !== 'fails' || rules.isStrict) return { verdict, references };
   const isExcused = judge(trial, outcome, allowed, { ...rules, isLenient: true })?.level !== 'fails';
-  if (verdict.isJudgement !== true && !isExcused) return { verdict, references };
+  const isJudgement =
+    verdict.isJudgement === true || trial.calls.some(({ sibling }) => sibling !== undefined);
+  if (!isJudgement && !isExcused) return { verdict, references };
   return { verdict: { ...verdict, level: 'warning' }, references };
 }
 
@@ -228,7 +232,7 @@ function* afterLease(
   references: readonly Reference[],
   rules: Rules,
 ): Asking<Verdict | undefined> {
-  const { until: _, waitMs = WAIT_MS.short, ...rest } = trial;
+  const { until: _, waitMs = trial.fault === 'stall' ? WAIT_MS.lease : WAIT_MS.short, ...rest } = trial;
   const later = outcome.untilMs - outcome.fromMs >= waitMs ? outcome : yield* ask({ ...rest, waitMs });
   const waiting = serialsOf(trial, outcome).map((each) => ({ ...each, trial: { ...each.trial, waitMs } }));
   const verdict = judgeJob(trial, later, references, rules);

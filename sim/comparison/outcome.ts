@@ -33,6 +33,8 @@ export interface Statement {
   readonly commits: boolean;
   /** Set if it takes a lock that lasts until its transaction ends, as a write or `select … for update` does. */
   readonly locks?: true;
+  /** Set if it creates, alters or drops something that outlasts its session. */
+  readonly defines?: true;
   /** Equal for equal answers. Absent if the answer is not known in full. */
   readonly digest?: number;
   /** The index in `Outcome.answers` of the request that caused it. Absent for a statement of a job. */

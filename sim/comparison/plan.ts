@@ -19,6 +19,7 @@ import {
 import { faultPointsOf, holdsOf, MAX_POINTS, pointsOf } from './points.js';
 import { cachedBetween, computedFromCache, dependsOnMemory } from './repeats.js';
 import { byCodes } from './rows.js';
+import { siblingOf } from './siblings.js';
 
 /** A request (step), and its outcome when it was sent alone and without faults. */
 export interface Visit {
@@ -99,8 +100,11 @@ export function planExperiments(
   const withMemory = routesWithMemory(visits);
   const computing = routesWhere(visits, (a, b) => computedFromCache(a, b).length > 0);
   // A restart clears the memory within a shared run. But if earlier requests make the start state, it loses their part too.
-  const needsOwnRun = ({ step }: Visit): boolean =>
-    computing.has(step.route) || (withMemory.has(step.route) && step.from !== step.number);
+  // And a shared run sets only rows back, so what a request creates would stay.
+  const needsOwnRun = ({ step, outcome }: Visit): boolean =>
+    pointsOf(outcome.statements).some(({ defines }) => defines) ||
+    computing.has(step.route) ||
+    (withMemory.has(step.route) && step.from !== step.number);
   // GET requests that write are sorted last, because they usually write only a cache or a counter.
   const writers = byRoute(working.filter(writes).toSorted((a, b) => Number(isRead(a)) - Number(isRead(b))));
 
@@ -140,6 +144,12 @@ export function planExperiments(
     ...('otherKey' in newKey(visit) ? [planned('race', visit, [visit, visit], newKey(visit))] : []),
     planned('race at the limit', visit, [visit, visit], newKey(visit)),
   ];
+  function withSibling(visit: Visit): readonly Planned[] {
+    const sibling = siblingOf(visit.step, visit.outcome);
+    return sibling === undefined
+      ? []
+      : [planned('race', visit, [visit, visit], { ...newKey(visit), sibling })];
+  }
   function withOtherLogins(visit: Visit): readonly Planned[] {
     const others = closest(working, visit).filter(
       (other) => loginOf(other) !== '' && loginOf(other) !== loginOf(visit),
@@ -269,6 +279,7 @@ export function planExperiments(
   const others = [
     ...stopped.flatMap(atGuard),
     ...experimentsOf(best.slice(0, firsts.length)),
+    ...writers.flatMap((all) => all.flatMap(withSibling).slice(0, 1)),
     ...seconds.flatMap(alone),
     ...ofJobs([...firsts, ...seconds], polls),
     ...firsts.flatMap(withOtherLogins),

@@ -7,7 +7,15 @@ import type { Call } from '../scenario/comparison.js';
 import { ask, trialOf, type Asking, type Setting } from './asking.js';
 import { succeeds, type Outcome } from './outcome.js';
 import { pointsOf, spread } from './points.js';
-import { changedNames, differingColumns, differingTables, timeless, viewOf, type View } from './rows.js';
+import {
+  changedNames,
+  differingColumns,
+  differingTables,
+  timeless,
+  valuesIn,
+  viewOf,
+  type View,
+} from './rows.js';
 import { storesOnlyLogs } from './side-data.js';
 import { lasting, type Rules } from './verdict.js';
 
@@ -33,13 +41,29 @@ export function* probeSideData(setting: Setting, call: Call, rules: Rules): Aski
     const { status = 0, isSuccess = false } = probe.answers[0] ?? {};
     const isIdle =
       status > 0 && status < 500 && probe.sqlState === undefined && (as === 'read' || !isSuccess);
-    if (isIdle) names.push(...sharedWrites(once, probe));
+    if (isIdle)
+      names.push(...sharedWrites(once, probe).filter((name) => isSuccess || !isAnswered(name, once)));
   }
   const known = { ...rules, sideData: [...names, ...losses.flatMap(({ spared }) => spared)] };
   return [
     ...names,
     ...losses.flatMap(({ lost, spared }) => (storesOnlyLogs(lost, once, known) ? [] : spared)),
   ];
+}
+
+/** A new row whose key is in the answer is the work itself, even if a late check of the input leaves one too. */
+function isAnswered(table: string, { changes, answers }: Outcome): boolean {
+  const { key = [], added = [], removed = [] } = changes[table] ?? {};
+  const shown = valuesIn(answers[0]?.body);
+  const old = new Set(removed.map((row) => JSON.stringify(key.map((column) => row[column]))));
+  return added
+    .map((row) => key.map((column) => row[column]))
+    .some(
+      (values) =>
+        values.length > 0 &&
+        !old.has(JSON.stringify(values)) &&
+        values.every((value) => shown.includes(String(value))),
+    );
 }
 
 /** What `idle` has changed with statements that `working` sends too. It is nothing if `working` sends no others. */

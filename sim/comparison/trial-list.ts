@@ -73,8 +73,8 @@ function whyUseless(alone: Outcome, mustWrite: boolean): string | undefined {
 
 function* overlapsOf(experiment: Screened, noise: ReadonlySet<string>): Asking<TrialList> {
   const { type, calls, reads, start, racing = [] } = experiment;
-  const isOwn = ({ step, loginOf, as }: Call): boolean =>
-    step === start.step && loginOf === undefined && as === undefined;
+  const isOwn = ({ step, loginOf, sibling, as }: Call): boolean =>
+    step === start.step && (loginOf ?? sibling ?? as) === undefined;
   const isAsInTour = type === 'race' && start.ahead === undefined && start.aged === undefined;
   let setting: Setting = experiment;
   // A request is more likely to fail in the start state of the other one, so it is tried first.
@@ -93,7 +93,7 @@ function* overlapsOf(experiment: Screened, noise: ReadonlySet<string>): Asking<T
   const sides: Side[] = [];
   for (const order of [calls, calls.toReversed()]) sides.push(yield* sideOf(setting, order));
   const [a, b] = sides as [Side, Side];
-  const isOneStep = calls[0]?.step === calls[1]?.step;
+  const isOneStep = calls[0]?.step === calls[1]?.step && calls[1]?.sibling === undefined;
   const isIndependent = !isOneStep && reads === undefined && areIndependent(a, b, noise);
 
   const trials: Trial[] = [];
@@ -165,7 +165,7 @@ function areIndependent(a: Side, b: Side, noise: ReadonlySet<string>): boolean {
   return (
     isPlain(a) &&
     isPlain(b) &&
-    codeOf(a) !== codeOf(b) &&
+    (codeOf(a) !== codeOf(b) || a.calls[1]?.sibling !== undefined) &&
     !rowsOf(b).some((row) => rows.has(row)) &&
     differingTables(view(a), view(b)).length === 0
   );
@@ -227,6 +227,12 @@ function* faultsOf(setting: Setting, calls: readonly Call[]): Asking<TrialList> 
       ),
       // The service may time out on its first write, while the write still takes effect or its transaction stays open.
       ...trials('late answer', inTime.filter(({ kind, writes }) => writes && kind !== 'command').slice(0, 1)),
+      ...(['lost statement', 'error'] as const).flatMap((fault) =>
+        trials(
+          fault,
+          all.filter(({ kind }) => kind === 'call'),
+        ),
+      ),
       // The kills come last, because they also destroy the login sessions in the service's memory.
       ...trials('kill', inTime.filter(({ commits }) => commits).slice(0, hasKey ? undefined : -1)),
     ],
@@ -266,6 +272,10 @@ function* jobFaultsOf(experiment: Screened): Asking<TrialList> {
         waitMs: WAIT_MS.lease,
         until,
       })),
+      ...spread(
+        kills.filter(({ kind }) => kind !== 'command'),
+        MOST.jobHolds,
+      ).map((point) => fault(point, 'stall')),
     ],
     isCut: kills.filter(({ at }) => at.nth === 1).length > MOST.jobKills,
   };

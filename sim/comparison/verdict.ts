@@ -18,6 +18,7 @@
  * - Nothing finishes a killed job of a durable queue, or a job doubles only a call, a mail or unread rows.
  * - A request ignores a failed update, and then stores that it is done.
  * - Overlapping requests both send a stored value to an outside service and replace it.
+ * - A request races with itself on a similar row, which no test has sent.
  * - Only a table with the name of a log or of logins differs, or a write that other recorded requests share.
  */
 
@@ -33,6 +34,9 @@ export const FAILURES = {
   'retry doubles': 'a retry with the same idempotency key does the work again',
 } as const;
 
+/** Release 0.5.0 did not judge these, so they only warn. `init` puts them into `failOn`. */
+export const LIKELY_BUGS = ['forgotten call', 'overtaken job', 'torn rows'] as const;
+
 /** The properties that only warn, unless `failOn` has them. */
 export const WARNINGS = [
   'deadlock',
@@ -47,6 +51,9 @@ export const WARNINGS = [
   'ignored write',
   'wrong for a while',
   'lost job',
+  'failed call',
+  'fault as refusal',
+  ...LIKELY_BUGS,
 ] as const;
 
 export type Property = keyof typeof FAILURES | (typeof WARNINGS)[number];

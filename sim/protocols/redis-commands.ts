@@ -8,9 +8,15 @@ const WITHOUT_KEYS = oneOf(
   'MULTI EXEC DISCARD UNWATCH SCRIPT FUNCTION CONFIG TIME SCAN KEYS WAIT FLUSHDB FLUSHALL',
 );
 const IDLE = /^(CONFIG|SCRIPT|MULTI|UNWATCH|DISCARD|TIME|[PS]?(UN)?SUBSCRIBE)$/;
-const ALL_KEYS = oneOf('DEL UNLINK EXISTS MGET WATCH TOUCH SUBSCRIBE SINTER SUNION SDIFF RENAME RPOPLPUSH');
+const ALL_KEYS = oneOf(
+  'DEL UNLINK EXISTS MGET WATCH TOUCH SUBSCRIBE SINTER SUNION SDIFF RENAME RENAMENX RPOPLPUSH PFCOUNT PFMERGE SINTERSTORE SUNIONSTORE SDIFFSTORE',
+);
+/** These give the number of their keys. */
+const COUNTS_KEYS = /^(Z(UNION|INTER|DIFF)|[SZ]INTERCARD|[LZ]MPOP)$/;
 const READS =
   /^(M?GET|GETRANGE|GETBIT|STRLEN|EXISTS|P?TTL|TYPE|WATCH|KEYS|DBSIZE|[HSZ]?SCAN|H(M?GET|GETALL|EXISTS|KEYS|VALS|LEN)|L(LEN|RANGE|INDEX|POS)|S(CARD|M?ISMEMBER|MEMBERS|INTER|UNION|DIFF)|Z(CARD|COUNT|M?SCORE|(REV)?RAN(K|GE(BY\w+)?))|X(LEN|(REV)?RANGE|READ|PENDING|INFO)|\w*SUBSCRIBE|\w+_RO)$/;
+const RARER_READS =
+  /^(BIT(COUNT|POS)|DUMP|H?P?EXPIRETIME|GEO(DIST|HASH|POS|SEARCH)|H(RANDFIELD|STRLEN|P?TTL)|LCS|LOLWUT|OBJECT|PFCOUNT|RANDOMKEY|[SZ](INTERCARD|RANDMEMBER)|SUBSTR|TOUCH|Z(DIFF|INTER|UNION|LEXCOUNT))$/;
 /** Commands that count only as writes, because their replies do not reveal the earlier value. */
 const ONLY_WRITES = /^(M?SET|P?SETEX|HM?SET|DEL|UNLINK|P?EXPIRE(AT)?|[LR]PUSH|XADD|PUBLISH)$/;
 const SCRIPT = /^(EVAL|EVALSHA|FCALL)(_RO)?$/;
@@ -38,7 +44,7 @@ export function effectOf(
   const isRefused = reply === null && (isConditional || /POP|MOVE/.test(name));
   return {
     reads: isConditional || !ONLY_WRITES.test(name),
-    writes: !isIdle(words) && !READS.test(name) && !isRefused && !isError(reply),
+    writes: !isIdle(words) && !READS.test(name) && !RARER_READS.test(name) && !isRefused && !isError(reply),
   };
 }
 
@@ -51,8 +57,10 @@ export function keysOf([name = '', ...rest]: readonly string[]): readonly string
   if (HANDSHAKE.has(name) || WITHOUT_KEYS.has(name)) return [];
   if (SCRIPT.test(name)) return rest.slice(2, 2 + Number(rest[1]));
   if (ALL_KEYS.has(name)) return rest;
+  if (COUNTS_KEYS.test(name)) return rest.slice(1, 1 + Number(rest[0]));
+  if (/^Z(UNION|INTER|DIFF)STORE$/.test(name)) return rest.slice(0, 2 + Number(rest[1])).toSpliced(1, 1);
   if (/^MSET/.test(name)) return rest.filter((_, place) => place % 2 === 0);
-  if (/^(B?LMOVE|BRPOPLPUSH|SMOVE|COPY)$/.test(name)) return rest.slice(0, 2);
+  if (/^(B?LMOVE|BRPOPLPUSH|SMOVE|COPY|LCS|ZRANGESTORE)$/.test(name)) return rest.slice(0, 2);
   if (/^B[LRZ]POP/.test(name)) return rest.slice(0, -1);
   if (/^(XGROUP|XINFO|OBJECT)$/.test(name)) return rest.slice(1, 2);
   if (!name.startsWith('XREAD')) return rest.slice(0, 1);

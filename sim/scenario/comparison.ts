@@ -40,6 +40,8 @@ export interface Call {
   readonly step: number;
   readonly loginOf?: number;
   readonly otherKey?: number;
+  /** Replaces a part of the path by the key of a similar row in the step's `tables`. It has only indexes, because a key may be private. */
+  readonly sibling?: Readonly<Record<'part' | 'table' | 'row', number>> & { readonly column: string };
   /** A status that counts as a success, because the request does its work with it, as 401 for a wrong password that is counted. */
   readonly status?: number;
   /**
@@ -71,7 +73,15 @@ export interface StatementName {
   readonly of?: 'job';
 }
 
-export const TRIAL_FAULTS = ['lost statement', 'lost answer', 'late answer', 'kill'] as const;
+/** With `error`, an outside service answers 503. With `stall`, a job stands still for longer than any lease. */
+export const TRIAL_FAULTS = [
+  'lost statement',
+  'lost answer',
+  'late answer',
+  'kill',
+  'error',
+  'stall',
+] as const;
 export type TrialFault = (typeof TRIAL_FAULTS)[number];
 
 interface Requests {
@@ -178,6 +188,8 @@ export type ComparisonJob = { readonly steps: readonly RequestStep[]; readonly i
       readonly only?: 'first';
       /** The property of the warning that this scenario is about. Here it fails. */
       readonly warning?: string;
+      /** The tables that `first` has left wrong. Only the story uses them. */
+      readonly tables?: readonly string[];
       readonly knowledge: Knowledge;
     }
 );
@@ -236,10 +248,16 @@ const CALL = record(
     step: STEP,
     loginOf: STEP,
     otherKey: count('Makes another idempotency key.', 1, 255),
+    sibling: record('The key of a similar row.', {
+      part: count('The part of the path that it replaces.'),
+      table: count('From 0.'),
+      row: count('From 0.'),
+      column: text('The column of the key.'),
+    }),
     status: count('Counts as a success.', 100, 499),
     as: choice('What replaces the request.', 'read', 'invalid', 'job'),
   },
-  ...['loginOf', 'otherKey', 'status', 'as'],
+  ...['loginOf', 'otherKey', 'sibling', 'status', 'as'],
 );
 const REQUESTS = {
   start: record(
@@ -347,9 +365,10 @@ export const COMPARISON_SHAPE: Shape = {
         first: TRIAL,
         only: choice('The only trial.', 'first'),
         warning: text('The property of a warning, which fails here.'),
+        tables: NAMES,
         knowledge: KNOWLEDGE,
       },
-      ...['first', 'only', 'warning'],
+      ...['first', 'only', 'warning', 'tables'],
     ),
   },
 };

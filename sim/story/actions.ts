@@ -179,6 +179,11 @@ export function isWrite({ accesses }: Action): boolean {
   return accesses.some(({ writes }) => writes);
 }
 
+/** @param tables as the comparison names them, perhaps after a host or a schema. */
+export function isAmong({ name }: Access, tables: readonly string[]): boolean {
+  return tables.some((table) => `.${table}`.endsWith(`.${name}`));
+}
+
 /** Appends text to the remark that is printed under the row. */
 export function withRemark(entry: Entry, field: 'mark' | 'fault', text: string): Entry {
   return { ...entry, [field]: entry[field] === undefined ? text : `${entry[field]}; ${text}` };

@@ -58,8 +58,14 @@ export function programStory(
 ): ProgramStory {
   const tasks = new Tasks(run.actions);
   const { comparison } = timeline.trace.header.scenario;
-  const isOfJob = comparison?.type === 'experiment' && comparison.first?.at?.of === 'job';
-  const suspects = suspectsOf(run, tasks, facts, failure, isOfJob);
+  const compared = comparison?.type === 'experiment' ? comparison : undefined;
+  const suspects = suspectsOf(
+    run,
+    tasks,
+    facts,
+    failure,
+    compared?.first?.at?.of === 'job' ? 'all' : compared?.tables,
+  );
   const diverges = plain && firstDiverging(run, plain);
   const { actions: chosen, misses } = selectActions(tasks, suspects, diverges);
   const hasMessages = run.actions.some(({ kind }) => kind === 'messages');

@@ -5,7 +5,7 @@
 
 import { groupBy } from '../../core/collections/group-by.js';
 import type { Failure } from '../world/world.js';
-import { isCall, isWrite, placeOf, type Access, type Action, type ProgramRun } from './actions.js';
+import { isAmong, isCall, isWrite, placeOf, type Access, type Action, type ProgramRun } from './actions.js';
 import type { RunFacts } from './facts.js';
 import { findsNoRow, hidesWrite } from './statements.js';
 import type { Task, Tasks } from './tasks.js';
@@ -48,13 +48,13 @@ export const NO_LISTENER = "Emitted 'error' event";
 
 const MAX_JOB_ACTIONS = 10;
 
-/** @param isOfJob whether the comparison has held back or interrupted a background job. */
+/** @param ofJobs for a finding of the comparison: the tables whose writes by background jobs are told. */
 export function suspectsOf(
   run: ProgramRun,
   tasks: Tasks,
   facts: RunFacts,
   failure: Failure,
-  isOfJob = false,
+  ofJobs: readonly string[] | 'all' = [],
 ): Suspects {
   const { actions, topic } = run;
   const [headline = ''] = failure.detail.split('\n', 1);
@@ -65,7 +65,7 @@ export function suspectsOf(
   if (labelled.length > 0)
     return {
       ...plain,
-      actions: [...labelled, ...(isOfJob ? workOfJobs(actions, labelled[0] as Action) : [])],
+      actions: [...labelled, ...workOfJobs(actions, labelled[0] as Action, ofJobs)],
     };
   const hanging = isStall ? [...hangingCalls(run, failure), ...stoppedConsumer(run, failure)] : [];
   if (query !== undefined) {
@@ -360,11 +360,21 @@ function namedIn(tasks: Tasks, headline: string): Pick<Suspects, 'named' | 'iden
 }
 
 /** The writes of the user's jobs after a request, the reads that they follow, and the end of a process. */
-function workOfJobs(actions: readonly Action[], request: Action): readonly Action[] {
+function workOfJobs(
+  actions: readonly Action[],
+  request: Action,
+  tables: readonly string[] | 'all',
+): readonly Action[] {
   const place = actions.indexOf(request);
   const isOfJob = (each: Action): boolean =>
     each.cause === undefined && each.kind === 'statement' && !findsNoRow(each);
-  const writes = actions.slice(place).filter((each) => isOfJob(each) && isWrite(each));
+  const writes = actions
+    .slice(place)
+    .filter(
+      (each) =>
+        isOfJob(each) &&
+        each.accesses.some((access) => access.writes && (tables === 'all' || isAmong(access, tables))),
+    );
   // The statements of a queue's library have no line of the user.
   const own = writes.filter(({ lines }) => lines.length > 0);
   const told = (own.length > 0 ? own : writes).slice(0, MAX_JOB_ACTIONS);
@@ -376,6 +386,6 @@ function workOfJobs(actions: readonly Action[], request: Action): readonly Actio
           (each) => isOfJob(each) && each.entry.who === write.entry.who && each.accesses.length > 0,
         ) ?? [],
   );
-  const end = actions.slice(place).find(({ kind }) => kind === 'end');
+  const end = actions.slice(place).find(({ kind }) => kind === 'end' && tables === 'all');
   return [...new Set([...reads, ...told, ...(end === undefined ? [] : [end])])];
 }

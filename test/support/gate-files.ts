@@ -89,6 +89,7 @@ export const SLOW: readonly string[] = [
   'test/sim/check/isolation/brute-force.property.test.ts',
   'test/sim/check/isolation/stores.property.test.ts',
   'test/sim/check/node-rules.test.ts',
+  'test/sim/comparison/laws.test.ts',
   'test/sim/counts.test.ts',
   'test/sim/explore/two-phase-commit.test.ts',
   'test/sim/faults/member-plan.test.ts',

@@ -37,6 +37,7 @@ export interface ComparisonOptions {
    */
   readonly sources: readonly ('recorded' | 'requests')[];
   readonly ignore: readonly string[];
+  readonly idempotent: readonly string[];
   readonly isStrict: boolean;
   readonly failOn: readonly string[];
   /** Set by `init`, which only asks which requests replay. Its tours need neither source lines nor repeats. */

@@ -1,5 +1,6 @@
 /** Builds the states of Postgres and Valkey in which trials begin, and the requests that are sent from them. */
 
+import { pathOfSibling } from '../../../sim/comparison/siblings.js';
 import type { Call, RequestStep, StartState } from '../../../sim/scenario/comparison.js';
 import { fillLinks, type Answer as LinkedAnswer } from '../requests/links.js';
 import { headersAfter, loggedIn, type Headers, type Login } from './login.js';
@@ -89,7 +90,10 @@ export class StartStates {
     return this.after.get(number - 1) as Position;
   }
 
-  prepare({ step, loginOf, otherKey, status, as }: Call, { way, login }: Position): Ready | undefined {
+  prepare(
+    { step, loginOf, otherKey, sibling, status, as }: Call,
+    { way, login }: Position,
+  ): Ready | undefined {
     const [own, other] = [step, loginOf ?? step].map((number) => {
       const plain = prepare(this.step(number), way, this.service.options, this.seed);
       const recorded = this.step(number).recorded as StepRequest | undefined;
@@ -102,6 +106,8 @@ export class StartStates {
     this.lastRoute = this.step(step).route;
     if (own === undefined || other === undefined) return undefined;
     const ready = { ...withLoginOf(own, other), ...(status !== undefined && { status }) };
+    if (sibling !== undefined)
+      ready.wire = { ...ready.wire, path: pathOfSibling(ready.wire.path, this.step(step), sibling) };
     if (as !== undefined) return as === 'job' ? { ...ready, isJob: true } : asProbe(ready, as);
     return otherKey === undefined ? ready : withOtherKey(ready, otherKey);
   }

@@ -9,6 +9,7 @@ import { fingerprint } from '../../../sim/system/fingerprint.js';
 import type { Stores } from './stores.js';
 import type { Pending, Seen } from './traffic.js';
 
+const DEFINES = /^(?:create|alter|drop) (?:unique |unlogged )?(?:table|sequence|index|schema|type)\b/i;
 const STAMP = /\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d(?:\.\d+)?/g;
 /** The length of a row or a value. That of a time depends on its trailing zeros. */
 const LENGTH = /\0\0../gs;
@@ -46,6 +47,7 @@ export function statementsOf(
       ...touched,
       ...(call >= 0 && { call }),
       ...(locks && { locks }),
+      ...(kind === 'sql' && DEFINES.test(shape) && { defines: true }),
       ...(isKnown && { digest: fingerprint(`${rows} ${comparable(content)}`) }),
       ...(lines.length > 0 && { lines }),
     };

@@ -1,7 +1,7 @@
 /** Sends the requests of one trial, and holds them back or interrupts them at the statements that the trial names. */
 
 import type { Answer, Outcome } from '../../../sim/comparison/outcome.js';
-import { MAX_REPEATS, type StatementName, type Trial } from '../../../sim/scenario/comparison.js';
+import { MAX_REPEATS, WAIT_MS, type StatementName, type Trial } from '../../../sim/scenario/comparison.js';
 import { callAt } from '../../../sim/world/world.js';
 import type { Result } from '../programs/http/sender.js';
 import { sleep, type Script } from './script.js';
@@ -18,6 +18,8 @@ import { LATE_MS, type Pending, type Seen } from './traffic.js';
 const HOLD_MS = { quiet: 400, most: 2_500, ofJob: 3_500 };
 /** The delay of the fault `late answer`. It is longer than the usual timeout of a statement, and shorter than the HTTP client's timeout. */
 const LATE_ANSWER_MS = 8_000;
+/** After a stall, a sweeper may free the job, and only then another worker take it. */
+const TURNS_AFTER_STALL = 2;
 /** The answer of a call that only waits for a job. */
 const TURN_OF_JOB: Result = { client: 0, wasConnected: true, status: 200 };
 
@@ -165,9 +167,10 @@ export class Steering {
     const request = this.#send(ready, 0);
     let isReached = false;
     let release: (() => void) | undefined;
-    this.#once(at, request, fault === 'lost statement' ? 'sent' : 'answered', (seen) => {
+    this.#once(at, request, fault === 'lost statement' || fault === 'error' ? 'sent' : 'answered', (seen) => {
       isReached = true;
       if (fault === 'kill') service.kill(seen.client);
+      else if (fault === 'error') release = refuseCalls(service, seen);
       else if (fault === 'late answer') release = delay(service, seen, LATE_ANSWER_MS);
       else
         service.tell(fault === 'lost answer' ? seen.client : seen.server, {
@@ -177,8 +180,9 @@ export class Steering {
         });
     });
     const { status = 500 } = yield* service.answer(request);
-    release?.();
+    if (fault !== 'error') release?.();
     yield* service.settle();
+    if (fault === 'error') release?.();
     traffic.listen();
     yield* service.awaitStart();
     // GraphQL reports an error of the server with the status 200.
@@ -208,7 +212,11 @@ export class Steering {
     yield* stores.look();
     const beforeRetry = stores.changesSince(this.start);
     if (fault === 'kill') service.kill(seen.client);
-    else yield* sleep(service.world, LATE_ANSWER_MS * (service.pauseMs > LATE_ANSWER_MS ? 2 : 1));
+    else if (fault === 'stall') {
+      yield* sleep(service.world, LATE_MS);
+      yield* service.skip(WAIT_MS.lease);
+      for (let turn = 0; turn < TURNS_AFTER_STALL; turn += 1) yield* service.settle();
+    } else yield* sleep(service.world, LATE_ANSWER_MS * (service.pauseMs > LATE_ANSWER_MS ? 2 : 1));
     const gaveUp = traffic.isGivenUp(seen);
     hold.release();
     yield* service.settle();
@@ -252,6 +260,13 @@ export class Steering {
       if (fits(seen) && traffic.log.filter(fits)[at.nth - 1] === seen) react(seen);
     });
   }
+}
+
+/** Lets an outside service answer 503. Returns the function that ends this. */
+function refuseCalls(service: Service, { server }: Seen): () => void {
+  const fault = { type: 'ServiceFault', kind: 'error' } as const;
+  service.tell(server, { type: 'FaultBegins', fault });
+  return () => service.tell(server, { type: 'FaultEnds', fault });
 }
 
 /** Holds back an answer for at most `mostMs`. Returns a function that releases it earlier. */

@@ -9,11 +9,12 @@ import {
 } from '../../../sim/comparison/outcome.js';
 import { without } from '../../../sim/comparison/rows.js';
 import type { Notice } from '../../../sim/processes/protocol.js';
+import { keysOf } from '../../../sim/protocols/redis-commands.js';
 import { isName, mentionsIn, outlineOf, termsOf } from '../../../sim/protocols/sql-terms.js';
 import type { StepTable } from '../../../sim/scenario/comparison.js';
 import { closestName } from '../../../sim/scenario/shape.js';
 import { isReading, tableOfCall, type Sent } from './dialects.js';
-import { Keys, type KeysState } from './keys.js';
+import { Keys, tableOfKey, type KeysState } from './keys.js';
 import type { Questions } from './questions.js';
 import type { Script } from './script.js';
 import type { ComparisonOptions, Hosts } from './settings.js';
@@ -33,7 +34,7 @@ interface Received {
   readonly row: Row;
   /** A question probably only reads, although it is no GET. */
   readonly role: 'writes' | 'questions';
-  /** The idempotency key, or the content of a PUT or DELETE. Requests to one route with the same identity count as one. */
+  /** The idempotency key, or the content of an idempotent call. Requests to one route with the same identity count as one. */
   readonly identity: string | undefined;
 }
 
@@ -151,7 +152,8 @@ export class Stores {
       body,
     };
     const key = Object.entries(headers).find(([name]) => name.includes('idempotency'))?.[1];
-    const identity = key ?? (method === 'PUT' || method === 'DELETE' ? JSON.stringify(row) : undefined);
+    const isIdempotent = method === 'PUT' || method === 'DELETE' || this.options.idempotent.includes(table);
+    const identity = key ?? (isIdempotent ? JSON.stringify(row) : undefined);
     this.#received.push({
       host,
       table,
@@ -207,7 +209,12 @@ export class Stores {
     return Object.fromEntries(all.flatMap((each) => Object.entries(each)));
   }
 
-  tablesOf(server: number, { kind, subject }: Sent): Pick<Statement, 'tables' | 'insertsInto' | 'targets'> {
+  tablesOf(
+    server: number,
+    { kind, subject, words = [] }: Sent,
+  ): Pick<Statement, 'tables' | 'insertsInto' | 'targets'> {
+    const ofKeys = keysOf(words).map((key) => tableOfKey(this.hosts.names[server - 1] ?? '', key));
+    if (ofKeys.length > 0) return { tables: [...new Set(ofKeys)] };
     if (kind !== 'sql') return { tables: subject === '' ? [] : [subject] };
     const labels = this.#labels.get(server);
     const terms = termsOf(subject);

@@ -44,6 +44,8 @@ interface Flow {
   readonly last: { toClient: number; toServer: number };
   readonly open: Map<Sent, Seen>;
   readonly sources: { readonly offset: number; readonly lines: readonly string[] }[];
+  /** The lines that have opened the connection. A pool does that for its first statement. */
+  opener: readonly string[];
   isUsed: boolean;
   /** Whether a job has done work in the open transaction. */
   hasWork: boolean;
@@ -100,10 +102,10 @@ export class Traffic {
       const flow = this.#flows.get(notice.connection);
       // For a write that a socket or timer event caused, `lines` points to the code that opened the connection. That is the right
       // source only for the connection's first statement.
-      flow?.sources.push({
-        offset: notice.offset,
-        lines: way === 'event' && flow.isUsed ? [] : lines,
-      });
+      if (flow === undefined) continue;
+      if (notice.offset < 0) flow.opener = lines;
+      const isKnown = way !== 'event' && lines.length > 0;
+      flow.sources.push({ offset: notice.offset, lines: isKnown ? lines : flow.isUsed ? [] : flow.opener });
     }
     for (const { to, segment } of sends) this.#follow(node, to, segment, nowUs);
   }
@@ -122,6 +124,7 @@ export class Traffic {
         last,
         open: new Map(),
         sources: [],
+        opener: [],
         isUsed: false,
         hasWork: false,
       });

@@ -47,7 +47,12 @@ export class Trials {
   *make(trial: Trial, round = 0): Script<Outcome> {
     let outcome = yield* this.#attempt(trial, round === REPEATS);
     // The work of a slow job would look like noise, and hide a race in its tables. Right after its turn there is time without it.
-    if (this.#made > 0 && trial.fault !== 'kill' && this.#hasMetSlowJob(trial, outcome))
+    if (
+      this.#made > 0 &&
+      trial.fault !== 'kill' &&
+      trial.fault !== 'stall' &&
+      this.#hasMetSlowJob(trial, outcome)
+    )
       outcome = yield* this.#attempt(trial, round === REPEATS);
     const { answers } = outcome;
     // An in-memory rate limiter has also counted the requests of all earlier trials.
@@ -76,7 +81,9 @@ export class Trials {
     )
       return false;
     const isUsual = (seen: Outcome): boolean => writesAbout(seen, writes);
-    const own = calls.filter(({ step, loginOf }) => step === start.step && loginOf === undefined);
+    const own = calls.filter(
+      ({ step, loginOf, sibling }) => step === start.step && (loginOf ?? sibling) === undefined,
+    );
     if (
       outcome.isReached &&
       (own.length === calls.length ? isUsual(outcome) : mainWritesOf(outcome).length > 0)

@@ -480,7 +480,12 @@ class Comparison {
   async #warn(experiment: Experiment, examined: Examined, warning: Suspect): Promise<Found> {
     const found = this.#reported.add(warning);
     if (found.sameAs !== undefined) return found;
-    const job = { ...this.#freshJob(experiment, examined), first: warning.trial, warning: warning.property };
+    const job = {
+      ...this.#freshJob(experiment, examined),
+      first: warning.trial,
+      tables: warning.tables,
+      warning: warning.property,
+    };
     const again = await inOwnTask(() =>
       this.phase.onWarning?.(found.name, withoutPrivateValues(this.#scenarioOf(job), this.options)),
     );
@@ -549,7 +554,12 @@ class Comparison {
 function pinned({ scenario, report }: Ran, { suspects: [suspect], learned }: Examined): Ran {
   if (scenario.comparison?.type !== 'experiment' || suspect === undefined) return { scenario, report };
   const { only: _, ...job } = scenario.comparison;
-  const comparison = { ...job, knowledge: { ...job.knowledge, ...learned }, first: suspect.trial };
+  const comparison = {
+    ...job,
+    knowledge: { ...job.knowledge, ...learned },
+    first: suspect.trial,
+    tables: suspect.tables,
+  };
   return { report, scenario: { ...scenario, comparison } };
 }
 

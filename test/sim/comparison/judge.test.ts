@@ -144,6 +144,21 @@ describe('a race', () => {
       [OK, { t: n(1), u: n(1) }],
     ],
     [
+      'whole rows of different orders',
+      'torn rows',
+      [OK, { t: rows(1), u: rows(1) }],
+      [OK, { t: rows(1) }],
+      [OK, { u: rows(1) }],
+      { decisive: ['t', 'u'] },
+    ],
+    [
+      'such rows, on which nothing decides',
+      'warning',
+      [OK, { t: rows(1), u: rows(1) }],
+      [OK, { t: rows(1) }],
+      [OK, { u: rows(1) }],
+    ],
+    [
       'rows that are chosen by chance',
       'warning',
       [OK, { t: n(1) }],
@@ -390,6 +405,25 @@ describe('a lost write', () => {
   });
 
   it.each([
+    [400, 'warning'],
+    [429, 'passes'],
+  ])('that is answered with %i: %s', (status, level) => {
+    const once = outcome([200], { t: n(1) });
+
+    expect(judge(outcome([status]), once, once)).toBe(level);
+  });
+
+  it.each([
+    ['background', 'warning'],
+    ['in time', 'half done'],
+  ] as const)('by a kill, with other new rows that are written %s: %s', (when, level) => {
+    const once = outcome([200], { t: n(1) });
+    const statements = [statement('insert roles', { targets: ['roles'], when })];
+
+    expect(judge(outcome([0, 200], { t: n(1), roles: rows(1) }, { statements }), once, once)).toBe(level);
+  });
+
+  it.each([
     [2, 'warning'],
     [1, 'half done'],
   ])('after a call, if a request and its refused repeat make %i of them: %s', (calls, level) => {
@@ -423,7 +457,7 @@ describe('a fault in a job', () => {
   const queue = (state: string, tries = 1) => inserted([{ state, tries }]);
   const DONE = { queue: queue('done'), t: n(1), pay: rows(1, 'calls') };
 
-  it.each<[string, string, 'kill' | 'late answer', Changes, Partial<Outcome>?]>([
+  it.each<[string, string, Trial['fault'], Changes, Partial<Outcome>?]>([
     ['a second try', 'passes', 'kill', { ...DONE, queue: queue('done', 2), pay: rows(2, 'calls') }],
     ['no second try', 'half done', 'kill', { queue: queue('active') }],
     ['no second try of work in memory', 'warning', 'kill', { queue: queue('active') }, { polled: [] }],
@@ -435,6 +469,8 @@ describe('a fault in a job', () => {
       { ...DONE, t: n(2) },
       { polled: ['queue', 't'] },
     ],
+    ['a doubled amount after a stall', 'overtaken job', 'stall', { ...DONE, t: n(2) }],
+    ['a second call after a stall', 'passes', 'stall', { ...DONE, pay: rows(2, 'calls') }],
     ['a doubled amount', 'done twice', 'kill', { ...DONE, t: n(2) }],
     [
       'a second call while the first is slow',

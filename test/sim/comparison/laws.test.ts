@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { NEW_IDS } from '../../../sim/comparison/new-ids.js';
 import type { Outcome, TableChange } from '../../../sim/comparison/outcome.js';
 import { viewOf } from '../../../sim/comparison/rows.js';
+import { runs } from '../../support/tiers.js';
 import { findingsOf, VERBS, type Names, type Route } from './model.js';
 import { inserted, outcome, updated } from './outcomes.js';
 
@@ -52,6 +53,34 @@ it('one more recorded request hides no finding', () => {
       expect(places([...all, { ...more, steps }])).toEqual(expect.arrayContaining(places(all)));
     }),
     { numRuns: 60, examples: [[[twoWrites], { method: 'GET', steps: [] }, true]] },
+  );
+});
+
+it('a second bug never turns `invalid` into `valid`', () => {
+  const fails = (one: Route) =>
+    findingsOf([one], { ...PLAIN, tables: [...PLAIN.tables, 'd', 'e'] }).failures.length > 0;
+  const lostUpdate = [
+    ['read', 4],
+    ['save', 4],
+  ] as const;
+  // A late check follows the row of the answer. After any other write, it looks like a rate limiter.
+  const bugs: readonly ((one: Route) => Route)[] = [
+    (one) => ({ ...one, checksAfter: 1 }),
+    (one) => ({ ...one, onError: 400 }),
+    (one) => ({ ...one, steps: [...one.steps, ...lostUpdate] }),
+    (one) => ({ ...one, steps: [...one.steps, ['try', 4]] }),
+  ];
+
+  fc.assert(
+    fc.property(route, fc.constantFrom(...bugs), ({ steps }, addBug) => {
+      const faulty: Route = { method: 'POST', steps: [['insert', 3], ...steps], checksAfter: 0 };
+      fc.pre(fails(faulty));
+      expect(fails(addBug(faulty))).toBe(true);
+    }),
+    {
+      numRuns: runs(100, 20),
+      examples: bugs.map((bug): [Route, typeof bug] => [{ method: 'POST', steps: [['add', 0]] }, bug]),
+    },
   );
 });
 

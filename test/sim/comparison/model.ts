@@ -17,6 +17,10 @@ export const VERBS = ['read', 'guard', 'save', 'add', 'draw', 'insert', 'first',
 export interface Route {
   readonly method: 'GET' | 'POST';
   readonly steps: readonly (readonly [verb: (typeof VERBS)[number], table: number])[];
+  /** It checks its input only after this number of steps, and answers with the id of its first new row. */
+  readonly checksAfter?: number;
+  /** Its status after a broken connection. Default 500. */
+  readonly onError?: number;
 }
 
 export interface Names {
@@ -38,8 +42,9 @@ function outcomeOf(
   function send({ step, as }: Call, call: number, at?: Trial['at'], between?: () => void): number {
     const counts = new Map<string, number>();
     let read = 0;
-    if (as !== undefined) return 404;
-    for (const [verb, table] of routes[step]?.steps ?? []) {
+    const { steps = [], checksAfter = 0, onError = 500 } = routes[step] ?? {};
+    if (as === 'read') return 404;
+    for (const [verb, table] of steps.slice(0, as && checksAfter)) {
       if (verb === 'first' && read !== 0) continue;
       const own = data[table] as (typeof data)[number];
       const name = tables[table] as string;
@@ -65,10 +70,10 @@ function outcomeOf(
       isReached ||= isHit;
       if (isHit) between?.();
       if (isHit && (trial.fault === 'kill' || (trial.fault?.startsWith('lost') === true && verb !== 'try')))
-        return 500;
+        return trial.fault === 'kill' ? 500 : onError;
       if (verb === 'guard' && read !== 0) return 409;
     }
-    return 200;
+    return as === undefined ? 200 : 422;
   }
   const changes = (): Changes =>
     Object.fromEntries(
@@ -105,6 +110,11 @@ function outcomeOf(
     login: '',
   }));
   return outcome(statuses, changes(), {
+    answers: outcome(statuses).answers.map((answer) =>
+      answer.isSuccess && routes[a.step]?.checksAfter !== undefined
+        ? { ...answer, body: { id: 900_000_001 } }
+        : answer,
+    ),
     statements,
     requests,
     isReached,

@@ -4,6 +4,7 @@
  */
 
 import { inspect } from 'node:util';
+import { LIKELY_BUGS } from '../../../../sim/comparison/verdict.js';
 import { REQUESTS_FILE, SCHEMA_FILE } from '../../../simulator/requests/format.js';
 import { GOES_ON } from '../new-files.js';
 import type { PackageManager } from '../package-manager.js';
@@ -208,6 +209,7 @@ function recordedClients(guess: Guess, replay: Replay | undefined): readonly str
       ? ['      // notReplayed: {}, // `wavetank init --retry` prints them.']
       : option('notReplayed', replay.routes.unlisted)),
     '      strict: true, // Also fails on findings that rest on a judgement, such as a job that nobody takes up again.',
+    `      failOn: [${LIKELY_BUGS.map(literal).join(', ')}], // These warnings fail too.`,
     "      // ignore: ['audit_log', 'users.last_seen_at'], // Tables and columns that may differ.",
     '    }),',
     '  },',

@@ -61,8 +61,14 @@ export interface HttpClientsOptions {
    * The warnings of the comparison that fail, by name (`deadlock: POST /orders`) or by property. `accept` takes precedence.
    * Overlaps give `deadlock`, `error in overlap`, `both succeed`, `refused but done`, `mixed orders` and `random rows`. Faults
    * give `half done until retry`, `retry fails`, `ignored write` and `lost job`. Both give `side data` and `wrong for a while`.
+   * `failed call` is wrong data after an outside call has failed, and `fault as refusal` a status from 400 to 499 after a fault.
+   *
+   * `init` lists three. With `forgotten call`, a request ignores a failed call and erases the value that it has sent. With
+   * `overtaken job`, a job outlives its lease and doubles rows. With `torn rows`, mixed orders leave whole rows missing or extra.
    */
   readonly failOn?: readonly string[];
+  /** The routes of outside services on which the comparison counts equal calls as one, such as `agent POST /drop`. */
+  readonly idempotent?: readonly string[];
   /**
    * The tables, columns (as `table.column`), keys of Valkey and hosts of outside services that the comparison ignores. `*`
    * matches any text.
@@ -90,7 +96,7 @@ const HERE = fileURLToPath(import.meta.url);
 const RANGES = { clients: [1, 64], retries: [0, 20], timeoutMs: [1, 3_600_000] } as const;
 const SERVER_ERRORS = ['fail', 'warn', 'allow'];
 const OF_RECORDED = ['prefix', 'login', 'healthPath', 'notReplayed'] as const;
-const OF_COMPARISON = ['ignore', 'strict', 'failOn'] as const;
+const OF_COMPARISON = ['ignore', 'strict', 'failOn', 'idempotent'] as const;
 const OPTIONS = [
   'url',
   'requests',
@@ -225,6 +231,7 @@ export function clientsAmong(
       ignore,
       isStrict: options.strict === true,
       failOn: options.failOn ?? [],
+      idempotent: options.idempotent ?? [],
       isBrief: !waitsForStart,
       trials: (typeof compare === 'object' ? compare.trials : undefined) ?? DEFAULT_TRIALS,
       maxKeys: MAX_KEYS,
@@ -288,7 +295,7 @@ function problemWithRecorded(options: HttpClientsOptions): string | undefined {
 }
 
 function problemWithComparison(options: HttpClientsOptions): string | undefined {
-  const { recorded, compare, ignore = [], strict, failOn = [] } = options;
+  const { recorded, compare, ignore = [], strict, failOn = [], idempotent = [] } = options;
   const areNames = isListOf((name) => typeof name === 'string' && name.trim() !== '');
   if (
     recorded !== undefined &&
@@ -313,6 +320,8 @@ function problemWithComparison(options: HttpClientsOptions): string | undefined 
   const stray = failOn.map((name) => name.replace(/: .*/s, '')).find((name) => !PROPERTIES.includes(name));
   if (stray !== undefined)
     return `failOn has "${stray}", which is no property of the comparison. ${suggest(stray, PROPERTIES)}`;
+  if (!areNames(idempotent) || !idempotent.every((name) => /^\S+ [A-Z]+ \/\S*$/.test(name)))
+    return `idempotent is ${inspect(idempotent)}, but must list hosts with their routes, such as ['agent POST /drop']`;
   const given = OF_COMPARISON.find((name) => options[name] !== undefined);
   return given !== undefined && recorded === undefined && compare === undefined
     ? `${given} is an option of the comparison, which is off. Add \`recorded\` or \`compare: true\``

@@ -248,6 +248,7 @@ it.each([
   [{ compare: true, strict: 'yes' }, /strict is 'yes', but must be/],
   [{ compare: true, failOn: 'deadlock' }, /failOn is 'deadlock', but must be a list/],
   [{ compare: true, failOn: ['dedlock: POST /a'] }, /"dedlock", which is no property.*deadlock/],
+  [{ compare: true, idempotent: ['/drop'] }, /must list hosts with their routes/],
   [{ strict: true }, /strict is an option of the comparison, which is off/],
   [{ ignore: ['audit'] }, /the comparison, which is off/],
 ])('httpClients refuses %j', (options, error) => {

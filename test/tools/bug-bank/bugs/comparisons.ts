@@ -7,6 +7,11 @@ const bug = bugsOf('runtime');
 export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
   'test/sim/comparison/laws.test.ts': [
     bug(
+      'late-check-excuses',
+      'a late check makes the work look like a counter',
+      edit('sim/comparison/side-probes.ts', '!isAnswered(name, once)', 'true'),
+    ),
+    bug(
       'name-excuses-log',
       'the name of a table excuses it',
       edit('sim/comparison/side-data.ts', 'rules.isLenient === true && ', ''),
@@ -38,6 +43,21 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     ),
   ],
   'test/sim/comparison/judge.test.ts': [
+    bug(
+      'torn-rows-excused',
+      'mixed orders excuse whole rows',
+      edit('sim/comparison/judge-race.ts', 'isTorn(view(each.outcome))', 'false'),
+    ),
+    bug(
+      'refusal-after-fault',
+      'a 400 after a fault passes',
+      edit('sim/comparison/judge-fault.ts', ' ?? judgeStatus(request)', ''),
+    ),
+    bug(
+      'start-is-work',
+      'the rows that a start adds are half-done work',
+      edit('sim/comparison/fault-differences.ts', ' || isOfStart(request, table)', ''),
+    ),
     bug(
       'tokens-not-counted',
       'a second token for one code passes',
@@ -237,6 +257,43 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       'warning-passes-scenario',
       'the scenario of a warning passes',
       edit('runtime-node/simulator/comparison/fresh-runs.ts', 'warning ?? []', '[]'),
+    ),
+  ],
+  'test/outside/comparison-findings.test.ts': [
+    bug(
+      'call-never-refused',
+      'no outside call gets 503',
+      edit('sim/comparison/trial-list.ts', "['lost statement', 'error']", "['lost statement']"),
+    ),
+    bug(
+      'new-kind-fails',
+      'a new kind of finding fails a released system',
+      edit('sim/comparison/judge-trial.ts', '!failsByDefault(verdict.property)', 'false'),
+    ),
+    bug(
+      'no-siblings',
+      'similar rows never compete',
+      edit('sim/comparison/plan.ts', 'all.flatMap(withSibling)', '[]'),
+    ),
+    bug(
+      'first-key-only',
+      'only the first key of a command counts',
+      edit('runtime-node/simulator/comparison/stores.ts', 'ofKeys.length > 0', 'false'),
+    ),
+    bug(
+      'short-stall',
+      'no job outlives its lease',
+      edit('runtime-node/simulator/comparison/steering.ts', 'skip(WAIT_MS.lease)', 'skip(1)'),
+    ),
+    bug(
+      'ddl-survives',
+      'what a request creates stays for later trials',
+      edit('sim/comparison/plan.ts', '({ defines }) => defines', '() => false'),
+    ),
+    bug(
+      'job-not-told',
+      'a story leaves out the harmful job',
+      edit('sim/story/suspects.ts', 'isAmong(access, tables)', 'false'),
     ),
   ],
 };

@@ -1,0 +1,119 @@
+/** Findings that need a failed call, a second row or key, a stall or DDL, and what their reports say. */
+
+import { expect, it } from 'vitest';
+import { httpService, postgres, redis } from '../../runtime-node/processes/index.js';
+import { reportRun } from '../../runtime-node/simulator/sweep/explain.js';
+import { inOwnTask } from '../../runtime-node/support/own-task.js';
+import { findingsOfComparison } from '../../sim/comparison/summary.js';
+import { failureText } from '../../sim/story/report-text.js';
+import { ASK, compare, POOL, systemOf, type Service } from '../runtime-node/simulator/comparison/support.js';
+import { useFolder } from '../runtime-node/simulator/programs/support.js';
+import { POSTGRES } from './databases.js';
+
+const folder = useFolder();
+const db = await postgres({
+  server: POSTGRES.newest,
+  faults: [],
+  schema: `create table a (id int primary key, n int, name text); insert into a values (1, 0, 'first');
+    create table b (id serial primary key, since timestamptz)`,
+});
+const api = httpService({ answers: { '*': {} }, faults: [] });
+const post = (path: string) => ({ method: 'POST', path });
+
+async function compared(code: string, more: Partial<Service> = {}) {
+  const system = await systemOf(folder, {
+    hosts: { db, api },
+    lines: [post('/a')],
+    code: `${POOL} ${code}`,
+    ...more,
+  });
+  const {
+    report,
+    findings: [first],
+  } = await compare(system);
+  return {
+    found: findingsOfComparison(report.comparison).map(({ level, property }) => `${level} ${property}`),
+    story: () => inOwnTask(() => first && failureText(reportRun(first.failure, first.scenario, system))),
+  };
+}
+
+const dropping = (handling: string) => `serve({ 'POST /a': () => tx(async (q) => {
+    for (const { name } of await q('select name from a for update')) await fetch('http://api/drop', { method: 'POST', body: name })${handling};
+    await q('delete from a');
+  }) });`;
+const CHECKED = '.then(({ ok }) => ok || Promise.reject(502))';
+
+it.each([
+  ['ignores the status', '', true],
+  ['ignores a broken connection', '.then(({ ok }) => ok || Promise.reject(502), () => {})', true],
+  ['checks both', CHECKED, false],
+])('a request that %s of its call, and deletes the row', async (_, handling, isForgotten) => {
+  const { found } = await compared(dropping(handling), {
+    clients: { strict: true, idempotent: ['api POST /drop'] },
+  });
+
+  expect(found.includes('warning forgotten call')).toBe(isForgotten);
+  expect(found.join()).not.toContain('fails');
+});
+
+it('a repeated call fails, and its report offers `idempotent`', async () => {
+  const story = await (await compared(dropping(CHECKED))).story();
+
+  expect(story).toContain("idempotent: ['api POST /drop']");
+});
+
+it.each([
+  [true, 'fails race'],
+  [false, 'warning race'],
+])('a request races with itself on a similar row, with strict %s', async (strict, finding) => {
+  const code = `const take = (id) => async () => { if ((await q('select from a where n = 1 and id <> $1', id)).length > 0) throw 409; await q('update a set n = 1 where id = $1', id); };
+    serve({ 'POST /a/1': take(1), 'POST /a/3': take(3) });`;
+  const add = [
+    { id: 1, n: 0 },
+    { id: 2, n: 5 },
+    { id: 3, n: 0 },
+  ];
+
+  const { found } = await compared(code, {
+    lines: [{ tables: { a: { add } } }, post('/a/1')],
+    clients: { strict },
+  });
+
+  expect(found).toEqual([finding]);
+});
+
+it('the second key of a command counts', async () => {
+  const code = `${ASK} const close = (own, other) => async () => { if ((await ask('SUNION', own, other)) !== '') throw 409; await ask('SADD', own, 1); };
+    serve({ 'POST /a': close('a:1', 'b:1'), 'POST /b': close('b:1', 'a:1') });`;
+  const lines = ['/a', '/b'].flatMap((path) => [{ sequence: path }, post(path)]);
+
+  expect((await compared(code, { hosts: { cache: await redis({ faults: [] }) }, lines })).found).toContain(
+    'fails race',
+  );
+});
+
+it.each([
+  ['true', ['fails overtaken job']],
+  ['rows.length > 0', []],
+])('a job outlives its lease, and works if %s', async (condition, findings) => {
+  const code = `const work = (id) => tx(async (q) => { const rows = await q('delete from b where id = $1 returning 1', id); if (${condition}) await q('update a set n = n + 1'); });
+    setInterval(() => q("update b set since = now() where since is null or since < now() - interval '2 hours' returning id").then(([job]) => job && work(job.id)).catch(() => {}), 5000);
+    serve({ 'POST /a': () => q('insert into b default values') });`;
+
+  expect((await compared(code, { clients: { failOn: ['overtaken job'] } })).found).toEqual(findings);
+});
+
+it('what a request creates is gone in the next trial', async () => {
+  const code = `serve({ 'POST /a': () => tx(async (q) => { await q('create sequence if not exists s'); await q('update a set n = n + 1'); }) });`;
+
+  expect((await compared(code, { clients: { compare: { trials: 1 } } })).found).toEqual([
+    'warning error in overlap',
+  ]);
+});
+
+it('a story has the job that has done the harm', async () => {
+  const code = `setInterval(() => q('delete from b where id not in (select n from a)').catch(() => {}), 1000);
+    serve({ async 'POST /a'() { for (const _ of await q('insert into b values (1) on conflict do nothing returning 1')) await q('insert into a values (2, 1)'); } });`;
+
+  expect(await (await compared(code)).story()).toMatch(/broken +race.*delete from b/s);
+});
