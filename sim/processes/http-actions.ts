@@ -194,6 +194,7 @@ export class HttpActions {
       message: answer.status >= 500 ? answer.body : undefined,
       cause,
       answers: request,
+      sentIn: sent,
       peer: server,
       lines: write?.way === 'call' ? write.lines : [],
       hasFailed: answer.status >= 500 || got === Infinity,

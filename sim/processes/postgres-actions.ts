@@ -166,11 +166,11 @@ export class PostgresSession {
     const fate = fateOf(this.run, this.connection, call);
     // If the handshake or the first statement has no origin and no answer, use the code that opened the connection. A pool opens
     // a connection for the statement that it sends first.
-    const origin =
-      this.#origins[place] ?? (place <= 1 && !fate.isAnswered ? this.connection.opener : undefined);
+    const opener = place <= 1 && !fate.isAnswered ? this.connection.opener : undefined;
+    const origin = this.#origins[place] ?? opener;
     this.#told.add(call);
     action.cause = this.run.requestOf(origin, 0);
-    action.lines = origin?.lines ?? [];
+    action.lines = (origin?.lines.length === 0 ? opener : origin)?.lines ?? [];
     action.entry = { ...action.entry, ...remarksOf(fate) };
     action.hasFailed = !fate.isAnswered && (fate.isAwaited || Object.keys(remarksOf(fate)).length > 0);
     action.isAwaited = fate.isAwaited;

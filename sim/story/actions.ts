@@ -101,6 +101,8 @@ export interface Action {
   hasFailed?: boolean;
   /** For an answer: the action of the request that is answered. */
   readonly answers?: Action;
+  /** For an answer: the position in the run at which the server has sent it. */
+  readonly sentIn?: number;
   /** For a call: the name of the host at the other end of the connection. */
   readonly peer?: string;
   /** For a call without an answer: whether its client still waits, having neither closed the connection nor learned that it is gone. */

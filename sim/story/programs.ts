@@ -19,6 +19,7 @@ import type { InjectedFault, RunFacts } from './facts.js';
 import { faultStory } from './fault-entries.js';
 import { hintFor } from './hints.js';
 import { marksOf } from './marks.js';
+import { remedyFor } from './remedies.js';
 import { nearFaultsAndEnd } from './recent-steps.js';
 import { many, type Entry, type Story } from './rows.js';
 import { selectActions } from './selection.js';
@@ -91,12 +92,16 @@ export function programStory(
     most: Infinity,
   }).entries;
   const query = run.queries.get(failure.property);
+  const remedy = compared === undefined ? [] : remedyFor(run, tasks, failure.property, compared.tables);
   const story = {
     detail:
       query === undefined || !suspects.isStall || suspects.since !== undefined
         ? []
         : ['It has been false from the start.'],
-    hint: hintFor({ run, failure, suspects, told, calmUs: timeline.trace.header.scenario.calm.atMs * 1_000 }),
+    hint:
+      remedy.length > 0
+        ? remedy
+        : hintFor({ run, failure, suspects, told, calmUs: timeline.trace.header.scenario.calm.atMs * 1_000 }),
     all: [...allFaults, ...every.slice(-MAX_VERBOSE).map(entryOf)],
   };
   if (hasMessages) {

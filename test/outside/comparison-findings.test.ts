@@ -60,6 +60,7 @@ it('a repeated call fails, and its report offers `idempotent`', async () => {
   const story = await (await compared(dropping(CHECKED))).story();
 
   expect(story).toContain("idempotent: ['api POST /drop']");
+  expect(story).toMatch(/^cause +a call before the commit: api is called at \S+, but the write to a at /m);
 });
 
 it.each([
@@ -116,4 +117,39 @@ it('a story has the job that has done the harm', async () => {
     serve({ async 'POST /a'() { for (const _ of await q('insert into b values (1) on conflict do nothing returning 1')) await q('insert into a values (2, 1)'); } });`;
 
   expect(await (await compared(code)).story()).toMatch(/broken +race.*delete from b/s);
+});
+
+it.each<[string, string[], RegExp]>([
+  [
+    'a lost update',
+    [
+      "const [{ n }] = await q('select n from a where id = 1')",
+      "await q('update a set n = $1 where id = 1', n + 1)",
+    ],
+    /A reads a at \S+:27, B changes it, and A then writes a at \S+:28\n.*from a … for update/,
+  ],
+  [
+    'a duplicate',
+    ["if ((await q('select from b')).length === 0)\nawait q('insert into b default values')"],
+    /A reads b .*\n.*advisory.*\n.*unique index on b/,
+  ],
+  [
+    'two commits',
+    ["await q('update a set n = n + 1')", "await q('insert into b default values')"],
+    /the write to a at \S+:27 is committed without that to b at \S+:28/,
+  ],
+  [
+    'a write that is not awaited',
+    ["q('update a set n = n + 1').catch(() => {})"],
+    /does not wait for the write to a at \S+:\d+/,
+  ],
+  [
+    'an ignored error, which is no such pattern',
+    ["await q('update a set n = n + 1').catch(() => {})"],
+    /^(?!.*\ncause).*answered but not done/s,
+  ],
+])('the remedy for %s', async (_, lines, remedy) => {
+  const { story } = await compared(`serve({ async 'POST /a'() {\n${lines.join(';\n')} } });`);
+
+  expect(await story()).toMatch(remedy);
 });

@@ -261,6 +261,16 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/outside/comparison-findings.test.ts': [
     bug(
+      'any-write-unawaited',
+      'an awaited write is called not awaited',
+      edit('sim/story/remedies.ts', 'answer.sentIn > placeOf(lost)', 'false'),
+    ),
+    bug(
+      'lock-for-no-row',
+      'a row lock is advised where no row is',
+      edit('sim/story/remedies.ts', 'if (isOneRow)', 'if (true)'),
+    ),
+    bug(
       'call-never-refused',
       'no outside call gets 503',
       edit('sim/comparison/trial-list.ts', "['lost statement', 'error']", "['lost statement']"),
