@@ -21,6 +21,7 @@ const GROUPS: Readonly<Record<string, Loaders>> = {
     replay: async () => (await import('./sim/replay.js')).replayCommand(),
     why: async () => (await import('./sim/why.js')).whyCommand(),
     view: async () => (await import('./sim/view.js')).viewCommand(),
+    reproduce: async () => (await import('./sim/reproduce.js')).reproduceCommand(),
   },
   'Measure and report:': {
     merge: async () => (await import('./sim/merge.js')).mergeCommand(),

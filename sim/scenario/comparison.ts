@@ -171,6 +171,7 @@ export interface Screened extends Experiment {
  * - `tour` sends each request alone and without faults, to learn what it reads and writes.
  * - `screen` makes many experiments in one run.
  * - `trials` only reports the outcomes of its trials.
+ * - `beginning` also reports the requests and all rows with which its trial begins.
  * - `experiment` gives each trial a run of its own, and fails if one of them does. It begins with the trial `first`,
  *   and with `only` it ends there.
  *
@@ -181,6 +182,7 @@ export type ComparisonJob = { readonly steps: readonly RequestStep[]; readonly i
   | { readonly type: 'tour' }
   | { readonly type: 'screen'; readonly experiments: readonly Screened[]; readonly knowledge: Knowledge }
   | { readonly type: 'trials'; readonly trials: readonly Trial[] }
+  | { readonly type: 'beginning'; readonly trial: Trial }
   | {
       readonly type: 'experiment';
       readonly experiment: Experiment;
@@ -356,6 +358,7 @@ export const COMPARISON_SHAPE: Shape = {
       steps: STEPS,
       trials: list('The trials.', TRIAL),
     }),
+    beginning: jobShape('beginning', 'Reads the rows before a trial.', { steps: STEPS, trial: TRIAL }),
     experiment: jobShape(
       'experiment',
       'Makes one experiment from fresh starts.',
@@ -430,6 +433,8 @@ function partsOf(job: ComparisonJob): readonly (Trial | Experiment)[] {
       return job.experiments;
     case 'trials':
       return job.trials;
+    case 'beginning':
+      return [job.trial];
     case 'experiment':
       return job.first === undefined ? [job.experiment] : [job.experiment, job.first];
   }

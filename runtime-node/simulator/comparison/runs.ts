@@ -26,6 +26,7 @@ import { screen } from './screen.js';
 import { runScript, type Script } from './script.js';
 import { Service } from './service.js';
 import type { ComparisonOptions, Hosts } from './settings.js';
+import type { Beginning } from './start-states.js';
 import { makeTour, type Tour } from './tour.js';
 import { Trials } from './trials.js';
 
@@ -35,6 +36,7 @@ export interface JobResult {
   readonly tour?: Tour;
   readonly examined?: readonly Examined[];
   readonly outcomes?: readonly Outcome[];
+  readonly beginning?: Beginning;
   /** Why the run could not do its job. */
   readonly problem?: string;
 }
@@ -77,6 +79,11 @@ export function beginComparison(runner: Runner, scenario: Scenario<Environment>,
       if (job.type === 'idle') return { watched: yield* watchIdle(trials.service, job.steps[0]?.tables) };
       if (job.type === 'tour') return { tour: yield* makeTour(trials, job.steps) };
       if (job.type === 'screen') return { examined: yield* screen(trials, job, runner) };
+      if (job.type === 'beginning')
+        return {
+          outcomes: [yield* trials.make(job.trial)],
+          beginning: yield* trials.states.beginningOf(job.trial),
+        };
       const outcomes: Outcome[] = [];
       trials.hasLabels = true;
       for (const trial of job.type === 'trials' ? job.trials : [decision?.trial ?? []].flat())

@@ -1,7 +1,7 @@
 /** Builds the states of Postgres and Valkey in which trials begin, and the requests that are sent from them. */
 
 import { pathOfSibling } from '../../../sim/comparison/siblings.js';
-import type { Call, RequestStep, StartState } from '../../../sim/scenario/comparison.js';
+import type { Call, RequestStep, StartState, Trial } from '../../../sim/scenario/comparison.js';
 import { fillLinks, type Answer as LinkedAnswer } from '../requests/links.js';
 import { headersAfter, loggedIn, type Headers, type Login } from './login.js';
 import { StateError } from './questions.js';
@@ -17,6 +17,7 @@ import {
   type StepRequest,
 } from './steps.js';
 import type { State } from './stores.js';
+import type { Contents } from './tables.js';
 import { LATE_MS } from './traffic.js';
 
 /** A state of Postgres and Valkey, and the steps (`way`) that have produced it. */
@@ -25,6 +26,13 @@ export interface Position {
   readonly way: readonly Passed[];
   /** The headers that the option `login` has given. */
   readonly login?: Headers;
+}
+
+/** All that a trial begins with, for a reproduction outside the simulator. */
+export interface Beginning extends Contents {
+  readonly requests: readonly Ready[];
+  /** The tables and columns that `ignore` matches. */
+  readonly ignored: readonly string[];
 }
 
 /** A start state cannot be reached. The message is the whole reason. */
@@ -110,6 +118,15 @@ export class StartStates {
       ready.wire = { ...ready.wire, path: pathOfSibling(ready.wire.path, this.step(step), sibling) };
     if (as !== undefined) return as === 'job' ? { ...ready, isJob: true } : asProbe(ready, as);
     return otherKey === undefined ? ready : withOtherKey(ready, otherKey);
+  }
+
+  *beginningOf({ start, calls }: Trial): Script<Beginning> {
+    const position = yield* this.reach(start);
+    yield* this.service.restore(position.state, 'usual');
+    return {
+      ...(yield* this.service.stores.contents()),
+      requests: calls.flatMap((call) => this.prepare(call, position) ?? []),
+    };
   }
 
   *#begin({ tables, recorded, jobs }: RequestStep): Script<Position> {

@@ -19,7 +19,7 @@ import type { Questions } from './questions.js';
 import type { Script } from './script.js';
 import type { ComparisonOptions, Hosts } from './settings.js';
 import type { Ids } from './table-sql.js';
-import { Tables, type TablesState } from './tables.js';
+import { Tables, type Contents, type TablesState } from './tables.js';
 
 export interface State {
   readonly tables: readonly TablesState[];
@@ -234,6 +234,12 @@ export class Stores {
     for (const each of this.#tables)
       names.push(...(yield* each.unusedBy(labels)).map(({ schema, name }) => `${schema}.${name}`));
     return names;
+  }
+
+  /** The contents of the first Postgres. */
+  *contents(): Script<Contents & { readonly ignored: readonly string[] }> {
+    const [first] = this.#tables;
+    return { tables: [], sequences: {}, ...(first && (yield* first.contents())), ignored: this.#ignored };
   }
 
   *unfollowed(): Script<readonly string[]> {

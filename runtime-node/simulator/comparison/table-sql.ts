@@ -150,6 +150,7 @@ function copySql(table: Relation, source: string): string {
   return `insert into ${nameOf(table)} (${columns}) overriding system value select ${columns} from ${source} r`;
 }
 
+export const selectSql = (table: Relation): string => `select ${listOf(table.columns)} from ${rowsOf(table)}`;
 export const clearSql = (table: Relation): string => `delete from ${rowsOf(table)}`;
 /** `saveSql` copies a table's initial rows, which the schema or the migrations have inserted. `bringBackSql` inserts them again. */
 export const saveSql = (table: Relation): string =>

@@ -21,9 +21,11 @@ import {
   insertLinesSql,
   insertRecordedSql,
   MAX_CHANGED_ROWS,
+  nameOf,
   newIdsSql,
   publishSql,
   saveSql,
+  selectSql,
   sequencesSql,
   TAKE_JOURNAL,
   type Ids,
@@ -48,6 +50,12 @@ type Journal = ReadonlyMap<string, Counted>;
 export interface TablesState {
   readonly recorded: readonly StepTable[] | undefined;
   readonly journal: Journal;
+}
+
+export interface Contents {
+  readonly tables: readonly (StepTable & { readonly label: string })[];
+  /** The next value of each sequence, by its quoted name. */
+  readonly sequences: Readonly<Record<string, string>>;
 }
 
 /** With more changed rows than this, a recorded table is loaded again from scratch. */
@@ -196,6 +204,22 @@ export class Tables {
     return (yield* this.#catalog()).relations
       .filter(({ oid, kind }) => kind === 'r' && !known.has(oid))
       .map((table) => this.#nameOf(table));
+  }
+
+  *contents(): Script<Contents> {
+    const tables: Contents['tables'][number][] = [];
+    const sequences: Record<string, string> = {};
+    for (const table of this.tables.filter(({ kind }) => kind === 'r')) {
+      const { schema, name, columns } = table;
+      const [all = []] = yield* this.#run([selectSql(table)]);
+      const rows = all.map((row) =>
+        Object.fromEntries(columns.map((column, place) => [column, row[place] ?? null])),
+      );
+      tables.push({ schema, name, label: this.labelOf(table), rows });
+    }
+    for (const each of this.#sequences.filter(({ sequence }) => sequence !== null))
+      sequences[nameOf(each)] = String(yield* this.#run([`select nextval(${each.oid})`]));
+    return { tables, sequences };
   }
 
   find({ schema, name }: StepTable): Relation | undefined {

@@ -56,8 +56,11 @@ export interface ProcessesDefinition<
   readonly variants?: Readonly<Record<string, { readonly about: string; readonly env: Environment }>>;
 }
 
-/** The hosts of each system with `httpClients`, for the trial of an edited system file. */
-export const definitions: WeakMap<object, Pick<ProcessesDefinition, 'processes' | 'paceMs'>> = new WeakMap();
+/** The hosts of each system with `httpClients`, also by the options of its comparison, which its copies share. */
+export const definitions: WeakMap<
+  object,
+  Pick<ProcessesDefinition, 'processes' | 'paceMs' | 'variants'>
+> = new WeakMap();
 
 const HOST_NAME = /^[a-z][a-z\d.-]*$/;
 const MAX_HOSTS = 64;
@@ -192,7 +195,7 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
     clients.comparison,
     prepare,
   );
-  definitions.set(compared, definition);
+  definitions.set(compared, definition).set(clients.comparison, definition);
   return compared;
 }
 

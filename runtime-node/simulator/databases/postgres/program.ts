@@ -3,7 +3,7 @@
 import { SESSION_FAULTS } from '../../../../sim/scenario/fault.js';
 import { reasonOf } from '../../../support/reason.js';
 import type { Program } from '../../programs/program.js';
-import { databaseProgram, type Database } from '../database.js';
+import { databaseOf, databaseProgram, type Database } from '../database.js';
 import { isListOf, isRecordOf, type Rules } from '../../programs/option-rules.js';
 import { NotPrepared } from '../errors.js';
 import { checkOptions, hostFaultsOf, isText, type DatabaseOptions } from '../options.js';
@@ -74,6 +74,15 @@ const RULES: Rules = {
   allow: [isListOf((name) => ALLOWANCES.includes(name as Allowance)), `a list of: ${ALLOWANCES.join(', ')}`],
 };
 
+type Cluster = Parameters<typeof prepareCluster>[0];
+
+const clusters = new WeakMap<object, Cluster>();
+
+/** How the data of a host is made. Undefined if it is no Postgres. */
+export function clusterOf(program: Program): Cluster | undefined {
+  return clusters.get(databaseOf(program) ?? program);
+}
+
 /**
  * The Postgres that is installed on this computer, as a host with port 5432. It has its own data, and every run begins with the
  * same data.
@@ -129,5 +138,6 @@ export async function postgres(options: PostgresOptions = {}): Promise<Program> 
       }
     },
   };
+  clusters.set(database, cluster);
   return databaseProgram(await Promise.resolve(database), hostFaultsOf(options));
 }

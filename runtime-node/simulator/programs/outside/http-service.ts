@@ -30,6 +30,13 @@ export interface HttpServiceOptions extends OutsideServiceOptions {
   >;
 }
 
+const givenAnswers = new WeakMap<object, HttpServiceOptions['answers']>();
+
+/** Undefined for a program that is no `httpService`. */
+export function answersOfService({ bundle }: Program): HttpServiceOptions['answers'] | undefined {
+  return givenAnswers.get(bundle);
+}
+
 /**
  * An HTTP server with given answers, as a host for `processes`. It listens on the ports 80 and 443, with or without TLS.
  * A check's `serviceRequests` has each request that it carries out. A request without a route fails the run.
@@ -53,7 +60,9 @@ export function httpService(options: HttpServiceOptions): Program {
     return `[${JSON.stringify(route)}, ${text ?? `() => JSON.parse(${JSON.stringify(JSON.stringify(answer))})`}]`;
   });
   const source = `const __name = (value) => value; module.exports = [\n${entries.join(',\n')}];`;
-  return standIn('http-program', options, [80, 443], { [ANSWERS_FILE]: source });
+  const program = standIn('http-program', options, [80, 443], { [ANSWERS_FILE]: source });
+  givenAnswers.set(program.bundle, options.answers);
+  return program;
 }
 
 /** @param earlier the valid routes before this one. */

@@ -15,7 +15,7 @@ import type { AnySystem } from '../../../../sim/system/system.js';
 import type { Folder } from '../programs/support.js';
 
 /** `serve(routes)` takes functions by method and path. They return the body, or throw a status. `FIXED` is true in the variant `fixed`. */
-const SERVE = `import http from 'node:http';
+export const SERVE = `import http from 'node:http';
   const FIXED = process.env.FIXED === '1';
   const serve = (routes) => http.createServer(async (request, response) => {
     request.resume();

@@ -306,4 +306,16 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/story/suspects.ts', 'isAmong(access, tables)', 'false'),
     ),
   ],
+  'test/runtime-node/simulator/reproduction.test.ts': [
+    bug(
+      'script-makes-roles',
+      'a script changes the roles of its server',
+      edit('runtime-node/simulator/reproduction/schema.ts', 'LEFT_OUT.test(outline)', 'false'),
+    ),
+    bug(
+      'script-has-secret',
+      'a script holds a private value',
+      edit('runtime-node/simulator/reproduction/secrets.ts', 'hide(text), standIns', 'hide(text), values'),
+    ),
+  ],
 };

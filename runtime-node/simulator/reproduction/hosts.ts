@@ -1,0 +1,130 @@
+/** The hosts of a system, as a script starts or imitates them. */
+
+import { existsSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { TYPESCRIPT } from '../../modules/local-imports.js';
+import { parseEnvFile } from '../../support/env-file.js';
+import { forwardsOf } from '../programs/forwarding.js';
+import { loadingSettings, realPathOf } from '../programs/loading-options.js';
+import type { ServiceAnswer } from '../programs/outside/answers.js';
+import { answersOfService } from '../programs/outside/http-service.js';
+import { OWN_ANSWERS_FILE } from '../programs/outside/mock-headers.js';
+import { parseRoute, type Route } from '../programs/outside/routes.js';
+import type { Program } from '../programs/program.js';
+import { projectFolderOf } from '../programs/project.js';
+import { FROM_SHELL, type StubResult } from '../requests/format.js';
+import { NotCovered } from './evidence.js';
+import type { OutsideAnswer, RealProgram } from './script/data.js';
+
+export interface Surroundings {
+  readonly env: Readonly<Record<string, string>>;
+  readonly stubs: Readonly<Record<string, StubResult>>;
+  /** The request file, and the files of the variables that it only refers to. */
+  readonly file: string;
+  readonly envFrom: Readonly<Record<string, string>>;
+}
+
+/** Also returns the variables of its `.env` files and of the shell, which may be private. @throws NotCovered */
+export function realProgramOf(
+  host: string,
+  { bundle: { file: entry }, options }: Program,
+  { env: more, stubs, file, envFrom }: Surroundings,
+): { readonly program: RealProgram; readonly secrets: readonly (readonly [string, string])[] } {
+  const simulated = (['files', 'stubs', 'commands'] as const).find(
+    (name) => Object.keys(options[name] ?? {}).length > 0,
+  );
+  if (simulated !== undefined)
+    throw new NotCovered(`${host} has the option \`${simulated}\`, which only the simulator has`);
+  const cwd = realPathOf(options.cwd ?? projectFolderOf(entry));
+  const { preload, recordedStubs = {} } = loadingSettings(entry, options);
+  const local = (name: string): string => (isAbsolute(name) ? `./${relative(cwd, name)}` : name);
+  const envFiles = [
+    ...(options.envFiles ?? []).map((name) => resolve(cwd, name)),
+    ...Object.values(envFrom)
+      .filter((name) => name !== FROM_SHELL)
+      .map((name) => resolve(dirname(file), name)),
+  ];
+  const saved = [...new Set([join(cwd, '.env'), ...envFiles])]
+    .filter(existsSync)
+    .flatMap((name) => Object.entries(parseEnvFile(readFileSync(name, 'utf8'))));
+  const env = Object.entries({ ...options.env, ...more });
+  const ofShell = Object.entries(process.env).flatMap(([name, value = '']) =>
+    env.some(([, own]) => own === value) ? [[name, value] as const] : [],
+  );
+  const secrets = [...saved, ...ofShell];
+  const inherits = env
+    .filter(
+      ([name, value]) => name in envFrom && secrets.some((each) => each[0] === name && each[1] === value),
+    )
+    .map(([name]) => name);
+  const hasTsx = createRequire(entry)
+    .resolve.paths('tsx')
+    ?.some((folder) => existsSync(join(folder, 'tsx')));
+  const imports = [...(TYPESCRIPT.test(entry) && hasTsx === true ? ['tsx'] : []), ...preload];
+  return {
+    secrets,
+    program: {
+      host,
+      cwd: relative('.', cwd) || '.',
+      args: [...imports.map((name) => `--import=${local(name)}`), local(entry), ...(options.argv ?? [])],
+      env: Object.fromEntries(env.filter(([name]) => !inherits.includes(name))),
+      inherits,
+      envFiles: [...new Set(envFiles)].map((name) => relative('.', name)),
+      forward: forwardsOf(options.forward),
+      stubs: Object.entries(recordedStubs).flatMap(([name, path]) =>
+        stubs[name] === undefined
+          ? []
+          : { file: local(path), keys: name.replace(/.*#/, '').split('.'), ...stubs[name] },
+      ),
+    },
+  };
+}
+
+/**
+ * @param called the routes that the requests call, and how each counts.
+ * @param key names the answers that the tests gave to these requests.
+ * @throws NotCovered
+ */
+export function outsideAnswersOf(
+  host: string,
+  program: Program,
+  called: ReadonlyMap<string, OutsideAnswer['counts']>,
+  key = '',
+): readonly OutsideAnswer[] {
+  const byKey = JSON.parse(String(program.options.files?.[OWN_ANSWERS_FILE] ?? '{}')) as Record<
+    string,
+    readonly (ServiceAnswer & { readonly route: string })[]
+  >;
+  const all = [
+    ...(byKey[key] ?? []).map((line) => [line.route, line] as const),
+    ...Object.entries(answersOfService(program) ?? {}),
+  ];
+  return all.flatMap(([route, answer]) => {
+    const own = [...called].filter(
+      ([each]) => new RegExp(patternOf(route)).test(each) || new RegExp(patternOf(each)).test(route),
+    );
+    if (typeof answer === 'function') {
+      if (own.length > 0) throw new NotCovered(`${host} computes its answer to ${route} with a function`);
+      return [];
+    }
+    const { status = 200, headers = {}, body = '' } = answer;
+    const narrower = own.map(
+      ([each, counts]) => [new RegExp(patternOf(each)).test(route) ? route : each, counts] as const,
+    );
+    return [
+      ...new Map([
+        ...narrower,
+        ...(narrower.some(([each]) => each === route) ? [] : [[route, 'no'] as const]),
+      ]),
+    ].map(([each, counts]) => ({ route: patternOf(each), counts, status, headers, body }));
+  });
+}
+
+function patternOf(text: string): string {
+  const { method = String.raw`\w+`, parts, isOpen } = parseRoute(text) as Route;
+  const path = parts
+    .map((part) => `/${part.startsWith(':') ? '[^/]+' : part.replace(/[^\w-]/g, '\\$&')}`)
+    .join('');
+  return `^${method} ${path}${isOpen ? '(/|$)' : '/?$'}`;
+}

@@ -1,0 +1,131 @@
+/** `wavetank reproduce`, and its scripts on an ordinary Postgres. */
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, rmSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
+import { delimiter, dirname, join } from 'node:path';
+import pg from 'pg';
+import { afterEach, beforeAll, expect, it, vi } from 'vitest';
+import type * as Temporary from '../../runtime-node/examples/tickets/temporary-postgres.js';
+import { ROOT, useFolder } from '../runtime-node/simulator/programs/support.js';
+import { POSTGRES } from './databases.js';
+import { MAIN, projectIn } from './project.js';
+
+vi.setConfig({ testTimeout: 900_000 });
+const folder = useFolder();
+const SCRIPT = 'wavetank-failure-1.mjs';
+const SECRET = 'a-private-key-4711';
+
+beforeAll(async () => {
+  const { setup }: typeof Temporary = await import(join(ROOT, 'dist/examples/tickets/temporary-postgres.js'));
+  vi.stubEnv('DATABASE_URL', '').stubEnv('PATH', dirname(POSTGRES.newest) + delimiter + process.env['PATH']);
+  return setup();
+});
+
+afterEach(async () => {
+  const client = new pg.Client(process.env['DATABASE_URL']);
+  await client.connect();
+  const { rows } = await client.query(
+    "select datname from pg_database where datname ~ 'reproduction' union select rolname from pg_roles where rolname = 'reader'",
+  );
+  await client.end();
+  expect(rows).toEqual([]);
+});
+
+/** The service checks a signed token, and the date. The maintainer has neither the key nor Wavetank. */
+function exported(body: string) {
+  const headers = { authorization: 'ann.<private:KEY:sha256-base64url>' };
+  const project = projectIn(
+    folder,
+    [
+      { tables: { b: { add: [{ id: 7, name: '<private:KEY>' }] } } },
+      { method: 'POST', path: '/a', headers, at: '2021-05-05T00:00:00Z' },
+    ],
+    { envFrom: { KEY: '.env' }, private: { KEY: '.env' } },
+  );
+  const serve = (code: string) =>
+    project.serve(`import { createHmac } from 'node:crypto';
+      serve({ async 'POST /a'({ authorization }) {
+        if (authorization !== 'ann.' + createHmac('sha256', process.env.KEY).update('ann').digest('base64url') || new Date().getFullYear() > 2021) throw 401;
+        ${code} } });`);
+  project.write('.env', `KEY=${SECRET}`);
+  serve(body);
+  const file =
+    /--scenario (\S+)/.exec(project.node([MAIN, 'sim', '--seeds', '1', '--jobs', '1']).text)?.[1] ?? '';
+  const result = project.node([MAIN, 'reproduce', file]);
+  for (const name of ['.env', 'node_modules/wavetank']) rmSync(join(project.cwd, name));
+  return { ...project, serve, result };
+}
+
+const ADD = "await q('update a set n = n + 1, at = now()')";
+const INSERT = `await q("insert into b (name) values ('x') on conflict do nothing")`;
+const charge = (headers: string) =>
+  `await fetch('https://api/charges', { method: 'POST', headers: ${headers} }); await q('update a set n = 1')`;
+const lostUpdate = (lock: string) =>
+  `await tx(async (q) => q('update a set n = $1', (await q('select n from a ${lock}'))[0].n + 1))`;
+
+it.each([
+  ['hold at «select n from a»', lostUpdate(''), lostUpdate('for update')],
+  ['lost statement at «insert', `${ADD}; ${INSERT}`, `await tx(async (q) => { ${ADD}; ${INSERT} })`],
+  [
+    'lost answer at «api POST /charges»',
+    `const charge = async () => { ${charge('{}')} }; await charge().catch((error) => error.cause ? charge() : Promise.reject(error))`,
+    charge("{ 'idempotency-key': 'k' }"),
+  ],
+  [
+    'kill at «update',
+    `const sure = (sql) => q(sql).catch(() => q(sql)); if (globalThis.isBusy) throw 409; globalThis.isBusy = true; try { if ((await q('select from a where n = 1')).length > 0) throw 409; await sure('update a set n = 1'); await sure('update c set n = 1'); } finally { globalThis.isBusy = false; }`,
+    "await q('update a set n = 1; update c set n = 1')",
+  ],
+])('a script shows its bug with a %s, and passes the fix', (title, faulty, fixed) => {
+  const { result, node, serve, cwd } = exported(faulty);
+
+  const before = node([SCRIPT]);
+  serve(fixed);
+  const after = node([SCRIPT]);
+
+  expect(result).toMatchObject({ status: 0, text: expect.stringContaining('Wrote') });
+  expect(before).toEqual({ status: 1, text: expect.stringContaining(title) });
+  expect(after).toEqual({ status: 0, text: expect.stringContaining('does not show') });
+  for (const text of [SECRET, cwd]) expect(readFileSync(join(cwd, SCRIPT), 'utf8')).not.toContain(text);
+});
+
+it('a script takes a migration, cleans up after Ctrl-C, and lets the service reach no other server', async () => {
+  const { node, write, serve, cwd } = exported(
+    `if ((await q("select from b where name = 'x'")).length === 0) ${INSERT}`,
+  );
+  const other = createServer().listen(0, '127.0.0.1').unref();
+  write('fix.sql', 'create unique index on b (name)');
+
+  const stopped = spawn(process.execPath, [SCRIPT], { cwd });
+  await once(stopped.stdout, 'data');
+  stopped.kill('SIGINT');
+  const [code] = await once(stopped, 'exit');
+  const migrated = node([SCRIPT, 'fix.sql']);
+  serve(
+    `await fetch('http://127.0.0.1:${(other.address() as AddressInfo).port}').catch(({ cause }) => console.log(cause.code))`,
+  );
+
+  expect([code, migrated.status]).toEqual([2, 0]);
+  expect(node([SCRIPT])).toEqual({
+    status: 2,
+    text: expect.stringMatching(/does not succeed and write.*ENOENT/s),
+  });
+  expect(node([SCRIPT], { DATABASE_URL: '' })).toEqual({
+    status: 2,
+    text: expect.stringContaining('set DATABASE_URL'),
+  });
+  other.close();
+});
+
+it('a finding that leaves the right rows is refused', () => {
+  const { result } = exported(
+    "if ((await q('select from a where id = 2')).length === 0) await q('insert into a values (2)')",
+  );
+
+  expect(result).toEqual({
+    status: 2,
+    text: expect.stringContaining('"error in overlap" does not show there'),
+  });
+});
