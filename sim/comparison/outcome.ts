@@ -80,6 +80,8 @@ export interface Outcome {
   /** After a fault: the changes before the retry, or before the job was taken up again. */
   readonly beforeRetry?: Changes;
   readonly statements: readonly Statement[];
+  /** In the tour: the source lines that were on the stack when the request made a promise, a timer or a write. */
+  readonly ran?: readonly string[];
   /** The requests that were sent. Reports show them, and values in rows that come from a request are not masked as noise. */
   readonly requests: readonly SentRequest[];
   /** The start and the end of the trial, on the simulated wall clock. */

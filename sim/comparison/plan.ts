@@ -91,10 +91,12 @@ function routesWhere(
   );
 }
 
+/** @param only if given, each experiment must have a request of one of these routes. */
 export function planExperiments(
   visits: readonly Visit[],
   budget: number,
   polls: Background['polls'] = [],
+  only?: readonly string[],
 ): Plan {
   const working = visits.filter(({ outcome }) => succeeds(outcome));
   const withMemory = routesWithMemory(visits);
@@ -290,7 +292,12 @@ export function planExperiments(
     ...experimentsOf(next),
     ...ofCaches(),
   ];
-  const all = [...leading, ...others];
+  const wanted = new Set(
+    visits.filter(({ step }) => only?.includes(step.route) ?? true).map(({ step }) => step.number),
+  );
+  const all = [...leading, ...others].filter(({ experiment: { calls, start, reads = [] } }) =>
+    [...calls.map(({ step }) => step), ...(start.ahead ?? []), ...reads].some((step) => wanted.has(step)),
+  );
   let spent = 0;
   const taken = new Set(all.filter(({ work }, place) => (spent += work) <= budget || place === 0));
   // The experiments of one request share a batch, so that its worst race is known when the first is reported.

@@ -56,6 +56,13 @@ export interface ReplaySummary {
   readonly needless: readonly string[];
 }
 
+/** The routes whose code differs from a git revision, or else why that is unclear. */
+export interface Selection {
+  readonly revision: string;
+  readonly changed?: readonly string[];
+  readonly unclear?: string;
+}
+
 /** @opaque */
 export interface ComparisonSummary {
   /** The routes with a request that succeeded and wrote. */
@@ -65,6 +72,7 @@ export interface ComparisonSummary {
   /** The routes whose requests never succeeded, each with an example of its answer. */
   readonly neverSucceeded: Readonly<Record<string, string>>;
   readonly replay?: ReplaySummary;
+  readonly since?: Selection;
   /** The routes that were never sent, because the comparison limits the number of requests. */
   readonly notSent: readonly string[];
   /**
@@ -134,7 +142,8 @@ export function gapsOfComparison(summary: ComparisonSummary | undefined): readon
     return [
       'no request of the comparison succeeded and changed stored data, so nothing was compared. Give it requests that write',
     ];
-  const isWhole = sum(summary, 'experiments') === summary.planned;
+  const isWhole =
+    sum(summary, 'experiments') === summary.planned && (summary.planned > 0 || summary.since === undefined);
   return isWhole && sum(summary, 'overlaps') + sum(summary, 'faults') === 0
     ? ['no request that writes succeeded a second time from the same tables, so nothing was compared']
     : [];
@@ -182,6 +191,16 @@ export function remainderOfComparison(summary: ComparisonSummary | undefined): s
   return parts.length === 0 ? undefined : `the comparison left out ${parts.join(' and ')}`;
 }
 
+/** What `--since` has left out, for the line with the verdict. */
+export function describeSelection({ since, writing }: ComparisonSummary): string | undefined {
+  if (since === undefined) return undefined;
+  const { revision, changed, unclear } = since;
+  if (changed === undefined) return `--since left out no route, because ${unclear}`;
+  if (changed.length === 0) return `no route differs from ${revision}, so the comparison left out all`;
+  const others = writing.filter((route) => !changed.includes(route)).length;
+  return `changed since ${revision}: ${list(changed)}; left out ${many(others, 'other route')}, except for races with those`;
+}
+
 /** Formats the routes that never succeeded: one line for each distinct answer, with the routes that got it. */
 export function failingLines(answers: Readonly<Record<string, string>>): readonly string[] {
   const lines = [...new Set(Object.values(answers))].map((answer) => {
@@ -211,11 +230,14 @@ function warningsOfBatches(summary: ComparisonSummary): readonly string[] {
   ];
 }
 
-export function comparisonLines(summary: ComparisonSummary | undefined): readonly string[] {
+export function comparisonLines(
+  summary: ComparisonSummary | undefined,
+  whyUnfinished = 'of the time, the shard, or a failure without --keep-going',
+): readonly string[] {
   if (summary === undefined) return [];
   const { writing, neverSucceeded, notSent, outOfTime, planned, overBudget } = summary;
   const left = planned - sum(summary, 'experiments');
-  const [reason = 'of the time, the shard, or a failure without --keep-going'] = textsOf(summary, 'problems');
+  const [reason = whyUnfinished] = textsOf(summary, 'problems');
   return [
     `compared: ${many(writing.length, 'route')} that ${writing.length === 1 ? 'writes' : 'write'}, ${many(sum(summary, 'pairs'), 'pair')} ` +
       `in ${many(sum(summary, 'overlaps'), 'overlap')}, ${many(sum(summary, 'faults'), 'fault')}`,

@@ -182,6 +182,8 @@ export type StoryNotice =
       readonly end: number;
       readonly origin: Origin;
     }
+  /** For the comparison: the user's lines that were on a stack since the last such notice, with and without a request. */
+  | { readonly type: 'Ran'; readonly forRequest: readonly string[]; readonly forJob: readonly string[] }
   /** The origin of the next notice. */
   | { readonly type: 'Cause'; readonly origin: Origin }
   /** A database has named a session. */
@@ -218,6 +220,7 @@ export interface SessionProgress {
 
 const STORY_NOTICES: readonly string[] = [
   'Source',
+  'Ran',
   'Settled',
   'Cause',
   'Accepted',

@@ -34,7 +34,7 @@ export function groupsOf({ failures }: Pick<SweepReport, 'failures'>): readonly 
 /** How often each entry of `accept` occurred. */
 export function acceptedLines(report: SweepReport): readonly string[] {
   const { accept = {}, accepted = {}, endedBy = {}, count, shard } = report;
-  const isWhole = seedsDone(report) >= count && shard.of === 1;
+  const isWhole = seedsDone(report) >= count && shard.of === 1 && report.comparison?.since === undefined;
   return Object.entries(accept).flatMap(([name, reason]) => {
     const [runs, ended] = [accepted, endedBy].map((all) =>
       Object.hasOwn(all, name) ? all[name] : undefined,

@@ -63,6 +63,7 @@ export const SLOW: readonly string[] = [
   'test/runtime-node/simulator/programs/patches.test.ts',
   'test/runtime-node/simulator/programs/stories.test.ts',
   'test/runtime-node/simulator/sweep/all-failures.test.ts',
+  'test/runtime-node/simulator/sweep/changes.test.ts',
   'test/runtime-node/simulator/sweep/module-variables.test.ts',
   'test/runtime-node/storage/scrubber.test.ts',
   'test/runtime-node/storage/upgrade.test.ts',

@@ -98,6 +98,7 @@ export function projectFiles(
       ...filesIn(example, (file) => read(`runtime-node/examples/${file}`)),
       ...common,
       'README.md': `# ${name}\n${TICKETS_README}`,
+      '.github/workflows/ci.yml': workflowOf(STEPS.compared),
       'package.json': json({
         name,
         private: true,
@@ -151,7 +152,7 @@ export function projectFiles(
       },
     }),
     ...common,
-    '.github/workflows/ci.yml': WORKFLOW,
+    '.github/workflows/ci.yml': workflowOf(STEPS.seeded),
   };
 }
 
@@ -181,7 +182,20 @@ test('the ${module} is correct under crashes and faults of the network, disks an
 `;
 }
 
-const WORKFLOW = `name: CI
+const STEPS = {
+  seeded: `      - run: npm test
+      - run: npm run sim -- --from 101 # The test has run the first seeds.`,
+  compared: `      - run: npm test -- --exclude wavetank.test.mjs
+      # Commit the files of \`wavetank init\`. Findings appear as annotations, and code scanning can take the SARIF file.
+      - if: github.event_name == 'pull_request'
+        run: |
+          git fetch --depth 1 origin "$GITHUB_BASE_REF"
+          npx wavetank sim --since FETCH_HEAD --sarif wavetank-failure-all.sarif
+      - if: github.ref_name == github.event.repository.default_branch
+        run: npx wavetank sim --sarif wavetank-failure-all.sarif`,
+};
+
+const workflowOf = (steps: string): string => `name: CI
 on: [push, pull_request]
 jobs:
   test:
@@ -192,8 +206,7 @@ jobs:
         with:
           node-version: 24
       - run: npm ci
-      - run: npm test
-      - run: npm run sim -- --from 101 # The test has run the first seeds.
+${steps}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

@@ -23,6 +23,8 @@ export interface SimFlags {
   readonly jobs: number;
   readonly shard?: Shard;
   readonly report?: string;
+  readonly since?: string;
+  readonly sarif?: string;
   readonly resume?: boolean;
   readonly recheck: number;
   readonly guided?: boolean;

@@ -65,6 +65,11 @@ export function simCommand(): Command {
     .option('--report <file>', 'write the report of a sweep to this file while it runs')
     .option('--resume', 'resume the sweep whose report is in --report')
     .option(
+      '--since <revision>',
+      'compare only the routes whose code differs from this git revision; see below',
+    )
+    .option('--sarif <file>', 'write the findings of a sweep to this file, as SARIF 2.1.0')
+    .option(
       '--recheck <percent>',
       'run this percentage of the seeds twice, and compare the runs',
       percent,
@@ -100,6 +105,18 @@ matter too.
 
 ${profileHelp()}
 
+--jobs, --shard and --resume divide the experiments of the comparison. --seed and --profile leave it out. It gets half of
+--seconds, but never stops inside a run. With --shard or --report, its first phase ignores that limit, because all parts
+must derive the same experiments.
+
+--since sends each request once, to see which functions it runs. It then tries the routes that run a changed function, and
+their races with all others. One seed follows, unless --seeds says more. Comments, types, *.md, *.test.* and *.spec.* do
+not count. After any other change, such as a migration or a new import, all routes run. A function is seen only where it makes
+a promise, a timer or a write, so keep a full run on your main branch.
+
+In GitHub Actions, a sweep of your system also prints its findings as annotations. With a comparison, Ctrl-C prints the
+findings so far and how to resume, once the main thread has ended its present run.
+
 Exit codes: 0 all holds, 1 a property failed, 2 bad arguments, 3 a verdict is unknown (a budget ran out, nothing was tested, or a
 sweep of 200 seeds or more never reached what it must).
 
@@ -133,7 +150,7 @@ async function withDefaults(given: SimFlags, command: Command): Promise<SimFlags
   const flags = { ...given, ...(await chosenSystem(given.scenario, given, command)) };
   const { system, seed, seeds, seconds, scenario, schema } = flags;
   const isOpen = system !== undefined && (seed ?? seeds ?? seconds ?? scenario ?? schema) === undefined;
-  return isOpen ? { ...flags, seeds: DEFAULT_SEEDS } : flags;
+  return isOpen ? { ...flags, seeds: flags.since === undefined ? DEFAULT_SEEDS : 1 } : flags;
 }
 
 async function printProfiles(flags: SimFlags, command: Command): Promise<void> {
@@ -166,6 +183,11 @@ function refuseContradictions(flags: SimFlags, command: Command): void {
       '--threads needs --seed or --seeds: a scenario has its threads in settings.threads',
     );
   }
+  if ((flags.since ?? flags.sarif) !== undefined && (limit === undefined || flags.system === undefined))
+    refuseArguments(
+      command,
+      '--since and --sarif need a sweep of your own system, without --seed or --scenario',
+    );
   if (flags.save !== undefined && seed === undefined) refuseArguments(command, '--save needs --seed');
   if (limit !== flags.seeds && (flags.resume === true || flags.shard !== undefined))
     refuseArguments(

@@ -1,6 +1,7 @@
 /** A sweep of `wavetank sim`: passes the flags to the library, and prints its result. */
 
 import type { Command } from 'commander';
+import { COMPARISON_OPTIONS } from '../../../sim/comparison/summary.js';
 import { seedsDone, verdictOf, type SweepReport } from '../../../sim/sweep/report.js';
 import type { FailureReport } from '../../../sim/story/report.js';
 import type { Verdict } from '../../../sim/system/system.js';
@@ -20,6 +21,8 @@ import { runSweep } from '../../simulator/sweep/sweep.js';
 import { saveWarnings } from '../../simulator/sweep/warning-files.js';
 import { printable } from '../../support/terminal.js';
 import { refuseArguments } from '../shared/refuse.js';
+import { endInterrupted } from './interrupt.js';
+import { annotate, preparePullRequest } from './pull-request.js';
 import { runtimeFlagsOf } from './runtime-sweep.js';
 import { profileUsed, systemOf, type SimFlags } from './sim-flags.js';
 
@@ -78,6 +81,7 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
       : { onFound: printFound, onReport: (each: FailureReport) => printReport(each, flags.verbose) }),
     ...flags,
     keepGoing: flags.keepGoing ?? system.keepGoing ?? false,
+    difference: preparePullRequest(system, flags, command),
     quiet: isJson,
     worker: SWEEP_WORKER,
   };
@@ -89,6 +93,9 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
     const last = swept ?? (standing && withStuckRun(standing(), stuck));
     return last === undefined ? {} : lastWordsOf(last, flags, findings.again);
   };
+  const interrupt = (): void => standing && endInterrupted(standing().report, findings.again, flags);
+  // A listener delays Ctrl-C until a run ends. Other sweeps print their failures early, and are quick to repeat.
+  if (COMPARISON_OPTIONS in system) process.once('SIGINT', interrupt);
   const { report, text } = await withLastWords(say, async () => {
     const all = await runSweep(system, {
       ...options,
@@ -103,11 +110,15 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
       if (error instanceof BadFile) refuseArguments(command, error.message);
       throw error;
     });
+    // A signal that has come during the last run is delivered first.
+    await inOwnTask(() => undefined);
+    process.off('SIGINT', interrupt);
     swept = all;
     const conclude = (): string =>
       concludeSweep(system, options, all, findings, (seed) => profileUsed(seed, flags));
     return { report: all, text: await inOwnTask(conclude) };
   });
+  annotate(report, findings, flags);
   const told = findings.told();
   const reports = told.map((each) => each.report);
   return {

@@ -21,6 +21,8 @@ export interface Tour {
    * `visitsOf` puts them back.
    */
   readonly visits: readonly Visit[];
+  /** The source lines that have run without a request. */
+  readonly ofJobs: readonly string[];
   /** The tables that no step has used, as `schema.table`. */
   readonly unused: readonly string[];
   /** Recorded tables and columns that the database lacks. */
@@ -79,6 +81,7 @@ export function* makeTour(trials: Trials, steps: readonly RequestStep[]): Script
       ...visit,
       step: { ...visit.step, ...(visit.step.tables && { tables: [] }) },
     })),
+    ofJobs: [...trials.service.traffic.ran.forJob],
     lacked: [...new Set([...recorded].flatMap((tables) => stores.lackedOf(tables)))],
     unfollowed: yield* stores.unfollowed(),
     unused: yield* stores.unusedBy(touched),

@@ -63,6 +63,8 @@ export class Traffic {
   polls: Polls = new Polls();
   /** The hosts that have sent a statement: the servers and their workers. */
   readonly programs = new Set<number>();
+  /** In the tour: the source lines that the present request has run, and those that have run without a request. */
+  readonly ran = { forRequest: new Set<string>(), forJob: new Set<string>() };
   readonly #flows = new Map<number, Flow>();
   readonly #senders: Senders<Pending>;
   readonly #givenUp = new WeakSet<Flow>();
@@ -97,6 +99,9 @@ export class Traffic {
     for (const { to, segment } of sends)
       if (segment.type === 'Connect' && node !== this.hosts.clients) this.#open(to, segment);
     for (const notice of state.notices) {
+      if (notice.type === 'Ran')
+        for (const cause of ['forRequest', 'forJob'] as const)
+          for (const line of notice[cause]) this.ran[cause].add(line);
       if (notice.type !== 'Source') continue;
       const { way, lines } = notice.origin;
       const flow = this.#flows.get(notice.connection);

@@ -139,6 +139,7 @@ export class Trials {
       }
       yield* service.restore(position.state, 'usual');
       const steering = new Steering(service, position.state, false);
+      service.traffic.ran.forRequest.clear();
       const outcome = yield* this.#observe(
         { type: 'serial', start: call, calls: [call] },
         position,
@@ -151,7 +152,7 @@ export class Trials {
         state: service.stores.state,
         way: [...position.way, { step, ready, result }],
       });
-      return { outcome, ready };
+      return { outcome: { ...outcome, ran: [...service.traffic.ran.forRequest] }, ready };
     } catch (error) {
       if (!(error instanceof StateError)) throw error;
       return { outcome: notMade(problemOf(error)) };

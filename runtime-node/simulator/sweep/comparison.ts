@@ -47,6 +47,8 @@ import type { ComparisonOptions } from '../comparison/settings.js';
 import { chooseSteps } from '../comparison/steps.js';
 import { comparisonOf, scenarioOfJob, withoutPrivateValues } from '../comparison/system.js';
 import { partsOfTour, untriedOfTours, visitsOf, warningsOfTours } from '../comparison/tour.js';
+import type { Difference } from './changes/git.js';
+import { selectRoutes } from './changes/routes.js';
 import type { Finding, OnWarning } from './failure-files.js';
 import type { Pool } from './pool.js';
 import { createProgress, type Progress } from './progress.js';
@@ -60,10 +62,11 @@ export interface PhaseOptions {
   readonly seconds: number;
   /** A later sweep may continue this one, and needs the same plan. */
   readonly isResumable: boolean;
+  readonly difference?: Difference | undefined;
   readonly createPool: () => Pool;
   readonly onFinding: (finding: Finding) => void;
   readonly onWarning?: OnWarning | undefined;
-  /** Gets the report after each batch. */
+  /** Gets the report after each batch and each failure. */
   readonly onProgress: (report: SweepReport) => void;
 }
 
@@ -135,7 +138,10 @@ class Comparison {
     const { shard, comparison: saved, system } = this.report;
     const { seconds, quiet, jobs } = this.phase;
     const { summary, plan } = await this.#tour();
-    const isSamePlan = saved?.planned === summary.planned && saved.writing.join() === summary.writing.join();
+    const isSamePlan =
+      saved?.planned === summary.planned &&
+      saved.writing.join() === summary.writing.join() &&
+      saved.since?.changed?.join() === summary.since?.changed?.join();
     const batches = new Map(
       Object.entries(isSamePlan ? saved.batches : {}).filter(([, batch]) => batch.hasFinding !== true),
     );
@@ -213,7 +219,15 @@ class Comparison {
         outcome,
         step: withMemory.has(step.route) ? { ...step, writes: mainWritesOf(outcome) } : step,
       });
-    const plan = planExperiments(visits, this.options.trials, background.polls);
+    const { difference } = this.phase;
+    const since =
+      difference &&
+      selectRoutes(
+        difference,
+        visits,
+        tours.flatMap(({ ofJobs }) => ofJobs),
+      );
+    const plan = planExperiments(visits, this.options.trials, background.polls, since?.changed);
     const { overBudget, batches } = plan;
     const writing = [...new Set(visits.filter(writes).map(({ step }) => step.route))];
     const isRecorded = this.options.sources.includes('recorded');
@@ -236,6 +250,7 @@ class Comparison {
         ...(isUseless && { isUseless }),
         neverSucceeded: neverSucceeded(visits),
         ...(isRecorded && { replay: summarizeReplay(visits, this.options) }),
+        ...(since && { since }),
         notSent: leftOut,
         ...(unsent.length > 0 && { outOfTime: { requests: unsent.length, routes } }),
         planned: batches.flat().length,
@@ -255,7 +270,7 @@ class Comparison {
                 `${atMost(changing, EXAMPLES, 'names').join(', ')}, because that changes without any request`,
               ]),
           ...writing
-            .filter((route) => !reached.has(route))
+            .filter((route) => !reached.has(route) && (since?.changed?.includes(route) ?? true))
             .map((route) => `${route} at all, because of the budget`),
         ],
         warnings: [
@@ -524,6 +539,7 @@ class Comparison {
       await inOwnTask(() =>
         this.phase.onFinding({ failure, report, scenario: withoutPrivateValues(scenario, this.options) }),
       );
+      this.phase.onProgress(this.report);
     }
     return true;
   }

@@ -4,6 +4,7 @@ import {
   COMPARISON,
   comparisonLines,
   describeReplay,
+  describeSelection,
   remainderOfComparison,
 } from '../../../sim/comparison/summary.js';
 import { many } from '../../../sim/story/rows.js';
@@ -101,6 +102,15 @@ export function describeVerdict(report: SweepReport, again: Again, told: readonl
   ].join('\n');
 }
 
+export function describeInterrupted(report: SweepReport, again: Again): string {
+  return [
+    ...comparisonLines(report.comparison, 'of Ctrl-C'),
+    ...warningLines(report.warnings),
+    `interrupted: ${many(groupsOf(report).length, 'failure')} so far, after ${many(seedsDone(report), 'seed')}`,
+    ...groupLines(report, again, []),
+  ].join('\n');
+}
+
 function verdictLine(report: SweepReport): string {
   const { valid, invalid, unknown } = report.verdicts;
   const early = report.failures.filter(isOfCalmRun);
@@ -117,6 +127,7 @@ function verdictLine(report: SweepReport): string {
     `${verdict}: ${found}${counts}${calm}`,
     isUnexplained && whyUnknown(report),
     replay && describeReplay(replay),
+    report.comparison && describeSelection(report.comparison),
     remainder,
   ]
     .filter(Boolean)

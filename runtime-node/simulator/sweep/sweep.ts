@@ -26,6 +26,7 @@ import { addOutcomes } from '../../../sim/system/outcome.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { packageVersion } from '../../support/version.js';
 import { runCalm } from './calm-run.js';
+import type { Difference } from './changes/git.js';
 import type { Finding, OnWarning } from './failure-files.js';
 import { GUIDED_BLOCK, runGuided, type Hear } from './guided.js';
 import { createPool, type Pool } from './pool.js';
@@ -57,6 +58,8 @@ export interface SweepOptions extends Partial<Tried> {
   readonly keepGoing?: boolean | undefined;
   /** Set if a single seed is repeated. The comparison of requests with and without faults is then skipped. */
   readonly isRepeat?: true;
+  /** Limits the comparison to the routes that run this changed code. */
+  readonly difference?: Difference | undefined;
   /** Stops the comparison between two batches. */
   readonly signal?: AbortSignal | undefined;
   /** Shows no progress. */
@@ -120,6 +123,7 @@ async function runPhases(system: AnySystem, options: SweepOptions, start: SweepR
     keepGoing,
     quiet: options.quiet === true,
     seconds: seconds / 2,
+    difference: options.difference,
     isResumable: file !== undefined,
     createPool: () => poolOf(system, options, start, jobs),
     onFinding: (finding) => options.onFinding?.(finding, 0),

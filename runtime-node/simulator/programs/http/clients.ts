@@ -55,7 +55,11 @@ export interface HttpClientsOptions {
    * `requests` are compared too. `trials` limits the comparison, by default to 2,000.
    */
   readonly compare?: boolean | { readonly trials?: number };
-  /** Whether the comparison also fails on findings that rest on a judgement, such as a job that nobody takes up again. Default: it warns. */
+  /**
+   * Whether the comparison also fails on findings that rest on a judgement. Examples are a killed job that nothing finishes, a
+   * refresh token that is used twice, a race with a similar row, and wrong rows in a table with a name such as `audit_log`.
+   * Default: it warns.
+   */
   readonly strict?: boolean;
   /**
    * The warnings of the comparison that fail, by name (`deadlock: POST /orders`) or by property. `accept` takes precedence.
@@ -70,8 +74,9 @@ export interface HttpClientsOptions {
   /** The routes of outside services on which the comparison counts equal calls as one, such as `agent POST /drop`. */
   readonly idempotent?: readonly string[];
   /**
-   * The tables, columns (as `table.column`), keys of Valkey and hosts of outside services that the comparison ignores. `*`
-   * matches any text.
+   * What the comparison leaves out: a table (`audit`, `billing.audit`), a column (`users.last_seen`), keys of Valkey (`cache:*`),
+   * all data of a Valkey host or an outside service (`mail`), or the calls to one route (`payments POST /receipts`). `*` matches
+   * any text. With several hosts of Postgres, the host comes first: `db.audit`.
    */
   readonly ignore?: readonly string[];
   /** Requests that each client sends first, in order. Each is repeated until it gets a status below 500. */

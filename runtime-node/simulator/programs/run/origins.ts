@@ -66,6 +66,11 @@ export class Origins implements SocketListener {
    */
   readonly #askers = new WeakMap<Connection, Context>();
   readonly #bytesRead = new WeakMap<Connection, number>();
+  /** For the next `Ran` notice, by their positions. */
+  readonly #ran = {
+    forRequest: new Map<string, NodeJS.CallSite>(),
+    forJob: new Map<string, NodeJS.CallSite>(),
+  };
   /** Set while the process handles an input. */
   #input: Context | undefined;
   /** Set while the process handles data from a server. */
@@ -165,7 +170,20 @@ export class Origins implements SocketListener {
         ? { sites: offset > 0 ? [] : own.sites, trigger, way: 'call' }
         : own;
     this.#process.notify({ type: 'Source', connection: ends.id, offset, origin: this.#originOf(context) });
+    this.#tellRan();
     return context;
+  }
+
+  #tellRan(): void {
+    const loader = loaders.get(this.#process);
+    const { forRequest, forJob } = this.#ran;
+    if (loader === undefined || forRequest.size + forJob.size === 0) return;
+    const take = (sites: Map<string, NodeJS.CallSite>): readonly string[] => {
+      const lines = outside(() => ownFramesOf(loader, [...sites.values()]));
+      sites.clear();
+      return lines;
+    };
+    this.#process.notify({ type: 'Ran', forRequest: take(forRequest), forJob: take(forJob) });
   }
 
   /** A stack trace for each promise triples the time of a large start, and a story of the comparison does not show the start. */
@@ -181,6 +199,9 @@ export class Origins implements SocketListener {
   #now(skipsStack = false): Context {
     const inherited = this.#input ?? this.#contexts.get(executionAsyncResource()) ?? NOWHERE;
     const sites = this.#hasLines && !skipsStack ? callSites().filter(isOfUser) : [];
+    const { causes } = this.#process.kernel.network;
+    const ran = causes && this.#ran[causes.now === undefined ? 'forJob' : 'forRequest'];
+    for (const site of sites) ran?.set(`${site.getFileName()} ${site.getPosition()}`, site);
     return sites.length > 0 ? { sites, trigger: inherited.trigger, way: 'call' } : inherited;
   }
 

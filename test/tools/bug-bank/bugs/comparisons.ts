@@ -318,4 +318,20 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/simulator/reproduction/secrets.ts', 'hide(text), standIns', 'hide(text), values'),
     ),
   ],
+  'test/runtime-node/simulator/sweep/changes.test.ts': [
+    bug(
+      'setup-is-route',
+      'a change of the set-up concerns only the routes inside it',
+      edit(
+        'runtime-node/simulator/sweep/changes/functions.ts',
+        'line >= each.first && line <= each.last',
+        'false',
+      ),
+    ),
+    bug(
+      'job-change-left-out',
+      'a changed job concerns only some routes',
+      edit('runtime-node/simulator/sweep/changes/routes.ts', 'linesIn(ofJobs).some(isInside)', 'false'),
+    ),
+  ],
 };

@@ -1,0 +1,37 @@
+/** Ctrl-C in a sweep: prints the findings so far, and how to resume. An unfinished sweep has no verdict. */
+
+import type { SweepReport } from '../../../sim/sweep/report.js';
+import { saveSweep } from '../../simulator/sweep/report-file.js';
+import { describeInterrupted, sweepJson, type Again } from '../../simulator/sweep/sweep-text.js';
+import { quoted } from '../../support/quoted.js';
+import { reasonOf } from '../../support/reason.js';
+import { endBy } from '../shared/first-process.js';
+import type { SimFlags } from './sim-flags.js';
+
+const REPORT_FILE = 'wavetank-failure-interrupted.json';
+
+export function endInterrupted(report: SweepReport, again: Again, flags: SimFlags): void {
+  const resume = saveForResume(report, flags);
+  const verdict = report.failures.some((each) => each.verdict === 'invalid') ? 'invalid' : 'unknown';
+  const text =
+    flags.json === true
+      ? JSON.stringify({ ...sweepJson(report, again), verdict, resume })
+      : `\n${describeInterrupted(report, again)}\nresume     ${resume}`;
+  process.stdout.write(`${text}\n`, () => endBy('SIGINT'));
+}
+
+/** Returns the command, or why there is none. */
+function saveForResume(report: SweepReport, flags: SimFlags): string {
+  if (flags.seeds === undefined) return 'only a sweep with --seeds can be resumed';
+  try {
+    saveSweep(flags.report ?? REPORT_FILE, report);
+  } catch (error) {
+    return `the report cannot be saved: ${reasonOf(error)}`;
+  }
+  const words = [
+    ...process.argv.slice(2),
+    ...(flags.report === undefined ? ['--report', REPORT_FILE] : []),
+    ...(flags.resume === true ? [] : ['--resume']),
+  ];
+  return `npx wavetank ${words.map(quoted).join(' ')}`;
+}

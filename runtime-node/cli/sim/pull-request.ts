@@ -1,0 +1,47 @@
+/** What a sweep does for a pull request: `--since`, `--sarif`, and the annotations of GitHub Actions. */
+
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { Command } from 'commander';
+import { COMPARISON_OPTIONS } from '../../../sim/comparison/summary.js';
+import type { SweepReport } from '../../../sim/sweep/report.js';
+import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
+import type { AnySystem } from '../../../sim/system/system.js';
+import { annotationsOf, sarifOf, workflowCommand } from '../../simulator/sweep/annotations.js';
+import { differenceFrom, repositoryRoot, type Difference } from '../../simulator/sweep/changes/git.js';
+import type { Findings } from '../../simulator/sweep/findings.js';
+import { refuseArguments, refuseCaught } from '../shared/refuse.js';
+import type { SimFlags } from './sim-flags.js';
+
+/** Refuses a bad revision or file before the sweep, which takes minutes. Returns the changes for `--since`. */
+export function preparePullRequest(
+  system: AnySystem,
+  { since, sarif, report, profile }: SimFlags,
+  command: Command,
+): Difference | undefined {
+  if (since !== undefined && (!(COMPARISON_OPTIONS in system) || profile !== ALL_PROFILES))
+    refuseArguments(
+      command,
+      '--since chooses the routes of the comparison. Give httpClients `recorded` or `compare`, and leave out --profile',
+    );
+  try {
+    const difference =
+      since === undefined ? undefined : differenceFrom(since, [sarif ?? [], report ?? []].flat());
+    if (sarif !== undefined) {
+      mkdirSync(dirname(sarif), { recursive: true });
+      writeFileSync(sarif, '');
+    }
+    return difference;
+  } catch (error) {
+    return refuseCaught(command, error);
+  }
+}
+
+export function annotate(report: SweepReport, findings: Findings, { system, sarif }: SimFlags): void {
+  const isInActions = process.env['GITHUB_ACTIONS'] === 'true';
+  if (system === undefined || (sarif === undefined && !isInActions)) return;
+  const all = annotationsOf(report, findings, system, repositoryRoot() ?? '.');
+  // The runner reads both streams, and `--json` needs the other one.
+  if (isInActions) for (const each of all) process.stderr.write(`${workflowCommand(each)}\n`);
+  if (sarif !== undefined) writeFileSync(sarif, `${JSON.stringify(sarifOf(report, all), null, 2)}\n`);
+}

@@ -1,0 +1,59 @@
+/** The files that differ from a git revision. */
+
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, join, relative, resolve } from 'node:path';
+import { BadFile } from '../bad-file.js';
+
+export interface ChangedFile {
+  /** From the working directory. */
+  readonly path: string;
+  /** Undefined if the file is new or deleted. */
+  readonly texts: () => readonly [before: string, after: string] | undefined;
+}
+
+export interface Difference {
+  readonly revision: string;
+  readonly files: readonly ChangedFile[];
+}
+
+function git(...args: readonly string[]): string | undefined {
+  try {
+    return execFileSync('git', args, { encoding: 'utf8', stdio: 'pipe', maxBuffer: 1 << 28 });
+  } catch {
+    return undefined;
+  }
+}
+
+export function repositoryRoot(): string | undefined {
+  return git('rev-parse', '--show-toplevel')?.trimEnd();
+}
+
+/** Uncommitted and untracked files count too. @param outputs the files that the sweep writes. @throws BadFile */
+export function differenceFrom(revision: string, outputs: readonly string[]): Difference {
+  const root = repositoryRoot();
+  if (root === undefined) throw new BadFile('--since needs git, and this folder must be in a repository');
+  const commit = git('rev-parse', '--verify', '--end-of-options', `${revision}^{commit}`)?.trimEnd();
+  const changed = commit && git('-C', root, 'diff', '--name-only', '--no-renames', '-z', commit, '--');
+  const added = git('-C', root, 'ls-files', '--others', '--exclude-standard', '-z');
+  if (changed === undefined || added === undefined)
+    throw new BadFile(
+      `--since: git cannot compare with "${revision}". Check the name, and fetch it if this clone is shallow`,
+    );
+  const isOutput = (path: string): boolean =>
+    basename(path).startsWith('wavetank-failure-') || outputs.some((each) => resolve(each) === resolve(path));
+  const files = (changed + added)
+    .split('\0')
+    .slice(0, -1)
+    .map((name): ChangedFile => {
+      const path = relative('.', join(root, name));
+      return {
+        path,
+        texts() {
+          const before = git('show', `${commit}:${name}`);
+          return before === undefined || !existsSync(path) ? undefined : [before, readFileSync(path, 'utf8')];
+        },
+      };
+    });
+  return { revision, files: files.filter(({ path }) => !isOutput(path)) };
+}

@@ -1,0 +1,85 @@
+/** `wavetank sim` with `--since`, `--sarif`, annotations and Ctrl-C. */
+
+import { execSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, vi } from 'vitest';
+import { useFolder } from '../runtime-node/simulator/programs/support.js';
+import { MAIN, projectIn } from './project.js';
+
+vi.setConfig({ testTimeout: 900_000 });
+const folder = useFolder();
+const LINES = ['/a', '/b', '/c'].map((path) => ({ method: 'POST', path }));
+const SIM = [MAIN, 'sim', '--jobs', '1', '--keep-going'];
+
+/** Without the lock, /a races with /b, but not with itself. /c has an older race. */
+const service = (lock: string) => `serve({
+  'POST /a': () => tx(async (q) => {
+    const [{ n }] = await q('select n from a where id = 1 ${lock}');
+    await q('update a set n = $1 where id = 1', n | 4);
+  }),
+  'POST /b': () => q('update a set n = n + 1 where id = 1'),
+  'POST /c': async () => q('update c set n = $1', (await q('select n from c'))[0].n + 1),
+});`;
+
+it('--since tries a changed route with its partners, and puts the finding at its line', () => {
+  const { cwd, node, serve, write } = projectIn(folder, LINES);
+  serve(service('for update'));
+  execSync('git init -q && git add . && git -c user.name=a -c user.email=a@example.com commit -qm a', {
+    cwd,
+  });
+  const since = (revision = 'HEAD') =>
+    node([...SIM, '--since', revision, '--sarif', 'out/a.sarif'], { GITHUB_ACTIONS: 'true' });
+
+  const unchanged = since();
+  serve(service(''));
+  const changed = since();
+  const { runs } = JSON.parse(readFileSync(join(cwd, 'out/a.sarif'), 'utf8'));
+  write('migration.sql', '');
+
+  expect(unchanged).toEqual({
+    status: 0,
+    text: expect.stringMatching(/^valid: 1 seed.*no route differs from HEAD/m),
+  });
+  expect(changed.text).toMatch(
+    /^invalid: .* 1 failure .*changed since HEAD: POST \/a; left out 2 other routes/m,
+  );
+  expect(changed.text).toMatch(/^::error file=server\.js,line=4,title=race%3A POST \/a::.*for update/m);
+  expect(runs[0].results).toMatchObject([
+    {
+      ruleId: 'race',
+      level: 'error',
+      locations: [{ physicalLocation: { artifactLocation: { uri: 'server.js' }, region: { startLine: 4 } } }],
+    },
+  ]);
+  expect(since().text).toMatch(/2 failures .*left out no route, because migration\.sql/);
+  expect(since('nothing')).toEqual({
+    status: 2,
+    text: expect.stringContaining('cannot compare with "nothing"'),
+  });
+});
+
+it('Ctrl-C prints the findings so far, and a command that resumes', async () => {
+  const { cwd, serve } = projectIn(folder, LINES);
+  serve(service(''));
+  /** It has so many seeds that only the signal ends it. */
+  async function interruptedAt(name: string, args: readonly string[]) {
+    const child = spawn(process.execPath, args, { cwd, stdio: ['ignore', 'pipe', 'ignore'] });
+    let text = '';
+    child.stdout.on('data', (data) => {
+      if ((text += data).includes(name) && !child.killed) child.kill('SIGINT');
+    });
+    expect(await once(child, 'close')).toEqual([null, 'SIGINT']);
+    return text;
+  }
+
+  const first = await interruptedAt('race: POST /c', [...SIM, '--seeds', '100000']);
+  const second = await interruptedAt('race: POST /a', [
+    MAIN,
+    ...(/^resume +npx wavetank (.*)/m.exec(first)?.[1]?.split(' ') ?? []),
+  ]);
+
+  expect(first).toMatch(/^interrupted: .*race: POST \/c.*--scenario.*--report \S+ --resume$/ms);
+  expect(second).toMatch(/^interrupted: 2 failures so far/m);
+});
