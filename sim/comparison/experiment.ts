@@ -66,7 +66,12 @@ export function* examine(
     const failing = { trial, outcome, references, verdict };
     const level = examiner.levelOf(failing);
     if (level === 'fails') failings.push({ ...failing, verdict: { ...verdict, level } });
-    if (level === 'warning' && !warnings.has(headlineOf(verdict))) warnings.set(headlineOf(verdict), failing);
+    // A failed call adds nothing if another fault has shown the same. Only that one gets the time for a repair.
+    const isShown =
+      verdict.property === 'failed call' &&
+      verdict.tables.every((table) => failings.some((each) => each.verdict.tables.includes(table)));
+    if (level === 'warning' && !isShown && !warnings.has(headlineOf(verdict)))
+      warnings.set(headlineOf(verdict), failing);
   }
   if (first !== undefined) {
     yield* attempt(first);

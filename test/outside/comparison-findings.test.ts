@@ -56,6 +56,17 @@ it.each([
   expect(found.join()).not.toContain('fails');
 });
 
+it('a failed call gives no further warning about a row that a job removes', async () => {
+  const code = `setInterval(() => q('delete from b where since is null').catch(() => {}), 60000);
+    serve({ async 'POST /a'() { const [{ id }] = await q('insert into b default values returning id');
+      await fetch('http://api/a', { method: 'PUT' })${CHECKED}; await q('update b set since = now() where id = $1', id); } });`;
+
+  const { found } = await compared(code, { clients: { compare: { trials: 20 } } });
+
+  expect(found).toContain('warning wrong for a while');
+  expect(found).not.toContain('warning failed call');
+});
+
 it('a repeated call fails, and its report offers `idempotent`', async () => {
   const story = await (await compared(dropping(CHECKED))).story();
 

@@ -261,6 +261,11 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/outside/comparison-findings.test.ts': [
     bug(
+      'failed-call-twice',
+      'a failed call repeats what another fault has shown',
+      edit('sim/comparison/experiment.ts', ' && !isShown', ''),
+    ),
+    bug(
       'any-write-unawaited',
       'an awaited write is called not awaited',
       edit('sim/story/remedies.ts', 'answer.sentIn > placeOf(lost)', 'false'),
