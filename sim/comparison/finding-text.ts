@@ -63,13 +63,13 @@ function offer(condition: string, option: string, names: readonly string[]): rea
   return names.length === 0 ? [] : [`${condition}, give httpClients  ${option}: [${entries.join(', ')}]`];
 }
 
-/** The routes of outside services, if the only difference is that they got the same call again. */
-function repeatedCalls({ outcome: { changes }, verdict: { tables } }: Failing): readonly string[] {
+/** The routes of outside services, if the only difference is that they got the same call again after a fault. */
+function repeatedCalls({ trial, outcome: { changes }, verdict: { tables } }: Failing): readonly string[] {
   const isRepeated = (table: string): boolean => {
     const { kind, added = [] } = changes[table] ?? {};
     return kind === 'calls' && new Set(added.map((row) => JSON.stringify(row))).size < added.length;
   };
-  return tables.every(isRepeated) ? tables : [];
+  return trial.type === 'fault' && tables.every(isRepeated) ? tables : [];
 }
 
 function describeCall({ calls }: Trial, { requests }: Outcome, call: number): string {

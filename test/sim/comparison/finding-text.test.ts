@@ -37,6 +37,28 @@ it.each<[string, (count: number) => Changes, Changes, string | undefined]>([
   expect(/ignore: (.*)/.exec(text)?.[1]).toBe(offer);
 });
 
+it.each([
+  ['fault', true],
+  ['overlap', false],
+] as const)(
+  'a call that a trial of the type %s doubles gets the offer of idempotent: %s',
+  (type, isOffered) => {
+    const added = [{ body: 1 }, { body: 1 }];
+
+    const text = describeFailing(
+      {
+        trial: { type, start: { step: 0 }, calls: [] },
+        outcome: outcome([200], { pay: { kind: 'calls', key: [], removed: [], added } }),
+        references: [],
+        verdict: { level: 'fails', property: 'done twice', tables: ['pay'] },
+      },
+      { noise: new Set(), unread: [], bookkeeping: [] },
+    );
+
+    expect(text.includes('idempotent')).toBe(isOffered);
+  },
+);
+
 it('a table fits 120 columns with its indent, and shows where long values differ', () => {
   const long = (end: number) => `${'the same words '.repeat(5)}and ${end}`;
   const leaving = (end: number) => {
