@@ -4,6 +4,7 @@
  *
  * - A write is on a best-effort basis if the request still succeeds when that write fails.
  * - A counter of use is written with the same statement by a GET of the same path, or by an invalid copy of the request.
+ * - An outside call that a GET of the same path makes too, with the same content, only reads or counts.
  * - A journal is a table to which at least five routes, and half of all that write, only append.
  * - The rules for logs and logins stand at their functions.
  *

@@ -43,12 +43,25 @@ export function* probeSideData(setting: Setting, call: Call, rules: Rules): Aski
       status > 0 && status < 500 && probe.sqlState === undefined && (as === 'read' || !isSuccess);
     if (isIdle)
       names.push(...sharedWrites(once, probe).filter((name) => isSuccess || !isAnswered(name, once)));
+    if (isIdle && as === 'read') names.push(...sharedCalls(once, probe));
   }
   const known = { ...rules, sideData: [...names, ...losses.flatMap(({ spared }) => spared)] };
   return [
     ...names,
     ...losses.flatMap(({ lost, spared }) => (storesOnlyLogs(lost, once, known) ? [] : spared)),
   ];
+}
+
+/** The outside calls that a GET makes with the same content, such as a query for permissions. None if that GET does all the work. */
+function sharedCalls(working: Outcome, read: Outcome): readonly string[] {
+  const all = Object.entries(working.changes);
+  if (all.every(([table]) => table in read.changes)) return [];
+  return all
+    .filter(
+      ([table, { kind, added }]) =>
+        kind === 'calls' && JSON.stringify(added) === JSON.stringify(read.changes[table]?.added),
+    )
+    .map(([table]) => table);
 }
 
 /** A new row whose key is in the answer is the work itself, even if a late check of the input leaves one too. */

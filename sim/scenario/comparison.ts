@@ -192,6 +192,8 @@ export type ComparisonJob = { readonly steps: readonly RequestStep[]; readonly i
       readonly warning?: string;
       /** The tables that `first` has left wrong. Only the story uses them. */
       readonly tables?: readonly string[];
+      /** For A and for B, the shapes of its stale reads in `first`. Only the story uses them. */
+      readonly stale?: readonly (readonly string[])[];
       readonly knowledge: Knowledge;
     }
 );
@@ -369,9 +371,10 @@ export const COMPARISON_SHAPE: Shape = {
         only: choice('The only trial.', 'first'),
         warning: text('The property of a warning, which fails here.'),
         tables: NAMES,
+        stale: list('The stale reads of each request.', NAMES),
         knowledge: KNOWLEDGE,
       },
-      ...['first', 'only', 'warning', 'tables'],
+      ...['first', 'only', 'warning', 'tables', 'stale'],
     ),
   },
 };

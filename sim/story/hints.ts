@@ -29,6 +29,8 @@ interface Evidence {
   readonly told: readonly Action[];
   /** The end of the faults. */
   readonly calmUs: number;
+  /** Whether the failure is a difference from the serial orders. */
+  readonly isCompared: boolean;
 }
 
 /** The cause of a failure, and its remedy. */
@@ -66,6 +68,8 @@ function errorsOf({ run, failure, told }: Evidence): string {
 }
 
 function unknownHost(evidence: Evidence): Hint | undefined {
+  // The serial orders lack that host too.
+  if (evidence.isCompared) return undefined;
   const errors = errorsOf(evidence);
   const name = /\bENOTFOUND ([\w.-]+)/.exec(errors)?.[1];
   const local = /\bECONNREFUSED (?:127\.0\.0\.1|::1):(\d+)/.exec(errors)?.[1];

@@ -92,7 +92,7 @@ export function programStory(
     most: Infinity,
   }).entries;
   const query = run.queries.get(failure.property);
-  const remedy = compared === undefined ? [] : remedyFor(run, tasks, failure.property, compared.tables);
+  const remedy = compared === undefined ? [] : remedyFor(run, tasks, failure.property, compared);
   const story = {
     detail:
       query === undefined || !suspects.isStall || suspects.since !== undefined
@@ -101,7 +101,14 @@ export function programStory(
     hint:
       remedy.length > 0
         ? remedy
-        : hintFor({ run, failure, suspects, told, calmUs: timeline.trace.header.scenario.calm.atMs * 1_000 }),
+        : hintFor({
+            isCompared: compared?.tables !== undefined,
+            run,
+            failure,
+            suspects,
+            told,
+            calmUs: timeline.trace.header.scenario.calm.atMs * 1_000,
+          }),
     all: [...allFaults, ...every.slice(-MAX_VERBOSE).map(entryOf)],
   };
   if (hasMessages) {

@@ -15,6 +15,8 @@ interface Evidence {
   readonly task: Task;
   /** The tables and outside routes that are wrong. */
   readonly tables: readonly string[];
+  /** For A and for B, the shapes of the reads that another order answers differently. A long shape is cut at `…`. */
+  readonly stale: readonly (readonly string[])[];
   /** The words ` at FILE:LINE`, if that is known. */
   readonly at: (action: Action) => string;
 }
@@ -37,7 +39,7 @@ export function remedyFor(
   run: ProgramRun,
   tasks: Tasks,
   property: string,
-  tables: readonly string[] = [],
+  { tables = [], stale = [] }: Partial<Pick<Evidence, 'tables' | 'stale'>>,
 ): readonly string[] {
   const task = tasks.all.find(({ request }) => request?.isNamed === true);
   if (task === undefined) return [];
@@ -47,7 +49,7 @@ export function remedyFor(
     const line = ownLineOf(sourced(action), statements);
     return line === undefined ? '' : ` at ${line}`;
   }
-  return RULES[property]?.map((rule) => rule({ run, tasks, task, tables, at })).find(Boolean) ?? [];
+  return RULES[property]?.map((rule) => rule({ run, tasks, task, tables, stale, at })).find(Boolean) ?? [];
 }
 
 function writeOf({ accesses, sql }: Action): Pick<Access, 'name' | 'where' | 'row'> | undefined {
@@ -60,10 +62,18 @@ function writeOf({ accesses, sql }: Action): Pick<Access, 'name' | 'where' | 'ro
 const inSql = (name: string): string => (/^[a-z_][a-z\d_]*$/.test(name) ? name : `"${name}"`);
 
 /** A task reads rows, another changes them, and the first then writes. */
-function staleRead({ tasks, task, tables, at }: Evidence): ReturnType<Rule> {
+function staleRead({ tasks, task, tables, stale, at }: Evidence): ReturnType<Rule> {
+  function isStale({ cause, sql }: Action): boolean {
+    const shapes = stale[['A', 'B'].indexOf(cause?.label ?? '')];
+    return (
+      shapes?.some((shape) =>
+        shape.includes('…') ? sql?.shape.startsWith(shape.replace(/….*/s, '')) : sql?.shape === shape,
+      ) ?? true
+    );
+  }
   const misses = [task, ...tasks.all.filter((each) => each !== task)]
     .flatMap((each) => tasks.missesOf(each))
-    .filter(({ read, isActedOn }) => isActedOn && read.kind === 'statement');
+    .filter(({ read, isActedOn }) => isActedOn && read.kind === 'statement' && isStale(read));
   const miss =
     misses.find(({ write }) => write.accesses.some((each) => each.writes && isAmong(each, tables))) ??
     misses[0];

@@ -94,6 +94,18 @@ it.each([
   expect(found).toEqual([finding]);
 });
 
+it.each([
+  ['rights', false],
+  ['other', true],
+])('a request posts "rights" to an outside service, and its GET posts "%s"', async (body, fails) => {
+  const code = `const ask = (body) => fetch('http://api/ask', { method: 'POST', body })${CHECKED};
+    serve({ 'GET /a': () => ask('${body}'), 'POST /a': () => ask('rights').then(() => q('insert into b default values')) });`;
+
+  const { found } = await compared(code, { clients: { strict: true } });
+
+  expect(found.includes('fails half done')).toBe(fails);
+});
+
 it('the second key of a command counts', async () => {
   const code = `${ASK} const close = (own, other) => async () => { if ((await ask('SUNION', own, other)) !== '') throw 409; await ask('SADD', own, 1); };
     serve({ 'POST /a': close('a:1', 'b:1'), 'POST /b': close('b:1', 'a:1') });`;
@@ -145,6 +157,14 @@ it.each<[string, string[], RegExp]>([
     /A reads b .*\n.*advisory.*\n.*unique index on b/,
   ],
   [
+    'a duplicate, after a read of other rows',
+    [
+      "await q('select from b where id < 0')",
+      "if ((await q('select from b')).length === 0) await q('insert into b default values')",
+    ],
+    /A reads b at \S+:28,/,
+  ],
+  [
     'two commits',
     ["await q('update a set n = n + 1')", "await q('insert into b default values')"],
     /the write to a at \S+:27 is committed without that to b at \S+:28/,
@@ -156,7 +176,9 @@ it.each<[string, string[], RegExp]>([
   ],
   [
     'an ignored error, which is no such pattern',
-    ["await q('update a set n = n + 1').catch(() => {})"],
+    [
+      "await q('update a set n = n + 1').catch(() => fetch('http://alerts').catch(({ cause }) => console.error(String(cause))))",
+    ],
     /^(?!.*\ncause).*answered but not done/s,
   ],
 ])('the remedy for %s', async (_, lines, remedy) => {

@@ -6,6 +6,7 @@ import {
   type Examiner,
   type Failing,
 } from '../../../sim/comparison/experiment.js';
+import { staleReadsOf } from '../../../sim/comparison/stale-reads.js';
 import { headlineOf, severityOf, type Verdict } from '../../../sim/comparison/verdict.js';
 import type { Knowledge, RequestStep, Trial } from '../../../sim/scenario/comparison.js';
 import { acceptedAs, type FailureOptions } from '../../../sim/system/accept.js';
@@ -20,6 +21,7 @@ export interface Suspect {
   /** The routes, and the columns of a limited race. */
   readonly place: string;
   readonly tables: readonly string[];
+  readonly stale?: readonly (readonly string[])[];
   readonly severity: number;
   /** Whether either request may have the bug. */
   readonly isShared: boolean;
@@ -70,6 +72,7 @@ export function examinerFor(
       limited &&
       (limited.columns.length > MAX_COLUMNS ? `values in ${tables.join(', ')}` : limited.columns.join(', '));
     const place = names === undefined ? routes : `${routes} (${names})`;
+    const stale = staleReadsOf(failing);
     return {
       trial,
       property,
@@ -78,6 +81,7 @@ export function examinerFor(
       routes,
       place,
       tables,
+      ...(stale && { stale }),
       severity: severityOf(verdict),
       isShared: isShared(failing),
     };

@@ -499,6 +499,7 @@ class Comparison {
       ...this.#freshJob(experiment, examined),
       first: warning.trial,
       tables: warning.tables,
+      ...(warning.stale && { stale: warning.stale }),
       warning: warning.property,
     };
     const again = await inOwnTask(() =>
@@ -575,6 +576,7 @@ function pinned({ scenario, report }: Ran, { suspects: [suspect], learned }: Exa
     knowledge: { ...job.knowledge, ...learned },
     first: suspect.trial,
     tables: suspect.tables,
+    ...(suspect.stale && { stale: suspect.stale }),
   };
   return { report, scenario: { ...scenario, comparison } };
 }

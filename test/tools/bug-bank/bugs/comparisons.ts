@@ -261,6 +261,21 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/outside/comparison-findings.test.ts': [
     bug(
+      'any-read-is-stale',
+      'the remedy names a read that no order changes',
+      edit('sim/story/remedies.ts', ' && isStale(read)', ''),
+    ),
+    bug(
+      'query-by-post-is-work',
+      'an outside call that a GET makes too counts as work',
+      edit('sim/comparison/side-probes.ts', "isIdle && as === 'read'", 'false'),
+    ),
+    bug(
+      'missing-host-as-cause',
+      'a missing host is named as the cause of a difference',
+      edit('sim/story/hints.ts', 'if (evidence.isCompared)', 'if (false)'),
+    ),
+    bug(
       'failed-call-twice',
       'a failed call repeats what another fault has shown',
       edit('sim/comparison/experiment.ts', ' && !isShown', ''),
@@ -339,4 +354,7 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/simulator/sweep/changes/routes.ts', 'linesIn(ofJobs).some(isInside)', 'false'),
     ),
   ],
+  'test/sim/comparison/stale-reads.test.ts': [
+bug("wrong-reader-blamed","the remedy names a read of the request whose result no order changes",edit("sim/comparison/stale-reads.ts","isMisled || !hasMisled","true")),
+],
 };
