@@ -20,17 +20,23 @@ const SECRET = 'a-private-key-4711';
 beforeAll(async () => {
   const { setup }: typeof Temporary = await import(join(ROOT, 'dist/examples/tickets/temporary-postgres.js'));
   vi.stubEnv('DATABASE_URL', '').stubEnv('PATH', dirname(POSTGRES.newest) + delimiter + process.env['PATH']);
-  return setup();
+  const stop = await setup();
+  // The database in the URL has a table with the name of one of the service's.
+  await rowsOf('create table a as select 42 as n');
+  return stop;
 });
 
-afterEach(async () => {
+async function rowsOf(sql: string) {
   const client = new pg.Client(process.env['DATABASE_URL']);
   await client.connect();
-  const { rows } = await client.query(
-    "select datname from pg_database where datname ~ 'reproduction' union select rolname from pg_roles where rolname = 'reader'",
-  );
+  const { rows } = await client.query(sql);
   await client.end();
-  expect(rows).toEqual([]);
+  return rows;
+}
+
+afterEach(async () => {
+  expect(await rowsOf("select datname from pg_database where datname ~ 'reproduction' union select rolname from pg_roles where rolname = 'reader'")).toEqual([]);
+  expect(await rowsOf("select n, to_regclass('b') as b from a")).toEqual([{ n: 42, b: null }]);
 });
 
 /** The service checks a signed token, and the date. The maintainer has neither the key nor Wavetank. */

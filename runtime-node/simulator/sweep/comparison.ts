@@ -47,6 +47,7 @@ import type { ComparisonOptions } from '../comparison/settings.js';
 import { chooseSteps } from '../comparison/steps.js';
 import { comparisonOf, scenarioOfJob, withoutPrivateValues } from '../comparison/system.js';
 import { partsOfTour, untriedOfTours, visitsOf, warningsOfTours } from '../comparison/tour.js';
+import { unmatchedFailOn, unmatchedIdempotent } from '../comparison/unmatched.js';
 import type { Difference } from './changes/git.js';
 import { selectRoutes } from './changes/routes.js';
 import type { Finding, OnWarning } from './failure-files.js';
@@ -275,13 +276,14 @@ class Comparison {
         ],
         warnings: [
           ...warningsOfTours(tours),
+...(unsent.length === 0 ? unmatchedIdempotent(this.options.idempotent, visits) : []),
           ...(watched === undefined && tours.length > 0
             ? [
                 `slow background jobs take no part, because the idle service could not be watched: ${problemOf(idle[0] as Ran)}`,
               ]
             : []),
         ],
-        problems,
+        problems: problems.length > 0 ? problems : unmatchedFailOn(this.options.failOn, [...sent, ...routes]),
         batches: {},
       },
     };

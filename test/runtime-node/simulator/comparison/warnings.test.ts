@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { check, redis } from '../../../../runtime-node/processes/index.js';
+import { check, httpService, redis } from '../../../../runtime-node/processes/index.js';
 import { MAX_WARNING_FILES, saveWarnings } from '../../../../runtime-node/simulator/sweep/warning-files.js';
 import { comparisonLines } from '../../../../sim/comparison/summary.js';
 import { failureText } from '../../../../sim/story/report-text.js';
@@ -45,6 +45,35 @@ it.each<[Partial<Service>, string[], boolean]>([
   const { keys, report } = await compare(await systemOf(folder, { ...SERVICE, ...options }));
 
   expect([keys, comparisonLines(report.comparison).join().includes('warning')]).toEqual([failures, warns]);
+});
+
+const api = httpService({ answers: { '*': {} }, faults: [] });
+
+it('an entry that matches nothing is named', async () => {
+  const code = "serve({ 'POST /a': () => fetch('http://api/drop', { method: 'POST' }) });";
+  const clients = {
+    failOn: ['deadlock', 'deadlock: POST /a', 'race: POST /a with a job (a.n)', 'deadlock: POST /aa'],
+    idempotent: ['api POST /drop', 'api POST /drops'],
+  };
+
+  const { report } = await compare(await systemOf(folder, { ...SERVICE, hosts: { api }, code, clients }));
+
+  expect(report.comparison).toMatchObject({
+    problems: [expect.stringMatching(/"deadlock: POST .aa".*mean "POST .a"/)],
+    warnings: [expect.stringMatching(/"api POST .drops".*mean "api POST .drop"/)],
+  });
+});
+
+it.each([
+  ['throws', "setImmediate(() => { throw new Error('down'); })"],
+  ['is not simulated', "(await import('node:child_process')).execSync('alert')"],
+])('code that only a failed call reaches, and that %s, fails no strict system', async (_, handler) => {
+  const code = `serve({ async 'POST /a'() { if (!(await fetch('http://api/a', { method: 'PUT' })).ok) ${handler}; } });`;
+
+  const { keys, report } = await compare(await systemOf(folder, { ...SERVICE, hosts: { api }, code, clients: { strict: true } }));
+
+  expect(keys).toEqual([]);
+  expect(report.comparison?.batches).toMatchObject({ 0: { problems: [], faults: 4 } });
 });
 
 it('the files of warnings have a bound, and one that cannot be written does no harm', () => {

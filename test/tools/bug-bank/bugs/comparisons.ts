@@ -253,6 +253,8 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     ),
   ],
   'test/runtime-node/simulator/comparison/warnings.test.ts': [
+bug("failed-call-ends-run","an unsimulated call after a 503 fails a released system",edit("runtime-node/simulator/comparison/steering.ts","hasNoEffect && seen.sent.kind === 'call'","false")),
+bug("misspelt-fail-on","a misspelt route in failOn is ignored",edit("runtime-node/simulator/comparison/unmatched.ts","if (place === undefined)","if (place !== \"\")")),
     bug(
       'warning-passes-scenario',
       'the scenario of a warning passes',
