@@ -35,7 +35,11 @@ async function rowsOf(sql: string) {
 }
 
 afterEach(async () => {
-  expect(await rowsOf("select datname from pg_database where datname ~ 'reproduction' union select rolname from pg_roles where rolname = 'reader'")).toEqual([]);
+  expect(
+    await rowsOf(
+      "select datname from pg_database where datname ~ 'reproduction' union select rolname from pg_roles where rolname = 'reader'",
+    ),
+  ).toEqual([]);
   expect(await rowsOf("select n, to_regclass('b') as b from a")).toEqual([{ n: 42, b: null }]);
 });
 

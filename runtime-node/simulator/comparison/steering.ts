@@ -167,10 +167,10 @@ export class Steering {
     const request = this.#send(ready, 0);
     let isReached = false;
     let release: (() => void) | undefined;
-const hasNoEffect = fault === 'lost statement' || fault === 'error';
+    const hasNoEffect = fault === 'lost statement' || fault === 'error';
     this.#once(at, request, hasNoEffect ? 'sent' : 'answered', (seen) => {
       isReached = true;
-service.isExploring ||= hasNoEffect && seen.sent.kind === 'call';
+      service.isExploring ||= hasNoEffect && seen.sent.kind === 'call';
       if (fault === 'kill') service.kill(seen.client);
       else if (fault === 'error') release = refuseCalls(service, seen);
       else if (fault === 'late answer') release = delay(service, seen, LATE_ANSWER_MS);

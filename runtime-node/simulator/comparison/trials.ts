@@ -104,7 +104,8 @@ export class Trials {
         return notMade('it needs an answer that no earlier request has got');
       yield* service.restore(position.state, trial.start.ids ?? 'marked');
       service.periodMs = trial.periodMs ?? 0;
-      service.isExploring = trial.periodMs !== undefined || trial.calls.some(({ as, sibling }) => (as ?? sibling) !== undefined);
+      service.isExploring =
+        trial.periodMs !== undefined || trial.calls.some(({ as, sibling }) => (as ?? sibling) !== undefined);
       if (isSlow) service.traffic.listen('answered', (seen) => void delay(service, seen, SLOW_MS));
       return yield* this.#observe(
         trial,

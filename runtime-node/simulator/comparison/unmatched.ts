@@ -20,13 +20,18 @@ export function unmatchedFailOn(failOn: readonly string[], routes: readonly stri
   });
 }
 
-export function unmatchedIdempotent(idempotent: readonly string[], visits: readonly Visit[]): readonly string[] {
+export function unmatchedIdempotent(
+  idempotent: readonly string[],
+  visits: readonly Visit[],
+): readonly string[] {
   const called = visits
     .flatMap(({ outcome }) => outcome.statements)
     .flatMap(({ kind, shape }) => (kind === 'call' ? shape : []));
   return idempotent
     .filter((entry) => !called.includes(entry))
-    .map((entry) => `"${entry}" in \`idempotent\` matches no call without faults. ${adviceFor(entry, called)}`);
+    .map(
+      (entry) => `"${entry}" in \`idempotent\` matches no call without faults. ${adviceFor(entry, called)}`,
+    );
 }
 
 function adviceFor(written: string, names: readonly string[]): string {

@@ -276,7 +276,7 @@ class Comparison {
         ],
         warnings: [
           ...warningsOfTours(tours),
-...(unsent.length === 0 ? unmatchedIdempotent(this.options.idempotent, visits) : []),
+          ...(unsent.length === 0 ? unmatchedIdempotent(this.options.idempotent, visits) : []),
           ...(watched === undefined && tours.length > 0
             ? [
                 `slow background jobs take no part, because the idle service could not be watched: ${problemOf(idle[0] as Ran)}`,

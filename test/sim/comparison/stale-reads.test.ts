@@ -5,7 +5,10 @@ import { staleReadsOf } from '../../../sim/comparison/stale-reads.js';
 /** Both requests read `login` and `user`. Only the answer to `user` varies. */
 const outcomeOf = (secondStatus: number, digest: number) => ({
   answers: [{ status: 200 }, { status: secondStatus }],
-  statements: [0, 1].flatMap((call) => [{ call, shape: 'login', digest: 0 }, { call, shape: 'user', digest }]),
+  statements: [0, 1].flatMap((call) => [
+    { call, shape: 'login', digest: 0 },
+    { call, shape: 'user', digest },
+  ]),
 });
 
 it.each([
@@ -15,7 +18,10 @@ it.each([
   const failing = {
     trial: { type: 'overlap' },
     outcome: outcomeOf(200, 1),
-    references: [{ name: 'A then B', outcome: outcomeOf(status, 2) }, { name: 'B then A', outcome: outcomeOf(200, 2) }],
+    references: [
+      { name: 'A then B', outcome: outcomeOf(status, 2) },
+      { name: 'B then A', outcome: outcomeOf(200, 2) },
+    ],
   };
 
   expect(staleReadsOf(failing as unknown as Failing)).toEqual(stale);

@@ -98,9 +98,9 @@ export function withoutMatches(text: string, pattern: RegExp): string {
   let at = 0;
   for (const { 0: match, index } of text.matchAll(pattern)) {
     while (at < index) {
-      TOKEN.lastIndex = at;
-      const token = TOKEN.exec(text)?.[0] ?? '';
-      at = /^\s/.test(token) ? Math.min(index, at + token.length) : endOf(text, token, at + token.length);
+      const token = tokenAt(text, at);
+      at += token.text.length;
+      if (token.type === 'space') at = Math.min(index, at);
     }
     if (at > index) continue;
     kept += text.slice(copied, index);

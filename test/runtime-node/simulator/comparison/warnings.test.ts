@@ -70,7 +70,9 @@ it.each([
 ])('code that only a failed call reaches, and that %s, fails no strict system', async (_, handler) => {
   const code = `serve({ async 'POST /a'() { if (!(await fetch('http://api/a', { method: 'PUT' })).ok) ${handler}; } });`;
 
-  const { keys, report } = await compare(await systemOf(folder, { ...SERVICE, hosts: { api }, code, clients: { strict: true } }));
+  const { keys, report } = await compare(
+    await systemOf(folder, { ...SERVICE, hosts: { api }, code, clients: { strict: true } }),
+  );
 
   expect(keys).toEqual([]);
   expect(report.comparison?.batches).toMatchObject({ 0: { problems: [], faults: 4 } });

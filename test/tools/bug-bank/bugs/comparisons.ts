@@ -253,8 +253,20 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     ),
   ],
   'test/runtime-node/simulator/comparison/warnings.test.ts': [
-bug("failed-call-ends-run","an unsimulated call after a 503 fails a released system",edit("runtime-node/simulator/comparison/steering.ts","hasNoEffect && seen.sent.kind === 'call'","false")),
-bug("misspelt-fail-on","a misspelt route in failOn is ignored",edit("runtime-node/simulator/comparison/unmatched.ts","if (place === undefined)","if (place !== \"\")")),
+    bug(
+      'failed-call-ends-run',
+      'an unsimulated call after a 503 fails a released system',
+      edit(
+        'runtime-node/simulator/comparison/steering.ts',
+        "hasNoEffect && seen.sent.kind === 'call'",
+        'false',
+      ),
+    ),
+    bug(
+      'misspelt-fail-on',
+      'a misspelt route in failOn is ignored',
+      edit('runtime-node/simulator/comparison/unmatched.ts', 'if (place === undefined)', 'if (place !== "")'),
+    ),
     bug(
       'warning-passes-scenario',
       'the scenario of a warning passes',
@@ -357,6 +369,10 @@ bug("misspelt-fail-on","a misspelt route in failOn is ignored",edit("runtime-nod
     ),
   ],
   'test/sim/comparison/stale-reads.test.ts': [
-bug("wrong-reader-blamed","the remedy names a read of the request whose result no order changes",edit("sim/comparison/stale-reads.ts","isMisled || !hasMisled","true")),
-],
+    bug(
+      'wrong-reader-blamed',
+      'the remedy names a read of the request whose result no order changes',
+      edit('sim/comparison/stale-reads.ts', 'isMisled || !hasMisled', 'true'),
+    ),
+  ],
 };
