@@ -195,10 +195,15 @@ export function checkPreVoteChangesNothing(
   // Any turn of a group may give up a copy of the state that has stalled, and then drops its chunks.
   if (before.receiving.some((one) => one.term === COPY_TERM && !state.receiving.includes(one))) return;
   // Any turn may evict values and pages to the disk: a thread's memory budget can shrink, and a storm can force packing.
-  const isEviction = ({ changes }: Persist<Stored>): boolean =>
+  // And any message of a member may bring a new cluster version.
+  const isUnrelated = ({ changes }: Persist<Stored>): boolean =>
     changes.length > 0 &&
-    changes.every((change) => change.type === 'Put' && change.key.startsWith(COLD_PREFIX));
-  if (effects.some((effect) => effect.type === 'Persist' && !isEviction(effect))) {
+    changes.every(
+      (change) =>
+        change.type === 'Put' &&
+        (change.key.startsWith(COLD_PREFIX) || change.value.type === 'ClusterVersion'),
+    );
+  if (effects.some((effect) => effect.type === 'Persist' && !isUnrelated(effect))) {
     throw new PropertyBroken(
       'a pre-vote changes nothing',
       `node ${node} wrote to its disk when asked for one`,

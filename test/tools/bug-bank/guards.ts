@@ -151,6 +151,11 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'a pre-vote changes nothing',
   },
   {
+    scenario: 'version-at-pre-vote',
+    mistakes: ['check-forbids-version-at-pre-vote'],
+    breaks: 'a pre-vote changes nothing',
+  },
+  {
     scenario: 'new-member-with-full-heap',
     mistakes: ['new-member-forgets-full-heap'],
     breaks: 'no new data in a full heap',

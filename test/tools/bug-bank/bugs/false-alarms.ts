@@ -82,6 +82,11 @@ export const FALSE_ALARMS: readonly Bug[] = [
     edit('sim/store/check/effect-rules.ts', '!state.receiving.includes(one)', 'false'),
   ),
   falseAlarm(
+    'check-forbids-version-at-pre-vote',
+    'a node may not learn of a finalized upgrade from a pre-vote request',
+    edit('sim/store/check/effect-rules.ts', "change.value.type === 'ClusterVersion'", 'false'),
+  ),
+  falseAlarm(
     'check-forgets-pause-of-worker',
     'a leader that has left a stalled thread is expected to step down before its next heartbeat',
     edit('sim/store/check/node-rules.ts', 'run.earlierPauses.get(id)', 'undefined'),
