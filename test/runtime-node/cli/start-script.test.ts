@@ -4,7 +4,7 @@ import { readStart } from '../../../runtime-node/cli/sim/init/start-script.js';
 
 it.each([
   ['node my\\ app.js>log # starts it', { entry: 'my app.js', argv: [] }],
-  ['tsc -w & (cd api\nnode .\\bin\\www)', { entry: '.\\bin\\www', leftOut: ['tsc -w', 'cd api'] }],
+  ['tsc -w & (cd api\nnode .\\bin\\www)', { cwd: 'api', entry: './api/.\\bin\\www', leftOut: ['tsc -w'] }],
   ['A=$(git log | head) B=${C}d node a.js $E', { env: { A: '$(git log | head)', B: '${C}d' }, argv: ['$E'] }],
   ['node "a.js', { entry: undefined, leftOut: ['node "a.js'] }],
 ])('the script %j is split as a shell splits it', (script, expected) => {
