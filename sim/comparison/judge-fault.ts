@@ -37,9 +37,20 @@ export function judgeFault(
 ): Verdict | undefined {
   const request = interruptedOf(outcome, references, rules);
   if (request === undefined) return undefined;
+  if (trial.fault === 'failed write') return judgeFailedWrite(trial, request);
   const verdict = judgeData(trial, request) ?? judgeStatus(request);
   const call = failedCallOf(trial, outcome);
   return call === undefined ? verdict : judgeFailedCall(call, request, verdict);
+}
+
+/** A broken connection shows all other results of a failed write. */
+function judgeFailedWrite(trial: Trial, request: Interrupted): Verdict | undefined {
+  const verdict = judgeData({ ...trial, fault: 'lost statement' }, request);
+  const text =
+    'a write fails inside a transaction, but the request is answered with success, and its work is not stored';
+  return verdict?.property === 'answered but not done'
+    ? { ...verdict, property: 'swallowed error', text }
+    : undefined;
 }
 
 function judgeStatus({ first: { status }, once }: Interrupted): Verdict | undefined {

@@ -2,7 +2,16 @@
 
 import { judgeHandedOut } from './handed-out.js';
 import type { Outcome } from './outcome.js';
-import { answersOf, differingColumns, differingTables, surplus, viewOf, without, type View } from './rows.js';
+import {
+  answersOf,
+  differingColumns,
+  differingTables,
+  surplus,
+  updatedColumns,
+  viewOf,
+  without,
+  type View,
+} from './rows.js';
 import { isAlert, isLog, sideNames } from './side-data.js';
 import {
   lasting,
@@ -40,7 +49,8 @@ export function judgeRace(
   const ofOthers = isAccepted
     ? (judgeExpiring(outcome, references, rules) ?? judgeHandedOut(outcome, orders, rules))
     : undefined;
-  if (fitting.some(matches)) return ofOthers ?? ofError;
+  if (fitting.some(matches))
+    return ofOthers ?? ofError ?? (isAccepted ? judgeUndone(outcome, orders) : undefined);
   if (orders.some(matches)) {
     if (!isAccepted)
       return ofError ?? warning('refused but done', 'a request is refused, although its work is stored');
@@ -130,6 +140,24 @@ export function judgeRace(
     .flatMap((each) => limitOf(own, view(each.outcome)) ?? [])
     .sort((a, b) => a.columns.length - b.columns.length);
   return { level: 'fails', property: 'race', tables, isOfKeys, ...(limited && { limited }) };
+}
+
+/** Warns if each order changes a key with an expiry, but the overlap leaves its old value, as when a session is written back. */
+function judgeUndone({ changes }: Outcome, orders: readonly Reference[]): Verdict | undefined {
+  const updates = ({ outcome }: Reference, table: string): boolean => {
+    const change = outcome.changes[table];
+    return change?.kind === 'expiring keys' && updatedColumns(change) !== undefined;
+  };
+  const tables = Object.keys(orders[0]?.outcome.changes ?? {}).filter(
+    (table) => !(table in changes) && orders.every((each) => updates(each, table)),
+  );
+  return tables.length === 0
+    ? undefined
+    : warning(
+        'undone write',
+        `each order changes ${tables.join(', ')}, but the overlap leaves the old value`,
+        tables,
+      );
 }
 
 /** Warns of an error that no serial order has. */

@@ -233,11 +233,20 @@ function* faultsOf(setting: Setting, calls: readonly Call[]): Asking<TrialList> 
           all.filter(({ kind }) => kind === 'call'),
         ),
       ),
+      ...trials('failed write', firstWritesInTransactions(pointsOf(outcome.statements))),
       // The kills come last, because they also destroy the login sessions in the service's memory.
       ...trials('kill', inTime.filter(({ commits }) => commits).slice(0, hasKey ? undefined : -1)),
     ],
     isCut: all.filter(({ at }) => at.nth === 1).length > MAX_POINTS,
   };
+}
+
+/** After an error that the service ignores, COMMIT rolls back without an error. A broken connection would let it fail. */
+function firstWritesInTransactions(points: readonly Point[]): readonly Point[] {
+  const writes = points.filter(({ targets, when }) => targets !== undefined && when === 'in time');
+  return writes.filter(
+    (point) => !point.commits && point === writes.find(({ targets }) => targets?.[0] === point.targets?.[0]),
+  );
 }
 
 function* jobFaultsOf(experiment: Screened): Asking<TrialList> {

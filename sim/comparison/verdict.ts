@@ -53,6 +53,8 @@ export const WARNINGS = [
   'lost job',
   'failed call',
   'fault as refusal',
+  'undone write',
+  'swallowed error',
   ...LIKELY_BUGS,
 ] as const;
 

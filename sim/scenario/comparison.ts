@@ -73,7 +73,10 @@ export interface StatementName {
   readonly of?: 'job';
 }
 
-/** With `error`, an outside service answers 503. With `stall`, a job stands still for longer than any lease. */
+/**
+ * With `error`, an outside service answers 503. With `stall`, a job stands still for longer than any lease. With `failed write`,
+ * Postgres cancels a statement, and its connection stays open.
+ */
 export const TRIAL_FAULTS = [
   'lost statement',
   'lost answer',
@@ -81,6 +84,7 @@ export const TRIAL_FAULTS = [
   'kill',
   'error',
   'stall',
+  'failed write',
 ] as const;
 export type TrialFault = (typeof TRIAL_FAULTS)[number];
 

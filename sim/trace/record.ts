@@ -22,8 +22,8 @@ import type { Failure } from '../world/world.js';
  * - 8: a session fault at a commit also hits a write whose command tag is `SELECT`. The `comparison` of a scenario
  *   may name statements of jobs, a second hold and more start states. The lines are as in format 7.
  * - 9: a scenario of the store may have tiny limits, side clients and entities. A `comparison` may have a warning, a
- *   sibling row, its wrong tables and stale reads, and the faults `error` and `stall`. A `Squall` may have a `chain`.
- *   The lines are as in format 8.
+ *   sibling row, its wrong tables and stale reads, and the faults `error`, `stall` and `failed write`.
+ *   A `Squall` may have a `chain`. The lines are as in format 8.
  *
  * `stored-faults.ts` and `stored-requests.ts` read the earlier forms of faults and requests.
  */

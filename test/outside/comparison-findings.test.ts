@@ -106,6 +106,55 @@ it.each([
   expect(found.includes('fails half done')).toBe(fails);
 });
 
+it.each([
+  ['ignores it', '.catch(() => {})', ['warning swallowed error']],
+  ['goes back to a savepoint', ".catch(() => q('rollback to s'))", []],
+  ['passes it on', '', []],
+])('a write in a transaction has an error, and the service %s', async (_, handling, findings) => {
+  const code = `serve({ 'POST /a': () => tx(async (q) => {
+    await q('update a set n = n + 1'); await q('savepoint s'); await q('insert into b default values')${handling}; }) });`;
+
+  expect((await compared(code, { clients: { strict: true } })).found).toEqual(findings);
+});
+
+it.each([
+  ["'SET', key, old, 'EX'", ['warning undone write']],
+  ["'EXPIRE', key", []],
+])('a read renews its session with %s', async (renewal, findings) => {
+  const code = `${ASK} const session = (work) => async ({ authorization: key }) => work(key, (await ask('GET', key)) || (await Promise.reject(401)));
+    serve({ async 'POST /login'() { const key = 's:' + crypto.randomUUID(); await ask('SET', key, 'locked', 'EX', 86400); return { key }; },
+      'GET /a': session((key, old) => ask(${renewal}, 86400)), 'POST /b': session((key) => ask('SET', key, 'open', 'EX', 86400)) });`;
+  const headers = { authorization: '{{r1.body.key}}' };
+  const lines = [
+    { name: 'r1', ...post('/login') },
+    { method: 'GET', path: '/a', headers },
+    { ...post('/b'), headers },
+  ];
+
+  const { found } = await compared(code, {
+    hosts: { cache: await redis({ faults: [] }) },
+    lines,
+    clients: { strict: true },
+  });
+
+  expect([...new Set(found)]).toEqual(findings);
+});
+
+it('a request that would succeed without work gets the keys of earlier requests', async () => {
+  const code = `${ASK} serve({ 'POST /a': () => ask('INCR', 'spent:1'),
+    'POST /b': async () => q('update a set n = n + $1', Number(await ask('GETDEL', 'spent:1'))) });`;
+  const lines = [
+    { tables: { a: { add: [{ id: 1, n: 0 }] } } },
+    post('/a'),
+    { tables: {} },
+    { ...post('/b'), status: 200, wrote: ['a'] },
+  ];
+
+  const { found } = await compared(code, { hosts: { db, cache: await redis({ faults: [] }) }, lines });
+
+  expect(found).toContain('warning retry fails');
+});
+
 it('the second key of a command counts', async () => {
   const code = `${ASK} const close = (own, other) => async () => { if ((await ask('SUNION', own, other)) !== '') throw 409; await ask('SADD', own, 1); };
     serve({ 'POST /a': close('a:1', 'b:1'), 'POST /b': close('b:1', 'a:1') });`;

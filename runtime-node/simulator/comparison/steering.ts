@@ -161,7 +161,23 @@ export class Steering {
     while (!isDone() && leftUs() > 0) yield* this.service.until(isDone, leftUs() / 1_000);
   }
 
+  *#failWrite(at: StatementName | undefined, ready: Ready): Script<Observed> {
+    const { service } = this;
+    service.isExploring = true;
+    yield* service.stores.failOnce(at?.shape);
+    const request = this.#send(ready, 0);
+    yield* service.answer(request);
+    yield* service.settle();
+    const isReached = service.traffic.log.some(
+      (seen) => seen.request === request && seen.sent.error !== undefined,
+    );
+    yield* service.stores.failOnce();
+    yield* service.awaitStart();
+    return { isReached };
+  }
+
   *#fault({ at, fault }: Trial, ready: Ready): Script<Observed> {
+    if (fault === 'failed write') return yield* this.#failWrite(at, ready);
     const { service } = this;
     const { traffic, stores } = service;
     const request = this.#send(ready, 0);

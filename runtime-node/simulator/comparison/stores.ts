@@ -236,6 +236,14 @@ export class Stores {
     return names;
   }
 
+  /** Lets the next change of a table that this statement writes fail. Without a statement, it ends that. */
+  *failOnce(shape = ''): Script {
+    const names = mentionsIn(termsOf(shape))
+      .filter(({ use }) => (use ?? 'read') !== 'read')
+      .map(({ name }) => name);
+    for (const each of this.#tables) yield* each.failOnce(names);
+  }
+
   /** The contents of the first Postgres. */
   *contents(): Script<Contents & { readonly ignored: readonly string[] }> {
     const [first] = this.#tables;

@@ -87,13 +87,14 @@ export const DEFINITIONS = `
   union all select pg_get_viewdef(c.oid) from pg_class c join pg_namespace n on n.oid = relnamespace where ${OWN} and relkind in ('v', 'm')
   union all select concat(qual, ' ', with_check) from pg_policies order by 1`;
 
-export const CREATE_JOURNAL = `
+/** @param first runs before each change is noted. */
+const journalSql = (first: string): string => `
   create schema if not exists wavetank;
   create unlogged table if not exists wavetank.journal (relation oid, sign int, line text, json text);
   create or replace function wavetank.note() returns trigger language plpgsql security definer
   ${Object.entries(ROW_TEXT)
     .map(([name, value]) => `set ${name} = '${value}'`)
-    .join(' ')} as $$ begin
+    .join(' ')} as $$ begin${first}
     if tg_op = 'TRUNCATE' then
       execute format('insert into wavetank.journal select %s, -1, (w.*)::text, to_jsonb(w.*) from only %s w', tg_relid, tg_relid::regclass);
     end if;
@@ -101,6 +102,17 @@ export const CREATE_JOURNAL = `
     if tg_op in ('UPDATE', 'INSERT') then insert into wavetank.journal values (tg_relid, 1, new::text, to_jsonb(new)); end if;
     return null;
   end $$`;
+
+export const CREATE_JOURNAL = journalSql('');
+
+/** Lets the next change of a table fail, until `CREATE_JOURNAL` runs again. A sequence counts, because no rollback sets it back. */
+export function failOnceSql(tables: readonly Relation[]): string {
+  const first = `
+    if tg_relid = any('{${tables.map(({ oid }) => oid).join()}}') then
+      if nextval('wavetank.failures') = 1 then raise query_canceled using message = 'canceling statement due to statement timeout'; end if;
+    end if;`;
+  return `create sequence if not exists wavetank.failures; select setval('wavetank.failures', 1, false); ${journalSql(first)}`;
+}
 
 export const TAKE_JOURNAL = `with taken as (delete from wavetank.journal returning *) select * from taken limit ${MAX_CHANGED_ROWS + 1}`;
 

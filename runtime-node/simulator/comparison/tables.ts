@@ -17,6 +17,7 @@ import {
   DEFINITIONS,
   deleteLinesSql,
   deleteRecordedSql,
+  failOnceSql,
   followSql,
   insertLinesSql,
   insertRecordedSql,
@@ -101,6 +102,16 @@ export class Tables {
     const views = relations.filter(({ kind }) => kind === 'v' || kind === 'm');
     [this.#relations, this.opaque] = [relations, [...views.map(({ name }) => name), ...functions]];
     yield* this.#run([CREATE_JOURNAL, ...this.tables.filter(({ kind }) => kind === 'r').map(followSql)]);
+  }
+
+  /** Lets the next change of a table with one of these names fail. No name ends that. */
+  *failOnce(names: readonly string[]): Script {
+    const roots = this.tables.filter(({ name }) => names.includes(name)).map(({ root }) => root);
+    yield* this.#run([
+      roots.length === 0
+        ? CREATE_JOURNAL
+        : failOnceSql(this.tables.filter(({ root }) => roots.includes(root))),
+    ]);
   }
 
   /** Loads recorded rows without installing the journal. Runs that do not track changes use this in place of `open`. */

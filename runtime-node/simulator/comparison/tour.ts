@@ -100,7 +100,7 @@ function* walkBestWay(trials: Trials, steps: readonly RequestStep[]): Script<rea
     visits.filter((visit) => !replays(visit) && shouldSucceed(visit.step)).length;
   const direct = yield* walk(trials, steps);
   const from = steps[0]?.number ?? 0;
-  if (misses(direct) === 0 || steps.every((step) => step.from === from)) return direct;
+  if (misses(direct) + withoutWork(direct) === 0 || steps.every((step) => step.from === from)) return direct;
   const linked = yield* walk(
     trials,
     steps.map(({ tables, ...step }) => ({
@@ -109,8 +109,20 @@ function* walkBestWay(trials: Trials, steps: readonly RequestStep[]): Script<rea
       ...(step.number === from && tables && { tables }),
     })),
   );
-  if (misses(linked) < misses(direct)) return linked;
+  if ((misses(linked) - misses(direct) || withoutWork(linked) - withoutWork(direct)) < 0) return linked;
   return trials.service.options.isBrief === true ? direct : yield* walk(trials, steps);
+}
+
+/** Counts the requests that change no row, unlike in the recording, and use keys that an earlier request has written. */
+function withoutWork(visits: readonly Visit[]): number {
+  return visits.filter(({ step, outcome: { changes, statements } }, place) => {
+    const { wrote = false } = (step.recorded as StepRequest | undefined) ?? {};
+    if (wrote === false || Object.values(changes).some(({ kind }) => kind === 'table')) return false;
+    const earlier = visits.slice(0, place).flatMap(({ outcome }) => footprintOf(outcome).writes);
+    return statements.some(
+      ({ kind, tables }) => kind === 'command' && tables.some((table) => earlier.includes(table)),
+    );
+  }).length;
 }
 
 function* walk(trials: Trials, given: readonly RequestStep[]): Script<readonly Visit[]> {

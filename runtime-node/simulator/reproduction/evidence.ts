@@ -82,6 +82,7 @@ function whyNotCovered({ property, tables, trial }: Suspect, serial: Outcome): s
   const kinds = serial.statements.flatMap(({ kind, when }) => (when === 'background' ? [] : kind));
   if (at?.of === 'job' || periodMs !== undefined)
     return 'it needs a background job to be held or interrupted';
+  if (trial.fault === 'failed write') return 'it needs Postgres to cancel a statement';
   if (kinds.includes('command')) return 'its requests use Valkey or Redis';
   if (kinds.includes('mail')) return 'its requests send mail over SMTP';
   if (reads !== undefined) return "it is about a cache in the service's memory";

@@ -66,6 +66,8 @@ export interface HttpClientsOptions {
    * Overlaps give `deadlock`, `error in overlap`, `both succeed`, `refused but done`, `mixed orders` and `random rows`. Faults
    * give `half done until retry`, `retry fails`, `ignored write` and `lost job`. Both give `side data` and `wrong for a while`.
    * `failed call` is wrong data after an outside call has failed, and `fault as refusal` a status from 400 to 499 after a fault.
+   * With `undone write`, an overlap sets a Valkey key with an expiry back. With `swallowed error`, a write fails inside a
+   * transaction, and the request succeeds without its work.
    *
    * `init` lists three. With `forgotten call`, a request ignores a failed call and erases the value that it has sent. With
    * `overtaken job`, a job outlives its lease and doubles rows. With `torn rows`, mixed orders leave whole rows missing or extra.

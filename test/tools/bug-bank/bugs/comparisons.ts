@@ -275,6 +275,21 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/outside/comparison-findings.test.ts': [
     bug(
+      'write-never-fails',
+      'no write fails on an open connection',
+      edit('sim/comparison/trial-list.ts', '!point.commits &&', 'false &&'),
+    ),
+    bug(
+      'undone-write-silent',
+      'a session that is set back gives no finding',
+      edit('sim/comparison/judge-race.ts', 'judgeUndone(outcome, orders)', 'undefined'),
+    ),
+    bug(
+      'keys-of-earlier-requests-lost',
+      'a request is tried without the keys that it works on',
+      edit('runtime-node/simulator/comparison/tour.ts', 'wrote === false ||', 'true ||'),
+    ),
+    bug(
       'any-read-is-stale',
       'the remedy names a read that no order changes',
       edit('sim/story/remedies.ts', ' && isStale(read)', ''),
