@@ -1,11 +1,9 @@
 /** Scripts run on the nodes, each as one transaction. */
 
-import { blake3 } from '@noble/hashes/blake3.js';
-import { bytesToHex } from '@noble/hashes/utils.js';
-
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import { ScriptCode } from '../../core/script/effects.js';
 import type { TransactionPriority } from '../../core/transactions/calls.js';
+import { blake3, bytesToHex } from '../libraries/blake3.js';
 import type { CallOptions } from './call-options.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
 import type { ClientPort, RunScriptRequest, Settled } from './port.js';

@@ -37,8 +37,7 @@ await build({
     ),
   ),
   platform: 'node',
-  // Libraries stay in their packages, but for the one that has no CommonJS form.
-  external: (id) => /^[@a-z](?!:)/i.test(id) && !id.startsWith('@noble/hashes'),
+  external: /^[@a-z](?!:)/i,
   plugins: [keepPlaces],
   output: {
     dir: TARGET,
@@ -48,6 +47,8 @@ await build({
     chunkFileNames: 'part-[name].cjs',
     dynamicImportInCjs: false,
     comments: { legal: true, annotation: false, jsdoc: false },
+    // Short local names save a quarter of the size. Lines and the names of functions stay, so stack traces are readable.
+    minify: { compress: false, mangle: { keepNames: true }, codegen: { removeWhitespace: false } },
     // In Jest's context each access to a global is a call into Node.
     intro:
       'var { Array, DataView, Int32Array, JSON, Map, Math, Number, Object, Reflect, Set, String, Symbol, Uint8Array } = globalThis;',

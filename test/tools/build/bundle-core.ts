@@ -12,7 +12,8 @@ import { asciiOnly } from './ascii-only.js';
 
 const ROOT = join(import.meta.dirname, '../../../..');
 const FOLDERS = ['core', 'sim'];
-const LIBRARY = /^[@a-z](?!:)/i;
+/** We use a fiftieth of the library of hashes, so it is bundled. `libraries/blake3.ts` brings its licence into the package. */
+const LIBRARY = /^(?!@noble\/hashes)[@a-z](?!:)/i;
 
 /**
  * A module goes into the bundle of the first user that imports it, directly or not. So a client does not load the whole core, and a
