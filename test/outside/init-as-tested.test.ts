@@ -137,6 +137,33 @@ it('the service gets the schema, the role, the variables and the prefix, and no 
   ).toMatch(/^broken +race/m);
 });
 
+it('a service that would make default rows at its start gets those of the tests', async () => {
+  await sql('postgres', 'create database of_defaults');
+  await sql(
+    'of_defaults',
+    `create table wallets as select 9 as cents; create table shops as select 'of-the-test' as name;
+    create table people as select 'only-read' as name`,
+  );
+  const cwd = projectOf(`'/pay': async (q) => { ${RACE} }`, {
+    'server.js': `const app = require('./app.cjs'); const pool = app.connect();
+      pool.query('select from shops left join people on true')
+        .then(({ rowCount }) => rowCount || pool.query("insert into shops values ('default')"))
+        .then(() => app.build(pool).listen(3000));`,
+    'test.js': `const app = require('./app.cjs'); const pool = app.connect();
+      require('./send.cjs')(app.build(pool), ['/pay']).finally(() => pool.end());`,
+  });
+
+  const report = await wavetank(
+    cwd,
+    'init',
+    '--test-command',
+    `STORE=${urlOf('postgres', 'of_defaults')} node test.js`,
+  );
+
+  expect(report).toContain('copied the rows of shops with');
+  expect(readFileSync(join(cwd, 'wavetank.schema.sql'), 'utf8')).toContain('of-the-test');
+});
+
 it('the tables of a job without a turn are copied, and foreign keys keep their order', async () => {
   await sql('postgres', 'create database of_jobs');
   await sql(

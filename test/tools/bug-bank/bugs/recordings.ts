@@ -418,6 +418,11 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/outside/init-as-tested.test.ts': [
     bug(
+      'default-rows-stay',
+      'a service starts with default rows that the tests never had',
+      edit('runtime-node/cli/sim/init/trial/trial.ts', '? filled : []', '? [] : []'),
+    ),
+    bug(
       'text-of-dump-cut',
       'a line inside a string is left out of the dump',
       edit('runtime-node/simulator/databases/postgres/sql-script.ts', 'at > index', 'false'),

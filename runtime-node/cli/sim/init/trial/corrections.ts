@@ -68,6 +68,7 @@ export function correctionsOf(round: Round): readonly Correction[] {
           useRealRedis,
           findPort,
           addStartRows,
+          replaceDefaultRows,
           makeTables,
           giveVariables,
           hideOwnVariables,
@@ -180,6 +181,20 @@ function* addStartRows({ guess, evidence }: Round): Iterable<Correction> {
       guess: { ...guess, schema: { ...schema, startTables } },
       text: `copied the rows of ${added.join(', ')} with the schema, because it reads them beside its requests`,
       holds: (next) => isBetter(next, evidence) || (!works(evidence) && more(next, startTables).length > 0),
+    };
+}
+
+/** A service that fills empty tables at its start may keep those rows in memory, where they contradict the recorded ones. */
+function* replaceDefaultRows({ guess, evidence }: Round): Iterable<Correction> {
+  const { schema } = guess;
+  if (schema.type !== 'recorded' || !works(evidence)) return;
+  const added = (evidence.filledTables ?? []).filter((key) => !schema.startTables.includes(key));
+  if (added.length > 0)
+    yield {
+      guess: { ...guess, schema: { ...schema, startTables: [...schema.startTables, ...added] } },
+      text: `copied the rows of ${added.join(', ')} with the schema, because its start would make others`,
+      holds: (next) =>
+        !isBetter(evidence, next) && added.some((key) => next.filledTables?.includes(key) !== true),
     };
 }
 

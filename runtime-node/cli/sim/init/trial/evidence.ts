@@ -62,6 +62,10 @@ export interface Evidence {
   readonly queries?: Readonly<Record<'atStart' | 'later', readonly string[]>>;
   /** The tables that had rows in the tests, and that these queries found empty. */
   readonly startTables?: readonly string[];
+  /** The distinct inserts of the service's start, without their values. */
+  readonly startInserts?: readonly string[];
+  /** The tables that had rows in the tests, and that the start has filled after it found one of them empty. */
+  readonly filledTables?: readonly string[];
   /** The catalog and settings of the simulated Postgres, and how they differ from those of the tests. */
   readonly outline?: Readonly<Record<string, string>>;
   readonly differences?: readonly string[];

@@ -39,6 +39,7 @@ const MAX_SIGHTINGS = 100;
 const MAX_QUERIES = 2_000;
 /** Matches the query in a statement, such as the end of `insert … select`. */
 const QUERY = /select\b.*/is;
+const INSERT = /insert\s+into\s[^(]+/i;
 /** Node prints the fields of an error in this way, after its message. */
 const FIELD = /^ +\w+: '/;
 
@@ -182,7 +183,11 @@ export class Recorder {
 
   #hearQueries({ parts }: Statement): void {
     const when = this.#isReplaying ? 'later' : 'atStart';
-    for (const shape of parts.flatMap(({ sql = '' }) => QUERY.exec(withoutValues(sql))?.[0] ?? [])) {
+    const shapes = parts.map(({ sql = '' }) => withoutValues(sql));
+    if (when === 'atStart')
+      for (const insert of shapes.flatMap((sql) => INSERT.exec(sql)?.[0] ?? []))
+        this.#add({ startInserts: withNew(this.evidence.startInserts ?? [], insert) });
+    for (const shape of shapes.flatMap((sql) => QUERY.exec(sql)?.[0] ?? [])) {
       const { queries = { atStart: [], later: [] } } = this.evidence;
       if (queries[when].length < MAX_QUERIES && !queries[when].includes(shape))
         this.#add({ queries: { ...queries, [when]: [...queries[when], shape] } });

@@ -45,11 +45,14 @@ export async function makeTrial(
     const readBy = (queries: readonly string[]): readonly string[] =>
       requests?.schema?.tablesWithRows(queries) ?? [];
     const unrecorded = readBy(later).filter((key) => requests?.rowCounts?.has(key) !== true);
+    const read = readBy(atStart);
+    const filled = readBy(evidence.startInserts ?? []);
     const differences = evidence.outline && requests?.schema?.differences(evidence.outline);
     return {
       ...evidence,
       ...(differences && { differences }),
-      startTables: [...new Set([...readBy(atStart), ...unrecorded])],
+      startTables: [...new Set([...read, ...unrecorded])],
+      filledTables: filled.some((key) => read.includes(key)) ? filled : [],
     };
   }
 
