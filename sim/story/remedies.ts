@@ -59,7 +59,11 @@ function writeOf({ accesses, sql }: Action): Pick<Access, 'name' | 'where' | 'ro
   return target && { name: target.name, where: {} };
 }
 
-const inSql = (name: string): string => (/^[a-z_][a-z\d_]*$/.test(name) ? name : `"${name}"`);
+/** A name such as `order` needs its quotes, so it keeps those that the statement has. */
+function inSql(name: string, { sql }: Action): string {
+  const quoted = `"${name.replaceAll('"', '""')}"`;
+  return /^[a-z_][a-z\d_]*$/.test(name) && sql?.shape.includes(quoted) !== true ? name : quoted;
+}
 
 /** A task reads rows, another changes them, and the first then writes. */
 function staleRead({ tasks, task, tables, stale, at }: Evidence): ReturnType<Rule> {
@@ -85,7 +89,7 @@ function staleRead({ tasks, task, tables, stale, at }: Evidence): ReturnType<Rul
   const written = write && writeOf(write);
   if (write === undefined || written === undefined) return undefined;
   const [reader, writer] = [read, miss.write].map(({ cause }) => cause?.label ?? 'a job');
-  const table = inSql(missed.name);
+  const table = inSql(missed.name, miss.write);
   const cause = `a stale read: ${reader} reads ${missed.name}${at(read)}, ${writer} changes it, and ${reader} then writes ${written.name}${at(write)}`;
   const state = read.sql?.state;
   const where = read.accesses.find(({ name }) => name === missed.name)?.where ?? {};

@@ -201,6 +201,14 @@ it.each<[string, string[], RegExp]>([
     /A reads a at \S+:27, B changes it, and A then writes a at \S+:28\n.*from a … for update/,
   ],
   [
+    'a table in quotes',
+    [
+      'const [{ n }] = await q(`select n from "a" where id = 1`)',
+      'await q(`update "a" set n = $1 where id = 1`, n + 1)',
+    ],
+    /from "a" … for update/,
+  ],
+  [
     'a duplicate',
     ["if ((await q('select from b')).length === 0)\nawait q('insert into b default values')"],
     /A reads b .*\n.*advisory.*\n.*unique index on b/,
