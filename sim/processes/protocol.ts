@@ -183,7 +183,13 @@ export type StoryNotice =
       readonly origin: Origin;
     }
   /** For the comparison: the user's lines that were on a stack since the last such notice, with and without a request. */
-  | { readonly type: 'Ran'; readonly forRequest: readonly string[]; readonly forJob: readonly string[] }
+  | {
+      readonly type: 'Ran';
+      readonly forRequest: readonly string[];
+      readonly forJob: readonly string[];
+      /** The files outside packages that the program has loaded or read. Empty if there is no new one. */
+      readonly files: readonly string[];
+    }
   /** The origin of the next notice. */
   | { readonly type: 'Cause'; readonly origin: Origin }
   /** A database has named a session. */

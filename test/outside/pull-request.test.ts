@@ -11,6 +11,7 @@ import { MAIN, projectIn } from './project.js';
 vi.setConfig({ testTimeout: 900_000 });
 const folder = useFolder();
 const LINES = ['/a', '/b', '/c'].map((path) => ({ method: 'POST', path }));
+const COMMIT = 'git init -q && git add . && git -c user.name=a -c user.email=a@example.com commit -qm a';
 const SIM = [MAIN, 'sim', '--jobs', '1', '--keep-going'];
 
 /** Without the lock, /a races with /b, but not with itself. /c has an older race. */
@@ -26,9 +27,7 @@ const service = (lock: string) => `serve({
 it('--since tries a changed route with its partners, and puts the finding at its line', () => {
   const { cwd, node, serve, write } = projectIn(folder, LINES);
   serve(service('for update'));
-  execSync('git init -q && git add . && git -c user.name=a -c user.email=a@example.com commit -qm a', {
-    cwd,
-  });
+  execSync(COMMIT, { cwd });
   const since = (revision = 'HEAD') =>
     node([...SIM, '--since', revision, '--sarif', 'out/a.sarif'], { GITHUB_ACTIONS: 'true' });
 
@@ -58,6 +57,27 @@ it('--since tries a changed route with its partners, and puts the finding at its
     status: 2,
     text: expect.stringContaining('cannot compare with "nothing"'),
   });
+});
+
+it('--since skips a document or a test only if the service does not read it', () => {
+  const { cwd, node, serve, write } = projectIn(folder, LINES.slice(0, 1));
+  const files = ['README.md', 'mail.md', 'api.spec.js'];
+  for (const file of files) write(file, '1');
+  serve(`import './api.spec.js'; import { readFileSync } from 'node:fs';
+    serve({ 'POST /a': () => q('update a set n = $1', readFileSync('mail.md', 'utf8')) });`);
+  execSync(COMMIT, { cwd });
+
+  const verdicts = files.map((file) => {
+    write(file, '2');
+    return /no route differs|left out no route, because \S+/.exec(
+      node([...SIM, '--since', 'HEAD']).text,
+    )?.[0];
+  });
+
+  expect(verdicts).toEqual([
+    'no route differs',
+    ...files.slice(1).map((file) => `left out no route, because ${file}`),
+  ]);
 });
 
 it('Ctrl-C prints the findings so far, and a command that resumes', async () => {

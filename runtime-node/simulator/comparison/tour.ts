@@ -23,6 +23,8 @@ export interface Tour {
   readonly visits: readonly Visit[];
   /** The source lines that have run without a request. */
   readonly ofJobs: readonly string[];
+  /** The files that the service has loaded or read. */
+  readonly files: readonly string[];
   /** The tables that no step has used, as `schema.table`. */
   readonly unused: readonly string[];
   /** Recorded tables and columns that the database lacks. */
@@ -82,6 +84,7 @@ export function* makeTour(trials: Trials, steps: readonly RequestStep[]): Script
       step: { ...visit.step, ...(visit.step.tables && { tables: [] }) },
     })),
     ofJobs: [...trials.service.traffic.ran.forJob],
+    files: [...trials.service.traffic.ran.files],
     lacked: [...new Set([...recorded].flatMap((tables) => stores.lackedOf(tables)))],
     unfollowed: yield* stores.unfollowed(),
     unused: yield* stores.unusedBy(touched),

@@ -63,8 +63,8 @@ export class Traffic {
   polls: Polls = new Polls();
   /** The hosts that have sent a statement: the servers and their workers. */
   readonly programs = new Set<number>();
-  /** In the tour: the source lines that the present request has run, and those that have run without a request. */
-  readonly ran = { forRequest: new Set<string>(), forJob: new Set<string>() };
+  /** In the tour: the source lines that the present request has run, those that have run without a request, and the files in use. */
+  readonly ran = { forRequest: new Set<string>(), forJob: new Set<string>(), files: new Set<string>() };
   readonly #flows = new Map<number, Flow>();
   readonly #senders: Senders<Pending>;
   readonly #givenUp = new WeakSet<Flow>();
@@ -100,8 +100,8 @@ export class Traffic {
       if (segment.type === 'Connect' && node !== this.hosts.clients) this.#open(to, segment);
     for (const notice of state.notices) {
       if (notice.type === 'Ran')
-        for (const cause of ['forRequest', 'forJob'] as const)
-          for (const line of notice[cause]) this.ran[cause].add(line);
+        for (const list of ['forRequest', 'forJob', 'files'] as const)
+          for (const each of notice[list]) this.ran[list].add(each);
       if (notice.type !== 'Source') continue;
       const { way, lines } = notice.origin;
       const flow = this.#flows.get(notice.connection);

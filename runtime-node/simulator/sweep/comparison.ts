@@ -227,6 +227,7 @@ class Comparison {
         difference,
         visits,
         tours.flatMap(({ ofJobs }) => ofJobs),
+        tours.flatMap(({ files }) => files),
       );
     const plan = planExperiments(visits, this.options.trials, background.polls, since?.changed);
     const { overBudget, batches } = plan;

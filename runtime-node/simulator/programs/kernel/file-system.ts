@@ -57,6 +57,8 @@ export class FileSystem {
   readonly #stored: StoredFiles;
   /** The base names of the paths whose data may differ from the project's. A full set stands for all names. */
   readonly #ownNames: Set<string>;
+  /** The paths of the project's files that the program has read. */
+  readonly readPaths = new Set<string>();
   #lastNumber: number;
   #growth = 0;
   #told = 0;
@@ -96,12 +98,9 @@ export class FileSystem {
 
   /** The caller must not change the result. */
   read(file: Inode): Buffer {
-    if (
-      file.bytes === undefined &&
-      file.imageSize > 0 &&
-      SECRETS.test(file.id) &&
-      !this.#stored.image.given.has(file.id)
-    ) {
+    const isFirst = file.bytes === undefined && file.imageSize > 0 && !this.#stored.image.given.has(file.id);
+    if (isFirst) this.readPaths.add(file.id);
+    if (isFirst && SECRETS.test(file.id)) {
       const name = posix.relative(this.host.project.cwd, file.id);
       const text = `the program reads the real file ${name}, so its secrets can get into traces and stories. To hide it, give the program the option exclude: ['${name}'].`;
       this.host.notify({ type: 'Warning', text });

@@ -71,6 +71,8 @@ export class Origins implements SocketListener {
     forRequest: new Map<string, NodeJS.CallSite>(),
     forJob: new Map<string, NodeJS.CallSite>(),
   };
+  /** How many loaded and read files those notices have covered. */
+  #toldFiles = 0;
   /** Set while the process handles an input. */
   #input: Context | undefined;
   /** Set while the process handles data from a server. */
@@ -177,13 +179,24 @@ export class Origins implements SocketListener {
   #tellRan(): void {
     const loader = loaders.get(this.#process);
     const { forRequest, forJob } = this.#ran;
-    if (loader === undefined || forRequest.size + forJob.size === 0) return;
+    const {
+      network,
+      files: { readPaths },
+    } = this.#process.kernel;
+    if (loader === undefined || network.causes === undefined || !this.#hasLines) return;
+    const count = loader.loaded.size + readPaths.size;
+    const files =
+      count === this.#toldFiles
+        ? []
+        : [...loader.loaded.keys(), ...readPaths].filter((path) => !NOT_OF_USER.test(path));
+    this.#toldFiles = count;
+    if (forRequest.size + forJob.size + files.length === 0) return;
     const take = (sites: Map<string, NodeJS.CallSite>): readonly string[] => {
       const lines = outside(() => ownFramesOf(loader, [...sites.values()]));
       sites.clear();
       return lines;
     };
-    this.#process.notify({ type: 'Ran', forRequest: take(forRequest), forJob: take(forJob) });
+    this.#process.notify({ type: 'Ran', forRequest: take(forRequest), forJob: take(forJob), files });
   }
 
   /** A stack trace for each promise triples the time of a large start, and a story of the comparison does not show the start. */

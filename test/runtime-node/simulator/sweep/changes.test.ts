@@ -37,10 +37,13 @@ it.each([
   ['app.ts', 'export', /cannot be parsed/],
   ['migration.sql', '1', /no code/],
   ['app.test.ts', '1', /^$/],
+  ['src/api.spec.ts', '1', /outside its functions/],
 ])('a change of %s at %s concerns %s', (path, word, expected) => {
   const files = [{ path, texts: () => [CODE.replace(word, 'old'), CODE] as const }];
 
-  const { changed, unclear } = selectRoutes({ revision: '', files }, VISITS, lines(5));
+  const { changed, unclear } = selectRoutes({ revision: '', files }, VISITS, lines(5), [
+    '/app/dist/api.spec.js',
+  ]);
 
   expect(unclear ?? changed?.join()).toMatch(expected);
 });

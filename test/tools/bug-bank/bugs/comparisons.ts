@@ -275,6 +275,11 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/outside/comparison-findings.test.ts': [
     bug(
+      'remedy-drops-quotes',
+      'a remedy has a reserved word without its quotes',
+      edit('sim/story/remedies.ts', 'sql?.shape.includes(quoted) !== true', 'true'),
+    ),
+    bug(
       'write-never-fails',
       'no write fails on an open connection',
       edit('sim/comparison/trial-list.ts', '!point.commits &&', 'false &&'),
@@ -368,6 +373,11 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     ),
   ],
   'test/runtime-node/simulator/sweep/changes.test.ts': [
+    bug(
+      'used-file-left-out',
+      'a file of the service is skipped for its name',
+      edit('runtime-node/simulator/sweep/changes/routes.ts', '!isUsed', 'true'),
+    ),
     bug(
       'setup-is-route',
       'a change of the set-up concerns only the routes inside it',
