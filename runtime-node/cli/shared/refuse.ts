@@ -20,9 +20,9 @@ export function refuseArguments(command: Command, message: string): never {
 }
 
 /** Like `refuseArguments`, for a caught error. A bug in Wavetank is thrown on, because it is no bad argument. */
-export function refuseCaught(command: Command, error: unknown): never {
+export function refuseCaught(command: Command, error: unknown, prefix = ''): never {
   if (ownFaultIn(error) !== undefined) throw error;
-  return refuseArguments(command, reasonOf(error));
+  return refuseArguments(command, prefix + reasonOf(error));
 }
 
 /** The exit code for a commander error. Commander uses 1 for every mistake, but here 1 means a negative result. */

@@ -17,7 +17,6 @@ import { DEFAULT_RAFT_BOUND, type RaftBound } from '../../../sim/store/models/ra
 import { DEFAULT_TRANSACTION_BOUND } from '../../../sim/store/models/transactions/model.js';
 import { formOf } from '../../../sim/system/form-of.js';
 import { sourceFor } from '../../modules/trace-source.js';
-import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { pc } from '../../support/colours.js';
@@ -505,7 +504,7 @@ function replay(file: string, command: Command): number {
     schedule = parseSchedule(readTextFile(file));
     subject = subjectFrom(schedule.model, schedule.settings);
   } catch (error) {
-    return refuseArguments(command, `cannot read ${file}: ${reasonOf(error)}`);
+    return refuseCaught(command, error, `cannot read ${file}: `);
   }
   return subject.use((model) => {
     const { states, actions, stuck } = follow(model, schedule.steps);

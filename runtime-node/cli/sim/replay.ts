@@ -20,7 +20,6 @@ import { describeInput, describeNode } from '../../../sim/trace/line-text.js';
 import { lastLine, type Timeline } from '../../../sim/trace/timeline.js';
 import { hasChanged, systemFileOf } from '../../modules/trace-source.js';
 import { readRecording } from '../../recorder/files.js';
-import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
 import { packageVersion } from '../../support/version.js';
 import { seconds, wholeNumber } from '../shared/arguments.js';
@@ -336,7 +335,7 @@ function orRefuse<T>(file: string, command: Command, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    return refuseArguments(command, `cannot read ${file}: ${reasonOf(error)}`);
+    return refuseCaught(command, error, `cannot read ${file}: `);
   }
 }
 
