@@ -53,6 +53,9 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     /^(charged once if paid)/,
     "const paid = yield* call(payments.within(6_000), { type: 'charge', order: id, cents });",
     "const charge = { type: 'charge', order: id, cents } as const; let paid; do paid = yield* call(payments.within(800), charge); while (!paid.ok);",
+    12,
+    // With this line, all calls of an order have one key, so the loop is correct.
+    /^ +idempotencyKey: .*\n/m,
   ),
   application(
     'orders/charge-not-voided',
@@ -128,7 +131,14 @@ function published(
 }
 
 /** The applications are correct, so the bug is planted in a copy. */
-function application(name: string, breaks: RegExp, sound: string, planted: string, seeds = 12): PlantedBug {
+function application(
+  name: string,
+  breaks: RegExp,
+  sound: string,
+  planted: string,
+  seeds = 12,
+  removed: RegExp | string = '',
+): PlantedBug {
   const load = (folder: string): Promise<AnySystem> => {
     const file = join(EXAMPLES, 'applications', `${name.split('/')[0]}.ts`);
     const parts = readFileSync(file, 'utf8').split(sound);
@@ -138,7 +148,7 @@ function application(name: string, breaks: RegExp, sound: string, planted: strin
     for (const library of ['zod', 'fast-check'])
       symlinkSync(join(packageFolder(), 'node_modules', library), join(folder, 'node_modules', library));
     writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
-    writeFileSync(join(folder, 'service.ts'), parts.join(planted));
+    writeFileSync(join(folder, 'service.ts'), parts.join(planted).replace(removed, ''));
     const system = readFileSync(file.replace(/ts$/, 'system.ts'), 'utf8');
     writeFileSync(join(folder, 'system.ts'), system.replace(/\.\/\w+\.js/, './service.js'));
     return loadSystem(join(folder, 'system.ts'));
