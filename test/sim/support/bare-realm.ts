@@ -8,18 +8,20 @@ import type * as sim from '../../../sim/index.js';
 import { BUNDLE_NAME } from './bundle.js';
 
 /**
- * A fresh vm context has the language's globals and nothing of Node or of a browser, so timers, `process`, `Buffer`,
+ * A fresh vm context has the language's globals and nothing of Node or of a browser, so `process`, `Buffer`,
  * `performance`, `crypto` and the like are already missing. The impure parts of the language are removed too. Text encoding is
- * pure, and protobufjs needs it when it is loaded.
+ * pure, and protobufjs needs it when it is loaded. fast-check, which draws the messages of entities, keeps `Date.now` and two
+ * timer functions when it is loaded. So they exist, and throw.
  */
 const TRAPS = `
   'use strict';
   const trap = (name) => function () { throw new Error('impure: ' + name); };
   const replace = (owner, field) => Object.defineProperty(owner, field, { value: trap(field), writable: false, configurable: false });
   replace(Math, 'random');
-  for (const name of ['Date', 'Promise', 'WeakRef', 'FinalizationRegistry', 'SharedArrayBuffer', 'Intl']) {
+  for (const name of ['Date', 'Promise', 'WeakRef', 'FinalizationRegistry', 'SharedArrayBuffer', 'Intl', 'setTimeout', 'clearTimeout']) {
     replace(globalThis, name);
   }
+  replace(Date, 'now');
   for (const name of ['toLocaleString', 'toLocaleLowerCase', 'toLocaleUpperCase', 'localeCompare', 'normalize']) {
     replace(String.prototype, name);
   }
