@@ -156,6 +156,11 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'a pre-vote changes nothing',
   },
   {
+    scenario: 'wait-beside-backlog',
+    mistakes: ['check-forbids-wait-beside-backlog'],
+    breaks: 'only idle events wait',
+  },
+  {
     scenario: 'new-member-with-full-heap',
     mistakes: ['new-member-forgets-full-heap'],
     breaks: 'no new data in a full heap',

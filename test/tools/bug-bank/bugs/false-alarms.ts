@@ -87,6 +87,11 @@ export const FALSE_ALARMS: readonly Bug[] = [
     edit('sim/store/check/effect-rules.ts', "change.value.type === 'ClusterVersion'", 'false'),
   ),
   falseAlarm(
+    'check-forbids-wait-beside-backlog',
+    'no event may wait while committed entries wait for memory',
+    edit('sim/store/check/waiting-rules.ts', 'appliesBacklog &&', 'false &&'),
+  ),
+  falseAlarm(
     'check-forgets-pause-of-worker',
     'a leader that has left a stalled thread is expected to step down before its next heartbeat',
     edit('sim/store/check/node-rules.ts', 'run.earlierPauses.get(id)', 'undefined'),
