@@ -180,7 +180,9 @@ describe('a race', () => {
       undefined,
       { decisive: ['u'] },
     ],
-    ['an expiring key that is absent', 'passes', [OK, {}], [OK, { k: expiring(1) }]],
+    ['a new expiring key that is absent', 'passes', [OK, {}], [OK, { k: rows(1, 'expiring keys') }]],
+    ['an expiring key that is deleted', 'passes', [OK, { k: gone }], [OK, { k: expiring(1) }]],
+    ['an expiring key that keeps its old value', 'warning', [OK, {}], [OK, { k: expiring(1) }]],
     ['an expiring key with a stale value', 'race', [OK, { k: expiring(3) }], [OK, { k: expiring(1) }]],
     ['an expiring key that is back', 'race', [OK, {}], [OK, { k: gone }]],
   ])('with %s: %s', (_, level, ...given) => {
