@@ -6,7 +6,7 @@
 import { mentionsIn, termsOf } from '../protocols/sql-terms.js';
 import { isAmong, placeOf, type Access, type Action, type ProgramRun } from './actions.js';
 import { ownLineOf, type Sourced } from './own-line.js';
-import type { Task, Tasks } from './tasks.js';
+import type { Miss, Task, Tasks } from './tasks.js';
 
 interface Evidence {
   readonly run: ProgramRun;
@@ -52,11 +52,16 @@ export function remedyFor(
   return RULES[property]?.map((rule) => rule({ run, tasks, task, tables, stale, at })).find(Boolean) ?? [];
 }
 
-function writeOf({ accesses, sql }: Action): Pick<Access, 'name' | 'where' | 'row'> | undefined {
-  if (sql?.state !== undefined) return accesses.find(({ writes }) => writes);
+/** The table that a statement tries to write, also if it changes no row. */
+function targetOf({ sql }: Action): string | undefined {
+  return mentionsIn(termsOf(sql?.shape ?? '')).find(({ use = 'read' }) => use !== 'read')?.name;
+}
+
+function writeOf(action: Action): Pick<Access, 'name' | 'where' | 'row'> | undefined {
+  if (action.sql?.state !== undefined) return action.accesses.find(({ writes }) => writes);
   // A statement that has never arrived has no accesses.
-  const target = mentionsIn(termsOf(sql?.shape ?? '')).find(({ use = 'read' }) => use !== 'read');
-  return target && { name: target.name, where: {} };
+  const name = targetOf(action);
+  return name === undefined ? undefined : { name, where: {} };
 }
 
 /** A name such as `order` needs its quotes, so it keeps those that the statement has. */
@@ -78,15 +83,24 @@ function staleRead({ tasks, task, tables, stale, at }: Evidence): ReturnType<Rul
   const misses = [task, ...tasks.all.filter((each) => each !== task)]
     .flatMap((each) => tasks.missesOf(each))
     .filter(({ read, isActedOn }) => isActedOn && read.kind === 'statement' && isStale(read));
+  const after = (read: Action): readonly Action[] =>
+    tasks.of(read).actions.filter((each) => placeOf(each) > placeOf(read));
+  // The read of a login session comes first, and is often stale without deciding anything.
+  const isWrittenNext = ({ read, write }: Miss): boolean =>
+    after(read).map(targetOf).find(Boolean) === writeOf(write)?.name;
   const miss =
     misses.find(({ write }) => write.accesses.some((each) => each.writes && isAmong(each, tables))) ??
+    misses.find(isWrittenNext) ??
     misses[0];
   const missed = miss && writeOf(miss.write);
   if (miss === undefined || missed === undefined) return undefined;
   const { read } = miss;
-  const later = tasks.of(read).actions.filter((each) => placeOf(each) > placeOf(read) && writeOf(each));
-  const write = later.find((each) => writeOf(each)?.name === missed.name) ?? later[0];
-  const written = write && writeOf(write);
+  const later = after(read).filter(writeOf);
+  const write =
+    later.find((each) => writeOf(each)?.name === missed.name) ??
+    after(read).find((each) => targetOf(each) === missed.name) ??
+    later[0];
+  const written = write && (writeOf(write) ?? { name: missed.name, where: {} });
   if (write === undefined || written === undefined) return undefined;
   const [reader, writer] = [read, miss.write].map(({ cause }) => cause?.label ?? 'a job');
   const table = inSql(missed.name, miss.write);

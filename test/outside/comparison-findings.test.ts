@@ -243,3 +243,15 @@ it.each<[string, string[], RegExp]>([
 
   expect(await story()).toMatch(remedy);
 });
+
+it('if the rows are right, the remedy names the read of the table that is written next', async () => {
+  const code = `serve({ async 'POST /a'() { await q('select n from a where id = 1');
+    if ((await q('select id from b where id = 7')).length === 0) throw 404;
+    await q('delete from b where id = 7'); await q('update a set n = 1 where id = 1'); } });`;
+  const lines = [{ tables: { a: { add: [{ id: 1, n: 0 }] }, b: { add: [{ id: 7 }] } } }, post('/a')];
+  const accept = { 'half done': 'it has two commits' };
+
+  const { story } = await compared(code, { lines, accept, clients: { failOn: ['both succeed'] } });
+
+  expect(await story()).toMatch(/^cause +a stale read: A reads b /m);
+});

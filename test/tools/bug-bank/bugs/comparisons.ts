@@ -300,6 +300,11 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/story/remedies.ts', ' && isStale(read)', ''),
     ),
     bug(
+      'login-read-blamed',
+      'the remedy names the first stale read, although a later one decides',
+      edit('sim/story/remedies.ts', 'misses.find(isWrittenNext)', 'undefined'),
+    ),
+    bug(
       'query-by-post-is-work',
       'an outside call that a GET makes too counts as work',
       edit('sim/comparison/side-probes.ts', "isIdle && as === 'read'", 'false'),
