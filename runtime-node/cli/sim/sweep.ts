@@ -13,7 +13,7 @@ import { inOwnTask } from '../../support/own-task.js';
 import { BadFile } from '../../simulator/sweep/bad-file.js';
 import { concludeSweep } from '../../simulator/sweep/conclusion.js';
 import { tuneV8ForSweep } from '../../simulator/sweep/engine.js';
-import { printFound, printReport } from '../../simulator/sweep/early-text.js';
+import { printFound, printReport, printStory } from '../../simulator/sweep/early-text.js';
 import { createFindings } from '../../simulator/sweep/findings.js';
 import { SIM_EXIT_CODES } from '../../simulator/sweep/report-text.js';
 import { describeSweep, sweepJson, type Again } from '../../simulator/sweep/sweep-text.js';
@@ -100,11 +100,7 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
     const all = await runSweep(system, {
       ...options,
       onFinding: findings.add,
-      onWarning: saveWarnings(
-        system,
-        flags,
-        flags.verbose === true && !isJson ? (each) => printReport(each, false, 'warning') : undefined,
-      ),
+      onWarning: saveWarnings(system, flags, flags.verbose === true && !isJson ? printStory : undefined),
       onStanding: (now) => (standing = now),
     }).catch((error: unknown) => {
       if (error instanceof BadFile) refuseArguments(command, error.message);

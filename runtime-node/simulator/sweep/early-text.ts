@@ -22,11 +22,11 @@ export function printFound(
 }
 
 /** The whole report of a finding of the comparison, which needs no shrinking. */
-export function printReport(
-  report: FailureReport,
-  isVerbose = false,
-  heading: 'broken' | 'warning' = 'broken',
-): void {
+export function printReport(report: FailureReport, isVerbose = false): void {
+  printStory(reportText(report, 'broken', isVerbose));
+}
+
+export function printStory(text: string): void {
   if (process.stderr.isTTY) rewriteLine(process.stderr, '');
-  process.stdout.write(`${reportText(report, heading, isVerbose)}\n\n`);
+  process.stdout.write(`${text}\n\n`);
 }

@@ -1,7 +1,9 @@
 /** Saves the scenarios of the comparison's warnings. A story needs several starts of the service, so it is told only on request. */
 
 import { inspect } from 'node:util';
-import { reportFailure, type FailureReport } from '../../../sim/story/report.js';
+import type { Scenario } from '../../../sim/scenario/scenario.js';
+import { reportText } from '../../../sim/story/report-text.js';
+import { reportFailure } from '../../../sim/story/report.js';
 import { fingerprint } from '../../../sim/system/fingerprint.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { writeScenario, type OnWarning } from './failure-files.js';
@@ -10,12 +12,8 @@ import { againByFile, type Tried } from './reproduce.js';
 
 export const MAX_WARNING_FILES = 100;
 
-/** @param tell gets the story of each warning that a fresh start shows too. */
-export function saveWarnings(
-  system: AnySystem,
-  tried: Tried,
-  tell?: (report: FailureReport) => void,
-): OnWarning {
+/** @param tell gets the story of each warning. */
+export function saveWarnings(system: AnySystem, tried: Tried, tell?: (story: string) => void): OnWarning {
   let count = 0;
   return (name, scenario) => {
     if ((count += 1) > MAX_WARNING_FILES) return undefined;
@@ -28,18 +26,21 @@ export function saveWarnings(
       return undefined;
     }
     const again = againByFile(file, { property: name }, tried);
-    const report = tell && reportFailure(system, scenario);
-    const entry = inspect(name, { breakLength: Infinity });
-    if (report !== undefined)
-      tell?.({
-        ...report,
-        commands: [
-          { label: 'again', command: again },
-          ...cautionAboutGit(file, system),
-          { label: 'if known', command: `accept: { ${entry}: 'the reason' }` },
-          { label: 'if a bug', command: `give httpClients  failOn: [${entry}]` },
-        ],
-      });
+    tell?.(storyOf(system, scenario, name, file, again));
     return again;
   };
+}
+
+function storyOf(system: AnySystem, scenario: Scenario, name: string, file: string, again: string): string {
+  const report = reportFailure(system, scenario);
+  const entry = inspect(name, { breakLength: Infinity });
+  if (report === undefined)
+    return `no story   ${entry} does not show after a fresh start. Earlier trials have probably caused it`;
+  const commands = [
+    { label: 'again', command: again },
+    ...cautionAboutGit(file, system),
+    { label: 'if known', command: `accept: { ${entry}: 'the reason' }` },
+    { label: 'if a bug', command: `give httpClients  failOn: [${entry}]` },
+  ];
+  return reportText({ ...report, commands }, 'warning', false);
 }

@@ -4,7 +4,6 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { check, httpService, redis } from '../../../../runtime-node/processes/index.js';
 import { MAX_WARNING_FILES, saveWarnings } from '../../../../runtime-node/simulator/sweep/warning-files.js';
 import { comparisonLines } from '../../../../sim/comparison/summary.js';
-import { failureText } from '../../../../sim/story/report-text.js';
 import { ROOT, useFolder } from '../programs/support.js';
 import { ASK, compare, systemOf, type Service } from './support.js';
 
@@ -22,7 +21,7 @@ afterEach(() => process.chdir(ROOT));
 it('a warning has a name, a line, a story and a scenario', async () => {
   const system = await systemOf(folder, SERVICE);
   const stories: string[] = [];
-  const onWarning = saveWarnings(system, { profile: 'all' }, (each) => stories.push(failureText(each)));
+  const onWarning = saveWarnings(system, { profile: 'all' }, (each) => stories.push(each));
 
   const { keys, report } = await compare(system, { onWarning });
 
@@ -35,6 +34,19 @@ it('a warning has a name, a line, a story and a scenario', async () => {
   await expect(
     check(system as never, { scenario: /--scenario (\S+)/.exec(text)?.[1] ?? '' }),
   ).rejects.toThrow(/breaks "both succeed"/);
+});
+
+it('a warning that a fresh start does not show is named as such', async () => {
+  const faulty = await systemOf(folder, SERVICE);
+  const code = `${ASK} serve({ 'POST /a': () => ask('SET', 'a', 1) });`;
+  const correct = await systemOf(folder, { ...SERVICE, code });
+  const stories: string[] = [];
+
+  await compare(faulty, {
+    onWarning: saveWarnings(correct, { profile: 'all' }, (each) => stories.push(each)),
+  });
+
+  expect(stories).toEqual([expect.stringContaining(`'${NAME}' does not show after a fresh start`)]);
 });
 
 it.each<[Partial<Service>, string[], boolean]>([

@@ -268,6 +268,15 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/simulator/comparison/unmatched.ts', 'if (place === undefined)', 'if (place !== "")'),
     ),
     bug(
+      'false-warning-untold',
+      'a warning without a story is passed over',
+      edit(
+        'runtime-node/simulator/sweep/warning-files.ts',
+        'tell?.(storyOf(',
+        'if (reportFailure(system, scenario)) tell?.(storyOf(',
+      ),
+    ),
+    bug(
       'warning-passes-scenario',
       'the scenario of a warning passes',
       edit('runtime-node/simulator/comparison/fresh-runs.ts', 'warning ?? []', '[]'),
