@@ -73,25 +73,12 @@ function isDoubtful(request: Interrupted, table: string, own: View, other: View)
   if (kinds.get(table) === 'calls')
     return !hasMore || isAlert(table, outcome, references) || isRepeatable(request, table);
   if (kinds.get(table) === 'keys') return [...kinds.values()].includes('table');
-  if (isSideTable(request, table) || isOfStart(request, table)) return true;
+  if (isSideTable(request, table)) return true;
   return rules.unread.includes(table) && !hasLess && !hasKey && !first.isSuccess;
 }
 
 export function isSideTable({ all, once, rules }: Interrupted, table: string): boolean {
   return isLog(table, all, rules) || isLogin(table, once, rules);
-}
-
-/** A service that starts again may add the rows that the recorded tables lack, such as default roles. */
-function isOfStart({ outcome, references, first }: Interrupted, table: string): boolean {
-  const writers = outcome.statements.filter(({ targets }) => targets?.includes(table));
-  return (
-    first.status === 0 &&
-    writers.length > 0 &&
-    writers.every(({ when }) => when === 'background') &&
-    outcome.changes[table]?.removed.length === 0 &&
-    outcome.polled?.includes(table) !== true &&
-    references.every((each) => !(table in each.outcome.changes))
-  );
 }
 
 /** A call that the service makes even for a repeat that it refuses does no harm twice. */

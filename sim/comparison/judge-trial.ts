@@ -11,6 +11,7 @@ import { judgeJob } from './judge-job.js';
 import { judgeRace } from './judge-race.js';
 import { haveSameStatuses, type Outcome } from './outcome.js';
 import { noiseBetween } from './repeats.js';
+import { writtenByRestart } from './restart.js';
 import {
   differingColumns,
   differingTables,
@@ -58,10 +59,12 @@ interface Serial {
 
 const isFaultOfJob = ({ type, at }: Trial): boolean => type === 'fault' && at?.of === 'job';
 
-export function* judgeTrial(trial: Trial, outcome: Outcome, rules: Learning): Asking<Judged> {
-  assert(outcome.isReached, () => `a trial is judged, but its ${trial.type} has not happened`);
-  const serials = serialsOf(trial, outcome);
+export function* judgeTrial(trial: Trial, whole: Outcome, rules: Learning): Asking<Judged> {
+  assert(whole.isReached, () => `a trial is judged, but its ${trial.type} has not happened`);
+  const serials = serialsOf(trial, whole);
   const references = yield* referencesOf(serials, 0);
+  const ofRestart = isFaultOfJob(trial) ? [] : yield* writtenByRestart(trial, whole, references);
+  const outcome = outcomeWithout(whole, ofRestart);
   const allowed = [...references];
   let verdict = judge(trial, outcome, allowed, rules);
   for (let round = 1; round <= REPEATS && verdict !== undefined; round += 1) {
@@ -88,7 +91,7 @@ export function* judgeTrial(trial: Trial, outcome: Outcome, rules: Learning): As
   if (verdict?.level === 'fails' && rules.isFresh)
     verdict = yield* isFaultOfJob(trial)
       ? afterLease(trial, outcome, allowed, rules)
-      : afterWaits(trial, outcome, references, verdict, rules);
+      : afterWaits(trial, outcome, references, verdict, rules, ofRestart);
   if (verdict !== undefined && !failsByDefault(verdict.property)) verdict = { ...verdict, level: 'warning' };
   if (verdict?.level !== 'fails' || rules.isStrict) return { verdict, references };
   const isExcused = judge(trial, outcome, allowed, { ...rules, isLenient: true })?.level !== 'fails';
@@ -156,6 +159,7 @@ function* afterWaits(
   references: readonly Reference[],
   failure: Verdict,
   rules: Rules,
+  ofRestart: readonly string[],
 ): Asking<Verdict> {
   const { property, tables } = failure;
   const view = (of: Outcome): View => viewOf(timeless(of), of.changes, rules.noise);
@@ -165,7 +169,7 @@ function* afterWaits(
   const isAhead =
     hadJob(outcome) && references.some((each) => each.outcome.answers.length > 0 && !hadJob(each.outcome));
   for (const waitMs of property === 'half done' ? [WAIT_MS.short, WAIT_MS.long] : [WAIT_MS.short]) {
-    const later = yield* ask({ ...trial, waitMs });
+    const later = outcomeWithout(yield* ask({ ...trial, waitMs }), ofRestart);
     if (differingTables(view(outcome), view(later)).length === 0 && !isAhead) continue;
     const time = waitMs === WAIT_MS.short ? 'six minutes' : 'an hour';
     const waiting = serialsOf(trial, outcome).map((each) => ({ ...each, trial: { ...each.trial, waitMs } }));

@@ -105,7 +105,7 @@ interface Requests {
  * - `limit` repeats its call until it is refused.
  * - `overlap` holds back the answer to the statement `at` of the first call while the second runs. Without `at`, it sends both
  *   at once.
- * - `fault` injects `fault` at the statement `at` of its call.
+ * - `fault` injects `fault` at the statement `at` of its call. Without a call, it only restarts the service.
  */
 export interface Trial extends Requests {
   readonly type: 'serial' | 'eager' | 'limit' | 'overlap' | 'fault';

@@ -255,3 +255,35 @@ it('if the rows are right, the remedy names the read of the table that is writte
 
   expect(await story()).toMatch(/^cause +a stale read: A reads b /m);
 });
+
+const BOTH = "await q('update a set n = n + 1'); await q('insert into b default values')";
+const BACKFILL = "update a set name = 'filled' where name is null";
+
+it.each([
+  ['fills a column', BACKFILL, `await tx(async (q) => { ${BOTH} })`, []],
+  [
+    'adds a row',
+    'insert into b values (7) on conflict do nothing',
+    "await tx((q) => q('update a set n = 1'))",
+    [],
+  ],
+  ['fills a column beside half-done work', BACKFILL, BOTH, ['fails half done']],
+  [
+    'sets the column that the request leaves half done',
+    'update a set n = 5 where id = 2',
+    "await q('insert into b default values'); await tx((q) => q('update a set n = n + 1 where id = 1'))",
+    ['fails half done'],
+  ],
+  [
+    'spoils a column only after the request',
+    `${BACKFILL} and n = 1`,
+    "await tx((q) => q('update a set n = 1')); await q('select from a')",
+    ['fails half done'],
+  ],
+])('a service crashes with its connection, and its start %s', async (_, atStart, work, findings) => {
+  const code = `pool.on('connect', (client) => client.on('error', () => process.exit(1)));
+    await q("${atStart}"); serve({ async 'POST /a'() { ${work}; } });`;
+  const lines = [{ tables: { a: { add: [1, 2].map((id) => ({ id, n: 0, name: null })) } } }, post('/a')];
+
+  expect((await compared(code, { lines, clients: { strict: true } })).found).toEqual(findings);
+});

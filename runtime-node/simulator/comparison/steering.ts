@@ -50,6 +50,10 @@ export class Steering {
   *act(trial: Trial, calls: readonly Ready[]): Script<Observed> {
     const [a, b] = calls as [Ready, Ready];
     if (trial.type === 'overlap') return yield* this.#overlap(trial, a, b);
+    if (trial.type === 'fault' && calls.length === 0) {
+      yield* this.service.restart();
+      return {};
+    }
     if (trial.type === 'fault')
       return yield* trial.at?.of === 'job' ? this.#faultOfJob(trial, a) : this.#fault(trial, a);
     yield* trial.type === 'limit'

@@ -416,16 +416,6 @@ describe('a lost write', () => {
   });
 
   it.each([
-    ['background', 'warning'],
-    ['in time', 'half done'],
-  ] as const)('by a kill, with other new rows that are written %s: %s', (when, level) => {
-    const once = outcome([200], { t: n(1) });
-    const statements = [statement('insert roles', { targets: ['roles'], when })];
-
-    expect(judge(outcome([0, 200], { t: n(1), roles: rows(1) }, { statements }), once, once)).toBe(level);
-  });
-
-  it.each([
     [2, 'warning'],
     [1, 'half done'],
   ])('after a call, if a request and its refused repeat make %i of them: %s', (calls, level) => {

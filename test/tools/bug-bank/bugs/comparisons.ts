@@ -54,11 +54,6 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/comparison/judge-fault.ts', ' ?? judgeStatus(request)', ''),
     ),
     bug(
-      'start-is-work',
-      'the rows that a start adds are half-done work',
-      edit('sim/comparison/fault-differences.ts', ' || isOfStart(request, table)', ''),
-    ),
-    bug(
       'tokens-not-counted',
       'a second token for one code passes',
       edit('sim/comparison/handed-out.ts', 'values.length <= most', 'true'),
@@ -307,6 +302,21 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       'any-read-is-stale',
       'the remedy names a read that no order changes',
       edit('sim/story/remedies.ts', ' && isStale(read)', ''),
+    ),
+    bug(
+      'start-is-work',
+      'the rows that a start writes are half-done work',
+      edit('sim/comparison/restart.ts', 'ofRestart.includes(name)', 'false'),
+    ),
+    bug(
+      'any-write-is-start',
+      'what a start writes only after the fault is excused',
+      edit('sim/comparison/restart.ts', 'ofRestart.includes(name)', 'true'),
+    ),
+    bug(
+      'start-hides-work',
+      'a column that a start writes is not compared for the request either',
+      edit('sim/comparison/restart.ts', 'overlap(own, name)', 'false'),
     ),
     bug(
       'login-read-blamed',
