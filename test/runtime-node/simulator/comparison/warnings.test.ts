@@ -78,7 +78,7 @@ it('an entry that matches nothing is named', async () => {
 
 it.each([
   ['throws', "setImmediate(() => { throw new Error('down'); })"],
-  ['is not simulated', "(await import('node:child_process')).execSync('alert')"],
+  ['is not simulated', "(await import('node:child_process')).execSync('echo *')"],
 ])('code that only a failed call reaches, and that %s, fails no strict system', async (_, handler) => {
   const code = `serve({ async 'POST /a'() { if (!(await fetch('http://api/a', { method: 'PUT' })).ok) ${handler}; } });`;
 
