@@ -112,7 +112,8 @@ must derive the same experiments.
 --since sends each request once, to see which functions it runs. It then tries the routes that run a changed function, and
 their races with all others. One seed follows, unless --seeds says more. Comments and types do not count, nor do *.md,
 *.test.* and *.spec.* unless the service reads them. After any other change, such as a migration or a new import, all routes
-run. A function is seen only where it makes a promise, a timer or a write, so keep a full run on your main branch.
+run. They also do for a function with branches that is not async, because a call is seen only if it makes a promise, a timer
+or a write. Keep a full run on your main branch.
 
 In GitHub Actions, a sweep of your system also prints its findings as annotations. With a comparison, Ctrl-C prints the
 findings so far and how to resume, once the main thread has ended its present run.

@@ -13,7 +13,11 @@ export interface Unit {
   /** Its syntax without that of its inner functions. */
   readonly syntax: string;
   readonly inner: readonly Unit[];
+  /** Set if it is not async and has a branch, so that some of its calls may make no promise. The tour does not see those. */
+  readonly mayPassUnseen: boolean;
 }
+
+const BRANCH = /^(If|Switch|For|While|Conditional|Logical|Chain)/;
 
 /**
  * For each change, the functions around it in the new version, the innermost first. A change outside functions has none.
@@ -45,14 +49,23 @@ function unitOfFile(path: string, text: string): Unit {
   }
   function unitOf(node: AnyNode): Unit {
     const inner: Unit[] = [];
+    let hasBranch = false;
     const syntax = JSON.stringify(node, (key, value: unknown) => {
       if (key === 'start' || key === 'end' || key === 'loc' || typeof value === 'bigint') return undefined;
+      hasBranch ||= key === 'type' && BRANCH.test(String(value));
       return typeof value === 'object' && value !== node && isFunction(value as AnyNode)
         ? inner.push(unitOf(value as AnyNode))
         : value;
     });
     const { start, end } = node.loc as NonNullable<AnyNode['loc']>;
-    return { first: lineOf(start), last: lineOf(end, 1), syntax, inner };
+    const isAsync = 'async' in node && node.async && !node.generator;
+    return {
+      first: lineOf(start),
+      last: lineOf(end, 1),
+      syntax,
+      inner,
+      mayPassUnseen: hasBranch && !isAsync,
+    };
   }
   return unitOf(
     parse(compiled?.code ?? text, { ecmaVersion: 'latest', sourceType: 'module', locations: true }),

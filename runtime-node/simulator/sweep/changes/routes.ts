@@ -52,8 +52,12 @@ function routesOf(
     if (units.length === 0) return `${path} has changed outside its functions`;
     // A callback that never waits is on no stack, so the function around it counts.
     const seen = [...linesIn(ofJobs), ...runs.flatMap(({ lines }) => lines)];
-    const unit = units.find((each) => seen.some((line) => isOwnLine(each, line)));
-    if (unit === undefined) return `no request was seen in the function at ${path}:${units[0]?.first}`;
+    const visited = units.filter((each) => seen.some((line) => isOwnLine(each, line)));
+    const [innermost] = visited;
+    if (innermost === undefined) return `no request was seen in the function at ${path}:${units[0]?.first}`;
+    const unit = visited.find(({ mayPassUnseen }) => !mayPassUnseen);
+    if (unit === undefined)
+      return `a request can pass unseen through the function at ${path}:${innermost.first}, which is not async`;
     const isInside = (line: number): boolean => line >= unit.first && line <= unit.last;
     if (linesIn(ofJobs).some(isInside))
       return `the function at ${path}:${unit.first} also runs without a request`;

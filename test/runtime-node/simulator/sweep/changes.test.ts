@@ -17,12 +17,21 @@ export function routes(app: App) {
   app.post('/b', async () => {
     await shared(await chore());
   });
+}
+function lock(table) { if (table !== 'skipped') return q('lock'); }
+const ask = () => q('straight');
+async function guard(table) { if (table !== 'guarded') await q('lock'); }
+async function each(tables) {
+  return tables.map((table) =>
+    table === 'inner' ? q('lock') : undefined);
 }`;
 const lines = (...numbers: number[]) => numbers.map((line) => `app.ts:${line}`);
-const VISITS = Object.entries({ a: lines(4, 9), b: lines(4, 5, 13) }).map(([route, ran]) => ({
-  step: { number: 0, from: 0, route },
-  outcome: outcome([], {}, { ran }),
-}));
+const VISITS = Object.entries({ a: lines(4, 9, 16, 17, 18, 19, 21), b: lines(4, 5, 13, 19) }).map(
+  ([route, ran]) => ({
+    step: { number: 0, from: 0, route },
+    outcome: outcome([], {}, { ran }),
+  }),
+);
 
 it.each([
   ['app.ts', 'first', /^a$/],
@@ -34,6 +43,10 @@ it.each([
   ['app.ts', "'plain'", /no request was seen in the function at app.ts:3/],
   ['app.ts', 'setup', /no request was seen/],
   ['app.ts', "'chore'", /also runs without a request/],
+  ['app.ts', 'skipped', /pass unseen through the function at app.ts:16/],
+  ['app.ts', 'straight', /^a$/],
+  ['app.ts', 'guarded', /^a$/],
+  ['app.ts', 'inner', /^a,b$/],
   ['app.ts', 'export', /cannot be parsed/],
   ['migration.sql', '1', /no code/],
   ['app.test.ts', '1', /^$/],

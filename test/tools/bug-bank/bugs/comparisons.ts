@@ -403,6 +403,11 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/simulator/sweep/changes/routes.ts', '!isUsed', 'true'),
     ),
     bug(
+      'early-return-unseen',
+      'a route is left out although it leaves a changed function early',
+      edit('runtime-node/simulator/sweep/changes/functions.ts', 'hasBranch && !isAsync', 'false'),
+    ),
+    bug(
       'setup-is-route',
       'a change of the set-up concerns only the routes inside it',
       edit(
