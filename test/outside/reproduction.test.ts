@@ -1,10 +1,10 @@
 /** `wavetank reproduce`, and its scripts on an ordinary Postgres. */
 
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
-import { delimiter, dirname, join } from 'node:path';
+import { delimiter, dirname, join, parse } from 'node:path';
 import pg from 'pg';
 import { afterEach, beforeAll, expect, it, vi } from 'vitest';
 import type * as Temporary from '../../runtime-node/examples/tickets/temporary-postgres.js';
@@ -126,6 +126,9 @@ it('a script takes a migration, cleans up after Ctrl-C, and lets the service rea
     status: 2,
     text: expect.stringContaining('set DATABASE_URL'),
   });
+  expect(String(spawnSync(process.execPath, [join(cwd, SCRIPT)], { cwd: parse(cwd).root }).stdout)).toContain(
+    'run it in the folder of the service',
+  );
   other.close();
 });
 

@@ -24,6 +24,7 @@ export function reproduceCommand(): Command {
 The script starts your unchanged service on a database of its own, and holds or interrupts the request at each of up
 to 60 statements. It exits with 1 if the bug shows, and with 0 after the fix. Outside hosts give their recorded
 answers. Private values get stand-ins, but the rows of your tests are in it. TypeScript needs tsx, or a Node that runs it.
+It carries the old schema, so give it a fix of the schema as an argument: node FILE.mjs MIGRATION.sql.
 
 It covers races, broken connections, failed calls and kills that leave wrong rows or calls. It refuses findings with jobs,
 Valkey, SMTP or caches, and schemas with policies. The script cannot run a native driver, such as that of Prisma 5.

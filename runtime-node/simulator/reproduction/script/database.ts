@@ -9,6 +9,16 @@ import type { Reproduction, State, Table } from './data.js';
 const quote = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 const sqlNameOf = ({ schema, name }: Table): string => `${quote(schema)}.${quote(name)}`;
 
+function loadPg(): typeof Pg {
+  try {
+    return Module.createRequire(resolve('package.json'))('pg') as typeof Pg;
+  } catch (error) {
+    throw new Error(`run it in the folder of the service, with pg installed there. ${String(error)}`, {
+      cause: error,
+    });
+  }
+}
+
 export async function connect(database?: string, options?: string): Promise<Pg.Client> {
   const given = process.env['DATABASE_URL'] ?? '';
   if (!/^postgres(ql)?:/.test(given) || !URL.canParse(given))
@@ -17,8 +27,7 @@ export async function connect(database?: string, options?: string): Promise<Pg.C
     );
   const url = new URL(given);
   if (database !== undefined) url.pathname = `/${database}`;
-  const { Client } = Module.createRequire(resolve('package.json'))('pg') as typeof Pg;
-  const client = new Client({ connectionString: url.href, options });
+  const client = new (loadPg().Client)({ connectionString: url.href, options });
   // Each run ends by breaking its connections.
   client.on('error', () => undefined);
   await client.connect();
