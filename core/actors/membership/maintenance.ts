@@ -75,16 +75,16 @@ function noteLeaving({ now, options }: Turn, own: MembershipActor, who: NodeId):
   own.state = { ...own.state, leaving: [...others, { node: who, until }] };
 }
 
-/** A draining node announces that it drains. Otherwise the others would hand its groups back to it. */
+/**
+ * A draining node announces that it drains, also without a meta partition. Otherwise the others would hand its groups back to it
+ * for ever, and no leader would last long enough to finish abandoned transactions.
+ */
 function reportDraining(turn: Turn, own: MembershipActor): void {
   const { options, now } = turn;
-  const { isDiskStalled, roster } = own.state;
-  // A stall is announced even without a roster. Otherwise nodes whose disks all stall would hand their groups back and forth for
-  // ever.
-  if (!isDraining(own.state) || (!options.meta && isDiskStalled !== true)) return;
-  // A disk stall may last longer than the other nodes remember this announcement, so repeat it.
-  if (isDiskStalled === true) maintainAt(own, monotonicMs(now.monotonic + options.electionTimeoutMs));
-  const version = roster?.version ?? 0;
+  if (!isDraining(own.state)) return;
+  // The node may run on for longer than the other nodes remember this announcement, so repeat it.
+  maintainAt(own, monotonicMs(now.monotonic + options.electionTimeoutMs));
+  const version = own.state.roster?.version ?? 0;
   for (const member of rosterOf(turn).members) {
     if (member.node === options.node) continue;
     sendAtOnce(turn, member.node, { type: 'RosterAsk', version, draining: true });

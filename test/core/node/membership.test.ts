@@ -92,6 +92,12 @@ function led(cluster: TestCluster, id: number): number {
   return count;
 }
 
+function terms(cluster: TestCluster, id: number): number[] {
+  const all: number[] = [];
+  radixForEach(cluster.node(id).state.groups, ({ raft }) => all.push(raft.term));
+  return all;
+}
+
 function metaLeader(cluster: TestCluster): number {
   return cluster.leader(0).id;
 }
@@ -546,7 +552,7 @@ describe('leadership', () => {
     expect(led(cluster, leaving)).toBe(0);
   });
 
-  it('is not given back to a node that hands it over, though it should lead, until it is silent about that', () => {
+  it('is not given back to a node that hands it over, though it should lead, until that node restarts', () => {
     const cluster = startGrowing(3, [], { partitions: 5, quiesceAfterMs: 0 });
     ask(cluster, 1, change({ priorities: [{ node: nodeId(1), priority: 5 }] }));
     cluster.pass(4000);
@@ -554,12 +560,10 @@ describe('leadership', () => {
 
     const answer = ask(cluster, 1, { type: 'HandOver' });
     const known = [2, 3].map((id) => cluster.node(id).state.membership.leaving.map(({ node }) => node));
-    const seen: number[] = [];
-    // Four election timeouts, less the one in which the last of its groups was handed over.
-    for (let passed = 0; passed < 3000; passed += 50) {
-      cluster.pass(50);
-      seen.push(led(cluster, 1));
-    }
+    const before = terms(cluster, 2);
+    // This is much longer than the others remember one announcement.
+    cluster.pass(15_000);
+    const after = terms(cluster, 2);
     // The restart ends the node's draining.
     cluster.restart(1);
     cluster.pass(8000);
@@ -567,8 +571,20 @@ describe('leadership', () => {
     expect(all).toBe(6);
     expect(answer).toMatchObject({ outcome: 'Done', reason: 'this node leads nothing' });
     expect(known).toEqual([[1], [1]]);
-    expect(Math.max(...seen)).toBe(0);
+    expect(after).toEqual(before);
     expect(led(cluster, 1)).toBe(6);
+  });
+
+  it.each([true, false])('stays with the third node when two hand it over and run on (meta: %s)', (meta) => {
+    const cluster = startGrowing(3, [], { meta, partitions: 5 });
+
+    for (const id of [1, 2]) cluster.ask(id, 1, { admin: { type: 'HandOver' } });
+    cluster.pass(3000);
+    const before = terms(cluster, 3);
+    cluster.pass(15_000);
+
+    expect([1, 2].map((id) => led(cluster, id))).toEqual([0, 0]);
+    expect(terms(cluster, 3)).toEqual(before);
   });
 
   it('goes to the only node that shall have it, although those who hand over must first give it its vote', () => {

@@ -134,6 +134,7 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['overwritten-entries-left-on-disk'],
     breaks: 'the disk is told all',
   },
+  { scenario: 'runs-on-after-hand-over', mistakes: ['draining-not-repeated'], breaks: 'liveness' },
   { scenario: 'stalls-hand-over', mistakes: ['stall-untold-without-roster'], breaks: 'liveness' },
   {
     scenario: 'tick-at-pre-vote',

@@ -62,8 +62,8 @@ export const DISK_SPACES: readonly Bug[] = [
     'without a meta partition nobody hears of a stall, so nodes with slow disks hand their groups back and forth',
     edit(
       'core/actors/membership/maintenance.ts',
-      '(!options.meta && isDiskStalled !== true)',
-      '!options.meta',
+      'if (!isDraining(own.state)) return;',
+      'if (!isDraining(own.state) || !options.meta) return;',
     ),
   ),
   bug(

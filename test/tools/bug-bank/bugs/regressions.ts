@@ -123,4 +123,13 @@ export const REGRESSIONS: readonly Bug[] = [
       'false',
     ),
   ),
+  bugsOf('membership')(
+    'draining-not-repeated',
+    'a node that has handed over and runs on stops announcing it, so its groups move back and forth for ever',
+    edit(
+      'core/actors/membership/maintenance.ts',
+      'so repeat it.\n  maintainAt(',
+      'so repeat it.\n  if (own.state.isDiskStalled === true) maintainAt(',
+    ),
+  ),
 ];
