@@ -1,6 +1,8 @@
 /** Runs before each test file. */
 
 import { fileURLToPath } from 'node:url';
+// esbuild keeps the working directory in which it is loaded. That must not be a folder that a test removes.
+import 'esbuild';
 import fc from 'fast-check';
 import { afterAll, vi } from 'vitest';
 import { runs } from './tiers.js';
