@@ -112,6 +112,13 @@ export const CLUSTER_VERSIONS = {
       'oneRoundCommits',
     ],
   },
+  8: {
+    release: 'release 0.7.0',
+    protocol: 15,
+    dataFormat: 15,
+    backupFormat: 8,
+    features: [],
+  },
 } as const;
 
 /** Says which formats the nodes of a cluster use. */
@@ -126,7 +133,7 @@ export const KNOWN_VERSIONS = Object.keys(CLUSTER_VERSIONS).map(Number) as reado
  */
 export const FIRST_CLUSTER_VERSION = 1;
 /** The version of a new cluster, and of an upgraded one after it is finalized. */
-export const CLUSTER_VERSION = 7;
+export const CLUSTER_VERSION = 8;
 
 /** The cluster version that enables each feature. */
 const ENABLED_FROM = Object.fromEntries(
