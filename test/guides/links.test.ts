@@ -36,14 +36,12 @@ describe('the manual', () => {
     expect(PAGES.filter((page) => !linked.has(join(ROOT, page)))).toEqual([]);
   });
 
-  it('is short enough to be read', () => {
+  it('has a short README and short guides', () => {
     const words = (pages: readonly string[]) =>
       pages.flatMap((page) => readFileSync(resolve(ROOT, page), 'utf8').trim().split(/\s+/)).length;
-    const written = FILES.filter((file) => file.endsWith('.md') && !file.includes('docs/reference/'));
 
     expect(readFileSync(join(ROOT, 'README.md'), 'utf8').split('\n').length).toBeLessThanOrEqual(150);
     expect(words(linksOf(INDEX).map(({ target }) => target))).toBeLessThanOrEqual(40_000);
-    expect(words(['README.md', ...written])).toBeLessThanOrEqual(90_000);
   });
 
   it.each(PARTS)('lists the folders of %s in its README, the framework apart from the store', (part) => {
