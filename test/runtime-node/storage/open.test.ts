@@ -195,11 +195,11 @@ describe('a data folder is refused', () => {
   it('when a newer version wrote it', async () => {
     const folder = await temporaryFolder();
     await withDatabase(folder, (database) =>
-      database.put('identity', JSON.stringify({ format: 15, ...identity, somethingNew: true })),
+      database.put('identity', JSON.stringify({ format: 16, ...identity, somethingNew: true })),
     );
 
     await expect(opened(folder)).rejects.toThrow(
-      /format version 15, but this program reads versions up to 14/,
+      /format version 16, but this program reads versions up to 15/,
     );
   });
 
