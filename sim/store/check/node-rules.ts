@@ -17,6 +17,7 @@ import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
 import { META_GROUP } from '../../../core/placement/roster.js';
 import type { RunContext } from '../../system/system.js';
+import { requestsInTransit } from '../threads/machine.js';
 import { checkEffects, checkPreVoteChangesNothing, inTermsOfRaft, saidTo } from './effect-rules.js';
 import { changedGroups, checkGroups } from './group-rules.js';
 import { createKeyPages, type KeyPages } from './key-pages.js';
@@ -152,8 +153,9 @@ function checkStart(
     known,
     startedMs,
   });
-  // Register the requests that the node accepted before it took part in the cluster. They are stale reads that still wait for the
-  // disk.
+  // Register the requests that the node accepted before it took part in the cluster. They are on their way from a worker thread,
+  // or they are stale reads that still wait for the disk.
+  for (const event of requestsInTransit(step.state)) answers.heard(node, event);
   radixForEach(step.state.requests, ({ token, requestId, operation }) =>
     answers.heard(node, {
       type: 'RequestReceived',

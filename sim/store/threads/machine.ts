@@ -65,6 +65,16 @@ export function mainStateOf(state: NodeState): NodeState {
   return isThreaded(state) ? (state.machines[MAIN_THREAD] as NodeState) : state;
 }
 
+/** The clients' requests that workers have passed on, and that the main thread has not received yet. */
+export function requestsInTransit(state: NodeState): readonly NodeEvent[] {
+  const mail = isThreaded(state) ? state.toMain.flat().flatMap((post) => post.mail) : [];
+  return mail.flatMap((message) =>
+    message.type === 'ClientRequested'
+      ? ({ type: 'RequestReceived', token: message.token, request: message.request } as const)
+      : [],
+  );
+}
+
 /** @param createMain makes the machine of the main thread. */
 export function createThreadedNode(
   options: NodeOptions,

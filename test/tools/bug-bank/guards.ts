@@ -201,6 +201,11 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'answers make sense',
   },
   {
+    scenario: 'direct-request-before-identity',
+    mistakes: ['check-misses-request-in-transit'],
+    breaks: 'answers are given once',
+  },
+  {
     scenario: 'events-beyond-their-age',
     mistakes: ['check-expects-aged-events'],
     breaks: 'subscribers get each event once, and in order',

@@ -97,6 +97,15 @@ export const FALSE_ALARMS: readonly Bug[] = [
     edit('sim/store/check/node-rules.ts', 'run.earlierPauses.get(id)', 'undefined'),
   ),
   falseAlarm(
+    'check-misses-request-in-transit',
+    'a request that a worker took before its node joined the cluster counts as never made',
+    edit(
+      'sim/store/check/node-rules.ts',
+      'of requestsInTransit(step.state)',
+      'of requestsInTransit(step.state).slice(0, 0)',
+    ),
+  ),
+  falseAlarm(
     'check-expects-trimmed-events',
     'a subscriber is expected to get events that retention has removed',
     edit('sim/store/entities/retention.ts', '(count > 0 || ageMs > 0)', 'false'),
