@@ -10,24 +10,31 @@ import { clockSlackOf, keepsToDrift } from './leases.js';
 import { ALARM } from './months/churn.js';
 import type { KeyValueScenario, KeyValueSettings } from './settings.js';
 
+/**
+ * A scenario that was saved before a feature existed lacks its setting, and these values give it the behaviour of that time. A seed
+ * names each of them in its scenario (`features.ts`).
+ */
+export const FEATURES_OFF = {
+  hotRevisions: MAX_HISTORY,
+  shortCommits: 0,
+  oneRoundCommits: 0,
+  scriptLockWaitMs: 0,
+  detectLostLocks: 0,
+  maxJoinedWrites: 1,
+  versionsPerBlock: 0,
+  readFallbackMs: 0,
+  appendFallbackMs: 0,
+} as const;
+
 /** The options of one node in a run. */
 export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeId): FullNodeOptions {
   // A spare node knows no peers. It learns of them when it is added to the cluster.
   const voters = node > nodes ? [] : foundersOf(nodes);
-  // A scenario that was saved before a setting existed lacks that setting. The values below give it the behaviour of that time.
   return {
     ...DEFAULT_NODE_OPTIONS,
     // The default up to 0.4.0, which is in the states of its traces. No simulated node comes near it.
     maxKeyBytesInMemory: 512 << 20,
-    hotRevisions: MAX_HISTORY,
-    shortCommits: 0,
-    oneRoundCommits: 0,
-    scriptLockWaitMs: 0,
-    detectLostLocks: 0,
-    maxJoinedWrites: 1,
-    versionsPerBlock: 0,
-    readFallbackMs: 0,
-    appendFallbackMs: 0,
+    ...FEATURES_OFF,
     node,
     voters,
     partitions: settings.partitions,

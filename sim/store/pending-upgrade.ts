@@ -7,11 +7,11 @@ import { nodeId } from '../../core/machine/units.js';
 import type { NodeMessage } from '../../core/messages/node-message.js';
 import { mailed } from '../../core/node/member-mail.js';
 import { CLUSTER_VERSION, isUpgradePending, versionInUse } from '../../core/versions/cluster-version.js';
-import { sizesOf } from '../faults/storm.js';
 import type { RunContext } from '../system/system.js';
 import { drawBelow, streamOf } from '../world/chance.js';
 import { ask, callAt, PropertyBroken } from '../world/world.js';
 import type { NodeObserver } from './check/node-observer.js';
+import { hasFeature } from './features.js';
 import type { NodeHooks } from './final-checks.js';
 import { hearOrder } from './members.js';
 import type { NodeWorld } from './replicas.js';
@@ -23,7 +23,7 @@ const FINALIZE_EVERY_US = 700_000;
 /** Gives some scenarios a pending upgrade. The rules of entities run handlers again by the newest rules, so theirs get none. */
 export function withPendingUpgrade(scenario: KeyValueScenario): KeyValueScenario {
   const { seed, settings, calm } = scenario;
-  const isChosen = sizesOf(seed)('pending upgrade', [false, false, false, false, false, true]);
+  const isChosen = !hasFeature(seed, 'clusterVersion');
   if (!isChosen || !settings.node.meta || settings.entities === true) return scenario;
   const finalizeAtMs = drawBelow(streamOf(seed, 'fault', 'finalize'), calm.atMs, 0);
   return { ...scenario, settings: { ...settings, upgrade: { from: CLUSTER_VERSION - 1, finalizeAtMs } } };

@@ -1,4 +1,4 @@
-/** Draws the store's default scenario for a seed. */
+/** Draws the store's default scenario for a seed. The profiles add the features of a server to it (`features.ts`). */
 
 import { DEFAULT_NODE_OPTIONS } from '../../core/settings/options.js';
 import { drawConditions, drawFaults, sizesOf } from '../faults/storm.js';
@@ -25,6 +25,11 @@ export function membershipStorm(seed: number): KeyValueScenario {
   const pick = sizesOf(seed);
   const nodes = pick('founders', [1, 2, 3, 3, 3, 4, 5]);
   return stormOver(seed, nodes, pick('spares that come', [1, 2, 3]));
+}
+
+/** Whether this default scenario swaps disks. Only a few of those whose nodes check their identity do. */
+export function swapsDisks({ faults }: KeyValueScenario): boolean {
+  return faults.some(({ type }) => type === 'SwapDisk');
 }
 
 /**

@@ -26,7 +26,6 @@ import { beginRun } from './run-hooks.js';
 import type { KeyValueScenario, KeyValueSettings } from './settings.js';
 import { hostedIn, withEntities } from './side-clients/entities.js';
 import { smallerKeyValue } from './smaller.js';
-import { stormScenario } from './storm.js';
 import { createThreadedNode } from './threads/machine.js';
 import { createRecorder } from './trace/node-notation.js';
 
@@ -82,7 +81,7 @@ export function keyValueSystem(
     };
   return {
     name: STORE_SYSTEM,
-    storm: stormScenario,
+    storm: (seed) => scenarioOf('storm', seed),
     flavours: FOCUSED_PROFILES.map((name) => (seed) => scenarioOf(name, seed)),
     sometimes: MUST_REACH,
     rareGoals: [...LIMIT_GOALS, ...APPEND_GOALS],

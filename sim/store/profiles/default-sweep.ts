@@ -10,7 +10,6 @@ import { withTinyLimits } from '../limits/tiny-limits.js';
 import { withPendingUpgrade } from '../pending-upgrade.js';
 import { hostingEntities, withSideClients } from '../side-clients/scenarios.js';
 import { withThreads } from '../threads/scenarios.js';
-import { withOneRound } from '../transactions/one-round.js';
 import { withCutPromotion } from './cut-promotion.js';
 import { profileNames, profileScenario, withOptions, type ProfileName } from './services.js';
 import { pacesOfSeed } from '../run-length.js';
@@ -74,19 +73,8 @@ function withFullHeaps(scenario: KeyValueScenario): KeyValueScenario {
   return { ...scenario, settings: { ...settings, fillsHeaps: true } };
 }
 
-/** In three of four scenarios that save turns, frequent entries go at once only to a majority. */
-function withSparedFollowers(scenario: KeyValueScenario): KeyValueScenario {
-  const { settings, seed } = scenario;
-  const appendFallbackMs = sizesOf(seed)('append fallback', [0, 2, 20, 50]);
-  return { ...scenario, settings: { ...settings, node: { ...settings.node, appendFallbackMs } } };
-}
-
 /** The scenario of a seed in the default sweep. */
 export function sweepScenario(seed: number): KeyValueScenario {
-  return withSparedFollowers(withOneRound(drawScenario(seed)));
-}
-
-function drawScenario(seed: number): KeyValueScenario {
   const profile = profileOfSeed(seed);
   // This profile chooses its own length and options.
   if (profile === 'limits') return profileScenario(profile, seed);

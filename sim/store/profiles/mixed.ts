@@ -6,8 +6,10 @@
 import { changesMembers, type Fault } from '../../scenario/fault.js';
 import { drawFaults, sizesOf } from '../../faults/storm.js';
 import { drawBelow, streamOf } from '../../world/chance.js';
+import { hostFeaturesOf } from '../features.js';
 import { destroys, movedTo } from '../run-length.js';
 import type { KeyValueScenario, NodeSettings } from '../settings.js';
+import { swapsDisks } from '../storm.js';
 import { clusterShapeOf } from './variations.js';
 
 /** The time between two faults, in election timeouts. `CHANGE_GAP` is the time between two membership changes. */
@@ -22,6 +24,7 @@ export function mixFeatures(storm: KeyValueScenario): KeyValueScenario {
     nodes: sizesOf(seed)('mixed nodes', [3, 4]),
     spares: 2,
     settings: {
+      ...hostFeaturesOf(storm.settings),
       partitions: 2,
       keys: 2,
       readPercent: 40,
@@ -90,8 +93,8 @@ function tuningOf({ seed, settings }: KeyValueScenario): NodeSettings {
 /** Draws faults that come one after another, and membership changes beside them. */
 function drawInTurn(scenario: KeyValueScenario): readonly Fault[] {
   const { seed, settings, calm } = scenario;
-  const { electionTimeoutMs: paceMs, checksIdentity = false } = settings.node;
-  const { faults } = drawFaults({ ...clusterShapeOf(scenario), knowsDisks: checksIdentity }, calm.atMs);
+  const paceMs = settings.node.electionTimeoutMs;
+  const { faults } = drawFaults({ ...clusterShapeOf(scenario), knowsDisks: swapsDisks(scenario) }, calm.atMs);
   const inTurn = (some: readonly Fault[], gap: number): readonly Fault[] => {
     const stream = streamOf(seed, 'fault', `every ${gap} paces`);
     // The first fault comes after the first leaders are elected.

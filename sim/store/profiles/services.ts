@@ -8,6 +8,7 @@ import { takeBackups, takeRangeBackups } from '../backups/scenarios.js';
 import { sizesOf, type FaultKind } from '../../faults/storm.js';
 import { STORM_KINDS, type StormKind } from '../../faults/storm-kinds.js';
 import { GENERIC_PROFILES } from '../../faults/generic-profiles.js';
+import { withFeatures } from '../features.js';
 import { reachLimits } from '../limits/parts.js';
 import { monthsScenario } from '../months/scenario.js';
 import { placeReplicas, splitAndMerge, splitUnderTransactions } from '../ranges/scenarios.js';
@@ -46,7 +47,6 @@ import {
   UNSEATING,
   withErasures,
 } from './variations.js';
-import { DEFAULT_TUNING } from '../../../core/settings/tuning.js';
 
 interface Profile {
   readonly about: string;
@@ -87,7 +87,7 @@ const PROFILES = {
   'lossy-network': GENERIC_PROFILES['lossy-network'],
   membership: {
     about: 'A storm over a cluster whose members come and go.',
-    change: ({ seed }) => membershipStorm(seed),
+    change: ({ seed }) => withFeatures(membershipStorm(seed)),
   },
   blackouts: GENERIC_PROFILES.blackouts,
   losses: GENERIC_PROFILES.losses,
@@ -106,7 +106,7 @@ const PROFILES = {
   },
   'cold-keys': {
     about: 'Other profiles in turn, with little or no memory for keys.',
-    change: ({ seed }): KeyValueScenario => keepFewKeys(shortenCommits(oneOf(COLD_BASES, seed))),
+    change: ({ seed }): KeyValueScenario => keepFewKeys(oneOf(COLD_BASES, seed)),
   },
   'hot-locks': {
     about: 'Many clients take and give back a few locks, and those who lead change often.',
@@ -267,47 +267,20 @@ export function describeProfile(name: ProfileName): string {
 /** The scenario of a seed under a profile. `paces` shortens its fault phase to that length. */
 export function profileScenario(name: ProfileName, seed: number, paces?: number): KeyValueScenario {
   const { kinds, change, isPlanned, storm: kind }: Profile = PROFILES[name];
-  const storm = stormScenario(seed);
+  const storm = withFeatures(stormScenario(seed));
   const focused = kinds === undefined ? storm : ofKinds(storm, kinds);
-  const whole = withBlocks(withJoinedWrites(change === undefined ? focused : change(focused)));
+  const whole = change === undefined ? focused : change(focused);
   if (whole.settings.months === true) return whole;
   const cut = paces === undefined ? whole : cutTo(paces, whole, isPlanned);
   return withTrueDrift(kind === undefined ? cut : underStorm(kind, cut));
 }
 
-/**
- * Lets the nodes of three scenarios in four join several writes into one log entry. With small commands even a few clients wait
- * for each other, so that many writes are joined.
- */
-function withJoinedWrites(scenario: KeyValueScenario): KeyValueScenario {
-  const { seed, settings } = scenario;
-  const pick = sizesOf(seed);
-  const maxJoinedWrites = pick('joined writes', [1, 4, 4, DEFAULT_TUNING.maxJoinedWrites]);
-  if (maxJoinedWrites === 1) return scenario;
-  const node = { ...settings.node, maxJoinedWrites, joinWaitMs: pick('wait to join', [2, 10, 50]) };
-  return { ...scenario, settings: { ...settings, node } };
-}
-
-/**
- * Lets the nodes of three scenarios in four store old versions of keys in shared disk blocks. A run has few writes, so blocks are
- * often small and keys keep few versions in memory, to fill many blocks.
- */
-function withBlocks(scenario: KeyValueScenario): KeyValueScenario {
-  const { seed, settings } = scenario;
-  const pick = sizesOf(seed);
-  const versionsPerBlock = pick('versions per block', [0, 4, 8, DEFAULT_TUNING.versionsPerBlock]);
-  if (versionsPerBlock === 0) return scenario;
-  const node = { ...settings.node, versionsPerBlock, hotRevisions: pick('hot revisions', [1, 1, 3]) };
-  return { ...scenario, settings: { ...settings, node } };
-}
-
-/** Adds options that fit any profile, each by a draw of its own: short commits, yielding transactions and little memory for keys. */
+/** Adds options that fit any profile, each by a draw of its own: yielding transactions, and little memory for keys. */
 export function withOptions(scenario: KeyValueScenario): KeyValueScenario {
   // The profiles for key ranges and the `months` profile choose their own options.
   if (scenario.settings.ranges !== undefined || scenario.settings.months === true) return scenario;
   const pick = sizesOf(scenario.seed);
   return [
-    pick('with short commits', [undefined, shortenCommits]),
     pick('with yielding', [undefined, undefined, undefined, addYielding]),
     pick('with cold keys', [undefined, undefined, undefined, undefined, keepFewKeys]),
   ].reduce((changed, option) => option?.(changed) ?? changed, scenario);

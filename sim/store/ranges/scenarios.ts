@@ -9,6 +9,9 @@ import { RANGE_STEPS, REPLICA_STEPS } from '../check/range-rules.js';
 import type { KeyValueScenario, KeyValueSettings, NodeSettings } from '../settings.js';
 import { accountKey, ACCOUNTS, listKey, registerKey } from '../transactions/programs.js';
 import { drawBetween, drawOne, streamOf } from '../../world/chance.js';
+import { defaultOrOff, hostFeaturesOf } from '../features.js';
+import { destroys } from '../run-length.js';
+import { swapsDisks } from '../storm.js';
 import type { OperatorCommand, StepName, MoveFault } from './settings.js';
 import { BUCKET_KEYS, plainKey } from './keys.js';
 
@@ -79,7 +82,7 @@ function transactionWork(seed: number): Work {
   const yielding = pick('range yielding', [false, false, true]);
   return {
     settings: { transactions: { percent: 100, keys: 9, insists: false, yielding, ...(kind && { kind }) } },
-    node: { shortCommits: pick('range short commits', [0, 1]), detectLostLocks: Number(yielding) },
+    ...(yielding && { node: { detectLostLocks: 1 } }),
     keys: kind === undefined ? [...keys.lists, ...keys.bank] : keys[kind],
     clients: 4,
     operations: 14,
@@ -91,10 +94,11 @@ function rangeTuning(seed: number): Partial<NodeSettings> {
   const isAutomatic = pick('automatic ranges', [false, true]);
   return {
     rangeMoveBatchKeys: pick('range batch', [1, 1, 2, 256]),
-    rangeSplitThreshold: isAutomatic ? pick('split size', [0, 3]) : 0,
+    rangeSplitThreshold:
+      isAutomatic && pick('split size', [false, true]) ? 3 : defaultOrOff(seed, 'rangeSplitThreshold'),
     rangeSplitMinRangeSize: 1,
     rangeMergeMinSize: pick('merge size', [3, 10]),
-    rangeCollectionIntervalMs: isAutomatic ? 700 : 0,
+    rangeCollectionIntervalMs: isAutomatic ? 700 : defaultOrOff(seed, 'rangeCollectionIntervalMs'),
     rangeSplitSettleWindowMs: pick('split settles', [500, 1_500]),
     // With a threshold of 1,000, no range is split for its load, and busy ranges may be merged.
     rangeSplitLoadThreshold: isAutomatic ? pick('split load', [5, 1_000]) : 1_000,
@@ -175,7 +179,7 @@ function shortStorm(storm: KeyValueScenario, work: Work, nodes: number, spares: 
     ...rangeTuning(seed),
     ...work.node,
   };
-  const knowsDisks = node.checksIdentity === true;
+  const knowsDisks = swapsDisks(storm);
   const shape = {
     seed,
     nodes,
@@ -190,7 +194,15 @@ function shortStorm(storm: KeyValueScenario, work: Work, nodes: number, spares: 
     ...storm,
     nodes,
     spares,
-    settings: { keys, readPercent, specialReadPercent, ...work.settings, partitions, node },
+    settings: {
+      ...hostFeaturesOf(settings),
+      keys,
+      readPercent,
+      specialReadPercent,
+      ...work.settings,
+      partitions,
+      node,
+    },
     workload: {
       ...workload,
       clients: work.clients,
@@ -264,7 +276,8 @@ export function placeReplicas(storm: KeyValueScenario): KeyValueScenario {
     atMs: drawBetween(stream, 2_000, CALM_AT_MS - 1, 0, 4),
     node: drawBetween(stream, 1, scenario.nodes, 0, 5),
   } as const;
-  const deaths = pick('a node dies', [false, false, true]) ? [death] : [];
+  // The other faults may already destroy as many disks as the cluster can lose.
+  const deaths = pick('a node dies', [false, false, true]) && !scenario.faults.some(destroys) ? [death] : [];
   return {
     ...scenario,
     settings: { ...scenario.settings, node, ranges },

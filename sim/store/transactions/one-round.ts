@@ -1,6 +1,5 @@
 /** Scenarios with one-round commits. A long `settleWaitMs` keeps transactions prepared everywhere and settled nowhere. */
 
-import { sizesOf } from '../../faults/storm.js';
 import { takeBackups } from '../backups/scenarios.js';
 import { withTinyLimit } from '../limits/tiny-limits.js';
 import { drawRangeCommands, placeReplicas, splitUnderTransactions } from '../ranges/scenarios.js';
@@ -39,7 +38,7 @@ export function aimAtOneRound(storm: KeyValueScenario): KeyValueScenario {
   const aimed = (AIMS[storm.seed % AIMS.length] as Change)(storm);
   const node = {
     ...aimed.settings.node,
-    ...oneRoundSettings(storm.seed),
+    oneRoundCommits: 1,
     // Only scripts without a session leave their settling for later.
     shortCommits: 1,
     maxJoinedWrites: 4,
@@ -48,22 +47,4 @@ export function aimAtOneRound(storm: KeyValueScenario): KeyValueScenario {
     maxUnsettledTransactions: 16_384,
   };
   return { ...aimed, settings: { ...aimed.settings, node } };
-}
-
-/** Lets two of three scenarios with short commits use one-round commits too. */
-export function withOneRound(scenario: KeyValueScenario): KeyValueScenario {
-  const { seed, settings } = scenario;
-  if (settings.node.shortCommits !== 1 || !sizesOf(seed)('one round', [false, true, true])) return scenario;
-  return { ...scenario, settings: { ...settings, node: { ...settings.node, ...oneRoundSettings(seed) } } };
-}
-
-function oneRoundSettings(
-  seed: number,
-): Record<'oneRoundCommits' | 'settleWaitMs' | 'scriptLockWaitMs', number> {
-  const pick = sizesOf(seed);
-  return {
-    oneRoundCommits: 1,
-    settleWaitMs: pick('wait to settle', [0, 20, 300, 1_000, 1_000]),
-    scriptLockWaitMs: pick('wait for locks', [0, 30, 1_000]),
-  };
 }

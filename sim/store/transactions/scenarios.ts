@@ -140,9 +140,13 @@ export function hurry(storm: KeyValueScenario): KeyValueScenario {
   };
 }
 
+/** Every commit that can be short is, and none takes one round. */
 export function shortenCommits(scenario: KeyValueScenario): KeyValueScenario {
   const { settings } = scenario;
-  return { ...scenario, settings: { ...settings, node: { ...settings.node, shortCommits: 1 } } };
+  return {
+    ...scenario,
+    settings: { ...settings, node: { ...settings.node, shortCommits: 1, oneRoundCommits: 0 } },
+  };
 }
 
 /** If the scenario has transactions, makes some of them yield their locks to other writers, and makes all of them detect lost locks. */
@@ -173,10 +177,9 @@ export function yieldingBase(storm: KeyValueScenario): KeyValueScenario {
   };
   // Delay some messages by about the time that a transaction takes.
   const late = { inOrder: false, slowChance: 300_000, slowMaxDelayUs: 150_000, duplicateChance: 500_000 };
-  const base = {
+  return {
     ...contended,
     network: seed % 3 === 2 ? { ...network, ...late } : network,
     settings: { ...settings, transactions },
   };
-  return seed % 2 === 0 ? shortenCommits(base) : base;
 }

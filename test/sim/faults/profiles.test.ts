@@ -23,17 +23,17 @@ describe('a profile', () => {
     );
   });
 
-  it('storm is the storm of a seed', () => {
-    const { settings, ...storm } = stormScenario(7);
-    const node = {
-      ...settings.node,
-      maxJoinedWrites: expect.any(Number),
-      joinWaitMs: expect.any(Number),
-      versionsPerBlock: expect.any(Number),
-      hotRevisions: expect.any(Number),
-    };
+  it('storm is the storm of a seed, with the features that the seed draws', () => {
+    const { settings, calm, ...storm } = stormScenario(7);
 
-    expect(scenarioOf('storm', 7)).toEqual({ ...storm, settings: { ...settings, node } });
+    expect(scenarioOf('storm', 7)).toEqual({
+      ...storm,
+      settings: expect.objectContaining({
+        ...settings,
+        node: expect.objectContaining({ oneRoundCommits: 1 }),
+      }),
+      calm: { ...calm, limitMs: expect.any(Number) },
+    });
   });
 
   it.each<[ProfileName, readonly string[]]>([

@@ -48,7 +48,7 @@ const MEMBERSHIP = [
   'transfer aborted',
 ] as const;
 
-/** Only the default sweep sets `appendFallbackMs`, so a sweep of one profile cannot reach these. */
+/** These need frequent writes and `appendFallbackMs`, which not every profile has. */
 export const APPEND_GOALS: readonly string[] = ['follower spared new entries', 'slow follower passed over'];
 
 /** The coverage points that a full sweep must reach. */
