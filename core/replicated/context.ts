@@ -126,16 +126,23 @@ export function openContext(
   }
 
   const send = (effect: unknown, input: unknown): void => post(effect, input);
-  const added: Readonly<Record<PropertyKey, unknown>> = { after, at, cancel, send, call };
-  // A program of release 0.5.0 may store its context, or a spread of it. So `now` stays the only field that is listed.
-  const context = new Proxy(
-    { now },
-    {
-      get: (own, name): unknown =>
-        name === 'caller' ? getCaller() : (Reflect.get(own, name) ?? added[name]),
-    },
-  );
+  // A program of release 0.5.0 may store, clone or compare its context. So it is a plain object that lists only `now`.
+  const context = { now };
+  for (const [name, value] of Object.entries({ after, at, cancel, send, call }))
+    hide(context, name, () => value);
+  hide(context, 'caller', getCaller);
   return { context, asked };
+}
+
+/** Adds a field that is not listed. If the user's code assigns to its name, that makes an ordinary field. */
+function hide(context: object, name: string, get: () => unknown): void {
+  Object.defineProperty(context, name, {
+    configurable: true,
+    get,
+    set(this: object, value: unknown) {
+      Object.defineProperty(this, name, { value, configurable: true, enumerable: true, writable: true });
+    },
+  });
 }
 
 function encode(value: unknown, name: string): string {

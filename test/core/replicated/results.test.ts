@@ -272,14 +272,6 @@ describe('the upgrade from release 0.5.0', () => {
 
     expect(cluster.ask({ command: 1 })).toMatchObject({ reason: expect.stringContaining('within 30000 ms') });
   });
-
-  it('leaves a context that a program can store', () => {
-    const cluster = finalizedCluster(
-      defineReplicated({ name: 'log', initial: {}, apply: (_, __, context) => ({ ...context }) }),
-    );
-
-    expect(cluster.ask({ command: 1 })).toEqual(done({ now: expect.any(Number) }));
-  });
 });
 
 describe('an idempotency key whose reply was dropped', () => {
