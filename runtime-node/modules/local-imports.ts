@@ -19,10 +19,15 @@ const tsconfigCache = new Map<string, unknown>();
 
 const fileMatchers = new Map<string, readonly [GetTsconfig.TsConfigResult, GetTsconfig.FileMatcher][]>();
 
+function nearestTsconfig(file: string): GetTsconfig.TsConfigResult | null {
+  const { getTsconfig } = required('get-tsconfig') as typeof GetTsconfig;
+  return getTsconfig(dirname(file), 'tsconfig.json', tsconfigCache);
+}
+
 /** The nearest `tsconfig.json`. If that does not include the file, the one of its `references` that does, as for `tsc --build`. */
 export function tsconfigOf(file: string): GetTsconfig.TsConfigResult | null {
-  const { createFilesMatcher, getTsconfig, parseTsconfig } = required('get-tsconfig') as typeof GetTsconfig;
-  const nearest = getTsconfig(dirname(file), 'tsconfig.json', tsconfigCache);
+  const { createFilesMatcher, parseTsconfig } = required('get-tsconfig') as typeof GetTsconfig;
+  const nearest = nearestTsconfig(file);
   if (nearest?.config.references === undefined) return nearest;
   if (!fileMatchers.has(nearest.path)) {
     const referenced = nearest.config.references.flatMap((reference) => {
@@ -73,17 +78,27 @@ function placesOf(specifier: string, parent: string): readonly string[] {
   return specifier.startsWith('#') ? [...mapped, ...importsOfPackage(specifier, dirname(parent))] : mapped;
 }
 
+/** The `paths` of a referenced tsconfig come first, as for `tsc`. Those of the nearest one follow, because `tsx` reads only them. */
 function pathsOfTsconfig(specifier: string, parent: string): readonly string[] {
   const { createPathsMatcher } = required('get-tsconfig') as typeof GetTsconfig;
-  let tsconfig;
+  let tsconfigs;
   try {
-    tsconfig = tsconfigOf(parent);
+    tsconfigs = [tsconfigOf(parent), nearestTsconfig(parent)].filter((each) => each !== null);
   } catch {
     // The tsconfig may extend a package that is not installed. JavaScript runs without it, and compiling a TypeScript file
     // reports it.
     return [];
   }
-  return (tsconfig && createPathsMatcher(tsconfig))?.(specifier) ?? [];
+  const [own, nearest] = tsconfigs;
+  if (own?.path === nearest?.path) return (own && createPathsMatcher(own))?.(specifier) ?? [];
+  return tsconfigs.flatMap((tsconfig) => {
+    try {
+      return createPathsMatcher(tsconfig)?.(specifier) ?? [];
+    } catch {
+      // The program may use only the other one. If not, Node reports the import that is not found.
+      return [];
+    }
+  });
 }
 
 export function isInPackage(file: string): boolean {

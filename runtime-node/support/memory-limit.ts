@@ -1,5 +1,6 @@
 /** The memory limit of this process. */
 
+import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 
@@ -9,6 +10,7 @@ import { oldGenerationLimit } from './heap-size.js';
 const YOUNG_BYTES = 48 << 20;
 /** The part of a container that the heap may take. The rest is for code, buffers and LevelDB. */
 const HEAP_PART_OF_CONTAINER = 0.75;
+const CGROUP_V1 = '/sys/fs/cgroup/memory';
 
 /** The lowest of the given limit, that of the container, and that of Node's heap. */
 export function memoryLimit(givenBytes: number = Infinity): number {
@@ -30,9 +32,31 @@ export function physicalMemory(): number {
   return Math.min(containerLimit(), totalmem());
 }
 
-function containerLimit(): number {
+/**
+ * The memory that the container may use. Under cgroup v1, Node gives the soft limit if that is lower. But the soft limit is only a
+ * reservation, so the hard one counts.
+ *
+ * @param read gives the text of a file, or an empty one.
+ */
+export function containerLimit(read: (path: string) => string = textOf): number {
   // It is 0 or undefined outside a container.
-  return process.constrainedMemory() || Infinity;
+  const given = process.constrainedMemory() || Infinity;
+  const group = /^\d+:(?:[^:]*,)?memory(?:,[^:]*)?:(.*)$/m.exec(read('/proc/self/cgroup'))?.[1];
+  // A container mostly sees its own group at the root.
+  for (const folder of group === undefined ? [] : [CGROUP_V1 + group, CGROUP_V1]) {
+    const hard = Number(read(`${folder}/memory.limit_in_bytes`));
+    if (hard > given && Number(read(`${folder}/memory.soft_limit_in_bytes`)) === given) return hard;
+    if (hard > 0) break;
+  }
+  return given;
+}
+
+function textOf(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return '';
+  }
 }
 
 /** With less than a gigabyte a node saves memory wherever it can, at the cost of speed. */

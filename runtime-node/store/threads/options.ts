@@ -1,7 +1,9 @@
 /** How many threads a node uses, and how it spreads its partitions over them. */
 
 import { readFileSync } from 'node:fs';
-import { availableParallelism, totalmem } from 'node:os';
+import { availableParallelism } from 'node:os';
+
+import { physicalMemory } from '../../support/memory-limit.js';
 
 import { MAX_THREADS } from '../../../core/messages/thread-post.js';
 
@@ -42,8 +44,7 @@ export function defaultThreads({ cores, memoryBytes }: MachineSize, nodes = 1): 
 export function machineSize(memoryBytes = Infinity): MachineSize {
   return {
     cores: Math.min(availableParallelism(), coresOfQuota(readQuota())),
-    // Outside a container, `constrainedMemory` returns 0 or undefined.
-    memoryBytes: Math.min(memoryBytes, process.constrainedMemory() || Infinity, totalmem()),
+    memoryBytes: Math.min(memoryBytes, physicalMemory()),
   };
 }
 

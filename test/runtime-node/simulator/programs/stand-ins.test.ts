@@ -22,6 +22,34 @@ it('the engine of an old Prisma is refused', async () => {
   expect(JSON.stringify(await failureOf(files))).toMatch(/Prisma 5.11.0.*5.20 to 6.19/);
 });
 
+const ALIAS = { paths: { '@/*': ['./root/*'] } };
+
+it.each([
+  ['only the root has `paths`', ALIAS, {}, 'root'],
+  ['only the root has `baseUrl`', { baseUrl: 'base' }, {}, 'base'],
+  ['the reference has other aliases', ALIAS, { paths: { '~/*': ['./app/*'] } }, 'root'],
+  ['the alias of the reference has no such file', ALIAS, { paths: { '@/*': ['./empty/*'] } }, 'root'],
+  ['the `paths` of the reference are wrong', ALIAS, { paths: { '@/*': ['app/*'] } }, 'root'],
+  ['both have the alias', ALIAS, { paths: { '@/*': ['./app/*'] } }, 'app'],
+  [
+    'the `paths` of the root are wrong',
+    { paths: { '@/*': ['root/*'] } },
+    { paths: { '@/*': ['./app/*'] } },
+    'app',
+  ],
+])('an import is found through a tsconfig with references if %s', async (_, root, app, found) => {
+  const files = {
+    'main.ts': "import { name } from '@/name'; say(name);",
+    'root/name.ts': "export const name = 'root';",
+    'base/@/name.ts': "export const name = 'base';",
+    'app/name.ts': "export const name = 'app';",
+    'tsconfig.json': JSON.stringify({ files: [], references: [{ path: 'app.json' }], compilerOptions: root }),
+    'app.json': JSON.stringify({ compilerOptions: app }),
+  };
+
+  expect(await said(files)).toEqual([found]);
+});
+
 it('a referenced tsconfig stands in for one that does not include the file', async () => {
   const files = {
     'main.ts': 'class A { id = 7; } class B extends A { id!: number; } say(String(new B().id));',

@@ -518,6 +518,22 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
       'a referenced tsconfig is ignored',
       edit('runtime-node/modules/local-imports.ts', '[nearest, ...referenced]', '[nearest]'),
     ),
+    bug(
+      'tsconfig-root-paths-ignored',
+      'a referenced tsconfig hides the paths of the root',
+      edit(
+        'runtime-node/modules/local-imports.ts',
+        '[tsconfigOf(parent), nearestTsconfig(parent)]',
+        '[tsconfigOf(parent)]',
+      ),
+    ),
+  ],
+  'test/runtime-node/support/memory-limit.test.ts': [
+    bug(
+      'soft-limit-counts',
+      'the reservation of a container counts as its limit',
+      edit('runtime-node/support/memory-limit.ts', 'return hard;', 'return given;'),
+    ),
   ],
   'test/runtime-node/simulator/requests/recording/stubs.test.ts': [
     bug(
