@@ -6,8 +6,9 @@ import { entriesOf } from '../replicated/contents.js';
 import { allParts, joinPart, type Part } from '../replicated/parts.js';
 import type { ReplicaAt } from '../replicated/refounding.js';
 import type { Replica } from '../replicated/replica.js';
+import { CLUSTER_VERSION, CLUSTER_VERSIONS, type ClusterVersion } from '../versions/cluster-version.js';
 import { joined } from '../wire/fields.js';
-import { BACKUP_FORMAT, partName, withChecksum, type Manifest, type ManifestBody } from './manifest.js';
+import { partName, withChecksum, type Manifest, type ManifestBody } from './manifest.js';
 import { BackupError } from './outcome.js';
 import { getPart, putPart, REPLICA_MARK, startParts } from './parts.js';
 import type { Task } from './task.js';
@@ -20,13 +21,22 @@ type Plan = Omit<
   'format' | 'parent' | 'partitions' | 'keySpaces' | 'keys' | 'parts' | 'service'
 >;
 
-export function* captureReplica(name: string, { replica, index }: ReplicaAt, plan: Plan): Task<Manifest> {
+/** The first backup format that has replicated services. */
+const FIRST_FORMAT = 7;
+
+/** While an upgrade is pending, the backup has the format of the earlier release, which can then restore it. */
+export function* captureReplica(
+  name: string,
+  { replica, index }: ReplicaAt,
+  plan: Plan,
+  clusterVersion: ClusterVersion = CLUSTER_VERSION,
+): Task<Manifest> {
   const writer = startParts(plan.id, PART_BYTES, plan.isPacked);
   for (const part of allParts(replica, PART_BYTES))
     yield* putPart(writer, joined([REPLICA_MARK, utf8Bytes(JSON.stringify(part))]));
   return withChecksum({
     ...plan,
-    format: BACKUP_FORMAT,
+    format: Math.max(FIRST_FORMAT, CLUSTER_VERSIONS[clusterVersion].backupFormat),
     parent: null,
     partitions: 1,
     keySpaces: [],

@@ -41,7 +41,12 @@ export async function openReplicatedBackups(
       const plan = planOf();
       const substitution = plan.requested === 'Incremental' ? ONLY_FULL : null;
       return runTask(
-        captureReplica(name, current, { ...plan, substitution, clusterId: clusterId(), timeMs }),
+        captureReplica(
+          name,
+          current,
+          { ...plan, substitution, clusterId: clusterId(), timeMs },
+          (host.state() as ReplicatedState).host?.clusterVersion,
+        ),
         surroundings,
       );
     },
