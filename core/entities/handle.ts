@@ -13,6 +13,7 @@ import { isPromise } from '../machine/promise.js';
 import { plainEnvelope, type Envelope } from '../operations/entity-command.js';
 import { messageForResult, resultIn, withResultKept } from './call-results.js';
 import { checkOutbox, contextOf, type Asked } from './context.js';
+import { convertedCall, convertedTimers, hasOldMessages } from './converting.js';
 import { checkSize, encodeWithin, type Encoding } from './encoding.js';
 import { outboxAfterErasure } from './erasure.js';
 import { ASYNC_ERRORS } from './errors.js';
@@ -132,7 +133,8 @@ function handleEnvelope(
   if (open.next === null || (open.result !== undefined && kind === 'drop')) return upkeep(closed, input);
   const result = kind === 'kept' ? open.result : open.result ? undefined : resultIn(envelope, input.message);
   if (result === undefined) return upkeep(before, input);
-  const message = messageForResult(entity, open.next, result, input.types);
+  const { next } = hasOldMessages(entity, before) ? convertedCall(entity, before, open) : open;
+  const message = messageForResult(entity, next as Uint8Array, result, input.types);
   // Store the result's own kind instead of `kept`. Clients of release 0.2.0 read these records, and know neither the kind `kept`
   // nor `erase`.
   const ended = kind === 'kept' ? plainEnvelope(result.kind, id) : envelope;
@@ -174,17 +176,22 @@ function answerTo(call: Envelope, kind: Outgoing['kind'], message: Uint8Array, i
   return { kind, id, to: call.from, message, next: null, call: call.id };
 }
 
-/**
- * Runs the entity's `receive`, and builds the next record.
- *
- * @param outbox a copy of the outbox of `before`, to which the handler adds.
- */
+/** @param outbox a copy of the outbox of `before`, to which the handler adds. */
 function runHandler(
   entity: Entity,
   before: EntityRecord,
   input: EntityInput,
   outbox: Outgoing[] = before.outbox?.slice() ?? [],
 ): EntityRecord {
+  if (!hasOldMessages(entity, before)) return receive(entity, before, input, outbox);
+  const timers = convertedTimers(entity, before);
+  const { message } = timers.find(({ number }) => number === input.timer?.number) ?? input;
+  const calls = outbox.map((item) => convertedCall(entity, before, item));
+  return receive(entity, { ...before, timers }, { ...input, message }, calls);
+}
+
+/** Runs the entity's `receive`, and builds the next record. */
+function receive(entity: Entity, before: EntityRecord, input: EntityInput, outbox: Outgoing[]): EntityRecord {
   const { id, message, timer, envelope, caller, clockMs = 0, ids } = input;
   const now = timeOf(before, input);
   const asked: Asked = {

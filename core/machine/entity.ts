@@ -29,6 +29,11 @@ export interface EntityDefinition<State, Message, Reply, Context = EntityContext
   readonly version?: number;
   /** Converts a state that an older version stored, before its next message. */
   migrate?(old: unknown, version: number): State;
+  /**
+   * Converts the message of a timer, and the `then` of an open call, when `migrate` converts the state. `then` has no `result` yet.
+   * Like `migrate`, it gets the version that was stored, which may be any older one. By default the messages stay as they are.
+   */
+  migrateMessage?(old: unknown, version: number): unknown;
   /** The codec of states, messages and replies. Default `dataCodec()`. */
   readonly codec?: DataCodec;
   /** The limit for the encoded state with its timers, for a message, and for a reply. Default 256 KiB, at most 4 MiB. */
@@ -168,10 +173,14 @@ export function defineEntity<State, Message, Reply = undefined, Event = never>(
   const { kind: _, of: __, ...given } = definition as Entity<State, Message, Reply, Event>;
   const { version = 1, codec = dataCodec(), maxBytes = DEFAULT_MAX_BYTES } = definition;
   const of = (id: string): EntityAtId => ({ entity, id });
+  // A released definition may keep its own data under this name. That is still ignored, with a warning.
+  const isOwnField =
+    'migrateMessage' in given && !['function', 'undefined'].includes(typeof given.migrateMessage);
+  const known = isOwnField ? FIELDS : [...FIELDS, 'migrateMessage'];
   const unknown = unknownFields(
     `entity "${given.name}"`,
     given,
-    'isWorkflow' in given ? [...FIELDS, 'isWorkflow'] : FIELDS,
+    'isWorkflow' in given ? [...known, 'isWorkflow'] : known,
   );
   const entity = {
     ...given,

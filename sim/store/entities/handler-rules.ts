@@ -2,6 +2,7 @@
 
 import { decodeOrThrow, isDefaultCodec } from '../../../core/data/codec.js';
 import { hasRunHandler } from '../../../core/entities/call-results.js';
+import { hasOldMessages } from '../../../core/entities/converting.js';
 import { readStoredError } from '../../../core/entities/errors.js';
 import {
   isStopped,
@@ -83,7 +84,11 @@ export function createHandlerRules(
     if (readStoredError(error) === 'endless')
       throw new PropertyBroken(TERMINATES, 'the handler does not return');
     const sent = sentBy(stored, record);
-    const outbox = record.outbox?.slice(0, record.outbox.length - sent.length) ?? [];
+    const kept = record.outbox?.slice(0, record.outbox.length - sent.length) ?? [];
+    // The handler converts the calls of an older version, so it must get them as they were stored.
+    const outbox = codesOf(key).some((code) => hasOldMessages(code, stored))
+      ? kept.map((item) => ({ ...item, next: stored.outbox?.find(({ id }) => id === item.id)?.next ?? null }))
+      : kept;
     const { version, state, timers, timersSet, journal } = stored;
     const before = {
       ...NO_ENTITY_RECORD,

@@ -32,6 +32,7 @@ export interface EntitySettings extends KeyValueSettings {
   readonly variety: number;
   readonly speedUp: number;
   readonly withoutCluster?: boolean;
+  readonly versionsBack?: number;
   readonly operator?: readonly OperatorAction[];
   readonly full?: Fullness;
 }
@@ -66,10 +67,14 @@ const shapes: SystemRules = {
         type: 'truth',
         about: 'One machine runs the handlers. A millisecond of the run is a second for them.',
       },
+      versionsBack: count(
+        'The nodes begin with this version in `previous`, counted from its newest. Default 1.',
+        1,
+      ),
       operator: ACTIONS,
       full: FULLNESS,
     },
-    optional: [...(ours.optional ?? []), 'withoutCluster', 'operator', 'full'],
+    optional: [...(ours.optional ?? []), 'withoutCluster', 'versionsBack', 'operator', 'full'],
   },
 };
 
@@ -116,6 +121,8 @@ export interface EntityShape {
   readonly name: string;
   /** Whether every node is upgraded once while faults are injected. */
   readonly upgrades: boolean;
+  /** The number of versions with which the nodes may begin. Default 1. */
+  readonly earlierVersions?: number;
   readonly operations?: number | undefined;
   readonly workflows: readonly string[];
   /** Whether an operator acts on the workflows. By default the seed decides. */
@@ -136,8 +143,9 @@ export function entityStorm(
   seed: number,
   { kinds, change = (storm) => storm, storm: kind }: EntityProfile = ENTITY_PROFILES[defaultProfile(seed)],
 ): EntityScenario {
-  const { name: system, upgrades, operations = OPERATIONS } = of;
+  const { name: system, upgrades, earlierVersions = 1, operations = OPERATIONS } = of;
   const pick = sizesOf(seed);
+  const choices = Array.from({ length: earlierVersions }, (_, i) => i + 1);
   const nodes = pick('nodes', [3, 3, 3, 5]);
   const partitions = pick('partitions', [1, 2, 2]);
   const clients = pick('clients', [4, 8, 20]);
@@ -169,6 +177,7 @@ export function entityStorm(
       variety: pick('variety', [8, 30, 1_000, 1_000]),
       speedUp: pick('speed-up', [1, 10, 100, 100, 1_000, 10_000]),
       ...(pick('backups', [false, true]) && { backups: true }),
+      ...(earlierVersions > 1 && { versionsBack: pick('versions back', choices) }),
       ...operatorOf(of, seed, false),
       ...(what && { full: { what, atMs: Math.floor((stormMs * pick('full from', [3, 5, 7])) / 10) } }),
       node: {

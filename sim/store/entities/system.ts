@@ -47,6 +47,7 @@ import { isEffect, type AnyEffect } from '../../../core/machine/effect.js';
 import type { WorldProperties } from './application.js';
 import { mistakeInChecks, strayOptions, warningsOfChecks } from './definition-checks.js';
 import { beginWithoutCluster } from './driver.js';
+import { countEarlierVersions, firstEntities, problemWithPrevious } from './earlier-versions.js';
 import { problemWithKinds } from './expected-kinds.js';
 import { beginOnCluster } from './on-cluster.js';
 import { entityRemarks } from './remarks.js';
@@ -60,7 +61,7 @@ export type EntitySystem = System<EntitySettings, NodeState, NodeMessage, NodeRe
 
 /** The options of `entitySystem`. */
 export interface EntitySystemOptions extends FailureOptions {
-  /** Older versions of some of the entities. Nodes begin with these, and are upgraded one by one during the run. */
+  /** Older versions of some of the entities. Nodes begin with these, and are upgraded one by one during the run. Of several versions of an entity, each seed takes one. */
   readonly previous?: readonly AnyEntity[];
   /** The properties that must hold after every commit, by name. */
   readonly always?: WorldProperties;
@@ -99,29 +100,36 @@ export function entitySystem(
   const effects = parts.filter(isEffect);
   const problem =
     problemWithEntities(parts) ??
-    problemWithEntities(previous) ??
+    problemWithPrevious(previous) ??
     whyNotSimulated(entities, previous, options);
   if (problem !== undefined) throw new TypeError(problem);
   const name = entities.map((entity) => entity.name).join(', ');
   const upgrades = previous.length > 0;
-  const oldest = entities.map((entity) => entityNamed(previous, entity.name) ?? entity);
   const workflows = entities.filter(({ isWorkflow }) => isWorkflow).map((entity) => entity.name);
-  const shape = { name, upgrades, operations: options.operations, workflows };
+  const shape = {
+    name,
+    upgrades,
+    earlierVersions: countEarlierVersions(previous),
+    operations: options.operations,
+    workflows,
+  };
   const sweepStormOf = (of: EntityShape, seed: number): EntityScenario =>
     needsCluster(seed) ? entityStorm(of, seed) : stormWithoutCluster(of, seed);
-  const versions = upgrades ? [oldest, entities] : [entities];
-  const versionsOf = ({ settings }: EntityScenario): readonly (readonly Entity[])[] =>
-    versions.map((types) => types.map((entity) => spedUp(entity, settings.speedUp)));
+  const deployedIn = ({ settings: { versionsBack = 1 } }: EntityScenario): readonly (readonly Entity[])[] =>
+    upgrades ? [firstEntities(entities, previous, versionsBack), entities] : [entities];
+  const versionsOf = (scenario: EntityScenario): readonly (readonly Entity[])[] =>
+    deployedIn(scenario).map((types) => types.map((entity) => spedUp(entity, scenario.settings.speedUp)));
   const timeLimit = options.timeLimit && outermostOnly(options.timeLimit);
-  const handlers = {
-    machineOf: () => () => handlerMachine(versions, timeLimit),
+  const handlersOf = (scenario: EntityScenario): Parameters<typeof handlerSubject>[0] => ({
+    machineOf: () => () => handlerMachine(deployedIn(scenario), timeLimit),
     leads: () => true,
     surround: guardOutside,
-  };
+  });
   // A scenario runs either on store nodes or on the single state machine of `without-cluster.ts`. The cast is safe, because only
   // the matching checks read its states and messages.
   const machineOf: EntitySystem['machineOf'] = (scenario) => (node, version) => {
-    if (scenario.settings.withoutCluster === true) return handlers.machineOf()() as never;
+    if (scenario.settings.withoutCluster === true)
+      return handlerMachine(deployedIn(scenario), timeLimit) as never;
     const types = versionsOf(scenario).at(version === 0 ? 0 : -1) ?? [];
     return createNode({
       ...nodeOptionsOf(scenario, node),
@@ -132,7 +140,12 @@ export function entitySystem(
     (cleanUps: CleanUps): EntitySystem['begin'] =>
     (scenario, context) =>
       scenario.settings.withoutCluster === true
-        ? (beginWithoutCluster(scenario, context, { versions, effects, options, cleanUps }) as never)
+        ? (beginWithoutCluster(scenario, context, {
+            versions: deployedIn(scenario),
+            effects,
+            options,
+            cleanUps,
+          }) as never)
         : beginOnCluster(scenario, context, { versions: versionsOf(scenario), effects, options, cleanUps });
   const system: EntitySystem = {
     ...keyValueSystem(),
@@ -169,9 +182,9 @@ export function entitySystem(
           ]),
     ],
     remarks: (reached) => entityRemarks({ entities, effects, kinds: options.kinds ?? {} }, reached),
-    subjectFor: ({ settings }) =>
-      settings.withoutCluster === true
-        ? { ...handlerSubject(handlers, entities), form: 'entities' }
+    subjectFor: (scenario) =>
+      scenario.settings.withoutCluster === true
+        ? { ...handlerSubject(handlersOf(scenario), entities), form: 'entities' }
         : undefined,
     ...(timeLimit && { timeLimit }),
     rules: entityRules(shape),
