@@ -1,6 +1,6 @@
 /** What commands have left to do: timers, and calls of effects. Both are rows of the replica, so they survive whatever it survives. */
 
-import { EMPTY_TABLE, firstWithPrefix, valueIn, withoutRow, withRow, type Table } from './table.js';
+import { EMPTY_TABLE, firstWithPrefix, rowAfter, valueIn, withoutRow, withRow, type Table } from './table.js';
 
 export interface Agenda {
   /** The timers by their ids, and the id for each name. */
@@ -8,6 +8,8 @@ export interface Agenda {
   readonly calls: Table;
   /** The number of asks so far. */
   readonly asked: number;
+  /** The last version to which all commands were converted (`converting.ts`). Absent before cluster version 8. */
+  readonly convertedTo?: number;
 }
 
 export const EMPTY_AGENDA: Agenda = { timers: EMPTY_TABLE, calls: EMPTY_TABLE, asked: 0 };
@@ -27,9 +29,11 @@ export interface Timer {
   readonly clockMs?: number;
   /** Its command sees at least this date. */
   readonly now: number;
-  /** Encoded, and of this version of the code. */
+  /** Encoded. `versionOfCommand` gives its version. */
   readonly command: string;
+  /** Of the code that has set it. */
   readonly version: number;
+  readonly unconverted?: Unconverted;
   /** How often the command was refused. */
   readonly failures?: number;
 }
@@ -43,11 +47,21 @@ export interface EffectCall {
   /** Encoded, like the command, which lacks its `result`. A call of `send` has no command. */
   readonly input: string;
   readonly command?: string;
+  /** Of the code that has made the call. The input is never converted. */
   readonly version: number;
+  readonly unconverted?: Unconverted;
   readonly deadline?: number;
 }
 
-export type Ask = Timer | EffectCall | { readonly type: 'Cancel'; readonly name: string };
+/** A migration has left the command at this version. It `needs` the `migrateCommand` of those versions. */
+export interface Unconverted {
+  readonly version: number;
+  readonly needs: readonly number[];
+}
+
+export type Waiting = Timer | EffectCall;
+
+export type Ask = Waiting | { readonly type: 'Cancel'; readonly name: string };
 
 const PREFIX = { after: 'a', call: 'c', at: 'd', name: 'n' } as const;
 
@@ -98,6 +112,20 @@ export function dueTimer({ timers }: Agenda, { clockMs, now }: Times): Timer | u
   const after = first(PREFIX.after, clockMs);
   const at = first(PREFIX.at, now);
   return at === undefined || (after !== undefined && after.now <= at.now) ? after : at;
+}
+
+/** A migration writes only the rows whose commands change. */
+export function versionOfCommand(
+  { convertedTo = 0 }: Agenda,
+  { version, unconverted }: Pick<Waiting, 'version' | 'unconverted'>,
+): number {
+  return unconverted?.version ?? Math.max(version, convertedTo);
+}
+
+/** The timers or the calls of a table, in the order in which they were asked for. */
+export function* itemsOf(table: Table): Generator<Waiting> {
+  for (let row = rowAfter(table, ''); row !== undefined; row = rowAfter(table, row.place))
+    if (!row.key.startsWith(PREFIX.name)) yield JSON.parse(row.value) as Waiting;
 }
 
 export function bytesOfAgenda({ timers, calls }: Agenda): number {

@@ -25,7 +25,7 @@ export interface Code {
   readonly idempotencyKeyMs: number | undefined;
   readonly schema: Schema<unknown> | undefined;
   readonly migrate: (old: OpenState, version: number) => unknown;
-  readonly migrateCommand: (old: unknown, version: number) => unknown;
+  readonly migrateCommand: ((old: unknown, version: number) => unknown) | undefined;
   readonly previous: this | undefined;
 }
 
@@ -47,17 +47,35 @@ export function codeAt<Own extends Code>(newest: Own, version: number): Own {
   );
 }
 
+/** The versions of a definition that are higher than this one, oldest first. */
+export function versionsAfter<Own extends Code>(newest: Own | undefined, version: number): readonly Own[] {
+  return newest === undefined || newest.version <= version
+    ? []
+    : [...versionsAfter(newest.previous, version), newest];
+}
+
 /** The version that follows this one, so that no `migrate` is skipped. */
 export function codeAfter(newest: Code, version: number): Code | undefined {
-  if (newest.version <= version) return undefined;
-  return (newest.previous && codeAfter(newest.previous, version)) ?? newest;
+  return versionsAfter(newest, version)[0];
 }
 
 class InvalidCommand extends Error {}
 
-/** The command as `apply` gets it. @param version that of the client. */
-export function admitCommand(code: Code, command: unknown, version: number, isOwn: boolean = false): unknown {
-  const current = version < code.version ? code.migrateCommand(command, version) : command;
+/** The command as `apply` gets it. It goes through each version in turn, as the state has done. */
+export function admitCommand(
+  code: Code,
+  command: unknown,
+  { version, isOwn = false, leader }: Pick<Call, 'version' | 'isOwn' | 'leader'>,
+): unknown {
+  let current = command;
+  let from = version;
+  for (const next of versionsAfter(code, version)) {
+    // An entry of release 0.5.0 must give the result that it gave there, where only the newest version converted.
+    if (leader === undefined && next !== code) continue;
+    const { migrateCommand } = next;
+    if (migrateCommand !== undefined) current = migrateCommand(current, from);
+    from = next.version;
+  }
   if (code.schema === undefined || isOwn) return current;
   const checked = validate(code.schema, current);
   if (checked.issues === undefined) return checked.value;
@@ -67,7 +85,7 @@ export function admitCommand(code: Code, command: unknown, version: number, isOw
 export interface Call extends Surroundings {
   /** The command is of a timer or a result, which the schema does not check. */
   readonly isOwn?: boolean;
-  /** The version of the client. */
+  /** The version of the client, the timer or the call. */
   readonly version: number;
   readonly maxBytes: number;
   /** A heap has lowered `maxBytes` (`room.ts`). */
@@ -98,7 +116,7 @@ export function runCommand(code: Code, before: Contents, command: unknown, call:
   try {
     const state = openContents(before, call.isForDebugger);
     const outcome = encodeDone(
-      code.apply(state, admitCommand(code, command, call.version, call.isOwn), context),
+      code.apply(state, admitCommand(code, command, call), context),
       MAX_REPLY_BYTES,
     );
     const { contents, patch } = closeWithPatch(before, state);

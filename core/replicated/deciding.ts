@@ -8,9 +8,10 @@ import { mixText } from '../data/digest.js';
 import { readValue, writeValue } from '../data/tagged-json.js';
 import { textOf } from '../machine/error-text.js';
 import { pauseAfter } from '../machine/retries.js';
-import { newTimer, withAsk, withoutItem, type EffectCall, type Timer } from './agenda.js';
+import { newTimer, versionOfCommand, withAsk, withoutItem, type EffectCall, type Timer } from './agenda.js';
 import { runCommand, type Call, type Code, type Ran } from './code.js';
 import type { Contents } from './contents.js';
+import { whyNotConvertible } from './converting.js';
 import type { Ahead, Queued } from './lead.js';
 import { refused, type Refused } from './protocol.js';
 import { encodeAnswer, encodeBatch, whyNotRun, type Service } from './replica.js';
@@ -143,31 +144,29 @@ export function closeRequest({ index, heading }: Decider, draft: Draft): Draft {
 }
 
 /** A timer that is due, or a call with the command for its result. */
-export type OwnItem = Pick<EffectCall, 'id' | 'version' | 'command'> &
+export type OwnItem = Pick<EffectCall, 'id' | 'version' | 'unconverted' | 'command'> &
   Partial<Pick<Timer, 'now' | 'name' | 'failures'>>;
 
 /** @param result encoded. */
-export function itemOfResult({ id, version, command }: EffectCall, result: string): OwnItem {
-  if (command === undefined) return { id, version };
+export function itemOfResult({ id, version, unconverted, command }: EffectCall, result: string): OwnItem {
+  const item = { id, version, ...(unconverted && { unconverted }) };
+  if (command === undefined) return item;
   const then = readValue(command) as object;
   try {
-    return { id, version, command: writeValue({ ...then, result: readValue(result) }, 'the result') };
+    return { ...item, command: writeValue({ ...then, result: readValue(result) }, 'the result') };
   } catch (error) {
     // It may be nested too deeply only now.
     return {
-      id,
-      version,
+      ...item,
       command: writeValue({ ...then, result: { ok: false, error: textOf(error), isOutcomeUnknown: true } }),
     };
   }
 }
 
 /** No client could repeat this command. So a refused one becomes a timer, and is tried until room or corrected code lets it pass. */
-export function decideOwn(
-  decider: Decider,
-  draft: Draft,
-  { id, version, command, name, failures = 0, now: least = 0 }: OwnItem,
-): Draft {
+export function decideOwn(decider: Decider, draft: Draft, item: OwnItem): Draft {
+  const { id, unconverted, command, name, failures = 0, now: least = 0 } = item;
+  const version = versionOfCommand(draft.replica.service.agenda, item);
   const now = Math.max(draft.replica.now, least);
   const service = { ...draft.replica.service, agenda: withoutItem(draft.replica.service.agenda, id) };
   const before = { ...draft.replica, now, service };
@@ -179,7 +178,9 @@ export function decideOwn(
       decisions: fifoPush(draft.decisions, handled),
       bytes: draft.bytes + COMMAND_BYTES,
     };
-  const ran = decideCommand(decider, before, handled, command);
+  const lack = whyNotConvertible(decider.code, item);
+  const by = lack === undefined ? decider : { ...decider, refusal: refused('handlerFailed', lack) };
+  const ran = decideCommand(by, before, handled, command);
   let { replica, decided } = ran;
   if (decided.patch === undefined) {
     const clockMs = service.clockMs + pauseAfter(failures, OWN_BACKOFF);
@@ -190,6 +191,7 @@ export function decideOwn(
       version,
       failures: failures + 1,
       ...(name && { name }),
+      ...(unconverted && { unconverted }),
     });
     decided = { ...decided, asks: [again] };
     replica = { ...before, service: { ...service, agenda: withAsk(service.agenda, again) } };

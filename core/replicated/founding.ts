@@ -7,6 +7,7 @@ import { logIndex, NO_NODE, term } from '../machine/units.js';
 import { simpleConfiguration } from '../raft/configuration.js';
 import { restoreRaft } from '../raft/state.js';
 import { openTurn } from '../raft/turn.js';
+import { versionsAfter, type Code } from './code.js';
 import { putSelf } from './records.js';
 import { firstReplica } from './replica.js';
 import { beginSnapshot, writePart } from './snapshots.js';
@@ -39,7 +40,7 @@ export function tryFounding(work: Work, mayAsk: boolean): void {
     index: logIndex(1),
     term: term(0),
     config: simpleConfiguration(voters),
-    state: firstReplica(work.code, founders),
+    state: firstReplica(codeOfAll(work), founders),
   };
   const raft = restoreRaft(
     { group, self, voters },
@@ -54,6 +55,12 @@ export function tryFounding(work: Work, mayAsk: boolean): void {
   joinCluster(work, self);
   beginSnapshot(work, snapshot.state);
   while (state.writing !== undefined) writePart(work, state.writing);
+}
+
+/** A rolling upgrade may begin before the cluster is created. The cluster then begins with a version that all founders have. */
+function codeOfAll({ code, state: { founders, heard } }: Work): Code {
+  const oldest = Math.min(...founders.map(({ node }) => heard[node]?.version ?? code.version));
+  return versionsAfter(code, 0).find(({ version }) => version === oldest) ?? code;
 }
 
 /** Why a node that knows no leader cannot serve. */

@@ -2,18 +2,23 @@
  * The leader takes the state to the next version.
  *
  * 1. An entry stops all commands. Reads go on.
- * 2. When that is committed, the leader runs `migrate`. The state cannot change, so the result stays right in later terms.
+ * 2. When that is committed, the leader runs `migrate`, and converts the timers and calls. Neither can change, so the result stays right in later terms.
  * 3. It proposes the changed rows in batches, which the replicas only keep. A new leader begins them again, with its own result.
  * 4. The last entry applies all batches, and changes the version.
+ *
+ * Before cluster version 8, timers and calls stay as they are. Afterwards a migration to the present version converts only them.
  */
 
+import { isInVersion } from '../versions/cluster-version.js';
+import { bytesOfAgenda } from './agenda.js';
 import { codeAfter, runMigration, type Code } from './code.js';
+import { convertAgenda } from './converting.js';
 import { allHaveOurCode, leadOf } from './leading.js';
-import type { Patch } from './patch.js';
+import type { Refused } from './protocol.js';
 import type { Replica, Service } from './replica.js';
 import { stageOf, type MigrationStep } from './results.js';
 import { shapeOf } from './shape.js';
-import type { Work } from './state.js';
+import type { Migrated, Work } from './state.js';
 import { runLimited, tooSlow } from './time-limits.js';
 
 /** The steps for the next entry. @param tip the replica after the last entry of the log. */
@@ -21,10 +26,14 @@ export function nextMigrationSteps(work: Work, tip: Replica): readonly Migration
   const { state } = work;
   const { service } = tip;
   if (service === undefined) return [];
-  const next = codeAfter(work.code, tip.version);
+  const next = codeAfter(work.code, tip.version) ?? (hasOldAgenda(work, tip) ? work.code : undefined);
   if (service.migratesTo === null) {
     // These are of a large result that was given up.
     if (service.staged.rows.size > 0) return [{ type: 'Stage', isFirst: true, edits: [] }];
+    if (next?.version === tip.version && bytesOfAgenda(service.agenda) === 0)
+      return [
+        { type: 'Switch', version: tip.version, shape: service.shape, patch: {}, convertsAgenda: true },
+      ];
     // A node tries once after each start, because that may have brought a corrected `migrate`.
     const hasFailed = state.migrated?.version === next?.version && typeof state.migrated?.result === 'string';
     return next === undefined || hasFailed || !allHaveOurCode(work, tip)
@@ -40,24 +49,49 @@ export function nextMigrationSteps(work: Work, tip: Replica): readonly Migration
   if (next?.version !== version || hasGoneBack) return [{ type: 'AbortMigration', failure: null }];
   const result = migrateOnce(work, next, tip, service);
   if (typeof result === 'string') return [{ type: 'AbortMigration', failure: { version, reason: result } }];
-  const { edits, ...patch } = result;
+  const { edits, convertsAgenda, ...patch } = result;
   const stage = stageOf(edits, staged, state.tuning.partBytes);
   return staged + stage.edits.length < edits.length
     ? [stage]
-    : [stage, { type: 'Switch', version, shape: shapeOf(next), patch }];
+    : [
+        stage,
+        { type: 'Switch', version, shape: shapeOf(next), patch, ...(convertsAgenda && { convertsAgenda }) },
+      ];
+}
+
+function mayConvert({ host }: Work['state']): boolean {
+  return host !== undefined && isInVersion(host.clusterVersion, 'convertedAgendas');
+}
+
+/** Whether an earlier migration may have left timers and calls as they were. */
+function hasOldAgenda({ state }: Work, { version, service }: Replica): boolean {
+  return mayConvert(state) && version > (service?.agenda.convertedTo ?? 1);
+}
+
+/** Runs the user's code. */
+function migrate(
+  next: Code,
+  { contents, version, service }: Replica,
+  converts: boolean,
+): { readonly patch: Migrated } | Refused {
+  const ran = next.version === version ? { patch: { edits: [] } } : runMigration(next, contents, version);
+  if ('reason' in ran || !converts || service === undefined) return ran;
+  const edits = convertAgenda(next, service.agenda, version);
+  if ('reason' in edits) return edits;
+  return { patch: { ...ran.patch, edits: [...ran.patch.edits, ...edits], convertsAgenda: true } };
 }
 
 function migrateOnce(
   { state, limiter }: Work,
   next: Code,
-  { contents, version }: Replica,
+  tip: Replica,
   { migrations }: Service,
-): Patch | string {
+): Migrated | string {
   if (state.migrated?.number === migrations) return state.migrated.result;
-  const [ran = tooSlow(limiter, 'migration')] = runLimited<ReturnType<typeof runMigration>>(
+  const [ran = tooSlow(limiter, 'migration')] = runLimited<ReturnType<typeof migrate>>(
     limiter,
     'migration',
-    (last) => (last === undefined ? runMigration(next, contents, version) : undefined),
+    (last) => (last === undefined ? migrate(next, tip, mayConvert(state)) : undefined),
   );
   state.migrated = {
     number: migrations,

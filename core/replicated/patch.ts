@@ -5,7 +5,7 @@ import { closeContents, type Contents } from './contents.js';
 import type { Closed } from './stored-map.js';
 import { EMPTY_TABLE, withoutRow, withRow, type Table } from './table.js';
 
-/** `map` counts the maps of the next state. A null removes the row. */
+/** `map` counts the maps of the next state, and is negative for the agenda (`converting.ts`). A null removes the row. */
 export type Edit = readonly [map: number, key: string, value: string | null];
 
 /** New text, or a range of the old one. */

@@ -5,7 +5,7 @@ import { finish, mixText } from '../data/digest.js';
 import { writeValue } from '../data/tagged-json.js';
 import { entryAt } from '../raft/log.js';
 import { propose } from '../raft/replication.js';
-import { dueTimer, type Times } from './agenda.js';
+import { dueTimer, type EffectCall, type Times } from './agenda.js';
 import { advanceCalls } from './calls.js';
 import { codeAt } from './code.js';
 import { digestOf } from './contents.js';
@@ -129,9 +129,10 @@ function ownItems(work: Work, due: Times): NextOwn {
   return ({ service }) => {
     if (service === undefined) return undefined;
     const open = ended.find(({ call }) => valueIn(service.agenda.calls, call.id) !== undefined);
-    return open?.phase.type === 'Ended'
-      ? itemOfResult(open.call, open.phase.result)
-      : dueTimer(service.agenda, due);
+    if (open?.phase.type !== 'Ended') return dueTimer(service.agenda, due);
+    // A migration may have converted the command since the call began.
+    const call = JSON.parse(valueIn(service.agenda.calls, open.call.id) as string) as EffectCall;
+    return itemOfResult(call, open.phase.result);
   };
 }
 

@@ -77,27 +77,29 @@ export type Applied = {
   readonly before: Contents;
   readonly after: Contents;
   readonly version: number;
-} & (
-  | { readonly type: 'Migration'; readonly from: number }
-  | {
-      readonly type: 'Command';
-      readonly session: Session | undefined;
-      /** Its position in the request. */
-      readonly place: number;
-      /** Encoded, like the outcome. */
-      readonly command: string;
-      readonly clientVersion: number;
-      readonly now: number;
-      readonly outcome: string;
-      /** This field and the next ones are absent for an entry of release 0.5.0. */
-      readonly leader?: Surroundings['leader'];
-      readonly caller?: string | undefined;
-      readonly readsCaller?: boolean | undefined;
-      readonly asks?: readonly Ask[];
-      /** The timer or the call that the command is for. */
-      readonly ends?: string | undefined;
-    }
-);
+} &
+  /** It has a `reason` if it has failed. */
+  (
+    | { readonly type: 'Migration'; readonly from: number; readonly reason?: string }
+    | {
+        readonly type: 'Command';
+        readonly session: Session | undefined;
+        /** Its position in the request. */
+        readonly place: number;
+        /** Encoded, like the outcome. */
+        readonly command: string;
+        readonly clientVersion: number;
+        readonly now: number;
+        readonly outcome: string;
+        /** This field and the next ones are absent for an entry of release 0.5.0. */
+        readonly leader?: Surroundings['leader'];
+        readonly caller?: string | undefined;
+        readonly readsCaller?: boolean | undefined;
+        readonly asks?: readonly Ask[];
+        /** The timer or the call that the command is for. */
+        readonly ends?: string | undefined;
+      }
+  );
 
 export interface Applier {
   readonly code: Code;

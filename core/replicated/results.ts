@@ -7,9 +7,10 @@ import { readValue } from '../data/tagged-json.js';
 import { utf8Bytes, utf8Text } from '../data/utf8.js';
 import { present } from '../machine/assert.js';
 import type { Entry } from '../raft/messages.js';
-import { EMPTY_AGENDA, withAsk, withoutItem, type Ask, type Times } from './agenda.js';
+import { EMPTY_AGENDA, withAsk, withoutItem, type Agenda, type Ask, type Times } from './agenda.js';
 import { codeAt, runCommand, runMigration } from './code.js';
 import { digestOf, type Contents } from './contents.js';
+import { withConverted } from './converting.js';
 import { bytesOfEdit, patched, type Edit, type Patch } from './patch.js';
 import type { Session } from './protocol.js';
 import { applyProposal, type Applier, type Replica, type Result, type Service } from './replica.js';
@@ -72,6 +73,8 @@ export type MigrationStep =
       readonly version: number;
       readonly shape: Shape;
       readonly patch: Omit<Patch, 'edits'>;
+      /** The batches also have the converted timers and calls. The version may then be the present one. */
+      readonly convertsAgenda?: true;
     }
   | { readonly type: 'AbortMigration'; readonly failure: Replica['failedUpgrade'] };
 
@@ -181,6 +184,13 @@ function withStaged(contents: Contents, staged: Table): Contents {
   );
 }
 
+function convertedAgenda({ agenda, staged }: Service, version: number): Agenda {
+  return rowsOf(staged).reduce<Agenda>(
+    (soFar, { value }) => withConverted(soFar, JSON.parse(value) as Edit[]),
+    { ...agenda, convertedTo: version },
+  );
+}
+
 /** The batch that begins at this edit. */
 export function stageOf(
   edits: readonly Edit[],
@@ -249,14 +259,16 @@ export function takeMigrationStep(
       const { version, shape } = step;
       // A node without this code could not lead, so it must not count as a healthy member.
       const next = codeAt(code, version);
+      const agenda = step.convertsAgenda === true ? convertedAgenda(service, version) : service.agenda;
+      if (version === from) return { ...replica, failedUpgrade: null, service: { ...ended, agenda } };
       if (isForDebugger) runMigration(next, before, from);
       const contents = withStaged(patched(before, { ...step.patch, edits: [] }), service.staged);
       calls?.push({ type: 'Migration', index, before, after: contents, version, from });
-      return { ...replica, contents, version, failedUpgrade: null, service: { ...ended, shape } };
+      return { ...replica, contents, version, failedUpgrade: null, service: { ...ended, agenda, shape } };
     }
     case 'AbortMigration':
       if (step.failure !== null)
-        calls?.push({ type: 'Migration', index, before, after: before, version: step.failure.version, from });
+        calls?.push({ type: 'Migration', index, before, after: before, ...step.failure, from });
       return { ...replica, failedUpgrade: step.failure, service: ended };
   }
 }

@@ -133,7 +133,7 @@ export interface ReplicatedState {
   readonly lead?: Lead | undefined;
   /** What `migrate` gave on this node, or why it failed. It outlasts the term, because a long `migrate` costs the leadership. */
   readonly migrated?:
-    { readonly number: number; readonly version: number; readonly result: Patch | string } | undefined;
+    { readonly number: number; readonly version: number; readonly result: Migrated | string } | undefined;
 
   /** The size of the entries that were applied since the last snapshot began. */
   readonly logBytes: number;
@@ -161,6 +161,12 @@ export interface Unsent {
 }
 
 export type Effect = HostEffect<Message, Answer, Stored>;
+
+/** The changes of a migration. */
+export interface Migrated extends Patch {
+  /** The edits include those of the timers and calls. */
+  readonly convertsAgenda?: true;
+}
 
 /** One step in progress. Raft's state is in `group`. */
 export interface Work extends Applier {

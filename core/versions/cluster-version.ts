@@ -117,7 +117,10 @@ export const CLUSTER_VERSIONS = {
     protocol: 15,
     dataFormat: 15,
     backupFormat: 8,
-    features: [],
+    features: [
+      // A migration of a replicated service converts the commands of its timers and open calls.
+      'convertedAgendas',
+    ],
   },
 } as const;
 

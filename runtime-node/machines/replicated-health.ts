@@ -13,6 +13,7 @@ import { problemWithShape, type Shape } from '../../core/replicated/shape.js';
 import type { ReplicatedState } from '../../core/replicated/state.js';
 import { gauge, type MetricFamily } from '../support/exposition.js';
 import type { Log } from '../support/log.js';
+import { warningOfAgenda } from './replicated-waiting.js';
 
 const NEARLY_FULL = 0.8;
 const COSTLY_FIELDS_BYTES = 64 << 10;
@@ -107,6 +108,8 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
         { event: 'version' },
         `version ${replica.version} applies commands${replica.version < version ? `, until all nodes have version ${version}` : ''}`,
       );
+    const waiting = replica.version === said.version ? undefined : warningOfAgenda(code, replica);
+    if (waiting !== undefined) report('warn', 'old-commands-wait', waiting);
     said.version = replica.version;
     const otherShape = replica.service?.shape === shape ? undefined : problemWithShape(code, replica);
     if (otherShape !== undefined) report('warn', 'other-shape', otherShape);
@@ -137,6 +140,8 @@ export function warningsOfNode(code: Code, state: ReplicatedState): readonly str
     warnings.push(
       `it has version ${code.version} of the code; version ${version} applies commands until all nodes have that`,
     );
+  const waiting = state.replica && warningOfAgenda(code, state.replica);
+  if (waiting !== undefined) warnings.push(waiting);
   const failing = state.lead?.calls.find(({ error }) => error !== undefined);
   if (failing !== undefined)
     warnings.push(`a call of the effect "${failing.call.to}" has failed, and is tried again: see the log`);
@@ -181,7 +186,7 @@ function reportProblems(code: Code, state: ReplicatedState, report: Report): voi
     report(
       'error',
       'upgrade-failed',
-      `\`migrate\` of version ${failedUpgrade.version} has failed, so version ${replica.version} goes on: ${failedUpgrade.reason}. Correct it, and ${replica.service === undefined ? `give it version ${version + 1}` : 'restart the nodes'}`,
+      `the migration to version ${failedUpgrade.version} has failed, so version ${replica.version} goes on: ${failedUpgrade.reason}. Correct it, and ${replica.service === undefined ? `give it version ${version + 1}` : 'restart the nodes'}`,
     );
   const foreign = Object.values(heard).find((each) => each.cluster !== 0 && each.cluster !== cluster);
   if (foreign !== undefined)

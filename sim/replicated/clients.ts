@@ -23,7 +23,7 @@ export function createRequests(
   oracle: Oracle,
 ): (client: ClientContext<Settings, unknown, Answer>) => Request {
   const { script, maxBatch, isLong = false, resultsAtMs } = settings;
-  /** The first client is never upgraded. Its generator gets the last state of its own version. */
+  /** The first client stays one version behind. Its generator gets the last state of its own version. */
   let old = oracle.latest;
 
   /** The client has seen the present answer, so it waits for the commands of others. A long run has no others. */
@@ -52,6 +52,7 @@ export function createRequests(
         ...(scripted.caller && { caller: readValue(scripted.caller) as Caller }),
       };
     if (oracle.latest.code === old.code) old = oracle.latest;
+    else if (old.code.version < (oracle.latest.code.previous?.version ?? 0)) old = oracle.lastOfPrevious();
     const point = client === 1 && workload.clients > 1 ? old : oracle.latest;
     const open = (): OpenState => stateAt(point);
     const { definition, version } = point.code;

@@ -11,7 +11,7 @@ import type { Answer, Request } from '../../core/replicated/protocol.js';
 import { isPartKey, type Stored } from '../../core/replicated/records.js';
 import type { Message, ReplicatedState } from '../../core/replicated/state.js';
 import type { Interrupted } from '../../core/replicated/time-limits.js';
-import { CLUSTER_VERSION } from '../../core/versions/cluster-version.js';
+import { CLUSTER_VERSION, type ClusterVersion } from '../../core/versions/cluster-version.js';
 import { failureOptionsOf } from '../system/accept.js';
 import { namesIn } from '../system/checks.js';
 import { defineSystem } from '../system/define.js';
@@ -32,7 +32,8 @@ import {
   type TestedCode,
 } from './definition.js';
 import { drawCommand, SEEDS } from './draw.js';
-import { beginReplicated, firstCode } from './hooks.js';
+import { earlierVersions, versionsOfRun } from './history.js';
+import { beginReplicated } from './hooks.js';
 import { withoutClocks } from './model.js';
 import { simulatedMember } from './orders.js';
 import { scriptedStorms, timeOfNext, withClock } from './script.js';
@@ -84,6 +85,12 @@ export function defineReplicated<
  * then begin with the entries of release 0.5.0, in which timers and effects do not work. */
 export function replicatedSystem(code: TestedCode, checksNode: boolean): ReplicatedSystem {
   const { definition } = code;
+  const earlier = earlierVersions(code).length;
+  /** The node after this many upgrades. */
+  const nodeAfter =
+    (upgrades: number) =>
+    (member: Parameters<typeof simulatedNode>[1]): ReplicatedMachine =>
+      simulatedNode(versionsOfRun(code, member.settings)[upgrades] ?? code, member, checksNode);
   const values = {
     describe: DESCRIPTION,
     messageCodec: MESSAGE_CODEC,
@@ -98,12 +105,11 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
     nodes: [3, 3, 3, 5],
     ...failureOptionsOf(definition),
     ...values,
-    settings: (below) =>
-      drawSettings(below, { hasPrevious: code.previous !== undefined, mayBeginOld: checksNode }),
+    settings: (below) => drawSettings(below, { earlierVersions: earlier, mayBeginOld: checksNode }),
     paceMs: () => PACE_MS,
     assumes: { disks: 'empty or older', maxClockErrorMs: PACE_MS },
-    machine: (member) => simulatedNode(firstCode(code, member.settings), member, checksNode),
-    laterVersions: [(member) => simulatedNode(code, member, checksNode)],
+    machine: nodeAfter(0),
+    laterVersions: Array.from({ length: Math.max(1, earlier) }, (_, i) => nodeAfter(i + 1)),
     leads: ({ raft }) => raft.role === 'leader',
     clients: {
       ask: (_client, _number, below) => ({
@@ -149,8 +155,17 @@ function foundersOf(node: number, nodes: number): ReplicatedState['founders'] {
   return Array.from({ length: node <= nodes ? nodes : 0 }, (_, i) => simulatedMember(i + 1));
 }
 
-const FINALIZED: HostFacts = { clusterVersion: CLUSTER_VERSION, heap: { limitBytes: 1 << 30 } };
-const PENDING: HostFacts = { ...FINALIZED, clusterVersion: 6 };
+const HEAP: HostFacts['heap'] = { limitBytes: 1 << 30 };
+
+/** @param ms since the start of the run. */
+function clusterVersionAt(
+  { resultsAtMs = 0, finalizedAtMs = Infinity }: Settings,
+  ms: number,
+): ClusterVersion {
+  if (ms < resultsAtMs && resultsAtMs > 0) return 6;
+  return ms < finalizedAtMs && finalizedAtMs > 0 ? 7 : CLUSTER_VERSION;
+}
+
 /** One turn in this many runs out of time after its first command. */
 const SHORT_TURNS = 8;
 
@@ -173,7 +188,7 @@ function simulatedNode(
     tuning: settings.tuning,
     isObserved: true,
     timeScale: timerScaleOf(settings),
-    ...(resultsAtMs !== undefined && { host: resultsAtMs === 0 ? FINALIZED : PENDING }),
+    ...(resultsAtMs !== undefined && { host: { clusterVersion: clusterVersionAt(settings, 0), heap: HEAP } }),
   });
   const scaled = ({ monotonic, wall }: Clocks, request?: Request): Clocks => {
     const scripted = script?.[request !== undefined && 'session' in request ? request.session.number - 1 : 0];
@@ -190,10 +205,9 @@ function simulatedNode(
         now: next === undefined ? now : { ...now, wall: wallMs(next) },
         interruptions: interruptionsOf(turn.entropy, checksNode && script === undefined && resultsAtMs === 0),
       };
-      const finalizes =
-        state.host?.clusterVersion === PENDING.clusterVersion &&
-        turn.now.wall - EPOCH_MS >= (resultsAtMs ?? 0);
-      return machine.step(finalizes ? { ...state, host: FINALIZED } : state, own);
+      const clusterVersion = clusterVersionAt(settings, turn.now.wall - EPOCH_MS);
+      const finalizes = clusterVersion > (state.host?.clusterVersion ?? Infinity);
+      return machine.step(finalizes ? { ...state, host: { clusterVersion, heap: HEAP } } : state, own);
     },
   };
 }

@@ -67,7 +67,10 @@ export interface ReplicatedDefinition<State, Command, Reply, Reads, Input = neve
   readonly previous?: AnySystem;
   /** Converts the state of `previous`. By default it stays as it is. */
   migrate?(old: unknown, version: number): NoInfer<State>;
-  /** Converts a command of a client, a timer or a call that has an older version. By default it stays as it is. */
+  /**
+   * Converts a command of `previous`: that of a timer or an open call when the state is migrated, and that of an older client when
+   * it arrives. By default it stays as it is. An older command first goes through the `migrateCommand` of each version in `previous`.
+   */
   migrateCommand?(old: unknown, version: number): NoInfer<Command | Input>;
   /** For the simulator: the commands that clients send. A function gets a recent state, for commands that refer to something in it. */
   readonly commands?:
@@ -188,7 +191,7 @@ export function codeOf(definition: AnyDefinition): TestedCode {
     apply: definition.apply.bind(definition),
     reads: new Map(Object.entries(reads).map(([read, run]) => [read, withTime(run.bind(reads))])),
     migrate: definition.migrate?.bind(definition) ?? ((old) => old),
-    migrateCommand: definition.migrateCommand?.bind(definition) ?? ((old) => old),
+    migrateCommand: definition.migrateCommand?.bind(definition),
     previous: codeIn(definition.previous) as TestedCode | undefined,
   };
 }

@@ -23,6 +23,7 @@ import { createRequests } from './clients.js';
 import type { TestedCode } from './definition.js';
 import { drawnReads } from './draw.js';
 import { judgeEnding } from './ending.js';
+import { createHistory, versionsOfRun } from './history.js';
 import { MIGRATES } from './model.js';
 import { AGREE, CHANGES, LINEARIZABLE, ONCE, Oracle, WATCHES } from './oracle.js';
 import { createOrders } from './orders.js';
@@ -31,19 +32,19 @@ import { PACE_MS, timerScaleOf, type Settings } from './storms.js';
 import { describeNode } from './subject.js';
 import { describeCall } from './words.js';
 
-export function firstCode(code: TestedCode, { isUpgrade }: Settings): TestedCode {
-  return isUpgrade ? (code.previous ?? code) : code;
-}
-
 export function beginReplicated(
   code: TestedCode,
   scenario: Scenario<Settings>,
   context: ToolContext,
 ): RunHooks<ReplicatedState, Message, Request, Answer, Stored> {
   const { settings } = scenario;
-  const first = firstCode(code, settings);
+  const [first = code] = versionsOfRun(code, settings);
+  const history = createHistory(code, first, () => context.nowUs());
   const tell = narrator(settings, context);
-  const oracle = new Oracle(code, first, settings.modelledCommands ?? Infinity, tell);
+  const oracle = new Oracle(code, first, settings.modelledCommands ?? Infinity, (call) => {
+    history.follow(call);
+    tell(call);
+  });
   const states = new Map<number, ReplicatedState>();
   let world: World<ReplicatedState, Message, Request, Answer, Stored> | undefined;
   const next = createRequests(scenario, oracle);
@@ -51,20 +52,25 @@ export function beginReplicated(
     seed: scenario.seed,
     isCalm: () => world?.calm === true,
     later: (ms, call) =>
-      world && callAt(world, world.nowUs + Math.ceil((1_000 * ms) / timerScaleOf(settings)), call),
+      world &&
+      callAt(world, world.nowUs + Math.ceil((1_000 * ms) / timerScaleOf(settings)), () =>
+        history.guard(call),
+      ),
     reach: (feature) => context.reach(feature),
     tell,
   });
   /** The log and the times when the clients were done. */
   let end: (Times & { readonly index: number }) | undefined;
 
-  function judge(history: readonly Operation<unknown, Answer>[]): Judgement {
-    for (const operation of history) {
+  function judge(operations: readonly Operation<unknown, Answer>[]): Judgement {
+    for (const operation of operations) {
+      if (history.warning() !== undefined) break;
       const failure = failureBy(
         () => oracle.judge(operation as Operation<Request, Answer>),
         operation.answeredAt ?? 0,
       );
-      if (failure !== undefined) return { verdict: 'invalid', failure, wrongId: operation.id };
+      if (failure !== undefined && history.counts(failure))
+        return { verdict: 'invalid', failure, wrongId: operation.id };
     }
     return { verdict: 'valid', failure: undefined };
   }
@@ -118,11 +124,11 @@ export function beginReplicated(
       ...hooks.observer,
       started(...seen) {
         hooks.observer.started(...seen);
-        see(seen[0], seen[2]);
+        history.guard(() => see(seen[0], seen[2]));
       },
       stepped(...seen) {
         hooks.observer.stepped(...seen);
-        see(seen[0], seen[3]);
+        history.guard(() => see(seen[0], seen[3]));
       },
     },
     orders: createOrders(states, (node) => world?.nodes[node - 1]?.disk.durable),
@@ -131,6 +137,7 @@ export function beginReplicated(
       hooks.startClients(opened);
     },
     settled(nodes) {
+      if (history.warning() !== undefined) return true;
       const { roster = [] } =
         [...states.values()].find(({ applied }) => applied === oracle.applied)?.replica ?? {};
       const { now = 0, service } = oracle.replica ?? {};
@@ -158,7 +165,9 @@ export function beginReplicated(
       // A cluster that has lost more than it can survive may never apply the remaining commands.
       const isComplete = judgement.verdict === 'valid' && hooks.unfinished() === 0;
       const atUs = context.nowUs();
-      const failure = isComplete ? failureBy(() => judgeEnding(oracle, outside, atUs), atUs) : undefined;
+      const failure = isComplete
+        ? failureBy(() => history.guard(() => judgeEnding(oracle, outside, atUs)), atUs)
+        : undefined;
       for (const goal of oracle.reached) context.reach(goal);
       return failure === undefined ? judgement : { verdict: 'invalid', failure };
     },
@@ -182,6 +191,7 @@ export function beginReplicated(
           judged: Object.fromEntries(oracle.judged),
           warnings: [
             ...oracle.warnings,
+            ...[history.warning() ?? []].flat(),
             ...untried.map((name) => `the read "${name}" is not tried: give \`inputs\` a generator for it`),
           ],
         },

@@ -4,7 +4,7 @@
  */
 
 import { readValue, writeValue } from '../../core/data/tagged-json.js';
-import { admitCommand, encodeDone } from '../../core/replicated/code.js';
+import { admitCommand, encodeDone, runMigration } from '../../core/replicated/code.js';
 import { openContents, type Contents, type OpenState } from '../../core/replicated/contents.js';
 import { openContext } from '../../core/replicated/context.js';
 import { NotStorable } from '../../core/replicated/limits.js';
@@ -37,8 +37,10 @@ export interface ModelResult {
 
 /** The same code, in which a clock or a random number throws. A node then refuses the command, and the run can be replayed. */
 export function withoutClocks(code: TestedCode): TestedCode {
+  const { migrateCommand } = code;
   return {
     ...code,
+    migrateCommand: migrateCommand && ((...given) => purely(() => migrateCommand(...given))),
     apply: (...given) => purely(() => code.apply(...given)),
     migrate: (...given) => withoutOutside(() => code.migrate(...given)),
     reads: new Map(
@@ -127,7 +129,9 @@ export function followCall(code: TestedCode, before: OpenState, call: Applied): 
       MIGRATES,
       expected.done === undefined
         ? `\`migrate\` throws ${thrownInWords(expected.thrown)}`
-        : '`migrate` must return the new state: a plain object within the limits',
+        : 'reason' in runMigration(code, call.before, call.from)
+          ? '`migrate` must return the new state: a plain object within the limits'
+          : (call.reason ?? 'the migration has failed'),
     );
   const outcome: Outcome = call.type === 'Command' ? (readValue(call.outcome) as Outcome) : { type: 'Done' };
   if (outcome.type === 'Refused' && outcome.code === 'limitReached')
@@ -181,6 +185,13 @@ export function doneOf(outcome: Outcome): string | undefined {
   return outcome.type === 'Done' ? encodeDone(outcome.value, Infinity) : undefined;
 }
 
-export function commandOf(code: TestedCode, { command, clientVersion, ends }: AppliedCommand): unknown {
-  return admitCommand(code, readValue(command), clientVersion, ends !== undefined);
+export function commandOf(
+  code: TestedCode,
+  { command, clientVersion, ends, leader }: AppliedCommand,
+): unknown {
+  return admitCommand(code, readValue(command), {
+    version: clientVersion,
+    isOwn: ends !== undefined,
+    leader,
+  });
 }

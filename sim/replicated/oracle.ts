@@ -96,6 +96,12 @@ export class Oracle {
     return this.#points.at(-1) ?? firstPoint(this.first);
   }
 
+  /** The last state of the version before the present one. */
+  lastOfPrevious(): Point {
+    const { latest } = this;
+    return this.#points.findLast(({ code }) => code === latest.code.previous) ?? latest;
+  }
+
   /** @throws PropertyBroken */
   see(
     node: number,
@@ -155,7 +161,7 @@ export class Oracle {
     if (call.type !== 'Command') return this.#checkFields(code, call);
     const done = call.after === call.before ? undefined : call.outcome;
     if (digestOf(call.before) !== digestOf(call.after) || (call.asks?.length ?? 0) > 0) this.#count(CHANGES);
-    this.agenda.follow(call);
+    this.agenda.follow(code, call);
     if (call.ends !== undefined) return this.#checkOwn(call);
     const id = [call.session?.id, call.session?.number, call.place].join();
     if (this.#effects.has(id))

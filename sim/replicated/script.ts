@@ -6,7 +6,7 @@
 
 import { readValue } from '../../core/data/tagged-json.js';
 import { dueTimer, EMPTY_AGENDA, withAsk, withoutItem, type Agenda } from '../../core/replicated/agenda.js';
-import { codeAt, runCommand, runMigration } from '../../core/replicated/code.js';
+import { codeAt, runCommand, runMigration, versionsAfter } from '../../core/replicated/code.js';
 import { bytesOf, type Contents } from '../../core/replicated/contents.js';
 import { BATCH_PREFIX, type Applied } from '../../core/replicated/replica.js';
 import { lastRequestOf } from '../../core/replicated/sessions.js';
@@ -165,9 +165,8 @@ export function scriptedStorms<S, M, Q, A, D>(
   const [begun] = all;
   if (begun === undefined || failure === undefined) return [];
   const first = codeAt(code, begun.type === 'Migration' ? begun.from : begun.version);
-  const invariants = [first, code].flatMap(({ definition }) =>
-    namesIn(definition.always, definition.invariants),
-  );
+  const versions = versionsAfter(code, first.version - 1);
+  const invariants = versions.flatMap(({ definition }) => namesIn(definition.always, definition.invariants));
   const hasTimers = all.some(
     (call) => call.type === 'Command' && call.asks?.some(({ type }) => type === 'Timer'),
   );
@@ -183,7 +182,14 @@ export function scriptedStorms<S, M, Q, A, D>(
   return fails(all)
     ? [
         scenarioOf(
-          { ...scenario, settings: { ...scenario.settings, isUpgrade: first !== code } },
+          {
+            ...scenario,
+            settings: {
+              ...scenario.settings,
+              isUpgrade: first !== code,
+              ...(scenario.settings.upgrades !== undefined && { upgrades: Math.max(1, versions.length - 1) }),
+            },
+          },
           fewest(all, fails),
           search,
         ),
@@ -207,9 +213,13 @@ function scenarioOf(
         }
       : [],
   );
-  const migration = calls.findIndex(({ type }) => type === 'Migration');
+  // For each migration, the number of commands before it.
+  const migrations = calls
+    .flatMap(({ type }, i) => (type === 'Migration' ? i : []))
+    .map((i, before) => i - before);
+  const gapMs = hasTimers ? GAP_FOR_TIMERS_MS : GAP_MS;
   const timeOf = (i: number): number =>
-    READY_MS * (migration >= 0 && i >= migration ? 2 : 1) + i * (hasTimers ? GAP_FOR_TIMERS_MS : GAP_MS);
+    READY_MS * (1 + migrations.filter((at) => at <= i).length) + i * gapMs;
   const operations = script.map((__, i) => ({ client: 1, number: i + 1, atUs: 1_000 * timeOf(i), node: 1 }));
   const atMs = timeOf(script.length);
   return {
@@ -229,10 +239,13 @@ function scenarioOf(
       skip: [],
       operations,
     },
-    faults:
-      migration < 0
-        ? []
-        : [{ type: 'Upgrade', atMs: timeOf(migration) - READY_MS, downMs: 1, node: 1, version: 1 }],
+    faults: migrations.map((at, i) => ({
+      type: 'Upgrade',
+      atMs: READY_MS * (1 + i) + at * gapMs,
+      downMs: 1,
+      node: 1,
+      version: i + 1,
+    })),
     calm: { ...quiet.calm, atMs },
     minimumMs: atMs,
   };

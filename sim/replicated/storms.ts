@@ -11,11 +11,15 @@ import { drawBelow, drawBetween, streamOf } from '../world/chance.js';
 export interface Settings {
   /** The user's code sees the time pass this much faster, so that its leases and deadlines end within a run. */
   readonly timeScale: number;
-  /** The nodes start with the previous version. */
+  /** The nodes start with an earlier version. */
   readonly isUpgrade: boolean;
+  /** How many versions that is before the newest. Default 1. */
+  readonly upgrades?: number;
   readonly maxBatch: number;
   /** When the nodes begin to put results into the log. The scenarios of release 0.5.0 lack it, and never do. */
   readonly resultsAtMs?: number;
+  /** When the nodes get the newest cluster version. The scenarios of release 0.6.0 lack it, and stay at version 7. */
+  readonly finalizedAtMs?: number;
   /** The model follows this many commands, and then only some. Without it, it follows all. */
   readonly modelledCommands?: number;
   /** A long run: the commands of a batch are drawn together, and reads are rare. */
@@ -40,15 +44,21 @@ const SPARES = 2;
 
 export function drawSettings(
   below: (name: string, n: number) => number,
-  { hasPrevious, mayBeginOld }: { readonly hasPrevious: boolean; readonly mayBeginOld: boolean },
+  { earlierVersions, mayBeginOld }: { readonly earlierVersions: number; readonly mayBeginOld: boolean },
 ): Settings {
   const one = (name: string, values: readonly number[]): number =>
     values[below(name, values.length)] as number;
+  const isUpgrade = earlierVersions > 0 && below('isUpgrade', 3) > 0;
+  // Half of the upgrades begin at `previous`.
+  const beginsEarlier = isUpgrade && earlierVersions > 1 && below('beginsEarlier', 2) > 0;
+  const resultsAtMs = mayBeginOld ? one('resultsAtMs', [0, 0, 3_000, 8_000]) : 0;
   return {
     timeScale: one('timeScale', [1, 10, 100, 3_000, 100_000, 3_000_000]),
-    isUpgrade: hasPrevious && below('isUpgrade', 3) > 0,
+    isUpgrade,
+    ...(beginsEarlier && { upgrades: 2 + below('upgrades', earlierVersions - 1) }),
     maxBatch: one('maxBatch', [1, 3]),
-    resultsAtMs: mayBeginOld ? one('resultsAtMs', [0, 0, 3_000, 8_000]) : 0,
+    resultsAtMs,
+    finalizedAtMs: resultsAtMs + (mayBeginOld ? one('finalizedAtMs', [0, 0, 8_000]) : 0),
     modelledCommands: 300,
     tuning: {
       electionTimeoutMs: PACE_MS / 2,
@@ -61,6 +71,10 @@ export function drawSettings(
       appendFallbackMs: one('appendFallbackMs', [0, 20]),
     },
   };
+}
+
+export function upgradesOf({ isUpgrade, upgrades = 1 }: Settings): number {
+  return isUpgrade ? upgrades : 0;
 }
 
 /** A script gives each command its time. */
@@ -77,8 +91,11 @@ export const READY_MS: number = 2.5 * PACE_MS;
 export function longRun(storm: Scenario<Settings>): Scenario<Settings> {
   const { spares: _, linger: __, ...quiet } = smooth(withoutFaults(storm));
   const { batches, maxBatch, thinkMs, modelledCommands } = LONG;
-  const middleMs = READY_MS + (batches * thinkMs) / 2;
-  const atMs = READY_MS + batches * thinkMs;
+  const upgrades = upgradesOf(quiet.settings);
+  // Each version gets its share of the batches, after the node has elected itself.
+  const upgradeAtMs = (i: number): number =>
+    READY_MS + Math.floor(((i + 1) * batches * thinkMs) / (upgrades + 1)) + i * PACE_MS;
+  const atMs = READY_MS + batches * thinkMs + Math.max(0, upgrades - 1) * PACE_MS;
   return {
     ...quiet,
     nodes: 1,
@@ -98,9 +115,13 @@ export function longRun(storm: Scenario<Settings>): Scenario<Settings> {
       skip: [],
       beginMs: READY_MS,
     },
-    faults: quiet.settings.isUpgrade
-      ? [{ type: 'Upgrade', atMs: middleMs, downMs: 1, node: 1, version: 1 }]
-      : [],
+    faults: Array.from({ length: upgrades }, (_, i): Fault => ({
+      type: 'Upgrade',
+      atMs: upgradeAtMs(i),
+      downMs: 1,
+      node: 1,
+      version: i + 1,
+    })),
     calm: { ...quiet.calm, atMs },
     minimumMs: atMs,
   };
@@ -114,17 +135,23 @@ export function loneStorms(failing: Scenario<Settings>): readonly Scenario<Setti
   return [0, 1, 2, 3].map((more) => ({ ...lone, seed: failing.seed + more, settings }));
 }
 
-/** Adds a rolling upgrade, if the settings have one. An upgrade is not rolled back, so other `Upgrade` faults go. */
+/** Adds the rolling upgrades of the settings, one after the other. An upgrade is not rolled back, so other `Upgrade` faults go. */
 export function withUpgrade(scenario: Scenario<Settings>): Scenario<Settings> {
   const { seed, nodes, settings, calm } = scenario;
   const stream = streamOf(seed, 'fault', 'rolling upgrade');
-  const upgrades = Array.from({ length: settings.isUpgrade ? nodes : 0 }, (_, i): Fault => ({
-    type: 'Upgrade',
-    atMs: drawBetween(stream, calm.atMs >>> 2, calm.atMs >>> 1, i),
-    downMs: drawBetween(stream, 1, PACE_MS, i, 1),
-    node: i + 1,
-    version: 1,
-  }));
+  const rounds = upgradesOf(settings);
+  // Each round has one of these spans, and the span before it is for the migration and for commands.
+  const endOfSpan = (span: number): number => Math.floor((span * calm.atMs) / (2 * rounds + 2));
+  const upgrades = Array.from({ length: rounds * nodes }, (_, i): Fault => {
+    const round = Math.floor(i / nodes);
+    return {
+      type: 'Upgrade',
+      atMs: drawBetween(stream, endOfSpan(2 * round + 1), endOfSpan(2 * round + 2), i),
+      downMs: drawBetween(stream, 1, PACE_MS, i, 1),
+      node: 1 + (i % nodes),
+      version: round + 1,
+    };
+  });
   return withFaults(
     { ...scenario, faults: scenario.faults.filter(({ type }) => type !== 'Upgrade') },
     upgrades,

@@ -26,7 +26,7 @@ it('names a version that waits for other nodes, and then its failed migration', 
 
   expect(warningsOfNode(defined(codeIn(map)), cluster.state(2))).toEqual([]);
   expect(warningsAfter([2])).toEqual([expect.stringContaining('until all nodes')]);
-  expect(warningsAfter([1, 3])).toEqual([expect.stringContaining('`migrate` of version 2 has failed')]);
+  expect(warningsAfter([1, 3])).toEqual([expect.stringContaining('the migration to version 2 has failed')]);
   expect(cluster.ask({ read: 'count', version: 2 })).toMatchObject({
     reason: expect.stringContaining('has failed'),
   });

@@ -151,7 +151,7 @@ it('a timer must not come early, twice, or after it was replaced', () => {
     (...calls: (typeof first)[]) =>
     () => {
       const check = new AgendaCheck();
-      for (const call of calls) check.follow(call);
+      for (const call of calls) check.follow(code, call);
     };
 
   expect(following(first, fired)).not.toThrow();

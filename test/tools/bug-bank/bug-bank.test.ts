@@ -7,6 +7,7 @@ import { NODE_HEALTH } from './bugs/node-health.js';
 import { ASSERTIONS } from './bugs/assertions.js';
 import { CHAINS } from './bugs/chains.js';
 import { COMPARISONS } from './bugs/comparisons.js';
+import { MIGRATIONS } from './bugs/migrations.js';
 import { REPLICATED } from './bugs/replicated.js';
 import { REPLICATED_OPERATION } from './bugs/replicated-operation.js';
 import { MACHINE_CHECKS } from './bugs/machine-checks.js';
@@ -43,6 +44,7 @@ const ALL = [
     READERS,
     RECORDINGS,
     RELEASED,
+    MIGRATIONS,
     REPLICATED,
     REPLICATED_OPERATION,
   ].flatMap((byTest) => Object.values(byTest).flat()),

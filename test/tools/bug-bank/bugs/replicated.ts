@@ -11,8 +11,8 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
       "a version's `migrate` is skipped",
       edit(
         'core/replicated/code.ts',
-        '(newest.previous && codeAfter(newest.previous, version)) ?? newest',
-        'newest',
+        'versionsAfter(newest, version)[0]',
+        'versionsAfter(newest, version).at(-1)',
       ),
     ),
     bug(

@@ -1,0 +1,117 @@
+/** Mistakes in the conversion of what waits for a later version of the code. Each is listed under its test. */
+
+import { bugsOf, edit, type Bug } from './bug.js';
+
+const bug = bugsOf('state machine');
+
+export const MIGRATIONS: Readonly<Record<string, readonly Bug[]>> = {
+  'test/core/replicated/converting.test.ts': [
+    bug(
+      'command-skips-versions',
+      'a command goes only through the newest `migrateCommand`',
+      edit('core/replicated/code.ts', 'leader === undefined && next !== code', 'next !== code'),
+    ),
+    bug(
+      'old-entry-converted-anew',
+      'an entry of release 0.5.0 gets another result than it had',
+      edit('core/replicated/code.ts', 'leader === undefined && next !== code', 'false'),
+    ),
+    bug(
+      'timer-converted-twice',
+      'a converted timer keeps its version',
+      edit('core/replicated/agenda.ts', 'Math.max(version, convertedTo)', 'version'),
+    ),
+    bug(
+      'converted-rows-dropped',
+      'a migration drops the converted calls',
+      edit('core/replicated/converting.ts', 'table === TABLE.Call', 'false'),
+    ),
+    bug(
+      'result-of-stale-call',
+      'a result gets the command from before the migration',
+      edit('core/replicated/proposing.ts', 'itemOfResult(call, ', 'itemOfResult(open.call, '),
+    ),
+    bug(
+      'unknown-result-converted',
+      'a call is converted although its result was moved',
+      edit('core/replicated/converting.ts', 'result === placeholder ?', 'true ?'),
+    ),
+    bug(
+      'needed-conversion-skipped',
+      'a command runs without a `migrateCommand` that it waits for',
+      edit('core/replicated/deciding.ts', 'lack === undefined ?', 'true ?'),
+    ),
+    bug(
+      'throwing-conversion-ignored',
+      'a migration goes on after `migrateCommand` has thrown',
+      edit('core/replicated/converting.ts', 'next.version > from', 'false'),
+    ),
+    bug(
+      'converted-while-pending',
+      'a pending cluster stores what release 0.6.0 would convert again',
+      edit('core/replicated/migration.ts', 'tip, mayConvert(state))', 'tip, true)'),
+    ),
+    bug(
+      'old-timers-stay',
+      'the finalization leaves the timers of release 0.6.0',
+      edit('core/replicated/migration.ts', 'hasOldAgenda(work, tip) ?', 'false ?'),
+    ),
+    bug(
+      'gap-of-versions-closed',
+      'a timer is converted without the versions that the definition lacks',
+      edit('core/replicated/converting.ts', '!mayLackVersions(code, first) && ', ''),
+    ),
+    bug(
+      'founded-at-newest-version',
+      'a cluster begins with a version that a founder lacks',
+      edit('core/replicated/founding.ts', 'firstReplica(codeOfAll(work)', 'firstReplica(work.code'),
+    ),
+  ],
+  'test/core/replicated/context.test.ts': [
+    bug(
+      'context-lists-functions',
+      'a stored context has functions',
+      edit(
+        'core/replicated/context.ts',
+        '    configurable: true,\n    get,',
+        '    configurable: true,\n    enumerable: true,\n    get,',
+      ),
+    ),
+  ],
+  'test/sim/replicated/history.test.ts': [
+    bug(
+      'sweep-begins-at-previous',
+      'a sweep begins only one version back',
+      edit('sim/replicated/storms.ts', 'earlierVersions > 1 &&', 'false &&'),
+    ),
+    bug(
+      'replaced-code-fails-sweep',
+      'the bug of a replaced version fails the sweep',
+      edit('sim/replicated/history.ts', 'isFaithful && atUs >= newestSinceUs', 'true'),
+    ),
+    bug(
+      'early-upgrade-only-warns',
+      'a run that begins early never fails',
+      edit('sim/replicated/history.ts', 'isFaithful && atUs >= newestSinceUs', 'false'),
+    ),
+  ],
+  'test/core/entities/converting.test.ts': [
+    bug(
+      'entity-timer-unconverted',
+      'the timer that migrates an entity is not converted',
+      edit('core/entities/handle.ts', '{ ...input, message }, calls)', 'input, calls)'),
+    ),
+    bug(
+      'entity-call-unconverted',
+      'the open calls of an entity are not converted',
+      edit('core/entities/handle.ts', 'outbox.map((item) => convertedCall(entity, before, item))', 'outbox'),
+    ),
+  ],
+  'test/sim/store/entities/earlier-versions.test.ts': [
+    bug(
+      'entities-begin-at-previous',
+      'a sweep of entities begins only one version back',
+      edit('sim/store/entities/earlier-versions.ts', '.slice(0, back)', '.slice(0, 1)'),
+    ),
+  ],
+};
