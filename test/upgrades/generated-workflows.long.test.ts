@@ -1,4 +1,4 @@
-/** Generated workflows on releases 0.3.0 to 0.5.0. Each row leaves out the parts whose results are corrected since. */
+/** Generated workflows on releases 0.3.0 to 0.6.0. Each row leaves out the parts whose results are corrected since. */
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -16,7 +16,12 @@ const ALL = ['callWithKey'];
 /** 0.3.0 and 0.4.0 give wrong keys after a restore, cancel a client's run, and do not list a stuck run. */
 const BOTH = [...ALL, 'neededChild', 'restore', 'join', 'joinMain', 'signalToWrongCode'];
 /** 0.3.0 tells nobody of an erasure, and has no `again`. 0.4.0 fails at a finished step and at a stack. */
-const WITHOUT = { 4: [...BOTH, 'erase', 'cancelAgain'], 5: [...BOTH, 'again', 'callWithStack'], 6: ALL };
+const WITHOUT = {
+  4: [...BOTH, 'erase', 'cancelAgain'],
+  5: [...BOTH, 'again', 'callWithStack'],
+  6: ALL,
+  7: [],
+};
 type Version = keyof typeof WITHOUT;
 const ERRORS = ['bug', 'throw'];
 
@@ -70,7 +75,7 @@ test.each<[Version, string, string[]]>([
   expect(counts).toHaveProperty('done');
 });
 
-test.each([4, 5, 6] as const)(
+test.each([4, 5, 6, 7] as const)(
   'runs of cluster version %i end after an upgrade at any step, with the keys of their release',
   TIME,
   async (version) => {

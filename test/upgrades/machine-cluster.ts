@@ -25,7 +25,7 @@ export interface MachineCluster extends RealCluster {
   upgrade(command: 'status' | 'finalize', ...nodes: number[]): ReturnType<typeof run>;
 }
 
-const RELEASES: readonly Release[] = [5, 6, 'current'];
+const RELEASES: readonly Release[] = [5, 6, 7, 'current'];
 const programOf = (release: Release): string => (release === 'current' ? CURRENT : releaseProgram(release));
 
 export async function machineCluster(
@@ -78,7 +78,7 @@ export async function machineCluster(
   };
 }
 
-/** A module that exports the system, as defined by the package of whichever release loads it. */
+/** A module that exports the system, as defined by the package of whichever release loads it. The releases are inside our own `dist`, so they come first. */
 async function fileForAllReleases(program: string): Promise<string> {
   const folder = await temporaryFolder();
   const urls = RELEASES.map((release) => {
@@ -88,12 +88,12 @@ async function fileForAllReleases(program: string): Promise<string> {
     const installed = release === 'current' ? ROOT : releaseFolder(release);
     symlinkSync(installed, join(project, 'node_modules/wavetank'), 'junction');
     symlinkSync(join(ROOT, 'node_modules/fast-check'), join(project, 'node_modules/fast-check'), 'junction');
-    return [programOf(release), pathToFileURL(join(project, program)).href];
+    return [join(installed, 'dist'), pathToFileURL(join(project, program)).href];
   });
   const file = join(folder, 'system.mjs');
   writeFileSync(
     file,
-    `export const { system } = await import(new Map(${JSON.stringify(urls)}).get(process.argv[1]));`,
+    `export const { system } = await import(${JSON.stringify(urls)}.find(([dist]) => process.argv[1].startsWith(dist))[1]);`,
   );
   return file;
 }

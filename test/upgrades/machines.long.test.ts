@@ -24,13 +24,14 @@ async function expectFinalized(cluster: MachineCluster, nodes: readonly number[]
     await expect
       .poll(async () => (await cluster.call(node, '/metrics')).text)
       .toContain('wavetank_upgrade_pending 0');
-    expect(formatOf(cluster, node)).toBe(14);
+    expect(formatOf(cluster, node)).toBe(15);
   }
 }
 
 test.each([
   { release: 5, format: 12 },
   { release: 6, format: 13 },
+  { release: 7, format: 14 },
 ] as const)(
   'an own machine of cluster version $release is upgraded node by node, goes back, and is finalized',
   async ({ release, format }) => {
@@ -65,13 +66,13 @@ test.each([
     await cluster.restart([1], 'current');
     await expect
       .poll(async () => (await cluster.upgrade('finalize', 2)).text)
-      .toContain('done: the cluster has version 7');
+      .toContain('done: the cluster has version 8');
     await expectFinalized(cluster, [1, 2]);
     await expectWorking();
     await cluster.kill(1);
     await cluster.restart([1], 'current');
     await expectWorking();
-    expect((await cluster.upgrade('finalize', 1)).text).toContain('has version 7 already');
+    expect((await cluster.upgrade('finalize', 1)).text).toContain('has version 8 already');
   },
 );
 
@@ -105,55 +106,61 @@ test('a wrapped machine of 0.4.0 finds whole lists, also those that 0.5.0 has st
   for (const node of [1, 2]) expect(await wrapped.ask(node, 'list')).toEqual(numbers(21));
 });
 
-test('a replicated service is upgraded under load, goes back, takes a new node, and is finalized', async () => {
-  const cluster = await machineCluster('replicated.mjs');
-  await cluster.restart([1, 2, 3], 6);
-  let count = 0;
-  const stop = new AbortController();
-  const load = (async () => {
-    while (!stop.signal.aborted) {
-      const request = { command: { number: count }, idempotencyKey: `${count}` };
-      const answers = await Promise.all([1, 2, 3].map((node) => cluster.call(node, '/v1/ask', request)));
-      if (answers.some(({ status }) => status === 200)) count += 1;
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
-  })();
-  const restart: MachineCluster['restart'] = async (nodes, release) => {
-    for (const node of nodes) {
-      await cluster.restart([node], release);
-      await expect.poll(() => cluster.call(node, '/readyz')).toMatchObject({ status: 200 });
-      await expect.poll(() => count).toBeGreaterThan(count + 2);
-    }
-  };
-  try {
-    await expect.poll(() => count).toBeGreaterThan(2);
-    await restart([1, 2], 'current');
-    await expect
-      .poll(async () => (await cluster.upgrade('finalize', 3, 1)).text)
-      .toContain('0.5.0 still runs on node 3');
-    await restart([3], 'current');
-    await restart([1, 2, 3], 6);
-    await restart([2], 'current');
-    await cluster.restart([4], 'current');
-    const add = ['members', 'add', '4', '--address', cluster.peerAddress(4), '--timeout', '120000'];
-    expect(await run([...add, '--endpoints', cluster.endpoints.join()])).toMatchObject({ code: 0 });
-    await restart([1, 3], 'current');
-    expect([1, 2, 3, 4].map((node) => formatOf(cluster, node))).toEqual([13, 13, 13, 13]);
+test.each([
+  { release: 6, format: 13 },
+  { release: 7, format: 14 },
+] as const)(
+  'a replicated service of cluster version $release is upgraded under load, goes back, takes a new node, and is finalized',
+  async ({ release, format }) => {
+    const cluster = await machineCluster('replicated.mjs');
+    await cluster.restart([1, 2, 3], release);
+    let count = 0;
+    const stop = new AbortController();
+    const load = (async () => {
+      while (!stop.signal.aborted) {
+        const request = { command: { number: count }, idempotencyKey: `${count}` };
+        const answers = await Promise.all([1, 2, 3].map((node) => cluster.call(node, '/v1/ask', request)));
+        if (answers.some(({ status }) => status === 200)) count += 1;
+        await new Promise((resolve) => setTimeout(resolve, 20));
+      }
+    })();
+    const restart: MachineCluster['restart'] = async (nodes, program) => {
+      for (const node of nodes) {
+        await cluster.restart([node], program);
+        await expect.poll(() => cluster.call(node, '/readyz')).toMatchObject({ status: 200 });
+        await expect.poll(() => count).toBeGreaterThan(count + 2);
+      }
+    };
+    try {
+      await expect.poll(() => count).toBeGreaterThan(2);
+      await restart([1, 2], 'current');
+      await expect
+        .poll(async () => (await cluster.upgrade('finalize', 3, 1)).text)
+        .toContain(`${releaseOf(release)} still runs on node 3`);
+      await restart([3], 'current');
+      await restart([1, 2, 3], release);
+      await restart([2], 'current');
+      await cluster.restart([4], 'current');
+      const add = ['members', 'add', '4', '--address', cluster.peerAddress(4), '--timeout', '120000'];
+      expect(await run([...add, '--endpoints', cluster.endpoints.join()])).toMatchObject({ code: 0 });
+      await restart([1, 3], 'current');
+      expect([1, 2, 3, 4].map((node) => formatOf(cluster, node))).toEqual([format, format, format, format]);
 
-    await expect
-      .poll(async () => (await cluster.upgrade('finalize', 4)).text)
-      .toContain('done: the cluster has version 7');
+      await expect
+        .poll(async () => (await cluster.upgrade('finalize', 4)).text)
+        .toContain('done: the cluster has version 8');
 
-    await expectFinalized(cluster, [1, 2, 3, 4]);
-    await restart([1], 'current');
-  } finally {
-    stop.abort();
-    await load;
-  }
-  await cluster.ask(1, { command: { number: count }, idempotencyKey: `${count}` });
-  expect(await cluster.ask(4, { read: 'count' })).toEqual({ type: 'Done', value: count + 1 });
-  expect(await cluster.ask(3, { read: 'numbers' })).toEqual({ type: 'Done', value: numbers(count + 1) });
-});
+      await expectFinalized(cluster, [1, 2, 3, 4]);
+      await restart([1], 'current');
+    } finally {
+      stop.abort();
+      await load;
+    }
+    await cluster.ask(1, { command: { number: count }, idempotencyKey: `${count}` });
+    expect(await cluster.ask(4, { read: 'count' })).toEqual({ type: 'Done', value: count + 1 });
+    expect(await cluster.ask(3, { read: 'numbers' })).toEqual({ type: 'Done', value: numbers(count + 1) });
+  },
+);
 
 long.it('a node that has missed the finalization follows, also after a restart of the other', async () => {
   const cluster = await machineCluster('own.mjs', OWN);
@@ -178,6 +185,8 @@ long.it.each([
   { program: 'own.mjs', release: 5, request: (number: number) => number },
   { program: 'own.mjs', release: 6, request: (number: number) => number },
   { program: 'replicated.mjs', release: 6, request: (number: number) => ({ command: { number } }) },
+  { program: 'own.mjs', release: 7, request: (number: number) => number },
+  { program: 'replicated.mjs', release: 7, request: (number: number) => ({ command: { number } }) },
 ] as const)(
   'a recording of $program at cluster version $release replays',
   async ({ program, release, request }) => {

@@ -16,6 +16,7 @@ export const RELEASE_COMMITS = {
   4: '4477d979',
   5: '3f171621',
   6: '3321292d',
+  7: '29f694c0',
 } as const;
 export type ReleaseNumber = keyof typeof RELEASE_COMMITS;
 const BUILDS = join(ROOT, 'dist', 'previous-release');
