@@ -1,4 +1,4 @@
-/** `test/project/release/requests` is a project with the files that `init` of release 0.4.0 wrote there. Those of 0.5.0 are in `3321292d`. They keep their verdicts. */
+/** `test/project/release/requests` is a project with the files that `init` of release 0.4.0 wrote there. Those of later releases are in the folders of their commits. They keep their verdicts. */
 
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
@@ -13,6 +13,7 @@ const SWEEP = 'sim --seeds 1 --jobs 1 --shrink-seconds 0'.split(' ');
 const RELEASES = [
   { release: '0.4.0', files: '.' },
   { release: '0.5.0', files: '3321292d' },
+  { release: '0.6.0', files: '29f694c0' },
 ];
 
 function sweep({

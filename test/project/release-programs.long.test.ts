@@ -13,6 +13,7 @@ const OUTPUTS = {
   '4477d979': '42 v1',
   '3f171621': '/charges ch_1 EUR 12',
   '3321292d': '7 true',
+  '29f694c0': 'page-web nobody 0',
 };
 const WAVETANK = resolve('dist/runtime-node/cli/main.js');
 const FLAGS = '--strict --skipLibCheck --target esnext --module nodenext --types node'.split(' ');
@@ -54,6 +55,7 @@ test.each([
   { release: '4477d979', scenario: 'failure.json', trace: 'failure.jsonl' },
   { release: '3f171621', scenario: 'failure-3f171621.jsonl', trace: 'failure-3f171621.jsonl' },
   { release: '3321292d', scenario: 'failure-3321292d.jsonl', trace: 'failure-3321292d.jsonl' },
+  { release: '29f694c0', scenario: 'failure-29f694c0.jsonl', trace: 'failure-29f694c0.jsonl' },
 ])(
   'the failure of a service that $release saved fails again, and its trace replays',
   ({ scenario, trace }) => {
@@ -71,6 +73,7 @@ test.each([
   { release: '4477d979', trace: 'failure.jsonl', events: 30 },
   { release: '3f171621', trace: 'failure-3f171621.jsonl', events: 29 },
   { release: '3321292d', trace: 'failure-3321292d.jsonl', events: 29 },
+  { release: '29f694c0', trace: 'failure-29f694c0.jsonl', events: 29 },
 ])('a trace of $release with the answers of Postgres to its queries replays', ({ trace, events }) => {
   const replayed = projectOf('database')(0, WAVETANK, 'replay', trace);
 
@@ -82,6 +85,10 @@ test.each([
   { trace: 'wrapped-3f171621.jsonl', system: 'wrapped.mjs', broken: 'a list is short' },
   { trace: 'replicated-3321292d.jsonl', system: 'replicated.mjs', broken: 'there are few notes' },
   { trace: 'replicated-small-3321292d.jsonl', system: 'replicated.mjs', broken: 'there are few notes' },
+  { trace: 'own-29f694c0.jsonl', system: 'own.mjs', broken: 'a list is short' },
+  { trace: 'replicated-small-29f694c0.jsonl', system: 'replicated.mjs', broken: 'there are few notes' },
+  { trace: 'billing-29f694c0.jsonl', system: 'billing.mjs', broken: 'few bills are paid' },
+  { trace: 'billing-small-29f694c0.jsonl', system: 'billing.mjs', broken: 'few bills are paid' },
 ])('the trace $trace of a machine replays, and its scenario fails again', ({ trace, system, broken }) => {
   const node = projectOf('machines');
 
