@@ -27,7 +27,7 @@ const EARLIER_WORDS =
 export const UNKNOWN_UNTIL_RETRIED =
   'whether the operation took effect is not known: retry it with the same operation id';
 
-/** How the clauses begin that `withUnknownOutcome` replaces. */
+/** How the clauses begin that `withoutOutcome` removes. */
 const OUTCOME_CLAUSES = [
   UNKNOWN_OUTCOME,
   ...[UNKNOWN_UNTIL_RETRIED, NOTHING.executed, NOTHING.proposed, NOTHING.handedOn].map(
@@ -40,9 +40,14 @@ export const LEFT_IN_LOG = 'leadership was lost before the write was committed';
 
 /** Marks the reason of a request that may have taken effect. It drops the advice to retry. */
 export function withUnknownOutcome(reason: string): string {
+  return withoutOutcome(reason) + UNKNOWN_OUTCOME;
+}
+
+/** The cause alone, without what the reason says about the outcome of its request. */
+export function withoutOutcome(reason: string): string {
   const last = reason.lastIndexOf(';');
   const hasOutcome = OUTCOME_CLAUSES.some((clause) => reason.startsWith(clause, last));
-  return (hasOutcome ? reason.slice(0, last) : reason) + UNKNOWN_OUTCOME;
+  return hasOutcome ? reason.slice(0, last) : reason;
 }
 
 /** Whether the answer to a script or a whole batch leaves its outcome unknown. After any other failure nothing was done. */

@@ -58,6 +58,7 @@ function concerns({ step, parts, isShort, oneRound, decision }: Commit, place: n
     case 'Validating':
       return toValidate(part).length > 0;
     case 'Deciding':
+    case 'Recounting':
     case 'Finishing':
       return part.record === true;
   }
@@ -70,7 +71,7 @@ function takesPart({ writes, record }: Part): boolean {
 /** Builds the request that the job with this index sends in the commit's present step. */
 export function requestOf(commit: Commit, job: number): TransactionOperation {
   const { transaction, step, commitAt, origin, oneRound } = commit;
-  const place = (commit.jobs[job] as Job).part;
+  const { part: place, found } = commit.jobs[job] as Job;
   if (step === 'CheckingLocks') return commit.checks[place] as TransactionOperation;
   const part = commit.parts[place] as Part;
   const { participant, writes, reads, since, lockTerm } = part;
@@ -110,11 +111,16 @@ export function requestOf(commit: Commit, job: number): TransactionOperation {
     case 'Deciding': {
       const decision = decisionOf(commit);
       const show = commit.shownKey === undefined ? undefined : true;
+      // A resolver's probe has no age, because it records no decision.
+      if (oneRound === true && found === 'too old')
+        return withPresent({ type: 'Decide', group, transaction, decision }, { oneRound, show });
       return withPresent(
         { type: 'Decide', group, transaction, decision },
         decision.type === 'Abort' ? { since, participants: participantsOf(commit), show } : { since },
       );
     }
+    case 'Recounting':
+      return { type: 'GetDecision', group, transaction };
     case 'Settling': {
       const decision = decisionOf(commit);
       assert(

@@ -74,7 +74,14 @@ export type CommitEffect =
   | { readonly type: 'Gone' };
 
 export type FinalizingStep =
-  'CheckingLocks' | 'CommittingAtOnce' | 'Preparing' | 'Validating' | 'Deciding' | 'Settling' | 'Finishing';
+  | 'CheckingLocks'
+  | 'CommittingAtOnce'
+  | 'Preparing'
+  | 'Validating'
+  | 'Deciding'
+  | 'Recounting'
+  | 'Settling'
+  | 'Finishing';
 
 /** The reads and writes of one participant, or the reads of a partition that is not written. */
 export interface Part {
@@ -100,6 +107,11 @@ export interface Job {
   readonly attempt: number;
   /** When the request is repeated, if it is paused. */
   readonly retryAt?: MonotonicMs;
+  /**
+   * Only in the step `Deciding`. `too old`: the participant has refused the request for its age (`Since`). `no record`: it has no
+   * record of the transaction, and refuses to prepare it for ever.
+   */
+  readonly found?: 'too old' | 'no record';
 }
 
 export type Verdict =

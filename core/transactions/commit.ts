@@ -18,6 +18,7 @@ import {
   type Decision,
   type TransactionOutcome,
 } from '../operations/transaction-command.js';
+import { withoutOutcome } from '../operations/unknown-outcome.js';
 import { anchorOf, jobsOf, requestOf } from './commit-requests.js';
 import type {
   Aborted,
@@ -105,7 +106,8 @@ function askJob({ commit, effects }: CommitTurn, job: number): void {
   // Requests after a decision may be repeated many times. They share a request id, so that repetitions add no entries
   // to the log of a slow partition.
   const isFinal = step === 'Deciding' || step === 'Settling' || step === 'Finishing';
-  const once = isFinal ? `${step}-${nameOfParticipant(operation)}` : undefined;
+  const name = operation.type === 'Decide' && operation.oneRound === true ? 'Probing' : step;
+  const once = isFinal ? `${name}-${nameOfParticipant(operation)}` : undefined;
   effects.push({ type: 'Ask', step, job, operation, once });
 }
 
@@ -115,6 +117,8 @@ interface Heard {
   readonly attempt: number;
   readonly outcome: TransactionOutcome | undefined;
   readonly reason: string;
+  /** See `isRefusedByPartition`. */
+  readonly isByPartition: boolean;
 }
 
 /** A participant has answered. @param given undefined if its answer was lost. */
@@ -123,11 +127,12 @@ export function jobAnswered(
   { step, job }: { readonly step: FinalizingStep; readonly job: number },
   given: Outcome | undefined,
   reason: string = 'it did not answer',
+  isByPartition: boolean = false,
 ): void {
   const known = turn.commit.jobs[job];
   if (turn.commit.step !== step || known?.state !== 'asked') return;
   const outcome = given?.family === 'transaction' ? given : undefined;
-  const heard = { job, attempt: known.attempt, outcome, reason };
+  const heard = { job, attempt: known.attempt, outcome, reason, isByPartition };
   switch (step) {
     case 'CheckingLocks': {
       const isHeld = outcome?.code === TransactionCode.done || outcome?.code === TransactionCode.locked;
@@ -140,7 +145,10 @@ export function jobAnswered(
     case 'Validating':
       return validated(turn, heard);
     case 'Deciding':
+      if (isByPartition && known.found === undefined) return askOldRecord(turn, heard);
       return turn.commit.oneRound === true ? probed(turn, heard) : decided(turn, heard);
+    case 'Recounting':
+      return recounted(turn, heard);
     case 'Settling':
     case 'Finishing':
       if (outcome?.code === TransactionCode.done) return jobDone(turn, job);
@@ -150,9 +158,13 @@ export function jobAnswered(
   }
 }
 
-/** The verdict on a transaction whose request has failed. */
+/** The verdict on a transaction whose request has failed. It is aborted, even if the outcome of that request is not known. */
 function failure({ commit }: CommitTurn, { job, outcome, reason }: Heard): Aborted {
-  return { type: 'Aborted', refusal: classOf(requestOf(commit, job), outcome), reason };
+  return {
+    type: 'Aborted',
+    refusal: classOf(requestOf(commit, job), outcome),
+    reason: withoutOutcome(reason),
+  };
 }
 
 function committedAtOnce(turn: CommitTurn, heard: Heard): void {
@@ -265,9 +277,8 @@ function mayWait(
  * @param ms the delay; by default 2, 4, 8, 16 and then 20 milliseconds.
  */
 function pause({ commit, now }: CommitTurn, { job, attempt }: Heard, ms = Math.min(2 << attempt, 20)): void {
-  const { part } = commit.jobs[job] as Job;
-  const retryAt = monotonicMs(now + ms);
-  commit.jobs = commit.jobs.with(job, { part, state: 'paused', attempt: attempt + 1, retryAt });
+  const paused = inState(commit.jobs[job] as Job, 'paused');
+  commit.jobs = commit.jobs.with(job, { ...paused, attempt: attempt + 1, retryAt: monotonicMs(now + ms) });
 }
 
 /** When the next paused request is due; infinite if none is paused. */
@@ -285,8 +296,12 @@ export function retryJobs(turn: CommitTurn): void {
   });
 }
 
-function inState({ part, attempt }: Job, state: 'asked' | 'done'): Job {
-  return { part, state, attempt };
+function inState({ part, attempt, found }: Job, state: Job['state']): Job {
+  return found === undefined ? { part, state, attempt } : { part, state, attempt, found };
+}
+
+function noteFound({ commit }: CommitTurn, job: number, found: NonNullable<Job['found']>): void {
+  commit.jobs = commit.jobs.with(job, { ...(commit.jobs[job] as Job), found });
 }
 
 function jobDone(turn: CommitTurn, job: number): void {
@@ -318,6 +333,7 @@ function stepDone(turn: CommitTurn): void {
       return startStep(turn, 'Validating');
     case 'CommittingAtOnce':
     case 'Deciding':
+    case 'Recounting':
       return startStep(turn, 'Settling');
     case 'Settling':
       if (decision?.type !== 'Commit') return end(turn);
@@ -331,7 +347,7 @@ function stepDone(turn: CommitTurn): void {
 
 function oneRoundStepDone(turn: CommitTurn): void {
   const { commit, effects } = turn;
-  const { step, refusal, commitAt, revisions, parts, decision } = commit;
+  const { step, refusal, commitAt, jobs, parts, decision } = commit;
   if (step === 'CheckingLocks') return startStep(turn, 'Preparing');
   if (step === 'Preparing' && refusal !== undefined) return decide(turn, { type: 'Abort' });
   if (step === 'Settling') {
@@ -339,9 +355,21 @@ function oneRoundStepDone(turn: CommitTurn): void {
       for (const { participant } of parts) effects.push({ type: 'Settled', anchor: participant.group });
     return end(turn);
   }
+  if (step === 'Recounting') return giveUp(turn, FORGOTTEN);
+  if (jobs.some(({ found }) => found === 'no record')) return startStep(turn, 'Recounting');
   // All participants have answered the prepare or the probe with their vote.
-  announce(turn, committed(commit, commitAt, revisions));
-  commit.decision = { type: 'Commit', at: commitAt as Timestamp };
+  commitByVotes(turn, commitAt as Timestamp);
+}
+
+function commitByVotes(turn: CommitTurn, at: Timestamp): void {
+  const { commit } = turn;
+  announce(turn, committed(commit, at, commit.revisions));
+  commit.decision = { type: 'Commit', at };
+  startStep(turn, 'Settling');
+}
+
+function abortByVotes(turn: CommitTurn): void {
+  announce(turn, turn.commit.refusal ?? TOO_LATE);
   startStep(turn, 'Settling');
 }
 
@@ -382,22 +410,64 @@ function decided(turn: CommitTurn, heard: Heard): void {
 
 /** Handles a participant's answer to the request to abort a one-round commit. One abort is enough, but a commit needs all votes. */
 function probed(turn: CommitTurn, heard: Heard): void {
+  if (lacksRecord(turn.commit, heard)) {
+    noteFound(turn, heard.job, 'no record');
+    return jobDone(turn, heard.job);
+  }
   const { code, at } = heard.outcome ?? {};
   const hasVoted = code === TransactionCode.prepared || code === TransactionCode.committed;
   if (hasVoted && at !== undefined) return partPrepared(turn, heard, at);
   if (code !== TransactionCode.aborted) return decideAgain(turn, heard);
-  announce(turn, turn.commit.refusal ?? TOO_LATE);
-  startStep(turn, 'Settling');
+  abortByVotes(turn);
+}
+
+/**
+ * Asks once more after a refusal for the age of a request. The age may be that of the message alone. If it is that of the
+ * transaction, a one-round commit learns more from a resolver's probe (`requestOf`).
+ */
+function askOldRecord(turn: CommitTurn, { job }: Heard): void {
+  noteFound(turn, job, 'too old');
+  askJob(turn, job);
+}
+
+/**
+ * Whether a probed participant has no record: a merge has removed the partition, or a resolver's probe has found nothing. It may
+ * never have been prepared, or it may have forgotten a commit.
+ */
+function lacksRecord({ jobs }: Commit, { job, outcome }: Heard): boolean {
+  if (outcome?.code === TransactionCode.doesNotExist) return true;
+  const isUnrecorded = outcome?.code === TransactionCode.aborted && outcome.participants === undefined;
+  return isUnrecorded && jobs[job]?.found === 'too old';
+}
+
+const FORGOTTEN = 'its partitions have forgotten it';
+
+/**
+ * Handles an answer to a question that was sent after a participant was found without a record. Nobody forgets a commit before all
+ * have settled it. So if another participant is still prepared now, the first one never was, and the transaction is aborted.
+ */
+function recounted(turn: CommitTurn, heard: Heard): void {
+  const { shownKey, revisions } = turn.commit;
+  const { code, at } = heard.outcome ?? {};
+  if (code === TransactionCode.prepared || code === TransactionCode.aborted) return abortByVotes(turn);
+  if (code === TransactionCode.doesNotExist) return jobDone(turn, heard.job);
+  if (code !== TransactionCode.committed || at === undefined) return decideAgain(turn, heard);
+  // Only the anchor knew the revision that the answer must have.
+  if (shownKey !== undefined && revisions === undefined) return giveUp(turn, FORGOTTEN);
+  commitByVotes(turn, at);
 }
 
 function decideAgain(turn: CommitTurn, heard: Heard): void {
-  const { attempt, outcome, reason } = heard;
-  // `doesNotExist` means that the partition with the decision record was removed, so asking again is useless.
-  const isGone = outcome?.code === TransactionCode.doesNotExist;
-  if (attempt < MAX_DECIDE_TRIES && !isGone)
-    return pause(turn, heard, Math.min(20 << Math.min(attempt, 6), MAX_DECIDE_PAUSE_MS));
-  // Give up: the partition may have removed the decision record by now. The leaders of the participants resolve any remaining
-  // write intents.
+  const { attempt, outcome, reason, isByPartition } = heard;
+  // Asking again is useless if the partition with the decision record was removed, or has forgotten the record.
+  const isForgotten = isByPartition && turn.commit.oneRound !== true;
+  if (attempt >= MAX_DECIDE_TRIES || outcome?.code === TransactionCode.doesNotExist || isForgotten)
+    return giveUp(turn, reason);
+  pause(turn, heard, Math.min(20 << Math.min(attempt, 6), MAX_DECIDE_PAUSE_MS));
+}
+
+/** Ends the commit without a result. The leaders of the participants resolve any remaining write intents. */
+function giveUp(turn: CommitTurn, reason: string): void {
   const unknown = `whether the transaction was committed could not be found out: ${reason}`;
   conclude(turn, { type: 'Unknown', reason: unknown });
 }

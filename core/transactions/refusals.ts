@@ -1,5 +1,6 @@
 /** Classifies why a commit failed (`CommitRefusal`), from the request that failed and its outcome. */
 
+import type { ClientAnswer } from '../operations/command.js';
 import type { CommitRefusal } from '../operations/commit-refusal.js';
 import {
   TransactionCode,
@@ -26,4 +27,9 @@ export function classOf(
   if (reads.length === 0) return 'decisionDeadline';
   const written = new Set(writes.map(({ key }) => key));
   return reads.every((read) => read.type === 'Key' && written.has(read.key)) ? 'stagedBaseMoved' : 'conflict';
+}
+
+/** Whether the partition itself has refused the request, and no node on the way. It refuses a `Decide` so only for its age. */
+export function isRefusedByPartition({ family, code, servedAt }: ClientAnswer): boolean {
+  return family === 'transaction' && code === TransactionCode.mustRetry && servedAt !== undefined;
 }

@@ -207,7 +207,13 @@ export type SessionCall = OperateInTransaction | CommitTransaction | RollbackTra
 
 /** The answer to a request to a partition. */
 export type Told =
-  | { readonly type: 'Told'; readonly outcome: Outcome | TransactionOutcome; readonly reason?: string }
+  | {
+      readonly type: 'Told';
+      readonly outcome: Outcome | TransactionOutcome;
+      readonly reason?: string;
+      /** See `isRefusedByPartition`. */
+      readonly isByPartition?: true;
+    }
   /** There was no answer: a write may have taken effect, or may still do so. */
   | { readonly type: 'Lost'; readonly reason: string };
 

@@ -79,7 +79,8 @@ function handle(turn: SessionTurn, input: SessionInput): void {
       if (asked.type === 'ForOperation') operationAnswered(turn, asked, told);
       if (asked.type !== 'ForFinalizing') return;
       const outcome = told.type === 'Told' ? told.outcome : undefined;
-      return stepCommit(turn, (commit) => jobAnswered(commit, asked, outcome, told.reason));
+      const isByPartition = told.type === 'Told' && told.isByPartition;
+      return stepCommit(turn, (commit) => jobAnswered(commit, asked, outcome, told.reason, isByPartition));
     }
     case 'TimeCame':
       return timeCame(turn);

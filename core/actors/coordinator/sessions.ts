@@ -21,6 +21,7 @@ import {
 import { transactionIdOf, type TransactionId } from '../../operations/transaction-command.js';
 import { SessionCode, type SessionAnswer, type TransactionHandle } from '../../transactions/calls.js';
 import { OF_ANOTHER_USER, ownerIn } from '../../transactions/owner.js';
+import { isRefusedByPartition } from '../../transactions/refusals.js';
 import { stepSession } from '../../transactions/session.js';
 import type { Verdict } from '../../transactions/commit-state.js';
 import type {
@@ -84,7 +85,12 @@ export function answered(turn: Turn, own: Coordinator, session: string, reply: A
   const { reason } = answer;
   if (answer.family === 'transaction' && answer.blockerAnchor !== undefined && commitsInOneRound(turn))
     own.contendedUntil = monotonicMs(turn.now.monotonic + CONTENDED_MS);
-  const told: Told = { type: 'Told', outcome: outcomeIn(answer), ...(reason !== undefined && { reason }) };
+  const told: Told = {
+    type: 'Told',
+    outcome: outcomeIn(answer),
+    ...(reason !== undefined && { reason }),
+    ...(isRefusedByPartition(answer) && { isByPartition: true }),
+  };
   if (asker.type === 'Session') step(turn, own, number, { type: 'Answered', ask: asker.step, told });
 }
 

@@ -14,6 +14,7 @@ import {
   startCommit,
   type CommitTurn,
 } from '../../transactions/commit.js';
+import { isRefusedByPartition } from '../../transactions/refusals.js';
 import { newNumber, setAlarm } from '../alarms.js';
 import { finishLater, withUnfinished } from '../finishing.js';
 import { send, type Turn } from '../turn.js';
@@ -48,7 +49,7 @@ export function commitAnswered(
   if (known === undefined) return undefined;
   const isBlocked = answer.family === 'transaction' && answer.blockerAnchor !== undefined;
   return step(turn, own, asker.commit, isBlocked ? { ...known, isBlocked } : known, (opened) =>
-    jobAnswered(opened, asker, answer, answer.reason),
+    jobAnswered(opened, asker, answer, answer.reason, isRefusedByPartition(answer)),
   );
 }
 

@@ -138,6 +138,11 @@ export function oneRoundModel(partitions: number): StateModel<World, Action> {
         'it commits after a refusal',
         ({ commit: { refusal, verdict } }) => refusal !== undefined && verdict?.type === 'Committed',
       ),
+      alwaysHolds(
+        'no result is given up while a participant is prepared',
+        ({ commit: { verdict }, parts: all }) => verdict?.type !== 'Unknown' || !all.some(isPrepared),
+      ),
+      sometimesHolds('it is forgotten', ({ commit: { verdict } }) => verdict?.type === 'Unknown'),
       sometimesHolds('a late resolver takes a commit for an abort', ({ parts: all }) =>
         all.some((part) => isWritten(part) && part.votes?.decision?.type === 'Abort'),
       ),
@@ -151,7 +156,15 @@ function* actionsOf(world: World): Generator<Action> {
   for (const [job, { state }] of commit.jobs.entries()) {
     if (state !== 'asked') continue;
     const hear = (answer: Executed) =>
-      coordinate(answer.world, (turn) => jobAnswered(turn, { step: commit.step, job }, answer.outcome));
+      coordinate(answer.world, (turn) =>
+        jobAnswered(
+          turn,
+          { step: commit.step, job },
+          answer.outcome,
+          '',
+          answer.outcome.code === TransactionCode.mustRetry,
+        ),
+      );
     yield [`${job + 1} answers`, () => hear(execute(world, requestOf(commit, job)))];
     const outcome = { family: 'transaction', code: TransactionCode.aborted } as const;
     if (commit.step === 'Preparing') yield [`${job + 1} refuses one copy`, () => hear({ world, outcome })];
