@@ -3,6 +3,7 @@
 import fc, { type Arbitrary } from 'fast-check';
 import {
   FILE_DAMAGES,
+  MESSAGE_FAULTS,
   PROGRAM_FAULTS,
   SERVICE_FAULTS,
   SESSION_FAULTS,
@@ -22,10 +23,12 @@ export interface Cluster {
   readonly versions: number;
   /** The end of the fault phase. Every fault is over by then. */
   readonly calmMs: number;
+  /** The types of message, which a `MessageFault` needs. */
+  readonly messageTypes?: readonly string[];
 }
 
 /**
- * An arbitrary of one fault of a kind, or of any kind that is not only for programs.
+ * An arbitrary of one fault of a kind, or of any kind that is not only for programs and names no message.
  *
  * @example fc.assert(fc.property(fault(cluster, 'Split'), ({ side }) => side.length < cluster.nodes))
  */
@@ -33,6 +36,8 @@ export function fault<T extends Fault['type'] = Fault['type']>(
   cluster: Cluster,
   kind?: T,
 ): Arbitrary<Extract<Fault, { readonly type: T }>> {
+  if (kind === 'MessageFault' && (cluster.messageTypes ?? []).length === 0)
+    throw new Error('a MessageFault names a type of message: list them in `messageTypes` of the cluster');
   const all = faultsOf(cluster);
   const chosen: Arbitrary<Fault> =
     kind === undefined ? fc.oneof(...KINDS.map((each) => all[each])) : all[kind];
@@ -59,7 +64,7 @@ export function faultSchedule(
 
 type Faults = { readonly [T in Fault['type']]: Arbitrary<Extract<Fault, { readonly type: T }>> };
 
-function faultsOf({ nodes, spares = 0, groups, versions, calmMs }: Cluster): Faults {
+function faultsOf({ nodes, spares = 0, groups, versions, calmMs, messageTypes = [] }: Cluster): Faults {
   const node = fc.integer({ min: 1, max: nodes });
   const spare = fc.integer({ min: nodes + 1, max: nodes + Math.max(1, spares) });
   const target: Arbitrary<Target> = fc.oneof(
@@ -108,6 +113,10 @@ function faultsOf({ nodes, spares = 0, groups, versions, calmMs }: Cluster): Fau
       duplicateChance: chance,
       corruptChance: chance,
       maxDelayUs: fc.integer({ min: 0, max: 1_000_000 }),
+    }),
+    MessageFault: lasting('MessageFault', {
+      kind: fc.constantFrom(...MESSAGE_FAULTS),
+      message: fc.nat().map((place) => messageTypes[place % messageTypes.length] as string),
     }),
     Lag: lasting('Lag', { target, delayMs: ms }),
     SlowLink: lasting('SlowLink', { link: pair, delayMs: ms }).map(({ link: [from, to], ...rest }) => ({
@@ -168,7 +177,7 @@ function faultsOf({ nodes, spares = 0, groups, versions, calmMs }: Cluster): Fau
 
 const KINDS = (
   Object.keys(faultsOf({ nodes: 2, groups: 1, versions: 1, calmMs: 2 })) as Fault['type'][]
-).filter((kind) => !PROGRAM_FAULTS.includes(kind));
+).filter((kind) => !PROGRAM_FAULTS.includes(kind) && kind !== 'MessageFault');
 const ON_REQUEST: readonly Fault['type'][] = [
   'BitRot',
   'LoseDisk',

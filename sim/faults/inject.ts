@@ -95,6 +95,12 @@ export function inject<S, M, Q, A, D>(
       beginSquall(world.network, fault);
       callAt(world, fault.untilMs * MS, () => endSquall(world.network, fault));
       return;
+    case 'MessageFault': {
+      const { messageFaults } = world.network;
+      messageFaults.push(fault);
+      callAt(world, fault.untilMs * MS, () => messageFaults.splice(messageFaults.indexOf(fault), 1));
+      return;
+    }
     case 'Split':
     case 'Partial':
     case 'Bridge':

@@ -95,7 +95,11 @@ export function drawConditions({ seed, paceMs }: ClusterShape): Conditions {
  * so another is elected while it believes that it leads.
  */
 export type FaultKind =
-  Exclude<Fault['type'], 'BitRot' | 'LoseDisk' | 'SwapDisk' | MemberChange | ProgramFault['type']> | 'Depose';
+  | Exclude<
+      Fault['type'],
+      'BitRot' | 'LoseDisk' | 'SwapDisk' | 'MessageFault' | MemberChange | ProgramFault['type']
+    >
+  | 'Depose';
 
 /** The chance, per million, that a seed leaves each kind out. The faults that break most protocols are left out least often. */
 const LEFT_OUT: Readonly<Record<FaultKind, number>> = {

@@ -5,6 +5,7 @@
 
 import {
   FILE_DAMAGES,
+  MESSAGE_FAULTS,
   SERVICE_FAULTS,
   SESSION_FAULTS,
   SWAPPED_DISKS,
@@ -184,6 +185,16 @@ const FAULTS: {
       stepRule,
       lateTypes,
       chain,
+    },
+  ],
+  MessageFault: [
+    'The messages of one type are dropped, held back or repeated.',
+    {
+      atMs,
+      untilMs,
+      kind: { type: 'choice', about: 'Held messages and copies arrive after untilMs.', of: MESSAGE_FAULTS },
+      message: { type: 'text', about: 'The type of the messages, such as "Vote".' },
+      to: nodeNumber,
     },
   ],
   Lag: [
@@ -394,6 +405,7 @@ const FAULTS: {
 const OPTIONAL: { readonly [T in Fault['type']]?: readonly (keyof FaultOf<T> & string)[] } = {
   Isolate: ['only', 'lateMs', 'atByte', 'afterWrites', 'sparedBytes', 'again'],
   Squall: ['stepRule', 'lateTypes', 'chain'],
+  MessageFault: ['to'],
   FullDisk: ['freeBytes'],
   BitRot: ['how'],
   Crash: ['signal', 'atFileChange', 'lostMs'],

@@ -87,6 +87,16 @@ export type NetworkFault =
       readonly lateTypes?: LateTypes;
       readonly chain?: FaultChain;
     } & Window)
+  /**
+   * The messages of one type that are sent meanwhile are dropped, held until `untilMs`, or repeated at `untilMs`. With `to`, only
+   * those to this node are. On a link that keeps its order, later messages wait for a held message or a copy.
+   */
+  | ({
+      readonly type: 'MessageFault';
+      readonly kind: 'drop' | 'hold' | 'repeat';
+      readonly message: string;
+      readonly to?: number;
+    } & Window)
   /** Every message to the target takes `delayMs` longer. */
   | ({ readonly type: 'Lag'; readonly delayMs: number } & TimedFault)
   /** One link is slow, in one direction. */
@@ -98,6 +108,8 @@ export type NetworkFault =
     } & Window)
   /** The links from the target carry only `bytesPerSecond`. */
   | ({ readonly type: 'Throttle'; readonly bytesPerSecond: number } & TimedFault);
+
+export const MESSAGE_FAULTS: readonly FaultOf<'MessageFault'>['kind'][] = ['drop', 'hold', 'repeat'];
 
 /** While a `Squall` lasts, messages of some types are late. */
 export interface LateTypes {

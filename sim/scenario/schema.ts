@@ -464,6 +464,16 @@ function checkFault(
         'Raise it, or lower the other.',
       );
   }
+  if (fault.type === 'MessageFault') {
+    if (fault.to !== undefined) exists('to', fault.to);
+    if (hosts !== undefined)
+      refuse(
+        'type',
+        '"MessageFault"',
+        'another fault',
+        'It acts only on machines, whose messages have types.',
+      );
+  }
   if (fault.type === 'Bridge') exists('bridge', fault.bridge);
   if (fault.type === 'Partial') {
     fault.pairs.forEach((pair, i) => {

@@ -190,6 +190,9 @@ export function withoutNode<S>(scenario: Scenario<S>, gone: number): Scenario<S>
         return fault.from === gone || fault.to === gone
           ? []
           : [{ ...fault, from: move(fault.from), to: move(fault.to) }];
+      case 'MessageFault':
+        if (fault.to === undefined) return [fault];
+        return fault.to === gone ? [] : [{ ...fault, to: move(fault.to) }];
       case 'BitRot':
       case 'LoseDisk':
       case 'SwapDisk':

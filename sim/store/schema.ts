@@ -11,10 +11,12 @@ import {
   type TunableName,
 } from '../../core/settings/tuning.js';
 import { CLUSTER_VERSION } from '../../core/versions/cluster-version.js';
+import type { Fault } from '../scenario/fault.js';
 import { count, milliseconds } from '../scenario/fault-shapes.js';
 import type { SystemRules } from '../scenario/schema.js';
-import type { Shape } from '../scenario/shape.js';
+import { suggest, type Problem, type Shape } from '../scenario/shape.js';
 import { LIMIT_NAMES } from './limits/tiny-values.js';
+import { MESSAGE_TYPES } from './message-types.js';
 import { nodeOptionsOf } from './node-options.js';
 import { RANGES_SHAPE } from './ranges/settings.js';
 import {
@@ -187,6 +189,19 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
   },
 };
 
+function checkMessageTypes(faults: readonly Fault[]): readonly Problem[] {
+  return faults.flatMap((fault, place) =>
+    fault.type !== 'MessageFault' || MESSAGE_TYPES.has(fault.message)
+      ? []
+      : {
+          path: `faults[${place}].message`,
+          seen: JSON.stringify(fault.message),
+          expected: 'a type of message of the store',
+          advice: suggest(fault.message, [...MESSAGE_TYPES.keys()]),
+        },
+  );
+}
+
 export const keyValueRules: SystemRules = {
   settings: {
     type: 'record',
@@ -218,6 +233,7 @@ export const keyValueRules: SystemRules = {
   orders: (settings) => ((settings as KeyValueSettings).node.meta ? 'members' : 'leaders'),
   check: (scenario) => [
     ...checkThreads((scenario.settings as KeyValueSettings).threads),
+    ...checkMessageTypes(scenario.faults),
     ...checkHosted(scenario.settings as KeyValueSettings),
     ...checkNodeOptions(nodeOptionsOf(scenario as KeyValueScenario, nodeId(1))).map((problem) => ({
       path: 'settings.node',

@@ -86,12 +86,13 @@ export interface TransactionSettings {
 export const TRANSACTION_KINDS = ['lists', 'registers', 'bank', 'rooms', 'token'] as const;
 /**
  * A `knots` transaction locks several lists in any order, and waits for as long as it takes. `scripts` lock two lists, have short
- * timeouts, and fail often.
+ * timeouts, and fail often. `updates` append to each list that they read, so they can commit in one round, and their clients name
+ * the anchor.
  */
-export const ALL_TRANSACTION_KINDS = [...TRANSACTION_KINDS, 'knots', 'scripts'] as const;
+export const ALL_TRANSACTION_KINDS = [...TRANSACTION_KINDS, 'knots', 'scripts', 'updates'] as const;
 export type TransactionKind = (typeof ALL_TRANSACTION_KINDS)[number];
 /** The kinds that clients run in sessions, one operation at a time. */
-export type SessionKind = Exclude<TransactionKind, 'scripts'>;
+export type SessionKind = Exclude<TransactionKind, 'scripts' | 'updates'>;
 
 /** The kinds of operation that clients choose from if `serviceKind` is not set. */
 export const SERVICE_KINDS = ['locks', 'sequences', 'timed keys'] as const;
@@ -106,6 +107,7 @@ export type ServiceKind = (typeof ALL_SERVICE_KINDS)[number];
 
 export const SIDE_CLIENT_NAMES = [
   'pairs',
+  'claims',
   'buckets',
   'statements',
   'names',

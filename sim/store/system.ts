@@ -19,6 +19,7 @@ import { checkingWaits } from './check/waiting-rules.js';
 import { APPEND_GOALS, MUST_REACH } from './check/raft/coverage-points.js';
 import { LIMIT_GOALS, withLimitGoals } from './limits/goals.js';
 import { bytesOf, kindOf } from './message-info.js';
+import { typesOf } from './message-types.js';
 import { beginMonths } from './months/run-hooks.js';
 import { changesOf, nodeOptionsOf } from './node-options.js';
 import { FOCUSED_PROFILES, scenarioOf } from './profiles/profiles.js';
@@ -85,7 +86,7 @@ export function keyValueSystem(
     flavours: FOCUSED_PROFILES.map((name) => (seed) => scenarioOf(name, seed)),
     sometimes: MUST_REACH,
     rareGoals: [...LIMIT_GOALS, ...APPEND_GOALS],
-    parcels: { kindOf, bytesOf },
+    parcels: { kindOf, bytesOf, typesOf },
     isState: isStateKey,
     smaller: smallerKeyValue,
     leads: (state, group) => radixGet(state.groups, group)?.raft.role === 'leader',

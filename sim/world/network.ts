@@ -11,6 +11,7 @@ import type { Decision, Decisions, NetworkSettings } from '../scenario/scenario.
 import { drawBelow, drawBetween, drawChance, streamOf, type Stream } from './chance.js';
 import { countEffect, type FaultEffects } from './fault-effects.js';
 import { createLateness, type Lateness } from './late-types.js';
+import { fateOf, UNTOUCHED, type MessageFate, type MessageFault } from './message-faults.js';
 
 export interface NetworkConditions {
   readonly lossChance: number;
@@ -33,7 +34,9 @@ export interface Network {
   weather: NetworkConditions;
   /** The delays of the active `Squall` faults that make some message types late; undefined for none. */
   lateness?: readonly Lateness[] | undefined;
-  /** Gives the type of a message, for delays by type. If absent, `parcels.kindOf` is used. */
+  /** The `MessageFault`s that are active. @internal */
+  readonly messageFaults: MessageFault[];
+  /** Gives the type of a message, for faults by type. If absent, `parcels.kindOf` is used. */
   typeOf?: ((message: unknown) => string) | undefined;
   decided: ReadonlyMap<string, readonly number[]> | undefined;
   /** Called for every message with a decision that would reproduce whether and when it arrives. */
@@ -119,6 +122,7 @@ export function createNetwork(
     squalls: new Set(),
     weather: roughest({ settings, squalls: new Set() }),
     lateness: undefined,
+    messageFaults: [],
     typeOf: undefined,
     decided: decisions === undefined ? undefined : decisionsByName(decisions),
     onFate: undefined,
@@ -214,6 +218,8 @@ function roughest({ settings, squalls }: Pick<Network, 'settings' | 'squalls'>):
 export interface MessageInfo {
   readonly kindOf: (message: unknown) => string;
   readonly bytesOf: (message: unknown) => number;
+  /** All names by which a `MessageFault` selects the message, if its type is not the only one. @internal */
+  readonly typesOf?: (message: unknown) => readonly string[];
 }
 
 /** One copy that arrives. */
@@ -283,8 +289,10 @@ function drawnArrivals(network: Network, link: Link, message: unknown, nowUs: nu
     countEffect(felt, 'message lost');
     return NEVER;
   }
+  const { isDropped, heldUntilUs, repeatedAtUs } = fateByType(network, link, message);
+  if (isDropped) return NEVER;
   const sentUs =
-    departure(network, link, message, nowUs) +
+    Math.max(departure(network, link, message, nowUs), heldUntilUs) +
     lagOf(network, link, nowUs) +
     lateBy(network, link, message, nowUs, salt);
   if (link.lagUs > link.ownLagUs) countEffect(felt, 'Lag');
@@ -292,17 +300,27 @@ function drawnArrivals(network: Network, link: Link, message: unknown, nowUs: nu
   const atUs = arrival(network, link, weather.maxDelayUs, nowUs, sentUs, salt + 1);
   const corrupt = drawChance(link.stream, weather.corruptChance, nowUs, salt + 6) ? nowUs + salt : undefined;
   if (corrupt !== undefined) countEffect(felt, 'message damaged');
-  if (
-    isCrowded(network, link, nowUs, atUs) ||
-    !drawChance(link.stream, weather.duplicateChance, nowUs, salt + 3)
-  )
-    return [{ atUs, corrupt }];
-  countEffect(felt, 'message repeated');
-  const again = arrival(network, link, weather.maxDelayUs, nowUs, sentUs, salt + 4);
+  const isRepeated =
+    !isCrowded(network, link, nowUs, atUs) &&
+    drawChance(link.stream, weather.duplicateChance, nowUs, salt + 3);
+  if (isRepeated) countEffect(felt, 'message repeated');
+  else if (repeatedAtUs === undefined) return [{ atUs, corrupt }];
+  const copiedUs = Math.max(sentUs, repeatedAtUs ?? 0);
+  const again = arrival(network, link, weather.maxDelayUs, nowUs, copiedUs, salt + 4);
   return [
     { atUs, corrupt },
     { atUs: again, corrupt: undefined },
   ];
+}
+
+function fateByType(
+  { messageFaults, parcels, typeOf, felt }: Network,
+  link: Link,
+  message: unknown,
+): MessageFate {
+  if (messageFaults.length === 0) return UNTOUCHED;
+  const types = parcels.typesOf?.(message) ?? [(typeOf ?? parcels.kindOf)(message)];
+  return fateOf(messageFaults, types, link.to, felt);
 }
 
 /** The microseconds that a message is late because of its type. */

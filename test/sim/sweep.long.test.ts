@@ -37,7 +37,7 @@ describe('storms', () => {
   });
 });
 
-/** Every kind of fault there is: the compiler refuses a list in which one is missing. */
+/** Every kind of fault that `stormScenario` draws: the compiler refuses a list in which one is missing. */
 const KINDS = Object.keys({
   Isolate: 0,
   Deafen: 0,
@@ -76,7 +76,7 @@ const KINDS = Object.keys({
   Reshape: 0,
   Transfer: 0,
   HandOver: 0,
-} satisfies Record<Exclude<Fault, ProgramFault>['type'], 0>);
+} satisfies Record<Exclude<Exclude<Fault, ProgramFault>['type'], 'MessageFault'>, 0>);
 
 const FAULT_EFFECTS = [
   ...['Isolate', 'Deafen', 'Mute', 'Split', 'Partial', 'Bridge', 'Flap', 'Lag', 'bandwidth'],

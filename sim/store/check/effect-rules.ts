@@ -87,6 +87,8 @@ export function checkEffects(
       checkWindows(effect, state, limits.get(node) as GroupLimits);
     } else if (effect.type === 'Reply' && isClientAnswer(effect.answer)) {
       answers.replied(node, effect.token, effect.answer, turn);
+    } else if (effect.type === 'Reply' && 'commitTimestamp' in effect.answer) {
+      rules.transactions.toldCommitted(node, effect.answer.commitTimestamp);
     }
   }
 }

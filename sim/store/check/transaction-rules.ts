@@ -19,8 +19,8 @@ export interface TransactionRules {
   /** Notes for the coverage that this has happened in a group. */
   met(group: number, event: string): void;
   crashed(node: number): void;
-  /** The outcome in the logs of the transactions whose names have this prefix. There is at most one. */
-  endOf(prefix: string): 'committed' | 'aborted' | undefined;
+  /** Called when a node tells a client that its session has committed at this time. */
+  toldCommitted(node: number, at: Timestamp): void;
 }
 
 interface Decided {
@@ -53,6 +53,7 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
   const courses = new Map<string, Course>();
   /** The one-round commits that are prepared somewhere and settled nowhere. */
   const unsettled = new Set<Course>();
+  const commitTimes = new Set<string>();
   const courseOf = (name: string): Course => {
     let course = courses.get(name);
     if (course === undefined) {
@@ -89,6 +90,7 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
       );
     }
     course.decided = { committed, at, group };
+    if (committed && at !== undefined) commitTimes.add(textOf(at));
     if (WITHOUT_SESSION.test(course.name)) reach(`a script without a session was ${words} by its record`);
     if (course.orphaned) reach(`a transaction without a coordinator was ${words}`);
     else reach(`a transaction was ${words} by its record`);
@@ -253,12 +255,12 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
         );
       }
     },
-    endOf(prefix) {
-      for (const [name, { decided }] of courses) {
-        if (name.startsWith(prefix) && decided !== undefined)
-          return decided.committed ? 'committed' : 'aborted';
-      }
-      return undefined;
+    toldCommitted(node, at) {
+      if (commitTimes.has(textOf(at))) return;
+      throw new PropertyBroken(
+        'answers are true',
+        `node ${node} reports a commit at ${textOf(at)}, but the logs have none at that time`,
+      );
     },
   };
 }
@@ -268,6 +270,10 @@ function eventOf(operation: Operation): string | undefined {
   if (operation.type === 'FreezeRange') return 'the move of a range';
   if (operation.type === 'Validate') return operation.transaction === 'backup' ? 'a backup' : undefined;
   return isRead(operation) && 'at' in operation ? 'a snapshot read' : undefined;
+}
+
+function textOf({ wall, counter, node }: Timestamp): string {
+  return `${wall}.${counter}.${node}`;
 }
 
 function isSameTime(a: Timestamp | undefined, b: Timestamp | undefined): boolean {

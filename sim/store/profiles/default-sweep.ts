@@ -7,6 +7,7 @@
 import { sizesOf } from '../../faults/storm.js';
 import { spread, takeTurns } from '../../faults/turns.js';
 import { withTinyLimits } from '../limits/tiny-limits.js';
+import { withSomeMessageFaults } from '../message-faults.js';
 import { withPendingUpgrade } from '../pending-upgrade.js';
 import { hostingEntities, withSideClients } from '../side-clients/scenarios.js';
 import { withThreads } from '../threads/scenarios.js';
@@ -33,6 +34,7 @@ const SHARES: Readonly<Partial<Record<ProfileName, number>>> = {
   'cold-transactions': 2,
   'commit-steps': 2,
   'one-round': 4,
+  'commit-recovery': 12,
   'hot-sequences': 2,
   snapshots: 2,
   expiries: 2,
@@ -76,8 +78,8 @@ function withFullHeaps(scenario: KeyValueScenario): KeyValueScenario {
 /** The scenario of a seed in the default sweep. */
 export function sweepScenario(seed: number): KeyValueScenario {
   const profile = profileOfSeed(seed);
-  // This profile chooses its own length and options.
-  if (profile === 'limits') return profileScenario(profile, seed);
+  // These profiles choose their own length and options.
+  if (profile === 'limits' || profile === 'commit-recovery') return profileScenario(profile, seed);
   const drawn = profileScenario(profile, seed, pacesOfSeed(seed));
   const cutsPromotion = profile === 'membership' && sizesOf(seed)('with a cut promotion', [true, false]);
   const scenario = withLeadersTogether(withOptions(cutsPromotion ? withCutPromotion(drawn) : drawn));
@@ -88,5 +90,7 @@ export function sweepScenario(seed: number): KeyValueScenario {
   // The strict checks of an orderly run allow no other clients, and no refusals.
   return transactions?.orderly === true
     ? threaded
-    : withTinyLimits(withSideClients(withFullHeaps(withPendingUpgrade(hostingEntities(threaded)))));
+    : withSomeMessageFaults(
+        withTinyLimits(withSideClients(withFullHeaps(withPendingUpgrade(hostingEntities(threaded))))),
+      );
 }

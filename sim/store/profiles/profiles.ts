@@ -47,6 +47,7 @@ export const FOCUSED_PROFILES: readonly ProfileName[] = profileNames.filter(
       'cold-keys',
       'short-commits',
       'one-round',
+      'commit-recovery',
       'yielding',
       'backups',
       'ranges',

@@ -31,6 +31,7 @@ import {
   yieldingBase,
 } from '../transactions/scenarios.js';
 import { aimAtOneRound } from '../transactions/one-round.js';
+import { disturbCommits } from '../transactions/recovery.js';
 import {
   crowd,
   flipBits,
@@ -148,6 +149,11 @@ const PROFILES = {
     about:
       'Transactions that commit in one round and settle late, beside crashes, backups, splits, moves or threads.',
     change: aimAtOneRound,
+    isPlanned: true,
+  },
+  'commit-recovery': {
+    about: 'Messages of one step of the commits are dropped, held back or repeated, and nodes crash.',
+    change: disturbCommits,
     isPlanned: true,
   },
   yielding: {

@@ -17,6 +17,8 @@ export interface RoundContext {
   readonly settings: KeyValueSettings;
   /** A name that no other round has. */
   readonly name: string;
+  /** Which round of its worker this is, from 1. */
+  readonly number: number;
   readonly below: (bound: number) => number;
   readonly oneOf: <T>(choices: readonly T[]) => T;
   /** The states of the nodes that are up. */

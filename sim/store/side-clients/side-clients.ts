@@ -11,6 +11,7 @@ import type { NodeWorld } from '../replicas.js';
 import type { KeyValueScenario, SideClientName } from '../settings.js';
 import { clientEnvironmentOf } from '../transactions/client-environment.js';
 import { buckets } from './buckets.js';
+import { claims } from './claims.js';
 import { crowds } from './crowds.js';
 import { diaries } from './diaries.js';
 import { erasures } from './erasures.js';
@@ -23,6 +24,7 @@ import { statements } from './statements.js';
 
 export const SIDE_CLIENTS: Readonly<Record<SideClientName, SideClient>> = {
   pairs,
+  claims,
   buckets,
   statements,
   names,
@@ -90,7 +92,7 @@ function startWorker(
     };
     const own = `${name.replaceAll(' ', '-')}.${number}`;
     later(client.isInBursts ? burst * pauseUs - world.nowUs : 1 + below(pauseUs), () =>
-      goOn(client.round({ settings, name: own, below, oneOf, states, reach })),
+      goOn(client.round({ settings, name: own, number, below, oneOf, states, reach })),
     );
   }
 

@@ -34,6 +34,7 @@ import {
   program,
   registerKey,
   setOperation,
+  updates,
   valueOf,
   type Dice,
   type Scene,
@@ -115,7 +116,7 @@ export function createTransactionLoad(
         below: (sides, salt) => drawBelow(stream, sides, count * 16, 1_000 + salt),
         one: (choices, salt) => drawOne(stream, choices, count * 16, 1_000 + salt),
       };
-      const kind = settings.kind ?? dice.one(MIX, 1);
+      const kind = settings.kind === 'updates' ? 'lists' : (settings.kind ?? dice.one(MIX, 1));
       const name = `${number}.${count}`;
       if (kind === 'scripts') {
         const attempt = open(client, 'lists', 'script');
@@ -189,10 +190,12 @@ function tryIt(work: Work, tries: number, done: () => void): void {
     // The `rooms` workload locks by prefix or range, which a yielding transaction cannot do.
     locks: isPatient || (mode === 'pessimistic' && dice.below(3, 7) > 0 && !(yields && kind === 'rooms')),
   };
+  const isUpdate = settings.kind === 'updates' && !scene.reads;
   const ending = tries > 0 || isKnot ? 'commit' : dice.one(ENDINGS, 8);
   const plan = {
     attempt,
-    program: program(kind, scene),
+    program: isUpdate ? updates(scene) : program(kind, scene),
+    namesAnchor: isUpdate,
     // A transaction of the deadlock workload (`knots`), or one that was aborted several times, gets a long timeout.
     options: {
       ...optionsOf(dice, mode, at),

@@ -10,7 +10,7 @@ import { delay, faultsAtCommits, transact } from './scenarios.js';
 
 type Change = (storm: KeyValueScenario) => KeyValueScenario;
 
-const withPairs: Change = (scenario) => addSideClients(scenario, ['pairs']);
+const withPairs: Change = (scenario) => addSideClients(scenario, ['pairs', 'claims']);
 
 function splitPairs(storm: KeyValueScenario): KeyValueScenario {
   const scenario = withPairs(splitUnderTransactions(storm));

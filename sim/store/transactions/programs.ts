@@ -126,6 +126,20 @@ function* lists(scene: Scene): Program {
   yield* extras(scene);
 }
 
+/** Appends to two or three lists. */
+export function* updates({ dice, attempt, keys, mine }: Scene): Program {
+  const first = dice.below(keys, 20);
+  const steps = Math.min(keys, dice.one([2, 2, 3], 10));
+  for (let step = 0; step < steps; step += 1) {
+    const key = listKey((first + step) % keys);
+    const values = elementsOf(valueOf(yield* get(key)));
+    attempt.did.push({ type: 'list', key, values });
+    const element = `${mine}.${step}`;
+    yield* set(key, [...values, element].join(' '), {});
+    attempt.did.push({ type: 'append', key, value: element });
+  }
+}
+
 function* registers(scene: Scene): Program {
   const { dice, attempt, keys, mine, reads } = scene;
   const steps = 1 + dice.below(4, 10);

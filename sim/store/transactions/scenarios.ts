@@ -6,12 +6,26 @@ import { drawBelow, drawBetween, drawOne, streamOf } from '../../world/chance.js
 import type { KeyValueScenario } from '../settings.js';
 import { ofKinds, UNSEATING } from '../profiles/variations.js';
 
+const CRASHES = 'crashes among transactions';
+
 /** Only transactions, with additional crashes so frequent that they fall between any two steps of a commit. */
 export function transact(storm: KeyValueScenario): KeyValueScenario {
-  const { seed, settings, workload, calm, nodes } = storm;
+  const { seed, settings, workload, calm } = storm;
   const partitions = Math.max(3, settings.partitions);
-  const stream = streamOf(seed, 'fault', 'crashes among transactions');
-  const everyMs = drawOne(stream, [700, 1_500, 4_000], 0);
+  const busy = {
+    ...storm,
+    settings: { ...settings, partitions, transactions: { percent: 100, keys: 6, insists: false } },
+    workload: { ...workload, clients: 8, operationsPerClient: 30, thinkMs: 300 },
+    calm: withReaping(calm),
+  };
+  return withCrashes(busy, drawOne(streamOf(seed, 'fault', CRASHES), [700, 1_500, 4_000], 0));
+}
+
+/** Adds a short crash about every `everyMs`. */
+export function withCrashes(scenario: KeyValueScenario, everyMs: number): KeyValueScenario {
+  const { seed, settings, calm, nodes, faults } = scenario;
+  const { partitions } = settings;
+  const stream = streamOf(seed, 'fault', CRASHES);
   const crashes: Fault[] = [];
   for (let nth = 1, atMs = everyMs; atMs < calm.atMs; nth += 1) {
     const downMs = drawBetween(stream, 20, 500, nth, 1);
@@ -27,17 +41,11 @@ export function transact(storm: KeyValueScenario): KeyValueScenario {
     );
     atMs += drawBetween(stream, everyMs >>> 2, 2 * everyMs, nth, 6);
   }
-  return {
-    ...storm,
-    settings: { ...settings, partitions, transactions: { percent: 100, keys: 6, insists: false } },
-    workload: { ...workload, clients: 8, operationsPerClient: 30, thinkMs: 300 },
-    calm: withReaping(calm),
-    faults: [...storm.faults, ...crashes].sort((a, b) => a.atMs - b.atMs),
-  };
+  return { ...scenario, faults: [...faults, ...crashes].sort((a, b) => a.atMs - b.atMs) };
 }
 
 /** Extends the time limit for recovery. An abandoned session is removed 15 seconds after its timeout, which may be 20 seconds. */
-function withReaping(calm: KeyValueScenario['calm']): KeyValueScenario['calm'] {
+export function withReaping(calm: KeyValueScenario['calm']): KeyValueScenario['calm'] {
   return { ...calm, limitMs: calm.limitMs + 40_000 };
 }
 

@@ -28,6 +28,8 @@ export interface SessionPlan {
   readonly coordinatorKey: string;
   /** How the client ends the session when its program has finished. */
   readonly ending: 'commit' | 'rollback' | 'abandon';
+  /** Whether the commit names the anchor from the start. Otherwise the client learns it only from an answer. */
+  readonly namesAnchor: boolean;
   readonly dice: Dice;
   /** Whether a transaction may need more writes or locks than the nodes allow. */
   readonly isLimited: boolean;
@@ -50,6 +52,8 @@ const MAX_REFUSALS = 60;
 export function runSession(front: ClientEnvironment, plan: SessionPlan, done: () => void): void {
   const { attempt, dice, watch } = plan;
   let salt = dice.below(1_000_000, 200);
+  /** The lowest key that the session has written. Its partition is the anchor. */
+  let lowestKey: string | undefined;
   const question = (
     call: () => TransactionCall,
     timeoutUs: number,
@@ -139,6 +143,12 @@ export function runSession(front: ClientEnvironment, plan: SessionPlan, done: ()
           if (isRefusal(outcome.code) && attempt.at !== undefined) return () => rollBack(handle);
           if (outcome.code >= KeyValueCode.errored && outcome.code !== KeyValueCode.doesNotExist)
             return refused(`${operation.type} with outcome ${outcome.code}`, answer);
+          if (
+            outcome.code === KeyValueCode.set &&
+            'key' in operation &&
+            operation.key <= (lowestKey ?? operation.key)
+          )
+            lowestKey = operation.key;
           plan.learn(outcome);
           return goOn(outcome);
         case SessionCode.locked:
@@ -189,7 +199,7 @@ export function runSession(front: ClientEnvironment, plan: SessionPlan, done: ()
 
   const commit = (handle: TransactionHandle): void => {
     attempt.askedToCommit = true;
-    let anchorKey: string | undefined;
+    let anchorKey = plan.namesAnchor ? lowestKey : undefined;
     const hear = (answer: SessionAnswer): 'again' | (() => void) => {
       anchorKey = answer.anchorKey ?? anchorKey;
       return hearEnd(handle, answer, () => anchorKey);

@@ -31,6 +31,7 @@ describe('the default sweep', () => {
     ['backups', ({ settings }) => settings.backups],
     ['yielding transactions', ({ settings }) => settings.transactions?.yielding],
     ['cold keys', ({ settings }) => settings.node.maxKeyBytesInMemory !== undefined],
+    ['faults of one type of message', ({ faults }) => faults.some(({ type }) => type === 'MessageFault')],
     ['tiny limits', ({ settings }) => settings.tinyLimits],
     ['scans in scripts', ({ settings }) => settings.sideClients?.includes('buckets')],
     ['erasures', ({ settings }) => settings.sideClients?.includes('erasures')],

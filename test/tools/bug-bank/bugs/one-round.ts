@@ -11,7 +11,7 @@ const RESOLVER = 'core/actors/intent-resolver/resolver.ts';
 const RECOVERY = 'core/recovery/transactions.ts';
 const SCRIPTS = 'core/actors/scripts/effects.ts';
 
-export const ONE_ROUND: readonly Bug[] = [
+const OF_VOTES: readonly Bug[] = [
   bug(
     'vote-own-time',
     'a resolver commits at its own prepare time',
@@ -51,6 +51,60 @@ export const ONE_ROUND: readonly Bug[] = [
   ),
 ].map((mistake) => under('one-round', mistake));
 
+export const ONE_ROUND: readonly Bug[] = [
+  ...OF_VOTES,
+  bug(
+    'old-vote-accepted',
+    'a one-round prepare is not refused for its age',
+    edit(
+      PARTITION,
+      'isTooOld(moment, since)) return { contents, ...tooOld(moment) };\n  if (record !== undefined && writes',
+      'isTooOld(moment, since) && operation.oneRound !== true) return { contents, ...tooOld(moment) };\n  if (record !== undefined && writes',
+    ),
+  ),
+  bug(
+    'anchor-reads-unvalidated',
+    'a one-round commit does not validate the keys that it only reads in its anchor',
+    edit('core/transactions/commit-requests.ts', 'mayBeShort(parts, false)', 'mayBeShort(parts, true)'),
+  ),
+  bug(
+    'vote-told-as-commit',
+    'a client that has lost its session is told of a commit when only the anchor has voted',
+    edit(
+      'core/actors/coordinator/lookups.ts',
+      'switch (code) {',
+      'switch (code === TransactionCode.prepared ? TransactionCode.committed : code) {',
+    ),
+  ),
+  bug(
+    'vote-settled-once',
+    'the settling of a one-round commit counts as done if it fails',
+    edit(
+      COMMIT,
+      'if (outcome?.code === TransactionCode.done) return jobDone(turn, job);',
+      "if (outcome?.code === TransactionCode.done || (turn.commit.oneRound === true && turn.commit.decision?.type === 'Commit')) return jobDone(turn, job);",
+    ),
+  ),
+  bug(
+    'settled-vote-refuses',
+    'a coordinator takes a participant that has already committed for one that refuses',
+    edit(
+      COMMIT,
+      ' || code === TransactionCode.committed;\n  if (hasVoted',
+      ';\n  if (code === TransactionCode.committed) return abortByVotes(turn);\n  if (hasVoted',
+    ),
+  ),
+  bugsOf('replication')(
+    'spared-counts-for-commit',
+    'at the fallback, a spared follower counts as holding the entries of the leader',
+    edit(
+      'core/raft/replication.ts',
+      'const majority = reachedByMembers(raft, raft.durable.lastIndex, matchOf);',
+      'const majority = reachedByMembers(raft, raft.durable.lastIndex, (progress) => isSpared(raft.appendQuorum, raft.peers.indexOf(progress)) && turn.context.now >= raft.appendQuorum.fallbackAt ? raft.durable.lastIndex : progress.match);',
+    ),
+  ),
+];
+
 /** Sweeps seldom or never reach these. */
 export const ONE_ROUND_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
   'test/sim/explore/one-round.test.ts': [
@@ -87,6 +141,28 @@ export const ONE_ROUND_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
       'one-vote-commits',
       'a resolver commits with one of two missing votes',
       edit(VOTES, 'missing.length > 0', 'false'),
+    ),
+    bug(
+      'forgotten-vote-aborts',
+      'a coordinator takes a participant that has forgotten the commit for one that refuses',
+      edit(COMMIT, "return isUnrecorded && jobs[job]?.found === 'too old';", 'return false;'),
+    ),
+  ],
+  'test/core/node/lost-records.test.ts': [
+    bug(
+      'forgotten-record-asked-on',
+      'a coordinator asks for a forgotten record for a minute',
+      edit(COMMIT, 'isByPartition && known.found === undefined', 'false'),
+    ),
+    bug(
+      'removed-voter-unknown',
+      'a commit is unknown if a merge has removed a participant',
+      edit(COMMIT, 'if (outcome?.code === TransactionCode.doesNotExist) return true;', ''),
+    ),
+    bug(
+      'abort-says-unknown',
+      'the reason of an abort says that its outcome is not known',
+      edit(COMMIT, 'reason: withoutOutcome(reason)', 'reason'),
     ),
   ],
   'test/core/partition/one-round.test.ts': [
