@@ -3,7 +3,7 @@
 import { finish, mixNumber } from '../data/digest.js';
 import { monotonicMs, type GroupId, type MonotonicMs, type NodeId } from '../machine/units.js';
 import type { Tally } from '../messages/node-message.js';
-import { lostAt, type Pause } from '../raft/pause.js';
+import { busyUntil, lostAt, type Pause } from '../raft/pause.js';
 import type { Link } from './turn.js';
 
 export const NO_GROUPS: Tally = { count: 0, sum: 0 };
@@ -59,7 +59,7 @@ export function needsBeat({ covers, lacking }: Link): boolean {
 }
 
 function lostAtOf(
-  { under, covers, agreedAt, answeredAt }: Link,
+  { peer, under, covers, agreedAt, answeredAt }: Link,
   timeoutMs: number,
   pause: Pause | undefined,
 ): MonotonicMs | undefined {
@@ -67,5 +67,5 @@ function lostAtOf(
     under.count > 0 ? lostAt(agreedAt + timeoutMs, pause) : Number.POSITIVE_INFINITY,
     covers.count > 0 ? lostAt(answeredAt + timeoutMs, pause) : Number.POSITIVE_INFINITY,
   );
-  return lost === Number.POSITIVE_INFINITY ? undefined : monotonicMs(lost);
+  return lost === Number.POSITIVE_INFINITY ? undefined : monotonicMs(Math.max(lost, busyUntil(pause, peer)));
 }

@@ -52,7 +52,8 @@ export interface AdminRequest {
  * exhaustively.
  */
 export interface HostRequest {
-  readonly admin: ReportCpu | ReportSpareCpu | ReportDamage | ReportDatabase | ReportHeap | Compact;
+  readonly admin:
+    ReportCpu | ReportSpareCpu | ReportDamage | ReportDatabase | ReportHeap | ReportBusy | Compact;
 }
 
 /** The only way to send a `HostRequest`. Code that reads the requests of a node widens them to `NodeRequest | HostRequest`. */
@@ -104,6 +105,16 @@ export interface ReportCpu {
 export interface ReportSpareCpu {
   readonly type: 'ReportSpareCpu';
   readonly hasSpareCpu: boolean;
+}
+
+/**
+ * The host reports that a node runs a slow call of the user's code, and may be silent for this long. It may be this node, after such a
+ * call. Answered with `Done`.
+ */
+export interface ReportBusy {
+  readonly type: 'ReportBusy';
+  readonly node: number;
+  readonly forMs: number;
 }
 
 /** @opaque */

@@ -8,11 +8,13 @@ import type { Alarms } from '../actors/alarms.js';
 import { reply } from '../actors/outbox.js';
 import { send } from '../actors/turn.js';
 import { rosterOf } from '../actors/views.js';
-import type { HostRequest, NodeRequest } from '../messages/admin.js';
+import type { HostRequest, NodeRequest, ReportBusy } from '../messages/admin.js';
 import { DAMAGED_VALUE } from '../messages/disk.js';
 import { floorPositionIn } from '../messages/floor-request.js';
 import type { ForwardAnswer, NodeMessage } from '../messages/node-message.js';
 import type { RepairMessage } from '../messages/repair.js';
+import { nodeOfMember } from '../placement/member-id.js';
+import { withBusyPeers } from '../raft/pause.js';
 import { clockHeard } from './clock-reports.js';
 import { damageReported } from './damage-report.js';
 import { delivered, isIdentityMessage } from './member-mail.js';
@@ -79,6 +81,8 @@ function requested(turn: NodeTurn, token: number, request: NodeRequest | HostReq
     send(turn, { to: 'placement', type: 'CpuReported', cpu: command.cpu });
   } else if (command.type === 'ReportSpareCpu') {
     send(turn, { to: 'gateway', type: 'SpareCpuReported', hasSpareCpu: command.hasSpareCpu });
+  } else if (command.type === 'ReportBusy') {
+    expectSilence(turn, command);
   } else if (command.type === 'ReportSpace') {
     const { freeBytes, totalBytes } = command;
     send(turn, { to: 'consensus', type: 'SpaceReported', freeBytes, totalBytes });
@@ -88,6 +92,16 @@ function requested(turn: NodeTurn, token: number, request: NodeRequest | HostReq
     return send(turn, { to: 'membership', type: 'AdminRequested', token, command });
   }
   reply(turn, token, { outcome: 'Done', reason: '', version: rosterOf(turn).version });
+}
+
+/** After a slow call of its own, this node waits for all others, because they stop sending to a silent node. */
+function expectSilence({ consensus, published, options, now }: NodeTurn, { node, forMs }: ReportBusy): void {
+  const isOwn = node === nodeOfMember(options.node);
+  const peers = published.heard
+    .map((heard) => heard.node)
+    .filter((peer) => isOwn || nodeOfMember(peer) === node);
+  const pause = withBusyPeers(consensus.raftContext.pause, peers, now.monotonic, forMs);
+  consensus.raftContext = { ...consensus.raftContext, pause };
 }
 
 function received(turn: NodeTurn, from: NodeId, sent: NodeMessage): void {

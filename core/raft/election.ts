@@ -11,7 +11,7 @@ import { hasQuorum, hasVote, votersOf } from './configuration.js';
 import { isUpToDate } from './log.js';
 import type { NotMember, PreVoteAnswer, PreVoteRequest, VoteAnswer, VoteRequest } from './messages.js';
 import { becomeCandidate, becomeFollower, becomeLeader, becomePrecandidate } from './role.js';
-import { lostAt } from './pause.js';
+import { busyUntil, lostAt } from './pause.js';
 import { reachedByMembers } from './progress.js';
 import { newestOf, type Progress, type RaftState, type VoteHeard } from './state.js';
 import {
@@ -28,12 +28,19 @@ export function electionTick<Image>(turn: RaftTurn<Image>): void {
   const { raft, context } = turn;
   if (raft.role !== 'leader') {
     if (context.now < raft.electionDeadline) return;
-    if (waitsAfterPause(turn)) return;
+    if (waitsForBusyLeader(turn) || waitsAfterPause(turn)) return;
     if (context.reluctant === true && raft.leader !== NO_NODE) preferOthers(turn);
     else startPreVote(turn);
     return;
   }
   if (context.now >= raft.quorumCheckAt) checkQuorum(turn);
+}
+
+/** Postpones the election while the leader has announced a silence. Returns whether it did. */
+function waitsForBusyLeader<Image>(turn: RaftTurn<Image>): boolean {
+  if (turn.context.now >= busyUntil(turn.context.pause, turn.raft.leader)) return false;
+  restartElectionTimer(turn);
+  return true;
 }
 
 /** Postpones the election if this node stood still while it waited for its leader. Returns whether it did. */
@@ -221,11 +228,10 @@ export function hearsFromLeader<Image>(turn: RaftTurn<Image>): boolean {
 /** A leader that has not heard from a majority for an election timeout steps down (CheckQuorum). After a pause it asks them first. */
 export function checkQuorum<Image>(turn: RaftTurn<Image>): void {
   const { raft, context } = turn;
-  const dueAt = reachedByMembers(raft, context.now, heardAt) + context.options.electionTimeoutMs;
+  const { electionTimeoutMs } = context.options;
+  const heardAt = (progress: Progress): number =>
+    Math.max(progress.heardAt, busyUntil(context.pause, progress.peer) - electionTimeoutMs);
+  const dueAt = reachedByMembers(raft, context.now, heardAt) + electionTimeoutMs;
   if (context.now < dueAt) raft.quorumCheckAt = monotonicMs(context.now + context.options.electionTimeoutMs);
   else if (context.now >= lostAt(dueAt, context.pause)) becomeFollower(turn, raft.term, NO_NODE);
-}
-
-function heardAt(progress: Progress): number {
-  return progress.heardAt;
 }

@@ -23,7 +23,7 @@ import { finish, mixNumber } from '../../data/digest.js';
 import { radixForEach } from '../../collections/radix-array.js';
 import { assert } from '../../machine/assert.js';
 import type { GroupId, NodeId } from '../../machine/units.js';
-import { lostAt } from '../../raft/pause.js';
+import { busyUntil, lostAt } from '../../raft/pause.js';
 import { leaderLost, sleepWithout, wake } from '../../raft/quiescence.js';
 import type { Rest } from '../../raft/state.js';
 import { linkOf, needsBeat, tallied } from '../links.js';
@@ -83,6 +83,7 @@ export function checkLinks(turn: Turn, own: Consensus): void {
   // Groups that were woken in this turn no longer count as quiescent on any link.
   for (const opened of own.open) countQuiescence(turn, own, opened);
   for (const { peer, under, covers, agreedAt, answeredAt } of own.links) {
+    if (now < busyUntil(pause, peer)) continue;
     if (under.count > 0 && now >= lostAt(agreedAt + electionTimeoutMs, pause)) leadersLost(turn, own, peer);
     if (covers.count > 0 && now >= lostAt(answeredAt + electionTimeoutMs, pause))
       followerLost(turn, own, peer);

@@ -31,7 +31,7 @@ export interface Consensus {
   open: readonly OpenGroup[];
   openById: Map<GroupId, OpenGroup> | undefined;
   /** The context that the Raft turns of all groups share. */
-  readonly raftContext: TurnContext;
+  raftContext: TurnContext;
 
   /** Operations that wait until it is confirmed that this node leads, by number; and how many there are. */
   reads: RadixArray<PendingRead>;

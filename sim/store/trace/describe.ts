@@ -228,6 +228,8 @@ function describeCommand(command: (AdminRequest | HostRequest)['admin']): string
       return `the main thread is ${command.cpu.busyPercent} % busy`;
     case 'ReportSpareCpu':
       return command.hasSpareCpu ? 'the threads have time to spare' : 'the threads are busy';
+    case 'ReportBusy':
+      return `node ${command.node} runs slow code, and may be silent for ${command.forMs} ms`;
     case 'ReportSpace':
       return `${command.freeBytes} of ${command.totalBytes} bytes are free on the disk`;
     case 'HandOver':

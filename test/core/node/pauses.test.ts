@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { hostRequest } from '../../../core/messages/admin.js';
 import { startReadyCluster, type InFlight, type TestCluster } from './support.js';
 
 const GROUPS = [1, 2, 3, 4];
@@ -20,6 +21,11 @@ function roles(cluster: TestCluster) {
       return { role, term, asleep };
     }),
   );
+}
+
+function reportBusy(cluster: TestCluster, id: number, node: number): void {
+  const request = hostRequest({ type: 'ReportBusy', node, forMs: 5_000 });
+  cluster.turn(id, { type: 'RequestReceived', token: 1, request });
 }
 
 const without =
@@ -53,6 +59,45 @@ describe.each([
     pause(cluster, 300);
 
     expect(roles(cluster)).toEqual(before);
+  });
+
+  it('keep a leader that has announced a silence, but only as long as it has said', () => {
+    const cluster = startReadyCluster(3, { quiesceAfterMs });
+    const old = cluster.leader();
+    const others = cluster.ids.filter((id) => id !== old.id);
+    cluster.pass(1_000);
+    const followers = () =>
+      others.map((id) => cluster.node(id).group()).map(({ term, asleep }) => ({ term, asleep }));
+    const before = followers();
+
+    for (const id of others) reportBusy(cluster, id, old.id);
+    cluster.pass(4_900, without(old.id));
+    for (const id of others) cluster.turn(id, { type: 'TimerFired' });
+    expect(followers()).toEqual(before);
+    cluster.pass(5_000, without(old.id));
+    expect(cluster.leader().id).not.toBe(old.id);
+  });
+
+  it('replace a lost leader although a follower has announced a silence', () => {
+    const cluster = startReadyCluster(3, { quiesceAfterMs });
+    const old = cluster.leader();
+    const [first = 0, second = 0] = cluster.ids.filter((id) => id !== old.id);
+
+    reportBusy(cluster, first, second);
+    reportBusy(cluster, second, first);
+    cluster.pass(4_000, without(old.id));
+
+    expect(cluster.leader().id).not.toBe(old.id);
+  });
+
+  it('keep their leader while its connections recover from a slow call', () => {
+    const cluster = startReadyCluster(3, { quiesceAfterMs });
+    const old = cluster.leader();
+
+    reportBusy(cluster, old.id, old.id);
+    cluster.pass(4_000, ({ to }) => to !== old.id);
+
+    expect(old.group().role).toBe('leader');
   });
 
   it.each([250, 700, 3_000])('replace a lost leader although the nodes run only every %i ms', (ms) => {
