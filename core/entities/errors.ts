@@ -1,5 +1,10 @@
 /** Errors of handlers. An entity's record stores only the text of an error, so those that other code must recognize have fixed prefixes. */
 
+import { HUNG } from '../machine/supervision.js';
+
+/** A handler is stopped this long after `entityTimeLimitMs`. A stop costs a restart, so a slow first call must not cause one. */
+export const ENTITY_GRACE_MS = 2_000;
+
 const REFUSED = 'the workflow refuses it: ';
 
 /**
@@ -15,6 +20,11 @@ export function didNotReturn(limit?: { readonly ms: number; readonly stateBytes:
   return limit === undefined
     ? 'the handler did not return (entityTimeLimitMs)'
     : `the handler did not return within ${limit.ms} ms (entityTimeLimitMs): look for an endless loop, or raise the limit if its state of ${limit.stateBytes} bytes or a busy computer needs more`;
+}
+
+/** The error for a handler that a real node has stopped, after the time limit and `ENTITY_GRACE_MS`. */
+export function wasStopped(limitMs: number, stateBytes: number): string {
+  return `${didNotReturn({ ms: limitMs + ENTITY_GRACE_MS, stateBytes })}. ${HUNG}`;
 }
 
 const ENDLESS = /^the handler did not return (within \S+ ms )?\(entityTimeLimitMs\)/;

@@ -9,6 +9,7 @@ import { carrying, unknownFields, problemWithCount, problemWithTypeName } from '
 import { isEffect, type AnyEffect } from './effect.js';
 import { problemWithRelease } from './release.js';
 import { problemWithSchema, type Schema } from './standard-schema.js';
+import type { Declined, Supervise } from './supervision.js';
 import type { Target, Then } from './target.js';
 
 /** The argument of `defineEntity`, which takes a `HandlerContext` as `Context`. */
@@ -144,6 +145,8 @@ export type TimeLimit = (work: () => void, batch?: HandlerBatch) => boolean;
 export interface HandlerBatch {
   completed(): number;
   runFirst(count: number): void;
+  /** Why the host has ended the batch early. A replay sets it. Without a cause, the time was up. */
+  cause?: Declined | undefined;
 }
 
 /** The entities that a node hosts. */
@@ -153,6 +156,8 @@ export interface HostedEntities {
   readonly effects?: readonly AnyEffect[];
   /** Without it, a handler that never returns stops the node. */
   readonly timeLimit?: TimeLimit;
+  /** A real host gives this instead. Only a recorder then adds a `timeLimit`, to see each batch. */
+  readonly supervise?: Supervise;
   /** Called with each exception of a handler, for the log. It must not change anything that the node reads. */
   readonly onThrown?: (key: string, thrown: unknown) => void;
   /** Like `onThrown`, for each new warning about a run of a workflow. */

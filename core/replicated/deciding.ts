@@ -8,6 +8,7 @@ import { mixText } from '../data/digest.js';
 import { readValue, writeValue } from '../data/tagged-json.js';
 import { textOf } from '../machine/error-text.js';
 import { pauseAfter } from '../machine/retries.js';
+import type { Enter } from '../machine/supervision.js';
 import { newTimer, versionOfCommand, withAsk, withoutItem, type EffectCall, type Timer } from './agenda.js';
 import { runCommand, type Call, type Code, type Ran } from './code.js';
 import type { Contents } from './contents.js';
@@ -29,6 +30,7 @@ export interface Decider extends Pick<Call, 'maxBytes' | 'isForDebugger'> {
   readonly heading: Heading;
   /** If present, the command gets this instead of being run. */
   readonly refusal?: Refused;
+  readonly enter?: Enter;
 }
 
 export interface Draft {
@@ -205,7 +207,7 @@ export function decideOwn(decider: Decider, draft: Draft, item: OwnItem): Draft 
 }
 
 function decideCommand(
-  { code, heading, refusal, maxBytes, isHeapLimit, isForDebugger }: Decider,
+  { code, heading, refusal, enter, maxBytes, isHeapLimit, isForDebugger }: Decider,
   before: Served,
   { now, clientVersion: version, caller, ends }: Handled,
   command: string,
@@ -221,6 +223,7 @@ function decideCommand(
     isForDebugger,
     isOwn: ends !== undefined,
   };
+  enter?.(`\`apply\` of "${code.name}"`, () => [command]);
   const { contents, outcome, readsCaller, changes }: Ran =
     refusal === undefined
       ? runCommand(code, before.contents, readValue(command), call)

@@ -12,6 +12,8 @@ export interface HostFacts {
    */
   readonly clusterVersion: ClusterVersion;
   readonly heap: Heap;
+  /** The user's code is not stopped before this time, however short the election timeout is. Release 0.6.0 had none. */
+  readonly leastLimitMs?: number;
 }
 
 export interface Heap {
@@ -27,6 +29,7 @@ export function withReport(facts: HostFacts, report: HostReport, replica: Replic
   const { limitBytes, fullAtBytes, replyBytes = replica?.sessions.table.bytes ?? 0 } = facts.heap;
   const { clusterVersion = facts.clusterVersion, isHeapFull = fullAtBytes !== undefined } = report;
   return {
+    ...facts,
     clusterVersion,
     heap: { limitBytes, ...(isHeapFull && { fullAtBytes: fullAtBytes ?? stateBytes, replyBytes }) },
   };

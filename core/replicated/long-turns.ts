@@ -1,11 +1,17 @@
 /**
- * Lets a slow command or read run without an election. The leader sends no heartbeats meanwhile, so it first asks the followers to
+ * Lets a slow command or read run without an election. The leader sends no heartbeats meanwhile, so the followers must be asked to
  * wait. That only delays campaigns and CheckQuorum, on which no guarantee depends. If the leader dies, they elect later.
+ *
+ * The host asks them while the call runs (`expectSilence`). It cannot do so within a long native call, and release 0.6.0 ignores it.
+ * So a call that is known to be slow runs in a long turn, which the leader announces first.
  */
 
 import { monotonicMs } from '../machine/units.js';
+import { membersOf } from '../raft/configuration.js';
+import { withBusyPeers } from '../raft/pause.js';
 import type { LongTurn } from './lead.js';
 import { changeLead, leadOf } from './leading.js';
+import type { HostReport } from './protocol.js';
 import { nodeOf } from './roster.js';
 import { post, type Work } from './state.js';
 import { limitMsOf } from './time-limits.js';
@@ -16,6 +22,14 @@ const NOTICE = 0.25;
 const RECOVERY = 2;
 /** In election timeouts. The batches of a large result keep all nodes busy, and an election would lose them. */
 const STAGING = 4;
+
+/** After a slow call of its own, this node waits for all others, because they stop sending to a silent node. */
+export function expectSilence(work: Work, { node, forMs }: NonNullable<HostReport['busy']>): void {
+  const { state, group, now } = work;
+  const members = membersOf(group.raft.config).filter((each) => node === work.node || nodeOf(each) === node);
+  state.pause = withBusyPeers(state.pause, members, now.monotonic, forMs);
+  work.group = { ...group, context: { ...group.context, pause: state.pause } };
+}
 
 /** What the envelopes of this node announce. */
 export function busyMsOf({ state: { lead, tuning } }: Work): number | undefined {

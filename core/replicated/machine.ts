@@ -3,8 +3,8 @@
 import { emptyFifo } from '../collections/fifo.js';
 import { emptyOrderedMap } from '../collections/ordered-map.js';
 import { assert } from '../machine/assert.js';
-import type { TimeLimit } from '../machine/entity.js';
 import type { Boot, HostEvent, InspectedTurn, Machine, Step } from '../machine/machine.js';
+import type { Supervise } from '../machine/supervision.js';
 import {
   groupId,
   monotonicMs,
@@ -66,7 +66,7 @@ import {
   type Unsent,
   type Work,
 } from './state.js';
-import type { Interrupted } from './time-limits.js';
+import type { BatchTimes, Interrupted } from './time-limits.js';
 
 export type ReplicatedMachine = Machine<ReplicatedState, Message, Request, Answer, Stored>;
 
@@ -80,7 +80,7 @@ export interface ReplicatedNode {
   /** Each step gives the calls of the user's code as its `notices`. */
   readonly isObserved?: boolean;
   /** Without it, code that never returns stops the node. */
-  readonly timeLimitOf?: ((limitMs: number) => TimeLimit) | undefined;
+  readonly supervisorOf?: ((times: BatchTimes) => Supervise) | undefined;
   /** For the simulator: timers run this much faster. */
   readonly timeScale?: number;
 }
@@ -178,7 +178,7 @@ function checkReplay(work: Work, digest: number): void {
 }
 
 function open(
-  { code, node, isObserved, timeLimitOf, timeScale = 1 }: ReplicatedNode,
+  { code, node, isObserved, supervisorOf, timeScale = 1 }: ReplicatedNode,
   before: ReplicatedState,
   { now, entropy, bend, copyForDebugger, interruptions }: AnyTurn,
 ): Work {
@@ -205,9 +205,10 @@ function open(
     effects: [],
     limiter: {
       electionTimeoutMs: before.tuning.electionTimeoutMs,
+      leastLimitMs: before.host?.leastLimitMs ?? 0,
       isLenient: before.replica?.service?.isLenient ?? true,
       stateBytes: before.replica === undefined ? 0 : bytesOf(before.replica.contents),
-      timeLimitOf,
+      supervisorOf,
       given: interruptions,
       noted: undefined,
     },

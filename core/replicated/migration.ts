@@ -48,6 +48,7 @@ export function nextMigrationSteps(work: Work, tip: Replica): readonly Migration
   );
   if (next?.version !== version || hasGoneBack) return [{ type: 'AbortMigration', failure: null }];
   const result = migrateOnce(work, next, tip, service);
+  if (result === undefined) return [];
   if (typeof result === 'string') return [{ type: 'AbortMigration', failure: { version, reason: result } }];
   const { edits, convertsAgenda, ...patch } = result;
   const stage = stageOf(edits, staged, state.tuning.partBytes);
@@ -81,18 +82,25 @@ function migrate(
   return { patch: { ...ran.patch, edits: [...ran.patch.edits, ...edits], convertsAgenda: true } };
 }
 
+/** Undefined if another process must run it. */
 function migrateOnce(
   { state, limiter }: Work,
   next: Code,
   tip: Replica,
   { migrations }: Service,
-): Migrated | string {
+): Migrated | string | undefined {
   if (state.migrated?.number === migrations) return state.migrated.result;
-  const [ran = tooSlow(limiter, 'migration')] = runLimited<ReturnType<typeof migrate>>(
+  const { items, declined } = runLimited<ReturnType<typeof migrate>>(
     limiter,
     'migration',
-    (last) => (last === undefined ? migrate(next, tip, mayConvert(state)) : undefined),
+    (last, _, enter) => {
+      if (last !== undefined) return undefined;
+      enter(`\`migrate\` of "${next.name}"`, () => [String(next.version)]);
+      return migrate(next, tip, mayConvert(state));
+    },
   );
+  if (declined === 'untrusted') return undefined;
+  const [ran = tooSlow(limiter, 'migration')] = items;
   state.migrated = {
     number: migrations,
     version: next.version,

@@ -3,6 +3,7 @@
 import { emptyFifo, fifoPeek, fifoPush, fifoToArray } from '../collections/fifo.js';
 import { finish, mixText } from '../data/digest.js';
 import { writeValue } from '../data/tagged-json.js';
+import { UNTRUSTED } from '../machine/supervision.js';
 import { entryAt } from '../raft/log.js';
 import { propose } from '../raft/replication.js';
 import { dueTimer, type EffectCall, type Times } from './agenda.js';
@@ -217,10 +218,14 @@ function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOw
     return draft !== first && (next?.bytes ?? 0) - draft.bytes > largeBytes ? undefined : next;
   };
   const kind = hasSlowCommand ? 'slowCommand' : 'commands';
-  const completed = runLimited<Draft>(limiter, kind, (draft = first) => decideNext(decider, draft)).at(-1);
-  if (completed === undefined && !hasSlowCommand)
+  let supervised: Decider | undefined;
+  const { items, declined } = runLimited<Draft>(limiter, kind, (draft = first, _, enter) =>
+    decideNext((supervised ??= { ...decider, enter }), draft),
+  );
+  if (declined === 'untrusted') return refuseQueue(work, UNTRUSTED);
+  if (declined === 'late' || declined === 'slow')
     return changeLead(work, { hasSlowCommand: true, hasBacklog: true });
-  const last = completed ?? decideNext({ ...decider, refusal: tooSlow(limiter, kind) }, first);
+  const last = items.at(-1) ?? decideNext({ ...decider, refusal: tooSlow(limiter, kind) }, first);
   const draft = closeRequest(decider, last ?? first);
   const decisions = fifoToArray(draft.decisions);
   const large = largeResultOf(draft, heading, state.tuning);

@@ -6,6 +6,7 @@
 import { mapDelete, mapForEach, mapGet, mapSet } from '../collections/ordered-map.js';
 import { finish, mixText } from '../data/digest.js';
 import { readValue, writeValue } from '../data/tagged-json.js';
+import { UNTRUSTED, type Declined } from '../machine/supervision.js';
 import { codeAt, runRead } from './code.js';
 import type { OpenRead, Watch } from './lead.js';
 import { changeLead, leadOf, replicaOf, respond, usesResults, wallOfMajority } from './leading.js';
@@ -72,8 +73,8 @@ function serveWithin(
   const isHung = (key: string): boolean => hung.some(({ tag }) => tag === tagOf(key));
   // Equal reads run once. The watchers of one read come back together.
   const keys = [...new Set(all.map(({ key }) => key))].filter((key) => key !== '' && !isHung(key));
-  const readings = readAll(work, kind, keys);
-  if (kind === 'slowReads' && keys[0] !== undefined && readings.size === 0) {
+  const { readings, declined } = readAll(work, kind, keys);
+  if (declined === 'hung' && keys[0] !== undefined) {
     const forMs = limitMsOf(work.limiter, kind) + HUNG_FOR * work.state.tuning.electionTimeoutMs;
     hung.push({ tag: tagOf(keys[0]), until: work.now.monotonic + forMs });
     if (leadsResults(work)) changeLead(work, { hungReads: hung });
@@ -86,6 +87,7 @@ function serveWithin(
     else if (request.version !== undefined && request.version > replica.version)
       respond(work, asker, tooNew(replica, request.version));
     else if (isHung(key)) respond(work, asker, encodeAnswer(tooSlow(work.limiter, 'slowReads')));
+    else if (declined === 'untrusted') respond(work, asker, encodeAnswer(retry(UNTRUSTED)));
     else if (reading === undefined) left.push(open);
     else if (request.seen === undefined) respond(work, asker, reading.answer);
     else beginWatch(work, asker, request, key, reading);
@@ -94,27 +96,36 @@ function serveWithin(
 }
 
 /** It lacks the reads for which no time was left. */
-function readAll(work: Work, kind: Limited, keys: readonly string[]): Map<string, Reading> {
-  if (keys.length === 0) return new Map();
+function readAll(
+  work: Work,
+  kind: Limited,
+  keys: readonly string[],
+): { readonly readings: Map<string, Reading>; readonly declined?: Declined | undefined } {
+  if (keys.length === 0) return { readings: new Map() };
   const { version, contents, now: lastNow } = replicaOf(work);
   const code = codeAt(work.code, version);
   const now = Math.max(lastNow, wallOfMajority(work));
-  const readings = runLimited<readonly [string, Reading]>(work.limiter, kind, (_, count) => {
-    const key = keys[count];
-    if (key === undefined) return undefined;
-    const [name, input] = readValue(key) as [string, unknown];
-    let readsTime = false;
-    const context = {
-      get now(): number {
-        readsTime = true;
-        return now;
-      },
-    };
-    const answer = runRead(code, contents, name, input, context, work.isForDebugger);
-    return [key, { answer, readsTime }];
-  });
-  if (readings.some(([, { readsTime }]) => readsTime)) work.readTimes.push(now);
-  return new Map(readings);
+  const { items, declined } = runLimited<readonly [string, Reading]>(
+    work.limiter,
+    kind,
+    (_, count, enter) => {
+      const key = keys[count];
+      if (key === undefined) return undefined;
+      enter(`a read of "${code.name}"`, () => [key]);
+      const [name, input] = readValue(key) as [string, unknown];
+      let readsTime = false;
+      const context = {
+        get now(): number {
+          readsTime = true;
+          return now;
+        },
+      };
+      const answer = runRead(code, contents, name, input, context, work.isForDebugger);
+      return [key, { answer, readsTime }];
+    },
+  );
+  if (items.some(([, { readsTime }]) => readsTime)) work.readTimes.push(now);
+  return { readings: new Map(items), declined };
 }
 
 /** It has 64 bits. */
@@ -174,12 +185,12 @@ export function checkWatches(work: Work): void {
   mapForEach(watches, (key, watch) => {
     if (isStale(watch)) stale.push(key);
   });
-  const readings = readAll(work, 'watches', stale);
+  const { readings } = readAll(work, 'watches', stale);
   let dueAt = (mayRun ? now : watched.at) + tuning.heartbeatIntervalMs;
   mapForEach(watches, (key, before) => {
     const reading = readings.get(key);
     const watch = reading === undefined ? before : withReading(work, key, reading, tagOf(reading.answer));
-    // Without time for its read, a watch ends. Its client asks again, under the longer limit of a read.
+    // Without time for its read, a watch ends. Its client asks again, and that read may take a long turn.
     const hasEnded = (until: number): boolean => until <= now || (isStale(before) && reading === undefined);
     for (const { asker, until } of watch.waiting) {
       if (hasEnded(until)) respond(work, asker, UNCHANGED);

@@ -17,6 +17,7 @@ import { withReport } from './host-facts.js';
 import type { OpenRead } from './lead.js';
 import { allHaveOurCode, endFormerLead, replicaOf, respond, usesResults, wallOfMajority } from './leading.js';
 import { encodeWithin, MAX_REQUEST_BYTES } from './limits.js';
+import { expectSilence } from './long-turns.js';
 import { describeMembers, handOver, handOverTo } from './members.js';
 import { enqueue } from './proposing.js';
 import { refused, retry, type Answer, type Asker, type Request } from './protocol.js';
@@ -38,6 +39,7 @@ export function requestReceived(work: Work, token: number, request: Request): vo
   if ('host' in request) {
     const facts = present(state.host, () => 'the host reports, but gave no facts at the start');
     state.host = withReport(facts, request.host, state.replica);
+    if (request.host.busy !== undefined) expectSilence(work, request.host.busy);
     return reply({ type: 'Done' });
   }
   if ('attempt' in request) {

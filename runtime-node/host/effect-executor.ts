@@ -5,6 +5,7 @@ import type { Effect } from '../../core/machine/effect.js';
 import { MAX_ENTITY_BYTES } from '../../core/machine/entity.js';
 import { storedReason, textOf } from '../../core/machine/error-text.js';
 import { failureOf, type AttemptFailure } from '../../core/machine/retries.js';
+import { PROCESS_TRUST } from './supervisor.js';
 
 export interface Task {
   readonly effect: string;
@@ -38,15 +39,21 @@ export interface Executor {
 export const ABORTED = 'the attempt has timed out or lost a race, or its node no longer leads';
 const LONGEST_STACK = 4_000;
 
-/** Runs effects on the node's own thread, but outside its turns. */
+/**
+ * Runs effects on the node's own thread, but outside its turns. They share its modules, so after a stop of the user's code none
+ * begins, and no outcome counts.
+ */
 export function executorInProcess(effects: readonly Effect[]): Executor {
   return {
     run(task, done) {
       const controller = new AbortController();
       let hasBegun = false;
       const start = setImmediate(() => {
+        if (PROCESS_TRUST.lost !== undefined) return;
         hasBegun = true;
-        void perform(effects, task, controller.signal).then(done);
+        void perform(effects, task, controller.signal).then((outcome) => {
+          if (PROCESS_TRUST.lost === undefined) done(outcome);
+        });
       });
       return () => {
         clearImmediate(start);

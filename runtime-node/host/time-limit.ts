@@ -1,5 +1,5 @@
 /**
- * Interrupts user code that does not return.
+ * Interrupts user code that does not return, after a timeout. The simulator uses this, and a real node uses `watchdog.ts`.
  *
  * Node has two ways to stop running JavaScript and keep its thread. `node:vm` starts a thread for every call and waits for it, which takes
  * most of a millisecond on a busy machine. An inspector session within the process, which opens no port, only sets a timer. So `node:vm` is
@@ -11,7 +11,7 @@ import { createRequire } from 'node:module';
 import { createContext, Script } from 'node:vm';
 import type { TimeLimit } from '../../core/machine/entity.js';
 
-/** Calls the function in `SLOT`, with a timeout. */
+/** Calls the function in `SLOT`, with a timeout. For the inspector, it may be infinite. */
 export type Evaluate = (timeoutMs: number) => void;
 
 /** The inspector takes source text, which can reach only globals. */
@@ -46,16 +46,11 @@ export function timeLimitOf(limitMs: number, given?: Evaluate): TimeLimit {
   };
 }
 
-/** Runs work once, for a caller that must know when it ends at the latest. */
-export function strictTimeLimitOf(limitMs: number): TimeLimit {
-  return (work) => completes(work, fastestEvaluate(), limitMs);
-}
-
-function fastestEvaluate(): Evaluate {
+export function fastestEvaluate(): Evaluate {
   return (fastest ??= byInspector() ?? byVm());
 }
 
-function completes(work: () => void, evaluate: Evaluate, limitMs: number): boolean {
+export function completes(work: () => void, evaluate: Evaluate, limitMs: number): boolean {
   const result: { isComplete: boolean; thrown?: unknown } = { isComplete: false };
   Reflect.set(globalThis, SLOT, () => {
     try {
@@ -80,7 +75,7 @@ export function byInspector(): Evaluate | undefined {
     const session = new Session();
     session.connect();
     const evaluate: Evaluate = (timeout) =>
-      session.post('Runtime.evaluate' as string, { expression: CALL, timeout });
+      session.post('Runtime.evaluate' as string, { expression: CALL, ...(timeout < Infinity && { timeout }) });
     return completes(() => undefined, evaluate, PROBE_MS) ? evaluate : undefined;
   } catch {
     return undefined;

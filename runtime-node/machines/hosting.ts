@@ -24,7 +24,6 @@ import type { Deployment } from '../../sim/system/system.js';
 import type { Executor } from '../host/effect-executor.js';
 import type { HeapAdvice, HeapGuard } from '../host/heap-watch.js';
 import type { Host } from '../host/host.js';
-import { isDebugged, strictTimeLimitOf } from '../host/time-limit.js';
 import { formatAddress } from '../support/address.js';
 import { heapLimit } from '../support/memory-limit.js';
 import { StartRefused } from '../support/start-refused.js';
@@ -36,6 +35,7 @@ import type { ProcessOptions } from './process-options.js';
 import { createAttempts } from './replicated-effects.js';
 import { createHealthLog, replicatedMetrics, warningsOfNode, whyNotReady } from './replicated-health.js';
 import { MEMBER_ROUTES, statusOf } from './replicated-routes.js';
+import { createSupervision, LEAST_LIMIT_MS, type Supervision } from './replicated-supervision.js';
 import { acceptsOtherState } from './settings.js';
 
 export interface Hosting extends MachineRoutes {
@@ -52,6 +52,7 @@ export interface Hosting extends MachineRoutes {
     hostOf: () => AnyHost,
     executor: Executor | undefined,
   ): { watch(state: unknown): void; readonly close: () => void };
+  readonly supervise?: Supervision['attach'];
   warnings?(state: unknown): readonly string[];
   handOver?(host: AnyHost): Promise<void>;
   /** The members of the cluster, or why they are not known now. */
@@ -141,16 +142,17 @@ export function replicatedHosting(
     .map(([id, address]): RosterMember => ({ node: id, address: formatAddress(address), role: 'voter' }))
     .sort((a, b) => a.node - b.node);
   const logHealth = createHealthLog(code, log);
+  const { supervisorOf, attach } = createSupervision(node, log);
   return {
     kind: REPLICATED,
+    supervise: attach,
     machineAt: (clusterVersion) =>
       createReplicatedMachine({
         code,
         node,
         founders,
-        // Under a debugger, the code may be paused for any time.
-        timeLimitOf: isDebugged() ? undefined : strictTimeLimitOf,
-        host: { clusterVersion, heap: { limitBytes: heapLimit() } },
+        supervisorOf,
+        host: { clusterVersion, heap: { limitBytes: heapLimit() }, leastLimitMs: LEAST_LIMIT_MS },
         tuning: {
           appendFallbackMs: APPEND_FALLBACK_MS,
           ...tuning,

@@ -172,6 +172,8 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       },
     });
     parts.add('host', host.stop);
+    const handOver = async (): Promise<void> => hosting.handOver?.(host);
+    parts.add('observers', hosting.supervise?.({ host, transport, handOver, stopFor }));
     const { requestTimeoutMs = DEFAULT_REQUEST_TIMEOUT_MS, maxHeapPercent } = options.tuning ?? {};
     const heap = watchOwnHeap(
       { maxPercent: maxHeapPercent ?? 0, overflow: maxHeapPercent === 0 ? undefined : ownOverflow() },
@@ -226,7 +228,7 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       peerAddress: transport.address,
       stop: parts.close,
       host,
-      handOver: async () => hosting.handOver?.(host),
+      handOver,
     };
   }).catch((error: unknown) => {
     throw error instanceof MissingCode ? new StartRefused(error.message) : error;

@@ -26,6 +26,7 @@ import { countingFrames, countingSyncs } from './observe/work-counts.js';
 import { measureWriteStages } from './observe/write-stages.js';
 import type { RangeService } from './ranges/service.js';
 import { STORED_CODEC } from './threads/encoded-records.js';
+import { refusingWhenUntrusted } from './untrusted.js';
 import type { WatchService } from './watches/service.js';
 import { isEffect, type AnyEffect } from '../../core/machine/effect.js';
 import type { AnyEntity } from '../../core/machine/entity.js';
@@ -100,7 +101,7 @@ export interface AssembledNode {
 export function assembleNode(assembly: Assembly, parts: OpenParts): AssembledNode {
   // No closure may refer to `assembly` or `stored`: it would keep all that was read from the disk in memory.
   const { storage, stored, folder, transport, ranges, watches, log, follow, onFatal } = assembly;
-  const machine = watches.around(assembly.machine);
+  const machine = watches.around(refusingWhenUntrusted(assembly.machine));
   const work: WorkCounts = { turns: 0, syncs: 0, frames: 0 };
   const stages = measureWriteStages();
   parts.add('observers', stages.stop);

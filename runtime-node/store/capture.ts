@@ -5,6 +5,7 @@ import type { Step } from '../../core/machine/machine.js';
 import type { NodeEffect, NodeEvent } from '../../core/node/host.js';
 import type { NodeState } from '../../core/node/state.js';
 import type { NodeOptions } from '../../core/settings/options.js';
+import type { Interruptions } from '../../sim/recording/format.js';
 import { hashNodeStep } from '../../sim/store/trace/step-hash.js';
 import { REDACTED, redactEvent, redactStep } from '../../sim/store/trace/redaction.js';
 import { UNCHANGED, type Capture } from '../recorder/capture.js';
@@ -31,12 +32,13 @@ export function nodeCapture(
 ): Capture & { readonly options: NodeOptions } {
   if (isRedacted) return { ...REDACTING, options: given };
   const { entities, ...options } = given;
-  let counts: number[] | undefined;
+  let counts: Interruptions[number][] | undefined;
   const timeLimit: TimeLimit = (work, batch) => {
     // If the work throws, the count of finished handlers stays infinite, so that the replay runs until the same throw.
     const place = (counts ??= []).push(Number.POSITIVE_INFINITY) - 1;
     const isComplete = (entities?.timeLimit ?? unlimited)(work, batch);
-    counts[place] = batch?.completed() ?? 0;
+    const completed = batch?.completed() ?? 0;
+    counts[place] = batch?.cause === undefined ? completed : [completed, batch.cause];
     return isComplete;
   };
   return {

@@ -1,5 +1,6 @@
-/** Builds the options with which a node hosts the user's entities: their types, their time limit, and the logging of handler errors. */
+/** Builds the options with which a node hosts the user's entities: their types, their supervision, and the logging of handler errors. */
 
+import { ENTITY_GRACE_MS } from '../../core/entities/errors.js';
 import { textOf } from '../../core/machine/error-text.js';
 import { printWarnings } from './definition-warnings.js';
 import { isEffect, type AnyEffect } from '../../core/machine/effect.js';
@@ -7,7 +8,7 @@ import type { AnyEntity } from '../../core/machine/entity.js';
 import { describeEntityKey, parseEntityKey } from '../../core/operations/entity-command.js';
 import type { NodeOptions } from '../../core/settings/options.js';
 import { DEFAULT_TUNING, type NodeTuning } from '../../core/settings/tuning.js';
-import { timeLimitOf } from '../host/time-limit.js';
+import { createSupervisor, type Supervisor } from '../host/supervisor.js';
 import { SILENT_LOG, type Log } from '../support/log.js';
 import { saySeldom } from '../support/rate-limited-log.js';
 
@@ -17,10 +18,16 @@ export function entitiesIn(parts: readonly (AnyEntity | AnyEffect)[] = []): read
   return parts.filter((part): part is AnyEntity => !isEffect(part));
 }
 
+/** Undefined for a node without entities. @throws StartRefused if this process has stopped a call. */
+export function supervisorFor(parts: readonly (AnyEntity | AnyEffect)[] | undefined): Supervisor | undefined {
+  return entitiesIn(parts).length === 0 ? undefined : createSupervisor();
+}
+
 export function hosting(
   parts: readonly (AnyEntity | AnyEffect)[] | undefined,
   tuning: Partial<NodeTuning> = {},
   log: Log = SILENT_LOG,
+  supervisor?: Supervisor,
 ): Pick<NodeOptions, 'entities'> {
   printWarnings(parts);
   const types = entitiesIn(parts);
@@ -43,6 +50,8 @@ export function hosting(
         log.warn({ event: 'run-warning', leftOut }, `${describeEntityKey(key)}: ${text}`),
       ),
     );
-  const timeLimit = timeLimitOf(tuning.entityTimeLimitMs ?? DEFAULT_TUNING.entityTimeLimitMs);
-  return { entities: { types, effects: parts?.filter(isEffect) ?? [], timeLimit, onThrown, onWarning } };
+  const shareMs = tuning.entityTimeLimitMs ?? DEFAULT_TUNING.entityTimeLimitMs;
+  const supervise = supervisor?.supervise({ shareMs, limitMs: shareMs + ENTITY_GRACE_MS, rests: true });
+  const effects = parts?.filter(isEffect) ?? [];
+  return { entities: { types, effects, ...(supervise && { supervise }), onThrown, onWarning } };
 }

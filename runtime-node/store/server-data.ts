@@ -5,6 +5,7 @@
 
 import type { Stored } from '../../core/messages/disk.js';
 import type { NodeOptions, ThreadedNodeOptions } from '../../core/settings/options.js';
+import type { Supervisor } from '../host/supervisor.js';
 import { openRecorder, type Recorder } from '../recorder/recorder.js';
 import type { Security } from '../security/security.js';
 import type { ScrubbedData } from '../storage/open-data.js';
@@ -30,7 +31,7 @@ export interface ServerData {
 export async function openServerData(
   options: ServerOptions,
   asked: NodeOptions,
-  security: Security,
+  { security, supervisor }: { readonly security: Security; readonly supervisor: Supervisor | undefined },
   parts: OpenParts,
 ): Promise<ServerData & Pick<ScrubbedData<Stored>, 'stored'>> {
   const { cluster, partitions, log } = options;
@@ -48,7 +49,10 @@ export async function openServerData(
     parts,
   );
   const upgrade = nodeUpgrade(storage.clusterVersion, stored, log);
-  const nodeOptions = { ...nodeOptionsOf(options, storage.identity.voters), ...upgrade.nodeOptions };
+  const nodeOptions = {
+    ...nodeOptionsOf(options, storage.identity.voters, supervisor),
+    ...upgrade.nodeOptions,
+  };
   warnOfOtherVoters(asked, nodeOptions, log);
   const capture = options.record && nodeCapture(nodeOptions, options.record.isRedacted === true);
   const recorder = capture && (await openRecorder(capture, options));

@@ -10,6 +10,7 @@ import {
   type ThreadedNodeOptions,
 } from '../../core/settings/options.js';
 import type { StoragePort } from '../host/host.js';
+import type { Supervisor } from '../host/supervisor.js';
 import type { ProcessOptions } from '../machines/process-options.js';
 import type { PageOptions } from './live/live-server.js';
 import type { DatabaseEngine } from '../storage/database.js';
@@ -81,7 +82,11 @@ export interface Platform {
 }
 
 /** @param founders the ids of the voters with which the cluster was created. */
-export function nodeOptionsOf(options: ServerOptions, founders: readonly number[]): ThreadedNodeOptions {
+export function nodeOptionsOf(
+  options: ServerOptions,
+  founders: readonly number[],
+  supervisor?: Supervisor,
+): ThreadedNodeOptions {
   const voters = [...founders].sort((a, b) => a - b).map(nodeId);
   const electionTimeoutMs = options.tuning?.electionTimeoutMs ?? DEFAULT_NODE_OPTIONS.electionTimeoutMs;
   const { count: threads = 1 } = options.threads ?? {};
@@ -92,7 +97,7 @@ export function nodeOptionsOf(options: ServerOptions, founders: readonly number[
     ...tuningWithin(memoryLimit(options.memoryBytes)),
     ...sharesWithin(memoryLimit(options.memoryBytes), options.tuning?.maxHeapPercent !== 0),
     ...options.tuning,
-    ...hosting(options.entities, options.tuning, options.log),
+    ...hosting(options.entities, options.tuning, options.log, supervisor),
     bootstrapWithout: (options.bootstrapWithout ?? []).map(nodeId),
     node: nodeId(options.node),
     voters,

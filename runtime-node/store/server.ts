@@ -30,6 +30,7 @@ import { memoryLimit } from '../support/memory-limit.js';
 import { startParts, type OpenParts } from '../support/open-parts.js';
 import { packageVersion } from '../support/version.js';
 import { restOfHeap } from '../host/heap-watch.js';
+import type { Supervisor } from '../host/supervisor.js';
 import { createApi } from './api.js';
 import { assembleNode } from './assembly.js';
 import { createBackupService, type BackupService } from './backups/service.js';
@@ -50,8 +51,9 @@ import { warnOfLargeCache } from './memory.js';
 import { nodeOptionsOf, type ServerOptions } from './server-options.js';
 import { openServerPeers, type PeerHooks, type ServerPeers } from './server-peers.js';
 import type { NodeThreads } from './threads/threads.js';
+import { superviseServer } from './untrusted.js';
 import { createWatchService, type WatchService } from './watches/service.js';
-import { entitiesIn } from './entities.js';
+import { entitiesIn, supervisorFor } from './entities.js';
 
 /** A running node of the store, as `startServer` returns it. */
 export interface Server {
@@ -89,6 +91,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
   const monitor = options.page && createMonitor(options.log);
   const monitored = { ...options, log: monitor?.log ?? options.log };
   const asked = nodeOptionsOf(options, [...options.peers.keys()]);
+  const supervisor = supervisorFor(options.entities);
   monitored.log.info({ event: 'places' }, describePlaces(options));
   warnOfLargeCache(options.tuning, monitored.log);
   return startParts(async (parts) => {
@@ -96,7 +99,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
     parts.add('security', security.close);
     const effects = await openEffectProcesses(monitored, parts);
     // No closure may refer to `stored`: it would keep all that was read from the disk in memory.
-    const { stored, ...data } = await openServerData(monitored, asked, security, parts);
+    const { stored, ...data } = await openServerData(monitored, asked, { security, supervisor }, parts);
     await effects?.started;
     const late: Late = { client: options.clientAddress };
     // A cache of this node's client URL, which every answer needs for its route hint. It is recomputed when the address changes.
@@ -132,6 +135,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       late,
       clientUrlOf,
       effects,
+      supervisor,
     };
     return run(opened, await openServices(opened), stored, onFatal);
   });
@@ -171,6 +175,7 @@ interface Opened extends ServerData, ServerPeers {
   readonly parts: OpenParts;
   readonly late: Late;
   readonly effects: EffectProcesses | undefined;
+  readonly supervisor: Supervisor | undefined;
   readonly clientUrlOf: (node: NodeId) => string | undefined;
 }
 
@@ -324,6 +329,22 @@ function run(
   parts.add('observers', watchSpareCpu(host, threads?.busyMs));
   parts.add('observers', watchClock(host.state, log));
   parts.add('observers', watchIdentity(nodeOptions, host.state, log));
+  const leave = (): Promise<void> => handOver(nodeService, host, log);
+  const stopFor = (reason: string): void => {
+    log.fatal({}, `${reason}. This node stops`);
+    late.halt?.();
+    onFatal(reason);
+  };
+  const supervised = {
+    node: nodeOptions.node,
+    host,
+    service: nodeService,
+    transport,
+    handOver: leave,
+    stopFor,
+    log,
+  };
+  parts.add('observers', opened.supervisor && superviseServer(opened.supervisor, supervised));
   logStart(opened, pageUrl, nodeOptions.voters.length === 0 && stored.length === 0);
 
   let stopped: Promise<void> | undefined;
@@ -340,7 +361,7 @@ function run(
     request: nodeService.request,
     admin: nodeService.admin,
     finishEffects: host.effects.finish,
-    handOver: () => handOver(nodeService, host, log),
+    handOver: leave,
     stop: () => (stopped ??= stop()),
   };
 }

@@ -58,6 +58,8 @@ export interface InboundConnection {
   /** Closes the connection. If `mine` is given, it is sent first, so that the other side learns whom it has reached. */
   refuse(why: string, mine?: Hello): void;
   notify(notice: Notice): void;
+  /** Like `notify`, for the whole frame of a notice. It allocates no buffer. */
+  sendNotice(frame: Uint8Array): void;
   /** Sends a probe, and calls back once when the other side has answered it. */
   probe(answered: () => void): void;
   close(): void;
@@ -89,7 +91,11 @@ export function receiveInbound(socket: Socket, options: InboundOptions): Inbound
   const timeout = setTimeout(() => inbound.refuse('it did not greet'), GREETING_TIMEOUT_MS);
 
   function write(buffers: readonly Uint8Array[]): void {
-    if (!socket.writableEnded && !hasPlainFrames) socket.write(Buffer.concat(buffers));
+    writeFrame(Buffer.concat(buffers));
+  }
+
+  function writeFrame(frame: Uint8Array): void {
+    if (!socket.writableEnded && !hasPlainFrames) socket.write(frame);
   }
 
   function greet(hello: Hello): void {
@@ -207,6 +213,7 @@ export function receiveInbound(socket: Socket, options: InboundOptions): Inbound
       socket.destroySoon();
     },
     notify: (notice) => write(noticeFrame(performance.now(), notice)),
+    sendNotice: writeFrame,
     probe(answered) {
       beat();
       probes.push({ beat: beats, answered });

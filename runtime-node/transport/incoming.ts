@@ -13,6 +13,7 @@ import { saySeldom } from '../support/rate-limited-log.js';
 import { receiveInbound, type InboundConnection, type InboundOptions } from './inbound-connection.js';
 import { disagreement, isPreviousProtocol, versionConflict, type Hello } from './hello.js';
 import type { Handshake } from './node-auth.js';
+import { noticeFrame, type Notice } from './packet.js';
 import { createListener } from './sockets.js';
 
 export interface IncomingOptions extends Pick<
@@ -47,6 +48,8 @@ export function createIncoming(options: IncomingOptions): {
   closeOutdated(): void;
   /** Closes all connections. The peers connect again, and get the current hello. */
   renew(): void;
+  /** Returns a function that sends this notice to all peers. */
+  prepareNotice(notice: Notice): () => void;
   close(): Promise<void>;
 } {
   const { log } = options;
@@ -172,6 +175,12 @@ export function createIncoming(options: IncomingOptions): {
     },
     renew() {
       for (const inbound of inbounds) inbound.close();
+    },
+    prepareNotice(notice) {
+      const frame = Buffer.concat(noticeFrame(performance.now(), notice));
+      return () => {
+        for (const inbound of inbounds) if (inbound.isWelcome()) inbound.sendNotice(frame);
+      };
     },
     close: () =>
       new Promise((resolve) => {

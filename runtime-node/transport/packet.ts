@@ -6,11 +6,13 @@
  *     Part       a piece of messages that are too large for one frame: id, length of the whole, bytes
  *     Beat       a heartbeat: a number, and the last number that was received from the other side
  *     Taken      how many parts have arrived, from the first one on
- *     Notice     JSON: why this side is about to close the connection, or what else the other side should log
+ *     Notice     JSON: why this side is about to close the connection, what the other side should log, or news of slow calls
  */
 
 import { crc32 } from 'node:zlib';
 
+import { isNotedCall } from '../host/noted-calls.js';
+import type { CallNews } from '../host/supervisor.js';
 import { HEADER_BYTES, putWord, wordAt, writeHeader } from './frame.js';
 
 export const PacketKind = { messages: 1, part: 2, beat: 3, taken: 4, notice: 5 } as const;
@@ -33,7 +35,7 @@ export type Packet =
   | { readonly type: 'Taken'; readonly sentAt: number; readonly parts: number }
   | { readonly type: 'Notice'; readonly sentAt: number; readonly notice: Notice };
 
-export interface Notice {
+export interface Notice extends CallNews {
   /** Why the connection is about to be closed. */
   readonly closing?: string;
   /** The address of another process with the receiver's node id, which was refused. */
@@ -137,9 +139,12 @@ function readNotice(bytes: Uint8Array): Notice | undefined {
     return undefined;
   }
   if (typeof parsed !== 'object' || parsed === null) return undefined;
-  const { closing, twin } = parsed as Record<string, unknown>;
+  const { closing, twin, busyMs, slow, hung } = parsed as Record<string, unknown>;
   return {
     ...(typeof closing === 'string' ? { closing } : {}),
     ...(typeof twin === 'string' ? { twin } : {}),
+    ...(typeof busyMs === 'number' && Number.isSafeInteger(busyMs) && busyMs >= 0 && { busyMs }),
+    ...(isNotedCall(slow) && { slow }),
+    ...(isNotedCall(hung) && { hung }),
   };
 }

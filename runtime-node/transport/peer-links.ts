@@ -4,6 +4,7 @@
  */
 
 import { nodeId, type NodeId } from '../../core/machine/units.js';
+import type { CallNews } from '../host/supervisor.js';
 import { formatAddress, type Address } from '../support/address.js';
 import { saySeldom } from '../support/rate-limited-log.js';
 import { versionConflict, type Hello } from './hello.js';
@@ -45,11 +46,12 @@ export interface LinkContext extends Pick<
   readonly learn: (said: Hello) => void;
   /** Called after `learn`, but not for seeds. */
   readonly reached: (said: Hello) => void;
+  readonly heardNews: (peer: NodeId, news: CallNews) => void;
 }
 
 export function createPeerLinks<Message>(
   options: TransportOptions<Message>,
-  { learn, reached, ...shared }: LinkContext,
+  { learn, reached, heardNews, ...shared }: LinkContext,
 ): PeerLinks {
   const { node, log } = options;
   const outgoing = new Map<NodeId, { readonly address: Address; readonly link: Outgoing }>();
@@ -95,7 +97,8 @@ export function createPeerLinks<Message>(
         reached(said);
       },
       rejected,
-      noticed({ twin }) {
+      noticed({ twin, ...news }) {
+        if (peer !== undefined) heardNews(peer, news);
         if (twin === undefined) return;
         twins.about('refused', (leftOut) =>
           log.error(

@@ -107,6 +107,8 @@ export function openSending({ socket, reader }: Greeted, options: SendingOptions
           break;
         case 'Notice':
           farewell = packet.notice.closing === undefined ? farewell : `it says: ${packet.notice.closing}`;
+          // A busy peer answers no heartbeats, but the connection must stay for its next notice.
+          if (packet.notice.busyMs !== undefined) silence.answered();
           options.noticed(packet.notice);
           break;
         default:

@@ -17,6 +17,7 @@ import {
 } from '../../core/versions/cluster-version.js';
 import { decodeSafely } from '../host/codec.js';
 import type { TransportPort } from '../host/host.js';
+import type { PeerListener, Peers, Supervisor } from '../host/supervisor.js';
 import { formatAddress, parseAddress, type Address } from '../support/address.js';
 import { listen } from '../support/listen.js';
 import { createFrameSender } from './frame-sender.js';
@@ -50,6 +51,8 @@ export interface Transport<Message> extends TransportPort<Message> {
   whyRefused(): string | undefined;
   /** Resolves when each peer was tried once, so that `whyRefused` knows of it. @internal */
   tried(): Promise<void>;
+  /** Lets the supervisor of the user's code exchange news with those of the peers. @internal */
+  connectSupervisor(supervisor: Supervisor, report: Peers['report']): void;
   close(): Promise<void>;
 }
 
@@ -79,6 +82,7 @@ export async function openTransport<Message>(
   let isUpgraded = options.isUpgraded === true;
   let isStarted = false;
   const helloListeners: ((hello: Hello) => void)[] = [];
+  let supervision: PeerListener | undefined;
   let receive: ((from: NodeId, messages: readonly Message[]) => void) | undefined;
 
   // The port may be known only once the node listens on it; no hello is sent before that.
@@ -131,6 +135,7 @@ export async function openTransport<Message>(
     maxFrameBytes,
     learn,
     reached,
+    heardNews: (peer, news) => supervision?.heard(peer, news),
   });
   const sendFrames = createFrameSender(options, maxFrameBytes);
   const incoming = createIncoming({
@@ -143,6 +148,7 @@ export async function openTransport<Message>(
     log,
     greeted(said) {
       learn(said);
+      supervision?.connected();
       links.came(nodeId(said.node), options.isOpen === true ? parseAddress(said.address) : undefined);
     },
     left: (peer) => links.left(nodeId(peer)),
@@ -179,6 +185,14 @@ export async function openTransport<Message>(
     helloOf: links.helloOf,
     whyRefused: links.whyRefused,
     tried: links.tried,
+    connectSupervisor(supervisor, report) {
+      // A socket with TLS takes the next write only after the event loop has run.
+      supervision = supervisor.connect({
+        prepare: incoming.prepareNotice,
+        canRepeat: handshake === undefined,
+        report,
+      });
+    },
     send(to, messages) {
       if (to === node) return deliverToItself(messages);
       const link = links.to(to);

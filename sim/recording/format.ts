@@ -8,6 +8,7 @@
  */
 
 import { utf8Bytes } from '../../core/data/utf8.js';
+import type { Declined } from '../../core/machine/supervision.js';
 import type { Checksum } from '../../core/wal/checksum.js';
 import type { AnyEvent } from '../trace/any-machine.js';
 import type { SystemSource } from '../trace/record.js';
@@ -89,8 +90,8 @@ export type RecordedTurn = readonly [
 /** A frame of encoded messages, exactly as it came from the socket of node `from`. */
 export type RecordedFrame = readonly [from: number, bytes: Uint8Array];
 
-/** For each batch of entity handlers in a turn: how many of the handlers ran within the time limit. */
-export type Interruptions = readonly number[];
+/** For each batch of entity handlers in a turn: how many of the handlers have run, and why the host has ended it early. */
+export type Interruptions = readonly (number | readonly [completed: number, cause: Declined])[];
 
 export function isRecording(bytes: Uint8Array): boolean {
   return MAGIC.every((byte, i) => bytes[i] === byte);

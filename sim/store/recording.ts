@@ -63,9 +63,12 @@ function nodePlayer(recorded: Extract<RecordedMachine, { type: 'Node' }>, hosted
     scriptLockWaitMs: 0,
     ...(recorded.options as Omit<NodeOptions, 'entities'>),
   };
-  let counts: number[] = [];
+  let counts: Interruptions[number][] = [];
   const timeLimit: TimeLimit = (_, batch) => {
-    batch?.runFirst(counts.shift() ?? 0);
+    const count = counts.shift() ?? 0;
+    const [completed, cause] = typeof count === 'number' ? [count] : count;
+    batch?.runFirst(completed);
+    if (batch !== undefined) batch.cause = cause;
     return true;
   };
   const machine: AnyMachine = createNode(

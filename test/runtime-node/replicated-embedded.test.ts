@@ -4,21 +4,18 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, expectTypeOf, it } from 'vitest';
 import type { Result } from '../../core/machine/target.js';
-import { readRecording } from '../../runtime-node/recorder/files.js';
 import {
   createReplicatedClient,
   defineEffect,
   defineReplicated,
   startReplicated,
 } from '../../runtime-node/wavetank.js';
-import { openRecording } from '../../sim/store/recording.js';
 import { defined } from '../support/defined.js';
 import { freePorts } from '../support/free-ports.js';
 import { accessJson, tokenOf } from './security/secure-node.js';
 import { temporaryFolder } from './support/temporary-folder.js';
 
-type Command =
-  { type: 'Add' | 'Loop' | 'Later' | 'Fetch' | 'Who' } | { type: 'Fetched'; result: Result<number> };
+type Command = { type: 'Add' | 'Later' | 'Fetch' | 'Who' } | { type: 'Fetched'; result: Result<number> };
 
 function serviceWith(run: (key: string, signal: AbortSignal) => Promise<number> = () => Promise.resolve(0)) {
   const fetching = defineEffect({
@@ -32,7 +29,6 @@ function serviceWith(run: (key: string, signal: AbortSignal) => Promise<number> 
     initial: { sum: 0 },
     effects: [fetching],
     apply(state, command: Command, { after, call, caller }) {
-      while (command.type === 'Loop') state.sum += 1;
       if (command.type === 'Add') state.sum += 1;
       if (command.type === 'Later') after(1, { type: 'Fetch' });
       if (command.type === 'Fetch') call(fetching, null, { type: 'Fetched' });
@@ -45,9 +41,6 @@ function serviceWith(run: (key: string, signal: AbortSignal) => Promise<number> 
         () =>
         ({ now }) =>
           now,
-      loop(state) {
-        for (;;) state.sum += 1;
-      },
     },
   });
 }
@@ -60,25 +53,6 @@ async function optionsOfTest() {
     tuning: { electionTimeoutMs: 300, heartbeatIntervalMs: 20 },
   };
 }
-
-it('an endless loop is refused, the others of its batch run, and the recording replays', async () => {
-  const system = serviceWith();
-  const options = await optionsOfTest();
-  await using node = await startReplicated(system, { ...options, record: {} });
-
-  const results = await Promise.allSettled(
-    (['Add', 'Loop', 'Add'] as const).map((type) => node.send({ type })),
-  );
-
-  expect(results).toMatchObject([{ value: 1 }, { reason: { code: 'handlerFailed' } }, { value: 2 }]);
-  await expect(node.read('loop')).rejects.toThrow('did not return');
-  await node.close();
-  const { verified } = openRecording(readRecording([`${options.dataFolder}-recording`]), {
-    systems: [system],
-    verifiesAll: true,
-  });
-  expect(verified?.turns).toBeGreaterThan(5);
-});
 
 it('an effect is tried with one key, also after a restart, and a watch sees its result', async () => {
   const attempts: { key: string; signal: AbortSignal }[] = [];

@@ -1,5 +1,5 @@
 /**
- * Runs the handlers of entities. The messages of a turn form one batch under one time limit, because setting up a limit costs
+ * Runs the handlers of entities. The messages of a turn form one batch (`machine/supervision.ts`), because supervising one costs
  * more than most handlers do. Within a batch the entities take turns. Each result is proposed at once, and the entity's next
  * message builds on it without waiting for the commit.
  */
@@ -8,7 +8,7 @@ import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';
 import { fifoPeek, fifoPop, type Fifo } from '../../collections/fifo.js';
 import { mapGet, mapSet } from '../../collections/ordered-map.js';
 import { whyForbidden } from '../../entities/authorize.js';
-import { didNotReturn } from '../../entities/errors.js';
+import { didNotReturn, wasStopped } from '../../entities/errors.js';
 import { failMessage, handleMessage, isRepeatedLater, withOutbox } from '../../entities/handle.js';
 import type { EntityInput } from '../../entities/input.js';
 import { idPrefix } from '../../entities/message-ids.js';
@@ -16,7 +16,14 @@ import { outboxChanges } from '../../entities/outbox-changes.js';
 import { isOwnItem, type EntityRecord } from '../../entities/record.js';
 import { replayAhead } from '../../entities/workflow-host.js';
 import { present } from '../../machine/assert.js';
-import { entityNamed, type Entity } from '../../machine/entity.js';
+import { entityNamed, type Entity, type HandlerBatch } from '../../machine/entity.js';
+import {
+  ENTER_FREELY,
+  runSupervised,
+  UNTRUSTED,
+  type Declined,
+  type Enter,
+} from '../../machine/supervision.js';
 import { wallMs, type GroupId } from '../../machine/units.js';
 import { KeyValueCode, type RequestId } from '../../operations/command.js';
 import { describeEntityKey, parseEntityKey, plainEnvelope } from '../../operations/entity-command.js';
@@ -62,13 +69,13 @@ export function runBatch(turn: Turn, own: Entities): void {
   renewReserve(turn, own);
   const places = takeReady(turn, own);
   const jobs = jobsOf(turn, own, places);
-  const results = compute(turn, own, jobs);
+  const { results, cause } = compute(turn, own, jobs);
   results.forEach((result, i) => conclude(turn, own, jobs[i] as Job, result));
   const interrupted = jobs[results.length];
   // An interrupted job has timed out only if it was the first of the batch, and so had the whole time limit. Any other
   // interrupted job runs again as the first of the next batch.
-  if (interrupted !== undefined && results.length === 0) timedOut(turn, own, interrupted);
-  else if (interrupted !== undefined) setReplayed(own, interrupted.place, 0);
+  if (interrupted !== undefined && results.length === 0) firstInterrupted(turn, own, interrupted, cause);
+  else if (interrupted !== undefined && cause === undefined) setReplayed(own, interrupted.place, 0);
   const next =
     (interrupted ?? jobs.find(({ replays }) => replays !== undefined))?.place ?? fifoPeek(own.ready);
   if (next !== undefined) {
@@ -183,35 +190,56 @@ function newIds(turn: Turn, own: Entities, group: GroupId): string | undefined {
  * Runs the jobs in order under the time limit, and returns the results of the jobs that finished. The work can be interrupted
  * anywhere, because it only appends to the list of results.
  */
-function compute(turn: Turn, own: Entities, jobs: readonly Job[]): readonly JobResult[] {
-  const { timeLimit } = present(turn.options.entities, () => 'this node hosts no entities');
+function compute(
+  turn: Turn,
+  own: Entities,
+  jobs: readonly Job[],
+): { readonly results: readonly JobResult[]; readonly cause: Declined | undefined } {
+  const { timeLimit, supervise } = present(turn.options.entities, () => 'this node hosts no entities');
   const results: JobResult[] = [];
-  const runFirst = (count: number): void => {
+  const runFirst = (count: number, enter: Enter = ENTER_FREELY): void => {
     // An interruption may have left the sum unfinished, so each try computes it again.
     const batch = new Map<GroupId, OutboxMemory>();
     for (const [i, job] of jobs.slice(0, count).entries()) {
       const { group, key } = job.place;
       if (i === results.length)
         results.push(
-          run(turn, own, job, results[job.previous]?.record ?? headOf(own, job.place).record, batch),
+          run(turn, own, job, results[job.previous]?.record ?? headOf(own, job.place).record, batch, enter),
         );
       const { added } = results[i] as JobResult;
       if (added !== undefined) batch.set(group, withItems(batch.get(group), key, added, 1));
     }
   };
-  const work = (): void => runFirst(jobs.length);
+  const handlers: HandlerBatch = { completed: () => results.length, runFirst };
+  const work = (): void => {
+    if (supervise === undefined) runFirst(jobs.length);
+    else handlers.cause = runSupervised(supervise, (enter) => runFirst(jobs.length, enter));
+  };
   if (timeLimit === undefined) work();
-  else timeLimit(work, { completed: () => results.length, runFirst });
-  return results;
+  else timeLimit(work, handlers);
+  return { results, cause: handlers.cause };
 }
 
-function run(turn: Turn, own: Entities, job: Job, record: EntityRecord, batch: BatchMemory): JobResult {
+function run(
+  turn: Turn,
+  own: Entities,
+  job: Job,
+  record: EntityRecord,
+  batch: BatchMemory,
+  enter: Enter,
+): JobResult {
   const { name, id } = parseEntityKey(job.place.key);
   const entity = entityNamed(turn.options.entities?.types, name);
-  if (entity !== undefined && job.replays !== undefined) replayAhead(entity, id, record, job.replays);
+  if (entity !== undefined && job.replays !== undefined) {
+    enter(`the handler of "${name}"`, () => [id]);
+    replayAhead(entity, id, record, job.replays);
+  }
   if (entity !== undefined && job.call.message === 0) return afterLoad(turn, job, entity, record);
   const input = inputOf(turn, job, record);
   if (input === undefined || entity === undefined) return { record };
+  // These two kinds run no code of the user.
+  if (input.envelope?.kind !== 'upkeep' && input.envelope?.kind !== 'erase')
+    enter(`the handler of "${name}"`, () => [id, input.message]);
   const outbox = record.outbox && tidyOutbox(outboxOf(own, job.place), record.outbox);
   const before = outbox === undefined || outbox === record.outbox ? record : withOutbox(record, outbox);
   const isOfClient = input.envelope === undefined && input.timer === undefined;
@@ -343,11 +371,21 @@ function inputOf(
   };
 }
 
-function timedOut(turn: Turn, own: Entities, job: Job): void {
+/** @param cause undefined if a plain `TimeLimit` has interrupted the job. */
+function firstInterrupted(turn: Turn, own: Entities, job: Job, cause: Declined | undefined): void {
+  if (cause === undefined || cause === 'hung') return timedOut(turn, own, job, cause === 'hung');
+  if (cause !== 'untrusted' || job.call.message === 0 || job.replays !== undefined)
+    return pause(own, job.place, turn.now.monotonic + turn.options.entityTimeLimitMs);
+  const refused = { code: KeyValueCode.mustRetry, reason: UNTRUSTED };
+  conclude(turn, own, job, { record: headOf(own, job.place).record, refused, isHeldBack: true });
+}
+
+/** @param hasHung the host is sure of the loop. Otherwise the job may only have been slow, and a long run gets further tries. */
+function timedOut(turn: Turn, own: Entities, job: Job, hasHung: boolean): void {
   const { place } = job;
   const head = headOf(own, place);
   const { record } = head;
-  if (job.replays !== undefined && job.replays > head.replayed + 1)
+  if (!hasHung && job.replays !== undefined && job.replays > head.replayed + 1)
     return changeActivation(own, place, { head: { ...head, replayed: 0, isSlow: true } });
   // The replay of a single row has timed out. Stop replaying ahead, and let the message itself run next. It then fails in the
   // same endless loop, unless it needs none of the workflow's code.
@@ -356,7 +394,7 @@ function timedOut(turn: Turn, own: Entities, job: Job): void {
   if (input === undefined) return;
   // An interruption destroys the cached replay, so the host's further tries had to replay the whole run. They prove no loop.
   const { requestId, interruptions = 0 } = job.call;
-  if (record.journal !== undefined && interruptions < MAX_INTERRUPTIONS) {
+  if (!hasHung && record.journal !== undefined && interruptions < MAX_INTERRUPTIONS) {
     const calls = mapSet(activationOf(own, place).calls, requestId, {
       ...job.call,
       interruptions: interruptions + 1,
@@ -365,7 +403,8 @@ function timedOut(turn: Turn, own: Entities, job: Job): void {
     return pause(own, place, turn.now.monotonic + 2 * turn.options.entityTimeLimitMs);
   }
   const limitMs = turn.options.entityTimeLimitMs;
-  const reason = didNotReturn({ ms: limitMs, stateBytes: record.state?.length ?? 0 });
+  const stateBytes = record.state?.length ?? 0;
+  const reason = hasHung ? wasStopped(limitMs, stateBytes) : didNotReturn({ ms: limitMs, stateBytes });
   conclude(turn, own, job, resultOf(record, failMessage(record, input, reason)));
   const at = turn.now.monotonic;
   pause(own, place, at + PAUSE_IN_LIMITS * limitMs);
@@ -373,7 +412,7 @@ function timedOut(turn: Turn, own: Entities, job: Job): void {
   // limit after `at`, which is about one limit from now.
   const { name } = parseEntityKey(place.key);
   const last = mapGet(own.timeouts, name);
-  const isRepeated = last !== undefined && at - last.at < PAUSE_IN_LIMITS * limitMs;
+  const isRepeated = !hasHung && last !== undefined && at - last.at < PAUSE_IN_LIMITS * limitMs;
   own.timeouts = mapSet(own.timeouts, name, { at, pausedUntil: isRepeated ? at + 2 * limitMs : 0 });
 }
 

@@ -3,6 +3,7 @@
 import { Command } from 'commander';
 
 import { codeIn } from '../../../core/replicated/carried.js';
+import { PROCESS_TRUST } from '../../host/supervisor.js';
 import type { ServerOptions } from '../../store/server-options.js';
 import { formatAddress, isEverywhere, type Address } from '../../support/address.js';
 import { StartRefused } from '../../support/start-refused.js';
@@ -17,6 +18,7 @@ import { checkMachineFlags } from './machine-flags.js';
 import { NODE_FLAGS, type ServeFlags } from './node-flags.js';
 import { defaultPageAddress, refusePageOfMachine } from './page-flag.js';
 import { recordOptionsOf } from './record-flags.js';
+import { restartInNewProcess, resumeAfterRestart } from './restart.js';
 import { nodeAuthOf, securityFilesOf } from './security-flags.js';
 import { settingsOf, splitSettings } from './settings.js';
 import { logStrayRejections } from './stray-promises.js';
@@ -67,6 +69,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
   // This may restart the command in a worker thread. Skip it with `--system`, because the user's module may need the main thread.
   if (flags.system === undefined) await limitYoungGeneration(memoryBytes);
   tuneV8ForServer(memoryBytes);
+  resumeAfterRestart();
   const service = await serviceOf(flags.system, command);
   const page = flags.page === true ? defaultPageAddress(flags.client) : flags.page;
   if (page !== undefined) refusePageOfMachine(service, command);
@@ -87,6 +90,15 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
   const tracing = tracingOf(flags, command, (message) => log.warn({}, message));
   if (tracing !== undefined && machineIn(service) !== undefined)
     log.warn({}, 'no traces are sent: only the store and entities have them');
+  let close: (() => Promise<void>) | undefined;
+  const exit = (): never => process.exit(ExitCode.fatal);
+  function onFatal(reason: string): void {
+    // Exit a moment later, so that waiting requests can still be answered.
+    if (reason !== PROCESS_TRUST.lost || close === undefined) return void setImmediate(exit);
+    log.warn({ event: 'restart' }, 'this node starts again in a new process');
+    close().then(restartInNewProcess, exit);
+    close = undefined;
+  }
   try {
     const tls = security.tls && readTlsIdentity(security.tls, Date.now());
     const options: ServerOptions = {
@@ -117,8 +129,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
       backups,
       tracing,
       log,
-      // Exit a moment later, so that waiting requests can still be answered.
-      onFatal: () => setImmediate(() => process.exit(ExitCode.fatal)),
+      onFatal,
     };
     const machine = machineIn(service);
     if (machine !== undefined) {
@@ -132,14 +143,18 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
           effectProcesses && (() => startEffectProcesses(childrenOf(effectProcesses, options), log)),
         openBackups: codeIn(machine) && ((host) => openReplicatedBackups(machine.name, options, host)),
       });
+      close = () => own.stop();
       return stopOnSignals(async (othersGoOn) => {
+        close = undefined;
         if (othersGoOn) await own.handOver?.();
         await own.stop();
       });
     }
     const server = await startServer(options);
     finishEffectsWhenAsked(server);
+    close = () => server.stop();
     stopOnSignals(async (othersGoOn) => {
+      close = undefined;
       if (othersGoOn) await server.handOver();
       await server.stop();
     });

@@ -22,7 +22,7 @@ import { startParts, type OpenParts } from '../../support/open-parts.js';
 import { StartRefused } from '../../support/start-refused.js';
 import { assembleNode, checkedOptions, openNodeData, type AssembledNode } from '../assembly.js';
 import { warnOfLargeCache, withCacheInHeap } from '../memory.js';
-import { entitiesIn, hosting } from '../entities.js';
+import { entitiesIn, hosting, supervisorFor } from '../entities.js';
 import { metricsPage } from '../metrics.js';
 import type { NodeHost } from '../node-host.js';
 import { createRequestMetrics } from '../observe/request-metrics.js';
@@ -31,6 +31,7 @@ import { namedAsker } from '../service/asker.js';
 import { createAuthorizer } from '../service/authorizer.js';
 import { entityAccess, type EntityAccess } from '../service/entity-access.js';
 import type { Request } from '../service/entity-reads.js';
+import { warnWhenUntrusted } from '../untrusted.js';
 import { createWatchService } from '../watches/service.js';
 import { createInProcessAdminPort } from './admin-port.js';
 import { createInProcessPort } from './in-process-port.js';
@@ -140,6 +141,7 @@ async function start(
     parts,
   );
   started = host;
+  if (nodeOptions.entities !== undefined) parts.add('observers', warnWhenUntrusted(host, log));
   await led.promise;
   // The cast is safe, because the machine answers a client call with a `ClientAnswer`.
   const request: Request = (call) => host.request(call) as Promise<ClientAnswer>;
@@ -214,7 +216,7 @@ function nodeOptionsOf({
     // The heap belongs to the application, which may fill it for its own reasons.
     maxHeapPercent: 0,
     ...tuning,
-    ...hosting(entities, tuning, log),
+    ...hosting(entities, tuning, log, supervisorFor(entities)),
     node: nodeId(NODE),
     voters: [nodeId(NODE)],
     addresses: [''],

@@ -4,25 +4,16 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import {
-  crc32,
-  defineEntity,
-  describeNode,
-  entityKey,
-  nodeId,
-  utf8Bytes,
-  type NodeState,
-} from '../../../core/index.js';
+import { crc32, describeNode, nodeId, utf8Bytes, type NodeState } from '../../../core/index.js';
 import { readRecording, type ServerOptions, type ServerStatus } from '../../../runtime-node/index.js';
 import {
   buildTimeline,
   findCauses,
   openRecording,
-  type AnySystem,
   type OpenedRecording,
   type RecordingFile,
 } from '../../../sim/index.js';
-import { ANY_PORT, loneOptions, loneServer, setCall } from '../support/lone-server.js';
+import { ANY_PORT, loneServer, setCall } from '../support/lone-server.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { runs } from '../../support/tiers.js';
 
@@ -49,36 +40,6 @@ it('a recording replays to the state of the node, whatever its number', async ()
   expect(describeNode({ node: nodeId(700) }, moments.at(-1)?.after as NodeState).groups).toEqual(
     file.status.groups,
   );
-});
-
-it('a handler that ran out of time does so in the replay too', async () => {
-  let hangs = true;
-  const entity = defineEntity<{ count: number }, number>({
-    name: 'slow',
-    initial: { count: 0 },
-    receive(state, amount) {
-      do state.count += amount;
-      while (amount === 2 && hangs);
-    },
-  });
-  const folder = await temporaryFolder();
-  const server = await loneServer(folder, {
-    record: {},
-    entities: [entity],
-    tuning: { ...loneOptions(folder).tuning, entityTimeLimitMs: 50 },
-  });
-  for (const amount of ['1', '2'])
-    await server.request({
-      operation: { type: 'AskEntity', key: entityKey('slow', 'a'), message: utf8Bytes(amount) },
-    });
-  await server.stop();
-  hangs = false;
-
-  const { trace, subject } = openRecording(readRecording([folder]), {
-    systems: [{ entities: [entity] } as unknown as AnySystem],
-  });
-
-  expect(buildTimeline(trace, subject).parted).toBeUndefined();
 });
 
 it('the turn that stops a node is in the files before the process is told to exit', async () => {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
 import { afterAll, describe, expect, it } from 'vitest';
 
+import { createSupervisor, createTrust } from '../../../runtime-node/host/supervisor.js';
 import { createAuthorizer } from '../../../runtime-node/store/service/authorizer.js';
 import { MAX_SEARCHED } from '../../../runtime-node/store/service/entity-access.js';
 import { createClient, defineEntity, startEmbedded, type Caller } from '../../../runtime-node/wavetank.js';
@@ -21,7 +22,6 @@ const club = defineEntity<{ members: string[] }, Message, Caller | undefined, Me
   authorize(caller, access) {
     if (access.type === 'list') return access.prefix === `${caller?.user}-`;
     if (access.id === 'throws') throw new Error('as asked');
-    while (access.id === 'loops');
     const { members } = access.state;
     return caller !== undefined && (members.length === 0 || members.includes(caller.user));
   },
@@ -137,13 +137,11 @@ describe.each([
     expect(replies).toEqual([{ user: 'ada' }, { user: 'bob' }]);
   });
 
-  it('an `authorize` that throws or loops allows nothing', async () => {
+  it('an `authorize` that throws allows nothing', async () => {
     const failed = (words: string) => ({ ...DENIED, reason: expect.stringContaining(words) });
 
     await expect(ada.entity(club, 'throws').ask('who')).rejects.toMatchObject(failed('as asked'));
     await expect(ada.entity(club, 'throws').read()).rejects.toMatchObject(failed('as asked'));
-    await expect(ada.entity(club, 'loops').read()).rejects.toMatchObject(failed('did not return'));
-    await expect(ada.entity(club, 'loops').ask('who')).rejects.toThrow('entityTimeLimitMs');
     expect(await ada.entity(club, 'unused').read()).toBeUndefined();
   });
 });
@@ -265,17 +263,20 @@ it('without an access file, and without `as`, `authorize` gets no caller', async
   expect(() => embedded.as({ user: 'a', claims: { a: 'a'.repeat(4_096) } })).toThrow('fewer claims');
 });
 
-it('after a loop its type pauses for as long, and the same request is refused without another loop', () => {
-  let [nowMs, runs] = [0, 0];
-  const timeLimit = (): boolean => ((nowMs += 100), (runs += 1) > 1);
-  const authorizer = createAuthorizer({ types: [club], timeLimit }, () => nowMs);
+it('after a loop the same request is refused without another loop, and all others must ask another node', () => {
+  let runs = 0;
+  const watchdog = (work: () => void) => (work(), (runs += 1) > 1);
+  const supervise = createSupervisor({ trust: createTrust(), watchdog }).supervise({
+    shareMs: 1,
+    limitMs: 2,
+  });
+  let calls = 0;
+  const counted = { ...club, authorize: () => (calls += 1) > 0 };
+  const authorizer = createAuthorizer({ types: [counted], supervise });
   const judge = (user: string) =>
-    authorizer.whyRefused(club as never, 'key', { user }, () => ({ type: 'list', prefix: '' }));
+    authorizer.whyRefused(counted as never, 'key', { user }, () => ({ type: 'list', prefix: '' }));
 
-  expect(judge('ada')).toContain('did not return');
-  expect(() => judge('bob')).toThrow('pauses');
-  nowMs += 100;
-
-  expect([judge('ada'), runs]).toEqual([expect.stringContaining('did not return'), 1]);
-  expect([judge('bob'), runs]).toEqual([undefined, 2]);
+  expect([judge('ada'), judge('ada')]).toEqual(Array(2).fill(expect.stringContaining('did not return')));
+  expect(() => judge('bob')).toThrow('restart the process');
+  expect(calls).toBe(1);
 });

@@ -19,6 +19,7 @@ import { PROJECT_FILES } from './bugs/project-files.js';
 import { READERS } from './bugs/readers.js';
 import { RECORDINGS } from './bugs/recordings.js';
 import { RELEASED } from './bugs/released.js';
+import { SUPERVISION } from './bugs/supervision.js';
 import { applyEdits, hunt, transpile } from './mutant.js';
 import { sweep } from './sweep.js';
 import { readSample } from './sample.js';
@@ -47,6 +48,7 @@ const ALL = [
     MIGRATIONS,
     REPLICATED,
     REPLICATED_OPERATION,
+    SUPERVISION,
   ].flatMap((byTest) => Object.values(byTest).flat()),
 ];
 const MOST_SEEDS = 60;

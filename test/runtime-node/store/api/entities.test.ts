@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { createClient, defineEntity, startEmbedded } from '../../../../runtime-node/wavetank.js';
 import { realNode } from '../../support/real-node.js';
 import { temporaryFolder } from '../../support/temporary-folder.js';
-import { useTurnClock } from '../../support/turn-clock.js';
 
 const list = defineEntity<unknown[], unknown, number>({
   name: 'list',
@@ -11,7 +10,6 @@ const list = defineEntity<unknown[], unknown, number>({
   receive(items, message, { reply }) {
     reply(items.push(message));
     if (message === 'throw') throw new Error('as asked');
-    while (message === 'loop') items.includes(0);
   },
 });
 
@@ -26,37 +24,6 @@ describe('the typed client', () => {
     expect(await entity.read()).toMatchObject({ revision: 1, state: [data, undefined] });
     expect(await entity.read({ revision: 0 })).toMatchObject({ state: [data], message: data, reply: 1 });
     await expect(entity.ask(/a/)).rejects.toMatchObject({ code: 'invalidInput' });
-  });
-
-  it('gets an error for a loop; the state stays, and other entities go first', async () => {
-    useTurnClock();
-    await using node = await startEmbedded({ entities: [list], partitions: 1 });
-    const order: unknown[] = [];
-    const ask = (id: string, message: string) =>
-      node
-        .entity(list, id)
-        .ask(message)
-        .then(
-          (reply) => order.push([id, reply]),
-          ({ code, reason, isOutcomeUnknown }) => order.push([code, reason, isOutcomeUnknown]),
-        );
-
-    await Promise.all([
-      ask('before', 'x'),
-      ask('bad', 'loop'),
-      ask('bad', 'x'),
-      ask('other', 'x'),
-      ask('other', 'x'),
-    ]);
-
-    expect(order).toEqual([
-      ['before', 1],
-      ['handlerFailed', expect.stringContaining('endless loop'), false],
-      ['other', 1],
-      ['other', 2],
-      ['bad', 1],
-    ]);
-    expect(node.metrics()).toContain('wavetank_entity_errors_total{entity="list"} 1');
   });
 
   it('finds a state again that was evicted to the disk, and after a restart', async () => {

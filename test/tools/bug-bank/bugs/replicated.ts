@@ -106,7 +106,11 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-limit-ignores-size',
       'a large state cannot be rewritten in time',
-      edit('core/replicated/time-limits.ts', ' + forState', ''),
+      edit(
+        'core/replicated/time-limits.ts',
+        ' + Math.floor(stateBytes / BYTES_FOR_A_TIMEOUT) * electionTimeoutMs',
+        '',
+      ),
     ),
     bug(
       'replicated-large-loses-leader',
@@ -257,7 +261,7 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-slow-refused',
       'a slow command gets no long turn',
-      edit('core/replicated/proposing.ts', 'completed === undefined && !hasSlowCommand', 'false'),
+      edit('core/replicated/proposing.ts', "declined === 'late' || declined === 'slow'", 'false'),
     ),
     bug(
       'replicated-long-turn-election',
