@@ -3,12 +3,23 @@
 import { takeBackups } from '../backups/scenarios.js';
 import { withTinyLimit } from '../limits/tiny-limits.js';
 import { drawRangeCommands, placeReplicas, splitUnderTransactions } from '../ranges/scenarios.js';
-import type { KeyValueScenario } from '../settings.js';
+import type { KeyValueScenario, NodeSettings } from '../settings.js';
 import { addSideClients } from '../side-clients/scenarios.js';
 import { withThreads } from '../threads/scenarios.js';
 import { delay, faultsAtCommits, transact } from './scenarios.js';
 
 type Change = (storm: KeyValueScenario) => KeyValueScenario;
+
+/** The settings with which sessions and scripts commit in one round. */
+export const ONE_ROUND: Partial<NodeSettings> = {
+  oneRoundCommits: 1,
+  // Only scripts without a session leave their settling for later.
+  shortCommits: 1,
+  maxJoinedWrites: 4,
+  maxConcurrentScripts: 0,
+  maxScripts: 10_000,
+  maxUnsettledTransactions: 16_384,
+};
 
 const withPairs: Change = (scenario) => addSideClients(scenario, ['pairs', 'claims']);
 
@@ -36,15 +47,5 @@ const AIMS: readonly Change[] = [
 /** By seed: crashes, faults between steps, backups, splits, threads, late requests for forgotten records, or moves of replicas. */
 export function aimAtOneRound(storm: KeyValueScenario): KeyValueScenario {
   const aimed = (AIMS[storm.seed % AIMS.length] as Change)(storm);
-  const node = {
-    ...aimed.settings.node,
-    oneRoundCommits: 1,
-    // Only scripts without a session leave their settling for later.
-    shortCommits: 1,
-    maxJoinedWrites: 4,
-    maxConcurrentScripts: 0,
-    maxScripts: 10_000,
-    maxUnsettledTransactions: 16_384,
-  };
-  return { ...aimed, settings: { ...aimed.settings, node } };
+  return { ...aimed, settings: { ...aimed.settings, node: { ...aimed.settings.node, ...ONE_ROUND } } };
 }

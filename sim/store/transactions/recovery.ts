@@ -6,6 +6,7 @@ import { withTinyLimit } from '../limits/tiny-limits.js';
 import { addMessageFaults } from '../message-faults.js';
 import { ofKinds } from '../profiles/variations.js';
 import type { KeyValueScenario, NodeSettings } from '../settings.js';
+import { ONE_ROUND } from './one-round.js';
 import { withCrashes, withReaping } from './scenarios.js';
 
 /** The election timeout. */
@@ -19,10 +20,7 @@ const ROOMY: Partial<NodeSettings> = {
   diskStallMs: 10_000,
   maxRequests: 100_000,
   maxSessions: 100_000,
-  maxScripts: 10_000,
   maxConcurrentSessions: 0,
-  maxConcurrentScripts: 0,
-  maxUnsettledTransactions: 16_384,
   maxAppendBytes: 65_536,
   maxInflightBytes: 1_000_000,
   maxUncommittedBytes: 1_000_000,
@@ -37,30 +35,20 @@ export function disturbCommits(storm: KeyValueScenario): KeyValueScenario {
   const node = {
     ...settings.node,
     ...ROOMY,
+    ...ONE_ROUND,
     leaseMs: Math.min(settings.node.leaseMs, PACE_MS),
     // Coordinators and resolvers give up waiting within the length of a fault, in either order.
     forwardTimeoutMs: PACE_MS / 2,
     requestTimeoutMs: pick('patience of coordinators', [1, 2, 2]) * PACE_MS,
     intentGraceMs: pick('patience of resolvers', [0.5, 1, 1, 4]) * PACE_MS,
   };
-  const kind = pick('kind of recovered transactions', [
-    'updates',
-    'updates',
-    'updates',
-    'registers',
-    undefined,
-  ] as const);
-  const transactions = {
-    percent: 100,
-    keys: pick('keys of recovered transactions', [24, 48]),
-    insists: false,
-    ...(kind && { kind }),
-  };
+  const keys = pick('keys of recovered transactions', [24, 48]);
+  const transactions = { percent: 100, kind: 'updates', keys, insists: false } as const;
   const busy: KeyValueScenario = {
     ...base,
     nodes: 3,
     draws: 'by time',
-    settings: { ...settings, partitions: 3, node, transactions },
+    settings: { ...settings, partitions: 3, node, transactions, sideClients: ['claims'] },
     network: { ...network, maxDelayUs: Math.min(network.maxDelayUs, 8_000), inOrder: false },
     disk: { ...disk, maxSyncUs: Math.min(disk.maxSyncUs, 5_000) },
     workload: {
