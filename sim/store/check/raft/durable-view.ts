@@ -61,6 +61,11 @@ export function holdsDurably(view: DurableView, index: number, term: number): bo
   return index < view.baseIndex || durableTermAt(view, index) === term;
 }
 
+/** Whether the disk held this entry when the node deleted its replica. The acknowledgement may reach the leader after that. */
+export function heldUntilPurged(view: DurableView, index: number, term: number): boolean {
+  return index <= view.purgedIndex && view.ever.has(placeOf(index, term));
+}
+
 /** Whether the disk ever held an entry at this index with this term or an older one, or a snapshot that covers it. */
 export function everHeld(view: DurableView, index: number, upToTerm: number): boolean {
   if (index <= Math.max(lastDurableIndex(view), view.purgedIndex)) return true;

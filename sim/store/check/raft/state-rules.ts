@@ -13,6 +13,7 @@ import type { Entry } from '../../../../core/raft/messages.js';
 import { broken } from './broken.js';
 import {
   durableTermAt,
+  heldUntilPurged,
   holdsDurably,
   lastDurableIndex,
   ownVoteDurable,
@@ -382,7 +383,8 @@ function checkJustified(
     const next = leader.configs[i + 1];
     return next === undefined || next.index > (before?.log.lastIndex ?? 0);
   });
-  const holds = (voter: NodeId): boolean => holdsDurably(context.viewOf(voter), index, term);
+  const holds = (voter: NodeId): boolean =>
+    holdsDurably(context.viewOf(voter), index, term) || heldUntilPurged(context.viewOf(voter), index, term);
   if (!inForce.some(({ config }) => isQuorum(config, holds))) {
     const voters = [...leader.config.voters, ...leader.config.outgoing];
     const where = voters.map((voter) => `${voter}: ${durableTermAt(context.viewOf(voter), index) ?? 'none'}`);
