@@ -20,6 +20,7 @@ import { RETRY_CODEC } from '../wire/records/retry-blocks.js';
 import { addedBy, refusedByShare } from './ephemeral-share.js';
 import { refusedByHeap } from './full-heaps.js';
 import { newTimestamp } from './outbox.js';
+import { afterTransactions, startsLeases } from './prepared-leases.js';
 import type { Turn } from './turn.js';
 import { ephemeralExpiriesFor, leasesAfter } from './expiry.js';
 import { EPHEMERAL_CHECK_MS, presentState, withSweepTime, type LeaderActor } from './leader-state.js';
@@ -57,18 +58,25 @@ export function changeEphemeral(
   asked: Pick<Command, 'operation' | 'lapsed'>,
 ): Answer {
   const known = presentState(own);
-  const { state, leases, bytes = 0, checkAt } = known.ephemeral;
+  const { state, leases, starts, bytes = 0, checkAt } = known.ephemeral;
   const soon = monotonicMs(turn.now.monotonic + EPHEMERAL_CHECK_MS);
-  const entry = entryOf({ requestId, basis: state.applied, stampedAt: newTimestamp(turn), ...asked });
+  const command = { requestId, basis: state.applied, stampedAt: newTimestamp(turn), ...asked };
+  const entry = entryOf(startsLeases(turn, asked.operation) ? { ...command, startsLeases: true } : command);
   const index = logIndex(state.applied + 1);
   const applied = applyEntry(state, index, entry, turn.options.retryWindow, WITH_PACKED_RETRIES);
+  const next = afterTransactions(
+    turn,
+    { leases: leasesAfter(turn, leases, state, applied.state, index, entry, withLease), starts },
+    { entry, index, before: state, after: applied.state, group: undefined },
+  );
   own.state = withSweepTime(turn, {
     ...known,
     ephemeral: {
       state: applied.state,
-      leases: leasesAfter(turn, leases, state, applied.state, index, entry, withLease),
+      leases: next.leases,
       bytes: bytes + addedBy(asked.operation),
       checkAt: checkAt !== undefined && checkAt < soon ? checkAt : soon,
+      ...(next.starts && { starts: next.starts }),
     },
   });
   const { outcome, reason } = applied;

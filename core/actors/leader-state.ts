@@ -11,6 +11,7 @@ import { present } from '../machine/assert.js';
 import { monotonicMs, type MonotonicMs, type Term } from '../machine/units.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
 import { isCrowded, nextSpanAt } from './lease-room.js';
+import type { LeaseStarts } from './prepared-leases.js';
 import type { GroupView, LeaderView, Turn } from './turn.js';
 
 /** An actor of one partition that has a state only while this node leads it. */
@@ -33,6 +34,8 @@ export interface LeaderState {
   readonly behindAt: MonotonicMs | undefined;
   /** No span of paged leases is read before this time (`lease-spans.ts`). @internal */
   readonly spansFrom?: MonotonicMs;
+  /** @internal */
+  readonly starts?: LeaseStarts | undefined;
   readonly ephemeral: Ephemeral;
 }
 
@@ -48,6 +51,8 @@ export interface Unseen {
 export interface Ephemeral {
   readonly state: PartitionState;
   readonly leases: Leases;
+  /** @internal */
+  readonly starts?: LeaseStarts;
   /** The estimated memory of its entries, when they were last measured. */
   readonly bytes?: number;
   /** When the ephemeral state is next measured and its dead entries are removed (`dead-ephemeral.ts`); undefined while nothing changes. */

@@ -137,10 +137,12 @@ export function bytesOfSpan({ id, from, to }: Span): number {
   return SPAN_BYTES + 2 * id.length + from.length + to.length;
 }
 
-/** Records that this leader applies the entry at `index` now. */
+/** Records that this leader applied the entry at `index` at the time `now`. */
 export function withMark(paged: PagedLeases, index: LogIndex, now: MonotonicMs): PagedLeases {
   const { applied, newest } = paged;
   if (newest?.index === index) return paged;
+  if (newest !== undefined && index < newest.index)
+    return withEarlierMark(paged, newest, { index, atMs: now });
   if (newest === undefined || now - newest.sinceMs < MARK_EVERY_MS)
     return { ...paged, newest: { index, atMs: now, sinceMs: newest?.sinceMs ?? now } };
   return {
@@ -148,6 +150,16 @@ export function withMark(paged: PagedLeases, index: LogIndex, now: MonotonicMs):
     applied: afterTick(applied, { nowMs: newest.atMs, committed: newest.index, forgets: false }),
     newest: { index, atMs: now, sinceMs: now },
   };
+}
+
+/** The lease of a transaction is paged when it is settled, but began with its prepare, which may be before other marks. */
+function withEarlierMark(paged: PagedLeases, newest: Mark, mark: Mark): PagedLeases {
+  const { nowMs, marks } = paged.applied ?? { nowMs: mark.atMs, marks: [] };
+  const place = firstWhere(marks, ({ index }) => index >= mark.index);
+  const next = marks[place] ?? newest;
+  if (next.atMs <= mark.atMs) return paged;
+  const replaced = next.index === mark.index ? 1 : 0;
+  return { ...paged, applied: { nowMs, marks: marks.toSpliced(place, replaced, mark) } };
 }
 
 /** A time by which this leader had applied the entry at `index`; undefined if no paged lease began with it or after it. */

@@ -15,6 +15,8 @@ export interface Execution<Asked extends Work = Operation> {
   readonly within?: TransactionId | undefined;
   /** Further keys of an entity (rows) that are written atomically with its record. Only on the write of an entity's record. */
   readonly rows?: readonly RowWrite[];
+  /** Only on a scan that has waited for a transaction: the applied index when it first did. @internal */
+  readonly arrivedAt?: LogIndex;
 }
 
 /** Where the result of an operation goes. */

@@ -29,7 +29,7 @@ export type Upkeep =
   /** Changes nothing. It is proposed because a new checkpoint needs a log entry after the previous checkpoint. */
   | { readonly type: 'Checkpoint' };
 
-type Optional = 'lapsed' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'versionsPerBlock';
+type Optional = 'lapsed' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'startsLeases' | 'versionsPerBlock';
 
 export type Header = Pick<Command, 'requestId' | 'basis' | 'stampedAt'> & {
   readonly [Field in Optional]?: Command[Field] | undefined;
@@ -43,7 +43,9 @@ export type Header = Pick<Command, 'requestId' | 'basis' | 'stampedAt'> & {
 
 /** An operation of an entry, with the header fields that its execution needs. */
 export interface Stamped
-  extends Pick<Header, 'requestId' | 'basis' | 'stampedAt' | 'keepsExpiry'>, Pick<Named, 'take'> {
+  extends
+    Pick<Header, 'requestId' | 'basis' | 'stampedAt' | 'keepsExpiry' | 'startsLeases'>,
+    Pick<Named, 'take'> {
   readonly operation: Operation;
 }
 

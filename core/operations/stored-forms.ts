@@ -70,6 +70,7 @@ export function entryOf(command: StoredCommand): LogEntry {
     tick,
     isUpgraded,
     keepsExpiry,
+    startsLeases: command.startsLeases,
     versionsPerBlock: command.versionsPerBlock,
     storedAs: operation,
     operations: work.type === 'Batch' ? work.operations : [command],

@@ -43,8 +43,8 @@ export function executeNamed(
 ): Change {
   const { index, entry, window, apart } = applying;
   assert(operation !== undefined, () => `entry ${index} executes a write that was put off`);
-  const { basis, stampedAt, keepsExpiry } = entry;
-  const command = { requestId, basis, stampedAt, operation, keepsExpiry, take };
+  const { basis, stampedAt, keepsExpiry, startsLeases } = entry;
+  const command = { requestId, basis, stampedAt, operation, keepsExpiry, startsLeases, take };
   const moment = { index, command, window, apart };
   const erased = rowsToErase(contents, operation);
   if (erased !== undefined) {

@@ -120,6 +120,8 @@ export const CLUSTER_VERSIONS = {
     features: [
       // A migration of a replicated service converts the commands of its timers and open calls.
       'convertedAgendas',
+      // The times to live that a transaction gives count from its prepare.
+      'leasesFromPrepare',
     ],
   },
 } as const;

@@ -14,7 +14,7 @@ import { NOTHING } from '../../machine/refusals.js';
 import { expiriesIn } from '../../partition/expired.js';
 import { assert, present } from '../../machine/assert.js';
 import type { Execution } from '../../messages/execution.js';
-import { intentsIn, isAhead } from '../../partition/transactions/blocking.js';
+import { intentOfLaterPage, intentsIn, isAhead } from '../../partition/transactions/blocking.js';
 import type { Batch, Expiry, Operation, Outcome, ReadOperation, Work } from '../../operations/command.js';
 import { knowsFloor, setFloor } from '../../partition/mvcc/holds.js';
 import { describeOperation, refusalOf } from '../../operations/operation.js';
@@ -318,7 +318,9 @@ function serveAsFollower(
   operation: ReadOperation,
 ): void {
   const { partition } = opened;
-  if (isAhead(partition, operation) || intentsIn(partition, operation).length > 0) {
+  const blocker =
+    intentsIn(partition, operation)[0] ?? intentOfLaterPage(partition, operation, partition.applied);
+  if (isAhead(partition, operation) || blocker !== undefined) {
     const reason = 'only the leader can say whether a prepared transaction is committed';
     return answer(turn, execution, { ...tryAgain(opened, reason), atLeader: true });
   }

@@ -36,6 +36,7 @@ import { encodeCommand } from '../../wire/operations/command.js';
 import { findStoredRetry } from '../../wire/records/retry-blocks.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { newTimestamp } from '../outbox.js';
+import { startsLeases } from '../prepared-leases.js';
 import { send, type Turn } from '../turn.js';
 import { refusedHold } from './hold-limits.js';
 import type { OpenGroup, Waiter } from './state.js';
@@ -132,10 +133,9 @@ export function proposeOperation(
   };
   const command: StoredCommand =
     (addition ?? rows) === undefined ? plain : { ...plain, ...addition, ...(rows && { rows }) };
-  const proposal = propose(
-    opened.raftTurn,
-    payloadOf(turn, opened, tick === undefined ? command : { ...command, tick }, mayExtend(operation)),
-  );
+  const ticked = tick === undefined ? command : { ...command, tick };
+  const timed: Command = startsLeases(turn, operation) ? { ...ticked, startsLeases: true } : ticked;
+  const proposal = propose(opened.raftTurn, payloadOf(turn, opened, timed, mayExtend(operation)));
   if (proposal.type === 'Refused') {
     const { why } = proposal;
     const refused = tryAgain(opened, `the leader cannot take the write now: ${why}`);

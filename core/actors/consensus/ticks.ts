@@ -79,6 +79,9 @@ function pauseOf(
   locks: LeaderView,
 ): number | undefined {
   const { electionTimeoutMs, expirySweepMs } = turn.options;
+  // The leases of prepared transactions are in no table yet, but their time is passing.
+  if (hasPreparedLeases(opened) && expirySweepMs > 0)
+    return lead.hasTicked || lead.isRefused === true ? electionTimeoutMs : 0;
   const firstEnd = Math.min(
     keys.leases.nextEnd ?? NEVER,
     locks.leases.nextEnd ?? NEVER,
@@ -100,7 +103,13 @@ function pauseOf(
   return Math.min(Math.max(Math.floor(wantedMs), electionTimeoutMs), LONGEST_PAUSE * electionTimeoutMs);
 }
 
-function hasUselessMarks({ partition }: OpenGroup, keys?: LeaderView, locks?: LeaderView): boolean {
+function hasPreparedLeases({ partition }: Pick<OpenGroup, 'partition'>): boolean {
+  return partition.transactions.withLeases !== undefined;
+}
+
+function hasUselessMarks(opened: OpenGroup, keys?: LeaderView, locks?: LeaderView): boolean {
+  const { partition, before } = opened;
+  if (hasPreparedLeases(opened) || hasPreparedLeases(before)) return false;
   return (partition.clock?.marks.length ?? 0) > FEW_MARKS && hasNoLeases(keys) && hasNoLeases(locks);
 }
 
@@ -121,7 +130,10 @@ export function tickOf({ now, options }: Turn, opened: OpenGroup, lead: Lead): T
   const forgets = isKnown && hasUselessMarks(opened, keyValues, locks);
   return {
     nowMs: readingOf(lead, now.monotonic, options.maxClockDriftPercent),
-    committed: !lead.hasTicked || newest > lead.marked ? opened.partition.applied : logIndex(0),
+    committed:
+      !lead.hasTicked || newest > lead.marked || hasPreparedLeases(opened)
+        ? opened.partition.applied
+        : logIndex(0),
     forgets,
   };
 }

@@ -11,7 +11,7 @@ import { unreachable } from '../../machine/assert.js';
 import type { Execution } from '../../messages/execution.js';
 import type { ForwardResult } from '../../messages/node-message.js';
 import type { ToKeyValues } from '../../messages/to-key-values.js';
-import { intentsIn, isAhead } from '../../partition/transactions/blocking.js';
+import { intentOfLaterPage, intentsIn, isAhead } from '../../partition/transactions/blocking.js';
 import type { Batch, Operation, Outcome, ReadOperation } from '../../operations/command.js';
 import type { Contents } from '../../partition/contents.js';
 import { refusalOf } from '../../operations/operation.js';
@@ -27,6 +27,7 @@ import { leadingState, presentState, withSweepTime } from '../leader-state.js';
 import { send, type Turn } from '../turn.js';
 import { executeEphemeral } from '../ephemeral.js';
 import { expiriesFor, leasesAfter, proposeWithExpiries } from '../expiry.js';
+import { afterTransactions } from '../prepared-leases.js';
 import { displaceLocks, executeLocking, refusedByLock, releaseAfter } from './locking.js';
 import { refusedByBound } from './prepared-bound.js';
 import { beginTrimming, trimIfDue, trimNow, trimProposed } from './retention.js';
@@ -128,11 +129,12 @@ function executeBatch(turn: Turn, own: KeyValues, execution: Execution<Batch>): 
  * Whether a transaction blocks an operation. If so, the operation has been dealt with: it waits until a prepared transaction is
  * settled, or is refused because of a transaction's lock.
  */
-function isHeldUp(turn: Turn, own: KeyValues, execution: Execution, contents: Contents): boolean {
-  const { operation } = execution;
-  const [on] = intentsIn(contents, operation);
+function isHeldUp(turn: Turn, own: KeyValues, execution: Execution, contents: PartitionState): boolean {
+  const { operation, arrivedAt = contents.applied } = execution;
+  const on = intentsIn(contents, operation)[0] ?? intentOfLaterPage(contents, operation, arrivedAt);
   if (on !== undefined) {
-    wait(turn, own, { execution, on, confirmed: isRead(operation) || isEphemeral(operation) });
+    const waiting = operation.type === 'Scan' ? { ...execution, arrivedAt } : execution;
+    wait(turn, own, { execution: waiting, on, confirmed: isRead(operation) || isEphemeral(operation) });
     return true;
   }
   const refused = refusedByLock(turn, own, execution) ?? refusedByBound(turn, contents, operation);
@@ -283,8 +285,21 @@ function applied(
   if (state === undefined) return;
   // Skip the leases of entries from earlier terms: the new leader's scan for leases finds them (`sweep.ts`).
   const isInherited = index < own.group.raft.termStart;
-  const leases = isInherited ? state.leases : leasesAfter(turn, state.leases, before, after, index, entry);
-  if (leases !== state.leases) own.state = withSweepTime(turn, { ...state, leases });
+  if (!isInherited) {
+    const known = {
+      leases: leasesAfter(turn, state.leases, before, after, index, entry),
+      starts: state.starts,
+    };
+    const { leases, starts } = afterTransactions(turn, known, {
+      entry,
+      index,
+      before,
+      after,
+      group: own.group,
+    });
+    if (leases !== state.leases) own.state = withSweepTime(turn, { ...state, leases });
+    if (starts !== state.starts) own.state = { ...presentState(own), starts };
+  }
   const operation = soleOperationOf(entry);
   if (
     operation?.type === 'CedeRange' &&

@@ -8,13 +8,14 @@
 
 import { compareTimestamps } from '../../clock/hybrid-clock.js';
 import { mapGet } from '../../collections/ordered-map.js';
+import type { LogIndex } from '../../machine/units.js';
 import type { Operation } from '../../operations/command.js';
 import type { ScanOperation, KeyRead } from '../../operations/key-value-command.js';
 import type { Contents } from '../contents.js';
 import { NEVER_WRITTEN } from '../key-entry.js';
 import { forEachWithin } from '../key-range.js';
 import type { VersionsOf } from '../mvcc/archived-revisions.js';
-import { intentOn, mayShowAt } from './write-intents.js';
+import { intentOn, mayShowAt, preparedIn } from './write-intents.js';
 import { visibleVersion, walkPage, type VisitKey } from '../scan.js';
 import type { TransactionId } from '../../operations/transaction-command.js';
 import { isKeyWrite, isKeyRead } from '../../operations/operation-table.js';
@@ -60,6 +61,27 @@ function beforePage(contents: Contents, operation: ScanOperation): readonly Tran
     return true;
   });
   return [...found];
+}
+
+/**
+ * A transaction for which the first page of a listing must wait, although it writes no key of that page. The later pages are read at
+ * the first page's time, and only the settling moves the partition's time past the commit time.
+ *
+ * @param arrivedAt a log index that was applied after the listing arrived. Transactions that were prepared later cannot have been
+ *   acknowledged before the listing began, and must not keep it waiting for ever.
+ */
+export function intentOfLaterPage(
+  contents: Contents,
+  operation: Operation,
+  arrivedAt: LogIndex,
+): TransactionId | undefined {
+  if (operation.type !== 'Scan' || operation.at !== undefined || operation.mode === 'stale') return undefined;
+  let found: TransactionId | undefined;
+  forEachWithin(contents.transactions.intents, operation, (_key, transaction) => {
+    if ((preparedIn(contents, transaction)?.index ?? Infinity) <= arrivedAt) found = transaction;
+    return found === undefined;
+  });
+  return found;
 }
 
 /**

@@ -17,7 +17,7 @@ import { archiveVersions, closeArchive, openArchive, type NewVersion } from '../
 import { isLive } from '../mvcc/key-history.js';
 
 export interface Publication {
-  /** The index and the command of the log entry that applies the writes. Their times to live count from this entry. */
+  /** The times to live of the writes count from this log index, and from the timestamp of this command. */
   readonly index: LogIndex;
   readonly command: Stamped;
   /** The time of all versions. */

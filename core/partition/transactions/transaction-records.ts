@@ -171,8 +171,16 @@ export function forgetRecords(transactions: Transactions, from: LogIndex, to: Lo
     alsoClosedAt = radixDelete(alsoClosedAt, index);
   }
   if (closed === transactions.closed && alsoClosedAt === transactions.alsoClosedAt) return transactions;
-  const { prepared, intents, open } = transactions;
-  return unlessEmpty({ prepared, intents, open, closed, closedAt, ...(alsoClosedAt && { alsoClosedAt }) });
+  const { prepared, intents, open, withLeases } = transactions;
+  return unlessEmpty({
+    prepared,
+    intents,
+    open,
+    closed,
+    closedAt,
+    ...(alsoClosedAt && { alsoClosedAt }),
+    ...(withLeases !== undefined && { withLeases }),
+  });
 }
 
 /** Without any transaction, returns `NO_TRANSACTIONS`, so that equal states are also the same object. */

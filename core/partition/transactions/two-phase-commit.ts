@@ -23,9 +23,11 @@ import {
 import { isLive } from '../mvcc/key-history.js';
 import { checkObservations, foreignIntent, type Conflict } from './observations.js';
 import {
+  givesLeases,
   preparedIn,
   withoutPrepared,
   withPrepared,
+  type PreparedTransaction,
   type TransactionRecord,
   type Transactions,
 } from './write-intents.js';
@@ -136,12 +138,11 @@ function prepare(contents: Contents, moment: Moment, operation: PrepareOperation
   }
   if (writes.length > 0) {
     const { origin } = operation;
-    const prepared = { anchor, preparedAt: at, index, writes };
-    transactions = withPrepared(
-      transactions,
-      transaction,
-      origin === undefined ? prepared : { ...prepared, origin },
-    );
+    let prepared: PreparedTransaction = { anchor, preparedAt: at, index, writes };
+    if (origin !== undefined) prepared = { ...prepared, origin };
+    if (command.startsLeases && givesLeases(writes))
+      prepared = { ...prepared, leasesFrom: command.stampedAt };
+    transactions = withPrepared(transactions, transaction, prepared);
   }
   return { contents: withChanges(contents, contents.keys, transactions, at), outcome };
 }
@@ -245,13 +246,20 @@ function settle(contents: Contents, { index, command, apart }: Moment, operation
   if (decision.type === 'Abort') return { contents: { ...contents, transactions }, outcome };
 
   const { at } = decision;
-  const { preparedAt: unchangedSince, writes } = prepared;
+  const { preparedAt: unchangedSince, writes, leasesFrom } = prepared;
   assert(
     compareTimestamps(at, unchangedSince) >= 0,
     () =>
       `${transaction} was committed at ${at.wall} ms, before it was prepared, at ${unchangedSince.wall} ms`,
   );
-  const publication = { index, command, at, unchangedSince, apart, promised: vote?.revisions };
+  const publication = {
+    index: leasesFrom === undefined ? index : prepared.index,
+    command: leasesFrom === undefined ? command : { ...command, stampedAt: leasesFrom },
+    at,
+    unchangedSince,
+    apart,
+    promised: vote?.revisions,
+  };
   const { contents: published, pages } = publish(contents, writes, publication);
   const { lastModified } = contents;
   const latest = compareTimestamps(at, lastModified) > 0 ? at : lastModified;

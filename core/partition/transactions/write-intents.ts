@@ -33,6 +33,8 @@ export interface Transactions {
    * may have been closed again at a later index. Absent for none.
    */
   readonly alsoClosedAt?: RadixArray<readonly TransactionId[]>;
+  /** The number of prepared transactions with `leasesFrom`. Absent for none. @internal */
+  readonly withLeases?: number;
 }
 
 /** Used by every partition that has no transaction, so that this can be checked by identity. */
@@ -48,8 +50,12 @@ export const NO_TRANSACTIONS: Transactions = {
 export function changedTransactions(before: Transactions, changes: Partial<Transactions>): Transactions {
   const { prepared = before.prepared, intents = before.intents, open = before.open } = changes;
   const { closed = before.closed, closedAt = before.closedAt, alsoClosedAt = before.alsoClosedAt } = changes;
-  if (alsoClosedAt === undefined) return { prepared, intents, open, closed, closedAt };
-  return { prepared, intents, open, closed, closedAt, alsoClosedAt };
+  const { withLeases = before.withLeases ?? 0 } = changes;
+  const changed =
+    alsoClosedAt === undefined
+      ? { prepared, intents, open, closed, closedAt }
+      : { prepared, intents, open, closed, closedAt, alsoClosedAt };
+  return withLeases === 0 ? changed : { ...changed, withLeases };
 }
 
 /** The part of a prepared transaction that concerns this partition; the transaction may still be committed. */
@@ -64,6 +70,15 @@ export interface PreparedTransaction {
   readonly writes: readonly StagedWrite[];
   /** The label of the transaction, for the watch events of its writes. */
   readonly origin?: string;
+  /**
+   * The timestamp of the entry that prepared it, if the times to live of its writes count from that entry. Absent without such writes,
+   * and before cluster version 8.
+   */
+  readonly leasesFrom?: Timestamp;
+}
+
+export function givesLeases(writes: readonly StagedWrite[]): boolean {
+  return writes.some((write) => write.type !== 'Delete' && write.expiresMs !== undefined);
 }
 
 /**
@@ -118,18 +133,20 @@ export function withPrepared(
   let { intents } = transactions;
   for (const { key } of prepared.writes) intents = mapSet(intents, key, transaction);
   const all = mapSet(transactions.prepared, transaction, prepared);
-  return changedTransactions(transactions, { prepared: all, intents });
+  const withLeases = (transactions.withLeases ?? 0) + (prepared.leasesFrom === undefined ? 0 : 1);
+  return changedTransactions(transactions, { prepared: all, intents, withLeases });
 }
 
 export function withoutPrepared(
   transactions: Transactions,
   transaction: TransactionId,
-  { writes }: PreparedTransaction,
+  { writes, leasesFrom }: PreparedTransaction,
 ): Transactions {
   let { intents } = transactions;
   for (const { key } of writes) intents = mapDelete(intents, key);
   const prepared = mapDelete(transactions.prepared, transaction);
-  return changedTransactions(transactions, { prepared, intents });
+  const withLeases = (transactions.withLeases ?? 0) - (leasesFrom === undefined ? 0 : 1);
+  return changedTransactions(transactions, { prepared, intents, withLeases });
 }
 
 /** Whether a read at `at` (undefined: now) may have to see the transaction's writes, because its commit time may be `at` or earlier. */

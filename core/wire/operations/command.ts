@@ -162,6 +162,8 @@ export const COMMAND = hotMessage<CommandFields>(
     skipsDead: writtenAs(96, optional(bool(91))),
     /** From this command on, the partition archives versions in blocks of this size. From cluster version 3 on. */
     versionsPerBlock: optional(unsigned(97, atMost(BLOCK_SLOTS))),
+    /** The times to live of the transactions that this command prepares count from it. From cluster version 8 on. */
+    startsLeases: optional(bool(110)),
   },
   (reader, { operation, take, trim, reclaim, rows }) => {
     if (rows !== undefined && operation.type !== 'Set') refuse(reader, 'rows', operation);

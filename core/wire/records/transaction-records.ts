@@ -35,6 +35,7 @@ export const PREPARED_TRANSACTION = message<OfTransaction<PreparedTransaction>>(
       index: unsigned(4, positive), // The entry that prepared it.
       writes: repeated(5, KEPT_WRITE), // One or more, each for a different key.
       origin: optional(text(6)), // The label of the transaction.
+      leasesFrom: optional(timestamp(7)), // When the times to live of its writes began. From cluster version 8 on.
     }),
   },
   (reader, { record }) => {

@@ -22,7 +22,7 @@ import { rangesOf, type PartitionMap } from '../../../core/placement/partition-m
 import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import { routeKey } from '../../../core/placement/routing.js';
 import type { Reference } from '../check/reference.js';
-import type { KeyFact } from '../check/reference/keys.js';
+import { isArmedBy, type KeyFact } from '../check/reference/keys.js';
 import { sameBytes, stateAt } from '../check/reference/timeline.js';
 import { PropertyBroken } from '../../world/world.js';
 import { historiesOf, lastWithin, type History, type KeyMoment } from './key-histories.js';
@@ -316,7 +316,7 @@ function expiriesOf(
   { revision }: KeyFact,
 ): readonly Timestamp[] {
   const all = history.filter(({ state }) => state.revision === revision);
-  const armed = all.filter(({ index, state }, i) => i === 0 || state.armedAt === index);
+  const armed = all.filter(({ index, state }, i) => i === 0 || isArmedBy(state, index));
   const mayBeEarly = ({ index, state, reference }: KeyMoment): boolean =>
     state.expires.wall - state.expiresMs <= at.wall ||
     (reference.effects[index]?.parts ?? [reference.effects[index]]).some(

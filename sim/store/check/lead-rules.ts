@@ -9,6 +9,7 @@ import type { GroupState } from '../../../core/node/state.js';
 import type { KeyEntry } from '../../../core/operations/entries.js';
 import type { LockEntry } from '../../../core/partition/lock-entry.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
+import { forEachPrepared, intentOn, preparedIn } from '../../../core/partition/transactions/write-intents.js';
 import { broken } from './raft/broken.js';
 import type { Raft } from './raft/group-history.js';
 
@@ -41,9 +42,16 @@ export function createLeadRules(trustsClocks: boolean, nowUs: () => number): Lea
     if (known === state) return;
     const placeOf = (space: string, name: string, armedAt: number): string =>
       `${raft.self}/${raft.group}/${raft.term}/${space}/${armedAt}/${name}`;
+    const noteStart = (space: string, name: string, armedAt: number): void => {
+      const place = placeOf(space, name, armedAt);
+      if (!armedAtUs.has(place)) armedAtUs.set(place, nowUs());
+    };
+    forEachPrepared(state, (_, { index, writes, leasesFrom }) => {
+      for (const { key } of leasesFrom === undefined ? [] : writes) noteStart('key', key, index);
+    });
     const look = (space: string, name: string, now: Armed, old: Armed | undefined, isOver: boolean): void => {
       if (now.armedAt !== 0 && now.armedAt !== old?.armedAt) {
-        armedAtUs.set(placeOf(space, name, now.armedAt), nowUs());
+        noteStart(space, name, now.armedAt);
       }
       if (!isOver || old === undefined || old.armedAt === 0 || !trustsClocks) return;
       const livedUs = nowUs() - (armedAtUs.get(placeOf(space, name, old.armedAt)) ?? 0);
@@ -62,7 +70,13 @@ export function createLeadRules(trustsClocks: boolean, nowUs: () => number): Lea
     if (known !== undefined) checkRemoved(raft, known, state);
     mapForEach(state.keys, (name, key) => {
       const old = known && mapGet(known.keys, name);
-      look('key', name, key, old, key.lapsedAt.node !== 0 && key.revision === old?.revision);
+      look(
+        'key',
+        name,
+        key,
+        old && known && shorterOf(known, name, old),
+        key.lapsedAt.node !== 0 && key.revision === old?.revision,
+      );
     });
   };
   return {
@@ -72,6 +86,16 @@ export function createLeadRules(trustsClocks: boolean, nowUs: () => number): Lea
       checkState(raft, before?.locks, locks);
     },
   };
+}
+
+/** The key's lease, or that of a prepared extension. One turn may settle the extension and end the key. */
+function shorterOf(state: PartitionState, name: string, lease: Armed): Armed {
+  const transaction = intentOn(state, name);
+  const prepared = transaction && preparedIn(state, transaction);
+  const write = prepared?.writes.find(({ key }) => key === name);
+  return prepared !== undefined && write?.type === 'Extend'
+    ? { armedAt: lease.armedAt, expiresMs: Math.min(lease.expiresMs, write.expiresMs ?? Infinity) }
+    : lease;
 }
 
 /** If a removed key or lock is created again, its revision or token must continue above the old one. */

@@ -11,7 +11,7 @@ import type { WatchCursor } from '../../../core/watches/cursor.js';
 import { WatchCode, type WatchFrame, type WatchScope } from '../../../core/watches/frames.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { Reference } from './reference.js';
-import type { KeyFact } from './reference/keys.js';
+import { isArmedBy, type KeyFact } from './reference/keys.js';
 import { sameBytes } from './reference/timeline.js';
 
 /** Everything that one watcher received, over all its connections. */
@@ -253,7 +253,7 @@ function committedIn({ group: partition, keys, moves, cluster }: Reference): rea
           kind: fact.deleted ? 'deleted' : 'set',
           wasExtended,
         });
-      else if (fact.armedAt === index) {
+      else if (isArmedBy(fact, index)) {
         wasExtended = true;
         committed.push({ mayBeErased: cluster.erased.has(key), ...place, kind: 'extended', wasExtended });
       }

@@ -39,6 +39,8 @@ export interface KeyFact {
   readonly lapsedAt: Timestamp;
   readonly expiresMs: number;
   readonly armedAt: number;
+  /** The index at which a transaction last gave the key a time to live in this partition. That may count from an earlier entry. */
+  readonly givenAt?: number | undefined;
   readonly before: Superseded | undefined;
   /** The earlier versions that a replica keeps in full, newest first. */
   readonly kept: readonly KeyFact[];
@@ -148,15 +150,36 @@ function setKey(
   return told(KeyValueCode.set, fact.revision, fact.lastModified, fact.expires);
 }
 
+/** The entry from which a time to live counts. */
+export type LeaseStart = Pick<Moment, 'index' | 'stampedAt'>;
+
+/** Whether the entry at this index has given the key its time to live. */
+export function isArmedBy({ armedAt, givenAt }: KeyFact, index: number): boolean {
+  return armedAt === index || givenAt === index;
+}
+
 /** Applies a write of a transaction at its commit timestamp, and returns the key. */
-export function publishKey(keys: Keys, moment: Moment, write: StagedWrite, at: Timestamp): string {
+export function publishKey(
+  keys: Keys,
+  moment: Moment,
+  write: StagedWrite,
+  at: Timestamp,
+  leasesFrom: LeaseStart = moment,
+): string {
   const { key } = write;
-  const { index, stampedAt } = moment;
+  const { index } = moment;
   const now = latest(keys, key);
-  const life = (expiresMs: number | undefined): Pick<KeyFact, 'expires' | 'expiresMs' | 'armedAt'> =>
+  const life = (
+    expiresMs: number | undefined,
+  ): Pick<KeyFact, 'expires' | 'expiresMs' | 'armedAt' | 'givenAt'> =>
     expiresMs === undefined
       ? { expires: ZERO_TIMESTAMP, expiresMs: 0, armedAt: 0 }
-      : { expires: later(stampedAt, expiresMs), expiresMs, armedAt: index };
+      : {
+          expires: later(leasesFrom.stampedAt, expiresMs),
+          expiresMs,
+          armedAt: leasesFrom.index,
+          givenAt: index,
+        };
   if (write.type === 'Extend') {
     if (now !== undefined) put(keys, key, index, { ...now, ...life(write.expiresMs) });
     return key;

@@ -111,7 +111,7 @@ function activate(
         `${what}: the key ${key} has ${last.expiresMs} ms to live, but had at most ${mostMs} ms left`,
       );
     if (last !== undefined) receiving.carried.push({ key, source: source.group, had: fact, has: life });
-    put(arrived, key, index, { ...fact, ...life, wasMoved: true });
+    put(arrived, key, index, { ...fact, ...life, givenAt: undefined, wasMoved: true });
   }
   for (const { trim, floor } of receiving.trims) trimKeys(arrived, { ...course, floor }, trim);
   for (const key of arrived.keys()) {

@@ -157,7 +157,7 @@ const PUT_OFF: Outcome = refusal(KeyValueCode.mustRetry);
  */
 function executeJoined(
   reference: Reference,
-  { basis, stampedAt, requestId: ofAll }: LogEntry,
+  { basis, stampedAt, startsLeases, requestId: ofAll }: LogEntry,
   joined: readonly Named[],
   window: number,
 ): readonly Part[] {
@@ -167,7 +167,7 @@ function executeJoined(
   for (const { requestId, operation } of joined) {
     let effect: Effect = { ...NO_EFFECT, outcome: PUT_OFF };
     if (operation !== undefined) {
-      const command = { requestId: requestId ?? ofAll, basis, stampedAt, operation };
+      const command = { requestId: requestId ?? ofAll, basis, stampedAt, startsLeases, operation };
       const earlier = requestId === undefined ? undefined : repetitionOf(reference, command, window, parts);
       const keys = keysOf(reference, operation, index);
       if (earlier !== undefined) effect = earlier;
@@ -248,7 +248,11 @@ function effectOf(
   const { index } = moment;
   const { requestId, operation } = command;
   const touched: Place[] = [];
-  const { outcome, wrote, settled } = write(reference, { ...moment, window }, command);
+  const { outcome, wrote, settled } = write(
+    reference,
+    { ...moment, window, startsLeases: command.startsLeases },
+    command,
+  );
   for (const name of wrote) touched.push({ space: 'key', name });
   if (operation.type === 'ChangeMap')
     for (const { key } of operation.records) touched.push({ space: 'map', name: key });
@@ -364,7 +368,7 @@ interface Written extends Pick<Effect, 'outcome' | 'settled'> {
 
 function write(
   reference: Reference,
-  moment: Moment & { readonly window: number },
+  moment: Omit<Course, 'comeTo'>,
   { operation, requestId, take, basis }: Stamped,
 ): Written {
   const course = (): Course => ({ ...moment, comeTo: (at) => comeTo(reference, at) });
@@ -471,6 +475,11 @@ export function armedBy(
   const imported =
     space === 'key' ? receiving.imports.get(name)?.find(({ index }) => index === armedAt) : undefined;
   if (imported !== undefined) return imported.expiresMs > 0 ? imported.expiresMs : undefined;
+  const settled =
+    space === 'key'
+      ? keys.get(name)?.find(({ index, state }) => state.givenAt === index && state.armedAt === armedAt)
+      : undefined;
+  if (settled !== undefined) return settled.state.expiresMs;
   const fact = stateAt<{ readonly armedAt: number; readonly expiresMs: number } | null>(
     space === 'key' ? keys : space === 'lock' ? locks : pasts.holds,
     name,

@@ -19,7 +19,7 @@ import {
 } from '../../../../core/operations/transaction-command.js';
 import type { PartitionState } from '../../../../core/partition/partition.js';
 import { floorsAt, untilOfKey, untilOfRange, type Floors } from './floors.js';
-import { isThere, publishKey, unlessRemoved, type Keys, type Moment } from './keys.js';
+import { isThere, publishKey, unlessRemoved, type Keys, type LeaseStart, type Moment } from './keys.js';
 import { canValidate, isWritable, ownsAt, type Owner } from './ownership.js';
 import { latest, put, stateAt, type Timeline } from './timeline.js';
 import type { Window } from './window.js';
@@ -31,6 +31,8 @@ export interface PreparedFact {
   readonly writes: readonly StagedWrite[];
   /** For the anchor of a one-round commit: the floors at the prepare, from which new keys get their revisions. */
   readonly floors?: Floors;
+  /** Absent if the times to live of the writes count from the settling. */
+  readonly leasesFrom?: LeaseStart;
 }
 
 export interface RecordFact {
@@ -77,6 +79,7 @@ export interface Done {
  */
 export interface Course extends Moment {
   readonly window: number;
+  readonly startsLeases?: true | undefined;
   /** Advances the partition's clock to this timestamp. */
   readonly comeTo: (at: Timestamp) => void;
 }
@@ -134,7 +137,13 @@ export function writeTransaction(facts: HasFacts, course: Course, operation: Tra
       }
       if (writes.length > 0) {
         const promises = operation.oneRound === true && anchor === operation.group;
-        put(prepared, transaction, index, { at, anchor, writes, ...(promises && { floors: course.floors }) });
+        put(prepared, transaction, index, {
+          at,
+          anchor,
+          writes,
+          ...(promises && { floors: course.floors }),
+          ...(course.startsLeases && { leasesFrom: { index, stampedAt: course.stampedAt } }),
+        });
         for (const { key } of writes) put(facts.transactions.intents, key, index, transaction);
       }
       return told('prepared', { at });
@@ -201,7 +210,9 @@ export function writeTransaction(facts: HasFacts, course: Course, operation: Tra
       for (const { key } of part.writes) put(facts.transactions.intents, key, index, null);
       if (decision.type === 'Abort') return { ...told('done'), settled: part };
       const moment = { ...course, floors: part.floors ?? course.floors };
-      const wrote = part.writes.map((write) => publishKey(facts.keys, moment, write, decision.at));
+      const wrote = part.writes.map((write) =>
+        publishKey(facts.keys, moment, write, decision.at, part.leasesFrom),
+      );
       course.comeTo(decision.at);
       return { ...told('done'), wrote, settled: part };
     }
