@@ -14,13 +14,15 @@ import type { ToolContext } from '../system/run-listener.js';
 import type { RunHooks } from '../system/system.js';
 import type { Clients } from '../workload/clients.js';
 import { writtenRecords } from '../world/disk.js';
-import { failureBy } from '../world/world.js';
+import { failureBy, PropertyBroken } from '../world/world.js';
 import type { BackupOperator } from './backups/operator.js';
 import { checkBlocks } from './check/block-rules.js';
 import type { Reference } from './check/reference.js';
 import { checkStamps, type Stamps } from './check/stamps.js';
 import { checkNothingLeft } from './check/value-rules.js';
 import { checkWatches } from './check/watch-rules.js';
+import { checkClientHistory } from './client-history/check.js';
+import type { ClientOperation } from './client-history/history.js';
 import { keepsToDrift, wallSpreadOf } from './leases.js';
 import { keyHistory, serviceHistory, type WorkInput, type WorkOutput } from './load.js';
 import { hasManualTransaction } from './manual.js';
@@ -41,6 +43,7 @@ export type NodeHooks = RunHooks<NodeState, NodeMessage, NodeRequest, NodeAnswer
 interface Finished {
   readonly history: Clients<WorkInput, WorkOutput>['history'];
   readonly attempts: TransactionLoad['attempts'];
+  readonly observed: readonly ClientOperation[];
   /** The nodes, with the pages of their keys read back from the disk. */
   readonly whole: NodeWorld['nodes'];
   readonly references: readonly Reference[];
@@ -53,7 +56,7 @@ interface Finished {
 export function judgeRun(
   scenario: KeyValueScenario,
   context: ToolContext,
-  { history, attempts, whole, references, stamps, ranges, backups, watchers }: Finished,
+  { history, attempts, observed, whole, references, stamps, ranges, backups, watchers }: Finished,
 ): ReturnType<NodeHooks['judge']> {
   const clocks = { keepToDrift: keepsToDrift(scenario), mayDifferMs: wallSpreadOf(scenario) };
   // If the faults destroyed too many disks, the remaining replicas may lack committed data.
@@ -69,6 +72,7 @@ export function judgeRun(
       context.nowUs(),
     ) ??
     failureBy(() => checkTransactions(attempts, final, context.nowUs(), context.listener), context.nowUs()) ??
+    failureBy(() => checkObserved(scenario, observed), context.nowUs()) ??
     failureBy(() => backups?.check(), context.nowUs());
   if (failure !== undefined) return { verdict: 'invalid', failure };
   const complete = keyHistory(history).filter(({ key }) => !hasManualTransaction(scenario, key));
@@ -93,6 +97,14 @@ export function judgeRun(
       checked,
     ),
   };
+}
+
+function checkObserved(scenario: KeyValueScenario, observed: readonly ClientOperation[]): void {
+  const [violation] = checkClientHistory(observed, {
+    keepsToDrift: keepsToDrift(scenario),
+    countsFromPrepare: scenario.settings.upgrade === undefined,
+  });
+  if (violation !== undefined) throw new PropertyBroken(violation.property, violation.detail);
 }
 
 /**

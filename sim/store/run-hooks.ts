@@ -31,7 +31,7 @@ import { finalizingUpgrade } from './pending-upgrade.js';
 import { createRangeHooks } from './ranges/run-hooks.js';
 import { describeReplicas, hashFinal, isSettled, type NodeWorld } from './replicas.js';
 import type { KeyValueScenario } from './settings.js';
-import { startSideClients } from './side-clients/side-clients.js';
+import { startSideClients, type SideClients } from './side-clients/side-clients.js';
 import { createThreadHooks } from './threads/run-hooks.js';
 import { clientEnvironmentOf } from './transactions/client-environment.js';
 import { leftBehind } from './transactions/left.js';
@@ -60,6 +60,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
   let world: NodeWorld | undefined;
   let clients: Clients<WorkInput, WorkOutput> | undefined;
   let ownWork: TransactionLoad | undefined;
+  let side: SideClients = { history: [], unfinished: 0 };
   const nodes = (): NodeWorld['nodes'] => (world === undefined ? [] : nodesInUse(world));
   const { minFreeDiskBytes } = nodeOptionsOf(scenario, nodeId(1));
   const space = createSpaceRules(minFreeDiskBytes, threads?.taken);
@@ -158,9 +159,9 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
         );
       if (settings.bitFlips !== undefined) startBitFlips(opened, scenario, settings.bitFlips);
       ranges.start(opened);
-      startSideClients(opened, scenario, context);
+      side = startSideClients(opened, scenario, context);
     },
-    unfinished: () => (clients?.unfinished ?? 0) + (backups?.unfinished() ?? 0),
+    unfinished: () => (clients?.unfinished ?? 0) + (backups?.unfinished() ?? 0) + side.unfinished,
     settled: (healed) => threads?.unsettled(healed) === undefined && isLevel(healed),
     describe: (healed) => {
       const why = watch === undefined ? undefined : ranges.unsettled(nodes(), healed);
@@ -172,6 +173,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
       judgeRun(scenario, context, {
         history: clients?.history ?? [],
         attempts: ownWork?.attempts ?? [],
+        observed: side.history,
         whole: pages.wholeNodes(nodes()),
         references,
         stamps,
@@ -188,6 +190,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
         ...(keyHistory(history).length > 0 && { 'linearizability and watches': true }),
         ...(serviceHistory(history).length > 0 && { services: true }),
         ...((ownWork?.attempts.length ?? 0) > 0 && { transactions: true }),
+        ...(side.history.some(({ outcome }) => outcome === 'committed') && { 'what clients saw': true }),
         ...(backups !== undefined && { backups: true }),
       };
     },

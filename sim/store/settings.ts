@@ -116,6 +116,7 @@ export const SIDE_CLIENT_NAMES = [
   'history holds',
   'inquiries',
   'diaries',
+  'observers',
 ] as const;
 export type SideClientName = (typeof SIDE_CLIENT_NAMES)[number];
 

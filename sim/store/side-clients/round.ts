@@ -5,13 +5,18 @@ import type { NodeState } from '../../../core/node/state.js';
 import type { ClientAnswer, Operation } from '../../../core/operations/command.js';
 import { isUnknownOutcome } from '../../../core/operations/unknown-outcome.js';
 import { ScriptCode } from '../../../core/script/effects.js';
-import type { RunAnswer } from '../../../core/transactions/calls.js';
+import type { RunAnswer, SessionAnswer, TransactionCall } from '../../../core/transactions/calls.js';
 import { PropertyBroken } from '../../world/world.js';
+import type { ClientOperation } from '../client-history/history.js';
 import type { KeyValueSettings } from '../settings.js';
 import { toBytes } from '../text.js';
 
-/** Each request goes to a random node. Its answer is undefined if it does not come in time. */
-export type Round<Result = void> = Generator<NodeRequest, Result, NodeAnswer | undefined>;
+/** Each request goes to a random node. Its answer is undefined if it does not come in time. A pause lasts at least a microsecond. */
+export type Round<Result = void> = Generator<
+  NodeRequest | { readonly pauseMs: number },
+  Result,
+  NodeAnswer | undefined
+>;
 
 export interface RoundContext {
   readonly settings: KeyValueSettings;
@@ -24,6 +29,10 @@ export interface RoundContext {
   /** The states of the nodes that are up. */
   readonly states: () => readonly NodeState[];
   readonly reach: (feature: string) => void;
+  /** The true time. */
+  readonly nowMs: () => number;
+  /** What the side clients of the run have recorded. */
+  readonly history: ClientOperation[];
 }
 
 export interface SideClient {
@@ -33,6 +42,8 @@ export interface SideClient {
   readonly pauses: number;
   /** A worker begins no round after this number of requests, so that a long run does not become slow. */
   readonly requests: number;
+  /** The rounds of each worker after the faults have ended. The run waits for them. Absent for none. */
+  readonly calmRounds?: number;
   /** Whether all workers begin their rounds at the same moment and ask the same node, which then joins their writes. */
   readonly isInBursts?: true;
   /** Whether it writes many keys. */
@@ -49,6 +60,13 @@ export function* perform(operation: Operation, isInternal?: true): Round<ClientA
 
 /** The answer of a script that has committed; undefined if it has not, or if that is not known. */
 export function* runScript(text: string): Round<RunAnswer | undefined> {
+  const answer = yield* askScript(text);
+  if (answer === undefined) return undefined;
+  const hasCommitted = answer.code < ScriptCode.errored || answer.code === ScriptCode.doesNotExist;
+  return hasCommitted && !isUnknownOutcome(answer) ? answer : undefined;
+}
+
+export function* askScript(text: string): Round<RunAnswer | undefined> {
   const answer = yield {
     transaction: { type: 'RunScript', script: toBytes(text), parameters: [], priority: 'normal' },
   };
@@ -56,8 +74,13 @@ export function* runScript(text: string): Round<RunAnswer | undefined> {
   if (!('family' in answer) || answer.family !== 'script')
     throw nonsense('a script is answered as if it were none');
   if (answer.code === ScriptCode.invalidInput) throw nonsense(`a script is refused: ${answer.reason}`);
-  const hasCommitted = answer.code < ScriptCode.errored || answer.code === ScriptCode.doesNotExist;
-  return hasCommitted && !isUnknownOutcome(answer) ? answer : undefined;
+  return answer;
+}
+
+export function* callSession(transaction: TransactionCall): Round<SessionAnswer | undefined> {
+  const answer = yield { transaction };
+  if (answer === undefined || ('family' in answer && answer.family === 'session')) return answer;
+  throw nonsense(`${transaction.type} is answered as if it were of no session`);
 }
 
 export function nonsense(detail: string): PropertyBroken {

@@ -12,6 +12,8 @@ import {
   type SideClientName,
 } from '../settings.js';
 import { BULK_KEYS, BULK_SPACE, bulkKey } from './buckets.js';
+import { DIVIDED_BUCKET } from './observers.js';
+import type { Bucket } from './recorded-calls.js';
 import { SIDE_CLIENTS } from './side-clients.js';
 
 /** A scenario has each side client with a chance of 1 in this number. */
@@ -28,7 +30,12 @@ export function withSideClients(scenario: KeyValueScenario): KeyValueScenario {
   const isChosen = (name: SideClientName): boolean =>
     (name !== 'diaries' || mayHaveDiaries) &&
     drawBelow(streamOf(seed, 'size', `side client ${name}`), oneIn, 0) === 0;
-  return addSideClients(scenario, SIDE_CLIENT_NAMES.filter(isChosen));
+  // Only observers can tell whether a read lacks a commit of several partitions.
+  const isNeeded = (name: SideClientName): boolean => name === 'observers' && settings.partitions > 1;
+  return addSideClients(
+    scenario,
+    SIDE_CLIENT_NAMES.filter((name) => isNeeded(name) || isChosen(name)),
+  );
 }
 
 export function addSideClients(
@@ -37,6 +44,8 @@ export function addSideClients(
 ): KeyValueScenario {
   const { seed, settings, calm } = scenario;
   const { node, ranges } = settings;
+  const { sideClients: known = [] } = settings;
+  const added = sideClients.filter((name) => !known.includes(name));
   if (sideClients.length === 0) return scenario;
   const roomy = sideClients.some((name) => SIDE_CLIENTS[name].isBulky) && {
     ...roomFor(node),
@@ -50,10 +59,10 @@ export function addSideClients(
     ...scenario,
     settings: {
       ...settings,
-      sideClients,
+      sideClients: [...known, ...added],
       node: { ...node, ...roomy, ...joining },
       ...(joining && { partitions: Math.max(settings.partitions, 2) }),
-      ...(ranges && sideClients.includes('buckets') && { ranges: withSplitBucket(scenario, ranges) }),
+      ...(ranges && { ranges: added.reduce((all, name) => withSplitBucket(scenario, all, name), ranges) }),
     },
     calm: { ...calm, limitMs: calm.limitMs + REAPING_MS },
   };
@@ -103,14 +112,29 @@ function roomFor(node: NodeSettings): Partial<NodeSettings> {
   };
 }
 
-function withSplitBucket({ seed, calm }: KeyValueScenario, ranges: RangeSettings): RangeSettings {
-  const stream = streamOf(seed, 'fault', 'splits of the bulky bucket');
-  const keySpace = BULK_SPACE;
+/** The buckets that an operator divides into ranges, in scenarios that have one. */
+const DIVIDED: Readonly<Partial<Record<SideClientName, Bucket>>> = {
+  buckets: { name: BULK_SPACE, keys: Array.from({ length: BULK_KEYS }, (_, number) => bulkKey(number)) },
+  observers: DIVIDED_BUCKET,
+};
+
+function withSplitBucket(
+  { seed, calm }: KeyValueScenario,
+  ranges: RangeSettings,
+  client: SideClientName,
+): RangeSettings {
+  if (DIVIDED[client] === undefined) return ranges;
+  const { name: keySpace, keys } = DIVIDED[client];
+  const stream = streamOf(
+    seed,
+    'fault',
+    `splits of the ${client === 'buckets' ? 'bulky' : 'observed'} bucket`,
+  );
   const splits = [1, 2].map((nth): OperatorCommand => ({
     type: 'SplitRange',
     atMs: drawBetween(stream, calm.atMs >>> 2, calm.atMs - 1, nth, 1),
     keySpace,
-    splitKey: bulkKey(drawBetween(stream, 1, BULK_KEYS - 1, nth, 2)),
+    splitKey: keys[drawBetween(stream, 1, keys.length - 1, nth, 2)] as string,
   }));
   const commands: OperatorCommand[] = [
     ...ranges.commands,

@@ -6,16 +6,11 @@
 import { revision } from '../../../core/machine/units.js';
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import type { LockNeed } from '../../../core/operations/transaction-command.js';
-import {
-  SessionCode,
-  type SessionAnswer,
-  type SessionOperation,
-  type TransactionCall,
-} from '../../../core/transactions/calls.js';
+import { SessionCode, type SessionAnswer, type SessionOperation } from '../../../core/transactions/calls.js';
 import { PropertyBroken } from '../../world/world.js';
 import { toText } from '../text.js';
 import { setOperation } from '../transactions/programs.js';
-import { nonsense, perform, type Round, type RoundContext, type SideClient } from './round.js';
+import { callSession, perform, type RoundContext, type SideClient } from './round.js';
 
 const SPACE = 'stated';
 const KEYS = [0, 1, 2, 3].map((number) => `${SPACE}/${number}`);
@@ -37,7 +32,7 @@ export const statements: SideClient = {
       asyncRelease: false,
       priority: oneOf(['background', 'normal', 'critical'] as const),
     };
-    const id = (yield* call({ type: 'StartTransaction', coordinatorKey: name, options }))?.id;
+    const id = (yield* callSession({ type: 'StartTransaction', coordinatorKey: name, options }))?.id;
     if (id === undefined) return;
     const handle = { id, coordinatorKey: name };
     /** The session's writes. A deleted key has null. */
@@ -47,13 +42,13 @@ export const statements: SideClient = {
       const past = { at: seen.lastModified, statement: true } as const;
       for (const operation of drawOperations(context, `${name}.${step}`, past)) {
         const operationId = `${name}:${step}:${operation.type}`;
-        const answer = yield* call({ type: 'OperateInTransaction', handle, operationId, operation });
+        const answer = yield* callSession({ type: 'OperateInTransaction', handle, operationId, operation });
         isWhole &&= answer !== undefined && answer.code < SessionCode.errored;
         if (isWhole && answer?.outcome !== undefined) checkOwnWrites(own, operation, answer.outcome);
       }
     }
     const type = isWhole && below(4) > 0 ? 'CommitTransaction' : 'RollbackTransaction';
-    if ((yield* call({ type, handle }))?.code === SessionCode.committed)
+    if ((yield* callSession({ type, handle }))?.code === SessionCode.committed)
       reach('a session with statements committed');
   },
 };
@@ -111,10 +106,4 @@ function checkOwnWrites(
     if (outcome.code === KeyValueCode.got) check(operation.key, toText(outcome.value));
     else if (outcome.code === KeyValueCode.doesNotExist) check(operation.key, null);
   }
-}
-
-function* call(transaction: TransactionCall): Round<SessionAnswer | undefined> {
-  const answer = yield { transaction };
-  if (answer === undefined || ('family' in answer && answer.family === 'session')) return answer;
-  throw nonsense(`${transaction.type} is answered as if it were of no session`);
 }

@@ -12,6 +12,7 @@ import type { MicroOperation } from '../../check/isolation/history.js';
 import type { Client as Asker } from '../../workload/clients.js';
 import { drawBelow, drawOne, type Stream } from '../../world/chance.js';
 import { PropertyBroken } from '../../world/world.js';
+import { elementsOf } from '../client-history/history.js';
 import { isRefused, recognizesRetries } from '../load.js';
 import {
   TRANSACTION_KINDS,
@@ -29,7 +30,6 @@ import {
   BALANCE,
   balanceOf,
   conditionsOf,
-  elementsOf,
   listKey,
   program,
   registerKey,

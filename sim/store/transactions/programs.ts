@@ -18,6 +18,7 @@ import {
 } from '../../../core/operations/key-value-command.js';
 import type { SessionOperation } from '../../../core/transactions/calls.js';
 import type { Element } from '../../check/isolation/history.js';
+import { elementsOf } from '../client-history/history.js';
 import type { SessionKind } from '../settings.js';
 import { toBytes, toText } from '../text.js';
 import type { Attempt } from './attempt.js';
@@ -88,10 +89,6 @@ export function program(kind: SessionKind, scene: Scene): Program {
     case 'knots':
       return knots(scene);
   }
-}
-
-export function elementsOf(text: string | null): readonly string[] {
-  return text === null || text === '' ? [] : text.split(' ');
 }
 
 function* lists(scene: Scene): Program {

@@ -2,10 +2,11 @@
 
 import { ScriptCode } from '../../../core/script/effects.js';
 import { PropertyBroken } from '../../world/world.js';
+import { elementsOf } from '../client-history/history.js';
 import { toBytes, toText } from '../text.js';
 import type { ClientEnvironment } from './asking.js';
 import { reportEnding, type Attempt } from './attempt.js';
-import { elementsOf, listKey, registerKey, type Dice } from './programs.js';
+import { listKey, registerKey, type Dice } from './programs.js';
 import { isUnknownOutcome } from '../../../core/operations/unknown-outcome.js';
 
 /** Adds one element to each of two lists. */

@@ -15,6 +15,7 @@ import { AGEING } from './bugs/packing.js';
 import { MEMORY_BY_TEST } from './bugs/memory.js';
 import { APPEND_QUORUM } from './bugs/append-quorum.js';
 import { ONE_ROUND_BY_TEST } from './bugs/one-round.js';
+import { SETTLING_BY_TEST } from './bugs/settling.js';
 import { PROJECT_FILES } from './bugs/project-files.js';
 import { READERS } from './bugs/readers.js';
 import { RECORDINGS } from './bugs/recordings.js';
@@ -49,6 +50,7 @@ const ALL = [
     REPLICATED,
     REPLICATED_OPERATION,
     SUPERVISION,
+    SETTLING_BY_TEST,
   ].flatMap((byTest) => Object.values(byTest).flat()),
 ];
 const MOST_SEEDS = 60;

@@ -37,6 +37,7 @@ import { RUNTIME } from './bugs/runtime.js';
 import { SEQUENCE_BUGS } from './bugs/sequences.js';
 import { SERVICES } from './bugs/services.js';
 import { ONE_ROUND } from './bugs/one-round.js';
+import { SETTLING } from './bugs/settling.js';
 import { SHORT_COMMITS } from './bugs/short-commits.js';
 import { YIELDING } from './bugs/yielding.js';
 import { SNAPSHOTS } from './bugs/snapshots.js';
@@ -95,6 +96,7 @@ export const BUGS: readonly Bug[] = [
   ...TRANSACTION_BUGS,
   ...SHORT_COMMITS,
   ...ONE_ROUND,
+  ...SETTLING,
   ...YIELDING,
   ...TURNS,
   ...RANGES,

@@ -67,6 +67,11 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'assertion of the machine',
   },
   {
+    scenario: 'listing-after-commit',
+    mistakes: ['listing-passes-intents'],
+    breaks: 'clients see what was acknowledged',
+  },
+  {
     scenario: 'lock-answer-lost',
     mistakes: ['release-overtakes-request'],
     breaks: 'locks end with their transactions',

@@ -10,6 +10,8 @@ import {
   keyValueModel,
   type LockRule,
 } from '../../../sim/index.js';
+import { checkClientHistory } from '../../../sim/store/client-history/check.js';
+import { isPresent } from '../../../sim/store/client-history/history.js';
 import type { Histories } from './load.js';
 import { wrongTransfer } from './transfer-work.js';
 
@@ -25,7 +27,7 @@ const LOCK_RULES: readonly LockRule[] = [
 const ROUNDING_MS = 2;
 
 /** The violations, as text; empty for none. A history that tested nothing is a violation too. */
-export function judge({ keys, locks, sequences, transfers }: Histories): readonly string[] {
+export function judge({ keys, locks, sequences, transfers, observed }: Histories): readonly string[] {
   const problems: string[] = [];
   const linearizable = checkLinearizable(keyValueModel, keys);
   if (linearizable.verdict !== 'valid') problems.push(`keys: ${explainCounterexample(linearizable)}`);
@@ -35,5 +37,9 @@ export function judge({ keys, locks, sequences, transfers }: Histories): readonl
   if (given.verdict !== 'valid') problems.push(`sequences: ${explainSequences(given)}`);
   const transfer = wrongTransfer(transfers);
   if (transfer !== undefined) problems.push(`transfers: ${transfer}`);
+  const seen = checkClientHistory(observed, { keepsToDrift: true, countsFromPrepare: true });
+  problems.push(...seen.map(({ property, detail }) => `${property}: ${detail}`));
+  if (!observed.some(({ outcome, reads }) => outcome === 'committed' && reads.some(isPresent)))
+    problems.push('observers: none has read a key');
   return problems;
 }

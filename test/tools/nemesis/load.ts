@@ -1,11 +1,14 @@
-/** The mixed load of a nemesis: concurrent clients on keys, locks, sequences and transfers, until they are stopped. */
+/** The mixed load of a nemesis: concurrent clients on keys, locks, sequences and transfers, and observers, until they are stopped. */
 
 import { KeyValueCode, LockCode, SequenceCode } from '../../../core/index.js';
+import { createClient } from '../../../runtime-node/client/index.js';
 import { drawBelow, streamOf, type LockOperation, type SequenceOperation } from '../../../sim/index.js';
+import type { ClientOperation } from '../../../sim/store/client-history/history.js';
 import { createAsker, type Answer, type Asker } from './asking.js';
 import type { KeyNames } from './key-names.js';
 import { workOnKey, type KeyEvent } from './key-work.js';
 import { workOnLock } from './lock-work.js';
+import { observe } from './observer-work.js';
 import { createSequences, workOnSequence } from './sequence-work.js';
 import { openAccounts, settleTransfers, workOnTransfers, type TransferEvent } from './transfer-work.js';
 import { isUnknownOutcome } from '../../../core/operations/unknown-outcome.js';
@@ -16,6 +19,7 @@ export interface Histories {
   readonly locks: readonly LockOperation[];
   readonly sequences: readonly SequenceOperation[];
   readonly transfers: readonly TransferEvent[];
+  readonly observed: readonly ClientOperation[];
 }
 
 export interface MixedLoad {
@@ -32,12 +36,13 @@ export interface MixedLoad {
   stop(): Promise<void>;
 }
 
-const KINDS = ['keys', 'locks', 'sequences', 'transfers'] as const;
+const KINDS = ['keys', 'locks', 'sequences', 'transfers', 'observers'] as const;
 const CLIENTS_OF_EACH = 4;
 const LONGEST_THOUGHT_MS = 12;
 /** The pause of a client that got no answer. */
 const AFTER_SILENCE_MS = 50;
 const LOOK_EVERY_MS = 20;
+const OBSERVER_TIMEOUT_MS = 2_000;
 
 const IS_UNKNOWN = {
   keys: ({ type }: Answer) => type === KeyValueCode.mustRetry,
@@ -57,12 +62,14 @@ export async function startMixedLoad(
   const locks: LockOperation[] = [];
   const sequences: SequenceOperation[] = [];
   let transfers: TransferEvent[] = [];
-  const counts = { keys: 0, locks: 0, sequences: 0, transfers: 0 };
+  const counts = { keys: 0, locks: 0, sequences: 0, transfers: 0, observers: 0 };
+  const observed: ClientOperation[] = [];
+  const client = createClient({ endpoints: [...endpoints], timeoutMs: OBSERVER_TIMEOUT_MS });
   let epoch = 1;
   let stopping = false;
   let failure: Error | undefined;
 
-  const askerOf = (kind: (typeof KINDS)[number], number: number): Asker =>
+  const askerOf = (kind: keyof typeof IS_UNKNOWN, number: number): Asker =>
     createAsker(endpoints, number, IS_UNKNOWN[kind]);
   const creator = { number: 1, stream: streamOf(seed, 'create'), asker: askerOf('sequences', 1) };
   await createSequences({ ...creator, history: sequences });
@@ -91,7 +98,12 @@ export async function startMixedLoad(
     Array.from({ length: CLIENTS_OF_EACH }, (_, i) => {
       // Number 1 created the sequences.
       const number = 2 + place * CLIENTS_OF_EACH + i;
-      const worker = { number, stream: streamOf(seed, kind, number), asker: askerOf(kind, number), names };
+      const stream = streamOf(seed, kind, number);
+      if (kind === 'observers')
+        return repeat(kind, number, (count) =>
+          observe({ number, stream, client, names, history: observed }, count),
+        );
+      const worker = { number, stream, asker: askerOf(kind, number), names };
       switch (kind) {
         case 'keys': {
           const seen = new Map<string, never>();
@@ -108,8 +120,8 @@ export async function startMixedLoad(
   );
 
   return {
-    histories: () => ({ keys, locks, sequences, transfers }),
-    done: () => counts.keys + counts.locks + counts.sequences + counts.transfers,
+    histories: () => ({ keys, locks, sequences, transfers, observed }),
+    done: () => KINDS.reduce((sum, kind) => sum + counts[kind], 0),
     nextEpoch: () => (epoch += 1),
     epoch: () => epoch,
     async progress(operations) {
@@ -121,6 +133,7 @@ export async function startMixedLoad(
     async stop() {
       stopping = true;
       await Promise.all(clients);
+      await client.close();
       if (failure !== undefined) throw failure;
       transfers = [...(await settleTransfers({ asker: askerOf('keys', 1), names }, transfers))];
     },

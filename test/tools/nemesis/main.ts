@@ -139,7 +139,8 @@ function describe(result: NemesisResult): string {
     `faults      ${result.kills} kills, ${Pause + KillBesidePause} pauses, ${Restart} restarts, ` +
       `${Cut} cuts of links, ${Clock} wrong clocks, ${Disk} lost or damaged disks`,
     `operations  ${result.keyOperations} on keys, ${result.lockOperations} on locks, ` +
-      `${result.sequenceOperations} on sequences, ${result.transfers} transfers; ${result.unanswered} without an answer`,
+      `${result.sequenceOperations} on sequences, ${result.transfers} transfers, ${result.observations} of observers; ` +
+      `${result.unanswered} without an answer`,
     `watch       ${result.watchedChanges} changes went into a cache, which was compared with the store`,
     `recovery    at most ${result.slowestRecoveryMs} ms until every kind of client had got on`,
     ...(result.replayed === null

@@ -1,7 +1,7 @@
 /**
  * One run of the nemesis: faults are injected into the processes, disks, clocks and links of a three-node cluster under a mixed
  * load. After every fault each kind of client must make progress. In the end all replicas must be equal, new writes must have the
- * right date, and the clients' histories must satisfy the guarantees of locks, keys, sequences and transactions. A cache that a
+ * right date, and the clients' histories must satisfy the guarantees of locks, keys, sequences, transactions and listings. A cache that a
  * watch maintains must equal the store.
  *
  * With `ranges` the cluster has five nodes and three replicas of each partition. Ranges split and merge, replicas move, and a
@@ -66,6 +66,8 @@ export interface NemesisResult {
   readonly sequenceOperations: number;
   /** Scripts over several partitions. */
   readonly transfers: number;
+  /** The writes, reads and listings of observers. */
+  readonly observations: number;
   /** Changes from which a watch built its cache. */
   readonly watchedChanges: number;
   readonly unanswered: number;
@@ -174,7 +176,13 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisResult
   } catch (error) {
     problems.push(error instanceof Error ? error.message : String(error));
   }
-  const histories: Histories = load?.histories() ?? { keys: [], locks: [], sequences: [], transfers: [] };
+  const histories: Histories = load?.histories() ?? {
+    keys: [],
+    locks: [],
+    sequences: [],
+    transfers: [],
+    observed: [],
+  };
   problems.push(...judge(histories));
   await rangeWork?.close();
   problems.push(...(rangeWork?.problems() ?? []));
@@ -184,8 +192,8 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisResult
   await cluster.destroy();
   const keptIn =
     problems.length === 0 ? undefined : keep(keepIn, { seed, histories, problems, injected, logs });
-  const { keys, locks, sequences, transfers } = histories;
-  const all = [...keys, ...locks, ...sequences, ...transfers];
+  const { keys, locks, sequences, transfers, observed } = histories;
+  const all = [...keys, ...locks, ...sequences, ...transfers, ...observed];
   return {
     seed,
     kills: killed,
@@ -194,6 +202,7 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisResult
     lockOperations: locks.length,
     sequenceOperations: sequences.length,
     transfers: transfers.length,
+    observations: observed.length,
     watchedChanges: cache?.changes() ?? 0,
     unanswered: all.filter(({ answeredAt }) => answeredAt === undefined).length,
     slowestRecoveryMs: Math.round(slowestRecoveryMs),
@@ -242,6 +251,7 @@ function keep(folder: string, { seed, histories, problems, injected, logs }: Kep
     'locks.json': toJson(histories.locks),
     'sequences.json': toJson(histories.sequences),
     'transfers.json': toJson(histories.transfers),
+    'observed.json': toJson(histories.observed),
     'nodes.log': logs,
   };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), `${text}\n`);
