@@ -31,7 +31,7 @@ export interface ClientOperation {
   outcome: 'committed' | 'aborted' | 'unknown';
   /** A listing reads every key in its range, also the absent ones. Reads come before writes. */
   readonly reads: KeyRead[];
-  readonly writes: KeyWrite[];
+  readonly writes: readonly KeyWrite[];
   /** The timestamp of its commit or of its snapshot, if the client knows it. */
   at?: Timestamp;
   /** A follower may have answered, which learns of an expiry later than the leader. */

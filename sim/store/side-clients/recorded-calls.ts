@@ -54,7 +54,7 @@ function* begin(
     answeredAt: undefined,
     outcome: 'unknown',
     reads: [],
-    writes: [...writes],
+    writes,
     ...(at !== undefined && { at }),
     ...(mode === 'follower' && { isFromFollower: true }),
   };
@@ -174,7 +174,7 @@ export function* transactInSession(
   bucket: Bucket | undefined,
   writes: readonly KeyWrite[],
 ): Call {
-  const operation = yield* begin(context, 'session', 'atomic');
+  const operation = yield* begin(context, 'session', 'atomic', {}, writes);
   const coordinatorKey = context.name;
   const options = {
     locking: context.oneOf(['optimistic', 'pessimistic'] as const),
@@ -202,7 +202,6 @@ export function* transactInSession(
     }
     step = work.next(outcome);
   }
-  operation.writes.push(...writes);
   const answer = yield* callSession({ type: 'CommitTransaction', handle });
   if (answer?.code === SessionCode.aborted) return end(context, operation, 'aborted');
   if (answer?.code !== SessionCode.committed) return operation;

@@ -175,7 +175,7 @@ async function record(
     answeredAt: undefined,
     outcome: 'unknown',
     reads: [],
-    writes: [...writes],
+    writes,
     ...more,
   };
   history.push(operation);

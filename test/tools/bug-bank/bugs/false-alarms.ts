@@ -29,15 +29,6 @@ export const FALSE_ALARMS: readonly Bug[] = [
     edit('sim/store/check/effect-rules.ts', "{ ...raft, role: 'follower' }", 'raft'),
   ),
   falseAlarm(
-    'check-expects-entry-of-purged-follower',
-    'a follower is expected to have an entry at its commit, although it was purged after it had acknowledged it',
-    edit(
-      'sim/store/check/raft/durable-view.ts',
-      'index <= view.purgedIndex && view.ever',
-      'false && view.ever',
-    ),
-  ),
-  falseAlarm(
     'check-counts-lost-chunk',
     'for nodes that run as programs, a background Put counts as durable with the log',
     edit('sim/store/processes/node-monitor.ts', 'probe.write, probe.background', 'probe.write'),

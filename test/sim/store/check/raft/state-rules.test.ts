@@ -12,6 +12,7 @@ import {
   writeNumber,
 } from '../../../../../core/index.js';
 import type { ReadRound } from '../../../../../core/raft/read-state.js';
+import { noteChange } from '../../../../../sim/store/check/raft/durable-view.js';
 import { checkLeadership } from '../../../../../sim/store/check/raft/state-rules.js';
 import {
   elect,
@@ -458,6 +459,21 @@ describe('commits', () => {
     const verdict = judge(context, [undefined, before], [before, { ...before, commit: logIndex(2) }]);
 
     expect(verdict).toBe('commit justified');
+  });
+
+  it.each([
+    [1, 'holds'],
+    [2, 'commit justified'],
+  ])('count a follower that has deleted its replica, if it had the entry (term %i)', (heldTerm, expected) => {
+    elect(context, 1, { term: 1, terms: [1, 1] });
+    const entries = [1, heldTerm].map((one) => ({ term: term(one), payload: new Uint8Array(0) }));
+    const put = (value: object) =>
+      noteChange(() => context.viewOf(nodeId(2)), { type: 'Put', key: 'group/00000001/1', value } as never);
+    put({ type: 'Segment', firstIndex: 1, entries });
+    put({ type: 'Replica', isPurged: true, lastIndex: 2, lastTerm: heldTerm });
+    const before = leader(1, [1, 1], { term: 1 });
+
+    expect(judge(context, [undefined, before], [before, { ...before, commit: logIndex(2) }])).toBe(expected);
   });
 
   it('break a rule when the disks hold another entry there', () => {
