@@ -159,8 +159,8 @@ const MISTAKES: readonly Bug[] = [
     'each partition gives its versions a time of its own',
     edit(
       TRANSACTIONS,
-      '  const { at } = decision;\n  const { preparedAt: unchangedSince, writes } = prepared;',
-      '  const { preparedAt: unchangedSince, writes } = prepared;\n  const at = unchangedSince;',
+      '  const { at } = decision;\n  const { preparedAt: unchangedSince, writes, leasesFrom } = prepared;',
+      '  const { preparedAt: unchangedSince, writes, leasesFrom } = prepared;\n  const at = unchangedSince;',
     ),
   ),
   bug(
