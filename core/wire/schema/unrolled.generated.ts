@@ -1042,8 +1042,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'Command requestId():10 basis:16 stampedAt!:26 operation!:34+/34 lapsed?():162 take?:170+/170 trim?:442 reclaim?:722 rows?():786 tick?:762 isUpgraded?:456 keepsExpiry?:736/736@464 skipsDead?:728/728@768 versionsPerBlock?():776':
-  ({ requestId, basis, stampedAt, operation, lapsed, take, trim, reclaim, rows, tick, isUpgraded, keepsExpiry, skipsDead, versionsPerBlock }: Columns<'requestId' | 'basis' | 'stampedAt' | 'operation' | 'lapsed' | 'take' | 'trim' | 'reclaim' | 'rows' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'skipsDead' | 'versionsPerBlock'>, rule) => ({
+  'Command requestId():10 basis:16 stampedAt!:26 operation!:34+/34 lapsed?():162 take?:170+/170 trim?:442 reclaim?:722 rows?():786 tick?:762 isUpgraded?:456 keepsExpiry?:736/736@464 skipsDead?:728/728@768 versionsPerBlock?():776 startsLeases?:880':
+  ({ requestId, basis, stampedAt, operation, lapsed, take, trim, reclaim, rows, tick, isUpgraded, keepsExpiry, skipsDead, versionsPerBlock, startsLeases }: Columns<'requestId' | 'basis' | 'stampedAt' | 'operation' | 'lapsed' | 'take' | 'trim' | 'reclaim' | 'rows' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'skipsDead' | 'versionsPerBlock' | 'startsLeases'>, rule) => ({
     write(writer, it) {
       requestId.write(writer, 10, it.requestId);
       basis.write(writer, 16, it.basis);
@@ -1059,9 +1059,10 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if (it.skipsDead !== undefined) skipsDead.write(writer, 728, it.skipsDead);
       if (it.versionsPerBlock !== undefined) versionsPerBlock.write(writer, 776, it.versionsPerBlock);
       if (it.rows !== undefined) rows.write(writer, 786, it.rows);
+      if (it.startsLeases !== undefined) startsLeases.write(writer, 880, it.startsLeases);
     },
     read(reader) {
-      let $requestId = requestId.initial, $basis = basis.initial, $stampedAt = stampedAt.initial, $operation = operation.initial, $lapsed = lapsed.initial, $take = take.initial, $trim = trim.initial, $reclaim = reclaim.initial, $rows = rows.initial, $tick = tick.initial, $isUpgraded = isUpgraded.initial, $keepsExpiry = keepsExpiry.initial, $skipsDead = skipsDead.initial, $versionsPerBlock = versionsPerBlock.initial, other;
+      let $requestId = requestId.initial, $basis = basis.initial, $stampedAt = stampedAt.initial, $operation = operation.initial, $lapsed = lapsed.initial, $take = take.initial, $trim = trim.initial, $reclaim = reclaim.initial, $rows = rows.initial, $tick = tick.initial, $isUpgraded = isUpgraded.initial, $keepsExpiry = keepsExpiry.initial, $skipsDead = skipsDead.initial, $versionsPerBlock = versionsPerBlock.initial, $startsLeases = startsLeases.initial, other;
       while (reader.pos < reader.len) {
         const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
         if (tag === 10) $requestId = requestId.read(reader, requestId.what, $requestId);
@@ -1078,6 +1079,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else if (tag === 736) $keepsExpiry = keepsExpiry.read(reader, keepsExpiry.what, $keepsExpiry);
         else if (tag === 728) $skipsDead = skipsDead.read(reader, skipsDead.what, $skipsDead);
         else if (tag === 776) $versionsPerBlock = versionsPerBlock.read(reader, versionsPerBlock.what, $versionsPerBlock);
+        else if (tag === 880) $startsLeases = startsLeases.read(reader, startsLeases.what, $startsLeases);
         else if ((other = operation.readingOf(tag))) $operation = other.read(reader, other.what, $operation);
         else if ((other = take.readingOf(tag))) $take = other.read(reader, other.what, $take);
         else skipField(reader, tag);
@@ -1095,6 +1097,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ($keepsExpiry !== keepsExpiry.initial) made.keepsExpiry = $keepsExpiry;
       if ($skipsDead !== skipsDead.initial) made.skipsDead = $skipsDead;
       if ($versionsPerBlock !== versionsPerBlock.initial) made.versionsPerBlock = versionsPerBlock.value(reader, $versionsPerBlock, versionsPerBlock.what);
+      if ($startsLeases !== startsLeases.initial) made.startsLeases = $startsLeases;
       rule?.(reader, made);
       return made;
     },
