@@ -185,6 +185,7 @@ describe('an open call', () => {
     ['reads', ({ result }) => ({ amount: 100 * defined(result).value }), { cents: 500 }],
     ['tests', (old) => ({ ...old, amount: 'error' in defined(old.result) ? 0 : 1 }), { cents: 1 }],
     ['moves', ({ result }) => ({ amount: result }), { cents: { ok: true, value: 5 } }],
+    ['replaces', (old) => ({ ...old, result: { value: 0 } }), { result: { value: 0 } }],
     ['clones', (old) => toCents(structuredClone(old)), { cents: 700, result: { value: 5 } }],
   ])('is converted with its result if `migrateCommand` %s that', (_, convert, expected) => {
     const cluster = open();

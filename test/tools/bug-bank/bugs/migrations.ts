@@ -33,7 +33,7 @@ export const MIGRATIONS: Readonly<Record<string, readonly Bug[]>> = {
     ),
     bug(
       'unknown-result-converted',
-      'a call is converted although its result was moved',
+      'a call is converted although `migrateCommand` replaces its result',
       edit('core/replicated/converting.ts', 'result === placeholder ?', 'true ?'),
     ),
     bug(
