@@ -88,9 +88,10 @@ export function sweepScenario(seed: number): KeyValueScenario {
   if (months === true) return scenario;
   const threaded = addsThreads ? withThreads(scenario) : scenario;
   // The strict checks of an orderly run allow no other clients, and no refusals.
-  return transactions?.orderly === true
-    ? threaded
-    : withSomeMessageFaults(
-        withTinyLimits(withSideClients(withFullHeaps(withPendingUpgrade(hostingEntities(threaded))))),
-      );
+  if (transactions?.orderly === true) return threaded;
+  const varied = withTinyLimits(
+    withSideClients(withFullHeaps(withPendingUpgrade(hostingEntities(threaded)))),
+  );
+  // The steps of a cut promotion need their messages.
+  return cutsPromotion ? varied : withSomeMessageFaults(varied);
 }
