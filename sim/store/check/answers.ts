@@ -50,8 +50,8 @@ export interface AnswerRules {
    */
   waits(node: number, wait: ReadWait, turn: Served): void;
   /**
-   * Called when an operation that is to run at this index begins to wait for keys from the disk. Checks now that leadership was
-   * confirmed for it.
+   * Called when an operation that is to run at this index begins to wait for keys from the disk, or for a transaction. Checks now
+   * that leadership was confirmed for it.
    */
   waitsForKeys(
     node: number,

@@ -1,7 +1,8 @@
 /** The rules for the messages, replies and writes of a step. */
 
+import { isWaiting } from '../../../core/actors/key-values/blocked-operations.js';
 import { fifoToArray } from '../../../core/collections/fifo.js';
-import { radixGet } from '../../../core/collections/radix-array.js';
+import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
 import { COLD_PREFIX, type Persist, type Step, type Turn } from '../../../core/machine/machine.js';
 import type { NodeId, Term } from '../../../core/machine/units.js';
 import { isClientAnswer } from '../../../core/messages/admin.js';
@@ -51,6 +52,15 @@ export function checkEffects(
         if (isNew && work.type === 'Confirmed') answers.waitsForKeys(node, work, turn);
       }
     }
+  }
+  for (const { known, group } of changed) {
+    const [was, waiting] = [known?.keyValues?.waiting, group.keyValues?.waiting];
+    if (waiting === undefined || waiting === was) continue;
+    // A read is confirmed before it waits for a transaction. The leader's lease may end meanwhile.
+    radixForEach(waiting.byArrival, ({ execution, confirmed }) => {
+      if (confirmed && (was === undefined || !isWaiting(was, execution)))
+        answers.waitsForKeys(node, { execution, index: group.partition.applied }, turn);
+    });
   }
   for (const wait of newReads(before?.values, state.values)) answers.waits(node, wait, turn);
   if (thread !== undefined) {
