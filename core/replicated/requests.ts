@@ -8,6 +8,7 @@ import type { Caller } from '../machine/caller.js';
 import { NO_NODE } from '../machine/units.js';
 import { entryAt } from '../raft/log.js';
 import type { Entry } from '../raft/messages.js';
+import { busyUntil } from '../raft/pause.js';
 import { requestRead } from '../raft/read-index.js';
 import { propose, type Proposal } from '../raft/replication.js';
 import { attemptEnded } from './calls.js';
@@ -26,6 +27,7 @@ import { encodeAnswer, encodePayload, mayUpgrade, type Replica, type Result } fr
 import { applyEntry } from './results.js';
 import { roomOf } from './room.js';
 import { post, type Work } from './state.js';
+import { limitMsOf } from './time-limits.js';
 
 /** In election timeouts. */
 const FORWARD_TIMEOUT = 8;
@@ -177,9 +179,12 @@ export function answerReceived(work: Work, asker: Asker, answer: string): void {
 export function giveUpRequests(work: Work, hasLeaderChanged: boolean): void {
   const { state, now } = work;
   const answer = retry(hasLeaderChanged ? 'the leader has changed' : 'the leader has not answered', true);
+  const isLeaderBusy = now.monotonic < busyUntil(state.pause, work.group.raft.leader);
+  const patienceMs =
+    FORWARD_TIMEOUT * state.tuning.electionTimeoutMs +
+    (isLeaderBusy ? limitMsOf(work.limiter, 'commands') : 0);
   mapForEach(state.forwarded, (token, sentAt) => {
-    if (!hasLeaderChanged && now.monotonic - sentAt < FORWARD_TIMEOUT * state.tuning.electionTimeoutMs)
-      return;
+    if (!hasLeaderChanged && now.monotonic - sentAt < patienceMs) return;
     state.forwarded = mapDelete(state.forwarded, token);
     work.effects.push({ type: 'Reply', token: Number(token), answer });
   });

@@ -14,6 +14,8 @@ import { endBy, STOP_SIGNALS } from '../shared/first-process.js';
 /** In a child it holds the calls that have hung, as JSON. Without them, a caller's retry would stop a lone node again. */
 const HUNG_CALLS = '_WAVETANK_HUNG_CALLS';
 
+/** The user's file may change it later. */
+const cwd = process.cwd();
 let isChild = false;
 
 /** Call it before the user's file is loaded. */
@@ -40,7 +42,11 @@ function becomeParent(firstHungCalls: string): void {
   function start(hungCalls: string): ChildProcess {
     const [main = '', ...args] = process.argv.slice(1);
     // The child gets its own process group, so that Ctrl-C reaches it only once.
-    const started = fork(main, args, { detached: true, env: { ...process.env, [HUNG_CALLS]: hungCalls } });
+    const started = fork(main, args, {
+      cwd,
+      detached: true,
+      env: { ...process.env, [HUNG_CALLS]: hungCalls },
+    });
     let next: string | undefined;
     started.on('message', (message) => {
       if (typeof message === 'object' && 'hungCalls' in message) next = String(message.hungCalls);

@@ -93,6 +93,20 @@ it('the followers wait for a leader that is busy, but not for ever', () => {
   expect(isElected()).toBe(true);
 });
 
+it('a follower that has forwarded a command waits for a leader that is busy', () => {
+  const { cluster } = silence(1);
+  const answer = cluster.begin({ command: ['a', 1] }, 2);
+  cluster.run(2_000);
+
+  for (const node of [2, 3]) cluster.begin({ host: { busy: { node: 1, forMs: 5_000 } } }, node);
+  cluster.run(4_900);
+  cluster.begin({ host: { busy: { node: 1, forMs: 2_000 } } }, 1);
+  cluster.blocked = 0;
+  cluster.run(500);
+
+  expect(answer()).toEqual(done(1));
+});
+
 it('a busy follower does not delay the replacement of a silent leader', () => {
   const { cluster, isElected } = silence(3);
 

@@ -35,7 +35,9 @@ it('stops a loop, a regular expression that backtracks and a blocked call, and w
 });
 
 it('calls back again and again while the work runs', async () => {
-  const body = 'calls = 0; return watch(() => { while (calls < 2); }, 600_000, () => (calls += 1));';
+  // V8 would read a plain variable only once.
+  const body =
+    'return watch(() => { while (Atomics.load(cell, 0) < 2); }, 60_000, () => Atomics.add(cell, 0, 1));';
 
   expect(await resultOf(body)).toBe(true);
 });

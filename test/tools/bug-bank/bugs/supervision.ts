@@ -91,6 +91,11 @@ export const SUPERVISION: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/replicated/long-turns.ts', 'node === work.node || nodeOf(each) === node', 'true'),
     ),
     bug(
+      'busy-leader-given-up',
+      'a slow command through a follower has an unknown outcome',
+      edit('core/replicated/requests.ts', 'isLeaderBusy ? ', 'false ? '),
+    ),
+    bug(
       'busy-leader-steps-down',
       'a leader steps down after a slow call',
       edit(
