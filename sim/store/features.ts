@@ -69,6 +69,8 @@ export function withFeatures(storm: KeyValueScenario): KeyValueScenario {
       node: {
         ...node,
         ...Object.fromEntries(names.map((name) => [name, valueOf(name)])),
+        // A leader spares a follower only within this lag.
+        ...(hasFeature(seed, 'appendFallbackMs') && node.maxPromotionLag === 0 && { maxPromotionLag: 100 }),
         ...(checksIdentity && { meta: true, checksIdentity }),
       },
     },

@@ -16,7 +16,6 @@ const SERVED: Options = {
 /** These are sizes and tolerances. Any other option that a server sets counts as a feature, and so does a new one. */
 const NO_FEATURES = [
   'maxClockDriftPercent',
-  'maxPromotionLag',
   'snapshotPercentOfRecords',
   'keepEntries',
   'maxKeepEntries',
