@@ -40,7 +40,7 @@ export const SLOW: readonly string[] = [
   'test/sim/replicated/checks.test.ts',
   'test/sim/replicated/history.test.ts',
   'test/sim/replicated/older-copy.test.ts',
-  'test/core/replicated/converting.test.ts',
+  'test/runtime-node/replicated-converting.test.ts',
   'test/sim/store/entities/earlier-versions.test.ts',
   'test/sim/replicated/services.test.ts',
   'test/runtime-node/replicated-embedded.test.ts',

@@ -1,15 +1,15 @@
 /** Timers and open calls that outlive versions of the code. Version 1 counts euros, version 2 cents, and version 3 renames the field. */
 
 import { describe, expect, it } from 'vitest';
-import { defineEffect } from '../../../core/machine/effect.js';
-import { runningAttempts } from '../../../core/replicated/calls.js';
-import { codeIn } from '../../../core/replicated/carried.js';
-import type { AttemptReport } from '../../../core/replicated/protocol.js';
-import { warningsOfNode } from '../../../runtime-node/machines/replicated-health.js';
-import { defineReplicated } from '../../../sim/replicated/define.js';
-import type { AnySystem } from '../../../sim/system/system.js';
-import { defined } from '../../support/defined.js';
-import { ALL, handCluster, hostAt, restart, type Cluster } from './cluster.js';
+import { defineEffect } from '../../core/machine/effect.js';
+import { runningAttempts } from '../../core/replicated/calls.js';
+import { codeIn } from '../../core/replicated/carried.js';
+import type { AttemptReport } from '../../core/replicated/protocol.js';
+import { warningsOfNode } from '../../runtime-node/machines/replicated-health.js';
+import { defineReplicated } from '../../sim/replicated/define.js';
+import type { AnySystem } from '../../sim/system/system.js';
+import { defined } from '../support/defined.js';
+import { ALL, handCluster, hostAt, restart, type Cluster } from '../core/replicated/cluster.js';
 
 interface Command {
   set?: string;
