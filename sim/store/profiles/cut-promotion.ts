@@ -30,6 +30,8 @@ export function withCutPromotion(scenario: KeyValueScenario): KeyValueScenario {
   const planned: readonly Fault[] = [
     { type: 'Join', atMs: joinMs, node: spare, role: 'voter' },
     { type: 'Isolate', atMs: joinMs, untilMs: splitMs, target: { node: spare } },
+    // Node 1 must lead when it is cut off.
+    ...[0, 1].map((group): Fault => ({ type: 'Transfer', atMs: splitMs - 2 * paceMs, group, node: 1 })),
     { type: 'Split', atMs: splitMs, untilMs: endMs, side: [1, spare] },
   ];
   return {

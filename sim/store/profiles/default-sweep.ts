@@ -81,7 +81,8 @@ export function sweepScenario(seed: number): KeyValueScenario {
   // These profiles choose their own length and options.
   if (profile === 'limits' || profile === 'commit-recovery') return profileScenario(profile, seed);
   const drawn = profileScenario(profile, seed, pacesOfSeed(seed));
-  const cutsPromotion = profile === 'membership' && sizesOf(seed)('with a cut promotion', [true, false]);
+  const cutsPromotion =
+    profile === 'membership' && sizesOf(seed)('with a cut promotion', [true, true, true, false]);
   const scenario = withLeadersTogether(withOptions(cutsPromotion ? withCutPromotion(drawn) : drawn));
   const addsThreads = sizesOf(seed)('with threads', [false, false, false, true]);
   const { months, transactions } = scenario.settings;
