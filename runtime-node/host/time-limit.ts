@@ -75,7 +75,10 @@ export function byInspector(): Evaluate | undefined {
     const session = new Session();
     session.connect();
     const evaluate: Evaluate = (timeout) =>
-      session.post('Runtime.evaluate' as string, { expression: CALL, ...(timeout < Infinity && { timeout }) });
+      session.post('Runtime.evaluate' as string, {
+        expression: CALL,
+        ...(timeout < Infinity && { timeout }),
+      });
     return completes(() => undefined, evaluate, PROBE_MS) ? evaluate : undefined;
   } catch {
     return undefined;

@@ -18,7 +18,8 @@ function supervised() {
     },
   });
   const charge = defineEffect({
-    name: 'charge', timeoutMs: 600_000,
+    name: 'charge',
+    timeoutMs: 600_000,
     run: (_: string) => Promise.resolve(1),
     fake: { initial: {}, receive: () => 1 },
   });

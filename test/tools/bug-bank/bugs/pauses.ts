@@ -16,7 +16,7 @@ export const PAUSES: readonly Bug[] = [
   bug(
     'paused-follower-campaigns',
     'a follower counts its own pause against its leader',
-    edit(ELECTION, '    if (waitsAfterPause(turn)) return;\n', ''),
+    edit(ELECTION, ' || waitsAfterPause(turn)', ''),
   ),
   bug(
     'slow-node-waits-for-ever',
