@@ -3,6 +3,7 @@
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
 import { sha256 } from '../../../../core/collections/sha256.js';
 import type { KeyBound } from '../../../../core/keys/key-span.js';
+import { bucketNamed, keySpaceOf } from '../../../../core/keys/partition-of-key.js';
 import { NO_NODE, type Revision } from '../../../../core/machine/units.js';
 import type { Outcome, Trim } from '../../../../core/operations/command.js';
 import type { KeptValue, KeyEntry, KeyVersion } from '../../../../core/operations/entries.js';
@@ -479,8 +480,11 @@ function wrongPage(
   const { code, items, hasMore, lastKey } = outcome;
   const isAsked = (key: string): boolean =>
     key.startsWith(prefix) && isAfter(key, from) && isBefore(key, to) && (!hasMore || key <= lastKey);
+  // The name of another bucket may begin with that of a key space.
+  const isInSpace = (key: string): boolean =>
+    operation.inRange !== true || keySpaceOf(key) === bucketNamed(prefix);
   const names = [...keys.keys()]
-    .filter((key) => isAsked(key) && isServed(key))
+    .filter((key) => isAsked(key) && isInSpace(key) && isServed(key))
     .sort((a, b) => (a < b ? -1 : 1));
   const truths = names.map((key) => {
     const now = stateAt(keys, key, index);

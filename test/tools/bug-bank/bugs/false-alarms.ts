@@ -6,6 +6,11 @@ const falseAlarm = bugsOf('false alarm');
 
 export const FALSE_ALARMS: readonly Bug[] = [
   falseAlarm(
+    'check-expects-other-bucket',
+    'the scan of a range is expected to show a bucket whose name begins with that of its key space',
+    edit('sim/store/check/reference/keys.ts', ' && isInSpace(key)', ''),
+  ),
+  falseAlarm(
     'check-misses-early-read',
     'the checks do not see a stale read that a node accepted while it checked its identity',
     edit(
