@@ -126,6 +126,11 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['check-expects-other-bucket'],
     breaks: 'answers are true',
   },
+  {
+    scenario: 'scan-beside-longer-bucket',
+    mistakes: ['check-expects-other-bucket-in-page'],
+    breaks: 'scans are of one time',
+  },
   { scenario: 'scan-time-ahead', mistakes: ['scan-time-refused'], breaks: 'answers make sense' },
   { scenario: 'scan-version-gone', mistakes: ['scan-not-restarted'], breaks: 'answers make sense' },
   {

@@ -4,6 +4,7 @@
  */
 
 import { compareTimestamps } from '../../../../core/clock/hybrid-clock.js';
+import { bucketNamed, keySpaceOf } from '../../../../core/keys/partition-of-key.js';
 import {
   KeyValueCode,
   type PageOutcome,
@@ -15,13 +16,13 @@ import { arrivalOf } from './ownership.js';
 import type { Cluster } from './state.js';
 import { latest, put, stateAt } from './timeline.js';
 
-/** The keys with the prefix, each from the partition that owns it or has last owned it. */
-function newestKeys({ references }: Cluster, prefix: string): Keys {
+/** The keys of the key space, each from the partition that owns it or has last owned it. */
+function newestKeys({ references }: Cluster, keySpace: string): Keys {
   const keys: Keys = new Map();
   const moveOf = new Map<string, number>();
   for (const reference of references) {
     for (const key of reference?.keys.keys() ?? []) {
-      const fact = reference && key.startsWith(prefix) ? latest(reference.keys, key) : undefined;
+      const fact = reference && keySpaceOf(key) === keySpace ? latest(reference.keys, key) : undefined;
       const move = reference === undefined ? 0 : arrivalOf(reference, key);
       if (fact === undefined || move < (moveOf.get(key) ?? 0)) continue;
       moveOf.set(key, move);
@@ -49,7 +50,7 @@ export function wrongRangePage(
   page: PageOutcome,
   floors: readonly (number | undefined)[] | undefined,
 ): string | undefined {
-  const keys = newestKeys(cluster, operation.prefix);
+  const keys = newestKeys(cluster, bucketNamed(operation.prefix));
   const at = operation.at ?? page.at;
   const wrong = wrongRead(keys, 0, { ...operation, at }, page, undefined, newestFloors(cluster));
   if (wrong !== undefined || operation.at !== undefined || page.code !== KeyValueCode.got) return wrong;

@@ -11,6 +11,15 @@ export const FALSE_ALARMS: readonly Bug[] = [
     edit('sim/store/check/reference/keys.ts', ' && isInSpace(key)', ''),
   ),
   falseAlarm(
+    'check-expects-other-bucket-in-page',
+    'a page of several ranges is expected to show a bucket whose name begins with that of its key space',
+    edit(
+      'sim/store/check/reference/range-scans.ts',
+      'keySpaceOf(key) === keySpace',
+      'key.startsWith(keySpace)',
+    ),
+  ),
+  falseAlarm(
     'check-misses-early-read',
     'the checks do not see a stale read that a node accepted while it checked its identity',
     edit(
