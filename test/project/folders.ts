@@ -9,7 +9,7 @@ const SIM_FRAMEWORK =
 const SIM_STORE = 'store page';
 
 const RUNTIME_FRAMEWORK =
-  'libraries support modules tls host storage transport upgrades recorder http security machines facts simulator simulator/requests/recording simulator/gallery simulator/sweep simulator/check';
+  'libraries support modules tls host storage transport upgrades recorder http security machines facts simulator simulator/requests/recording simulator/gallery';
 const RUNTIME_STORE = `protocol browser client store/node-host.ts store/observe store/ranges store/watches store/backups store/recovery
   store/upgrades store/retention store/service store/rest store/grpc/messages store/endpoints store/replicated store/grpc
   store/threads store/live store store/embedded store/simulated exercises page cli/shared cli/data cli/cluster cli/sim cli`;
@@ -31,6 +31,29 @@ export const FOLDERS: readonly string[] = [
   ...under('sim', SIM_STORE),
   ...under('runtime-node', RUNTIME_STORE),
 ];
+
+export type Product = 'framework' | 'store' | 'tester' | 'tools';
+
+const TESTER: readonly string[] = [
+  ...under('sim', 'protocols processes comparison'),
+  ...under('runtime-node', 'facts simulator'),
+];
+const TOOLS: readonly string[] = [
+  ...under('sim', 'page'),
+  ...under('runtime-node', 'simulator/gallery exercises page cli examples embedded processes test'),
+];
+const ENTRY = /^(core|sim|sim\/arbitraries|runtime-node)\/(index|signature-types|deprecated|wavetank)\.ts$/;
+
+/** @param file a source file, from the root of the repository. Its built form in `dist` has the same product. */
+export function productOf(file: string): Product {
+  const source = file.replace(/^dist\//, '').replace(/\.js$/, '.ts');
+  const isIn = (folders: readonly string[]): boolean =>
+    folders.some((folder) => source === folder || source.startsWith(`${folder}/`));
+  if (ENTRY.test(source) || isIn(TOOLS)) return 'tools';
+  if (isIn(under('runtime-node', 'simulator/sweep simulator/check'))) return 'framework';
+  if (isIn(TESTER)) return 'tester';
+  return isIn(FRAMEWORK) ? 'framework' : 'store';
+}
 
 /** All that the client may load of the runtime and of the store's node. */
 export const CLIENT_MAY_LOAD: readonly string[] = [

@@ -82,7 +82,7 @@ export const SLOW: readonly string[] = [
   'test/runtime-node/simulator/requests/recording/recorder.test.ts',
   'test/runtime-node/simulator/requests/recording/stubs.test.ts',
   'test/runtime-node/simulator/sweep/all-failures.test.ts',
-  'test/runtime-node/simulator/sweep/changes.test.ts',
+  'test/runtime-node/simulator/comparison/changes.test.ts',
   'test/runtime-node/simulator/sweep/module-variables.test.ts',
   'test/runtime-node/storage/scrubber.test.ts',
   'test/runtime-node/storage/upgrade.test.ts',

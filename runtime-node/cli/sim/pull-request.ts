@@ -7,8 +7,12 @@ import { COMPARISON_OPTIONS } from '../../../sim/comparison/summary.js';
 import type { SweepReport } from '../../../sim/sweep/report.js';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
 import type { AnySystem } from '../../../sim/system/system.js';
-import { annotationsOf, sarifOf, workflowCommand } from '../../simulator/sweep/annotations.js';
-import { differenceFrom, repositoryRoot, type Difference } from '../../simulator/sweep/changes/git.js';
+import { annotationsOf, sarifOf, workflowCommand } from '../../simulator/comparison/sweep/annotations.js';
+import {
+  differenceFrom,
+  repositoryRoot,
+  type Difference,
+} from '../../simulator/comparison/sweep/changes/git.js';
 import type { Findings } from '../../simulator/sweep/findings.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import type { SimFlags } from './sim-flags.js';

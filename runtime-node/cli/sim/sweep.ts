@@ -18,7 +18,7 @@ import { createFindings } from '../../simulator/sweep/findings.js';
 import { SIM_EXIT_CODES } from '../../simulator/sweep/report-text.js';
 import { describeSweep, sweepJson, type Again } from '../../simulator/sweep/sweep-text.js';
 import { runSweep } from '../../simulator/sweep/sweep.js';
-import { saveWarnings } from '../../simulator/sweep/warning-files.js';
+import { saveWarnings } from '../../simulator/comparison/sweep/warning-files.js';
 import { printable } from '../../support/terminal.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { endInterrupted } from './interrupt.js';

@@ -26,7 +26,7 @@ import { addOutcomes } from '../../../sim/system/outcome.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { packageVersion } from '../../support/version.js';
 import { runCalm } from './calm-run.js';
-import type { Difference } from './changes/git.js';
+import type { Difference } from '../comparison/sweep/changes/git.js';
 import type { Finding, OnWarning } from './failure-files.js';
 import { GUIDED_BLOCK, runGuided, type Hear } from './guided.js';
 import { createPool, type Pool } from './pool.js';
@@ -116,7 +116,7 @@ async function runPhases(system: AnySystem, options: SweepOptions, start: SweepR
   const { seconds = Infinity, jobs = 1, keepGoing = false, report: file } = options;
   if (options.isRepeat === true || !(COMPARISON_OPTIONS in system)) return runSeeds(system, options, start);
   // Import lazily, so that sweeps without the comparison do not load the simulator of programs.
-  const { runComparison } = await import('./comparison.js');
+  const { runComparison } = await import('../comparison/sweep/comparison.js');
   const startedAt = performance.now();
   const compared = await runComparison(system, start, {
     jobs: options.worker === undefined ? 1 : jobs,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Reported } from '../../../../runtime-node/simulator/sweep/suspects.js';
+import { Reported } from '../../../../runtime-node/simulator/comparison/sweep/suspects.js';
 import { byCause } from '../../../../sim/comparison/findings.js';
 import { outcome, statement } from '../../../sim/comparison/outcomes.js';
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { redis } from '../../../../runtime-node/processes/index.js';
-import { runComparison } from '../../../../runtime-node/simulator/sweep/comparison.js';
+import { runComparison } from '../../../../runtime-node/simulator/comparison/sweep/comparison.js';
 import { createPool } from '../../../../runtime-node/simulator/sweep/pool.js';
 import { beginSweep } from '../../../../sim/sweep/report.js';
 import { useFolder } from '../programs/support.js';

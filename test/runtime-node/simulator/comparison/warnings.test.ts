@@ -2,7 +2,10 @@ import { mkdirSync, readdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { check, httpService, redis } from '../../../../runtime-node/processes/index.js';
-import { MAX_WARNING_FILES, saveWarnings } from '../../../../runtime-node/simulator/sweep/warning-files.js';
+import {
+  MAX_WARNING_FILES,
+  saveWarnings,
+} from '../../../../runtime-node/simulator/comparison/sweep/warning-files.js';
 import { comparisonLines } from '../../../../sim/comparison/summary.js';
 import { ROOT, useFolder } from '../programs/support.js';
 import { ASK, compare, systemOf, type Service } from './support.js';

@@ -151,7 +151,7 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'waves-cross-stages',
       'findings depend on the number of jobs',
-      edit('runtime-node/simulator/sweep/comparison.ts', 'Math.min(jobs, left)', 'jobs'),
+      edit('runtime-node/simulator/comparison/sweep/comparison.ts', 'Math.min(jobs, left)', 'jobs'),
     ),
   ],
   'test/outside/comparison-rules.test.ts': [
@@ -244,7 +244,7 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'cause-hides-worse',
       'a finding hides a worse one at its line',
-      edit('runtime-node/simulator/sweep/suspects.ts', 'severity >= suspect.severity', 'true'),
+      edit('runtime-node/simulator/comparison/sweep/suspects.ts', 'severity >= suspect.severity', 'true'),
     ),
   ],
   'test/runtime-node/simulator/comparison/warnings.test.ts': [
@@ -266,7 +266,7 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       'false-warning-untold',
       'a warning without a story is passed over',
       edit(
-        'runtime-node/simulator/sweep/warning-files.ts',
+        'runtime-node/simulator/comparison/sweep/warning-files.ts',
         'tell?.(storyOf(',
         'if (reportFailure(system, scenario)) tell?.(storyOf(',
       ),
@@ -396,22 +396,22 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/simulator/reproduction/secrets.ts', 'hide(text), standIns', 'hide(text), values'),
     ),
   ],
-  'test/runtime-node/simulator/sweep/changes.test.ts': [
+  'test/runtime-node/simulator/comparison/changes.test.ts': [
     bug(
       'used-file-left-out',
       'a file of the service is skipped for its name',
-      edit('runtime-node/simulator/sweep/changes/routes.ts', '!isUsed', 'true'),
+      edit('runtime-node/simulator/comparison/sweep/changes/routes.ts', '!isUsed', 'true'),
     ),
     bug(
       'early-return-unseen',
       'a route is left out although it leaves a changed function early',
-      edit('runtime-node/simulator/sweep/changes/functions.ts', 'hasBranch && !isAsync', 'false'),
+      edit('runtime-node/simulator/comparison/sweep/changes/functions.ts', 'hasBranch && !isAsync', 'false'),
     ),
     bug(
       'setup-is-route',
       'a change of the set-up concerns only the routes inside it',
       edit(
-        'runtime-node/simulator/sweep/changes/functions.ts',
+        'runtime-node/simulator/comparison/sweep/changes/functions.ts',
         'line >= each.first && line <= each.last',
         'false',
       ),
@@ -419,7 +419,11 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'job-change-left-out',
       'a changed job concerns only some routes',
-      edit('runtime-node/simulator/sweep/changes/routes.ts', 'linesIn(ofJobs).some(isInside)', 'false'),
+      edit(
+        'runtime-node/simulator/comparison/sweep/changes/routes.ts',
+        'linesIn(ofJobs).some(isInside)',
+        'false',
+      ),
     ),
   ],
   'test/sim/comparison/stale-reads.test.ts': [

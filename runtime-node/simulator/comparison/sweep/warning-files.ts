@@ -1,14 +1,14 @@
 /** Saves the scenarios of the comparison's warnings. A story needs several starts of the service, so it is told only on request. */
 
 import { inspect } from 'node:util';
-import type { Scenario } from '../../../sim/scenario/scenario.js';
-import { reportText } from '../../../sim/story/report-text.js';
-import { reportFailure } from '../../../sim/story/report.js';
-import { fingerprint } from '../../../sim/system/fingerprint.js';
-import type { AnySystem } from '../../../sim/system/system.js';
-import { writeScenario, type OnWarning } from './failure-files.js';
-import { cautionAboutGit } from './private-data.js';
-import { againByFile, type Tried } from './reproduce.js';
+import type { Scenario } from '../../../../sim/scenario/scenario.js';
+import { reportText } from '../../../../sim/story/report-text.js';
+import { reportFailure } from '../../../../sim/story/report.js';
+import { fingerprint } from '../../../../sim/system/fingerprint.js';
+import type { AnySystem } from '../../../../sim/system/system.js';
+import { writeScenario, type OnWarning } from '../../sweep/failure-files.js';
+import { cautionAboutGit } from '../../sweep/private-data.js';
+import { againByFile, type Tried } from '../../sweep/reproduce.js';
 
 export const MAX_WARNING_FILES = 100;
 

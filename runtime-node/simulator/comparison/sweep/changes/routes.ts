@@ -1,8 +1,8 @@
 /** Chooses the routes that run changed code. A change that the tour cannot give to some routes concerns all. */
 
 import { parse } from 'node:path';
-import type { Visit } from '../../../../sim/comparison/plan.js';
-import type { Selection } from '../../../../sim/comparison/summary.js';
+import type { Visit } from '../../../../../sim/comparison/plan.js';
+import type { Selection } from '../../../../../sim/comparison/summary.js';
 import { changedFunctions, isOwnLine, type Unit } from './functions.js';
 import type { ChangedFile, Difference } from './git.js';
 

@@ -3,8 +3,8 @@
 import { SourceMap, type SourceMapPayload } from 'node:module';
 import { resolve } from 'node:path';
 import { parse, type AnyNode, type Position } from 'acorn';
-import { compileTypes } from '../../../modules/compile-types.js';
-import { isFunction } from '../../programs/loader/scopes.js';
+import { compileTypes } from '../../../../modules/compile-types.js';
+import { isFunction } from '../../../programs/loader/scopes.js';
 
 /** A function, or a whole file. */
 export interface Unit {

@@ -5,11 +5,11 @@
  */
 
 import { performance } from 'node:perf_hooks';
-import type { Found } from '../../../sim/comparison/findings.js';
-import { knowledgeOf } from '../../../sim/comparison/knowledge.js';
-import { MAX_POINTS } from '../../../sim/comparison/points.js';
-import { mainWritesOf } from '../../../sim/comparison/repeats.js';
-import { outcomeWithout } from '../../../sim/comparison/rows.js';
+import type { Found } from '../../../../sim/comparison/findings.js';
+import { knowledgeOf } from '../../../../sim/comparison/knowledge.js';
+import { MAX_POINTS } from '../../../../sim/comparison/points.js';
+import { mainWritesOf } from '../../../../sim/comparison/repeats.js';
+import { outcomeWithout } from '../../../../sim/comparison/rows.js';
 import {
   planExperiments,
   routesWithMemory,
@@ -17,9 +17,9 @@ import {
   type Plan,
   type Planned,
   type Visit,
-} from '../../../sim/comparison/plan.js';
-import { SEVERITY } from '../../../sim/comparison/verdict.js';
-import { COMPARISON, type BatchSummary, type ComparisonSummary } from '../../../sim/comparison/summary.js';
+} from '../../../../sim/comparison/plan.js';
+import { SEVERITY } from '../../../../sim/comparison/verdict.js';
+import { COMPARISON, type BatchSummary, type ComparisonSummary } from '../../../../sim/comparison/summary.js';
 import {
   stepsUsedBy,
   type ComparisonJob,
@@ -27,32 +27,32 @@ import {
   type IdleWork,
   type Knowledge,
   type RequestStep,
-} from '../../../sim/scenario/comparison.js';
-import type { Scenario } from '../../../sim/scenario/scenario.js';
-import { atMost, many } from '../../../sim/story/rows.js';
-import { failureOfSeed, type SweepReport } from '../../../sim/sweep/report.js';
-import { keyOf } from '../../../sim/system/accept.js';
-import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
-import { formOf } from '../../../sim/system/form-of.js';
-import { addOutcomes } from '../../../sim/system/outcome.js';
-import { runSystem, type Report } from '../../../sim/system/run.js';
-import type { AnySystem } from '../../../sim/system/system.js';
-import { inOwnTask } from '../../support/own-task.js';
-import { succeeds } from '../../../sim/comparison/outcome.js';
-import { RECORDED } from '../comparison/recorded-load.js';
-import { neverSucceeded, summarizeReplay } from '../comparison/replay.js';
-import { routesOf, type Examined, type Suspect } from '../comparison/examiner.js';
-import { resultOf } from '../comparison/runs.js';
-import type { ComparisonOptions } from '../comparison/settings.js';
-import { chooseSteps } from '../comparison/steps.js';
-import { comparisonOf, scenarioOfJob, withoutPrivateValues } from '../comparison/system.js';
-import { partsOfTour, untriedOfTours, visitsOf, warningsOfTours } from '../comparison/tour.js';
-import { unmatchedFailOn, unmatchedIdempotent } from '../comparison/unmatched.js';
+} from '../../../../sim/scenario/comparison.js';
+import type { Scenario } from '../../../../sim/scenario/scenario.js';
+import { atMost, many } from '../../../../sim/story/rows.js';
+import { failureOfSeed, type SweepReport } from '../../../../sim/sweep/report.js';
+import { keyOf } from '../../../../sim/system/accept.js';
+import { ALL_PROFILES } from '../../../../sim/system/choose-profile.js';
+import { formOf } from '../../../../sim/system/form-of.js';
+import { addOutcomes } from '../../../../sim/system/outcome.js';
+import { runSystem, type Report } from '../../../../sim/system/run.js';
+import type { AnySystem } from '../../../../sim/system/system.js';
+import { inOwnTask } from '../../../support/own-task.js';
+import { succeeds } from '../../../../sim/comparison/outcome.js';
+import { RECORDED } from '../recorded-load.js';
+import { neverSucceeded, summarizeReplay } from '../replay.js';
+import { routesOf, type Examined, type Suspect } from '../examiner.js';
+import { resultOf } from '../runs.js';
+import type { ComparisonOptions } from '../settings.js';
+import { chooseSteps } from '../steps.js';
+import { comparisonOf, scenarioOfJob, withoutPrivateValues } from '../system.js';
+import { partsOfTour, untriedOfTours, visitsOf, warningsOfTours } from '../tour.js';
+import { unmatchedFailOn, unmatchedIdempotent } from '../unmatched.js';
 import type { Difference } from './changes/git.js';
 import { selectRoutes } from './changes/routes.js';
-import type { Finding, OnWarning } from './failure-files.js';
-import type { Pool } from './pool.js';
-import { createProgress, type Progress } from './progress.js';
+import type { Finding, OnWarning } from '../../sweep/failure-files.js';
+import type { Pool } from '../../sweep/pool.js';
+import { createProgress, type Progress } from '../../sweep/progress.js';
 import { Reported } from './suspects.js';
 
 export interface PhaseOptions {
