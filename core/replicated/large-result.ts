@@ -4,6 +4,7 @@
  */
 
 import { fifoToArray } from '../collections/fifo.js';
+import { assert } from '../machine/assert.js';
 import type { Draft } from './deciding.js';
 import type { LargeResult } from './lead.js';
 import { bytesOfPatch, type Edit } from './patch.js';
@@ -30,11 +31,17 @@ export function largeBytesOf({ partBytes }: Tuning): number {
 /** Undefined if the draft fits into one entry. */
 export function largeResultOf(draft: Draft, heading: Heading, tuning: Tuning): LargeResult | undefined {
   if (draft.bytes <= largeBytesOf(tuning)) return undefined;
-  const [handled] = fifoToArray(draft.decisions);
+  const decisions = fifoToArray(draft.decisions);
+  const [handled] = decisions;
   const [decided] = handled?.commands ?? [];
   if (handled === undefined || decided?.patch === undefined) return undefined;
   const { patch } = decided;
   if (patch.edits.length < 2 || bytesOfPatch(patch) <= largeBytesOf(tuning)) return undefined;
+  // The followers would never get the other commands, although their clients get answers.
+  assert(
+    decisions.length === 1 && handled.commands.length === 1,
+    () => 'a large result shares its entry with another command',
+  );
   return {
     heading,
     edits: patch.edits,

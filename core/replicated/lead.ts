@@ -1,7 +1,22 @@
-/** What a leader keeps for one term. None of it is stored, and all of it goes when the node steps down. */
+/**
+ * What a leader keeps for one term. None of it is on the disk, and all of it goes when the node steps down, because another leader
+ * may replace the entries from which it was computed. A recording has these fields by their names.
+ *
+ * Only the leader runs the user's code. An entry has the results, and the followers copy them. A request moves like this:
+ *
+ *     queue --(its commands run)--> ahead --(the entry is committed)--> answered
+ *       `--(a command writes more than one entry holds)--> large --(its last entry is proposed)--> ahead
+ *
+ * So a request is in exactly one of `queue`, `large.answers` and the `answers` in `ahead`. Whoever drops one of them must tell its
+ * clients to retry. A batch stays first in `queue` until its last command has run, even if the log has its earlier ones.
+ *
+ * `queuedBytes`, `newest` and `watchers` follow from other fields, and only save a walk over them. `assertLead` checks the relations
+ * that cost constant time.
+ */
 
-import type { Fifo } from '../collections/fifo.js';
+import { fifoPeek, type Fifo } from '../collections/fifo.js';
 import type { OrderedMap } from '../collections/ordered-map.js';
+import { assert } from '../machine/assert.js';
 import type { Term } from '../machine/units.js';
 import type { Agenda, EffectCall, Times } from './agenda.js';
 import type { Contents } from './contents.js';
@@ -11,40 +26,105 @@ import type { Replica } from './replica.js';
 import type { Handled, Heading } from './results.js';
 
 export interface Lead {
+  /** The record is valid only while the node leads in this term. */
   readonly term: Term;
-  /** The requests whose commands have not all run yet. */
+
+  /** The requests whose commands have not all run yet, in the order of their arrival. */
   readonly queue: Fifo<Queued>;
+  /** The sum of `bytes` in `queue`. Above a limit, new requests are turned away. */
   readonly queuedBytes: number;
-  /** Its entries with results that are not committed yet, and the last of them. No read sees these states. */
+
+  /**
+   * This term's entries with results that are not applied yet, each with the state after it:
+   *
+   *     applied index < first index < ... < last index <= last index of the log
+   *
+   * The gaps are entries without results, such as changes of the members. Only further commands see these states. Reads, watches and
+   * effects use the committed state, because these entries may still be lost.
+   */
   readonly ahead: Fifo<Ahead>;
+  /** The last of `ahead`. So undefined means that all of this term's results are committed. */
   readonly newest: Ahead | undefined;
-  /** Undefined until all entries of earlier terms are applied. */
-  readonly clock: Clock | undefined;
-  /** When it made its last entry. */
+  /** When it made its last entry, or else when it began to lead. Times are by the node's monotonic clock, unless they say otherwise. */
   readonly proposedAt: number;
-  /** The last turn has left work. Timers and clients then take turns in going first. */
+  /** Undefined until all entries of earlier terms are applied. Until then it makes no entry with results, and begins no effect. */
+  readonly clock: Clock | undefined;
+
+  /** The last turn has left work that can go on at once, so the next turn must not wait for an event. Each turn resets it. */
   readonly hasBacklog: boolean;
+  /**
+   * The next entry takes the leader's own commands (due timers and results of effects) before the requests in `queue`. It alternates
+   * while entries leave a backlog, so that neither side starves the other.
+   */
   readonly isOwnFirst: boolean;
-  /** The next command needs a long turn, and so do these reads. */
+
+  /**
+   * The next command did not fit into the time of a normal turn, and has changed nothing. It waits for a long turn, in which it runs
+   * alone. Never true while `large` is set or a migration is under way.
+   */
   readonly hasSlowCommand: boolean;
+  /** The reads that wait for a long turn. */
   readonly slowReads: readonly OpenRead[];
   /** The reads that have used up a long turn, by the digest of their name and input. They are refused until that time. */
   readonly hungReads: readonly { readonly tag: string; readonly until: number }[];
-  /** The long turn that is announced, and whether the last turn was one. */
+  /**
+   * A turn in which the leader may be silent for long. It is announced first, so that the followers do not campaign. Only the work of
+   * its `kind` ends it, so that work must be waiting: `hasSlowCommand` or `slowReads`.
+   */
   readonly longTurn: LongTurn | undefined;
+  /** A long turn has just run. The next turn then allows for the silence before it checks the quorum. */
   readonly hasRunLong: boolean;
+
+  /** While it is set, no other command runs and no migration begins: its rows were computed on the state without them. */
   readonly large: LargeResult | undefined;
-  /** The committed calls of effects, in their order. */
+  /**
+   * The number of edits of `large`, or of the migration, that it has proposed in batches. It is 0 if neither is under way. A batch
+   * that begins at 0 replaces those that the replicas keep, so a reset begins the whole series again.
+   */
+  readonly staged: number;
+
+  /** The calls of effects that the committed state has, in their order. One leaves when the entry with its result is committed. */
   readonly calls: readonly OpenCall[];
-  /** By the encoded name and input of their read. */
+  /** For the node's log only: why the command of a timer or a result was last refused. */
+  readonly ownRefusal: { readonly outcome: string } | undefined;
+
+  /** By the encoded name and input of their read. Each has somebody waiting. */
   readonly watches: OrderedMap<Watch>;
+  /** The sum of `waiting.length` in `watches`. Above a limit, clients must poll. */
   readonly watchers: number;
   /** When the watches were last checked, at which applied index, and when they are due again. */
   readonly watched: { readonly at: number; readonly index: number; readonly dueAt: number };
-  /** The number of edits of the migration or of `large` that it has proposed. */
-  readonly staged: number;
-  /** For the log: why the command of a timer or a result was last refused. */
-  readonly ownRefusal: { readonly outcome: string } | undefined;
+}
+
+/** @param lead of the present term. */
+export function assertLead(lead: Lead, applied: number): void {
+  const { queue, queuedBytes, ahead, newest, longTurn, watches, watchers } = lead;
+  // A sum that drifts would in time turn all clients away.
+  assert(
+    (fifoPeek(queue) === undefined) === (queuedBytes === 0),
+    () => `the queue and its size of ${queuedBytes} bytes disagree`,
+  );
+  assert(
+    (watches.size === 0) === (watchers === 0),
+    () => `${watches.size} watches have ${watchers} watchers`,
+  );
+  // An entry that stays would keep its clients, and those of all later entries, waiting.
+  const oldest = fifoPeek(ahead);
+  assert(
+    oldest === undefined || oldest.index > applied,
+    () => `entry ${oldest?.index} is still ahead, but ${applied} is applied`,
+  );
+  // The next command would run on an outdated state.
+  assert(
+    (oldest === undefined) === (newest === undefined),
+    () => `the entries ahead begin with ${oldest?.index}, but the newest is ${newest?.index}`,
+  );
+  // The announcement would never end, and would keep the other kind from its long turn.
+  assert(
+    longTurn === undefined ||
+      (longTurn.kind === 'slowCommand' ? lead.hasSlowCommand : lead.slowReads.length > 0),
+    () => `a long turn is announced for ${longTurn?.kind}, but nothing waits for it`,
+  );
 }
 
 export interface OpenRead {
@@ -59,7 +139,10 @@ export interface LongTurn {
   readonly busyMs: number;
 }
 
-/** A command that has run, and whose rows the leader is proposing. */
+/**
+ * A command that has run, and whose edits are too many for one entry. The leader proposes them in batches, which the replicas only
+ * keep. A last entry applies them all, and gives the state these `contents` and this `agenda`.
+ */
 export interface LargeResult extends Pick<Ahead, 'answers'> {
   readonly heading: Heading;
   readonly edits: readonly Edit[];
@@ -69,7 +152,7 @@ export interface LargeResult extends Pick<Ahead, 'answers'> {
 }
 
 export interface Clock {
-  /** The service's clock, and the node's own at that moment. */
+  /** The service's clock, which timers use, and the node's own at that moment. It is never behind the clock in the log. */
   readonly ms: number;
   readonly at: number;
   /** The timers before these times may fire. They advance once in a heartbeat, so that a timer which sets itself again cannot spin. */
@@ -92,6 +175,7 @@ export interface Queued {
 
 export interface Ahead {
   readonly index: number;
+  /** The state after the entry. It becomes the committed state as it is, so it must equal what a follower makes of the entry. */
   readonly replica: Replica;
   /** They are sent when the entry is committed. That holds for refusals too, which depend on the entries before them. */
   readonly answers: readonly (readonly [Asker, string])[];

@@ -1,8 +1,23 @@
-/** The leader's work at the end of a turn. It makes at most one entry, from requests, due timers, results of effects, or a migration. */
+/**
+ * The leader's work at the end of a turn. It makes at most one entry, from requests, due timers, results of effects, or a migration.
+ * The leader runs the user's code, and the entry has the results. `lead.ts` has the state. These rules must hold:
+ *
+ * 1. An entry is computed on the tip, which is the state after the last entry of the log, and becomes the very next entry. By Raft's
+ *    log matching, whoever applies it has just that state. So the leader need not wait for a commit between entries of commands.
+ * 2. Nothing that depends on the tip leaves the node before it is committed, because the next leader may replace it. Answers wait in
+ *    `ahead`, and effects begin only for committed calls.
+ * 3. A large result or a migration spans several entries, but its rows were computed on the state before them. So only one is under
+ *    way, and no command runs until its last entry, which would overwrite the command's changes.
+ * 4. `migrate` runs only on a committed state, because the node keeps its result for later terms. Each batch waits for the commit of
+ *    the entry before, which bounds the uncommitted log.
+ * 5. Running commands changes only a draft. The leader adopts the draft when Raft has taken its entry, or keeps it as `large`. So a
+ *    time limit or a refusal leaves no half result. A dropped request is told to retry.
+ */
 
 import { emptyFifo, fifoPeek, fifoPush, fifoToArray } from '../collections/fifo.js';
 import { finish, mixText } from '../data/digest.js';
 import { writeValue } from '../data/tagged-json.js';
+import { assert } from '../machine/assert.js';
 import { UNTRUSTED } from '../machine/supervision.js';
 import { entryAt } from '../raft/log.js';
 import { propose } from '../raft/replication.js';
@@ -20,7 +35,7 @@ import {
   type OwnItem,
 } from './deciding.js';
 import { largeBytesOf, largeResultOf, stagesOf, withLargeResult } from './large-result.js';
-import type { Ahead, Clock, LargeResult } from './lead.js';
+import { assertLead, type Ahead, type Clock, type LargeResult } from './lead.js';
 import { changeLead, leadOf, replicaOf, respond, turnAway, wallOfMajority } from './leading.js';
 import { mayRunLong } from './long-turns.js';
 import { nextMigrationSteps } from './migration.js';
@@ -46,6 +61,7 @@ const REQUEST_BYTES = 512;
 /** In election timeouts: while there are timers, an entry tells the clock this often. A new leader loses only the time since. */
 const CLOCK_EVERY = 2;
 
+/** The request only waits here, so that all requests of a turn share one entry. */
 export function enqueue(work: Work, asker: Asker, request: Commands, length: number): void {
   const { queue, queuedBytes } = leadOf(work);
   if (queuedBytes > work.state.tuning.maxUncommittedBytes)
@@ -66,24 +82,47 @@ export function enqueue(work: Work, asker: Asker, request: Commands, length: num
   changeLead(work, { queue: fifoPush(queue, queued), queuedBytes: queuedBytes + queued.bytes });
 }
 
-/** The node must lead, and all committed entries must be applied. */
+/**
+ * The node must lead, and all committed entries must be applied. The first case that applies ends the turn. Each says why it comes
+ * before the later ones.
+ */
 export function proposeResults(work: Work): void {
   const { state, group, now } = work;
+  // 1. A new leader waits until the entries of earlier terms are applied. `ahead` does not have them, so only then does an empty
+  // `ahead` mean that all results are committed (rule 4). The clock and the open calls go on from them too. Requests wait in the queue.
   if (state.applied < group.raft.termStart) return;
+  assertLead(leadOf(work), state.applied);
+
+  // The clock and the attempts of effects need no entry, so they advance before any case can return. Otherwise attempts would not
+  // time out meanwhile, and `nextTurnAt` would stay in the past.
   const tip = tipOf(work);
   const clock = advanceClock(work, tip);
   const committed = replicaOf(work).service?.agenda.calls;
   if (committed !== undefined) advanceCalls(work, committed, clock.due, clock.dueAt === now.monotonic);
+
+  // 2. Raft takes no entry during a transfer, so all later cases would work in vain. The clients can go to the next leader at once.
   if (group.raft.transfer !== undefined) return refuseQueue(work, 'leadership is being transferred');
+
+  // 3. A large result goes on to its end (rule 3). It precedes case 4, which would clear its batches as leftovers, or begin a migration.
   const { queue, proposedAt, large, hasSlowCommand } = leadOf(work);
   if (large !== undefined) return proposeLarge(work, tip, large);
+
+  // 4. The steps of a migration precede commands, or a steady load would put it off for ever. A step may also clear the batches of a
+  // large result that was given up. Only a slow command goes first, because nothing else ends its announced long turn. A log without
+  // results gets an entry even without steps: that entry creates `service`, which the later cases need.
   const steps = hasSlowCommand ? [] : nextMigrationSteps(work, tip);
   if (steps.length > 0 || tip.service === undefined)
     return proposeSteps(work, tip, deciderOf(work, tip, clock).heading, steps);
+
+  // 5. A migration without a step waits, mostly for a commit. Commands must wait too (rule 3). This follows case 4, which alone ends it.
   if (tip.service.migratesTo !== null) return;
+
+  // 6. Commands. A slow one comes here even if it has gone meanwhile, so that its long turn ends.
   const nextOwn = ownItems(work, clock.due);
   if (hasSlowCommand || fifoPeek(queue) !== undefined || nextOwn(tip) !== undefined)
     return proposeCommands(work, tip, clock, nextOwn);
+
+  // 7. An empty entry that tells the clock. It comes last, because any other entry tells it too.
   if (
     tip.service.agenda.timers.rows.size > 0 &&
     now.monotonic - proposedAt >= CLOCK_EVERY * state.tuning.electionTimeoutMs
@@ -125,6 +164,7 @@ function advanceClock(work: Work, tip: Replica): Clock {
 
 type NextOwn = (replica: Replica) => OwnItem | undefined;
 
+/** The leader's own commands, which no client sends: first the results of effects that this replica still awaits, then due timers. */
 function ownItems(work: Work, due: Times): NextOwn {
   const ended = leadOf(work).calls.filter(({ phase }) => phase.type === 'Ended');
   return ({ service }) => {
@@ -165,6 +205,7 @@ function deciderOf(work: Work, tip: Replica, clock: Clock): Decider {
   };
 }
 
+/** An entry without commands. A step that is no batch begins or ends a migration, and so resets `staged`. */
 function proposeSteps(work: Work, tip: Replica, heading: Heading, steps: readonly MigrationStep[]): void {
   const index = work.group.raft.log.lastIndex + 1;
   const replica = steps.reduce(
@@ -179,21 +220,40 @@ function proposeSteps(work: Work, tip: Replica, heading: Heading, steps: readonl
   changeLead(work, { staged });
 }
 
-/** Each entry waits until the one before is committed. */
+/** The next batches, or else the last entry, which applies them. Each entry waits until the one before is committed (rule 4). */
 function proposeLarge(work: Work, tip: Replica, large: LargeResult): void {
   const { newest, staged } = leadOf(work);
   const { heading, edits, handled, answers } = large;
   if (newest !== undefined) return;
   const steps = stagesOf(edits, staged, work.state.tuning);
   if (steps.length > 0) return proposeSteps(work, tip, heading, steps);
+  // The leader takes its rows from `large`, so only the followers would lose them.
+  assert(
+    (tip.service?.staged.rows.size ?? 0) > 0,
+    () => `a large result of ${edits.length} edits ends, but the replicas keep no batch`,
+  );
   const index = work.group.raft.log.lastIndex + 1;
   if (append(work, heading, [handled], { index, replica: withLargeResult(tip, index, large), answers }))
     changeLead(work, { large: undefined, staged: 0, hasBacklog: true });
 }
 
+/** Runs commands until the entry is full or the time is up. The rest is the backlog. */
 function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOwn): void {
   const { limiter, state } = work;
-  const { queue, queuedBytes, isOwnFirst, hasSlowCommand, ownRefusal } = leadOf(work);
+  const {
+    queue,
+    queuedBytes,
+    isOwnFirst,
+    hasSlowCommand,
+    ownRefusal,
+    large: unfinished,
+    staged,
+  } = leadOf(work);
+  // Rule 3. With a count left in `staged`, the next large result would skip its first edits.
+  assert(
+    unfinished === undefined && staged === 0 && tip.service?.migratesTo === null,
+    () => `commands run before a large result or a migration has ended, with ${staged} edits staged`,
+  );
   if (hasSlowCommand && !mayRunLong(work, 'slowCommand')) return;
   const decider = deciderOf(work, tip, clock);
   const { heading, index } = decider;
@@ -207,10 +267,12 @@ function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOw
     bytes: 0,
   };
   const largeBytes = largeBytesOf(state.tuning);
+  // A long turn is for one command.
   const fullBytes = hasSlowCommand ? 1 : Math.min(state.tuning.maxAppendBytes, largeBytes);
   const decideNext = (by: Decider, draft: Draft): Draft | undefined => {
     if (draft.bytes >= fullBytes) return undefined;
     const request = fifoPeek(draft.queue);
+    // An own command must not come between the commands that one request has in this entry.
     const own =
       request === undefined || (isOwnFirst && draft.open === undefined) ? nextOwn(draft.replica) : undefined;
     const next = own === undefined ? request && decideRequest(by, draft, request) : decideOwn(by, draft, own);
@@ -222,9 +284,12 @@ function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOw
   const { items, declined } = runLimited<Draft>(limiter, kind, (draft = first, _, enter) =>
     decideNext((supervised ??= { ...decider, enter }), draft),
   );
+  // `declined` says why not even the first command has a result. After a stop of the user's code, this process must run no more of it.
   if (declined === 'untrusted') return refuseQueue(work, UNTRUSTED);
+  // The command has not failed: it gets a long turn.
   if (declined === 'late' || declined === 'slow')
     return changeLead(work, { hasSlowCommand: true, hasBacklog: true });
+  // A command that has hung is refused in the entry, so that the queue moves on and a retry gets the same answer.
   const last = items.at(-1) ?? decideNext({ ...decider, refusal: tooSlow(limiter, kind) }, first);
   const draft = closeRequest(decider, last ?? first);
   const decisions = fifoToArray(draft.decisions);
@@ -256,12 +321,20 @@ function append(work: Work, heading: Heading, decisions: readonly Decision[], ne
     work.group,
     encodeResults({ ...heading, decisions, digest: digestOf(newest.replica.contents) }),
   );
-  if (proposal.type === 'Refused') refuseQueue(work, proposal.why);
-  else
-    changeLead(work, { ahead: fifoPush(leadOf(work).ahead, newest), newest, proposedAt: work.now.monotonic });
-  return proposal.type === 'Accepted';
+  if (proposal.type === 'Refused') {
+    refuseQueue(work, proposal.why);
+    return false;
+  }
+  // Rule 1. With another index, the commit of another entry would release these answers.
+  assert(
+    proposal.index === newest.index,
+    () => `results for entry ${newest.index} have become entry ${proposal.index}`,
+  );
+  changeLead(work, { ahead: fifoPush(leadOf(work).ahead, newest), newest, proposedAt: work.now.monotonic });
+  return true;
 }
 
+/** Drops all work that is not in the log, and tells its clients to retry. `ahead` stays, because its entries may still be committed. */
 function refuseQueue(work: Work, reason: string): void {
   const lead = leadOf(work);
   turnAway(work, lead, reason);

@@ -63,6 +63,8 @@ const REQUESTS = 'runtime-node/simulator/requests';
 const WIRE = 'sim/protocols/postgres-wire.ts';
 const BRANCHES = 'core/workflows/branches.ts';
 const STEPS = 'core/workflows/steps.ts';
+const PROPOSING = 'core/replicated/proposing.ts';
+const APPLYING = 'core/replicated/requests.ts';
 
 const POSTGRES: Use = [
   'sim/protocols/postgres-statements.ts',
@@ -114,6 +116,21 @@ const WORKFLOW: Use = [
     if (name) both.answer(name, 0);
   }`,
 ];
+/** A watch that ends, a slow command during a transfer, and a batch with a large result. */
+const LEADER: Use = [
+  'test/core/replicated/cluster.ts',
+  `const apply = (state, count) => { for (let i = 0; i < count; i += 1) state.values.set('k' + i, 'x'.repeat(count)); };
+  const three = finalizedCluster(defineReplicated({ ...map.definition, apply }), { partBytes: 100 });
+  three.ask({ read: 'count', seen: three.ask({ read: 'count', seen: '' }).tag, waitMs: 10 });
+  three.ask({ commands: [1, 100, 1], session: { id: 's', number: 1, since: 0 } });
+  three.ask({ commands: [101, 1], session: { id: 's', number: 2, since: 0 } });
+  three.interrupted = { interruptions: { commands: 0 } };
+  three.begin({ command: 1 });
+  three.run(1_000, () => three.state(1).lead.longTurn !== undefined);
+  isolate(three, 1);
+  three.ask({ handOver: true });
+  three.run(100);`,
+];
 
 const MISTAKES: readonly (readonly [
   message: string,
@@ -163,6 +180,27 @@ const MISTAKES: readonly (readonly [
     'begin(handling, replay, step);'.repeat(2),
     STEPS,
   ],
+  ['bytes disagree', LEADER, 'draft.queuedBytes - bytes', 'draft.queuedBytes', 'core/replicated/deciding.ts'],
+  [
+    '0 watches have 1',
+    LEADER,
+    '- (mapGet(watches, key)?.waiting.length ?? 0)',
+    '',
+    'core/replicated/reads.ts',
+  ],
+  ['is still ahead', LEADER, 'fifoPop(lead.ahead)', 'lead.ahead', APPLYING],
+  ['but the newest is', LEADER, 'lead.newest?.index === index', 'false', APPLYING],
+  ['nothing waits for it', LEADER, "lead.longTurn?.kind === 'slowCommand'", 'false', PROPOSING],
+  ['have become entry', LEADER, 'index: raft.log.lastIndex + 1', 'index: raft.log.lastIndex', PROPOSING],
+  ['with 100 edits staged', LEADER, 'staged: 0, hasBacklog', 'hasBacklog', PROPOSING],
+  [
+    'the replicas keep no batch',
+    LEADER,
+    'if (large !== undefined) return',
+    'if (large !== undefined && nextMigrationSteps(work, tip).length === 0) return',
+    PROPOSING,
+  ],
+  ['shares its entry', LEADER, 'Math.min(state.tuning.maxAppendBytes, largeBytes)', 'Infinity', PROPOSING],
 ];
 
 it.each([...new Set(MISTAKES.map(([, use]) => use))])('the correct code passes in %s', async (...use) => {
