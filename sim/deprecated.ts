@@ -350,29 +350,33 @@ export type {
 } from './workload/load.js';
 export { /** @deprecated */ thrownInWords } from './world/authored.js';
 export { /** @deprecated */ streamOf, /** @deprecated */ draw } from './world/chance.js';
+export { /** @deprecated */ ask } from './world/client-link.js';
 export {
-  /** @deprecated */ type WorldSettings,
-  /** @deprecated */ type World,
-  /** @deprecated */ type SimNode,
-  /** @deprecated */ type Observer,
-  /** @deprecated */ createWorld,
-  /** @deprecated */ nodeOf,
-  /** @deprecated */ nodesInUse,
-  /** @deprecated */ callAt,
-  /** @deprecated */ runWorld,
-  /** @deprecated */ failureBy,
-  /** @deprecated */ arrive,
-  /** @deprecated */ takeTurnWith,
-  /** @deprecated */ armTimer,
-  /** @deprecated */ resumeDisk,
   /** @deprecated */ crashNode,
   /** @deprecated */ destroyDisk,
   /** @deprecated */ swapDisk,
   /** @deprecated */ rotDisk,
+} from './world/crashes.js';
+export { /** @deprecated */ createWorld } from './world/create-world.js';
+export { /** @deprecated */ resumeDisk } from './world/disk-requests.js';
+export { /** @deprecated */ runWorld } from './world/event-loop.js';
+export { /** @deprecated */ armTimer } from './world/node-clocks.js';
+export {
+  /** @deprecated */ arrive,
+  /** @deprecated */ takeTurnWith,
   /** @deprecated */ startSpare,
   /** @deprecated */ startNode,
   /** @deprecated */ reportSpace,
   /** @deprecated */ pauseNode,
   /** @deprecated */ wakeNode,
-  /** @deprecated */ ask,
+} from './world/turns.js';
+export {
+  /** @deprecated */ type WorldSettings,
+  /** @deprecated */ type World,
+  /** @deprecated */ type SimNode,
+  /** @deprecated */ type Observer,
+  /** @deprecated */ nodeOf,
+  /** @deprecated */ nodesInUse,
+  /** @deprecated */ callAt,
+  /** @deprecated */ failureBy,
 } from './world/world.js';

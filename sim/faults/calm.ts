@@ -10,18 +10,11 @@ import type { NodeId } from '../../core/machine/units.js';
 import { draw, drawOne, streamOf } from '../world/chance.js';
 import { countEffect } from '../world/fault-effects.js';
 import { cutLink, healLink, linkOf, reconnect } from '../world/network.js';
-import {
-  crashNode,
-  nodesInUse,
-  pauseNode,
-  reportSpace,
-  resumeDisk,
-  setClock,
-  startNode,
-  wakeNode,
-  type SimNode,
-  type World,
-} from '../world/world.js';
+import { crashNode } from '../world/crashes.js';
+import { resumeDisk } from '../world/disk-requests.js';
+import { setClock } from '../world/node-clocks.js';
+import { pauseNode, reportSpace, startNode, wakeNode } from '../world/turns.js';
+import { nodesInUse, type SimNode, type World } from '../world/world.js';
 import type { CalmSettings, Scenario } from '../scenario/scenario.js';
 
 /**

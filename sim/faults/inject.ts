@@ -12,23 +12,11 @@ import type { ClockChange } from '../scenario/schedule.js';
 import { withoutRules } from '../scenario/timed-rules.js';
 import { countEffect, INJECTED } from '../world/fault-effects.js';
 import { beginSquall, cutLink, endSquall, linkOf, mendLink } from '../world/network.js';
-import {
-  callAt,
-  crashNode,
-  destroyDisk,
-  nodeOf,
-  pauseNode,
-  receiveRequest,
-  reportSpace,
-  resumeDisk,
-  rotDisk,
-  setClock,
-  startNode,
-  startSpare,
-  swapDisk,
-  type SimNode,
-  type World,
-} from '../world/world.js';
+import { crashNode, destroyDisk, rotDisk, swapDisk } from '../world/crashes.js';
+import { resumeDisk } from '../world/disk-requests.js';
+import { setClock } from '../world/node-clocks.js';
+import { pauseNode, receiveRequest, reportSpace, startNode, startSpare } from '../world/turns.js';
+import { callAt, nodeOf, type SimNode, type World } from '../world/world.js';
 import type { Operator } from './operator.js';
 
 /** Says whether a node in this state leads a group, so that faults can target leaders. */

@@ -11,7 +11,9 @@
 import type { Assumptions } from '../faults/assumptions.js';
 import type { ScheduledStep, StepOf, StepSchedule } from '../scenario/schedule.js';
 import { countEffect } from '../world/fault-effects.js';
-import { callAt, nodeOf, sendMessage, setClock, type World } from '../world/world.js';
+import { setClock } from '../world/node-clocks.js';
+import { sendMessage } from '../world/sending.js';
+import { callAt, nodeOf, type World } from '../world/world.js';
 import { allowsStep } from './assumptions.js';
 import type { ScheduledClients } from './clients.js';
 import { invariant } from './invariant.js';

@@ -6,16 +6,11 @@ import { monotonicMs, writeNumber } from '../../core/machine/units.js';
 import type { TurnOptions } from '../scenario/schedule.js';
 import { readClocks, whenMonotonic } from '../world/clock.js';
 import { applyWrite } from '../world/disk.js';
-import {
-  armTimer,
-  arrive,
-  beginBoot,
-  PropertyBroken,
-  resumeDisk,
-  swapDisk,
-  type SimNode,
-  type World,
-} from '../world/world.js';
+import { swapDisk } from '../world/crashes.js';
+import { resumeDisk } from '../world/disk-requests.js';
+import { armTimer } from '../world/node-clocks.js';
+import { arrive, beginBoot } from '../world/turns.js';
+import { PropertyBroken, type SimNode, type World } from '../world/world.js';
 import { performStep, stoppedNode, survivingRecords, syncWrites, type HostedNode } from './executor.js';
 import { invariant } from './invariant.js';
 

@@ -19,7 +19,10 @@ import { drawBelow, streamOf } from '../world/chance.js';
 import { flipAndCorrect, type Below } from '../world/disk-bytes.js';
 import { rottenRecords } from '../world/disk.js';
 import { countEffect } from '../world/fault-effects.js';
-import { ask, callAt, crashNode, nodesInUse, PropertyBroken, startNode } from '../world/world.js';
+import { ask } from '../world/client-link.js';
+import { crashNode } from '../world/crashes.js';
+import { startNode } from '../world/turns.js';
+import { callAt, nodesInUse, PropertyBroken } from '../world/world.js';
 import type { NodeWorld } from './replicas.js';
 import type { BitFlip, KeyValueScenario } from './settings.js';
 

@@ -5,7 +5,8 @@ import { RETENTION_POLICIES_KEY } from '../../core/operations/hold-command.js';
 import { SetFlag } from '../../core/operations/key-value-command.js';
 import { encodePolicies } from '../../core/partition/mvcc/policies.js';
 import { hostRequest } from '../../core/messages/admin.js';
-import { ask, callAt, nodesInUse } from '../world/world.js';
+import { ask } from '../world/client-link.js';
+import { callAt, nodesInUse } from '../world/world.js';
 import type { NodeWorld } from './replicas.js';
 
 const EVERY_US = 900_000;

@@ -7,7 +7,7 @@ import { nodeId } from '../../core/machine/units.js';
 import { machinesOf, type Decision, type Scenario } from '../scenario/scenario.js';
 import { OF_NODES, type Wording } from '../scenario/wording.js';
 import { EPOCH_MS } from '../world/clock.js';
-import { drawClock } from '../world/world.js';
+import { drawClock } from '../world/node-clocks.js';
 import { showData } from '../system/plain-subject.js';
 import { isObject } from './changes.js';
 import { ordinal, percent, describeChances, describeRate } from '../scenario/fault-phrases.js';

@@ -21,15 +21,10 @@ import { hashText } from '../trace/state-hash.js';
 import { scheduleBranch, type Branch } from '../world/branch.js';
 import { nextTime } from '../world/event-queue.js';
 import { effectsOfFaults } from '../world/fault-effects.js';
-import {
-  callAt,
-  createWorld,
-  runWorld,
-  startNode,
-  type Failure,
-  type Observer,
-  type World,
-} from '../world/world.js';
+import { createWorld } from '../world/create-world.js';
+import { runWorld } from '../world/event-loop.js';
+import { startNode } from '../world/turns.js';
+import { callAt, type Failure, type Observer, type World } from '../world/world.js';
 import { acceptedAs } from './accept.js';
 import type { Costs } from './costs.js';
 import { formOf } from './form-of.js';

@@ -3,7 +3,10 @@ import { describe, expect, it } from 'vitest';
 import { radixGet } from '../../core/collections/radix-array.js';
 import { nodeId } from '../../core/machine/units.js';
 import { hostRequest, type AdminCommand } from '../../core/messages/admin.js';
-import { ask, crashNode, nodeOf, startNode } from '../../sim/world/world.js';
+import { ask } from '../../sim/world/client-link.js';
+import { crashNode } from '../../sim/world/crashes.js';
+import { startNode } from '../../sim/world/turns.js';
+import { nodeOf } from '../../sim/world/world.js';
 import { rowNamed } from '../tools/bench/counted-rows.js';
 import {
   countSimulated,

@@ -2,7 +2,8 @@
 
 import type { HostWorld } from '../../../sim/processes/clients.js';
 import type { Inspected, Inspection } from '../../../sim/processes/protocol.js';
-import { callAt, nodeOf, receiveRequest } from '../../../sim/world/world.js';
+import { receiveRequest } from '../../../sim/world/turns.js';
+import { callAt, nodeOf } from '../../../sim/world/world.js';
 import { waitFor, type Script } from './script.js';
 
 /** The state of a service cannot be read or set. */

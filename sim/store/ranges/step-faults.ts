@@ -6,7 +6,9 @@ import { META_GROUP } from '../../../core/placement/roster.js';
 import type { NodeWorld } from '../replicas.js';
 import type { RunContext } from '../../system/system.js';
 import { countEffect } from '../../world/fault-effects.js';
-import { callAt, crashNode, pauseNode, startNode } from '../../world/world.js';
+import { crashNode } from '../../world/crashes.js';
+import { pauseNode, startNode } from '../../world/turns.js';
+import { callAt } from '../../world/world.js';
 import type { StepName, MoveFault } from './settings.js';
 
 const MS = 1_000;

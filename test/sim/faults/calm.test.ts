@@ -5,7 +5,10 @@ import type { CalmSettings, Fault, Scenario } from '../../../sim/scenario/scenar
 import { scheduleFaults } from '../../../sim/faults/inject.js';
 import { runSystem, type Report } from '../../../sim/system/run.js';
 import type { System } from '../../../sim/system/system.js';
-import { callAt, createWorld, runWorld, startNode, type World } from '../../../sim/world/world.js';
+import { createWorld } from '../../../sim/world/create-world.js';
+import { runWorld } from '../../../sim/world/event-loop.js';
+import { startNode } from '../../../sim/world/turns.js';
+import { callAt, type World } from '../../../sim/world/world.js';
 
 /** A machine that sends a message to all others every 10 ms, and writes to its disk. */
 type Chatter = Machine<number, string, never, never, number>;

@@ -8,15 +8,14 @@ import {
   type HostEvent,
   type Machine,
 } from '../../../core/index.js';
+import { ask } from '../../../sim/world/client-link.js';
+import { crashNode } from '../../../sim/world/crashes.js';
+import { createWorld } from '../../../sim/world/create-world.js';
+import { runWorld } from '../../../sim/world/event-loop.js';
+import { pauseNode, startNode } from '../../../sim/world/turns.js';
 import {
-  ask,
   callAt,
-  crashNode,
-  createWorld,
-  pauseNode,
   PropertyBroken,
-  runWorld,
-  startNode,
   type Observer,
   type World,
   type WorldSettings,

@@ -88,7 +88,7 @@ export const CHAINS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'chain-ignores-loss',
       'an intervention loses no message during a chain',
-      edit('sim/world/world.ts', 'world.nowUs, isLost)', 'world.nowUs, false)'),
+      edit('sim/world/sending.ts', 'world.nowUs, isLost)', 'world.nowUs, false)'),
     ),
   ],
 };
