@@ -5,7 +5,7 @@ export type { Fact, Observed, ProgramChecks } from '../../sim/processes/observed
 export type { Watcher } from '../../sim/processes/watcher.js';
 export type { ProcessSystem } from '../../sim/processes/system.js';
 export { cluster } from '../store/simulated/cluster.js';
-export { check, type CheckOptions } from '../simulator/check/check-programs.js';
+export { check, type CheckOptions } from '../simulator/programs/check.js';
 export type { DatabaseOptions } from '../simulator/databases/options.js';
 export { postgres, type PostgresOptions } from '../simulator/databases/postgres/program.js';
 export { valkey } from '../simulator/databases/valkey/program.js';

@@ -3,7 +3,7 @@
  * Merging is commutative, so the order in which workers finish does not matter.
  */
 
-import { gapsOfComparison, mergeComparisons, type ComparisonSummary } from '../comparison/summary.js';
+import { gapsOfComparison, mergeComparisons, type ComparisonSummary } from './comparison-summary.js';
 import { keyOf } from '../system/accept.js';
 import { IMPURE } from '../system/guard.js';
 import { addOutcomes, type Outcome } from '../system/outcome.js';

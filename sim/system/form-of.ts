@@ -13,6 +13,7 @@ type Listed<From, Name extends keyof From> = { readonly [Each in Name & string]:
 
 /** A form, with the plans that one system of it has for the tools. */
 export interface SystemForm<Settings, S, M, Q, A, D> extends Form {
+  readonly toolHooks: object;
   /** Wraps a whole run. */
   readonly surround: <Result>(run: () => Result) => Result;
   readonly running: Listed<
@@ -44,6 +45,7 @@ export function formOf<Settings, S, M, Q, A, D>(
   return {
     // A system that is written by hand may have no adapter, or one like the store's.
     ...(ofSubject.type === 'store' && name !== STORE_SYSTEM ? FORMS.machine : ofSubject),
+    toolHooks: system.toolHooks ?? {},
     surround: (run) => (system.surround === undefined ? run() : system.surround(run)),
     running: { timeLimit, isState, listenerOf, variables },
     sweeping: {
@@ -59,6 +61,14 @@ export function formOf<Settings, S, M, Q, A, D>(
     exploring: { abstraction, leftOutOfExploration },
     showing: { subjectFor: system.subjectFor?.bind(system), hintFor },
   };
+}
+
+/** A copy of the system with further hooks. It keeps those that it has. */
+export function withToolHooks<Settings, S, M, Q, A, D>(
+  system: System<Settings, S, M, Q, A, D>,
+  hooks: object,
+): System<Settings, S, M, Q, A, D> {
+  return { ...system, toolHooks: { ...system.toolHooks, ...hooks } };
 }
 
 /** An adapter need not name its form, because users and earlier releases make adapters too. */

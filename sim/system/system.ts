@@ -83,6 +83,13 @@ export interface System<Settings, State, Message, Request, Answer, Stored>
  * @opaque
  */
 export interface ToolHints<Settings, State, Message, Request, Answer, Stored> {
+  /**
+   * The steps of a sweep, of shrinking and of the page that this system does in its own way. Each tool declares its hooks, and all
+   * are optional.
+   *
+   * @internal
+   */
+  readonly toolHooks?: object;
   /** The user's functions that make the machines. */
   readonly machineCode?: readonly object[];
   /** The variables that this code can reach. */

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { httpService, postgres, redis } from '../../runtime-node/processes/index.js';
 import { reportRun } from '../../runtime-node/simulator/sweep/explain.js';
 import { inOwnTask } from '../../runtime-node/support/own-task.js';
-import { findingsOfComparison } from '../../sim/comparison/summary.js';
+import { findingsOfComparison } from '../../sim/sweep/comparison-summary.js';
 import { failureText } from '../../sim/story/report-text.js';
 import { ASK, compare, POOL, systemOf, type Service } from '../runtime-node/simulator/comparison/support.js';
 import { useFolder } from '../runtime-node/simulator/programs/support.js';

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { postgres } from '../../runtime-node/processes/index.js';
 import { reportRun } from '../../runtime-node/simulator/sweep/explain.js';
 import { inOwnTask } from '../../runtime-node/support/own-task.js';
-import { comparisonLines } from '../../sim/comparison/summary.js';
+import { comparisonLines } from '../../sim/sweep/comparison-summary.js';
 import { failureText } from '../../sim/story/report-text.js';
 import { chooseVariant } from '../../sim/system/choose-variant.js';
 import { compare, POOL, systemOf } from '../runtime-node/simulator/comparison/support.js';

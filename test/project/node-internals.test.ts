@@ -6,6 +6,8 @@ import { expect, it } from 'vitest';
 
 const ROOT = join(import.meta.dirname, '../..');
 const FOLDER = 'runtime-node/simulator/programs/node-internals/';
+/** The framework needs this one too, and may not import the simulator of programs. */
+const SCOPES = 'runtime-node/support/closure-scopes.ts';
 const USE =
   /\b(internalBinding|requireBuiltin|primordials)\b|'_linkedBinding'|[pP]rocess\.binding\((?!'\$)|'(node:)?internal\/|\/internals\.js'|\._handle\b|description === '(?!JEST)/;
 
@@ -19,5 +21,5 @@ const USERS = ['core', 'sim', 'runtime-node']
 
 it("keeps the uses of Node's internal modules, bindings and private symbols in one folder", () => {
   expect(USERS).toContain(`${FOLDER}internals.ts`);
-  expect(USERS.filter((file) => !file.startsWith(FOLDER))).toEqual([]);
+  expect(USERS.filter((file) => !file.startsWith(FOLDER))).toEqual([SCOPES]);
 });

@@ -3,7 +3,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
-import { COMPARISON_OPTIONS } from '../../../sim/comparison/summary.js';
 import type { SweepReport } from '../../../sim/sweep/report.js';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
 import type { AnySystem } from '../../../sim/system/system.js';
@@ -14,6 +13,7 @@ import {
   type Difference,
 } from '../../simulator/comparison/sweep/changes/git.js';
 import type { Findings } from '../../simulator/sweep/findings.js';
+import { sweepHooksOf } from '../../simulator/sweep/hooks.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import type { SimFlags } from './sim-flags.js';
 
@@ -23,7 +23,7 @@ export function preparePullRequest(
   { since, sarif, report, profile }: SimFlags,
   command: Command,
 ): Difference | undefined {
-  if (since !== undefined && (!(COMPARISON_OPTIONS in system) || profile !== ALL_PROFILES))
+  if (since !== undefined && (sweepHooksOf(system).runPhase === undefined || profile !== ALL_PROFILES))
     refuseArguments(
       command,
       '--since chooses the routes of the comparison. Give httpClients `recorded` or `compare`, and leave out --profile',

@@ -1,11 +1,11 @@
 /** A sweep of `wavetank sim`: passes the flags to the library, and prints its result. */
 
 import type { Command } from 'commander';
-import { COMPARISON_OPTIONS } from '../../../sim/comparison/summary.js';
 import { seedsDone, verdictOf, type SweepReport } from '../../../sim/sweep/report.js';
 import type { FailureReport } from '../../../sim/story/report.js';
 import type { Verdict } from '../../../sim/system/system.js';
-import { withLastWords, type LastWords, type StuckTurn } from '../../simulator/programs/run/watchdog.js';
+import { sweepHooksOf } from '../../simulator/sweep/hooks.js';
+import { withLastWords, type LastWords, type StuckTurn } from '../../simulator/sweep/last-words.js';
 import { sweepFileText } from '../../simulator/sweep/report-file.js';
 import { withStuckRun, type Standing } from '../../simulator/sweep/stuck-run.js';
 import { SWEEP_WORKER } from '../../store/simulated/workers.js';
@@ -95,7 +95,7 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
   };
   const interrupt = (): void => standing && endInterrupted(standing().report, findings.again, flags);
   // A listener delays Ctrl-C until a run ends. Other sweeps print their failures early, and are quick to repeat.
-  if (COMPARISON_OPTIONS in system) process.once('SIGINT', interrupt);
+  if (sweepHooksOf(system).runPhase !== undefined) process.once('SIGINT', interrupt);
   const { report, text } = await withLastWords(say, async () => {
     const all = await runSweep(system, {
       ...options,

@@ -1,7 +1,7 @@
 /** The error with which a test fails. It has the report of `wavetank sim`, with commands adapted to a test. */
 
 import { closeSync, openSync, readFileSync } from 'node:fs';
-import { COMPARISON } from '../../../sim/comparison/summary.js';
+import { COMPARISON } from '../../../sim/sweep/comparison-summary.js';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { failureText } from '../../../sim/story/report-text.js';
 import type { FailureReport, ReportCommand } from '../../../sim/story/report.js';
@@ -13,8 +13,14 @@ import { pinFaults } from '../../../sim/system/pin.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { inOwnTask } from '../../support/own-task.js';
 import { printable } from '../../support/terminal.js';
-import { isNotWorthShrinking } from '../sweep/calm-run.js';
-import { explainFailure, reportRun, shrinkFor, shrinkingOf, withAcceptLine } from '../sweep/explain.js';
+import {
+  explainFailure,
+  reportRun,
+  shrinkFor,
+  shrinkingOf,
+  withAcceptLine,
+  isWorthShrinking,
+} from '../sweep/explain.js';
 import { nameOf, scenarioText, type Finding } from '../sweep/failure-files.js';
 import { againByFile, type Tried } from '../sweep/reproduce.js';
 import { describeVerdict } from '../sweep/sweep-text.js';
@@ -127,9 +133,9 @@ function withFiles(test: Test, finding: Finding, tried: Tried): FailureReport {
 
 function withoutFiles({ system, options }: Test, finding: Finding): FailureReport {
   const scenario = pinFaults(system, finding.scenario);
-  const shrunk = isNotWorthShrinking(finding)
-    ? undefined
-    : shrinkFor(options, system, scenario, `seed ${scenario.seed}`);
+  const shrunk = isWorthShrinking(system, finding)
+    ? shrinkFor(options, system, scenario, `seed ${scenario.seed}`)
+    : undefined;
   return {
     ...reportRun(finding.failure, shrunk?.scenario ?? scenario, system, undefined, shrunk?.run),
     ...(shrunk && { shrinking: shrinkingOf(shrunk, system) }),

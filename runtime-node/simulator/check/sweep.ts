@@ -1,6 +1,6 @@
 /** Runs the seeds of a test. They run on the test's thread, because a system contains functions and cannot be sent to another thread. */
 
-import { COMPARISON } from '../../../sim/comparison/summary.js';
+import { COMPARISON } from '../../../sim/sweep/comparison-summary.js';
 import { many } from '../../../sim/story/rows.js';
 import { linesOfRun } from '../../../sim/sweep/evidence.js';
 import {
@@ -12,9 +12,9 @@ import {
   type SweepReport,
 } from '../../../sim/sweep/report.js';
 import { printable } from '../../support/terminal.js';
-import { TurnStopped, withLastWords } from '../programs/run/watchdog.js';
 import type { Finding } from '../sweep/failure-files.js';
 import { FirstFindings } from '../sweep/first-findings.js';
+import { TurnStopped, withLastWords } from '../sweep/last-words.js';
 import type { Standing } from '../sweep/stuck-run.js';
 import { closingLines } from '../sweep/sweep-text.js';
 import { runSweep } from '../sweep/sweep.js';

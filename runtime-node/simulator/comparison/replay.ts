@@ -2,7 +2,7 @@
 
 import { ANY_TABLE, succeeds, writtenBy } from '../../../sim/comparison/outcome.js';
 import { writes, type Visit } from '../../../sim/comparison/plan.js';
-import type { ReplaySummary } from '../../../sim/comparison/summary.js';
+import type { ReplaySummary } from '../../../sim/sweep/comparison-summary.js';
 import type { RequestStep } from '../../../sim/scenario/comparison.js';
 import { oneLine } from '../../../sim/story/rows.js';
 import type { RequestLine } from '../requests/format.js';

@@ -1,6 +1,5 @@
 /** Extends a system that has `httpClients`, so that it can also run the scenarios of the comparison. */
 
-import { COMPARISON_OPTIONS } from '../../../sim/comparison/summary.js';
 import type { Environment } from '../../../sim/processes/protocol.js';
 import type { ProcessSystem } from '../../../sim/processes/system.js';
 import type { ComparisonJob } from '../../../sim/scenario/comparison.js';
@@ -19,6 +18,12 @@ import type { KnownOutcomes } from './fresh-runs.js';
 import { beginComparison } from './runs.js';
 import type { ComparisonOptions, Hosts } from './settings.js';
 import { timeOf, type StepRequest } from './steps.js';
+
+/**
+ * The key under which a system holds the options of its comparison. It is a registered symbol, because a test runner may load two
+ * copies of this module.
+ */
+const COMPARISON_OPTIONS = Symbol.for('wavetank.comparison');
 
 const LIMIT = { ms: 24 * 3_600_000, events: 20_000_000 };
 

@@ -23,6 +23,7 @@ import type { HostSettings } from './run/host.js';
 import { stopInProgram } from './run/inspection.js';
 import { hostMachine, surround } from './run/machine.js';
 import { demandWorkingNode } from './self-test/self-test.js';
+import { withSweepHooks } from './sweep-hooks.js';
 
 /** The argument of `defineProcesses`. `Noted` is the type of the facts that the programs note. */
 export interface ProcessesDefinition<
@@ -187,13 +188,10 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
       return hostMachine((engine, boot) => engine(bundle, host, boot));
     },
   });
-  if (clients === undefined) return system;
+  if (clients === undefined) return withSweepHooks(system);
   const outside = programs.flatMap(({ service }, place) => (service?.faults === undefined ? [] : place + 1));
-  const compared = withComparison(
-    system,
-    { names, clients: clients.node, postgres, outside },
-    clients.comparison,
-    prepare,
+  const compared = withSweepHooks(
+    withComparison(system, { names, clients: clients.node, postgres, outside }, clients.comparison, prepare),
   );
   definitions.set(compared, definition).set(clients.comparison, definition);
   return compared;

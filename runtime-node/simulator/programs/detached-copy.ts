@@ -10,7 +10,7 @@ import { types } from 'node:util';
 import { compileFunction } from 'node:vm';
 import type { Detach } from '../../../sim/processes/refusals.js';
 import { isInPackage } from '../../modules/local-imports.js';
-import { withScopes, type Scope, type ScopesOf } from './node-internals/closure-scopes.js';
+import { withScopes, type Scope, type ScopesOf } from '../../support/closure-scopes.js';
 
 /** Further objects get the stand-in. */
 export const MAX_COPIES = 100_000;

@@ -22,11 +22,12 @@ import { formOf } from '../../../sim/system/form-of.js';
 import { pinFaults } from '../../../sim/system/pin.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { quoted } from '../../support/quoted.js';
-import { isNotWorthShrinking } from './calm-run.js';
 import { writeScenario, writeTrace, type Finding, type WrittenTrace } from './failure-files.js';
+import { sweepHooksOf } from './hooks.js';
 import { cautionAboutGit } from './private-data.js';
 import { createShrinkProgress } from './shrink-progress.js';
 import { againByFile, shrinkOf, type Tried } from './reproduce.js';
+import { STEPS_END } from './step-limit.js';
 
 export interface ExplainOptions extends Tried {
   /** The time limit for shrinking; 0 turns shrinking off. By default only the shrinker's own budget applies. */
@@ -76,7 +77,7 @@ export function explainFailure(
   const { scenario } = whole;
   const canShrink =
     failure.property !== SAME_TWICE &&
-    !isNotWorthShrinking(finding) &&
+    isWorthShrinking(system, finding) &&
     !isAboutCosts(system, failure.property);
   const shrinks = canShrink && shrinkSeconds > 0;
   const again = (file: string): ReportCommand => ({
@@ -101,6 +102,11 @@ export function explainFailure(
   ];
   const shrinking = shrunk && { shrinking: shrinkingOf(shrunk, system) };
   return { name: told, report: { ...report, ...shrinking, commands }, run: trace.run };
+}
+
+/** A step that never returns makes each candidate slow. */
+export function isWorthShrinking(system: AnySystem, finding: Finding): boolean {
+  return finding.failure.property !== STEPS_END && sweepHooksOf(system).isWorthShrinking?.(finding) !== false;
 }
 
 /** Adds the line with which the system file accepts the failure. */

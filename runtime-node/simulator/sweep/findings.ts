@@ -1,6 +1,6 @@
 /** The findings of a sweep: which failures get a full report, which files are written, and how each failure is reproduced. */
 
-import { COMPARISON } from '../../../sim/comparison/summary.js';
+import { COMPARISON } from '../../../sim/sweep/comparison-summary.js';
 import type { FailureReport } from '../../../sim/story/report.js';
 import type { SweepFailure } from '../../../sim/sweep/report.js';
 import { pinFaults } from '../../../sim/system/pin.js';

@@ -1,6 +1,6 @@
 /** Builds the command line that reproduces a run, with everything that the outcome depends on. */
 
-import { COMPARISON } from '../../../sim/comparison/summary.js';
+import { COMPARISON } from '../../../sim/sweep/comparison-summary.js';
 import { SAME_TWICE, type SweepFailure } from '../../../sim/sweep/report.js';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
 import { quoted } from '../../support/quoted.js';

@@ -4,7 +4,7 @@
  */
 
 import { joinStretches, type SweepFailure, type SweepReport } from '../../../sim/sweep/report.js';
-import type { StuckTurn } from '../programs/run/watchdog.js';
+import type { StuckTurn } from './last-words.js';
 
 export const TURNS_END = 'every turn ends';
 

@@ -6,7 +6,7 @@ import {
   describeReplay,
   describeSelection,
   remainderOfComparison,
-} from '../../../sim/comparison/summary.js';
+} from '../../../sim/sweep/comparison-summary.js';
 import { many } from '../../../sim/story/rows.js';
 import { evidenceLines, gapsInEvidence, warningsOf } from '../../../sim/sweep/evidence.js';
 import { acceptedLines, groupNameOf, groupsOf } from '../../../sim/sweep/groups.js';

@@ -5,8 +5,7 @@
  */
 
 import { performance } from 'node:perf_hooks';
-import { COMPARISON_OPTIONS } from '../../../sim/comparison/summary.js';
-import { behindThrow } from '../../../sim/processes/going-on.js';
+import { present } from '../../../core/machine/assert.js';
 import { groupNameOf } from '../../../sim/sweep/groups.js';
 import {
   beginSweep,
@@ -15,8 +14,6 @@ import {
   isOfCalmRun,
   seedsDone,
   seedsToRun,
-  type SeedResult,
-  type Shard,
   type SweepFailure,
   type SweepReport,
 } from '../../../sim/sweep/report.js';
@@ -26,51 +23,14 @@ import { addOutcomes } from '../../../sim/system/outcome.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { packageVersion } from '../../support/version.js';
 import { runCalm } from './calm-run.js';
-import type { Difference } from '../comparison/sweep/changes/git.js';
-import type { Finding, OnWarning } from './failure-files.js';
 import { GUIDED_BLOCK, runGuided, type Hear } from './guided.js';
+import { sweepHooksOf } from './hooks.js';
+import type { SweepOptions } from './options.js';
 import { createPool, type Pool } from './pool.js';
 import { createProgress } from './progress.js';
 import { resumeSweep, saveSweep } from './report-file.js';
-import type { Tried } from './reproduce.js';
 import { isSlow, whereTimeGoes } from './slow-run.js';
-import type { Standing } from './stuck-run.js';
 import { RECHECK_PERCENT, type Task } from './task.js';
-
-/**
- * The options of a sweep, mostly the flags of `wavetank sim`. Those of `Tried` say how the system was loaded; workers load it in
- * the same way.
- */
-export interface SweepOptions extends Partial<Tried> {
-  readonly from: number;
-  /** The sweep ends when it reaches `seeds` or `seconds`. It runs at least one seed, and finishes those that it has begun. */
-  readonly seeds?: number | undefined;
-  readonly seconds?: number | undefined;
-  readonly jobs?: number;
-  /** A module that calls `serveSweep`. Without it, all seeds run in this thread. */
-  readonly worker?: URL;
-  readonly shard?: Shard;
-  readonly report?: string;
-  readonly resume?: boolean;
-  readonly recheck?: number;
-  readonly guided?: boolean;
-  /** Default: the system's `keepGoing`. */
-  readonly keepGoing?: boolean | undefined;
-  /** Set if a single seed is repeated. The comparison of requests with and without faults is then skipped. */
-  readonly isRepeat?: true;
-  /** Limits the comparison to the routes that run this changed code. */
-  readonly difference?: Difference | undefined;
-  /** Stops the comparison between two batches. */
-  readonly signal?: AbortSignal | undefined;
-  /** Shows no progress. */
-  readonly quiet?: boolean;
-  /** Receives a function that returns the sweep's progress, replacing the previous one. That function reads no clock. */
-  readonly onStanding?: (standing: () => Standing) => void;
-  readonly onResult?: (result: SeedResult) => void;
-  /** Gets each run that is not valid, with its index in the sweep. */
-  readonly onFinding?: (finding: Finding, place: number) => void;
-  readonly onWarning?: OnWarning;
-}
 
 /**
  * The number of seeds in one message to a worker. A worker finishes its whole task, so a sweep that may stop early hands out
@@ -111,37 +71,18 @@ export async function runSweep(system: AnySystem, given: SweepOptions): Promise<
   return report;
 }
 
-/** The comparison gets at most half of the time. */
+/** Runs the system's own phase, if it has one, and then the seeds in the time that is left. */
 async function runPhases(system: AnySystem, options: SweepOptions, start: SweepReport): Promise<SweepReport> {
-  const { seconds = Infinity, jobs = 1, keepGoing = false, report: file } = options;
-  if (options.isRepeat === true || !(COMPARISON_OPTIONS in system)) return runSeeds(system, options, start);
-  // Import lazily, so that sweeps without the comparison do not load the simulator of programs.
-  const { runComparison } = await import('../comparison/sweep/comparison.js');
-  const startedAt = performance.now();
-  const compared = await runComparison(system, start, {
-    jobs: options.worker === undefined ? 1 : jobs,
-    keepGoing,
-    quiet: options.quiet === true,
-    seconds: seconds / 2,
-    difference: options.difference,
-    isResumable: file !== undefined,
-    createPool: () => poolOf(system, options, start, jobs),
-    onFinding: (finding) => options.onFinding?.(finding, 0),
-    onWarning: options.onWarning,
-    onProgress(report) {
-      const soFar = { ...report, count: options.seeds ?? 0 };
-      options.signal?.throwIfAborted();
-      options.onStanding?.(() => ({ report: soFar }));
-      if (file !== undefined) saveSweep(file, soFar);
-    },
-  });
-  if (compared === start) return runSeeds(system, options, start);
-  const ms = Math.round(performance.now() - startedAt);
-  const next = { ...compared, realMs: compared.realMs + ms };
-  return (compared.failures.length > start.failures.length && !keepGoing) ||
-    compared.comparison?.isUseless === true
-    ? { ...next, count: options.seeds ?? 0 }
-    : runSeeds(system, { ...options, seconds: seconds - ms / 1_000 }, next);
+  const { seconds = Infinity, jobs = 1 } = options;
+  const { runPhase } = sweepHooksOf(system);
+  const phase =
+    options.isRepeat === true
+      ? undefined
+      : await runPhase?.(system, start, options, () => poolOf(system, options, start, jobs));
+  if (phase === undefined) return runSeeds(system, options, start);
+  const { report, endsSweep } = phase;
+  if (endsSweep) return { ...report, count: options.seeds ?? 0 };
+  return runSeeds(system, { ...options, seconds: seconds - (report.realMs - start.realMs) / 1_000 }, report);
 }
 
 function poolOf(
@@ -190,8 +131,13 @@ async function runSeeds(system: AnySystem, options: SweepOptions, start: SweepRe
       options.onFinding?.({ failure, report: result.report, scenario: scenario() }, place);
     const { behind } = result;
     const second = behind && tally.addBehind(behind);
-    if (behind !== undefined && second !== undefined)
-      options.onFinding?.({ failure: second, report: behind, scenario: behindThrow(scenario()) }, place);
+    if (behind !== undefined && second !== undefined) {
+      const goingOn = present(
+        sweepHooksOf(system).behindFailure?.(scenario(), result.report),
+        () => `seed ${result.report.seed} has a second failure, but no scenario that goes on after its first`,
+      );
+      options.onFinding?.({ failure: second, report: behind, scenario: goingOn }, place);
+    }
     isOver ||=
       (failure?.verdict === 'invalid' && !keepGoing) || performance.now() - startedAt >= seconds * 1_000;
     heard += 1;

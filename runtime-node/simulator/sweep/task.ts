@@ -1,11 +1,10 @@
 /** A piece of a sweep, which a worker thread or the main thread runs. */
 
-import { behindThrow } from '../../../sim/processes/going-on.js';
-import { THROWS } from '../../../sim/processes/host-failure.js';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { runSampled, type Sampling } from '../../../sim/sweep/purity-sample.js';
 import type { SeedResult } from '../../../sim/sweep/report.js';
-import { runSystem } from '../../../sim/system/run.js';
+import { formOf } from '../../../sim/system/form-of.js';
+import { runSystem, type Report } from '../../../sim/system/run.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 import { createInspector } from './reads/inspector.js';
@@ -22,6 +21,12 @@ export interface TaskSettings extends Sampling {
   readonly looksBehindThrows?: boolean;
 }
 
+/** The part of `SweepHooks` that a worker needs. */
+export interface TaskHooks {
+  /** The scenario that goes on after the failure of this run, and so may show another. Undefined if the run cannot go on. */
+  readonly behindFailure?: (scenario: Scenario, report: Report) => Scenario | undefined;
+}
+
 /** @param place the index of the seed in its task, or the `place` of the task. */
 export type OnResult = (result: SeedResult, place: number) => void;
 
@@ -31,6 +36,7 @@ export function runTask(
   settings: TaskSettings,
   onResult: OnResult,
 ): void {
+  const { behindFailure }: TaskHooks = formOf(system).toolHooks;
   const run = (scenario: Scenario, place: number): void => {
     // Do not run a comparison's scenario twice to check determinism: the comparison confirms its findings itself.
     if (scenario.comparison !== undefined)
@@ -39,9 +45,11 @@ export function runTask(
         place,
       );
     const result = runSampled(system, scenario, settings, () => ({ inspector: createInspector() }));
-    const hasThrown = settings.looksBehindThrows === true && result.report.failure?.property === THROWS;
-    const behind = hasThrown ? runSystem(system, behindThrow(scenario)) : undefined;
-    const isOther = behind?.failure !== undefined && behind.failure.property !== THROWS;
+    const goingOn =
+      settings.looksBehindThrows === true ? behindFailure?.(scenario, result.report) : undefined;
+    const behind = goingOn && runSystem(system, goingOn);
+    const isOther =
+      behind?.failure !== undefined && behind.failure.property !== result.report.failure?.property;
     onResult(isOther ? { ...result, behind } : result, place);
   };
   if ('seeds' in task) task.seeds.forEach((seed, place) => run(scenarioOfSeed(system, seed), place));

@@ -9,7 +9,7 @@ import {
   comparisonLines,
   gapsOfComparison,
   type ComparisonSummary,
-} from '../../../sim/comparison/summary.js';
+} from '../../../sim/sweep/comparison-summary.js';
 import type { Trial } from '../../../sim/scenario/comparison.js';
 import { outcome, statement, updated } from './outcomes.js';
 

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { relative, sep } from 'node:path';
-import { findingsOfComparison } from '../../../../sim/comparison/summary.js';
+import { findingsOfComparison } from '../../../../sim/sweep/comparison-summary.js';
 import { groupsOf } from '../../../../sim/sweep/groups.js';
 import { verdictOf, type SweepReport } from '../../../../sim/sweep/report.js';
 import { keyOf } from '../../../../sim/system/accept.js';

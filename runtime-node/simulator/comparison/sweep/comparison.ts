@@ -5,7 +5,7 @@
  */
 
 import { performance } from 'node:perf_hooks';
-import type { Found } from '../../../../sim/comparison/findings.js';
+import type { Found } from '../../../../sim/sweep/comparison-findings.js';
 import { knowledgeOf } from '../../../../sim/comparison/knowledge.js';
 import { MAX_POINTS } from '../../../../sim/comparison/points.js';
 import { mainWritesOf } from '../../../../sim/comparison/repeats.js';
@@ -19,7 +19,11 @@ import {
   type Visit,
 } from '../../../../sim/comparison/plan.js';
 import { SEVERITY } from '../../../../sim/comparison/verdict.js';
-import { COMPARISON, type BatchSummary, type ComparisonSummary } from '../../../../sim/comparison/summary.js';
+import {
+  COMPARISON,
+  type BatchSummary,
+  type ComparisonSummary,
+} from '../../../../sim/sweep/comparison-summary.js';
 import {
   stepsUsedBy,
   type ComparisonJob,

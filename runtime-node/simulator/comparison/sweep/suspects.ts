@@ -1,7 +1,7 @@
 /** Decides which suspects of the comparison need a report: the worst failure of each route, and each cause once. */
 
 import { causeOf } from '../../../../sim/comparison/causes.js';
-import type { Found } from '../../../../sim/comparison/findings.js';
+import type { Found } from '../../../../sim/sweep/comparison-findings.js';
 import type { Visit } from '../../../../sim/comparison/plan.js';
 import { SEVERITY } from '../../../../sim/comparison/verdict.js';
 import { keyOf } from '../../../../sim/system/accept.js';

@@ -4,9 +4,10 @@ import { MessageChannel, receiveMessageOnPort, Worker, type MessagePort } from '
 import type { Boot } from '../../../../core/machine/machine.js';
 import type { HostStep } from '../../../../sim/processes/protocol.js';
 import { intoThisRealm } from '../../../support/realm.js';
+import { TurnStopped } from '../../sweep/last-words.js';
 import type { Code } from '../loader/code.js';
 import type { HostSettings, HostTurn } from './host.js';
-import { TURN_LIMIT_MS, TurnStopped } from './watchdog.js';
+import { TURN_LIMIT_MS } from './watchdog.js';
 
 export type Order =
   | { readonly type: 'Load'; readonly program: number; readonly code: Code }

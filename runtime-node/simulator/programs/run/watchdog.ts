@@ -7,8 +7,8 @@
  * Loading a file restarts the time limit. A project has a finite number of files, so an endless turn still reaches the limit.
  */
 
-import process from 'node:process';
 import { Worker } from 'node:worker_threads';
+import { LAST_WORDS } from '../../sweep/last-words.js';
 
 export const TURN_LIMIT_MS = 120_000;
 const LOOKS = 10;
@@ -16,24 +16,6 @@ const MAX_NAME_BYTES = 1_024;
 
 /** How long the watchdog waits for the main thread. No answer within this time means that the thread is in native code. */
 const ANSWER_MS = 10_000;
-const LAST_WORDS = 'wavetank.lastWords';
-
-export interface StuckTurn {
-  readonly seed: number;
-  readonly detail: string;
-}
-
-/** Where programs run in a thread of their own, that thread is ended instead of the process. */
-export class TurnStopped extends Error {}
-
-/** The final output of the process. The watchdog writes it, because the guards of the turn are still in place on the main thread. */
-export interface LastWords {
-  readonly stdout?: string;
-  readonly stderr?: string;
-  readonly files?: readonly (readonly [path: string, text: string])[];
-  /** The exit code of the real process. Without one, the process is killed. */
-  readonly exitCode?: number;
-}
 
 /** The watchdog's source. It counts its checks and reads no clock, so a suspended computer does not trigger it. */
 const WATCHING = `
@@ -95,35 +77,6 @@ let shared: { readonly turn: Int32Array; readonly seed: Float64Array; readonly n
 let turns = 0;
 /** Incremented at the start and at the end of loading a file, so it is odd during a load. */
 let loads: Int32Array = new Int32Array(new SharedArrayBuffer(4));
-
-type Speaker = (stuck: StuckTurn) => LastWords;
-
-/**
- * The global hook that the watchdog calls. It is unchangeable, because only such globals stay visible during a turn. All copies
- * of this module share it.
- */
-function hook(): { readonly speakers: Set<Speaker> } {
-  const key = Symbol.for(LAST_WORDS);
-  if (!Object.hasOwn(globalThis, key)) {
-    const speakers = new Set<Speaker>();
-    const say = (stuck: StuckTurn): readonly LastWords[] => [...speakers].map((each) => each(stuck));
-    // Use `reallyExit`: `process.exit` would call listeners, and is replaced while a program runs.
-    const exit = Reflect.get(process, 'reallyExit') as unknown;
-    Object.defineProperty(globalThis, key, { value: { speakers, say, exit } });
-  }
-  return Reflect.get(globalThis, key) as ReturnType<typeof hook>;
-}
-
-/** If the watchdog of any thread ends the process while `work` lasts, it first calls `say`. That works only in the main thread. */
-export async function withLastWords<Result>(say: Speaker, work: () => Promise<Result>): Promise<Result> {
-  const { speakers } = hook();
-  speakers.add(say);
-  try {
-    return await work();
-  } finally {
-    speakers.delete(say);
-  }
-}
 
 /** Counts file loads in the given shared counter. It is for a thread whose turns are watched by its parent thread. */
 export function countLoadsIn(counter: Int32Array): void {

@@ -11,7 +11,7 @@ import { formOf } from '../../../../sim/system/form-of.js';
 import type { ModuleVariables, SavedObject } from '../../../../sim/system/module-variables.js';
 import type { AnySystem } from '../../../../sim/system/system.js';
 import { isInPackage } from '../../../modules/local-imports.js';
-import { withScopes, type ScopesOf } from '../../programs/node-internals/closure-scopes.js';
+import { withScopes, type ScopesOf } from '../../../support/closure-scopes.js';
 import { entriesOf, saveObject } from './saved-object.js';
 
 /** The search takes the nearest values first. It skips an object that would exceed `MAX_VALUES`, such as a large table. */

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { Reported } from '../../../../runtime-node/simulator/comparison/sweep/suspects.js';
-import { byCause } from '../../../../sim/comparison/findings.js';
+import { byCause } from '../../../../sim/sweep/comparison-findings.js';
 import { outcome, statement } from '../../../sim/comparison/outcomes.js';
 
 /** All statements go through helpers. Routes 0 and 1 call one function, and 2 and 3 have their own. */

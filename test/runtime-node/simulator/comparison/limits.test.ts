@@ -6,7 +6,7 @@ import { LimitError, type Questions } from '../../../../runtime-node/simulator/c
 import { comparisonOf } from '../../../../runtime-node/simulator/comparison/system.js';
 import { MAX_CHANGED_ROWS } from '../../../../runtime-node/simulator/comparison/table-sql.js';
 import { Tables } from '../../../../runtime-node/simulator/comparison/tables.js';
-import { gapsOfComparison } from '../../../../sim/comparison/summary.js';
+import { gapsOfComparison } from '../../../../sim/sweep/comparison-summary.js';
 import { useFolder } from '../programs/support.js';
 import { ASK, compare, systemOf } from './support.js';
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { httpClients, redis } from '../../../../runtime-node/processes/index.js';
 import { MAX_LOGIN_REQUESTS } from '../../../../runtime-node/simulator/comparison/login.js';
 import { warningsOfTours } from '../../../../runtime-node/simulator/comparison/tour.js';
-import { comparisonLines, gapsOfComparison } from '../../../../sim/comparison/summary.js';
+import { comparisonLines, gapsOfComparison } from '../../../../sim/sweep/comparison-summary.js';
 import { useFolder } from '../programs/support.js';
 import { ASK, compare, systemOf, type Service } from './support.js';
 

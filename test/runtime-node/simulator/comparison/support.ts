@@ -9,7 +9,8 @@ import {
   type Program,
 } from '../../../../runtime-node/processes/index.js';
 import type { Finding } from '../../../../runtime-node/simulator/sweep/failure-files.js';
-import { runSweep, type SweepOptions } from '../../../../runtime-node/simulator/sweep/sweep.js';
+import type { SweepOptions } from '../../../../runtime-node/simulator/sweep/options.js';
+import { runSweep } from '../../../../runtime-node/simulator/sweep/sweep.js';
 import { keyOf } from '../../../../sim/system/accept.js';
 import type { AnySystem } from '../../../../sim/system/system.js';
 import type { Folder } from '../programs/support.js';

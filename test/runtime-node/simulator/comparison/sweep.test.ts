@@ -4,7 +4,7 @@ import { check, httpClients, httpService, redis } from '../../../../runtime-node
 import { explainFailure } from '../../../../runtime-node/simulator/sweep/explain.js';
 import { describeVerdict } from '../../../../runtime-node/simulator/sweep/sweep-text.js';
 import { inOwnTask } from '../../../../runtime-node/support/own-task.js';
-import { comparisonLines } from '../../../../sim/comparison/summary.js';
+import { comparisonLines } from '../../../../sim/sweep/comparison-summary.js';
 import { parseScenario } from '../../../../sim/scenario/schema.js';
 import { failureText } from '../../../../sim/story/report-text.js';
 import { failureOfSeed, mergeSweeps, untestedBy, verdictOf } from '../../../../sim/sweep/report.js';

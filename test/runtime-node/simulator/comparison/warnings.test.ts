@@ -6,7 +6,7 @@ import {
   MAX_WARNING_FILES,
   saveWarnings,
 } from '../../../../runtime-node/simulator/comparison/sweep/warning-files.js';
-import { comparisonLines } from '../../../../sim/comparison/summary.js';
+import { comparisonLines } from '../../../../sim/sweep/comparison-summary.js';
 import { ROOT, useFolder } from '../programs/support.js';
 import { ASK, compare, systemOf, type Service } from './support.js';
 

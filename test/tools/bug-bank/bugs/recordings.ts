@@ -44,7 +44,7 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'unlisted-route-valid',
       'a further route can stop working unnoticed',
-      edit('sim/comparison/summary.ts', 'replay?.hasList === true &&', 'false &&'),
+      edit('sim/sweep/comparison-summary.ts', 'replay?.hasList === true &&', 'false &&'),
     ),
     bug(
       'prefix-twice',
@@ -459,7 +459,7 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'no-start-invalid',
       'a service that does not start is invalid',
-      edit('runtime-node/simulator/sweep/calm-run.ts', 'await neverListens(system, scenario)', 'false'),
+      edit('runtime-node/simulator/programs/calm-run.ts', 'await neverListens(system, scenario)', 'false'),
     ),
     bug(
       'script-unconfined',

@@ -1,6 +1,6 @@
 /** Describes the corrections that the user has to make after the last trial run. */
 
-import { describeReplay, failingLines } from '../../../../../sim/comparison/summary.js';
+import { describeReplay, failingLines } from '../../../../../sim/sweep/comparison-summary.js';
 import { readableLog } from '../../../../../sim/processes/log-line.js';
 import { oneLine } from '../../../../../sim/story/rows.js';
 import { builtFile } from '../entry.js';

@@ -1,6 +1,6 @@
 /** The evidence from one fault-free run of a guess, as plain data. */
 
-import type { ReplaySummary } from '../../../../../sim/comparison/summary.js';
+import type { ReplaySummary } from '../../../../../sim/sweep/comparison-summary.js';
 import type { Prefix } from '../../../../simulator/comparison/prefix.js';
 
 export interface Address {

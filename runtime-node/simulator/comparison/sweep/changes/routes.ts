@@ -2,7 +2,7 @@
 
 import { parse } from 'node:path';
 import type { Visit } from '../../../../../sim/comparison/plan.js';
-import type { Selection } from '../../../../../sim/comparison/summary.js';
+import type { Selection } from '../../../../../sim/sweep/comparison-summary.js';
 import { changedFunctions, isOwnLine, type Unit } from './functions.js';
 import type { ChangedFile, Difference } from './git.js';
 

@@ -10,10 +10,10 @@ import { narrowSystem, scenarioOfSeed } from '../../../sim/system/choose-profile
 import { mistakeAmong } from '../../../sim/system/stray-fields.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { printable } from '../../support/terminal.js';
-import { mustBeAwaited } from './awaited.js';
-import { checkScenario } from './check.js';
-import { validateOptions } from './options.js';
-import { gapsOf, sweepInTest } from './sweep.js';
+import { mustBeAwaited } from '../check/awaited.js';
+import { checkScenario } from '../check/check.js';
+import { validateOptions } from '../check/options.js';
+import { gapsOf, sweepInTest } from '../check/sweep.js';
 
 /** The options of `check`. */
 export interface CheckOptions {

@@ -1,20 +1,14 @@
 /**
- * The summary of what a sweep's comparison has tried and left untried. It is plain data, so that the summaries of shards and
- * resumed sweeps can be merged.
+ * The part of a sweep's report that says what its comparison has tried and left untried. The tester of services writes it. It is
+ * read here, because saved reports are merged and judged without their system, and a gap in it must never go unnoticed.
  */
 
 import { groupBy } from '../../core/collections/group-by.js';
 import { atMost, many } from '../story/rows.js';
-import { byCause, headOf, namesOf, warningText, type Found, type Grouped } from './findings.js';
+import { byCause, headOf, namesOf, warningText, type Found, type Grouped } from './comparison-findings.js';
 
 /** The `profile` of a failure that the comparison has found. */
 export const COMPARISON = 'comparison';
-
-/**
- * The key under which a system holds the options of its comparison. It is a registered symbol, because a test runner may load two
- * copies of this module.
- */
-export const COMPARISON_OPTIONS = Symbol.for('wavetank.comparison');
 
 /** The result of one batch of experiments. */
 export interface BatchSummary {
