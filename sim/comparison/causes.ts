@@ -1,7 +1,7 @@
 /** Finds the cause of a finding among the statements of the tour, which alone has their source lines. */
 
 import type { Trial } from '../scenario/comparison.js';
-import { ownLineOf } from '../story/own-line.js';
+import { ownLineOf } from '../processes/story/own-line.js';
 import type { Visit } from './plan.js';
 import { pointsOf } from './points.js';
 import { byCodes } from './rows.js';

@@ -1,9 +1,10 @@
 /** The nodes of a run at one moment, and the messages between them. */
 
 import { isObject } from '../story/changes.js';
-import { formOfSubject } from '../system/form-of.js';
-import { briefFor, actorsOf } from '../system/plain-subject.js';
+import { wordingOf } from '../system/form-of.js';
+import { briefFor } from '../system/plain-subject.js';
 import { isHidden } from '../story/hidden-fields.js';
+import { actorsOf } from '../system/timers.js';
 import { BARE, briefEffect, briefMessage } from '../trace/brief-words.js';
 import type { Sent } from '../trace/causes.js';
 import { DRAWN_ENTRIES, type Drawing } from '../trace/drawing.js';
@@ -65,7 +66,7 @@ function nodePicture(
     );
     return {
       node,
-      role: isDown ? 'down' : formOfSubject(subject).shows === 'states' ? clip(String(role)) : 'up',
+      role: isDown ? 'down' : (wordingOf(subject).up ?? clip(String(role))),
       timers: runningTimers(timeline, last, atUs),
       changed: changed.slice(0, MAX_FACTS),
       facts: Object.fromEntries(

@@ -56,10 +56,8 @@ export function stateDetails({ timeline }: RunRecord, n: number, { node, path }:
   };
 }
 
-/** A host names itself. Only the debugger needs its number. */
 export function summaryOf(subject: TraceSubject, node: number, state: unknown): readonly string[] {
-  const ofHost = formOfSubject(subject).shows === 'actions' ? subject.stateInWords?.(state) : undefined;
-  return ofHost === undefined ? subject.describeState(node, state) : [ofHost];
+  return formOfSubject(subject).summaryOf?.(subject, state) ?? subject.describeState(node, state);
 }
 
 export function changesBetween(before: unknown, after: unknown, unfold: Unfold): readonly string[] {

@@ -7,11 +7,11 @@ import { describeMemberMessage, describeMemberRequest } from '../store/models/ra
 import type { MemberState } from '../store/models/raft/member.js';
 import { follow, type Schedule } from '../explore/schedule.js';
 import { count } from '../scenario/fault-shapes.js';
+import { slowCluster } from '../store/playground.js';
 import { drawRaft } from '../trace/drawing.js';
 import { keyValueSubject } from '../store/trace/key-value-subject.js';
 import { plainSubject } from '../system/plain-subject.js';
 import type { SystemSubject } from '../trace/subject.js';
-import { slowCluster } from './playground.js';
 import { requireShape } from './problems.js';
 import { observeRecord, type Run } from './run.js';
 

@@ -2,10 +2,10 @@
 
 import { nodeId } from '../../core/machine/units.js';
 import { isObject } from '../story/changes.js';
-import { actorsOf } from '../system/plain-subject.js';
 import type { WatchedRun } from '../story/watch.js';
 import { isSameData } from '../system/log-views.js';
 import type { Property } from '../system/property.js';
+import { actorsOf } from '../system/timers.js';
 import { lastLine, stateAt, stateBefore } from '../trace/timeline.js';
 
 type Path = readonly string[];

@@ -2,7 +2,6 @@
 
 import { OF_NODES } from '../scenario/wording.js';
 import { describeMs } from '../story/rows.js';
-import { FORMS } from '../system/forms.js';
 import type { LiveReport } from './live-report.js';
 import type { Mark, NodePicture } from './protocol.js';
 import { thinned } from './run-frame.js';
@@ -52,7 +51,7 @@ export function liveSession(): Session {
         notes: [],
         ...at,
         place: `Report ${at.n} of ${events.length}, ${describeMs(at.atUs / 1_000)}`,
-        words: wordsOf(FORMS.store, OF_NODES, live?.members.map(({ node }) => node) ?? []),
+        words: wordsOf(OF_NODES, live?.members.map(({ node }) => node) ?? []),
         count: events.length,
         endUs,
         isOver: false,

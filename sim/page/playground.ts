@@ -1,99 +1,22 @@
 /** Clusters without faults, into which the user injects faults on the page. */
 
-import { DEFAULT_TUNING } from '../../core/settings/tuning.js';
 import type { Scenario } from '../scenario/scenario.js';
-import type { KeyValueScenario, NodeSettings } from '../store/settings.js';
-import { formOf } from '../system/form-of.js';
+import { byHandOf, PLAYGROUND_MS } from '../system/by-hand.js';
 import { withoutFaults } from '../system/run.js';
 import type { AnySystem } from '../system/system.js';
 
-const LENGTH_MS = 600_000;
-
-export interface ClusterPlan {
-  readonly nodes?: number;
-  readonly seed?: number;
-  readonly spares?: number;
-  readonly partitions?: number;
-  readonly clients?: number;
-  readonly node?: Partial<NodeSettings>;
-}
-
-/** A scenario of Wavetank's key-value store on a slow network, so that both messages and elections can be watched at one playback speed. */
-export function slowCluster({
-  nodes = 5,
-  seed = 1,
-  spares = 0,
-  partitions = 1,
-  clients = 0,
-  node,
-}: ClusterPlan): KeyValueScenario {
-  return {
-    system: 'key-value',
-    seed,
-    nodes,
-    spares,
-    settings: {
-      partitions,
-      keys: 3,
-      readPercent: 20,
-      specialReadPercent: 0,
-      node: {
-        ...DEFAULT_TUNING,
-        meta: spares > 0,
-        heartbeatIntervalMs: 200,
-        quiesceAfterMs: 0,
-        placementIntervalMs: 0,
-        ...node,
-      },
-    },
-    network: {
-      minDelayUs: 35_000,
-      maxDelayUs: 50_000,
-      slowChance: 0,
-      slowMaxDelayUs: 0,
-      lossChance: 0,
-      duplicateChance: 0,
-      corruptChance: 0,
-      checksums: true,
-      inOrder: true,
-      bytesPerSecond: 0,
-    },
-    disk: {
-      minSyncUs: 2_000,
-      maxSyncUs: 5_000,
-      slowChance: 0,
-      slowMaxSyncUs: 0,
-      failChance: 0,
-      checksums: true,
-      atomicWrites: true,
-    },
-    clocks: { maxDriftPpm: 0, maxWallOffsetMs: 0 },
-    host: { turnUs: 100, restartMs: 400 },
-    workload: {
-      clients,
-      operationsPerClient: 600,
-      thinkMs: 800,
-      clientTimeoutMs: 1_500,
-      giveUpChance: 0,
-      skip: [],
-    },
-    bends: { onChance: 0, fireChance: 0, off: [] },
-    faults: [],
-    calm: { atMs: LENGTH_MS, heal: 'all', limitMs: LENGTH_MS },
-    minimumMs: LENGTH_MS,
-    expect: 'service',
-    budgets: { maxEvents: 2_000_000, maxCheckSteps: 4_000_000 },
-  };
-}
-
-export function playgroundOf(system: AnySystem, plan: Pick<ClusterPlan, 'nodes' | 'seed'>): Scenario {
-  if (formOf(system).hasKeys) return slowCluster({ ...plan, clients: 1 });
+export function playgroundOf(
+  system: AnySystem,
+  plan: { readonly nodes?: number; readonly seed?: number },
+): Scenario {
+  const own = byHandOf(system)?.playground(plan);
+  if (own !== undefined) return own;
   const quiet = withoutFaults(system.storm(plan.seed ?? 1));
   return {
     ...quiet,
     nodes: plan.nodes ?? quiet.nodes,
     expect: 'service',
-    calm: { ...quiet.calm, atMs: LENGTH_MS },
-    minimumMs: LENGTH_MS,
+    calm: { ...quiet.calm, atMs: PLAYGROUND_MS },
+    minimumMs: PLAYGROUND_MS,
   };
 }

@@ -1,15 +1,16 @@
 /** The session of a failure of which the page has only the report. Programs and databases cannot run in a browser. */
 
 import { ofHosts } from '../scenario/wording.js';
+import { allRowsOf } from '../story/all-rows.js';
 import type { BugNotes } from '../story/bug-notes.js';
 import type { FailureReport } from '../story/report.js';
 import { describeMs } from '../story/rows.js';
-import { FORMS } from '../system/forms.js';
+import { actionsIn, lastActions } from '../system/hosts-form.js';
 import { startOf } from './account.js';
-import { lastActions } from './participants.js';
+import { participantsIn } from './participants.js';
 import type { RunFrame } from './protocol.js';
 import { locate } from './run.js';
-import { actionsIn } from './selected-step.js';
+import { stepOfTexts } from './selected-step.js';
 import type { Session } from './session.js';
 import { wordsOf } from './words.js';
 
@@ -47,12 +48,12 @@ export function recordedSession(bug: BugNotes, report: FailureReport): Session {
     scenario: () => undefined,
     picture({ position }) {
       const at = locate(events, endUs, position);
-      const actions = actionsIn(report, at.n);
+      const actions = stepOfTexts(actionsIn(allRowsOf(report), at.n));
       return {
         title: `Gallery: ${bug.id}`,
         ...at,
         place: `Step ${at.n} of ${count}, ${describeMs(at.atUs / 1_000)}`,
-        words: wordsOf(FORMS.programs, ofHosts([]), []),
+        words: wordsOf(ofHosts([]), []),
         count,
         endUs,
         isOver: true,
@@ -64,7 +65,7 @@ export function recordedSession(bug: BugNotes, report: FailureReport): Session {
         run: {
           ...run,
           selected: actions && { title: `Step ${at.n}`, ...actions },
-          participants: lastActions(report, at.n),
+          participants: participantsIn(lastActions({ rows: allRowsOf(report), n: at.n })),
         },
         bug,
       };

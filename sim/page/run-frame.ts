@@ -1,7 +1,8 @@
 /** Puts the frame of a run together. */
 
 import type { Wording } from '../scenario/wording.js';
-import { formOf, formOfSubject, wordingOf } from '../system/form-of.js';
+import { byHandOf } from '../system/by-hand.js';
+import { formOfSubject, wordingOf } from '../system/form-of.js';
 import { BARE, briefEffect } from '../trace/brief-words.js';
 import { describeInput } from '../trace/line-text.js';
 import { stateAt } from '../trace/timeline.js';
@@ -56,7 +57,7 @@ export function runFrame(
     title,
     ...at,
     place: describePlace(record, account, at),
-    words: wordsOf(form, say, timeline.nodes, lineNoun(account)),
+    words: wordsOf(say, timeline.nodes, lineNoun(account)),
     endUs,
     isOver,
     groups,
@@ -142,11 +143,8 @@ function controlsAt(
     canFinish: schedule === undefined ? isOpenEnded && !isCalm : branch.run.hand !== undefined,
     canStepByHand: system.rules?.hasSchedules === true,
     canUndo: canUndo(branch),
-    requests: formOf(system).hasKeys
-      ? 'keys'
-      : (system.ask ?? system.entities) === undefined
-        ? 'none'
-        : 'drawn',
+    requests:
+      byHandOf(system)?.requests ?? ((system.ask ?? system.entities) === undefined ? 'none' : 'drawn'),
     canChangeMembers: system.rules?.orders?.(settings) === 'members',
     faults: activeFaults(timeline, atUs, say),
     nextId: Math.max(0, ...asks.map(({ id }) => id)) + 1,

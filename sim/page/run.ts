@@ -67,8 +67,7 @@ export function createRecord(trace: Trace<Scenario>, subject: TraceSubject): Run
   const { causes, add: addCauses } = followCauses(timeline);
   const marks: Mark[] = [];
   const calls: CallRow[] = [];
-  // The requests to the hosts of programs come from the simulator, such as faults, and not from clients.
-  const addCalls = formOfSubject(subject).shows === 'states' ? followCalls(subject, calls) : undefined;
+  const addCalls = followCalls(subject, calls);
   return {
     timeline,
     causes,
@@ -93,7 +92,7 @@ export function createRecord(trace: Trace<Scenario>, subject: TraceSubject): Run
       const next = moments.slice(causes.ofEvents.length, causes.ofEvents.length + most);
       for (const moment of next) {
         addCauses(moment);
-        addCalls?.(moment);
+        addCalls(moment);
         marks.push(...marksOf(subject, moment));
       }
       return next.length > 0;
@@ -160,11 +159,12 @@ function marksOf(subject: TraceSubject, { line, before, after }: Moment): readon
 
 function followCalls(subject: TraceSubject, calls: CallRow[]): (moment: Moment) => void {
   const places = new Map<string, number>();
+  const { isFromClient } = formOfSubject(subject);
   return ({ line, events, effects }) => {
     if (!('turn' in line)) return;
     const { n, node } = line;
     events.forEach((event, i) => {
-      if (event.type !== 'RequestReceived') return;
+      if (event.type !== 'RequestReceived' || isFromClient?.(event) === false) return;
       places.set(`${node} ${event.token}`, calls.length);
       calls.push({ n, node, text: briefEvent(subject, event, BARE, line.saw[i]), answer: undefined });
     });

@@ -2,17 +2,18 @@
 
 import { allRowsOf } from '../story/all-rows.js';
 import { formOfSubject, wordingOf } from '../system/form-of.js';
-import { briefFor, actorsOf } from '../system/plain-subject.js';
+import { briefFor } from '../system/plain-subject.js';
 import { atMost, oneLine } from '../story/rows.js';
 import { describeTimers } from '../story/step-words.js';
 import { stepsOf } from '../story/steps.js';
+import { actorsOf } from '../system/timers.js';
 import { briefEffect, briefInput } from '../trace/brief-words.js';
 import { describeInput } from '../trace/line-text.js';
 import { stateBefore, type Timeline } from '../trace/timeline.js';
 import type { Account } from './account.js';
 import { lineNoun, stepsTaken } from './clock.js';
 import { fieldTexts } from './cluster-picture.js';
-import type { NodePicture, PageReport, Position, SelectedStep } from './protocol.js';
+import type { NodePicture, Position, SelectedStep } from './protocol.js';
 import { capitalized } from './words.js';
 
 const MAX_OUTPUTS = 4;
@@ -31,18 +32,15 @@ export function selectedStep(
   const line = trace.lines[at.n - 1];
   if (line === undefined) return undefined;
   const title = `${capitalized(lineNoun(account))} ${at.n}, on ${wordingOf(subject).member(line.node)}`;
+  const texts = account && formOfSubject(subject).textsOfLine?.(allRowsOf(account.report), at.n);
   const told =
-    account &&
-    (formOfSubject(subject).shows === 'actions'
-      ? actionsIn(account.report, at.n)
-      : (userStep(account, at) ?? nodeStep(timeline, at.n, nodes)));
+    texts === undefined
+      ? account && (userStep(account, at) ?? nodeStep(timeline, at.n, nodes))
+      : stepOfTexts(texts);
   return { title, ...(told ?? inWords([describeInput(line), ...('did' in line ? line.did : [])])) };
 }
 
-export function actionsIn(report: PageReport, n: number): Untitled | undefined {
-  const texts = allRowsOf(report)
-    .filter(({ step }) => step === n)
-    .map(({ who, parts }) => `${who} ${parts.join('; ')}`);
+export function stepOfTexts(texts: readonly string[]): Untitled | undefined {
   return texts.length === 0 ? undefined : inWords(texts);
 }
 

@@ -3,8 +3,8 @@
  * stepping.
  */
 
-import { programRunOf } from '../story/actions.js';
 import { factsOfScenario, type TakenStep } from '../story/facts.js';
+import { reportFormOf } from '../story/form.js';
 import { trafficOf } from '../story/messages.js';
 import { reportOf } from '../story/report.js';
 import { MAX_STEPS, rowsOf, type StoryRow } from '../story/rows.js';
@@ -70,8 +70,11 @@ function tell(
 ): Account {
   const { header, lines } = timeline.trace;
   const told = (run: WatchedRun): Account => {
-    const actions = programRunOf(run.timeline, run.facts)?.actions ?? [];
-    const report = { ...reportOf(run, failure), hasStatements: actions.some(({ sql }) => sql !== undefined) };
+    const report = {
+      ...reportOf(run, failure),
+      hasStatements: false,
+      ...reportFormOf(run.timeline).legendOf?.(run),
+    };
     return accountOf(system?.rules?.hasSchedules === true ? machineReport(report, run, system) : report, run);
   };
   const again =

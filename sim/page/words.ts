@@ -1,15 +1,9 @@
 /** Turns the wording of a form into data, because a frame cannot hold functions. */
 
 import type { Wording } from '../scenario/wording.js';
-import type { Form } from '../system/forms.js';
 import type { Words } from './protocol.js';
 
-export function wordsOf(
-  form: Form,
-  say: Wording,
-  nodes: readonly number[],
-  line: Words['line'] = 'step',
-): Words {
+export function wordsOf(say: Wording, nodes: readonly number[], line: Words['line'] = 'step'): Words {
   return {
     noun: say.noun,
     members: say.members,
@@ -17,7 +11,7 @@ export function wordsOf(
     names: Object.fromEntries(
       nodes.map((node) => [node, { member: say.member(node), label: say.label(node) }]),
     ),
-    hasRoles: form.shows === 'states',
+    hasRoles: say.up === undefined,
     line,
   };
 }

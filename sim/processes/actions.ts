@@ -14,7 +14,7 @@ import {
   type Action,
   type BrokenQuery,
   type ProgramRun,
-} from '../story/actions.js';
+} from './story/actions.js';
 import type { RunFacts } from '../story/facts.js';
 import { showData } from '../system/plain-subject.js';
 import { stateBefore, type Timeline } from '../trace/timeline.js';

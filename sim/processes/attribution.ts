@@ -9,7 +9,7 @@
 
 import { firstWhere } from '../../core/collections/binary-search.js';
 import { groupBy } from '../../core/collections/group-by.js';
-import { placeOf, type Action } from '../story/actions.js';
+import { placeOf, type Action } from './story/actions.js';
 import type { Call, RecordedConnection } from './connections.js';
 import type { Origin } from './protocol.js';
 

@@ -12,7 +12,7 @@ import {
   type HttpCall,
   type Message,
 } from '../protocols/http.js';
-import type { Action, Request } from '../story/actions.js';
+import type { Action, Request } from './story/actions.js';
 import { shapeOfHost } from '../story/repeats.js';
 import type { Timeline } from '../trace/timeline.js';
 import type { RecordedConnection } from './connections.js';

@@ -1,6 +1,6 @@
 /** Decodes `how` of the notice `Ended`. Its few forms are part of the format of traces, and hold no text of the user. */
 
-import type { ProcessEnd } from '../story/actions.js';
+import type { ProcessEnd } from './story/actions.js';
 
 export function processEndOf(how: string): ProcessEnd {
   if (how === 'exit code 0') return 'success';

@@ -1,6 +1,6 @@
 /** The context that the protocol readers share while they turn a recorded run into actions. */
 
-import type { Action, ActionKind, Request } from '../story/actions.js';
+import type { Action, ActionKind, Request } from './story/actions.js';
 import { entryAt, describeMs, type Entry, type Traits } from '../story/rows.js';
 import type { Call, End, RecordedConnection } from './connections.js';
 import type { Origin } from './protocol.js';

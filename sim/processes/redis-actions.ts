@@ -3,7 +3,7 @@
 import { redisCalls, type RedisCall } from '../protocols/redis-calls.js';
 import { isBlocking, isHandshake, keysOf } from '../protocols/redis-commands.js';
 import { isError, stringsIn } from '../protocols/resp.js';
-import { withRemark, type Action, type Request } from '../story/actions.js';
+import { withRemark, type Action, type Request } from './story/actions.js';
 import { originsOf } from './attribution.js';
 import type { RecordedConnection } from './connections.js';
 import { AT_COMMIT, type HostFaultOf } from './protocol.js';

@@ -2,7 +2,7 @@
 
 import { effectOf, keysOf } from '../protocols/redis-commands.js';
 import { isList, type Reply } from '../protocols/resp.js';
-import type { Access } from '../story/actions.js';
+import type { Access } from './story/actions.js';
 import { quote } from './words.js';
 
 const MAX_CHARS = { word: 60, script: 40, hash: 8, command: 110, reply: 100, items: 8 };

@@ -6,7 +6,7 @@
 import type { StatementState } from '../protocols/postgres-statements.js';
 import { mentionsIn, termsOf, type Term } from '../protocols/sql-terms.js';
 import { MAX_SQL_CHARS, MAX_VALUE_CHARS } from '../protocols/sql-text.js';
-import type { Access } from '../story/actions.js';
+import type { Access } from './story/actions.js';
 
 const CHANGES = ['INSERT', 'UPDATE', 'DELETE'];
 /** These patterns match the text of `plainOf`. */

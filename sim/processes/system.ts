@@ -1,7 +1,6 @@
 /** Makes a `System` from simulated hosts, so that sweeps, traces, shrinking and `why` handle programs like any state machine. */
 
 import type { Scenario } from '../scenario/scenario.js';
-import type { ProgramSubject } from '../story/actions.js';
 import { failureOptionsOf, type FailureOptions } from '../system/accept.js';
 import { fingerprint } from '../system/fingerprint.js';
 import { plainSubject } from '../system/plain-subject.js';
@@ -13,6 +12,7 @@ import { readActions } from './actions.js';
 import { ANSWERS } from './clients.js';
 import { NO_OPEN_TRANSACTION } from './database-checks.js';
 import { earlierKills } from './file-faults.js';
+import { programsForm } from './form.js';
 import { KEEPS_RUNNING } from './lives.js';
 import type {
   Environment,
@@ -27,6 +27,7 @@ import type {
 import { isRunNotice } from './protocol.js';
 import { createProcessHooks } from './run-hooks.js';
 import type { ProcessChecks } from './run-state.js';
+import { SERVICE_SHRINKING } from './shrink.js';
 import { inSituation } from './situations.js';
 import { createStartTimes } from './start-time.js';
 import { readHostRequest } from './stored-requests.js';
@@ -113,6 +114,7 @@ export function processSystem(plan: ProcessPlan): ProcessSystem {
       storm: (seed) => arrange(profile.storm(seed)),
     })),
     firstProfile: 'calm',
+    toolHooks: SERVICE_SHRINKING,
     surround: plan.surround,
     leads: () => false,
     machineOf: (scenario) => (node) => plan.machine(node, scenario, false),
@@ -138,15 +140,11 @@ export function processSystem(plan: ProcessPlan): ProcessSystem {
     },
   );
   const { names, background, stopInProgram, databases } = plan;
-  const ofPrograms: Pick<ProgramSubject, 'readActions'> = {
-    readActions: (timeline, facts) => readActions(plan, timeline, facts),
-  };
   return {
     ...system,
     subject: {
       ...subject,
-      ...ofPrograms,
-      form: 'programs',
+      form: programsForm((timeline, facts) => readActions(plan, timeline, facts)),
       names,
       background,
       stopInProgram,

@@ -1,6 +1,6 @@
 /** Finds what a broken built-in property is about, from its name and the actions of the run. */
 
-import { placeOf, type Action, type Topic } from '../story/actions.js';
+import { placeOf, type Action, type Topic } from './story/actions.js';
 import type { TraceHeader } from '../trace/record.js';
 import { ANSWERS } from './clients.js';
 import { COMES_BACK, NO_NESTED_BEGIN, NO_OPEN_TRANSACTION, VALID_QUERIES } from './database-checks.js';

@@ -11,12 +11,14 @@ import { applyEntry } from '../../core/replicated/results.js';
 import { nodeOf } from '../../core/replicated/roster.js';
 import type { Body, Message, ReplicatedState } from '../../core/replicated/state.js';
 import { rowsOf } from '../../core/replicated/table.js';
+import type { Form } from '../system/forms.js';
 import { isFieldName, showData, unfold, type Description } from '../system/plain-subject.js';
 import { drawRaft } from '../trace/drawing.js';
 import type { CommandSubject, Moment, SizeField, StateField, SystemSubject } from '../trace/subject.js';
 import { failureBy } from '../world/world.js';
 import type { TestedCode } from './definition.js';
 import { checkInvariants, wasBrokenBefore } from './checks.js';
+import { REPLICATED_FORM } from './form.js';
 import { describeCall, describeOutcome, shown } from './words.js';
 
 const MAX_STATE_CHARS = 600;
@@ -129,9 +131,10 @@ export function replicatedSubject(
     `node ${node}: ${describeNode(state)}`,
     `  state: ${showData(stateOf(state), MAX_STATE_CHARS)}`,
   ];
+  const form: Form = { ...REPLICATED_FORM, callsIn: (moment) => callsIn(code, moment).flatMap(describeCall) };
   return {
     ...plain,
-    form: 'replicated',
+    form,
     fields: [...RAFT_FIELDS, ...own],
     messageTypes: MESSAGE_TYPES,
     describeState,
@@ -147,7 +150,6 @@ export function replicatedSubject(
         ? { type: 'Table', entries: Object.entries(decoded(value)).sort(([a], [b]) => (a < b ? -1 : 1)) }
         : unfold(value),
     ownFirst: ({ replica, ...rest }: ReplicatedState) => ({ replica, ...rest }),
-    callsIn: (moment) => callsIn(code, moment).flatMap(describeCall),
     checkStep(moment) {
       let checks = 0;
       for (const call of callsIn(code, moment)) {

@@ -9,6 +9,10 @@ export interface Limits {
   readonly shouldStop?: () => boolean;
 }
 
+export function hasLimit({ maxRuns, maxWork, shouldStop }: Limits): boolean {
+  return (maxRuns ?? maxWork ?? shouldStop) !== undefined;
+}
+
 export interface Budget {
   readonly runs: number;
   readonly work: number;

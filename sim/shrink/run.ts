@@ -10,11 +10,11 @@ import { isAboutCosts } from '../system/cost-limits.js';
 import { formOf } from '../system/form-of.js';
 import { operationsOf, pinFaults } from '../system/pin.js';
 import type { AnySystem, System } from '../system/system.js';
-import { createBudget, scheduleBudget, timedBudget, type Budget, type Limits } from './budget.js';
+import { createBudget, scheduleBudget, timedBudget, hasLimit, type Budget } from './budget.js';
+import { foundIn, ownShrinker, type ShrunkRun } from './hooks.js';
 import type { Failing } from './schedule/search.js';
 import { savedScenario, shrinkSchedule } from './schedule/shrink.js';
 import { scenarioOf } from './schedule/trial.js';
-import { foundIn, isService, serviceBudget, shrinkService, type ShrunkRun } from './service.js';
 import {
   isSameFailure,
   type ShrinkOptions,
@@ -41,7 +41,7 @@ export function shrinkRun<Settings, S, M, Q, A, D>(
   options: ShrinkOptions<Settings> = {},
 ): Shrunk<Settings> | undefined {
   const any = system as unknown as AnySystem;
-  if (isService(any, scenario)) {
+  if (ownShrinker(any, scenario) !== undefined) {
     const watch = (each: Scenario): WatchedRun => watchRun(any, each);
     const shrunk = shrinkWatched(
       any,
@@ -72,20 +72,10 @@ export function shrinkWatched(
   const { scenario } = run.timeline.trace.header;
   const failure = foundIn(run);
   if (failure === undefined) return undefined;
-  if (!isService(system, scenario)) return shrinkFailing(system, scenario, failure, options);
-  if (!hasLimit(options)) return shrinkService(system, run, failure, options, serviceBudget(), watch);
-  // If the caller has set a limit, the budget that `shrinkService` leaves is spent on the general passes of `shrinkTimed`.
-  const budget = createBudget(options);
-  const first = shrinkService(system, run, failure, options, budget, watch);
-  const second = budget.isSpent()
-    ? undefined
-    : shrinkTimed(system, first.scenario, first.failure, options, budget);
-  if (second === undefined) return first;
-  return { ...second, before: first.before, runs: budget.runs, steps: [...first.steps, ...second.steps] };
-}
-
-function hasLimit({ maxRuns, maxWork, shouldStop }: Limits): boolean {
-  return (maxRuns ?? maxWork ?? shouldStop) !== undefined;
+  const shrink = ownShrinker(system, scenario);
+  return shrink === undefined
+    ? shrinkFailing(system, scenario, failure, options)
+    : shrink(system, run, failure, options, watch);
 }
 
 function shrinkFailing<Settings, S, M, Q, A, D>(

@@ -22,6 +22,7 @@ import { bytesOf, kindOf } from './message-info.js';
 import { typesOf } from './message-types.js';
 import { beginMonths } from './months/run-hooks.js';
 import { changesOf, nodeOptionsOf } from './node-options.js';
+import { STORE_ON_PAGE } from './playground.js';
 import { FOCUSED_PROFILES, scenarioOf } from './profiles/profiles.js';
 import { beginRun } from './run-hooks.js';
 import type { KeyValueScenario, KeyValueSettings } from './settings.js';
@@ -88,6 +89,7 @@ export function keyValueSystem(
     rareGoals: [...LIMIT_GOALS, ...APPEND_GOALS],
     parcels: { kindOf, bytesOf, typesOf },
     isState: isStateKey,
+    toolHooks: STORE_ON_PAGE,
     smaller: smallerKeyValue,
     leads: (state, group) => radixGet(state.groups, group)?.raft.role === 'leader',
     machineOf,

@@ -3,8 +3,9 @@
  * how a field behaves in the run, and know no protocol.
  */
 
+import { isTimer } from '../system/timers.js';
 import type { Moment } from '../trace/subject.js';
-import { isObject, isTimer, type StateChange } from './changes.js';
+import { isObject, type StateChange } from './changes.js';
 
 export interface ChangedMoment {
   readonly moment: Moment;

@@ -3,10 +3,9 @@
  * the old and the new state share their unchanged objects.
  */
 
-import { declaresFields } from '../system/forms.js';
+import { actorsOf, isTimer } from '../system/timers.js';
 import { showBrief, pathTo, type PathStep, type Unfold } from '../trace/show.js';
-import type { TraceSubject } from '../trace/subject.js';
-import { actorsOf } from '../system/plain-subject.js';
+import { declaresFields, type TraceSubject } from '../trace/subject.js';
 
 export interface StateChange {
   /** The path in the state, such as `match["2"]`. */
@@ -210,20 +209,4 @@ function isEqual(walk: Walk, a: unknown, b: unknown, depth = 2 * MAX_DEPTH): boo
 
 export function isObject(value: unknown): value is object {
   return typeof value === 'object' && value !== null;
-}
-
-/** A timer as `createMachine` keeps it: with a message, or with a name. */
-export interface Timer {
-  readonly at: number;
-  readonly message?: unknown;
-  readonly name?: string;
-}
-
-export function isTimer(entry: unknown): entry is Timer {
-  return (
-    isObject(entry) &&
-    'at' in entry &&
-    typeof entry.at === 'number' &&
-    ('message' in entry || ('actor' in entry && 'name' in entry))
-  );
 }

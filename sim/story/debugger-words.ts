@@ -1,15 +1,15 @@
 /** Gives the debugger the words of failure reports for the steps of a user's machine. */
 
 import { formOfSubject } from '../system/form-of.js';
-import type { CommandSubject } from '../trace/subject.js';
 import { hasStates, momentAt, type Timeline } from '../trace/timeline.js';
 import { trafficOf } from './messages.js';
 import { stepEntries } from './step-words.js';
 import { stepsOf } from './steps.js';
 
 export function withStoryWords(timeline: Timeline): Timeline {
-  const subject: CommandSubject = timeline.subject;
-  if (!formOfSubject(subject).tellsSteps(subject)) return timeline;
+  const { subject } = timeline;
+  const { callsIn } = formOfSubject(subject);
+  if (callsIn === undefined) return timeline;
   // A recording may lack the nodes that got a message.
   const traffic = { ...trafficOf(timeline), ...(subject.nodes && { isLost: () => false }) };
   return {
@@ -17,7 +17,7 @@ export function withStoryWords(timeline: Timeline): Timeline {
     wordsOf(n) {
       const moment = momentAt(timeline, n);
       if (!hasStates(timeline, n) || !('turn' in moment.line)) return undefined;
-      const calls = subject.callsIn?.(moment) ?? [];
+      const calls = callsIn(moment);
       // The calls list their own changes.
       const steps = stepsOf(timeline, n, n, 'all but timers').map((step) =>
         calls.length === 0 ? step : { ...step, changes: [] },

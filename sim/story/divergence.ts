@@ -10,7 +10,6 @@ import { formOf } from '../system/form-of.js';
 import type { AnySystem } from '../system/system.js';
 import type { AnyMachine } from '../trace/any-machine.js';
 import type { Observer } from '../world/world.js';
-import type { Entry } from './rows.js';
 
 export const DIVERGES = 'the bug first matters here: the correct code does something else';
 
@@ -45,19 +44,6 @@ export function followPlainSystem(system: AnySystem, scenario: Scenario, line: (
         machines.get(node)?.step(before, { ...turn, bend: (point) => bent.includes(point) }),
       ),
   };
-}
-
-/**
- * The first row of `entries` that differs from `plain`, the rows of the same scenario without the variant. Programs are compared
- * by whole runs, because a program has no state from which one step could be repeated.
- */
-export function firstDifferent(entries: readonly Entry[], plain: readonly Entry[]): Entry | undefined {
-  const inOrder = (list: readonly Entry[]): readonly Entry[] =>
-    list.toSorted((a, b) => a.atUs - b.atUs || a.place - b.place);
-  const textOf = (entry: Entry | undefined): string =>
-    JSON.stringify([entry?.atUs, entry?.who, entry?.parts]);
-  const others = inOrder(plain);
-  return inOrder(entries).find((entry, i) => textOf(entry) !== textOf(others[i]));
 }
 
 export function withoutVariant<Settings>({ variant: _, ...plain }: Scenario<Settings>): Scenario<Settings> {

@@ -1,10 +1,10 @@
 /** The fields that `describe.hide` names: fields of a state, or of its actors. */
 
+import { actorsOf } from '../system/timers.js';
 import type { PathStep } from '../trace/show.js';
 import type { TraceSubject } from '../trace/subject.js';
 import type { Timeline } from '../trace/timeline.js';
 import { isObject } from './changes.js';
-import { actorsOf } from '../system/plain-subject.js';
 
 /** Whether `describe.hide` hides the value at `path`, which starts at the top of the state. */
 export function isHidden({ hide = [] }: TraceSubject, state: unknown, path: readonly PathStep[]): boolean {

@@ -41,11 +41,10 @@ export function trafficOf(timeline: Timeline): Traffic {
   // Comparing with the median delay fails in two cases, so the scenario's own delays are used too. In a schedule (an explicit
   // list of steps), any message that waits longer than the minimum was delayed on purpose. And if most messages of state machines
   // are late, the median is late too.
+  const alwaysLateUs =
+    formOfSubject(timeline.subject).lateAfterUs?.(maxDelayUs) ?? LATE_TIMES * maxDelayUs + LATE_US;
   const isLate = (sentUs: number, delayUs: number): boolean =>
-    sentUs < scheduledUs
-      ? delayUs > minDelayUs + LATE_US
-      : delayUs > lateUs ||
-        (formOfSubject(timeline.subject).shows === 'states' && delayUs > LATE_TIMES * maxDelayUs + LATE_US);
+    sentUs < scheduledUs ? delayUs > minDelayUs + LATE_US : delayUs > Math.min(lateUs, alwaysLateUs);
   const isLost = ({ n, receipts }: Sent): boolean =>
     receipts.length === 0 &&
     neverLoses !== true &&

@@ -17,25 +17,6 @@ export function repeatsIn(timeline: Timeline, entries: readonly Entry[]): readon
   return [...kinds.values()].filter(({ count }) => count >= MIN_REPEATS).map(({ entry }) => entry);
 }
 
-/**
- * Removes the steps after the end of the faults that only repeat an earlier step. This applies only if the broken property is one
- * that fails after many retries (`retriedProperties`).
- */
-export function withoutRetries({ trace, subject }: Timeline, entries: readonly Entry[]): readonly Entry[] {
-  const { scenario, failure } = trace.header;
-  if (subject.retriedProperties?.includes(failure?.property ?? '') !== true) return entries;
-  // Without faults, repeats are removed from the whole run. But not if shrinking has listed the operations, because then each of
-  // them is needed.
-  const isAllAlike = scenario.faults.length === 0 && scenario.workload.operations === undefined;
-  const seen = new Set<string>();
-  return entries.filter((entry) => {
-    if (!isAllAlike && entry.atUs < scenario.calm.atMs * 1_000) return true;
-    const before = seen.size;
-    for (const shape of shapesOf(entry)) seen.add(`${entry.who} ${shape}`);
-    return seen.size > before;
-  });
-}
-
 /** A key for grouping similar rows. It ignores whether messages were lost or late, values, and all numbers except those of nodes. */
 export function shapeOf(entry: Entry): string {
   return `${entry.who} ${entry.traits?.senders?.join() ?? ''} ${shapesOf(entry).join()}`;
@@ -50,6 +31,6 @@ export function withoutFates({ parts, traits }: Entry): readonly string[] {
   return traits?.plain ?? parts;
 }
 
-function shapesOf(entry: Entry): readonly string[] {
+export function shapesOf(entry: Entry): readonly string[] {
   return entry.traits?.shapes?.map((value) => value.replaceAll(/\b\w*\d\w*/g, '0')) ?? withoutFates(entry);
 }

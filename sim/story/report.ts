@@ -2,15 +2,15 @@
 
 import type { Scenario } from '../scenario/scenario.js';
 import { isLimit } from '../system/cost-limits.js';
-import { formOfSubject, wordingOf } from '../system/form-of.js';
+import { wordingOf } from '../system/form-of.js';
+import type { Shrinking } from '../system/forms.js';
 import type { System } from '../system/system.js';
 import { lastLine, stateAt } from '../trace/timeline.js';
 import type { Failure } from '../world/world.js';
-import { programRunOf } from './actions.js';
 import { describeConditions } from './conditions.js';
 import { shortDetail } from './detail.js';
+import { reportFormOf } from './form.js';
 import { narratedStory } from './narrated.js';
-import { programStory } from './programs.js';
 import { many, oneLine, rowsOf, type Story, type StoryRow } from './rows.js';
 import { machineStory } from './story.js';
 import { waitsOf } from './waits.js';
@@ -44,13 +44,6 @@ export interface FailureReport {
   };
 }
 
-export interface Shrinking {
-  /** A description of the size before shrinking. */
-  readonly from: string;
-  /** Whether the budget for shrinking ran out, so that the rows may have steps that play no part. */
-  readonly unfinished: boolean;
-}
-
 export interface ReportCommand {
   /** A label such as `again` or `look`. */
   readonly label: string;
@@ -72,34 +65,32 @@ export function reportOf(run: WatchedRun, failure: Failure): FailureReport {
   const { timeline, facts } = run;
   const { subject, nodes } = timeline;
   const { scenario } = timeline.trace.header;
-  const programs = programRunOf(timeline, facts);
-  const ofPrograms = programs && programStory(run, programs, failure);
+  const form = reportFormOf(timeline);
+  const own = form.storyOf?.(run, failure);
   // A failure of a cost limit (`atMost`) is explained by its message counts, so its report lists no steps.
   const hasStory = !isLimit(failure.property);
-  const { entries, leftOut } = ofPrograms ?? (hasStory ? storyOf(run) : NO_STORY);
+  const { entries, leftOut } = own ?? (hasStory ? storyOf(run) : NO_STORY);
   const last = entries.findLast(({ atUs }) => atUs === failure.atUs);
-  const { showsSettings } = formOfSubject(subject);
   const conditions = (only?: readonly string[]): readonly string[] =>
     describeConditions(scenario, wordingOf(subject), only);
   return {
     seed: scenario.seed,
     property: failure.property,
     atMs: last?.atMs ?? (failure.atUs * (facts.narration?.timeScale ?? 1)) / 1_000,
-    detail: [...shortDetail(run, failure), ...(ofPrograms?.detail ?? [])],
+    detail: [...shortDetail(run, failure), ...(own?.detail ?? [])],
     size: sizeOf(run),
     conditions: hasStory
-      ? conditions(showsSettings ? ['settings', 'clocks'] : nodes.length > 1 ? ['clocks'] : [])
+      ? conditions(form.conditionsOf?.(timeline) ?? (nodes.length > 1 ? ['clocks'] : []))
       : [],
     rows: rowsOf(entries),
     leftOut,
     waits: waitsOf(run, failure),
-    ...(ofPrograms !== undefined &&
-      ofPrograms.hint.length > 0 && { hint: ofPrograms.hint.map((line) => oneLine(line)) }),
+    ...(own !== undefined && own.hint.length > 0 && { hint: own.hint.map((line) => oneLine(line)) }),
     commands: [],
     verbose: {
       detail: failure.detail.split('\n'),
       conditions: conditions(),
-      ...(ofPrograms !== undefined && { rows: rowsOf(ofPrograms.all) }),
+      ...(own !== undefined && { rows: rowsOf(own.all) }),
       states: subject.describeCluster?.(nodes, (node) => stateAt(timeline, node, lastLine(timeline))) ?? [],
     },
   };
@@ -135,7 +126,7 @@ function sizeOf({ timeline, facts: { narration, injected } }: WatchedRun): strin
   const faults = count === 0 ? '' : `, ${many(count, 'fault')}`;
   const members = many(nodes.length, wordingOf(subject).noun);
   if (narration !== undefined)
-    return `${many(narration.steps.filter(({ step }) => step !== undefined).length, formOfSubject(subject).counts)}${nodes.length > 1 ? ` on ${members}` : ''}${faults}`;
+    return `${many(narration.steps.filter(({ step }) => step !== undefined).length, narration.noun ?? 'step')}${nodes.length > 1 ? ` on ${members}` : ''}${faults}`;
   const calmUs = trace.header.scenario.calm.atMs * 1_000;
   const calm = moments.filter(({ line }) => line.at >= calmUs).length;
   if (calm === 0 || calm === moments.length) return `${many(moments.length, 'step')} on ${members}${faults}`;

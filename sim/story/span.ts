@@ -2,11 +2,10 @@
 
 import { wordingOf } from '../system/form-of.js';
 import { lastLine, type Timeline } from '../trace/timeline.js';
-import { programRunOf } from './actions.js';
 import type { InjectedFault } from './facts.js';
 import { formatFault } from './fault-words.js';
+import { reportFormOf } from './form.js';
 import { trafficOf } from './messages.js';
-import { programSpan } from './programs.js';
 import { entryAt, FAULT, rowsOf, rowsText, type Entry } from './rows.js';
 import { stepEntries } from './step-words.js';
 import { linesOfStep, stepsOf, type StoryStep } from './steps.js';
@@ -28,8 +27,8 @@ export function describeSpan(
   untilUs: number,
 ): readonly string[] {
   const facts = { injected, unhealed: [] };
-  const programs = programRunOf(timeline, facts);
-  if (programs !== undefined) return render(programSpan(timeline, facts, programs, fromUs, untilUs - 1));
+  const spanned = reportFormOf(timeline).spanOf?.(timeline, facts, fromUs, untilUs - 1);
+  if (spanned !== undefined) return render(spanned);
   const isInside = (atUs: number): boolean => atUs >= fromUs && atUs < untilUs;
   const traffic = trafficOf(timeline);
   const inside = timeline.moments.filter(({ line }) => isInside(line.at)).map(({ line }) => line.n);

@@ -1,11 +1,11 @@
 /** Describes a step of a machine: its inputs, the changes of its state, and its writes, answers and messages. */
 
-import { declaresFields } from '../system/forms.js';
-import { actorsOf, briefData, briefFor } from '../system/plain-subject.js';
+import { briefData, briefFor } from '../system/plain-subject.js';
+import { actorsOf } from '../system/timers.js';
 import { BARE, briefEffect, briefEvent, briefInput, briefMessage } from '../trace/brief-words.js';
 import { findCauses, linesBehind, requestOf, type Sent } from '../trace/causes.js';
 import type { Brief } from '../trace/show.js';
-import type { Moment, TraceSubject } from '../trace/subject.js';
+import { declaresFields, type Moment, type TraceSubject } from '../trace/subject.js';
 import { momentAt, stateBefore, type Timeline } from '../trace/timeline.js';
 import { type StateChange } from './changes.js';
 import { describeChanges } from './described.js';

@@ -1,13 +1,12 @@
 /** The steps of a run for a failure report, each with its state changes and with the disk sync that completes its write. */
 
-import { declaresFields } from '../system/forms.js';
+import { actorsOf, isTimer, timersIn } from '../system/timers.js';
 import { findCauses } from '../trace/causes.js';
 import type { TraceLine } from '../trace/record.js';
-import type { Moment } from '../trace/subject.js';
+import { declaresFields, type Moment } from '../trace/subject.js';
 import { momentAt, stateBefore, type Timeline } from '../trace/timeline.js';
 import { bookkeepingFields } from './bookkeeping.js';
-import { changesOf, isTimer, type StateChange, type Timer } from './changes.js';
-import { actorsOf } from '../system/plain-subject.js';
+import { changesOf, type StateChange } from './changes.js';
 import { isHidden } from './hidden-fields.js';
 
 export interface StoryStep {
@@ -74,15 +73,6 @@ export function stepsOf(
 
 export function linesOfStep({ moment, synced }: StoryStep): readonly number[] {
   return synced === undefined ? [moment.line.n] : [moment.line.n, synced.line.n];
-}
-
-/** The timers that the actors of a state have set. */
-export function timersIn(state: unknown): readonly Timer[] {
-  return actorsOf(state) === undefined
-    ? []
-    : Object.values(state as object)
-        .flat()
-        .filter(isTimer);
 }
 
 /** Whether the change is only the framework's bookkeeping: a timer that is set or removed, or the incarnation after a start. */

@@ -1,29 +1,26 @@
 /** Lists the operations and nodes that still wait at the end of a stalled run, and what they wait for. */
 
 import { formOfSubject } from '../system/form-of.js';
-import { showData } from '../system/plain-subject.js';
+import { timersIn } from '../system/timers.js';
 import { lastLine, momentAt, type Timeline } from '../trace/timeline.js';
 import type { Failure } from '../world/world.js';
-import { programRunOf } from './actions.js';
 import { unanswered } from './focus.js';
 import { trafficOf } from './messages.js';
 import { repeatsIn, withoutFates } from './repeats.js';
 import { atMost, oneLine, describeMs, type Entry } from './rows.js';
 import { requestsIn, stepEntries, describeTimers } from './step-words.js';
-import { stepsOf, timersIn } from './steps.js';
+import { stepsOf } from './steps.js';
 import type { WatchedRun } from './watch.js';
 
 const [MAX_WAITS, MAX_OPEN, MAX_REPEATS] = [40, 2, 4];
 /** The number of last lines that are searched for repeating steps. */
 const LAST_LINES = 300;
-const MAX_CALL_CHARS = 120;
 
 export function waitsOf(run: WatchedRun, failure: Failure): readonly string[] {
   const { stall, narration } = run.facts;
   if (stall === undefined) return [];
   const waits =
-    narration?.waits() ??
-    (formOfSubject(run.timeline.subject).shows === 'states' ? ofNodes(run, failure) : ofHosts(run));
+    narration?.waits() ?? formOfSubject(run.timeline.subject).waitsOf?.(run) ?? ofNodes(run, failure);
   return atMost(waits, MAX_WAITS, 'of these').map((text) => oneLine(text));
 }
 
@@ -73,40 +70,11 @@ function ofNode(
   ];
 }
 
-function ofHosts({ timeline, facts }: WatchedRun): readonly string[] {
-  const { history = [] } = facts;
-  const { actions = [], clients } = programRunOf(timeline, facts) ?? {};
-  const { names = [], background = [] } = timeline.subject;
-  const steps = actions
-    .filter(({ cause, kind }) => kind !== 'handshake' && (clients === undefined || cause === undefined))
-    .map(({ entry, host }) => ({ ...entry, who: host }));
-  const repeats = repeatsIn(timeline, steps);
-  const hasMessages = actions.some(({ kind }) => kind === 'messages');
-  return names.flatMap((name, place) => {
-    // Skip these hosts: the report's rows already show the requests of the built-in clients, and those that a server received.
-    if (name === clients || (background.includes(place + 1) && !hasMessages)) return [];
-    // List the unanswered calls newest first, because older ones may belong to a process that has ended.
-    const open = history
-      .filter(({ client, answeredAt }) => client === name && answeredAt === undefined)
-      .map(
-        ({ input, invokedAt }) =>
-          `${showData(input, MAX_CALL_CHARS)} (since ${describeMs(invokedAt / 1_000)})`,
-      )
-      .reverse();
-    const repeated = describeRepeats(name, repeats, clients === undefined ? MAX_REPEATS : 1);
-    const last = steps.findLast(({ who }) => who === name);
-    return [
-      ...(open.length === 0
-        ? []
-        : [`${name} has no result of ${atMost(open, MAX_OPEN, 'calls').join(', ')}`]),
-      ...(repeated.length > 0 || last === undefined || clients !== undefined
-        ? repeated
-        : [`${name} does nothing after step ${last.step}: ${last.parts.join('; ')}`]),
-    ];
-  });
-}
-
-function describeRepeats(who: string, repeats: readonly Entry[], most = MAX_REPEATS): readonly string[] {
+export function describeRepeats(
+  who: string,
+  repeats: readonly Entry[],
+  most: number = MAX_REPEATS,
+): readonly string[] {
   const own = repeats.filter((entry) => entry.who === who);
   return atMost(
     own

@@ -24,8 +24,8 @@ export interface WatchedRun {
   /** The timeline of the run. The scenario in its header lists the faults that the run drew from `StepRule`s, instead of those rules. */
   readonly timeline: Timeline;
   readonly facts: RunFacts;
-  /** For programs, with `marksVariant`: the run of the same scenario without its variant. */
-  readonly plain?: WatchedRun;
+  /** With `marksVariant`: runs the same scenario without its variant, once. It is for a form that cannot repeat a single step. */
+  readonly plain?: () => WatchedRun;
 }
 
 export interface WatchOptions {
@@ -45,7 +45,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
 ): WatchedRun {
   const system = given as unknown as AnySystem;
   const subject = subjectOf(system, scenario);
-  const { shows, narrates } = formOfSubject(subject);
+  const form = formOfSubject(subject);
   const nodes = Array.from({ length: machinesOf(scenario) }, (_, i) => i + 1);
   const linesOf = new Map<number, number[]>(nodes.map((node) => [node, []]));
   const lines: TraceLine[] = [];
@@ -144,15 +144,17 @@ export function watchRun<Settings, S, M, Q, A, D>(
 
   const { hooks, world, message, thrown } = seen;
   // The store hosts entities in some seeds. Their steps explain only their own failures.
-  const isNarrated = narrates || (message?.isNarrated === true && message.detail === failure?.detail);
-  const narration = isNarrated ? seen.narration : undefined;
+  const isNarrated = message?.isNarrated === true && message.detail === failure?.detail;
+  const narration =
+    (seen.narration && form.narrationOf?.(seen.narration)) ?? (isNarrated ? seen.narration : undefined);
   const faulty = world?.calm === true ? world.nodes.filter(({ calm, idle }) => !calm && !idle) : [];
   const unhealed = faulty.map(({ id }) => id);
   const isStall =
     failure?.property === 'liveness' ||
     system.properties?.some(({ type, name }) => type === 'eventually' && name === failure?.property) === true;
   const stall = !isStall ? undefined : (hooks?.unfinished() ?? 0) > 0 ? 'clients' : 'nodes';
-  const hasStates = !isNarrated && shows === 'states';
+  const { differSince = (same: Scenario) => unlevelSince(system, same, unhealed) } = form;
+  let plainRun: WatchedRun | undefined;
   const header = {
     wavetank: 'trace',
     format: TRACE_FORMAT,
@@ -181,7 +183,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
       taken,
       unhealed,
       stall,
-      unlevelSince: stall === 'nodes' && hasStates ? unlevelSince(system, scenario, unhealed) : undefined,
+      unlevelSince: stall === 'nodes' && narration === undefined ? differSince(scenario) : undefined,
       lostWrites,
       thrown,
       divergence: plain?.divergence(),
@@ -189,7 +191,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
       narration,
       message,
     },
-    ...(marksVariant && shows === 'actions' && { plain: watchRun(given, withoutVariant(scenario)) }),
+    ...(marksVariant && { plain: () => (plainRun ??= watchRun(given, withoutVariant(scenario))) }),
   };
 }
 

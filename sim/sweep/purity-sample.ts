@@ -34,14 +34,15 @@ export function runSampled<Settings, S, M, Q, A, D>(
   { recheckPercent, from }: Sampling,
   setupOf: () => RunSetup<S, M, Q, A, D> = () => ({}),
 ): SeedResult {
-  const { mayBeImpure, sweeping } = formOf(system);
-  const isFirst = mayBeImpure && scenario.seed === from && recheckPercent > 0;
+  const { firstRecheckPercent, sweeping } = formOf(system);
+  const percent =
+    (scenario.seed === from ? firstRecheckPercent?.(recheckPercent) : undefined) ?? recheckPercent;
   const run = (chosen: Scenario<Settings>): SeedResult => {
     const setup = setupOf();
     const { inspector } = setup;
     const plain = runListened(system, chosen, setup);
     const report = { ...plain, ...(inspector && addOutcomes(plain, inspector.outcome(plain))) };
-    return withRecheck(system, chosen, report, isFirst ? 100 : recheckPercent);
+    return withRecheck(system, chosen, report, percent);
   };
   if (sweeping.withoutPurityChecks === undefined) return run(scenario);
   const { seed } = scenario;

@@ -3,9 +3,11 @@
  * that. They stay members of the system, because released programs copy systems and replace them.
  */
 
-import { inUnits, type Wording } from '../scenario/wording.js';
-import type { CommandSubject, TraceSubject } from '../trace/subject.js';
-import { FORMS, STORE_SYSTEM, type Form } from './forms.js';
+import { inUnits, OF_NODES, type Wording } from '../scenario/wording.js';
+import type { TraceSubject } from '../trace/subject.js';
+import type { Form } from './forms.js';
+import { HOSTS_FORM } from './hosts-form.js';
+import { MACHINE_FORM } from './machine-form.js';
 import type { System, ToolHints } from './system.js';
 
 /** Each of these members must be named, also if the system lacks it. */
@@ -38,13 +40,10 @@ export interface SystemForm<Settings, S, M, Q, A, D> extends Form {
 export function formOf<Settings, S, M, Q, A, D>(
   system: Partial<System<Settings, S, M, Q, A, D>>,
 ): SystemForm<Settings, S, M, Q, A, D> {
-  const { name, subject, timeLimit, isState, listenerOf, variables, flavours, firstProfile, machineCode } =
-    system;
+  const { subject, timeLimit, isState, listenerOf, variables, flavours, firstProfile, machineCode } = system;
   const { uncheckedMachineOf, smallStorms, extraWork, abstraction, leftOutOfExploration, hintFor } = system;
-  const ofSubject = subject === undefined ? FORMS.store : formOfSubject(subject);
   return {
-    // A system that is written by hand may have no adapter, or one like the store's.
-    ...(ofSubject.type === 'store' && name !== STORE_SYSTEM ? FORMS.machine : ofSubject),
+    ...(subject === undefined ? MACHINE_FORM : formOfSubject(subject)),
     toolHooks: system.toolHooks ?? {},
     surround: (run) => (system.surround === undefined ? run() : system.surround(run)),
     running: { timeLimit, isState, listenerOf, variables },
@@ -71,16 +70,18 @@ export function withToolHooks<Settings, S, M, Q, A, D>(
   return { ...system, toolHooks: { ...system.toolHooks, ...hooks } };
 }
 
-/** An adapter need not name its form, because users and earlier releases make adapters too. */
-export function formOfSubject(subject: CommandSubject): Form {
-  if (subject.form !== undefined) return FORMS[subject.form];
-  if (subject.names !== undefined) return FORMS.programs;
-  if (subject.callsIn !== undefined) return FORMS.replicated;
-  return subject.learn === undefined ? FORMS.store : FORMS.machine;
+/** The form that replaces no step of a tool. */
+export const PLAIN_FORM: Form = { name: 'plain' };
+
+/** An adapter that a user has written carries no form. Its public members then say what the tools may assume. */
+export function formOfSubject(subject: TraceSubject): Form {
+  if (subject.form !== undefined) return subject.form;
+  if (subject.names !== undefined) return HOSTS_FORM;
+  return subject.learn === undefined ? PLAIN_FORM : MACHINE_FORM;
 }
 
 /** @param timeScale the milliseconds that pass for the user's code in one millisecond of the run. */
 export function wordingOf(subject: TraceSubject, timeScale: number = 1): Wording {
-  const wording = formOfSubject(subject).wording(subject);
+  const wording = formOfSubject(subject).wording?.(subject) ?? OF_NODES;
   return timeScale === 1 ? wording : { ...wording, ms: (length) => inUnits(Math.round(length * timeScale)) };
 }

@@ -1,142 +1,104 @@
 /**
- * The five forms of system, and all that the tools do differently for them. A tool asks the form, and never guesses it from a
- * member that happens to be there. For a new difference, add a member to `Form`: the compiler then names each form.
+ * A form is one kind of system, as the tools show it: machines, replicated services, entities or programs. The trace adapter
+ * carries it, so a copy of a system and a saved trace keep it. Each member replaces one step of a tool, and a form has only those
+ * that it does in its own way. The tools' own steps assume no more than nodes with states, which is all that the store needs.
+ *
+ * A tool calls a member, and never asks which form it has. For a new difference, add a member here and write it in the form's
+ * folder. `ReportForm` in `story/form.ts` has the members that need a watched run.
  */
 
-import { OF_NODES, ofHosts, type Wording } from '../scenario/wording.js';
-import type { FormType, TraceSubject } from '../trace/subject.js';
+import type { Operation } from '../check/linearizability/history.js';
+import type { Scenario } from '../scenario/scenario.js';
+import type { Wording } from '../scenario/wording.js';
+import type { StoryRow } from '../story/rows.js';
+import type { AnyEvent } from '../trace/any-machine.js';
+import type { Moment, NamedForm, TraceSubject } from '../trace/subject.js';
+import type { Timeline } from '../trace/timeline.js';
+import type { Narration } from './narration.js';
+import type { Timer } from './timers.js';
 
 /** The name by which scenarios, traces and reports refer to the store. */
 export const STORE_SYSTEM = 'key-value';
 
-export interface Form {
-  readonly type: FormType;
-  wording(subject: TraceSubject): Wording;
-  /** What the tools show of a step: how it changes its node's state, or what the programs on its host do. */
-  readonly shows: 'states' | 'actions';
-  /** What a failure's detail holds, unless its writer says otherwise (`FailureMessage`). */
-  readonly details: 'messages of the user' | 'our texts' | 'printed errors';
-  /** Whether the detail of a broken property ends with the states of the nodes. */
-  readonly quotesStates: boolean;
-  /** Whether a report shows the calls of the user's code (`Narration`), and not the steps of the nodes that host it. */
-  readonly narrates: boolean;
-  /** Whether a report shows only the rows that matter, however well the run was shrunk. */
-  readonly selectsRows: boolean;
-  /** What the size of a narrated run counts. The rows of a replicated service have the numbers of the nodes' steps. */
-  readonly counts: 'step' | 'command';
-  /** Whether the settings of a scenario are the user's, so that each report shows them. */
-  readonly showsSettings: boolean;
-  /** Whether the page shows the timers of a node. */
-  readonly showsTimers: boolean;
-  /** Whether the debugger describes a step in the words of reports. */
-  tellsSteps(subject: TraceSubject): boolean;
-  /** What the page lists beside the story of a failure. */
-  readonly lists: 'nodes' | 'entities' | 'last actions';
-  /** Whether the page offers requests for keys. */
-  readonly hasKeys: boolean;
-  /** Whether the files of a run can hold real rows and tokens. */
-  readonly hasPrivateData: boolean;
-  /** Whether nothing checks that steps are pure. A sweep then runs its first seed twice. */
-  readonly mayBeImpure: boolean;
-  /** Whether a run takes so long that a worker gets one seed at a time. */
-  readonly hasSlowRuns: boolean;
+export interface Form extends NamedForm, ReportSteps, PageSteps, SweepSteps {
+  /** By default the members are nodes with numbers. */
+  readonly wording?: (subject: TraceSubject) => Wording;
 }
 
-/** Whether the adapter lists the fields of its states, and does not learn them from a trace. */
-export function declaresFields(subject: TraceSubject): boolean {
-  return subject.learn === undefined && subject.fields.length > 0;
+interface ReportSteps {
+  /** Takes off a saved failure's detail what the report shows anyway. */
+  readonly messageIn?: (detail: string, timeline: Timeline) => string;
+  /** The lines of a failure's message. `isOfUser` is undefined if its writer has not said whose text it is. */
+  readonly messageLines?: (text: string, isOfUser: boolean | undefined) => readonly string[];
+  /** The labels of the conditions that a report shows without `--verbose`. */
+  readonly conditionsOf?: (timeline: Timeline) => readonly string[];
+  /** The narration that explains a failure. By default there is one only if the failure's writer asks for it. */
+  readonly narrationOf?: (heard: Narration) => Narration;
+  /** The calls of the user's code in a step. With this, the debugger describes steps in the words of reports. */
+  readonly callsIn?: (moment: Moment) => readonly string[];
+  /** The delay beyond which a message is late, whatever the others take. */
+  readonly lateAfterUs?: (maxDelayUs: number) => number;
+  /** For a stall: the trace line since which the states have differed. */
+  readonly differSince?: (scenario: Scenario) => number | undefined;
+  /** For a stall: what the members still wait for. */
+  waitsOf?(run: StalledRun): readonly string[];
 }
 
-export const FORMS: { readonly [Type in FormType]: Form & { readonly type: Type } } = {
-  store: {
-    type: 'store',
-    wording: () => OF_NODES,
-    shows: 'states',
-    details: 'our texts',
-    quotesStates: false,
-    narrates: false,
-    selectsRows: false,
-    counts: 'step',
-    showsSettings: false,
-    showsTimers: false,
-    tellsSteps: () => false,
-    lists: 'nodes',
-    hasKeys: true,
-    hasPrivateData: false,
-    mayBeImpure: false,
-    hasSlowRuns: false,
-  },
-  machine: {
-    type: 'machine',
-    wording: () => OF_NODES,
-    shows: 'states',
-    details: 'messages of the user',
-    quotesStates: true,
-    narrates: false,
-    selectsRows: false,
-    counts: 'step',
-    showsSettings: true,
-    showsTimers: true,
-    tellsSteps: () => true,
-    lists: 'nodes',
-    hasKeys: false,
-    hasPrivateData: false,
-    mayBeImpure: false,
-    hasSlowRuns: false,
-  },
-  replicated: {
-    type: 'replicated',
-    wording: () => OF_NODES,
-    shows: 'states',
-    details: 'messages of the user',
-    quotesStates: false,
-    narrates: true,
-    selectsRows: false,
-    counts: 'command',
-    showsSettings: false,
-    showsTimers: false,
-    tellsSteps: () => true,
-    lists: 'nodes',
-    hasKeys: false,
-    hasPrivateData: false,
-    mayBeImpure: false,
-    hasSlowRuns: false,
-  },
-  entities: {
-    type: 'entities',
-    wording: () => OF_NODES,
-    shows: 'states',
-    details: 'messages of the user',
-    quotesStates: false,
-    narrates: true,
-    selectsRows: false,
-    counts: 'step',
-    showsSettings: false,
-    showsTimers: false,
-    // On the cluster, the steps are those of the store's nodes.
-    tellsSteps: (subject) => !declaresFields(subject),
-    lists: 'entities',
-    hasKeys: false,
-    hasPrivateData: false,
-    mayBeImpure: false,
-    hasSlowRuns: false,
-  },
-  programs: {
-    type: 'programs',
-    wording: ({ names = [] }) => ofHosts(names),
-    shows: 'actions',
-    details: 'printed errors',
-    quotesStates: false,
-    narrates: false,
-    selectsRows: true,
-    counts: 'step',
-    showsSettings: true,
-    showsTimers: false,
-    tellsSteps: () => false,
-    lists: 'last actions',
-    hasKeys: false,
-    hasPrivateData: true,
-    mayBeImpure: true,
-    hasSlowRuns: true,
-  },
-};
+export interface StalledRun {
+  readonly timeline: Timeline;
+  readonly facts: { readonly history?: readonly Operation<unknown, unknown>[] | undefined };
+}
+
+interface PageSteps {
+  /** A few lines on a state. Undefined leaves it to the adapter. */
+  readonly summaryOf?: (subject: TraceSubject, state: unknown) => readonly string[] | undefined;
+  /** What an exported run keeps of the state after line `n`; by default all. */
+  readonly exportedState?: (n: number) => unknown;
+  /** The timers that a node has set, after its step `last`. By default the page shows none. */
+  readonly timersAfter?: (timeline: Timeline, last: Moment) => readonly Timer[];
+  /** Whether a request comes from a client. By default each does. */
+  readonly isFromClient?: (request: AnyEvent) => boolean;
+  /** The texts of line `n`, from all rows of the report. By default the page shows how the line changes a state. */
+  readonly textsOfLine?: (rows: readonly StoryRow[], n: number) => readonly string[];
+  /** What the page lists beside a story. Undefined for the nodes. */
+  readonly listAt?: (place: StoryPlace) => Listing | undefined;
+}
+
+/** A moment in the story of a failure. */
+export interface StoryPlace {
+  /** All rows of the report, and the trace line. */
+  readonly rows: readonly StoryRow[];
+  readonly n: number;
+  /** All narrated steps, and the number of those that are taken. */
+  readonly steps: readonly {
+    readonly who: string;
+    readonly step: number;
+    readonly hasState: boolean;
+    content(): { readonly fields: readonly { readonly name: string; readonly text: string }[] };
+  }[];
+  readonly taken: number;
+}
+
+/** The page shows the last entry of each `who`. */
+export interface Listing {
+  readonly type: 'entities' | 'last actions';
+  readonly entries: readonly { readonly who: string; readonly step: number; text(): string }[];
+}
+
+interface SweepSteps {
+  /** The percentage with which the first seed of a sweep is run twice, given that of the others. */
+  readonly firstRecheckPercent?: (percent: number) => number;
+  /** The number of seeds that a worker gets at once, given the usual number. */
+  readonly seedsPerTask?: (usual: number) => number;
+  /** What a report says of the shrinking, given what has happened. */
+  readonly shrinkingOf?: (done: Shrinking) => Shrinking;
+  /** What to tell the user before a file with a run is shared; by default nothing. */
+  readonly cautionAbout?: (file: 'in git' | 'exported') => string;
+}
+
+export interface Shrinking {
+  /** A description of the size before shrinking. */
+  readonly from: string;
+  /** Whether the budget for shrinking ran out, so that the rows may have steps that play no part. */
+  readonly unfinished: boolean;
+}

@@ -9,6 +9,8 @@ export interface Narration {
   /** The milliseconds that pass for the user's code in one millisecond of the run. */
   readonly timeScale: number;
   readonly steps: readonly NarratedStep[];
+  /** What a report calls the steps when it counts them. Default `step`. */
+  readonly noun?: string;
   /** Describes the work that is not finished. */
   waits(): readonly string[];
 }

@@ -20,6 +20,7 @@ import { fingerprint } from './fingerprint.js';
 import { formOf } from './form-of.js';
 import type { System } from './system.js';
 import type { Scenario } from '../scenario/scenario.js';
+import { actorsOf } from './timers.js';
 
 /** How the values of a system are described. By default their contents are shown. */
 export interface Description<State, Message, Request, Answer> {
@@ -290,12 +291,6 @@ function scalarAt(state: unknown, path: readonly string[]): number | string | un
   );
   if (typeof value === 'boolean') return String(value);
   return typeof value === 'number' || typeof value === 'string' ? value : undefined;
-}
-
-/** The names of the actors, for a state of `createMachine`. */
-export function actorsOf(state: unknown): readonly string[] | undefined {
-  const isOfActors = isRecord(state) && 'actors' in state && 'durableWrite' in state && 'held' in state;
-  return isOfActors && isRecord(state.actors) ? Object.keys(state.actors) : undefined;
 }
 
 /** The trace adapter of a system: its own if it has one, and otherwise the default. */

@@ -15,6 +15,7 @@ import { resultOf } from './checks.js';
 import { takesCosts } from './cost-limits.js';
 import { costsLine, typeRows, type Costs } from './costs.js';
 import { problemWithProperty } from './definition-checks.js';
+import { quoteStates } from './machine-form.js';
 import { addOutcomes } from './outcome.js';
 import type { Cluster, Member, Predicate, Property } from './property.js';
 import type { ToolContext } from './run-listener.js';
@@ -329,12 +330,3 @@ function memberOf<S, M, Q, A, D>(
 ): Member<S, D> {
   return { id, state: state as S, writes, stored: () => joinLists(readDisk(disk)).records };
 }
-
-/** The states of the nodes, with which the detail of a broken property ends. */
-export function quoteStates(nodes: readonly { readonly id: number; readonly state: unknown }[]): string {
-  return nodes
-    .map(({ id, state }) => `node ${id}: ${state === undefined ? 'down' : inWords(state, LONGEST_STATE)}`)
-    .join('; ');
-}
-
-const LONGEST_STATE = 300;

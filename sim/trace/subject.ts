@@ -20,7 +20,7 @@ import type { Failure } from '../world/world.js';
  */
 export interface TraceSubject {
   /** Only `formOfSubject` reads it. @internal */
-  readonly form?: FormType;
+  readonly form?: NamedForm;
   /** The machine of a node of the trace's cluster, in one of its versions. */
   machineOf(header: TraceHeader<Scenario>, node: number, version: number): AnyMachine;
   /** The input of a start. @throws Error when the line cannot be read. */
@@ -108,14 +108,20 @@ export interface TraceSubject {
   describeCluster?(nodes: readonly number[], stateOf: (node: number) => unknown): readonly string[];
 }
 
-/** The forms of system that Wavetank simulates. `system/forms.ts` says how the tools treat each. */
-export type FormType = 'store' | 'machine' | 'replicated' | 'entities' | 'programs';
+/** A `Form` of `system/forms.ts`, whose other members need the types of later files. */
+export interface NamedForm {
+  /** An exported run finds its form by this. */
+  readonly name: string;
+}
+
+/** Whether the adapter lists the fields of its states, and does not learn them from a trace. */
+export function declaresFields(subject: TraceSubject): boolean {
+  return subject.learn === undefined && subject.fields.length > 0;
+}
 
 /** The adapter of a machine that calls the user's code for the commands of its log. */
 export interface CommandSubject extends TraceSubject {
-  /** Describes the calls in a step. */
-  callsIn?(moment: Moment): readonly string[];
-  /** Checks the user's invariants after each of them. */
+  /** Checks the user's invariants after each call. */
   checkStep?(moment: Moment): {
     readonly checks: number;
     readonly failure: Failure | undefined;

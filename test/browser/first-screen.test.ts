@@ -5,7 +5,6 @@ import { fileURLToPath } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { describeMs } from '../../sim/story/rows.js';
-import type { FormType } from '../../sim/trace/subject.js';
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { staleRead } from '../sim/page/viewing.js';
 import { expectAccessible } from './accessible.js';
@@ -55,7 +54,7 @@ function redParts(): Promise<string[]> {
   });
 }
 
-const FAILURES: Record<FormType, { system?: string; scenario: () => unknown; state: RegExp }> = {
+const FAILURES: Record<string, { system?: string; scenario: () => unknown; state: RegExp }> = {
   store: { scenario: staleRead, state: /The nodes after step.*leader/s },
   machine: {
     system: 'gallery/raft/system.ts',

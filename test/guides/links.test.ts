@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-import { FRAMEWORK } from '../project/folders.js';
+import { productOf } from '../project/folders.js';
 import { anchorsOf, brokenLinksOf, linksOf } from './links.js';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -44,21 +44,31 @@ describe('the manual', () => {
     expect(words(linksOf(INDEX).map(({ target }) => target))).toBeLessThanOrEqual(40_000);
   });
 
-  it.each(PARTS)('lists the folders of %s in its README, the framework apart from the store', (part) => {
+  it.each(PARTS)('lists the folders of %s in its README, each under its product', (part) => {
     const foldersIn = (parent: string): readonly string[] =>
       readdirSync(join(ROOT, parent), { withFileTypes: true })
         .filter((entry) => entry.isDirectory() && entry.name !== 'docs')
         .map(({ name }) => `${parent}/${name}`)
         .flatMap((folder) => (folder === 'runtime-node/simulator' ? foldersIn(folder) : folder));
     const folders = [...foldersIn(part)].sort();
-    const isFramework = (folder: string): boolean =>
-      FRAMEWORK.some((each) => `${folder}/`.startsWith(`${each}/`));
+    const headings = {
+      framework: 'The framework',
+      tester: 'The tester of services',
+      store: 'The store',
+      tools: 'Tools of all three',
+    };
 
     const listed = readFileSync(join(ROOT, part, 'README.md'), 'utf8')
-      .split('## The store')
-      .map((section) => (section.match(/(?<=^- `)[\w/-]+/gm) ?? []).map((name) => `${part}/${name}`).sort());
+      .split('\n## ')
+      .flatMap((section) =>
+        (section.match(/(?<=^- `)[\w/-]+/gm) ?? []).map(
+          (name) => `${part}/${name}: ${section.split('\n')[0]}`,
+        ),
+      );
 
-    expect(listed).toEqual([folders.filter(isFramework), folders.filter((folder) => !isFramework(folder))]);
+    expect(listed.sort()).toEqual(
+      folders.map((folder) => `${folder}: ${headings[productOf(folder)]}`).sort(),
+    );
   });
 
   it('has the same medians next to etcd in the README as on the page on performance', () => {

@@ -1,58 +1,76 @@
-/** The order of the source folders. A folder imports only itself and earlier ones. It includes the subfolders that are not listed. */
+/**
+ * The source folders by product, in the order of their imports. A folder imports only itself and earlier ones. It includes the
+ * subfolders that are not listed.
+ */
+
+export type Product = 'framework' | 'store' | 'tester' | 'tools';
 
 const CORE_FRAMEWORK = 'data machine collections clock raft versions replicated wal';
 const CORE_STORE = `wire/fields.ts keys operations entities workflows script partition leases wire/values.ts wire/schema planner placement
   transactions watches messages wire settings actors node feed backup recovery`;
 
-const SIM_FRAMEWORK =
-  'check scenario world workload faults schedule trace system protocols story costs comparison recording sweep shrink why explore arbitraries replicated processes';
-const SIM_STORE = 'store page';
+const SIM_FRAMEWORK = `check scenario world workload faults schedule trace story/rows.ts system story costs recording sweep shrink why
+  explore arbitraries replicated`;
 
 const RUNTIME_FRAMEWORK =
-  'libraries support modules tls host storage transport upgrades recorder http security machines facts simulator simulator/requests/recording simulator/gallery';
+  'libraries support modules tls host storage transport upgrades recorder http security machines simulator/sweep simulator/check';
+const RUNTIME_TESTER = 'facts simulator simulator/requests/recording';
 const RUNTIME_STORE = `protocol browser client store/node-host.ts store/observe store/ranges store/watches store/backups store/recovery
   store/upgrades store/retention store/service store/rest store/grpc/messages store/endpoints store/replicated store/grpc
-  store/threads store/live store store/embedded store/simulated exercises page cli/shared cli/data cli/cluster cli/sim cli`;
+  store/threads store/live store store/embedded store/simulated`;
 
 function under(part: string, names: string): readonly string[] {
   return names.split(/\s+/).map((name) => `${part}/${name}`);
 }
 
-export const FRAMEWORK: readonly string[] = [
-  ...under('core', CORE_FRAMEWORK),
-  ...under('sim', SIM_FRAMEWORK),
-  ...under('runtime-node', RUNTIME_FRAMEWORK),
+/**
+ * The framework comes first, so it imports no other product. The tester comes before the store, which tests its own nodes as
+ * programs. The viewer's logic comes before the store's server, which serves it. The command line comes last, so nothing imports it.
+ */
+const ORDER: readonly (readonly [Product, readonly string[]])[] = [
+  [
+    'framework',
+    [
+      ...under('core', CORE_FRAMEWORK),
+      ...under('sim', SIM_FRAMEWORK),
+      ...under('runtime-node', RUNTIME_FRAMEWORK),
+    ],
+  ],
+  ['tester', [...under('sim', 'protocols processes comparison'), ...under('runtime-node', RUNTIME_TESTER)]],
+  ['store', [...under('core', CORE_STORE), 'sim/store']],
+  ['tools', ['sim/page']],
+  ['store', under('runtime-node', RUNTIME_STORE)],
+  [
+    'tools',
+    under('runtime-node', 'simulator/gallery exercises page cli/shared cli/data cli/cluster cli/sim cli'),
+  ],
 ];
 
-/** All of the framework comes first, so it imports nothing of the store. The command line comes last, so nothing imports it. */
-export const FOLDERS: readonly string[] = [
-  ...FRAMEWORK,
-  ...under('core', CORE_STORE),
-  ...under('sim', SIM_STORE),
-  ...under('runtime-node', RUNTIME_STORE),
-];
+export const FOLDERS: readonly string[] = ORDER.flatMap(([, folders]) => folders);
 
-export type Product = 'framework' | 'store' | 'tester' | 'tools';
+/** The store's folders without source files. */
+const STORE_FILES = under('runtime-node', 'grpc deploy');
 
-const TESTER: readonly string[] = [
-  ...under('sim', 'protocols processes comparison'),
-  ...under('runtime-node', 'facts simulator'),
-];
-const TOOLS: readonly string[] = [
-  ...under('sim', 'page'),
-  ...under('runtime-node', 'simulator/gallery exercises page cli examples embedded processes test'),
-];
-const ENTRY = /^(core|sim|sim\/arbitraries|runtime-node)\/(index|signature-types|deprecated|wavetank)\.ts$/;
+/** The entries that export names of several products, although they lie in the folder of one. */
+const MIXED_ENTRY = /^sim\/arbitraries\/(index|deprecated)\.ts$/;
 
-/** @param file a source file, from the root of the repository. Its built form in `dist` has the same product. */
+/** The innermost listed folder of a file or a folder; undefined for none. */
+export function folderOf(path: string): string | undefined {
+  return FOLDERS.filter((folder) => `${path}/`.startsWith(`${folder}/`)).sort(
+    (a, b) => b.length - a.length,
+  )[0];
+}
+
+/**
+ * What no listed folder has, such as an entry or an example, belongs to the tools.
+ *
+ * @param file a source file or folder, from the root of the repository. Its built form in `dist` has the same product.
+ */
 export function productOf(file: string): Product {
   const source = file.replace(/^dist\//, '').replace(/\.js$/, '.ts');
-  const isIn = (folders: readonly string[]): boolean =>
-    folders.some((folder) => source === folder || source.startsWith(`${folder}/`));
-  if (ENTRY.test(source) || isIn(TOOLS)) return 'tools';
-  if (isIn(under('runtime-node', 'simulator/sweep simulator/check'))) return 'framework';
-  if (isIn(TESTER)) return 'tester';
-  return isIn(FRAMEWORK) ? 'framework' : 'store';
+  if (STORE_FILES.includes(source)) return 'store';
+  const folder = MIXED_ENTRY.test(source) ? undefined : folderOf(source);
+  return ORDER.find(([, folders]) => folders.some((each) => each === folder))?.[0] ?? 'tools';
 }
 
 /** All that the client may load of the runtime and of the store's node. */

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { expect, it } from 'vitest';
-import { CLIENT_MAY_LOAD, FOLDERS } from './folders.js';
+import { CLIENT_MAY_LOAD, FOLDERS, folderOf, productOf } from './folders.js';
 
 const ROOT = join(import.meta.dirname, '../..');
 const ENTRY = /\/(index|signature-types|deprecated|wavetank)\.ts$/;
@@ -37,8 +37,7 @@ function isIn(folder: string, file: string): boolean {
 
 /** The place of the file's innermost listed folder; -1 for none. */
 function rankOf(file: string): number {
-  const [innermost = ''] = FOLDERS.filter((folder) => isIn(folder, file)).sort((a, b) => b.length - a.length);
-  return FOLDERS.indexOf(innermost);
+  return FOLDERS.indexOf(folderOf(file) ?? '');
 }
 
 function importsWhere(breaks: (from: string, to: string) => boolean): readonly string[] {
@@ -115,13 +114,32 @@ it('has every source file in a listed folder, and lists no empty folder', () => 
   expect(FOLDERS.filter((folder) => !FILES.some((file) => isIn(folder, file)))).toEqual([]);
 });
 
-it('lets a folder import only earlier ones: the framework nothing of the store, and nobody the command line', () => {
+it('lets a folder import only earlier ones, and nobody the command line', () => {
   expect(
     importsWhere((from, to) => !ENTRY.test(from) && !EXAMPLE.test(from) && rankOf(to) > rankOf(from)),
   ).toEqual([]);
   expect(importsWhere((from, to) => isIn('runtime-node/cli', to) && !isIn('runtime-node/cli', from))).toEqual(
     [],
   );
+});
+
+it('lets the framework import only itself, and the tester only the framework and itself', () => {
+  const beyond = (product: string, ...allowed: string[]): readonly string[] =>
+    importsWhere((from, to) => productOf(from) === product && ![product, ...allowed].includes(productOf(to)));
+
+  expect(beyond('framework')).toEqual([]);
+  expect(beyond('tester', 'framework')).toEqual([]);
+});
+
+it.each([
+  ['core/replicated/lead.ts', 'framework'],
+  ['dist/runtime-node/simulator/sweep/sweep.js', 'framework'],
+  ['runtime-node/simulator/programs/define.ts', 'tester'],
+  ['sim/store/system.ts', 'store'],
+  ['sim/arbitraries/index.ts', 'tools'],
+  ['runtime-node/wavetank.ts', 'tools'],
+])('assigns %s to the %s', (file, product) => {
+  expect(productOf(file)).toBe(product);
 });
 
 it('keeps the page out of the store', () => {

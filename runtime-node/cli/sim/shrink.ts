@@ -1,7 +1,7 @@
 /** `wavetank shrink`: shrinks a failing scenario, and reports the result. */
 
 import { Command } from 'commander';
-import type { ShrunkRun } from '../../../sim/shrink/service.js';
+import type { ShrunkRun } from '../../../sim/shrink/hooks.js';
 import { failureText } from '../../../sim/story/report-text.js';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
 import { isAboutCosts } from '../../../sim/system/cost-limits.js';

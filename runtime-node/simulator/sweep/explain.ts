@@ -3,22 +3,17 @@
 import { performance } from 'node:perf_hooks';
 import { inspect } from 'node:util';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
+import { ownShrinker, type ShrunkRun } from '../../../sim/shrink/hooks.js';
 import { shrinkRun, shrinkWatched } from '../../../sim/shrink/run.js';
-import { isService, type ShrunkRun } from '../../../sim/shrink/service.js';
 import type { Shrunk } from '../../../sim/shrink/shrink.js';
-import {
-  bareReport,
-  reportOf,
-  type FailureReport,
-  type ReportCommand,
-  type Shrinking,
-} from '../../../sim/story/report.js';
+import { bareReport, reportOf, type FailureReport, type ReportCommand } from '../../../sim/story/report.js';
 import { many } from '../../../sim/story/rows.js';
 import { watchRun, type WatchedRun } from '../../../sim/story/watch.js';
 import { SAME_TWICE, type SweepFailure } from '../../../sim/sweep/report.js';
 import { keyOf } from '../../../sim/system/accept.js';
 import { isAboutCosts } from '../../../sim/system/cost-limits.js';
 import { formOf } from '../../../sim/system/form-of.js';
+import type { Shrinking } from '../../../sim/system/forms.js';
 import { pinFaults } from '../../../sim/system/pin.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { quoted } from '../../support/quoted.js';
@@ -149,16 +144,14 @@ export function shrinkingOf(
     fault: faults,
   });
   const from = counts.flatMap(([noun, count]) => (count === 0 ? [] : many(count, noun)));
-  return {
-    from: from.join(', ') || many(events, 'event'),
-    unfinished: unfinished && !formOf(system).selectsRows,
-  };
+  const done = { from: from.join(', ') || many(events, 'event'), unfinished };
+  return formOf(system).shrinkingOf?.(done) ?? done;
 }
 
 /**
  * Shrinks a failing scenario, and shows the progress.
  *
- * @param from a scenario, or its recorded run. For a service, the result includes its recorded run too.
+ * @param from a scenario, or its recorded run. If the system has its own shrinker, the result includes its recorded run too.
  */
 export function shrinkFor(
   {
@@ -180,7 +173,7 @@ export function shrinkFor(
   };
   const record = (scenario: Scenario): WatchedRun =>
     watchRun(system, scenario, { isRecorded: true, marksVariant });
-  const given = 'timeline' in from || !isService(system, from) ? from : record(from);
+  const given = 'timeline' in from || ownShrinker(system, from) === undefined ? from : record(from);
   const shrunk =
     'timeline' in given ? shrinkWatched(system, given, options, record) : shrinkRun(system, given, options);
   progress.finish();

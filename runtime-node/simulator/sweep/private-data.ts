@@ -1,4 +1,4 @@
-/** Warns about files with a run of programs. Such a run has the rows, tokens and log lines of the user's service. */
+/** Prints the cautions of a form whose runs can hold private data, such as the rows, tokens and log lines of a service. */
 
 import { spawnSync } from 'node:child_process';
 import { basename, dirname } from 'node:path';
@@ -13,21 +13,19 @@ const NOT_IGNORED = 1;
 
 /** A line for the report of a failure, if git would commit its file. */
 export function cautionAboutGit(file: string, system: AnySystem): readonly ReportCommand[] {
-  if (!formOf(system).hasPrivateData) return [];
+  const command = formOf(system).cautionAbout?.('in git');
+  if (command === undefined) return [];
   const { status } = spawnSync('git', ['check-ignore', '--quiet', '--', basename(file)], {
     cwd: dirname(file),
     stdio: 'ignore',
     timeout: 10_000,
   });
-  const command = 'these files can hold rows and tokens. Add wavetank-failure-* to .gitignore';
   return status === NOT_IGNORED ? [{ label: 'caution', command }] : [];
 }
 
 /** A trace has no warnings, such as that a program has read `.env`. So the scenario runs again. */
 export function warningsOfExport(scenario: Scenario, system: AnySystem): readonly string[] {
-  if (!formOf(system).hasPrivateData || scenario.system !== system.name) return [];
-  return [
-    ...(runSystem(system, scenario).warnings ?? []),
-    'the file holds the requests, rows and log lines of the run, with any tokens and secrets in them. Read it before you share it.',
-  ];
+  const caution = formOf(system).cautionAbout?.('exported');
+  if (caution === undefined || scenario.system !== system.name) return [];
+  return [...(runSystem(system, scenario).warnings ?? []), caution];
 }

@@ -34,7 +34,7 @@ import { RECHECK_PERCENT, type Task } from './task.js';
 
 /**
  * The number of seeds in one message to a worker. A worker finishes its whole task, so a sweep that may stop early hands out
- * single seeds. So does a sweep of programs, whose seeds are slow.
+ * single seeds.
  */
 const SEEDS_PER_TASK = 8;
 const SAVE_EVERY_MS = 5_000;
@@ -153,7 +153,8 @@ async function runSeeds(system: AnySystem, options: SweepOptions, start: SweepRe
     }
   };
 
-  const perTask = keepGoing && seconds === Infinity && !formOf(system).hasSlowRuns ? SEEDS_PER_TASK : 1;
+  const usual = keepGoing && seconds === Infinity ? SEEDS_PER_TASK : 1;
+  const perTask = formOf(system).seedsPerTask?.(usual) ?? usual;
   const pool = poolOf(system, options, start, Math.min(jobs, Math.ceil(seeds / perTask)));
   try {
     if (options.guided === true) await runGuided(pool, system, start, () => !isOver, hear);

@@ -81,9 +81,8 @@ export function exportRun({ title, run, origin }: Opened, maxBytes: number = MAX
       words: briefEffect(subject, effect, briefFor(after, false), 'did' in line ? line.did[i] : ''),
     })),
     ...(after !== undefined && {
-      // The state of a program is its whole process, so it is not exported. Only its text summary is, in `looks`.
       after: {
-        state: pool.add(formOfSubject(subject).shows === 'states' ? after : { event: line.n }),
+        state: pool.add(formOfSubject(subject).exportedState?.(line.n) ?? after),
         looks: pool.add(looksOf(line.node, after)),
       },
     }),
@@ -95,7 +94,7 @@ export function exportRun({ title, run, origin }: Opened, maxBytes: number = MAX
     ...known,
     steps: known.steps.map((step) => ({ ...step, content: pool.add(step.content()) })),
   };
-  const form = formOfSubject(subject).type;
+  const form = formOfSubject(subject).name;
   const names = nodes.map((node) => wordingOf(subject).label(node));
   const told = {
     title,

@@ -6,7 +6,7 @@
 import type { Scenario } from '../../scenario/scenario.js';
 import type { Drawing } from '../../trace/drawing.js';
 import type { Trace } from '../../trace/replay.js';
-import type { FormType, Moment } from '../../trace/subject.js';
+import type { Moment } from '../../trace/subject.js';
 import type { Failure } from '../../world/world.js';
 import type { Account, UserStep } from '../account.js';
 import type { PoolEntry, Pooled } from './value-pool.js';
@@ -20,7 +20,8 @@ export interface ExportedRun {
   readonly verdict: string | undefined;
   readonly failure: Failure | undefined;
   readonly account: ExportedAccount | undefined;
-  readonly form: FormType;
+  /** The name of the form. */
+  readonly form: string;
   /** The label of each node, in the wording of the form. */
   readonly names: readonly string[];
   readonly endUs: number;

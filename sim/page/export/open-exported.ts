@@ -1,6 +1,10 @@
 /** Opens an exported run as an ordinary one. Its `TraceSubject` looks up stored results instead of running code. */
 
-import { FORMS } from '../../system/forms.js';
+import { REPLICATED_FORM } from '../../replicated/form.js';
+import { ENTITIES_FORM } from '../../store/entities/form.js';
+import { PLAIN_FORM } from '../../system/form-of.js';
+import { HOSTS_FORM } from '../../system/hosts-form.js';
+import { MACHINE_FORM } from '../../system/machine-form.js';
 import { plainSubject } from '../../system/plain-subject.js';
 import { describer } from '../../trace/brief-words.js';
 import type { TraceLine } from '../../trace/record.js';
@@ -12,6 +16,9 @@ import type { Opened } from '../open-file.js';
 import { createRecord } from '../run.js';
 import type { ExportedRun, Looks } from './format.js';
 import { readPool } from './value-pool.js';
+
+/** A file cannot hold a form's functions. Its report is already made, so programs need no more than the form of hosts. */
+const FORMS = [MACHINE_FORM, HOSTS_FORM, REPLICATED_FORM, ENTITIES_FORM];
 
 /** @throws Error if the text is cut off. */
 export function openExported(text: string): Opened {
@@ -42,8 +49,8 @@ export function openExported(text: string): Opened {
   };
   const subject: SystemSubject = {
     ...plainSubject({ machineOf, leads: (state, group) => partOf(state, group)?.leads === true }),
-    form,
-    ...(FORMS[form].shows === 'actions' && { names }),
+    form: FORMS.find(({ name }) => name === form) ?? PLAIN_FORM,
+    names,
     nodes,
     unfold,
     describeEvent: describer(wordsOf),

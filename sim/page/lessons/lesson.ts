@@ -2,7 +2,7 @@
 
 import type { GroupState } from '../../../core/node/state.js';
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
-import type { ClusterPlan } from '../playground.js';
+import type { ClusterPlan } from '../../store/playground.js';
 import type { ManualAnswer } from '../run.js';
 import type { Cluster, Condition, Stage } from './stage.js';
 

@@ -1,8 +1,8 @@
 /** Prepares a lesson, and checks a run against its goals. */
 
 import type { Scenario } from '../../scenario/scenario.js';
+import { slowCluster } from '../../store/playground.js';
 import { withAction, type Action } from '../actions.js';
-import { slowCluster } from '../playground.js';
 import type { LessonFrame } from '../protocol.js';
 import { countWhile, type RunRecord } from '../run.js';
 import type { AnySystem } from '../../system/system.js';

@@ -30,6 +30,7 @@ import { keyValueSystem } from '../system.js';
 import { keyValueSubject } from '../trace/key-value-subject.js';
 import { entityAbstraction } from './abstraction.js';
 import type { CleanUps } from './cancellations.js';
+import { ENTITIES_FORM, HANDLERS_FORM } from './form.js';
 import { isolated, outermostOnly, showEncoded, spedUp } from './handlers.js';
 import {
   ENTITY_PROFILES,
@@ -155,6 +156,7 @@ export function entitySystem(
     storm: (seed) => entityStorm(shape, seed),
     sweepStorm: (seed) => sweepStormOf(shape, seed),
     flavours: [],
+    toolHooks: {},
     profiles: [
       ...Object.entries(ENTITY_PROFILES).map(([profile, generic]) => ({
         name: profile,
@@ -184,7 +186,7 @@ export function entitySystem(
     remarks: (reached) => entityRemarks({ entities, effects, kinds: options.kinds ?? {} }, reached),
     subjectFor: (scenario) =>
       scenario.settings.withoutCluster === true
-        ? { ...handlerSubject(handlersOf(scenario), entities), form: 'entities' }
+        ? { ...handlerSubject(handlersOf(scenario), entities), form: HANDLERS_FORM }
         : undefined,
     ...(timeLimit && { timeLimit }),
     rules: entityRules(shape),
@@ -197,7 +199,7 @@ export function entitySystem(
     machineOf,
     subject: {
       ...keyValueSubject,
-      form: 'entities',
+      form: ENTITIES_FORM,
       surround: guardOutside,
       machineOf: ({ scenario }, node, version) =>
         machineOf(scenario as EntityScenario)(nodeId(node), version),

@@ -3,12 +3,14 @@ import { describe, expect, it } from 'vitest';
 import { defineEntity } from '../../../core/index.js';
 import type { AnySystem } from '../../../sim/index.js';
 import { MAX_FIELDS } from '../../../sim/page/account.js';
-import { lastActions, MAX_PARTICIPANTS } from '../../../sim/page/participants.js';
+import { MAX_PARTICIPANTS, participantsIn } from '../../../sim/page/participants.js';
 import { positionOf } from '../../../sim/page/row-position.js';
 import { entitySystem } from '../../../sim/store/entities/system.js';
+import { allRowsOf } from '../../../sim/story/all-rows.js';
 import { bareReport } from '../../../sim/story/report.js';
 import { describeMs } from '../../../sim/story/rows.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
+import { lastActions } from '../../../sim/system/hosts-form.js';
 import { withoutFaults } from '../../../sim/system/run.js';
 import { fileOf, view } from './viewing.js';
 
@@ -73,7 +75,7 @@ it('of many participants, those who acted last are listed', () => {
   }));
   const report = { ...bareReport({ seed: 1, property: '', atMs: 0, detail: '' }, ''), rows };
 
-  const listed = lastActions(report, 49);
+  const listed = participantsIn(lastActions({ rows: allRowsOf(report), n: 49 }));
 
   expect(listed.more).toBe(50 - MAX_PARTICIPANTS);
   expect(listed.rows.at(-1)?.who).toBe('client 49');

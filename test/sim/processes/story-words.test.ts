@@ -4,7 +4,7 @@ import { createSegmentWords } from '../../../sim/processes/conversations.js';
 import type { Segment } from '../../../sim/processes/protocol.js';
 import { FrameReader, KEPT_BYTES } from '../../../sim/processes/websocket.js';
 import { describeNotice } from '../../../sim/processes/words.js';
-import { foldHeartbeats } from '../../../sim/story/heartbeats.js';
+import { foldHeartbeats } from '../../../sim/processes/story/heartbeats.js';
 import { entryAt, type Entry } from '../../../sim/story/rows.js';
 
 function frameOf(first: number, payload: string, mask?: Uint8Array): string {

@@ -24,20 +24,18 @@ it.each(['cluster', 'no-cluster'])(
 
     const system = chooseProfile(entitySystem([entity]), profile);
 
-    expect(formOf(system).type).toBe('entities');
-    expect(formOfSubject(subjectOf(system, system.storm(1))).type).toBe('entities');
+    expect(formOf(system).name).toBe('entities');
+    expect(formOfSubject(subjectOf(system, system.storm(1))).name).toBe('entities');
   },
 );
 
 it.each([
-  ['store', {}],
-  ['store', { subject: keyValueSubject }],
+  ['plain', { subject: keyValueSubject }],
   ['machine', { name: 'own' }],
   ['machine', { subject: plain }],
-  ['replicated', { subject: { ...plain, callsIn: () => [] } }],
-  ['programs', { subject: { ...plain, names: ['a'] } }],
+  ['hosts', { subject: { ...plain, names: ['a'] } }],
 ])('a system that does not name its form is recognized: %s (%#)', (type, members) => {
-  expect(formOf({ ...store, ...members }).type).toBe(type);
+  expect(formOf({ ...store, ...members }).name).toBe(type);
 });
 
 it('a copy of a system can replace a hint, also with a method', () => {

@@ -234,7 +234,7 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'helper-is-cause',
       'the line of a helper joins different causes',
-      edit('sim/story/own-line.ts', '!isHelper(line, depth)', 'true'),
+      edit('sim/processes/story/own-line.ts', '!isHelper(line, depth)', 'true'),
     ),
     bug(
       'pair-has-order',
@@ -281,7 +281,7 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'remedy-drops-quotes',
       'a remedy has a reserved word without its quotes',
-      edit('sim/story/remedies.ts', 'sql?.shape.includes(quoted) !== true', 'true'),
+      edit('sim/processes/story/remedies.ts', 'sql?.shape.includes(quoted) !== true', 'true'),
     ),
     bug(
       'write-never-fails',
@@ -301,7 +301,7 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'any-read-is-stale',
       'the remedy names a read that no order changes',
-      edit('sim/story/remedies.ts', ' && isStale(read)', ''),
+      edit('sim/processes/story/remedies.ts', ' && isStale(read)', ''),
     ),
     bug(
       'start-is-work',
@@ -321,7 +321,7 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'login-read-blamed',
       'the remedy names the first stale read, although a later one decides',
-      edit('sim/story/remedies.ts', 'misses.find(isWrittenNext)', 'undefined'),
+      edit('sim/processes/story/remedies.ts', 'misses.find(isWrittenNext)', 'undefined'),
     ),
     bug(
       'query-by-post-is-work',
@@ -331,7 +331,7 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'missing-host-as-cause',
       'a missing host is named as the cause of a difference',
-      edit('sim/story/hints.ts', 'if (evidence.isCompared)', 'if (false)'),
+      edit('sim/processes/story/hints.ts', 'if (evidence.isCompared)', 'if (false)'),
     ),
     bug(
       'failed-call-twice',
@@ -341,12 +341,12 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'any-write-unawaited',
       'an awaited write is called not awaited',
-      edit('sim/story/remedies.ts', 'answer.sentIn > placeOf(lost)', 'false'),
+      edit('sim/processes/story/remedies.ts', 'answer.sentIn > placeOf(lost)', 'false'),
     ),
     bug(
       'lock-for-no-row',
       'a row lock is advised where no row is',
-      edit('sim/story/remedies.ts', 'if (isOneRow)', 'if (true)'),
+      edit('sim/processes/story/remedies.ts', 'if (isOneRow)', 'if (true)'),
     ),
     bug(
       'call-never-refused',
@@ -381,7 +381,7 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'job-not-told',
       'a story leaves out the harmful job',
-      edit('sim/story/suspects.ts', 'isAmong(access, tables)', 'false'),
+      edit('sim/processes/story/suspects.ts', 'isAmong(access, tables)', 'false'),
     ),
   ],
   'test/runtime-node/simulator/reproduction.test.ts': [

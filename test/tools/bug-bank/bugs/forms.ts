@@ -97,7 +97,7 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'message-of-user-cut',
       "a report shortens the user's message",
-      edit('sim/story/detail.ts', 'if (isOfUser) return', 'if (false) return'),
+      edit('sim/system/message-lines.ts', 'if (isOfUser) return', 'if (false) return'),
     ),
   ],
 };

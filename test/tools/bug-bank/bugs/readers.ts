@@ -36,7 +36,7 @@ export const READERS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'guessed-route-shown',
       'a cause names a guessed route',
-      edit('sim/story/hints.ts', 'of ${cause.target}', 'of ${cause.route}'),
+      edit('sim/processes/story/hints.ts', 'of ${cause.target}', 'of ${cause.route}'),
     ),
     bug(
       'log-of-the-start',

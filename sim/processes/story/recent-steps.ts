@@ -3,12 +3,12 @@
  * each fault, the last rows of each host, and the rows before the failure.
  */
 
-import type { Timeline } from '../trace/timeline.js';
-import type { RunFacts } from './facts.js';
-import { faultStory } from './fault-entries.js';
+import type { Timeline } from '../../trace/timeline.js';
+import type { RunFacts } from '../../story/facts.js';
+import { faultStory } from '../../story/fault-entries.js';
 import { foldHeartbeats } from './heartbeats.js';
-import { repeatsIn, shapeOf, withoutRetries } from './repeats.js';
-import { counted, MAX_STEPS, type Entry, type Story } from './rows.js';
+import { repeatsIn, shapeOf, shapesOf } from '../../story/repeats.js';
+import { counted, MAX_STEPS, type Entry, type Story } from '../../story/rows.js';
 
 const STEPS = { beforeFault: 4, afterFault: 6, atEnd: 24, ofHost: 3 };
 /** Steps are shown around at most this many rows of faults, the last ones of the run. */
@@ -54,4 +54,23 @@ export function nearFaultsAndEnd(
       ...counted(all.length - finite.length, 'step', 'of the kinds that repeat until the end'),
     ],
   };
+}
+
+/**
+ * Removes the steps after the end of the faults that only repeat an earlier step. This applies only if the broken property is one
+ * that fails after many retries (`retriedProperties`).
+ */
+function withoutRetries({ trace, subject }: Timeline, entries: readonly Entry[]): readonly Entry[] {
+  const { scenario, failure } = trace.header;
+  if (subject.retriedProperties?.includes(failure?.property ?? '') !== true) return entries;
+  // Without faults, repeats are removed from the whole run. But not if shrinking has listed the operations, because then each of
+  // them is needed.
+  const isAllAlike = scenario.faults.length === 0 && scenario.workload.operations === undefined;
+  const seen = new Set<string>();
+  return entries.filter((entry) => {
+    if (!isAllAlike && entry.atUs < scenario.calm.atMs * 1_000) return true;
+    const before = seen.size;
+    for (const shape of shapesOf(entry)) seen.add(`${entry.who} ${shape}`);
+    return seen.size > before;
+  });
 }

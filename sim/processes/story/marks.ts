@@ -1,9 +1,9 @@
 /** The remarks under the rows of programs. Each explains how a row relates to the others, which its own text does not show. */
 
-import { groupBy } from '../../core/collections/group-by.js';
+import { groupBy } from '../../../core/collections/group-by.js';
 import { placeOf, type Action, type ProgramRun } from './actions.js';
 import { findsNoKey, isDelete, lifetimeMsOf, makesKey, setsExpiry } from './commands.js';
-import { describeMs } from './rows.js';
+import { describeMs } from '../../story/rows.js';
 import { isRolledBack } from './statements.js';
 import type { Miss, Tasks } from './tasks.js';
 

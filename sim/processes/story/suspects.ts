@@ -3,10 +3,10 @@
  * chosen starting from these.
  */
 
-import { groupBy } from '../../core/collections/group-by.js';
-import type { Failure } from '../world/world.js';
+import { groupBy } from '../../../core/collections/group-by.js';
+import type { Failure } from '../../world/world.js';
 import { isAmong, isCall, isWrite, placeOf, type Access, type Action, type ProgramRun } from './actions.js';
-import type { RunFacts } from './facts.js';
+import type { RunFacts } from '../../story/facts.js';
 import { findsNoRow, hidesWrite } from './statements.js';
 import type { Task, Tasks } from './tasks.js';
 

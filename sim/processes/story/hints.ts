@@ -3,10 +3,10 @@
  * run, and gives a cause and a remedy for the report.
  */
 
-import { placeInStack } from '../world/place.js';
-import type { Failure } from '../world/world.js';
+import { placeInStack } from '../../world/place.js';
+import type { Failure } from '../../world/world.js';
 import { isCall, placeOf, type Action, type ProgramRun } from './actions.js';
-import { describeMs } from './rows.js';
+import { describeMs } from '../../story/rows.js';
 import { isRolledBack, sqlStateOf } from './statements.js';
 import {
   hangingCalls,

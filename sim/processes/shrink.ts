@@ -4,32 +4,42 @@
  */
 
 import type { Fault, PlannedOperation, Scenario } from '../scenario/scenario.js';
+import { foundIn, type Shrinker, type ShrinkHooks, type ShrunkRun } from '../shrink/hooks.js';
 import { reportOf } from '../story/report.js';
 import { FAULT, type StoryRow } from '../story/rows.js';
 import type { WatchedRun } from '../story/watch.js';
 import type { AnySystem } from '../system/system.js';
-import { createBudget, type Budget } from './budget.js';
-import { fewerOperations } from './cluster.js';
-import { neutralConditions } from './conditions.js';
-import { fewerFaults } from './faults.js';
-import { isSameFailure, shrinkBy, type ShrinkOptions, type Shrunk } from './shrink.js';
-import { sizeOf } from './size.js';
-import { attempt, type Found, type Pass } from './steps.js';
-import { failureOf, PART_OF_CALM } from './timed.js';
-import { cutEnd, endAt } from './times.js';
+import { createBudget, hasLimit, type Budget } from '../shrink/budget.js';
+import { fewerOperations } from '../shrink/cluster.js';
+import { neutralConditions } from '../shrink/conditions.js';
+import { fewerFaults } from '../shrink/faults.js';
+import { isSameFailure, shrinkBy, type ShrinkOptions } from '../shrink/shrink.js';
+import { sizeOf } from '../shrink/size.js';
+import { attempt, type Found, type Pass } from '../shrink/steps.js';
+import { failureOf, PART_OF_CALM, shrinkTimed } from '../shrink/timed.js';
+import { cutEnd, endAt } from '../shrink/times.js';
 
-/** A shrunk scenario together with its run. */
-export type ShrunkRun = Shrunk<unknown> & { readonly run?: WatchedRun };
+export const SERVICE_SHRINKING: ShrinkHooks = {
+  shrinkerFor: ({ workload }) => (workload.clients > 0 ? shrinkWithin : undefined),
+};
 
 /** The default budget. It takes a few seconds for a small service. */
-export const serviceBudget = (): Budget => createBudget({ maxWork: 10_000, maxRuns: 30 });
+const LIMITS = { maxWork: 10_000, maxRuns: 30 };
 
-export function isService({ rules }: AnySystem, { workload }: Scenario): boolean {
-  return rules?.hosts !== undefined && workload.clients > 0;
-}
+/** If the caller has set a limit, the budget that `shrinkService` leaves is spent on the general passes of `shrinkTimed`. */
+const shrinkWithin: Shrinker = (system, run, failure, options, watch) => {
+  if (!hasLimit(options)) return shrinkService(system, run, failure, options, createBudget(LIMITS), watch);
+  const budget = createBudget(options);
+  const first = shrinkService(system, run, failure, options, budget, watch);
+  const second = budget.isSpent()
+    ? undefined
+    : shrinkTimed(system, first.scenario, first.failure, options, budget);
+  if (second === undefined) return first;
+  return { ...second, before: first.before, runs: budget.runs, steps: [...first.steps, ...second.steps] };
+};
 
 /** Shrinks a failing run of a service. @param watch runs the shrunk scenario with its whole fault-free phase, to confirm the failure. */
-export function shrinkService(
+function shrinkService(
   system: AnySystem,
   run: WatchedRun,
   failure: Found,
@@ -63,11 +73,6 @@ export function shrinkService(
       return { ...shrunk, failure: again, before, size: sizeOf(shrunk.scenario, again), run: small };
   }
   return { scenario, failure, before, size: before, runs: budget.runs, steps: [], unfinished: true, run };
-}
-
-export function foundIn({ timeline, facts: { events } }: WatchedRun): Found | undefined {
-  const { failure } = timeline.trace.header;
-  return failure === null ? undefined : { ...failure, ...(events !== undefined && { events }) };
 }
 
 /**

@@ -4,8 +4,8 @@
  * message with a step that is not a heartbeat.
  */
 
-import { shapeOf, withoutFates } from './repeats.js';
-import { many, type Entry } from './rows.js';
+import { shapeOf, withoutFates } from '../../story/repeats.js';
+import { many, type Entry } from '../../story/rows.js';
 
 const MIN_BEATS = 4;
 /** Steps with these words count as heartbeats even if they carry a changing counter or time. */

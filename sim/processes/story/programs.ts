@@ -3,38 +3,23 @@
  * faults that have no row of their own.
  */
 
-import type { Timeline } from '../trace/timeline.js';
-import type { Failure } from '../world/world.js';
-import {
-  isCall,
-  isRoutine,
-  placeOf,
-  programRunOf,
-  withRemark,
-  type Action,
-  type ProgramRun,
-} from './actions.js';
-import { DIVERGES, firstDifferent } from './divergence.js';
-import type { InjectedFault, RunFacts } from './facts.js';
-import { faultStory } from './fault-entries.js';
+import type { OwnStory } from '../../story/form.js';
+import type { Timeline } from '../../trace/timeline.js';
+import type { Failure } from '../../world/world.js';
+import { isCall, isRoutine, placeOf, withRemark, type Action, type ProgramRun } from './actions.js';
+import { DIVERGES } from '../../story/divergence.js';
+import type { InjectedFault, RunFacts } from '../../story/facts.js';
+import { faultStory } from '../../story/fault-entries.js';
 import { hintFor } from './hints.js';
 import { marksOf } from './marks.js';
 import { remedyFor } from './remedies.js';
 import { nearFaultsAndEnd } from './recent-steps.js';
-import { many, type Entry, type Story } from './rows.js';
+import { many, type Entry } from '../../story/rows.js';
 import { selectActions } from './selection.js';
 import { isBareBegin, verbOf } from './statements.js';
 import { suspectsOf } from './suspects.js';
 import { Tasks } from './tasks.js';
-import type { WatchedRun } from './watch.js';
-
-export interface ProgramStory extends Story {
-  /** Further lines for the head of the report. */
-  readonly detail: readonly string[];
-  readonly hint: readonly string[];
-  /** The rows for `--verbose`. */
-  readonly all: readonly Entry[];
-}
+import type { WatchedRun } from '../../story/watch.js';
 
 /** The maximum number of rows for `--verbose`, which shows the last ones. */
 const MAX_VERBOSE = 5_000;
@@ -52,11 +37,13 @@ const CUTS_POWER = /^(Crash|Blackout|TornWrite)/;
 /** The faults whose effects can outlast them. */
 const LASTING = /^(Crash|Signal|Deploy|Failover|Kill|Clock|Blackout|PowerCut|Pause|FullDisk|FailSync)/;
 
+/** @param plain the run of the same scenario without its variant. */
 export function programStory(
-  { timeline, facts, plain }: WatchedRun,
+  { timeline, facts }: WatchedRun,
   run: ProgramRun,
   failure: Failure,
-): ProgramStory {
+  plain: ProgramRun | undefined,
+): OwnStory {
   const tasks = new Tasks(run.actions);
   const { comparison } = timeline.trace.header.scenario;
   const compared = comparison?.type === 'experiment' ? comparison : undefined;
@@ -172,13 +159,26 @@ function isStep(action: Action): boolean {
   return !isCall(action) && action.kind !== 'handshake';
 }
 
-function firstDiverging({ actions }: ProgramRun, { timeline, facts }: WatchedRun): Action | undefined {
+function firstDiverging({ actions }: ProgramRun, plain: ProgramRun): Action | undefined {
   // Compare the rows without their results, because a result depends on what happens later.
   const entriesOf = (all: readonly Action[]): readonly Entry[] =>
     all.map((action) => (isStep(action) ? action.entry : { ...action.entry, parts: [action.title] }));
   const entries = entriesOf(actions);
-  const first = firstDifferent(entries, entriesOf(programRunOf(timeline, facts)?.actions ?? []));
+  const first = firstDifferent(entries, entriesOf(plain.actions));
   return first && actions[entries.indexOf(first)];
+}
+
+/**
+ * The first row of `entries` that differs from `plain`, the rows of the same scenario without the variant. Programs are compared
+ * by whole runs, because a program has no state from which one step could be repeated.
+ */
+function firstDifferent(entries: readonly Entry[], plain: readonly Entry[]): Entry | undefined {
+  const inOrder = (list: readonly Entry[]): readonly Entry[] =>
+    list.toSorted((a, b) => a.atUs - b.atUs || a.place - b.place);
+  const textOf = (entry: Entry | undefined): string =>
+    JSON.stringify([entry?.atUs, entry?.who, entry?.parts]);
+  const others = inOrder(plain);
+  return inOrder(entries).find((entry, i) => textOf(entry) !== textOf(others[i]));
 }
 
 /**

@@ -1,8 +1,8 @@
 /** What the rules of a story ask about a command of Redis. Other actions give false or undefined. */
 
-import type { Command } from '../protocols/redis-calls.js';
-import { optionsOfSet } from '../protocols/redis-commands.js';
-import { stringsIn } from '../protocols/resp.js';
+import type { Command } from '../../protocols/redis-calls.js';
+import { optionsOfSet } from '../../protocols/redis-commands.js';
+import { stringsIn } from '../../protocols/resp.js';
 import type { Action } from './actions.js';
 
 /** A script up to this length that calls `del` probably releases a lock. Longer ones do much else. */

@@ -7,11 +7,11 @@
  * explains the failure, it also adds the tasks that are nearest in time, because an omitted cause is worse than a long report.
  */
 
-import { groupBy } from '../../core/collections/group-by.js';
+import { groupBy } from '../../../core/collections/group-by.js';
 import { isCall, isRoutine, isWrite, placeOf, type Access, type Action } from './actions.js';
 import { isCounter, startsCounter } from './commands.js';
 import { linksOf, takersOf } from './links.js';
-import { MIN_REPEATS, shapeOf } from './repeats.js';
+import { MIN_REPEATS, shapeOf } from '../../story/repeats.js';
 import { endsTransaction, findsNoRow, isBareBegin } from './statements.js';
 import { isErrorLog, type Suspects } from './suspects.js';
 import { isTroubled, visibleAt, type Miss, type Task, type Tasks } from './tasks.js';

@@ -3,13 +3,9 @@
  * failure (the rows of its report) is a selection of these. Rules read the fields of an action, and never its printed row.
  */
 
-import type { StatementState } from '../protocols/postgres-statements.js';
-import type { Command } from '../protocols/redis-calls.js';
-import { formOfSubject } from '../system/form-of.js';
-import type { TraceSubject } from '../trace/subject.js';
-import type { Timeline } from '../trace/timeline.js';
-import type { RunFacts } from './facts.js';
-import type { Entry } from './rows.js';
+import type { StatementState } from '../../protocols/postgres-statements.js';
+import type { Command } from '../../protocols/redis-calls.js';
+import type { Entry } from '../../story/rows.js';
 
 /** A table, a key or files that an action reads or writes. */
 export interface Access {
@@ -151,22 +147,6 @@ export interface ProgramRun {
   /** The host of the built-in clients. */
   readonly clients: string | undefined;
   readonly topic: Topic;
-}
-
-export interface ProgramSubject extends TraceSubject {
-  readActions(timeline: Timeline, facts: RunFacts): ProgramRun;
-}
-
-const runs = new WeakMap<Timeline, ProgramRun>();
-
-/** The actions of a run of programs, cached for each timeline. Undefined for a run of state machines or entities. */
-export function programRunOf(timeline: Timeline, facts: RunFacts): ProgramRun | undefined {
-  if (formOfSubject(timeline.subject).shows !== 'actions') return undefined;
-  // A user's own adapter may name hosts without reading their actions.
-  const run =
-    runs.get(timeline) ?? (timeline.subject as Partial<ProgramSubject>).readActions?.(timeline, facts);
-  if (run !== undefined) runs.set(timeline, run);
-  return run;
 }
 
 export function placeOf({ entry }: Action): number {

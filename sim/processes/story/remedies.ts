@@ -3,7 +3,7 @@
  * of it. Otherwise the report says nothing.
  */
 
-import { mentionsIn, termsOf } from '../protocols/sql-terms.js';
+import { mentionsIn, termsOf } from '../../protocols/sql-terms.js';
 import { isAmong, placeOf, type Access, type Action, type ProgramRun } from './actions.js';
 import { ownLineOf, type Sourced } from './own-line.js';
 import type { Miss, Task, Tasks } from './tasks.js';

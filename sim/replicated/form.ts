@@ -1,0 +1,12 @@
+/** The form of a replicated service. Its nodes only host the user's code, so reports show the commands that the code gets. */
+
+import type { Form } from '../system/forms.js';
+import { linesOfCheck } from '../system/message-lines.js';
+
+/** The adapter of a service adds `callsIn`, which needs its code. */
+export const REPLICATED_FORM: Form = {
+  name: 'replicated',
+  messageLines: linesOfCheck,
+  // The rows have the numbers of the nodes' steps, so a count of "steps" would not match them.
+  narrationOf: (heard) => ({ ...heard, noun: 'command' }),
+};
