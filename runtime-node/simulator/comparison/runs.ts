@@ -5,8 +5,11 @@
  * A job of the type `experiment` first makes each trial in a separate run with the same seed. The scenario's own run then repeats
  * only the trial that failed. So the trace and the report are short, and the result depends on no outcome that an earlier version
  * of the service gave.
+ *
+ * A run that could not do its job is `valid` too. It says so by `problem` and by `checked`, and the sweep must read those.
  */
 
+import { assert } from '../../../core/machine/assert.js';
 import type { Outcome } from '../../../sim/comparison/outcome.js';
 import type { HostWorld } from '../../../sim/processes/clients.js';
 import type { Environment } from '../../../sim/processes/protocol.js';
@@ -127,7 +130,14 @@ export function beginComparison(runner: Runner, scenario: Scenario<Environment>,
     unfinished: () => Number(result === undefined),
     settled: () => true,
     describe: () => 'the comparison has not ended',
-    judge: () => ({ verdict: 'valid', failure: undefined }),
+    judge() {
+      // The sweep reports only what a run has broken, so it would drop the confirmed failure.
+      assert(
+        decision?.broken === undefined || result?.examined === undefined,
+        () => `the comparison has found "${decision?.broken?.property}", but its run ends without a failure`,
+      );
+      return { verdict: 'valid', failure: undefined };
+    },
     checked: () => ({ [SERIAL_ORDERS]: isChecked() }),
     operations: () => ({ asked: 0, answered: 0 }),
     outcome() {

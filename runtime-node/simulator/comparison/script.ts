@@ -1,5 +1,9 @@
-/** Sequential code that waits for events of a simulated world. It runs between the steps of the hosts, and never inside one. */
+/**
+ * Sequential code that waits for events of a simulated world. It runs between the steps of the hosts, and never inside one. A script has
+ * one wait at a time, and only that wait may resume it.
+ */
 
+import { assert } from '../../../core/machine/assert.js';
 import type { HostWorld } from '../../../sim/processes/clients.js';
 import { callAt } from '../../../sim/world/world.js';
 
@@ -20,8 +24,14 @@ export function runScript<Value>(
   const advance = (value: unknown): void =>
     callAt(world, 0, () => {
       const next = script.next(value);
-      if (next.done === true) done(next.value);
-      else next.value(advance);
+      if (next.done === true) return done(next.value);
+      let isOver = false;
+      next.value((result) => {
+        // A timeout after the answer would cut some later wait short, and a trial would be judged before its end.
+        assert(!isOver, () => 'a wait of the comparison ends twice');
+        isOver = true;
+        advance(result);
+      });
     });
   advance(undefined);
 }

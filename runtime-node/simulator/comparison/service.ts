@@ -1,5 +1,11 @@
-/** The service of a run, as the comparison drives it: it sends requests, waits until the work is over, and ends processes. */
+/**
+ * The service of a run, as the comparison drives it: it sends requests, waits until the work is over, and ends processes.
+ *
+ * Outcomes are comparable only if no trial reaches into the next. So `restore` first waits until every process that has exited is back
+ * and idle, and it ends abandoned transactions. A client has one request at a time, because answers and statements name only the client.
+ */
 
+import { assert } from '../../../core/machine/assert.js';
 import { QUICK_JOB_MS } from '../../../sim/comparison/plan.js';
 import type { HostWorld } from '../../../sim/processes/clients.js';
 import { brokenBy, THROWS } from '../../../sim/processes/host-failure.js';
@@ -55,8 +61,11 @@ export class Service {
   periodMs = 0;
   /** The last uncaught exception. */
   exception: string | undefined;
+  /** The last request of each client. */
   readonly #pending = new Map<number, Pending>();
+  /** The value of `ends` when the service was last seen up and idle. While the two differ, a process may be starting. */
   #endsAtStart = -1;
+  /** The condition of the wait that is under way. */
   #check: (() => void) | undefined;
 
   constructor(
@@ -85,7 +94,7 @@ export class Service {
   see(node: number, step: HostStep): void {
     const { nowUs } = this.world;
     this.traffic.see(node, step, nowUs);
-    for (const notice of step.state.notices) this.#hear(node, step.state.name, notice);
+    for (const notice of step.state.notices) this.#handleNotice(node, step.state.name, notice);
     for (const probe of node === this.hosts.clients || this.hosts.postgres.includes(node)
       ? (step.probes ?? [])
       : []) {
@@ -167,6 +176,11 @@ export class Service {
       timeoutMs: this.timeoutMs,
       ...(label !== undefined && { label }),
     };
+    const last = this.#pending.get(client);
+    assert(
+      last === undefined || last.result !== undefined,
+      () => `client ${client} sends ${path} before its last request has an answer`,
+    );
     const pending = { sentUs: this.world.nowUs };
     this.#pending.set(client, pending);
     this.tell(this.hosts.clients, { type: 'SendRequest', order });
@@ -245,7 +259,7 @@ export class Service {
    * Handles a notice of a host. An uncaught exception only counts as an interrupted request here, and the process is restarted.
    * The sweep's seeds report such exceptions, and also the broken properties of Postgres hosts.
    */
-  #hear(node: number, host: string, notice: Notice): void {
+  #handleNotice(node: number, host: string, notice: Notice): void {
     this.stores.hearNotice(host, notice);
     if (notice.type === 'Ended') {
       this.ends += 1;

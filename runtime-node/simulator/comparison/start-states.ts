@@ -1,4 +1,9 @@
-/** Builds the states of Postgres and Valkey in which trials begin, and the requests that are sent from them. */
+/**
+ * Builds the states of Postgres and Valkey in which trials begin, and the requests that are sent from them.
+ *
+ * Each state is built once and then kept, because a second build would draw other ids and tokens, and trials from the two could not be
+ * compared. So whoever keeps outcomes must drop them at `forget`.
+ */
 
 import { pathOfSibling } from '../../../sim/comparison/siblings.js';
 import type { Call, RequestStep, StartState, Trial } from '../../../sim/scenario/comparison.js';

@@ -1,4 +1,9 @@
-/** All stored state of a service during a run: its tables, its keys, and what the outside services have received. */
+/**
+ * All stored state of a service during a run: its tables, its keys, and what the outside services have received.
+ *
+ * `state` is a value, and is as of the last `look` or `restore`. So `restore` looks first, or it would leave the changes that it has not
+ * seen. Calls and mails cannot be undone: they are no part of a `State`, and are counted from the last `restore`.
+ */
 
 import {
   ANY_TABLE,
