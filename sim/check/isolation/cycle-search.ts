@@ -4,8 +4,10 @@
  * The components alone decide whether a level holds, in linear time: a component over the edges that matter for the level
  * contains a forbidden cycle. For snapshot isolation each node is first split in two, "entered by an anti-dependency" and
  * "entered otherwise", and edges that would make two anti-dependencies adjacent are left out. Only the search for the shortest
- * example costs more, and the budget limits it. A first example of every relevant kind is always found.
+ * example costs more, and the budget limits it. The verdict follows from the examples, so a component with a forbidden cycle must give
+ * one, whatever is left of the budget.
  */
+import { present } from '../../../core/machine/assert.js';
 import type { Facts } from './facts.js';
 import type { Findings } from './findings.js';
 import {
@@ -22,7 +24,7 @@ import {
 } from './graph.js';
 import { at, byteAt } from './ints.js';
 import { reportCycle } from './cycle.js';
-import { createWalker, findWayBack, type Rule, type Walker } from './walk.js';
+import { createWalker, findWayBack, type Question, type Rule, type Walker } from './walk.js';
 
 export interface SearchResult {
   /** True when the budget did not even suffice to look at every edge once. */
@@ -185,24 +187,28 @@ function runComponent(
   let best: readonly number[] | undefined;
   let bestLength = Infinity;
   let tries = 0;
+  /** An edge that was tried, and whether the budget has kept the last sweep from the others. */
+  let tried: Pick<Question, 'source' | 'slot'> | undefined;
+  let isCut = false as boolean;
   const first = at(components.starts.items, component);
   const last = at(components.starts.items, component + 1);
   const sweep = (limit: number, budget: number): void => {
     tries = 0;
+    isCut = false;
     for (let index = first; index < last && bestLength > shortest; index++) {
       const source = at(components.nodes.items, index);
       for (let slot = at(graph.starts, source); slot < at(graph.starts, source + 1); slot++) {
         if ((byteAt(graph.types, slot) & begins) === 0 || !isInside(graph, components, source, slot))
           continue;
         if (isStart !== undefined && !isStart(source, slot)) continue;
-        // The first try is made even over budget. It succeeds if the rule is "any", or if the doubled graph has shown that the
-        // cycle exists.
+        // The first try is made even over budget.
         if (tries > 0 && walker.steps > budget) {
-          search.cutShort = true;
+          search.cutShort = isCut = true;
           return;
         }
         if (best !== undefined && tries > triesForShorter) return;
         tries += 1;
+        tried = { source, slot };
         const below = Math.min(bestLength, limit);
         const found = findWayBack(walker, { source, slot, mask, rule, components, below });
         if (found === undefined) continue;
@@ -215,5 +221,12 @@ function runComponent(
   // Search everywhere for short cycles before spending the budget on a long one.
   sweep(shortLimit, Math.min(maxSteps, walker.steps + maxSteps / 20));
   if (best === undefined) sweep(Infinity, maxSteps);
+  // Under the rule "any", each edge inside a component is on a cycle. The doubled graph promises less: a way that may pass the edge's
+  // source twice. Its second loop is forbidden too, and a whole sweep would have found that or left it to an earlier stage.
+  if (best === undefined && tried !== undefined && (rule === 'any' || (rule === 'nonadjacent' && isCut)))
+    best = present(
+      findWayBack(walker, { ...tried, mask, rule, components, below: Infinity, mayPassSource: true }),
+      () => `component ${component} has no cycle through the edge from node ${tried?.source}`,
+    );
   if (best !== undefined) reportCycle(search.facts, search.findings, search.edges, graph, best);
 }

@@ -1,4 +1,5 @@
 /** Describes one cycle: its name, whether the level permits it, and why each of its transactions precedes the next. */
+import { assert } from '../../../core/machine/assert.js';
 import {
   allowsCycle,
   cycleName,
@@ -31,6 +32,12 @@ export function reportCycle(
   slots: readonly number[],
 ): void {
   const legs = legsOf(edges, graph, slots);
+  // The cycle is the proof of an `invalid`. A path that does not close would be a false alarm.
+  assert(
+    legs.every(({ target }, index) => target === legs[(index + 1) % legs.length]?.source),
+    () =>
+      `these dependencies are no cycle: ${legs.map(({ source, target }) => `${source} to ${target}`).join(', ')}`,
+  );
   const shape = shapeOf(legs);
   const nameShape = withImplied(facts, shape, legs);
   const name = cycleName(nameShape);

@@ -54,6 +54,11 @@ export interface Question {
   readonly components: Components;
   /** The cycle must have fewer transactions than this. */
   readonly below: number;
+  /**
+   * The way may return to `source` by an edge that the rule does not allow as the last one, and go on from there. The result is then
+   * only the part after that return, which is a cycle without the given edge.
+   */
+  readonly mayPassSource?: boolean;
 }
 
 /**
@@ -62,7 +67,7 @@ export interface Question {
  */
 export function findWayBack(walker: Walker, question: Question): readonly number[] | undefined {
   const { graph } = walker;
-  const { source, slot, mask, rule, components, below } = question;
+  const { source, slot, mask, rule, components, below, mayPassSource = false } = question;
   const component = components.of[source];
   const isAnti = (byteAt(graph.types, slot) & antiDependency) !== 0;
   const startBit = rule !== 'any' && isAnti ? 1 : 0;
@@ -93,8 +98,9 @@ export function findWayBack(walker: Walker, question: Question): readonly number
         if (components.of[target] !== component) continue;
         const bit = nextBit(rule, state & 1, type);
         if (bit === -1) continue;
-        if (target !== source) enter(target, bit, out, state);
-        else if (isEnd(rule, bit, isAnti)) return retrace(walker, out, state);
+        if (target === source && isEnd(rule, bit, isAnti))
+          return retrace(walker, out, state, mayPassSource ? source : -1);
+        if (target !== source || mayPassSource) enter(target, bit, out, state);
       }
     }
     if (sizeOfNext === 0) return undefined;
@@ -119,8 +125,10 @@ function isEnd(rule: Rule, bit: number, startsWithAnti: boolean): boolean {
   return rule === 'single' ? bit === 1 : bit === 0 || !startsWithAnti;
 }
 
-function retrace({ bySlot, byState }: Walker, last: number, from: number): readonly number[] {
+/** @param since the node at which the way is cut off; -1 for none. */
+function retrace({ bySlot, byState }: Walker, last: number, from: number, since: number): readonly number[] {
   const slots = [last];
-  for (let state = from; state !== -1; state = at(byState, state)) slots.push(at(bySlot, state));
+  for (let state = from; state !== -1 && state >> 1 !== since; state = at(byState, state))
+    slots.push(at(bySlot, state));
   return slots.reverse();
 }

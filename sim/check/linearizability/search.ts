@@ -12,7 +12,11 @@
  * 7. An unanswered operation does not follow another one whose effect it would erase: alone it has the same effect.
  *
  * The same operations and budget give the same steps on every computer, because the budget counts calls of the model, not time.
+ *
+ * `valid` rests on an order that has each answered operation once and respects real time. `invalid` rests on the search having undone all
+ * its choices. Both are asserted, because neither depends on the model. A model whose hints are wrong cannot be noticed here.
  */
+import { assert } from '../../../core/machine/assert.js';
 import { isCall, listHead, operationAt } from './event-list.js';
 import type { Operation } from './history.js';
 import { visitFirst } from './memo.js';
@@ -184,6 +188,31 @@ function outcome<S extends NonNullable<unknown>, I, O>(
   const { answered, unanswered } = run.history;
   const order = Array.from(run.best.subarray(0, run.bestDepth), (choice) =>
     choice < answered.length ? answered[choice] : unanswered[choice - answered.length],
+  ) as Operation<I, O>[];
+  if (verdict === 'valid') assertComplete(order, answered.length);
+  // A leftover in one of these sets would have made the search skip orders that it had not tried.
+  if (verdict === 'invalid')
+    assert(
+      run.depth === 0 && [run.placed, run.used].every((bits) => bits.every((word) => word === 0)),
+      () => 'the search finds no order, but has not undone all its choices',
+    );
+  return { verdict, order, steps: run.steps };
+}
+
+function assertComplete<I, O>(order: readonly Operation<I, O>[], answered: number): void {
+  let latest: Operation<I, O> | undefined;
+  let placed = 0;
+  for (const operation of order) {
+    const { id, invokedAt, answeredAt } = operation;
+    assert(
+      answeredAt === undefined || latest === undefined || latest.invokedAt <= answeredAt,
+      () => `operation ${id} is ordered after operation ${latest?.id}, but was answered before that began`,
+    );
+    if (latest === undefined || invokedAt > latest.invokedAt) latest = operation;
+    if (answeredAt !== undefined) placed += 1;
+  }
+  assert(
+    placed === answered && new Set(order).size === order.length,
+    () => `the order does not have each of the ${answered} answered operations once`,
   );
-  return { verdict, order: order as Operation<I, O>[], steps: run.steps };
 }

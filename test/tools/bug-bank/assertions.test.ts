@@ -50,6 +50,7 @@ async function run([entry, code]: Use, edits: readonly Edit[]): Promise<void> {
     write: false,
     platform: 'node',
     logLevel: 'silent',
+    define: { 'import.meta.url': JSON.stringify(import.meta.url) },
     plugins: [{ name: 'plant', setup: (plugin) => plugin.onLoad({ filter: /\.ts$/ }, load) }],
   });
   compileFunction(outputFiles[0]?.text ?? '', ['require', 'module']).call(
@@ -64,6 +65,8 @@ const WIRE = 'sim/protocols/postgres-wire.ts';
 const BRANCHES = 'core/workflows/branches.ts';
 const STEPS = 'core/workflows/steps.ts';
 const PROPOSING = 'core/replicated/proposing.ts';
+const SEARCH_STATE = 'sim/check/linearizability/search-state.ts';
+const WALK = 'sim/check/isolation/walk.ts';
 const APPLYING = 'core/replicated/requests.ts';
 
 const POSTGRES: Use = [
@@ -131,6 +134,37 @@ const LEADER: Use = [
   three.ask({ handOver: true });
   three.run(100);`,
 ];
+/** A stale read, and a read that is legal only after backtracking. */
+const ORDER: Use = [
+  'sim/check/linearizability/check.ts',
+  `const step = (state, input, output) => (input > 0 ? input : output === state ? state : undefined);
+  const model = { initial: 0, step, stateKey: String, describe: String, describeState: String };
+  for (const rows of [[[1, 0, 0, 1], [0, 0, 2, 3]], [[1, 0, 0, 9], [2, 0, 1, 9], [0, 1, 10, 11]]])
+    checkLinearizable(model, rows.map(([input, output, invokedAt, answeredAt], id) => ({ id, client: '', key: '', input, output, invokedAt, answeredAt })));`,
+];
+const CYCLE: Use = [
+  'test/sim/check/isolation/histories.ts',
+  `lists('serializable', 'ax1 rz1', 'rx1 ay1', 'ry1 az1');`,
+];
+const SCRIPT: Use = [
+  'runtime-node/simulator/comparison/service.ts',
+  `import { runScript } from './script.js';
+  import { createEventQueue } from '../../../sim/world/event-queue.js';
+  import { runWorld } from '../../../sim/world/event-loop.js';
+  const world = { queue: createEventQueue(), nowUs: 0, nodes: [{}] };
+  const options = { ignore: [], targets: [{ origin: '' }] };
+  const service = new Service(world, { clients: 1, postgres: [], names: [] }, options);
+  const answer = () => service.see(1, { state: { notices: [] }, effects: [], probes: [{ client: 1 }] });
+  runScript(world, (function* () {
+    for (const path of ['/a', '/b']) {
+      const pending = service.send({ wire: { path } }, 1);
+      callAt(world, world.nowUs + 1, answer);
+      yield* service.until(() => pending.result !== undefined, 5);
+    }
+  })(), () => {});
+  runWorld(world, () => false);
+  if (world.failure) throw new Error(world.failure.detail);`,
+];
 
 const MISTAKES: readonly (readonly [
   message: string,
@@ -188,6 +222,31 @@ const MISTAKES: readonly (readonly [
     '',
     'core/replicated/reads.ts',
   ],
+  ['a wait of the comparison ends twice', SCRIPT, 'if (this.#check !== check) return;', ''],
+  ['before its last request has an answer', SCRIPT, 'if (isMet()) return;', 'return;'],
+  [
+    'but was answered before',
+    ORDER,
+    'operation.invokedAt <= time',
+    'true',
+    'sim/check/linearizability/event-list.ts',
+  ],
+  [
+    'answered operations once',
+    ORDER,
+    'if (depth < run.sharedWithBest) run.sharedWithBest = depth;',
+    'run.sharedWithBest = 1;',
+    SEARCH_STATE,
+  ],
+  [
+    'has not undone',
+    ORDER,
+    'putBack(run.events, choice);\n      flipBit(run.placed, choice);',
+    'putBack(run.events, choice);',
+    SEARCH_STATE,
+  ],
+  ['are no cycle', CYCLE, 'slots.reverse()', 'slots', WALK],
+  ['has no cycle through', CYCLE, 'walker.search += 1;', '', WALK],
   ['is still ahead', LEADER, 'fifoPop(lead.ahead)', 'lead.ahead', APPLYING],
   ['but the newest is', LEADER, 'lead.newest?.index === index', 'false', APPLYING],
   ['nothing waits for it', LEADER, "lead.longTurn?.kind === 'slowCommand'", 'false', PROPOSING],

@@ -392,6 +392,32 @@ describe('a history that proves nothing', () => {
   });
 });
 
+it('a budget that write skews have used up hides no cycle that snapshot isolation forbids', () => {
+  const range = (length: number): number[] => Array.from({ length }, (_, i) => i);
+  const skews = [
+    ...range(14).map(() => '0 rw 1'),
+    ...range(13).map((i) => `${i + 1} wr ${i + 2}`),
+    '14 rw 0',
+  ];
+  // The only way back from the first anti-dependency that is tried passes its source twice.
+  const knot = '18 wr 15,15 wr 17,15 rw 18,17 rw 16,18 wr 17,16 rw 15,18 wr 16,16 wr 15'.split(',');
+  const lines = range(19).map(() => '');
+  for (const [i, edge] of [...knot, ...skews].entries()) {
+    const [from, kind, to] = edge.split(' ');
+    const key = 'k'.repeat(i + 1);
+    lines[Number(from)] += kind === 'wr' ? ` a${key}1` : ` r${key}`;
+    lines[Number(to)] += kind === 'wr' ? ` r${key}1` : ` a${key}1`;
+  }
+  const history = historyOf('list-append', lines);
+
+  const verdicts = range(300).map(
+    (i) =>
+      checkIsolation(history, { model: 'list-append', level: 'snapshot-isolation', maxSteps: i + 1 }).verdict,
+  );
+
+  expect([...new Set(verdicts)]).toEqual(['unknown', 'invalid']);
+});
+
 describe('a malformed history', () => {
   it.each<readonly [string, readonly Line[], string]>([
     ['a value written twice', ['ax1', 'ay1 ax1'], 'writes 1 to "x", which the history writes a second time'],

@@ -32,6 +32,13 @@ export const ASSERTIONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/replicated/machine.ts', 'Math.max(state.durableWrite, write)', 'write'),
     ),
   ],
+  'test/sim/check/isolation/anomalies.test.ts': [
+    bug(
+      'isolation-budget-hides-cycle',
+      'a history is valid because the budget ends before its first forbidden cycle',
+      edit('sim/check/isolation/cycle-search.ts', "rule === 'nonadjacent' && isCut", 'false'),
+    ),
+  ],
   'test/core/entities/run-assertions.test.ts': [
     bug(
       'assertion-fails-run',
