@@ -21,6 +21,8 @@ export interface IdentityAsk {
   readonly progress: number;
   /** The network address of the sender; empty if it has none configured. */
   readonly address: string;
+  /** The `incarnation` of the sender. Nodes up to 0.6.0 send none. */
+  readonly run?: string;
 }
 
 export interface IdentityAnswer {
@@ -41,6 +43,8 @@ export interface IdentityAnswer {
   readonly founders: readonly Founder[];
   /** The newest roster that the answering node knows to be committed; absent if it knows none. */
   readonly roster?: Roster;
+  /** The `run` of the question. Nodes up to 0.6.0 send none. */
+  readonly run?: string;
 }
 
 /**

@@ -12,6 +12,7 @@ const WITHOUT_DEFAULTS: Partial<Record<keyof FullNodeOptions, undefined>> = {
   addresses: undefined,
   storages: undefined,
   checksIdentity: undefined,
+  namesItsRun: undefined,
   bootstrapWithout: undefined,
   zone: undefined,
   entities: undefined,

@@ -94,6 +94,7 @@ export function nodeOptionsOf(
     ...DEFAULT_NODE_OPTIONS,
     leaseMs: Math.min(DEFAULT_NODE_OPTIONS.leaseMs, electionTimeoutMs),
     checksIdentity: options.tuning?.meta !== false,
+    ...{ namesItsRun: true },
     ...tuningWithin(memoryLimit(options.memoryBytes)),
     ...sharesWithin(memoryLimit(options.memoryBytes), options.tuning?.maxHeapPercent !== 0),
     ...options.tuning,

@@ -62,7 +62,7 @@ const tuning = Object.fromEntries(TUNABLE_NAMES.map((name) => [name, shapeOf(nam
   Shape
 >;
 
-const node: Readonly<Record<keyof NodeSettings | 'ephemeralBytes', Shape>> = {
+const node: Readonly<Record<keyof NodeSettings | 'ephemeralBytes' | 'namesItsRun', Shape>> = {
   ...tuning,
   ephemeralBytes: count('The memory for ephemeral keys and locks.', 1),
   meta: { type: 'truth', about: 'Whether the cluster keeps its roster, in a meta partition.' },
@@ -70,6 +70,10 @@ const node: Readonly<Record<keyof NodeSettings | 'ephemeralBytes', Shape>> = {
     type: 'truth',
     about:
       'Whether nodes make sure that their storage has forgotten nothing before they take part. Needs meta.',
+  },
+  namesItsRun: {
+    type: 'truth',
+    about: 'Whether a node that checks its identity ignores answers to its earlier runs.',
   },
 };
 
@@ -84,7 +88,13 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     type: 'record',
     about: 'The settings of every node.',
     fields: node,
-    optional: ['checksIdentity', 'ephemeralBytes', ...OPTIONAL_TUNABLES, ...ABSENT_FROM_OLD_TRACES],
+    optional: [
+      'checksIdentity',
+      'namesItsRun',
+      'ephemeralBytes',
+      ...OPTIONAL_TUNABLES,
+      ...ABSENT_FROM_OLD_TRACES,
+    ],
   },
   keys: count('How many keys the clients share.', 1, 100_000),
   readPercent: count('The percentage of operations that are reads.', 0, 100),

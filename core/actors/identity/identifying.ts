@@ -141,7 +141,8 @@ function askOthers(turn: Turn, own: IdentityActor): void {
   const askAt = monotonicMs(now.monotonic + 2 * options.heartbeatIntervalMs);
   own.state = { ...state, askAt: isDone ? undefined : askAt };
   if (isDone) return;
-  const ask: IdentityAsk = { type: 'IdentityAsk', storage, cluster, member, progress, address };
+  const run = options.namesItsRun === true && { run: turn.incarnation };
+  const ask: IdentityAsk = { type: 'IdentityAsk', storage, cluster, member, progress, address, ...run };
   for (const other of othersOf(turn, state)) sendWhenDurable(turn, other, ask);
   // Handle the request locally too, because this node may be the leader of the meta partition.
   if (!turn.isMuted) enrol(turn, state.node, ask);
@@ -221,6 +222,7 @@ function asked(turn: Turn, own: IdentityActor, state: Identity, from: NodeId, as
     without: options.bootstrapWithout ?? [],
     founders: state.founders,
     ...(options.meta && state.member !== NO_NODE && roster.members.length > 0 ? { roster } : {}),
+    ...(ask.run !== undefined && { run: ask.run }),
   };
   sendWhenDurable(turn, from, answer);
 }
@@ -324,6 +326,9 @@ function answered(
 ): void {
   // The node may have become running earlier in this turn.
   if (state.phase === 'running') return;
+  // A late answer to an earlier run can say that a folder is empty, although that run has created a cluster with it since. It can
+  // also have less progress than that run went on to report.
+  if (answer.run !== undefined && answer.run !== turn.incarnation) return;
   const others = state.answers.filter(({ node }) => node !== from);
   const answers = [...others, { node: from, answer }].sort((a, b) => a.node - b.node);
   own.state = { ...state, answers };

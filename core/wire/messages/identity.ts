@@ -15,7 +15,7 @@ import { lengthTag, type Field, type Table } from '../schema/field.js';
 import { bool, field, list, needed, text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import type { Alternatives } from '../schema/one-of.js';
-import { explicit, PRESENT_TEXT } from '../schema/optional.js';
+import { explicit, optional, PRESENT_TEXT } from '../schema/optional.js';
 import { optionalPart, repeated } from '../schema/parts.js';
 
 const MAX_ID_LENGTH = 64;
@@ -40,6 +40,7 @@ const IDENTITY_ASK = message<IdentityAsk>('IdentityAsk', {
   member: unsigned(3), // The member whose data the folder holds; 0 for none.
   progress: unsigned(4), // A number that grows with every write of the member.
   address: text(5), // HOST:PORT, or empty.
+  run: optional(text(6)), // Differs at each start of the sender.
 });
 
 /** A node with which the cluster was founded. */
@@ -59,6 +60,7 @@ const IDENTITY_ANSWER = message<IdentityAnswer>('IdentityAnswer', {
   without: list(7), // Nodes for which the operator does not want to wait when the cluster is created.
   founders: repeated(8, FOUNDER),
   roster: optionalPart(9, ROSTER),
+  run: optional(text(10)), // As in the question.
 });
 
 const PROGRESS: Table<MemberProgress> = { member: unsigned(1, positive), progress: unsigned(2) };

@@ -8,7 +8,7 @@ import { KeyValueCode } from '../../../core/operations/command.js';
 import { defined } from '../../support/defined.js';
 import { get, set, startCluster, type InFlight, type TestCluster } from './support.js';
 
-const OPTIONS = { meta: true, checksIdentity: true, partitions: 2 };
+const OPTIONS = { meta: true, checksIdentity: true, namesItsRun: true, partitions: 2 };
 
 function without(...nodes: readonly number[]): (one: InFlight) => boolean {
   return ({ from, to }) => !nodes.includes(from) && !nodes.includes(to);
@@ -59,6 +59,25 @@ describe('a new cluster', () => {
     const ids = cluster.ids.map((id) => cluster.node(id).state.identity?.cluster);
     expect(new Set(ids).size).toBe(1);
     expect(outcome(cluster, 2, 1, set('k', 'v')).code).toBe(KeyValueCode.set);
+  });
+
+  it('is not created a second time by an emptied founder that gets the answers to its earlier run', () => {
+    const cluster = startCluster(3, OPTIONS);
+    const late: InFlight[] = [];
+    cluster.pass(3_000, (one) => {
+      const { to, message } = one;
+      if (to === 1 && message.type === 'IdentityAnswer' && !message.holdsData) late.push(one);
+      return true;
+    });
+    const id = cluster.node(2).state.identity?.cluster;
+
+    cluster.restart(1, []);
+    cluster.network.push(...late);
+    cluster.pass(8_000);
+
+    expect(new Set(late.map(({ from }) => from))).toEqual(new Set([2, 3]));
+    expect(phases(cluster)).toEqual(['running', 'running', 'running']);
+    expect(cluster.node(1).state.identity?.cluster).toBe(id);
   });
 
   it('waits for a node that does not answer, and names it', () => {

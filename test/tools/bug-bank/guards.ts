@@ -20,6 +20,7 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['paused-follower-campaigns'],
     breaks: 'a pause is no election',
   },
+  { scenario: 'answer-to-earlier-run', mistakes: ['answer-to-earlier-run-counts'], breaks: 'liveness' },
   {
     scenario: 'beat-of-purged-group',
     mistakes: ['heartbeat-of-absent-group'],

@@ -11,6 +11,11 @@ const MAIL = 'core/node/member-mail.ts';
 
 export const IDENTITIES: readonly Bug[] = [
   membership(
+    'answer-to-earlier-run-counts',
+    'a founder whose folder was emptied believes late answers to its earlier run, and creates a second cluster',
+    edit(IDENTIFYING, 'answer.run !== undefined && answer.run !== turn.incarnation', 'false'),
+  ),
+  membership(
     'rejoins-under-old-id',
     'a node that lost its storage comes back as the member that it was',
     edit(
