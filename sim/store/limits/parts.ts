@@ -373,7 +373,7 @@ function flipTogether(scenario: KeyValueScenario): KeyValueScenario {
   return { ...scenario, settings: { ...settings, bitFlips } };
 }
 
-/** The node must first give its replicas to others. */
+/** The node must first give its replicas to others. If it still runs in the calm, it refuses the final requests. */
 function letNodeLeave(scenario: KeyValueScenario): KeyValueScenario {
   const leave = {
     type: 'Leave',
@@ -381,5 +381,6 @@ function letNodeLeave(scenario: KeyValueScenario): KeyValueScenario {
     node: scenario.nodes,
     stopAfterMs: 2_000,
   } as const;
-  return { ...scenario, faults: [...scenario.faults, leave].sort((a, b) => a.atMs - b.atMs) };
+  const { finalRequests: _, ...workload } = scenario.workload;
+  return { ...scenario, workload, faults: [...scenario.faults, leave].sort((a, b) => a.atMs - b.atMs) };
 }

@@ -17,6 +17,15 @@ const FIRST = seeds(150).map((seed) => scenarioOf('all', seed));
 const pacesOf = ({ calm, settings }: KeyValueScenario): number => calm.atMs / settings.node.electionTimeoutMs;
 
 describe('the default sweep', () => {
+  it('demands no final answer of a node that has left the cluster', () => {
+    const leaving = seeds(300)
+      .map((seed) => scenarioOf('limits', seed))
+      .filter(({ faults }) => faults.some(({ type }) => type === 'Leave'));
+
+    expect(leaving.length).toBeGreaterThan(0);
+    expect(leaving.filter(({ workload }) => workload.finalRequests !== undefined)).toEqual([]);
+  });
+
   it('has every profile within its first 150 seeds', () => {
     expect(new Set(seeds(150).map(profileOfSeed))).toEqual(new Set(profileNames));
   });
