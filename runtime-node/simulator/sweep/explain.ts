@@ -58,6 +58,7 @@ export function explainFailure(
 ): Explained {
   const { failure, scenario: drawn } = finding;
   const { shrinkSeconds = Infinity } = options;
+  if (finding.report.events > MAX_RECORDED_EVENTS) return explainLongRun(finding, options, name);
   const write = (
     run: Scenario,
     to: string,
@@ -97,6 +98,20 @@ export function explainFailure(
   ];
   const shrinking = shrunk && { shrinking: shrinkingOf(shrunk, system) };
   return { name: told, report: { ...report, ...shrinking, commands }, run: trace.run };
+}
+
+/** The record of a longer run of the store does not fit into the memory that Node takes by default. */
+export const MAX_RECORDED_EVENTS = 500_000;
+
+function explainLongRun({ failure, scenario, report }: Finding, options: Tried, name: string): Explained {
+  const file = `${name}.json`;
+  writeScenario(file, scenario);
+  const commands = [
+    { label: 'again', command: againByFile(file, failure, options) },
+    { label: 'shrink', command: shrinkOf(file, options) },
+  ];
+  const reason = `the run has ${many(report.events, 'event')}, and at most ${MAX_RECORDED_EVENTS} are recorded`;
+  return { name, report: { ...bareReport(failure, reason), commands } };
 }
 
 /** A step that never returns makes each candidate slow. */
