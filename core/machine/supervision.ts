@@ -34,7 +34,7 @@ export type Supervise = (batch: (admit: Admit) => void) => boolean;
 export type Enter = (...call: Parameters<Admit>) => void;
 
 export const UNTRUSTED =
-  "this process had to stop the user's code halfway, and runs none of it any more: try again, and restart the process if it is your own";
+  "a node had to stop the user's code halfway, and its process runs none of it any more: try again, and restart that process if it is your own";
 
 /** The last sentence of the refusal of a call that has hung. */
 export const HUNG = 'Equal calls are refused for a while, or until all nodes are restarted';

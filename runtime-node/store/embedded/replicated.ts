@@ -82,7 +82,10 @@ export async function startReplicated<State, Command, Reply, Reads, Input>(
     hasNoClientPort: clientAddress === undefined,
     onFatal(reason) {
       fatal = reason;
-      options.onFatal?.(reason);
+      // By default the node has no log, so nothing else would say why.
+      if (options.onFatal === undefined)
+        process.emitWarning(`the node of "${code.name}" has stopped: ${reason}`);
+      else options.onFatal(reason);
     },
   });
   const nodes = ownNode(server, () => fatal);

@@ -84,6 +84,26 @@ it('a replicated node refuses the loop, runs nothing further, stops, and its rec
   expect(verified?.turns).toBeGreaterThan(5);
 });
 
+it('a node of `startReplicated` without `onFatal` says why it has stopped', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  const code = userCode();
+  const system = defineReplicated({
+    name: 'quiet',
+    initial: {},
+    apply: (_state, what: string) => code.run(what),
+  });
+  await using node = await startReplicated(system, {
+    dataFolder: await temporaryFolder(),
+    timeoutMs: 600_000,
+  });
+
+  await expect(node.send('loop')).rejects.toMatchObject(STOPPED);
+
+  await expect
+    .poll(() => warn.mock.calls)
+    .toEqual([[expect.stringMatching(/"quiet" has stopped.*only a new process/)]]);
+});
+
 it.each(['handler', 'authorize'])(
   'after a loop in its %s, an embedded node runs no code of an entity, and serves keys',
   async (place) => {
