@@ -13,7 +13,7 @@ import type { System, ToolHints } from './system.js';
 /** Each of these members must be named, also if the system lacks it. */
 type Listed<From, Name extends keyof From> = { readonly [Each in Name & string]: From[Each] };
 
-/** A form, with the plans that one system of it has for the tools. */
+/** A form, with the hooks and plans that one system of it has for the tools. */
 export interface SystemForm<Settings, S, M, Q, A, D> extends Form {
   readonly toolHooks: object;
   /** Wraps a whole run. */

@@ -3,6 +3,7 @@
 import type { SweepFailure, SweepReport } from '../../../sim/sweep/report.js';
 import { formOf } from '../../../sim/system/form-of.js';
 import type { AnySystem } from '../../../sim/system/system.js';
+import { BadFile } from './bad-file.js';
 import type { Finding } from './failure-files.js';
 import type { SweepOptions } from './options.js';
 import type { Pool } from './pool.js';
@@ -39,4 +40,16 @@ export interface Phase {
 
 export function sweepHooksOf(system: AnySystem): SweepHooks {
   return formOf(system).toolHooks;
+}
+
+/** Releases before 0.7.0 marked a system that has a phase with this key, and left the phase's code to the sweep. */
+const EARLIER_PHASE = Symbol.for('wavetank.comparison');
+
+/** @throws BadFile if the sweep would leave out a phase of the system, and so could be `valid` without its checks. */
+export function requireHooks(system: AnySystem): void {
+  if (EARLIER_PHASE in system && sweepHooksOf(system).runPhase === undefined)
+    throw new BadFile(
+      `"${system.name}" was defined with an earlier release of Wavetank, whose comparison this release cannot run. ` +
+        'Use the same release for both, for instance with `npx wavetank` in the project',
+    );
 }

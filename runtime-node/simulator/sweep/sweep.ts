@@ -24,7 +24,7 @@ import type { AnySystem } from '../../../sim/system/system.js';
 import { packageVersion } from '../../support/version.js';
 import { runCalm } from './calm-run.js';
 import { GUIDED_BLOCK, runGuided, type Hear } from './guided.js';
-import { sweepHooksOf } from './hooks.js';
+import { sweepHooksOf, requireHooks } from './hooks.js';
 import type { SweepOptions } from './options.js';
 import { createPool, type Pool } from './pool.js';
 import { createProgress } from './progress.js';
@@ -39,8 +39,9 @@ import { RECHECK_PERCENT, type Task } from './task.js';
 const SEEDS_PER_TASK = 8;
 const SAVE_EVERY_MS = 5_000;
 
-/** @throws BadFile if the report to resume cannot be used. */
+/** @throws BadFile if the system or the report to resume cannot be used. */
 export async function runSweep(system: AnySystem, given: SweepOptions): Promise<SweepReport> {
+  requireHooks(system);
   const keepGoing = given.keepGoing ?? system.keepGoing ?? false;
   const options = { ...given, keepGoing };
   const saved = startOf(system, options);

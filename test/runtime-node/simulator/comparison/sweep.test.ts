@@ -10,6 +10,7 @@ import { failureText } from '../../../../sim/story/report-text.js';
 import { failureOfSeed, mergeSweeps, untestedBy, verdictOf } from '../../../../sim/sweep/report.js';
 import { chooseVariant } from '../../../../sim/system/choose-variant.js';
 import { runSystem } from '../../../../sim/system/run.js';
+import type { AnySystem } from '../../../../sim/system/system.js';
 import { useFolder } from '../programs/support.js';
 import { ASK, compare, systemOf, type Service } from './support.js';
 
@@ -22,6 +23,12 @@ const COUNTER: Service = {
   lines: [{ method: 'POST', path: '/a' }],
 };
 const withCounter = (more: Partial<Service> = {}) => systemOf(folder, { ...COUNTER, ...more });
+
+it('refuses a system of an earlier release, and does not leave out its comparison', async () => {
+  const { toolHooks: _, ...earlier } = (await withCounter()) as AnySystem & { toolHooks?: object };
+
+  await expect(compare(earlier)).rejects.toThrow(/earlier release.*npx wavetank/);
+});
 
 describe('a finding', async () => {
   const system = await withCounter();

@@ -146,6 +146,11 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       'an accepted harmless race covers the route',
       edit('runtime-node/simulator/comparison/examiner.ts', 'names === undefined ?', 'true ?'),
     ),
+    bug(
+      'earlier-system-not-compared',
+      'a sweep leaves out the comparison of a system that an earlier release has defined',
+      edit('runtime-node/simulator/sweep/sweep.ts', 'requireHooks(system);', ''),
+    ),
   ],
   'test/runtime-node/simulator/comparison/parallel.test.ts': [
     bug(

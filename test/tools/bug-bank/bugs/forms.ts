@@ -87,6 +87,20 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       'a failure of the store is told by the steps of unrelated entities',
       edit('sim/story/watch.ts', 'isNarrated ? seen.narration : undefined', 'seen.narration'),
     ),
+    bug(
+      'tool-asks-for-form',
+      'a report branches on the name of a form',
+      edit(
+        'sim/story/report.ts',
+        'form.storyOf?.(run, failure)',
+        "form.name === 'hosts' ? form.storyOf?.(run, failure) : undefined",
+      ),
+    ),
+    bug(
+      'entities-offer-keys',
+      "the page offers keys for entities that have the store's name",
+      edit('sim/store/entities/system.ts', 'toolHooks: {},', ''),
+    ),
   ],
   'test/runtime-node/simulator/programs/wording.test.ts': [
     bug(
