@@ -18,7 +18,8 @@ import { refuseArguments } from '../shared/refuse.js';
 import { failureText } from '../../../sim/story/report-text.js';
 import type { FailureReport } from '../../../sim/story/report.js';
 import { explainFailure, reportRun } from '../../simulator/sweep/explain.js';
-import { nameOf, writeScenario, writeTrace, type WrittenTrace } from '../../simulator/sweep/failure-files.js';
+import { writeScenario, writeTrace, type WrittenTrace } from '../../simulator/sweep/failure-files.js';
+import { claimName } from '../../simulator/sweep/failure-names.js';
 import { describeReport, SIM_EXIT_CODES } from '../../simulator/sweep/report-text.js';
 import { againByFile, againBySeed } from '../../simulator/sweep/reproduce.js';
 import { profileHelp, profileList } from './profile-list.js';
@@ -283,7 +284,7 @@ function reportOne({ result, scenario, system, trace }: RunOnce, flags: SimFlags
   const file = flags.save ?? flags.scenario;
   if (file === undefined && flags.json !== true) {
     const finding = { failure, report: result.report, scenario };
-    return explainFailure(finding, system, { shrinkSeconds: 0, ...flags }, nameOf(scenario)).report;
+    return explainFailure(finding, system, { shrinkSeconds: 0, ...flags }, claimName(system, finding)).report;
   }
   const report = reportRun(failure, scenario, system, trace);
   const command = file === undefined ? againBySeed(failure, flags) : againByFile(file, failure, flags);

@@ -1,8 +1,6 @@
 /** The error with which a test fails. It has the report of `wavetank sim`, with commands adapted to a test. */
 
-import { closeSync, openSync, readFileSync } from 'node:fs';
 import { COMPARISON } from '../../../sim/sweep/comparison-summary.js';
-import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { failureText } from '../../../sim/story/report-text.js';
 import type { FailureReport, ReportCommand } from '../../../sim/story/report.js';
 import type { SweepFailure, SweepReport } from '../../../sim/sweep/report.js';
@@ -21,14 +19,12 @@ import {
   withAcceptLine,
   isWorthShrinking,
 } from '../sweep/explain.js';
-import { nameOf, scenarioText, type Finding } from '../sweep/failure-files.js';
+import type { Finding } from '../sweep/failure-files.js';
+import { claimName } from '../sweep/failure-names.js';
 import { againByFile, type Tried } from '../sweep/reproduce.js';
 import { describeVerdict } from '../sweep/sweep-text.js';
 import type { CheckOptions } from './options.js';
 import { findSystemFile, type Source } from './system-source.js';
-
-/** The maximum number of failures of one seed that keep their files. */
-const MAX_NAMES = 20;
 
 /** One call of `check`. */
 export interface Test {
@@ -114,7 +110,7 @@ function withFiles(test: Test, finding: Finding, tried: Tried): FailureReport {
       { ...finding, scenario },
       system,
       { ...options, ...tried },
-      claimName(scenario),
+      claimName(system, { ...finding, scenario }),
     );
     if (scenario.comparison !== undefined) return report;
     const keep = { label: 'keep', command: `copy ${name}.json, and give its path to check as \`scenario\`` };
@@ -159,21 +155,4 @@ function askingForFile(commands: readonly ReportCommand[]): readonly ReportComma
       command: 'is a module without tests that exports this system as `system`, or only its entities',
     },
   ];
-}
-
-/**
- * Reserves the base name of a failure's files, as `wavetank sim` would name them. The name gets a number if another test has
- * failed with the same seed, perhaps concurrently.
- */
-function claimName(scenario: Scenario): string {
-  for (let number = 1; ; number += 1) {
-    const name = `${nameOf(scenario)}${number === 1 ? '' : `-${number}`}`;
-    try {
-      closeSync(openSync(`${name}.json`, 'wx'));
-      return name;
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
-    }
-    if (number === MAX_NAMES || readFileSync(`${name}.json`, 'utf8') === scenarioText(scenario)) return name;
-  }
 }

@@ -7,6 +7,7 @@ import { pinFaults } from '../../../sim/system/pin.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { explainFailure, withAcceptLine, type Explained, type ExplainOptions } from './explain.js';
 import { nameOf, writeScenario, type Finding } from './failure-files.js';
+import { claimName } from './failure-names.js';
 import { FirstFindings, type Placed } from './first-findings.js';
 import { againByFile, againByGuide, againBySeed } from './reproduce.js';
 
@@ -47,7 +48,7 @@ export function createFindings(system: AnySystem, sweep: FindingsOptions): Findi
   const early: Placed[] = [];
   const commands = new Map<SweepFailure, string>();
   const again = (failure: SweepFailure): string => commands.get(failure) ?? againBySeed(failure, sweep);
-  const names = new Map<string, number>();
+  const names = new Set<string>();
 
   /**
    * Returns a unique name for a failure's files. The seed alone is not unique: it may have two failures, and the sweep's initial
@@ -55,9 +56,8 @@ export function createFindings(system: AnySystem, sweep: FindingsOptions): Findi
    */
   function nameFor({ finding, place }: Placed): string {
     const plain = guided ? `wavetank-failure-guided-${sweep.from}-${place}` : nameOf(finding.scenario);
-    const count = (names.get(plain) ?? 0) + 1;
-    names.set(plain, count);
-    const name = count === 1 ? plain : `${plain}-${count}`;
+    const name = claimName(system, finding, plain, names);
+    names.add(name);
     if (guided || finding.failure.isBehindThrow === true || finding.scenario.comparison !== undefined)
       commands.set(finding.failure, againByFile(`${name}.json`, finding.failure, sweep));
     return name;

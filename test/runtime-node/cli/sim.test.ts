@@ -184,6 +184,21 @@ describe('wavetank sim', () => {
     expect(existsSync(join(folder, 'wavetank-failure-1.json'))).toBe(true);
   });
 
+  it('keeps the files of an earlier failure of the seed, and replaces those of the same one', async () => {
+    const sweep = (...more: readonly string[]): Promise<Ran> =>
+      wavetank('sim', '--system', writeSystem('unsound'), '--jobs', '1', '--shrink-seconds', '0', ...more);
+    const first = join(folder, 'wavetank-failure-1.json');
+    await sweep();
+    const saved = readFileSync(first, 'utf8');
+
+    const other = await sweep('--seed', '1', '--profile', 'crashes');
+    const same = await sweep();
+
+    expect(other.output).toContain('--scenario wavetank-failure-1-2.json');
+    expect(same.output).toContain('--scenario wavetank-failure-1.json');
+    expect(readFileSync(first, 'utf8')).toBe(saved);
+  });
+
   long.it('tells at length of a sweep whose only failure is that two runs of a seed differ', async () => {
     const file = writeSystem('misled');
     const sweep = ['sim', '--system', file, '--from', '3', '--seeds', '1', '--recheck', '100'];
