@@ -141,7 +141,7 @@ export function createMachine<Given extends Actors>({
   // `timeoutMs`.
   const strays = all
     .flatMap(([name, actor]) => unknownFields(`the actor "${name}"`, actor, ACTOR_FIELDS))
-    .filter(({ value, isRead }) => typeof value === 'function' && !isRead);
+    .filter(({ value }) => typeof value === 'function');
   return { ...whole, ...layouts, ...carrying(strays) } as unknown as ActorMachine<Given>;
 }
 

@@ -1,5 +1,7 @@
 /** Checks that the definitions of entities, effects and workflows have in common. */
 
+import { isNearly } from './spelling.js';
+
 export const ENTITY_NAME: RegExp = /^[\w-]{1,64}$/;
 
 const WARNINGS = Symbol.for('wavetank.warnings');
@@ -14,27 +16,35 @@ export interface UnknownField {
   readonly unused: readonly string[];
   /** The field's value; undefined if the field is a getter. */
   readonly value: unknown;
-  /** A method of the definition reads it as `this.NAME`, so it is the user's own. */
-  readonly isRead: boolean;
+  /** The definition has other code that can read the field through `this`, so it may be the user's helper or data. */
+  readonly mayBeOwn: boolean;
 }
 
-/** The fields of a user's definition that are not in `known`. If the definition is an instance of a class, its methods count as fields. */
-export function unknownFields(owner: string, definition: object, known: readonly string[]): UnknownField[] {
-  const members = new Map([...methodsOf(definition), ...membersOf(definition, Object.keys(definition))]);
-  const unknown = [...members].filter(([field]) => !known.includes(field));
+/**
+ * The fields of a user's definition that are not in `known`. If the definition is an instance of a class, its methods count as fields.
+ *
+ * @param isThis whether Wavetank calls the definition's functions as its methods.
+ */
+export function unknownFields(
+  owner: string,
+  definition: object,
+  known: readonly string[],
+  isThis = true,
+): UnknownField[] {
+  const members = [...new Map([...methodsOf(definition), ...membersOf(definition, Object.keys(definition))])];
+  const unknown = members.filter(([field]) => !known.includes(field));
   if (unknown.length === 0) return [];
   const unused = known.filter((field) => !(field in definition));
-  const code = [...members.values()]
-    .map((value) => (typeof value === 'function' ? String(value) : ''))
-    .join();
-  const read = new Set(code.match(/\bthis\.[\w$]+/g));
+  // An arrow function in a field of a class has the instance as its `this`, however it is called.
+  const readers =
+    isThis || isInstance(definition) ? members.filter(([, value]) => typeof value === 'function') : [];
   return unknown.map(([field, value]) => ({
     owner,
     field,
     known,
     unused,
     value,
-    isRead: read.has(`this.${field}`),
+    mayBeOwn: readers.some(([name]) => name !== field),
   }));
 }
 
@@ -45,14 +55,32 @@ function membersOf(owner: object, names: readonly string[]): readonly Member[] {
 }
 
 function methodsOf(instance: object): readonly Member[] {
-  const prototype = Object.getPrototypeOf(instance) as object | null;
-  if (prototype === null || Object.getPrototypeOf(prototype) === null) return [];
+  if (!isInstance(instance)) return [];
+  const prototype = Object.getPrototypeOf(instance) as object;
   const names = Object.getOwnPropertyNames(prototype).filter((name) => name !== 'constructor');
   return [...methodsOf(prototype), ...membersOf(prototype, names)];
 }
 
-export function warningAbout({ owner, field, known }: UnknownField): string {
-  return `${owner}: unknown field "${field}" is ignored; the fields are ${known.join(', ')}`;
+/** Whether a value is an instance of a class, and no plain object or list. */
+export function isInstance(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return prototype !== null && Object.getPrototypeOf(prototype) !== null;
+}
+
+export function warningAbout(stray: UnknownField): string {
+  const { owner, field, known } = stray;
+  const meant = meantBy(stray);
+  return `${owner}: unknown field "${field}" is ignored; the fields are ${known.join(', ')}${meant === undefined ? '' : `. Did you mean "${meant}"?`}`;
+}
+
+/** The known field that was probably meant. `migrateCommand` and `migrateMessage` are one thing in two forms, so their first word is enough. */
+export function meantBy({ field, unused }: UnknownField): string | undefined {
+  const firstWord = (name: string): string | undefined => /^[a-z]{7,}(?=[A-Z])/.exec(name)?.[0];
+  return (
+    unused.find((name) => isNearly(field, name)) ??
+    unused.find((name) => firstWord(name) !== undefined && firstWord(name) === firstWord(field))
+  );
 }
 
 /**

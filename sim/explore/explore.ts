@@ -324,7 +324,7 @@ function resultOf<State, Action>(search: Search<State, Action>): ExploreResult<A
   const breach = search.breach ?? never;
   const counterexample = search.brokenAt < 0 ? undefined : walkTo(search, search.brokenAt);
   const checks = model.checks?.();
-  const isOpen = limit !== undefined || checks?.checked.length === 0;
+  const isOpen = limit !== undefined || checks?.checked.length === 0 || checks?.uncalled !== undefined;
   return {
     ...progressOf(search),
     // The remedy applies only to an exploration that has covered its whole bound.

@@ -39,6 +39,8 @@ export interface Checks {
   /** The clients' judge, with the number of distinct histories with answers that it judged; null without one. */
   readonly judge: { readonly name: string; readonly histories: number } | null;
   readonly notChecked: readonly { readonly name: string; readonly why: string }[];
+  /** Describes each check of the definition that nothing calls. With any, the verdict is not `holds`. */
+  readonly uncalled?: readonly string[];
   /** The remedy if nothing was checked; otherwise null. */
   readonly remedy: string | null;
 }

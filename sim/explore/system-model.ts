@@ -9,7 +9,9 @@ import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { formOf } from '../system/form-of.js';
 import { subjectOf } from '../system/plain-subject.js';
-import { judge } from '../system/properties.js';
+import { CheckRunner } from '../system/check-runner.js';
+import { uncalledIn } from '../system/definition-mistakes.js';
+import { checkOf, viewOfCluster } from '../system/properties.js';
 import type { Cluster, Property } from '../system/property.js';
 import type { System } from '../system/system.js';
 import type { TraceLine } from '../trace/record.js';
@@ -107,11 +109,14 @@ export function systemModel<Settings, State, Message, Request, Answer, Stored>(
     describeRequest: (request) => subject.describeRequest?.(request) ?? JSON.stringify(request),
   };
   const leftOut = formOf(system).exploring.leftOutOfExploration?.(scenario.settings) ?? [];
+  const uncalled = uncalledIn(system);
   const explored = properties.filter(({ name }) => leftOut.every((each) => each.name !== name));
   return {
     ...machineModel(spec),
-    checks: () =>
-      checksOf(explored, workload, judged?.tally, [...leftOut, ...faultsRuledOut(assumes, bounds, nodes)]),
+    checks: () => ({
+      ...checksOf(explored, workload, judged?.tally, [...leftOut, ...faultsRuledOut(assumes, bounds, nodes)]),
+      ...(uncalled.length > 0 && { uncalled }),
+    }),
   };
 }
 
@@ -160,9 +165,13 @@ function modelled<State, Message, Stored, History>(
 ): readonly ModelProperty<World<State, Message, Stored, History>>[] {
   const { type, name } = property;
   if (type === 'eventually') return [];
+  const runner = new CheckRunner();
+  const check = checkOf(property);
   const verdictIn = (world: World<State, Message, Stored, History>): boolean | string => {
     let verdict: boolean | string = false;
-    const failure = failureBy(() => void (verdict = judge(property, clusterOf(world))), 0);
+    const failure = failureBy(() => {
+      verdict = runner.call(check, viewOfCluster(clusterOf(world)));
+    }, 0);
     return failure?.detail ?? verdict;
   };
   if (type === 'sometimes') {

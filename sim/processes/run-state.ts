@@ -14,7 +14,7 @@ import { Deployments } from './deployments.js';
 import type { FailedStarts } from './failed-starts.js';
 import { GoingOn } from './going-on.js';
 import { Lives } from './lives.js';
-import { NamedChecks, type ChecksByKind } from './named-checks.js';
+import { DueChecks, type ChecksByKind } from './due-checks.js';
 import { Observations } from './observations.js';
 import type { Environment, HostFaultKind } from './protocol.js';
 import { Refusals, type Detach } from './refusals.js';
@@ -97,7 +97,7 @@ export function openRun(
   const createWatcher = watch ?? ((): Watcher => ({}));
   const made = createWatcher(scenario.settings);
   const refusals = new Refusals(made, createWatcher, scenario.settings, checks.detach);
-  const named = checks.named && new NamedChecks(checks.named, scenario.settings, context, warn);
+  const named = checks.named && new DueChecks(checks.named, scenario.settings, context, warn);
   const watcher = new Watching(made, judge !== undefined, warn, failByUser, inspector, named);
   const lives = names.map((name) => new Lives(name, paceMs));
   const describeHost = (node: number, sentAtMs?: number): string => lives[node - 1]?.describe(sentAtMs) ?? '';

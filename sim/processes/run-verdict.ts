@@ -1,6 +1,8 @@
 /** The result of a run of programs: whether it is done, why it has stalled, its verdict, and the evidence for that. */
 
+import { acceptedAs, firstUnaccepted } from '../system/accept.js';
 import { addOutcomes, type Outcome, type RequestCounts } from '../system/outcome.js';
+import { LIVENESS, stalledBy } from '../system/stall.js';
 import { askJudge, warningOfSilence } from '../workload/judgement.js';
 import type { Judgement } from '../workload/workload.js';
 import { failureBy, type Failure } from '../world/world.js';
@@ -41,16 +43,33 @@ export function areProgramsDone(run: ProcessRun): boolean {
   return run.clients?.isDone() !== false && unfinished(run) === undefined;
 }
 
-/**
- * Asks the user's `watch.unfinished` what work remains. This is called between steps, where nothing would catch an exception,
- * so an exception is stored and reported in the verdict.
- */
+/** Describes the first work that remains. */
 export function unfinished(run: ProcessRun): string | undefined {
-  let text: string | undefined;
+  return remainingWork(run, false)[0]?.text;
+}
+
+/**
+ * What the user's `watch.unfinished` says, or else each `eventually` that does not hold, with its name. This is called between
+ * steps, where nothing would catch an exception, so an exception is stored and reported in the verdict.
+ *
+ * @param isWhole as for `DueChecks.unmet`.
+ */
+function remainingWork(
+  run: ProcessRun,
+  isWhole: boolean,
+): readonly { readonly name?: string; readonly text: string }[] {
+  let work: ReturnType<typeof remainingWork> = [];
   run.mistake ??= failureBy(() => {
-    text = run.watcher.unfinished();
+    const text = run.watcher.unfinished();
+    work =
+      text === undefined
+        ? (run.watcher.named?.unmet(isWhole) ?? []).map(({ name, words }) => ({
+            name,
+            text: `"${name}" does not hold${words === undefined ? '' : `: ${words}`}`,
+          }))
+        : [{ text }];
   }, run.context.nowUs());
-  return text;
+  return work;
 }
 
 export function outcomeOf(run: ProcessRun): Outcome {
@@ -62,6 +81,7 @@ export function outcomeOf(run: ProcessRun): Outcome {
         requests: requests(run),
         warnings: [...warnings, ...(failedStarts?.warnings() ?? []), ...(tally?.warnings() ?? [])],
         notes,
+        remedies: watcher.remedies(),
       },
       { judged: { ...watcher.judged(), ...(judge !== undefined && { judge: answered(run) }) } },
       databases.outcome(),
@@ -94,21 +114,46 @@ function failureToStart({
 }
 
 function stall(run: ProcessRun): Failure {
-  const { context, scenario, clients, databases, isCalm, wire, noteOfUser, describeHost } = run;
-  const atUs = context.nowUs();
-  const since = `${Math.floor(atUs / 1_000) - scenario.calm.atMs} ms after the faults ended`;
+  const { context, clients, isCalm, wire, describeHost } = run;
   const awaited = clients?.waitsFor();
-  const unmet = areProgramsDone(run) ? databases.unmet() : undefined;
-  if (unmet !== undefined) return { ...unmet, detail: `${since}, ${unmet.detail}`, atUs };
-  if (awaited === undefined) {
-    const detail = `the programs have not finished ${since}: ${unfinished(run) ?? 'the clients still send'}`;
-    noteOfUser(detail);
-    return { property: 'liveness', detail, atUs };
-  }
+  const ofDatabase = areProgramsDone(run) ? stallOfDatabase(run) : undefined;
+  if (ofDatabase !== undefined) return ofDatabase;
+  if (awaited === undefined) return stallOfPrograms(run);
   const lines = isCalm
     ? [`without any fault, ${awaited.text}`, ...wire.closedPorts()]
-    : [`${since}, ${awaited.text}`];
-  return { property: ANSWERS, detail: [...lines, describeHost(awaited.node)].join('\n'), atUs };
+    : [`${sinceFaults(run)}, ${awaited.text}`];
+  return {
+    property: ANSWERS,
+    detail: [...lines, describeHost(awaited.node)].join('\n'),
+    atUs: context.nowUs(),
+  };
+}
+
+function stallOfDatabase(run: ProcessRun): Failure | undefined {
+  const unmet = run.databases.unmet();
+  return unmet && { ...unmet, detail: `${sinceFaults(run)}, ${unmet.detail}`, atUs: run.context.nowUs() };
+}
+
+function stallOfPrograms(run: ProcessRun): Failure {
+  const { accept } = run.context;
+  const atUs = run.context.nowUs();
+  const failureOf = ({ name, text }: { readonly name?: string; readonly text: string }): Failure => {
+    const detail = `the programs have not finished ${sinceFaults(run)}: ${text}`;
+    return name === undefined ? { property: LIVENESS, detail, atUs } : stalledBy(name, detail, atUs);
+  };
+  const failure =
+    firstUnaccepted(accept, remainingWork(run, true).map(failureOf), (each) => each) ??
+    failureOf({ text: 'the clients still send' });
+  run.noteOfUser(failure.detail);
+  // An `eventually` that is accepted by its name hides nothing else, so the other checks of the end still run.
+  if (failure.isStall !== true || acceptedAs(accept, failure) !== failure.property) return failure;
+  if (run.clients?.isDone() === false) return failure;
+  const others = [stallOfDatabase(run), judgeRun(run).failure].flatMap((each) => each ?? []);
+  return firstUnaccepted(accept, [failure, ...others], (each) => each) ?? failure;
+}
+
+function sinceFaults({ context, scenario }: ProcessRun): string {
+  return `${Math.floor(context.nowUs() / 1_000) - scenario.calm.atMs} ms after the faults ended`;
 }
 
 function requests(run: ProcessRun): RequestCounts {

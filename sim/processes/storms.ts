@@ -11,6 +11,7 @@ import type { Disruption } from '../scenario/step-rule.js';
 import { asFault, rulesIn } from '../scenario/timed-rules.js';
 import type { Profile } from '../system/system.js';
 import { drawBelow, drawLogarithmic, drawOne, streamOf } from '../world/chance.js';
+import type { ChecksByKind } from './due-checks.js';
 import { drawChildKills } from './child-faults.js';
 import type { ClientsPlan } from './clients.js';
 import { drawRestarts, drawSessionFaults, type DatabaseFaults } from './database-faults.js';
@@ -21,6 +22,7 @@ import type { ProcessChecks } from './run-state.js';
 import { drawSocketFaults } from './socket-faults.js';
 
 export interface ProcessStormPlan {
+  readonly named?: ChecksByKind | undefined;
   readonly name: string;
   /** For each host, the faults that it may get. */
   readonly faults: readonly (readonly HostFaultKind[])[];
@@ -313,6 +315,7 @@ function stormOf(plan: ProcessStormPlan, profile: ProfileName, seed: number): Sc
     system: plan.name,
     seed,
     draws: 'by time',
+    ...(plan.named?.eventually !== undefined && { namesStalls: true }),
     nodes,
     settings: plan.env((name, n) => drawBelow(streamOf(seed, 'setting', name), n, 0)),
     network: {

@@ -1,6 +1,7 @@
 /** Finds what a broken built-in property is about, from its name and the actions of the run. */
 
 import { placeOf, type Action, type Topic } from './story/actions.js';
+import { isStall } from '../system/stall.js';
 import type { TraceHeader } from '../trace/record.js';
 import { ANSWERS } from './clients.js';
 import { COMES_BACK, NO_NESTED_BEGIN, NO_OPEN_TRANSACTION, VALID_QUERIES } from './database-checks.js';
@@ -45,7 +46,7 @@ export function topicOf(
     }
     default: {
       const isOfDatabase = queries.has(property) || property === COMES_BACK || property === VALID_QUERIES;
-      return { isStall: property === 'liveness' || (isOfDatabase && !reported.has(property)) };
+      return { isStall: (failure !== null && isStall(failure)) || (isOfDatabase && !reported.has(property)) };
     }
   }
 }

@@ -15,7 +15,7 @@ import type { AnySystem } from '../system/system.js';
 import { AUTHORED } from '../world/authored.js';
 import { EPOCH_MS } from '../world/clock.js';
 import { failureBy, type Failure } from '../world/world.js';
-import { checkInvariants } from './checks.js';
+import { checkInvariants } from './check-views.js';
 import type { TestedCode } from './definition.js';
 import { drawCommand, SEEDS } from './draw.js';
 import { followCall, PURE, REPLIES, SURVIVES } from './model.js';

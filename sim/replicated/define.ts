@@ -15,16 +15,16 @@ import { CLUSTER_VERSION, type ClusterVersion } from '../../core/versions/cluste
 import { failureOptionsOf } from '../system/accept.js';
 import { namesIn } from '../system/checks.js';
 import { defineSystem } from '../system/define.js';
+import { withMistakes } from '../system/definition-mistakes.js';
 import { formOf } from '../system/form-of.js';
 import { plainSubject } from '../system/plain-subject.js';
 import { SIZED_STORM, type WithSizedStorm } from '../system/storms.js';
-import { refusing } from '../system/stray-fields.js';
 import type { System } from '../system/system.js';
 import { EPOCH_MS } from '../world/clock.js';
 import { replicatedAbstraction } from './abstraction.js';
 import {
   codeOf,
-  warningsOfAdded,
+  reviewDefinition,
   type AnyDefinition,
   type ReadsOf,
   type Replicated,
@@ -74,9 +74,10 @@ export function defineReplicated<
   const mistake =
     untested &&
     `version ${untested.version} of "${code.name}" has no \`commands\`, so the simulator has nothing to send. Give it an arbitrary of fast-check`;
+  const { refusal = mistake, uncalled, warnings } = reviewDefinition(code.definition);
   return {
-    ...refusing(replicatedSystem(code, false), mistake),
-    ...carrying([], warningsOfAdded(code.definition)),
+    ...withMistakes(replicatedSystem(code, false), { refusal, uncalled }),
+    ...carrying([], warnings),
     definition: inherited,
   } as unknown as Replicated<State, Command, Reply, Reads, Input>;
 }

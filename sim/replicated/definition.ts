@@ -7,6 +7,7 @@ import {
   problemWithCount,
   problemWithTypeName,
   unknownFields,
+  type UnknownField,
 } from '../../core/machine/definition-fields.js';
 import { isEffect, type AnyEffect } from '../../core/machine/effect.js';
 import { problemWithEntities } from '../../core/machine/entity.js';
@@ -17,8 +18,10 @@ import type { Code } from '../../core/replicated/code.js';
 import { bytesOf, closeContents, isPlainObject, type OpenState } from '../../core/replicated/contents.js';
 import type { CommandContext } from '../../core/replicated/context.js';
 import { MAX_STATE_BYTES } from '../../core/replicated/limits.js';
-import { FAILURE_OPTIONS, type FailureOptions } from '../system/accept.js';
-import { CHECK_KINDS, problemWithAddedChecks } from '../system/checks.js';
+import { FAILURE_OPTIONS, problemWithFailureOptions, type FailureOptions } from '../system/accept.js';
+import { CHECK_KINDS, checksIn } from '../system/checks.js';
+import { warningsOfNames } from '../system/definition-mistakes.js';
+import { holdsChecks, reviewAddedKinds, reviewFields, type FieldReview } from '../system/stray-fields.js';
 import type { AnySystem } from '../system/system.js';
 
 /** The reads of a replicated state machine, by name. Each may take one input. One that needs the time returns a function, which gets `{ now }`. */
@@ -100,7 +103,7 @@ export interface ReplicatedDefinition<State, Command, Reply, Reads, Input = neve
   >;
   /** For the simulator: the goals that must hold after some command of a sweep. */
   readonly sometimes?: Readonly<Record<string, { holds(state: NoInfer<State>): boolean | string }['holds']>>;
-  /** For the simulator: the conditions on the last state, when `eventually` holds and the calls have ended. */
+  /** For the simulator: the conditions on the last state, after the wait for `eventually` and for the calls. */
   readonly atEnd?: Readonly<
     Record<string, { holds(state: NoInfer<State>, outside: ReplicatedOutside): boolean | string }['holds']>
   >;
@@ -176,6 +179,9 @@ export function codeOf(definition: AnyDefinition): TestedCode {
   const problem = problemWith(definition);
   if (problem !== undefined)
     throw new TypeError(`defineReplicated ${JSON.stringify(definition.name)}: ${problem}`);
+  // A node must not start without a misspelt `migrate` or `schema`. The checks matter only to the simulator.
+  const { refusal } = reviewFields(strayFieldsOf(definition).filter((stray) => !holdsChecks(stray)));
+  if (refusal !== undefined) throw new TypeError(refusal);
   const { name, version = 1, maxBytes = MAX_STATE_BYTES, reads = {}, schema } = definition;
   const { effects = [], idempotencyKeyMs, callers } = addedFieldsOf(definition);
   return {
@@ -193,6 +199,37 @@ export function codeOf(definition: AnyDefinition): TestedCode {
     migrate: definition.migrate?.bind(definition) ?? ((old) => old),
     migrateCommand: definition.migrateCommand?.bind(definition),
     previous: codeIn(definition.previous) as TestedCode | undefined,
+  };
+}
+
+function ownerOf({ name }: AnyDefinition): string {
+  return `defineReplicated ${JSON.stringify(name)}`;
+}
+
+function strayFieldsOf(definition: AnyDefinition): readonly UnknownField[] {
+  return unknownFields(ownerOf(definition), definition, FIELDS);
+}
+
+/** The mistakes and warnings of a definition that `codeOf` has taken. */
+export function reviewDefinition(definition: AnyDefinition): FieldReview {
+  const owner = ownerOf(definition);
+  const strays = reviewFields(strayFieldsOf(definition));
+  const kinds = reviewAddedKinds(owner, definition, CHECK_KINDS);
+  const checks = [
+    ...checksIn('always', definition.invariants),
+    ...CHECK_KINDS.flatMap((kind) => checksIn(kind, definition[kind])),
+  ];
+  const ofFailures = problemWithFailureOptions(definition);
+  return {
+    refusal: strays.refusal ?? kinds.refusal,
+    uncalled: strays.uncalled,
+    warnings: [
+      ...strays.warnings,
+      ...kinds.warnings,
+      ...warningsOfAdded(definition),
+      ...warningsOfNames(owner, checks),
+      ...(ofFailures === undefined ? [] : [`${owner}: ${ofFailures}`]),
+    ],
   };
 }
 
@@ -215,8 +252,6 @@ function problemWith(definition: AnyDefinition): string | undefined {
     invariants = {},
     inputs = {},
   } = definition;
-  const stray = unknownFields(name, definition, FIELDS).find(({ isRead }) => !isRead);
-  if (stray !== undefined) return `it has no field "${stray.field}"; the fields are ${FIELDS.join(', ')}`;
   for (const [field, value] of Object.entries({ reads, invariants, inputs }))
     if (!isPlainObject(value)) return `${field} must be an object with a field for each name`;
   const functions: readonly (readonly [string, unknown])[] = [
@@ -236,7 +271,6 @@ function problemWith(definition: AnyDefinition): string | undefined {
   if (unread !== undefined) return `inputs has "${unread}", but reads has not`;
   return (
     problemWithTypeName(name) ??
-    problemWithAddedChecks('the definition', definition, CHECK_KINDS) ??
     problemWithSchema(definition.schema, 'schema') ??
     problemWithCount('version', version, Number.MAX_SAFE_INTEGER) ??
     problemWithCount('maxBytes', maxBytes, MAX_STATE_BYTES) ??
@@ -253,7 +287,7 @@ function addedFieldsOf(definition: AnyDefinition): AddedFields {
   );
 }
 
-export function warningsOfAdded(definition: AnyDefinition): readonly string[] {
+function warningsOfAdded(definition: AnyDefinition): readonly string[] {
   return ADDED_FIELDS.flatMap((field) => {
     const problem = problemWithAdded({ [field]: definition[field] });
     return problem === undefined

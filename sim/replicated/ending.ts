@@ -13,6 +13,7 @@ import type { Applied, Replica } from '../../core/replicated/replica.js';
 import { applyEntry, beginEntry, encodeResults } from '../../core/replicated/results.js';
 import { rowAfter } from '../../core/replicated/table.js';
 import { failureBy } from '../world/world.js';
+import { endChecksOf } from './check-views.js';
 import type { TestedCode } from './definition.js';
 import { withoutClocks } from './model.js';
 import type { Oracle } from './oracle.js';
@@ -46,7 +47,8 @@ export function judgeEnding(oracle: Oracle, outside: Outside, atUs: number): voi
 
   const { timers, calls } = replica?.service?.agenda ?? {};
   const open = (timers?.rows.size ?? 0) + (calls?.rows.size ?? 0);
-  const holds = (): boolean => failureBy(() => oracle.judgeEnd('eventually', outside), atUs) === undefined;
+  const awaited = endChecksOf(code).filter(({ kind }) => kind === 'eventually');
+  const holds = (): boolean => failureBy(() => oracle.judgeEnd(awaited, outside), atUs) === undefined;
   for (let steps = -open; replica?.service !== undefined && steps < MAX_FURTHER_STEPS + open; steps += 1) {
     const result = nextResult(replica);
     const item = result ?? dueTimer(replica.service.agenda, NEVER);
@@ -56,8 +58,7 @@ export function judgeEnding(oracle: Oracle, outside: Outside, atUs: number): voi
     for (const call of applied) oracle.follow(call, atUs);
   }
   if (replica?.service !== undefined) oracle.agenda.checkKept(replica.service.agenda);
-  oracle.judgeEnd('eventually', outside);
-  oracle.judgeEnd('atEnd', outside);
+  oracle.judgeEnd(endChecksOf(code), outside);
 }
 
 function resultOf(code: TestedCode, outside: Outside, call: EffectCall): Item | undefined {

@@ -9,7 +9,7 @@ import type { Applied } from '../../core/replicated/replica.js';
 import type { Message, ReplicatedState } from '../../core/replicated/state.js';
 import type { Operation } from '../check/linearizability/history.js';
 import type { Scenario } from '../scenario/scenario.js';
-import { namesIn } from '../system/checks.js';
+import { CheckRunner } from '../system/check-runner.js';
 import { sizeOfData } from '../system/costs.js';
 import type { NarratedStep } from '../system/narration.js';
 import { addOutcomes } from '../system/outcome.js';
@@ -20,6 +20,7 @@ import type { Judgement } from '../workload/workload.js';
 import { receiveRequest } from '../world/turns.js';
 import { callAt, failureBy, type World } from '../world/world.js';
 import { ON_TIME } from './agenda-check.js';
+import { endChecksOf, invariantsOf } from './check-views.js';
 import { createRequests } from './clients.js';
 import type { TestedCode } from './definition.js';
 import { drawnReads } from './draw.js';
@@ -33,6 +34,9 @@ import { PACE_MS, timerScaleOf, type Settings } from './storms.js';
 import { describeNode } from './subject.js';
 import { describeCall } from './words.js';
 
+const NO_CHANGE =
+  'no command has changed the state. `apply` must change its first argument in place, because what it returns is only the reply. If it does that, let `commands` make some that it accepts';
+
 export function beginReplicated(
   code: TestedCode,
   scenario: Scenario<Settings>,
@@ -42,10 +46,15 @@ export function beginReplicated(
   const [first = code] = versionsOfRun(code, settings);
   const history = createHistory(code, first, () => context.nowUs());
   const tell = narrator(settings, context);
-  const oracle = new Oracle(code, first, settings.modelledCommands ?? Infinity, (call) => {
+  /** The goals that have held. They count only at the end of the run. */
+  const reached: string[] = [];
+  const { accept, inspector } = context;
+  const runner = new CheckRunner({ accept, inspector, reach: (goal) => void reached.push(goal) });
+  const follow = (call: Applied): void => {
     history.follow(call);
     tell(call);
-  });
+  };
+  const oracle = new Oracle(code, first, settings.modelledCommands ?? Infinity, follow, runner);
   const states = new Map<number, ReplicatedState>();
   let world: World<ReplicatedState, Message, Request, Answer, Stored> | undefined;
   const next = createRequests(scenario, oracle);
@@ -115,7 +124,7 @@ export function beginReplicated(
     scenario,
     context,
   );
-  const { invariants, always, eventually, atEnd } = code.definition;
+  const checks = [...invariantsOf(code), ...endChecksOf(code)];
   const untried = Object.keys(code.definition.reads ?? {}).filter(
     (name) => !drawnReads(code.definition).includes(name),
   );
@@ -169,7 +178,7 @@ export function beginReplicated(
       const failure = isComplete
         ? failureBy(() => history.guard(() => judgeEnding(oracle, outside, atUs)), atUs)
         : undefined;
-      for (const goal of oracle.reached) context.reach(goal);
+      for (const goal of reached) context.reach(goal);
       return failure === undefined ? judgement : { verdict: 'invalid', failure };
     },
     checked: () => ({
@@ -180,16 +189,18 @@ export function beginReplicated(
           CHANGES,
           ...[ON_TIME, WATCHES].filter((name) => oracle.judged.has(name)),
           ...(scenario.nodes > 1 ? [AGREE] : []),
-          ...namesIn(invariants, always, eventually, atEnd),
         ].map((name) => [name, oracle.judged.has(name)]),
       ),
+      ...runner.checked(checks),
       ...(code.previous && { [MIGRATES]: first !== code && oracle.latest.code === code }),
     }),
     outcome: () =>
       addOutcomes(
         { judged: hooks.outcome?.().judged ?? {} },
+        { judged: runner.judged(checks) },
         {
           judged: Object.fromEntries(oracle.judged),
+          ...(!oracle.judged.has(CHANGES) && { remedies: { [CHANGES]: NO_CHANGE, [ONCE]: NO_CHANGE } }),
           warnings: [
             ...oracle.warnings,
             ...[history.warning() ?? []].flat(),

@@ -17,10 +17,12 @@ import { tagOf } from '../../core/replicated/reads.js';
 import type { Applied, Replica } from '../../core/replicated/replica.js';
 import type { ReplicatedState } from '../../core/replicated/state.js';
 import type { Operation } from '../check/linearizability/history.js';
+import { CheckRunner } from '../system/check-runner.js';
+import { checksIn, type Check } from '../system/checks.js';
 import { thrownInWords } from '../world/authored.js';
 import { PropertyBroken } from '../world/world.js';
 import { ACCEPTED, AgendaCheck, ON_TIME } from './agenda-check.js';
-import { checkInvariants, checkLastState, noteGoals } from './checks.js';
+import { checkInvariants, viewOfEnd, viewOfState } from './check-views.js';
 import type { ReplicatedOutside, TestedCode } from './definition.js';
 import { livingCopy, whatIsLost } from './living.js';
 import {
@@ -66,11 +68,9 @@ const SUSPECT_BYTES = 8_192;
 const CALL_BYTES = 2_048;
 
 export class Oracle {
-  /** By the name of a property: how often it was checked. */
+  /** By the name of a built-in property: how often it was checked. */
   readonly judged = new Map<string, number>();
   readonly warnings = new Set<string>();
-  /** The goals of `sometimes` that have held. */
-  readonly reached = new Set<string>();
   /** The highest index that any node has applied. */
   applied = 0;
   /** The replica at that index. */
@@ -90,6 +90,7 @@ export class Oracle {
     private readonly first: TestedCode,
     private readonly modelledCommands: number,
     private readonly onCall: (call: Applied) => void,
+    private readonly runner: CheckRunner = new CheckRunner(),
   ) {}
 
   get latest(): Point {
@@ -152,11 +153,10 @@ export class Oracle {
     const code = codeAt(this.newest, call.version);
     const point = { atUs, code, contents: call.after, model: this.#modelAfter(code, call) };
     this.#points.push(point);
-    for (const name of checkInvariants(code, call)) this.#count(name);
-    noteGoals(
-      code,
-      () => (point.model === undefined ? openContents(call.after) : stateAt(point)),
-      this.reached,
+    checkInvariants(code, call, this.runner);
+    this.runner.pursue(
+      checksIn('sometimes', code.definition.sometimes),
+      viewOfState(() => (point.model === undefined ? openContents(call.after) : stateAt(point))),
     );
     if (call.type !== 'Command') return this.#checkFields(code, call);
     const done = call.after === call.before ? undefined : call.outcome;
@@ -214,10 +214,12 @@ export class Oracle {
   }
 
   /** @throws PropertyBroken */
-  judgeEnd(kind: 'eventually' | 'atEnd', { fake }: ReplicatedOutside): void {
+  judgeEnd(checks: readonly Check[], outside: ReplicatedOutside): void {
     const { latest } = this;
-    for (const name of checkLastState(latest.code, kind, () => stateAt(latest), { fake }))
-      this.judged.set(name, 1);
+    this.runner.demand(
+      checks,
+      viewOfEnd(() => stateAt(latest), outside),
+    );
   }
 
   /** Checks an answered operation. @throws PropertyBroken */

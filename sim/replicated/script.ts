@@ -18,7 +18,7 @@ import { guardOutside } from '../system/impurity.js';
 import { runListened, withoutFaults } from '../system/run.js';
 import type { System } from '../system/system.js';
 import { failureBy } from '../world/world.js';
-import { checkInvariants } from './checks.js';
+import { checkInvariants } from './check-views.js';
 import type { TestedCode } from './definition.js';
 import { followCall, withoutClocks, type AppliedCommand } from './model.js';
 import { PACE_MS, READY_MS, type ScriptedCommand, type Settings } from './storms.js';

@@ -17,7 +17,7 @@ import { drawRaft } from '../trace/drawing.js';
 import type { CommandSubject, Moment, SizeField, StateField, SystemSubject } from '../trace/subject.js';
 import { failureBy } from '../world/world.js';
 import type { TestedCode } from './definition.js';
-import { checkInvariants, wasBrokenBefore } from './checks.js';
+import { checkInvariants, wasBrokenBefore } from './check-views.js';
 import { REPLICATED_FORM } from './form.js';
 import { describeCall, describeOutcome, shown } from './words.js';
 
@@ -154,7 +154,7 @@ export function replicatedSubject(
       let checks = 0;
       for (const call of callsIn(code, moment)) {
         const own = codeAt(code, call.version);
-        const failure = failureBy(() => void (checks += checkInvariants(own, call).length), moment.line.at);
+        const failure = failureBy(() => void (checks += checkInvariants(own, call)), moment.line.at);
         if (failure !== undefined)
           return { checks, failure, wasBrokenBefore: wasBrokenBefore(own, call, failure.property) };
       }

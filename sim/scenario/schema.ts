@@ -269,6 +269,10 @@ function scenarioShape(rules: SystemRules | undefined, name?: string): RecordSha
         type: 'truth',
         about: 'A program that throws is started again, and the run goes on.',
       },
+      namesStalls: {
+        type: 'truth',
+        about: 'A broken `eventually` is reported by its own name, and not as `liveness`.',
+      },
       expect: {
         type: 'choice',
         about: 'Whether all requests must be answered after the faults, or the system may stop answering.',
@@ -289,6 +293,7 @@ function scenarioShape(rules: SystemRules | undefined, name?: string): RecordSha
       'epochMs',
       'linger',
       'restartsAfterThrow',
+      'namesStalls',
     ],
   );
 }

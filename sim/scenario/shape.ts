@@ -4,6 +4,8 @@
  * A shape is itself plain data. Rules between fields are not part of it, and belong to the owner of the data.
  */
 
+import { distance } from '../../core/machine/spelling.js';
+
 export type Shape =
   | { readonly type: 'whole'; readonly about: string; readonly least: number; readonly most: number }
   | { readonly type: 'text'; readonly about: string; readonly pattern?: string; readonly looks?: string }
@@ -197,20 +199,6 @@ export function closestName(written: string, names: readonly string[]): string |
   return nearest !== undefined && nearest.steps <= Math.max(2, nearest.name.length >>> 1)
     ? nearest.name
     : undefined;
-}
-
-/** The edit distance: the number of letters to insert, delete or change (Levenshtein, 1966). */
-export function distance(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_, j) => j);
-  for (let i = 1; i <= a.length; i += 1) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j += 1) {
-      const same = a[i - 1] === b[j - 1] ? 0 : 1;
-      next.push(Math.min((next[j - 1] as number) + 1, (row[j] as number) + 1, (row[j - 1] as number) + same));
-    }
-    row = next;
-  }
-  return row[b.length] as number;
 }
 
 /** A shape as JSON Schema, draft 2020-12. */

@@ -17,6 +17,7 @@ import { lastOperations, planFinalRequests, planOperations, type OperationsOf } 
 import { earlierSeeds, otherSeeds } from './seeds.js';
 import { sizeOf, type Size } from './size.js';
 import { fewerTimers, isShort, shortStorm, smallerStorm } from './small-storms.js';
+import { isStall } from '../system/stall.js';
 import type { Found, Hand, Pass } from './steps.js';
 import { cutEnd, pullTogether } from './times.js';
 
@@ -259,7 +260,7 @@ function allPasses<S>({ hand, take, settle }: Search<S>, options: ShrinkOptions<
  */
 export function isSameFailure(first: Found, later: Found): boolean {
   if (later.property === first.property) return later.place === first.place;
-  return first.property === 'liveness' && later.answer !== undefined;
+  return isStall(first) && later.answer !== undefined;
 }
 
 /** The passes of a round, the cheapest and most promising first. */

@@ -2,6 +2,7 @@
 
 import type { Fault } from '../scenario/fault.js';
 import type { Scenario } from '../scenario/scenario.js';
+import { isStall } from '../system/stall.js';
 import { attempt, lower, type Pass } from './steps.js';
 
 /** The time that a run keeps after its failure, so that a candidate may fail a little later. */
@@ -17,7 +18,7 @@ export function cutEnd<S>(slackMs = SLACK_MS): Pass<S> {
     *steps(hand) {
       const { best, failure } = hand;
       const what = 'an earlier end';
-      if (failure !== undefined && failure.property !== 'liveness') {
+      if (failure !== undefined && !isStall(failure)) {
         const endMs = Math.ceil(failure.atUs / 1_000) + 1 + slackMs;
         if (endMs < Math.max(best.calm.atMs, best.minimumMs)) {
           yield* attempt(hand, endAt(best, endMs), what);

@@ -10,6 +10,7 @@ import { withDrawnFaults } from '../system/pin.js';
 import { subjectOf } from '../system/plain-subject.js';
 import type { AnyRunListener } from '../system/run-listener.js';
 import { beginRun, runListened } from '../system/run.js';
+import { isStall } from '../system/stall.js';
 import type { AnySystem, System } from '../system/system.js';
 import type { AnyMachine } from '../trace/any-machine.js';
 import { TRACE_FORMAT, type TraceLine } from '../trace/record.js';
@@ -149,10 +150,10 @@ export function watchRun<Settings, S, M, Q, A, D>(
     (seen.narration && form.narrationOf?.(seen.narration)) ?? (isNarrated ? seen.narration : undefined);
   const faulty = world?.calm === true ? world.nodes.filter(({ calm, idle }) => !calm && !idle) : [];
   const unhealed = faulty.map(({ id }) => id);
-  const isStall =
-    failure?.property === 'liveness' ||
+  const hasStalled =
+    (failure !== null && isStall(failure)) ||
     system.properties?.some(({ type, name }) => type === 'eventually' && name === failure?.property) === true;
-  const stall = !isStall ? undefined : (hooks?.unfinished() ?? 0) > 0 ? 'clients' : 'nodes';
+  const stall = !hasStalled ? undefined : (hooks?.unfinished() ?? 0) > 0 ? 'clients' : 'nodes';
   const { differSince = (same: Scenario) => unlevelSince(system, same, unhealed) } = form;
   let plainRun: WatchedRun | undefined;
   const header = {

@@ -3,13 +3,13 @@
  * service never answers with an `error`. So a warning needs a second sign of a mistake, such as a field with a similar name.
  */
 
-import { distance } from '../scenario/shape.js';
+import { distance } from '../../core/machine/spelling.js';
 import { oneLine } from '../story/rows.js';
 import { MAX_WARNINGS, type Outcome } from '../system/outcome.js';
 import { partsOfKey, type Read } from '../system/reads.js';
 
 /** The paths of the arguments that the simulator makes itself. They always have all their fields, so a missing field is a mistake. */
-const OURS = ['exchange', 'cluster', 'cluster.up[]', 'history', 'history[]', 'world', 'line'];
+const OURS = ['exchange', 'cluster', 'cluster.up[]', 'history', 'history[]', 'world', 'line', 'seen'];
 const OFTEN_OPTIONAL = /^(err|errors?|code|message|reason|failure|leader|leaderId|then|toJSON)$/;
 /**
  * Matches the paths of objects that are usually unions of several kinds, such as messages, which explains why their fields vary.

@@ -1,7 +1,7 @@
 /** The different failures of a sweep, and the ones that its system accepts. */
 
 import { many } from '../story/rows.js';
-import { keyOf } from '../system/accept.js';
+import { keyOf, meantByEntry } from '../system/accept.js';
 import { seedsDone, type SweepFailure, type SweepReport } from './report.js';
 
 /** The failures with one verdict, property and place. */
@@ -35,6 +35,10 @@ export function groupsOf({ failures }: Pick<SweepReport, 'failures'>): readonly 
 export function acceptedLines(report: SweepReport): readonly string[] {
   const { accept = {}, accepted = {}, endedBy = {}, count, shard } = report;
   const isWhole = seedsDone(report) >= count && shard.of === 1 && report.comparison?.since === undefined;
+  const known = [
+    ...groupsOf(report).flatMap(({ key, first }) => [key, first.property]),
+    ...Object.keys({ ...report.checked, ...report.judged }),
+  ];
   return Object.entries(accept).flatMap(([name, reason]) => {
     const [runs, ended] = [accepted, endedBy].map((all) =>
       Object.hasOwn(all, name) ? all[name] : undefined,
@@ -43,10 +47,13 @@ export function acceptedLines(report: SweepReport): readonly string[] {
       const cut = ended === undefined ? '' : `; it ended ${ended} of them early`;
       return `accepted ${runs === 0 ? 'before the seeds' : `in ${runs} of ${many(seedsDone(report), 'seed')}`}${cut}: ${name} (${reason})`;
     }
+    const meant = meantByEntry(name, known);
     const advice =
       report.failures.length === 0 ? '' : '. If it means a failure below, copy the name of that one';
+    const remedy =
+      meant === undefined ? `If it is fixed, remove it from \`accept\`${advice}` : `Did you mean "${meant}"?`;
     return isWhole
-      ? `accepted, but it did not occur in ${many(seedsDone(report), 'seed')}: ${name}. If it is fixed, remove it from \`accept\`${advice}`
+      ? `accepted, but it did not occur in ${many(seedsDone(report), 'seed')}: ${name}. ${remedy}`
       : [];
   });
 }

@@ -243,11 +243,16 @@ export function failureOfSeed({ report, divergence }: SeedResult): SweepFailure 
   return {
     seed,
     verdict,
-    property: failure?.property ?? (isVacuous(report) ? VACUOUS : 'undecided'),
+    property: failure?.property ?? whyUndecided(report),
     detail: failure?.detail ?? report.vacuity ?? excuse ?? '',
     ...(failure?.place !== undefined && { place: failure.place }),
     atMs: failure === undefined ? virtualMs : Math.floor(failure.atUs / 1_000),
   };
+}
+
+function whyUndecided(report: Report): string {
+  if (isVacuous(report)) return VACUOUS;
+  return report.uncalled === undefined ? 'undecided' : 'a check is never called';
 }
 
 /**
@@ -415,6 +420,7 @@ export function neverReached(report: SweepReport): readonly string[] {
 /** The gaps in what the sweep has tested, each with its cause and remedy. */
 export function untestedBy(report: SweepReport): readonly string[] {
   return [
+    ...(report.uncalled ?? []),
     ...gapsOfComparison(report.comparison),
     ...gapsInEvidence(report),
     ...gapsByOperator(report),
@@ -435,6 +441,12 @@ function gapsByAccepted(report: SweepReport): readonly string[] {
 /** The checks that had nothing to look at in any seed. */
 export function neverChecked({ checked = {} }: SweepReport): readonly string[] {
   return Object.keys(checked).filter((name) => checked[name] === 0);
+}
+
+/** The known causes of that, each once. */
+export function remediesOf(report: SweepReport): readonly string[] {
+  const remedies = new Map(Object.entries(report.remedies ?? {}));
+  return [...new Set(neverChecked(report).flatMap((name) => remedies.get(name) ?? []))];
 }
 
 /**

@@ -1,7 +1,9 @@
 /** Known failures. A system file names each with a reason, and a sweep then reports only the others. */
 
+import { distance } from '../../core/machine/spelling.js';
 import { inWords } from '../world/authored.js';
 import type { Failure } from '../world/world.js';
+import { LIVENESS } from './stall.js';
 
 /** The options for handling failures, which the definition of any kind of system may have. @opaque */
 export interface FailureOptions {
@@ -13,7 +15,7 @@ export interface FailureOptions {
 
 export const FAILURE_OPTIONS: readonly string[] = ['keepGoing', 'accept'];
 
-type Named = Pick<Failure, 'property' | 'detail' | 'place'>;
+type Named = Pick<Failure, 'property' | 'detail' | 'place'> & { readonly isStall?: true };
 
 /** The key by which failures are grouped: the property and, if known, the source location. Failures with the same key count as one. */
 export function keyOf(failure: Named): string {
@@ -30,15 +32,68 @@ function propertyOf({ property, detail }: Named): string {
 
 /**
  * The key of `accept` that covers the failure. A key has the form `PROPERTY: FILE:LINE`, and may leave out the line or the whole
- * location.
+ * location. `liveness` also covers each `eventually` that had this name in earlier releases.
  */
 export function acceptedAs(accept: FailureOptions['accept'], failure: Named): string | undefined {
   if (accept === undefined) return undefined;
-  const key = keyOf(failure);
-  return [key, key.replace(/:\d+$/, ''), failure.property, propertyOf(failure)].find((name) =>
-    Object.hasOwn(accept, name),
-  );
+  const released = failure.isStall === true ? [LIVENESS] : [];
+  return [...namesOf(failure), ...released].find((name) => Object.hasOwn(accept, name));
 }
+
+function namesOf(failure: Named): readonly string[] {
+  const key = keyOf(failure);
+  return [key, key.replace(/:\d+$/, ''), failure.property, propertyOf(failure)];
+}
+
+/**
+ * Chooses the one that a run reports among failures of the same moment. An accepted one comes last, so that it hides no other.
+ * Undefined for an empty list.
+ */
+export function firstUnaccepted<Item>(
+  accept: FailureOptions['accept'],
+  items: readonly Item[],
+  failureOf: (item: Item) => Named,
+): Item | undefined {
+  return items.find((item) => acceptedAs(accept, failureOf(item)) === undefined) ?? items[0];
+}
+
+/**
+ * The warnings about the entries of `accept` that do not fit a run's failure as they should.
+ *
+ * @param checks the names of the run's checks. An entry with such a name is not misspelt.
+ */
+export function warningsOfAccept(
+  accept: FailureOptions['accept'],
+  failure: Named,
+  checks: readonly string[],
+): readonly string[] {
+  const covering = acceptedAs(accept, failure);
+  if (covering === LIVENESS && failure.property !== LIVENESS)
+    return [
+      `accept: "${LIVENESS}" covers every \`eventually\`, so it hides new bugs too. Accept "${failure.property}" instead`,
+    ];
+  if (covering !== undefined) return [];
+  return Object.keys(accept ?? {}).flatMap((entry) => {
+    const meant = checks.includes(entry) ? undefined : meantByEntry(entry, namesOf(failure));
+    return meant === undefined
+      ? []
+      : `accept: "${entry}" does not cover this failure. Did you mean "${meant}"?`;
+  });
+}
+
+/** The name of which an entry of `accept` is a likely misspelling. Another line or number means another failure. */
+export function meantByEntry(entry: string, names: readonly string[]): string | undefined {
+  const plain = (text: string): string => text.toLowerCase().replace(/\d+/g, '0');
+  const isOtherNumber = (name: string): boolean => name.replace(/\d+/g, '') === entry.replace(/\d+/g, '');
+  if (names.some(isOtherNumber)) return undefined;
+  const limit = Math.min(MAX_TYPING_ERRORS, Math.ceil(entry.length / 4));
+  const stepsTo = (name: string): number => distance(plain(entry), plain(name));
+  return names
+    .filter((name) => Math.abs(name.length - entry.length) <= limit && stepsTo(name) <= limit)
+    .toSorted((a, b) => stepsTo(a) - stepsTo(b))[0];
+}
+
+const MAX_TYPING_ERRORS = 3;
 
 /**
  * Picks `keepGoing` and `accept` from a definition, to be spread into its system. If `accept` is a function, it is a method of

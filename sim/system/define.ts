@@ -20,17 +20,25 @@ import { PropertyBroken, type MachineOf } from '../world/world.js';
 import { failureOptionsOf, type FailureOptions } from './accept.js';
 import { problemWithLimits, type CostLimits } from './cost-limits.js';
 import { sizeOfData } from './costs.js';
-import { mistakeInDefinition, problemWithList, strayFieldsOf } from './definition-checks.js';
+import { mistakesInDefinition, problemWithList, strayFieldsOf } from './definition-checks.js';
+import { warningsOfNames, withMistakes } from './definition-mistakes.js';
 import { createGuard, type Guard } from './guard.js';
 import { guardOutside } from './impurity.js';
 import { problemWithProgress } from './progress.js';
-import { always, atEnd, eventually, sometimes, withProperties, type PropertyMakers } from './properties.js';
+import {
+  always,
+  atEnd,
+  checkOf,
+  eventually,
+  sometimes,
+  withProperties,
+  type PropertyMakers,
+} from './properties.js';
 import type { Property } from './property.js';
 import { rulesFor } from './rules.js';
 import { createRunHooks, drawOperation } from './run-hooks.js';
 import { chainOfSeed, defaultStorm, profilesOf, sizedStorm, type StormPlan } from './storms.js';
 import { withSweepStorm } from './sweep-storm.js';
-import { refusing } from './stray-fields.js';
 import type { System, Variant } from './system.js';
 import { createAnswerProbe } from './who-answers.js';
 
@@ -147,9 +155,12 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
   };
   /** For each scenario that is running, the guard that checks its steps for purity and valid effects. */
   const guards = new WeakMap<Scenario<Settings>, Guard>();
-  const { properties: listed, warnings } = propertiesOf(definition);
-  const mistake = mistakeInDefinition(definition, listed);
-  const properties = mistake === undefined ? listed : [];
+  const { properties: listed, dropped } = propertiesOf(definition);
+  const { refusal, uncalled } = mistakesInDefinition(definition, listed);
+  const properties = refusal === undefined ? listed : [];
+  const checks = properties.filter(Boolean).map(checkOf);
+  const hasEventually = checks.some(({ kind }) => kind === 'eventually');
+  const warnings = warningsOfNames(`defineSystem of "${name}"`, checks);
   const plan: StormPlan<Settings> = {
     name,
     sizes: definition.nodes,
@@ -159,9 +170,8 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     versions: versions.length,
     assumes,
     atMost,
-    judgesMajority:
-      assumes.majorityAnswers === true ||
-      properties.some(({ type, withHistory }) => type === 'eventually' && withHistory === undefined),
+    judgesMajority: assumes.majorityAnswers === true || hasEventually,
+    hasEventually,
     easyGoals: properties.filter(({ needsNoFault }) => needsNoFault === true).map((goal) => goal.name),
     workload: workload && (workload.workload ?? {}),
   };
@@ -249,24 +259,25 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     subject,
     ...carrying(strayFieldsOf(definition), warnings),
   };
-  return refusing(withProperties(system, properties), mistake);
+  return withMistakes(withProperties(system, properties), { refusal, uncalled: [...uncalled, ...dropped] });
 }
 
-/** The list of properties, with a warning for each that was created but is not in it. @throws TypeError when there is no list. */
+/** The list of properties, and a description of each that was made but is not in it. @throws TypeError when there is no list. */
 function propertiesOf<State, Stored, Input, Answer>(
   definition: Pick<Definition<never, State, never, never, Answer, Stored, Input>, 'name' | 'properties'>,
-): { readonly properties: readonly Property<State, Stored>[]; readonly warnings: readonly string[] } {
+): { readonly properties: readonly Property<State, Stored>[]; readonly dropped: readonly string[] } {
   const owner = `defineSystem of "${definition.name}"`;
   if (typeof definition.properties !== 'function')
     throw new TypeError(
       `${owner}: \`properties\` must be a function, such as ({ always }) => [always(NAME, CONDITION)].`,
     );
-  const made = new Set<string>();
+  const made: Property<State, Stored>[] = [];
   const noted =
     <Rest extends readonly unknown[]>(make: (name: string, ...rest: Rest) => Property<State, Stored>) =>
     (name: string, ...rest: Rest): Property<State, Stored> => {
-      made.add(name);
-      return make(name, ...rest);
+      const property = make(name, ...rest);
+      made.push(property);
+      return property;
     };
   const properties = definition.properties({
     always: noted(always<State, Stored>),
@@ -276,12 +287,18 @@ function propertiesOf<State, Stored, Input, Answer>(
   });
   const problem = problemWithList(properties);
   if (problem !== undefined) throw new TypeError(`${owner}: ${problem}`);
-  for (const each of properties.flat().filter(Boolean)) made.delete(each.name);
+  const returned = properties.flat().filter(Boolean);
+  // A program may rename a property, or wrap its condition.
+  const isReturned = ({ name, holds }: Property<State, Stored>): boolean =>
+    returned.some((each) => each.name === name || each.holds === holds);
   return {
     properties,
-    warnings: [...made].map(
-      (name) => `${owner}: "${name}" is not checked, because \`properties\` does not return it`,
-    ),
+    dropped: made
+      .filter((property) => !isReturned(property))
+      .map(
+        ({ name }) =>
+          `${owner}: "${name}" is never called, because \`properties\` does not return it. To switch it off, write \`isOn && always(…)\`.`,
+      ),
   };
 }
 

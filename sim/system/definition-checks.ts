@@ -9,8 +9,9 @@ import { ASSUMPTION_NAMES } from '../faults/assumptions.js';
 import { inWords } from '../world/authored.js';
 import { FAILURE_OPTIONS, problemWithFailureOptions } from './accept.js';
 import { LIMIT_NAMES } from './cost-limits.js';
+import type { Mistakes } from './definition-mistakes.js';
 import type { Property } from './property.js';
-import { mistakeAmong } from './stray-fields.js';
+import { reviewFields } from './stray-fields.js';
 
 const DEFINITION = [
   ...[
@@ -84,14 +85,14 @@ export function strayFieldsOf(definition: Given): readonly UnknownField[] {
   ];
 }
 
-export function mistakeInDefinition(definition: Given, properties: readonly unknown[]): string | undefined {
+export function mistakesInDefinition(definition: Given, properties: readonly unknown[]): Required<Mistakes> {
   const problem =
     properties.map(problemWithProperty).find((each) => each !== undefined) ??
     problemWithHide(definition.describe?.hide) ??
     problemWithFailureOptions(definition);
   return problem === undefined
-    ? mistakeAmong(strayFieldsOf(definition), PLACES)
-    : `defineSystem of "${definition.name}": ${problem}`;
+    ? reviewFields(strayFieldsOf(definition), { places: PLACES })
+    : { refusal: `defineSystem of "${definition.name}": ${problem}`, uncalled: [] };
 }
 
 function problemWithHide(hide: unknown = []): string | undefined {

@@ -24,7 +24,7 @@ import { wrongStep } from './effect-check.js';
 import { freezeDeep, thawedCopy } from './freeze.js';
 import { ImpureCall, withoutOutside } from './impurity.js';
 import { VariableCheck, type ModuleVariables } from './module-variables.js';
-import { mistakeAmong } from './stray-fields.js';
+import { reviewFields } from './stray-fields.js';
 
 export const INVALID_EFFECT = 'a step gives valid effects';
 export const NOT_CARRIED = 'messages and records are data';
@@ -72,8 +72,8 @@ export function createGuard(settings: GuardSettings): Guard {
     warnings,
     watch(node, make) {
       const machine = make();
-      const mistake = mistakeAmong(unknownFieldsOf(Object(machine) as object));
-      if (mistake !== undefined) throw new TypeError(mistake);
+      const { refusal } = reviewFields(unknownFieldsOf(Object(machine) as object));
+      if (refusal !== undefined) throw new TypeError(refusal);
       for (const warning of warningsOf(Object(machine) as object)) warnings.add(warning);
       return watchMachine(settings, node, machine, make, repeats, () => variableCheck);
     },

@@ -51,8 +51,8 @@ export interface RunHooks<State, Message, Request, Answer, Stored> {
   operations(): { readonly asked: number; readonly answered: number };
   /** The costs of the run so far. @internal */
   costs?(): Costs;
-  /** The first `eventually` property that does not hold, and what it says, if nothing else keeps the run from its end. @internal */
-  unmet?(nodes: readonly NodeId[]): { readonly name: string; readonly words: string | undefined } | undefined;
+  /** Each `eventually` that does not hold, if nothing else keeps the run from its end. @internal */
+  unmet?(nodes: readonly NodeId[]): readonly { readonly name: string; readonly words: string | undefined }[];
   /** The counts and warnings of programs. */
   outcome?(): Outcome;
   /** A hash of all that the nodes hold at the end. */

@@ -51,6 +51,10 @@ export interface Outcome {
   readonly reads?: Readonly<Record<string, Read>>;
   /** Tentative warnings, each with the number of runs that have refuted it. A warning is shown only if that number is 0. */
   readonly doubts?: Readonly<Record<string, number>>;
+  /** Describes each check of the definition that nothing calls. With any, no run is `valid`. */
+  readonly uncalled?: readonly string[];
+  /** By the name of a check that had nothing to look at: the likely cause and the remedy, if more seeds are none. */
+  readonly remedies?: Readonly<Record<string, string>>;
   /** The kinds of fault that the definition rules out. */
   readonly switchedOff?: readonly string[];
   /** Warnings for the user, although nothing failed. */
@@ -81,6 +85,10 @@ export function addOutcomes(...all: readonly Outcome[]): Outcome {
     all.map((each) => each.reads),
     addReads,
   );
+  const remedies = addByName(
+    all.map((each) => each.remedies),
+    firstOf,
+  );
   const warnings = [...new Set(all.flatMap((each) => each.warnings ?? []))]
     .sort((a, b) => (a < b ? -1 : 1))
     .slice(0, MAX_WARNINGS);
@@ -92,14 +100,17 @@ export function addOutcomes(...all: readonly Outcome[]): Outcome {
       ) ?? {},
     ),
   ).slice(0, MAX_DOUBTS);
-  // These two lists are the same in all runs of a system, so they need no sorting and no limit.
+  // These lists are the same in all runs of a system, so they need no sorting and no limit.
   const switchedOff = [...new Set(all.flatMap((each) => each.switchedOff ?? []))];
+  const uncalled = [...new Set(all.flatMap((each) => each.uncalled ?? []))];
   const notes = [...new Set(all.flatMap((each) => each.notes ?? []))];
   return {
     ...(requests && { requests }),
     ...Object.fromEntries(counts),
     ...(reads && { reads: inOrder(reads) }),
     ...(doubts.length > 0 && { doubts: Object.fromEntries(doubts) }),
+    ...(uncalled.length > 0 && { uncalled }),
+    ...(remedies && { remedies: inOrder(remedies) }),
     ...(switchedOff.length > 0 && { switchedOff }),
     ...(warnings.length > 0 && { warnings }),
     ...(notes.length > 0 && { notes }),

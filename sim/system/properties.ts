@@ -9,9 +9,11 @@ import { joinLists } from '../../core/machine/list-records.js';
 import type { Operation } from '../check/linearizability/history.js';
 import { inWords } from '../world/authored.js';
 import { readDisk } from '../world/disk.js';
-import { callAt, PropertyBroken, type SimNode, type World } from '../world/world.js';
+import { callAt, PropertyBroken, type Failure, type SimNode, type World } from '../world/world.js';
+import { acceptedAs, firstUnaccepted } from './accept.js';
 import { NO_PROPERTY } from './breadth.js';
-import { resultOf } from './checks.js';
+import { CheckRunner, unmetAmong, type CheckResult, type View } from './check-runner.js';
+import type { Check, CheckKind } from './checks.js';
 import { takesCosts } from './cost-limits.js';
 import { costsLine, typeRows, type Costs } from './costs.js';
 import { problemWithProperty } from './definition-checks.js';
@@ -81,7 +83,10 @@ export function atEnd<State, Stored, Input, Answer>(
   ) => boolean | string,
 ): Property<State, Stored> {
   const withHistory = holds as NonNullable<Property<State, Stored>['withHistory']>;
-  return { type: 'eventually', name, holds: (cluster) => withHistory(cluster, []), withHistory };
+  // `problemWithProperty` refuses what is no function.
+  const alone: Predicate<State, Stored> =
+    typeof holds === 'function' ? (cluster) => withHistory(cluster, []) : holds;
+  return { type: 'eventually', name, holds: alone, withHistory };
 }
 
 /** The functions `always`, `sometimes` and `eventually`, typed for the state of one system. */
@@ -102,9 +107,10 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
 ): System<Settings, State, Message, Request, Answer, Stored> {
   const problem = properties.map(problemWithProperty).find((each) => each !== undefined);
   if (problem !== undefined) throw new TypeError(`withProperties: ${problem}`);
-  const of = (type: Property<State, Stored>['type']): readonly Property<State, Stored>[] =>
-    properties.filter((property) => property.type === type);
+  const all = properties.filter(Boolean).map((property) => ({ ...checkOf(property), property }));
+  const of = (...kinds: readonly CheckKind[]): typeof all => all.filter(({ kind }) => kinds.includes(kind));
   const goals = of('sometimes');
+  const ends = of('eventually', 'atEnd');
   return {
     ...system,
     sometimes: [...system.sometimes, ...goals.map(({ name }) => name)],
@@ -112,44 +118,33 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
     begin(scenario, context) {
       const hooks = system.begin(scenario, context);
       let world: World<State, Message, Request, Answer, Stored> | undefined;
-      const { inspector, listener } = context as ToolContext;
+      const { accept, listener } = context as ToolContext;
+      const runner = new CheckRunner(context);
       const withStates = (verdict: boolean | string, before = ''): string => {
         const isText = typeof verdict === 'string';
         const detail = before + (isText ? `${verdict}. ` : '') + quoteStates(world?.nodes ?? []);
         listener?.explain({ detail, isOfUser: true, words: () => before + (isText ? verdict : '') });
         return detail;
       };
-      const inspect = (
-        { name, holds, withHistory }: Property<State, Stored>,
-        cluster: Cluster<State, Stored>,
-      ): void =>
-        inspector?.see(
-          { name: `the property "${name}"`, parameters: ['cluster', 'history', 'costs'] },
-          withHistory ?? holds,
-          withHistory === undefined ? [cluster] : [cluster, history(), hooks.costs?.()],
-        );
-      const reached = new Set<string>();
-      let looks = 0;
+      let hasGoals = goals.length > 0;
       let hasEnded = false;
       const writes: WriteProgress[] = [];
-      const history = (): readonly never[] => (hooks.history?.() ?? []) as readonly never[];
-      const invariants = of('always').map((property) => ({
-        ...property,
-        holds: property.begin?.() ?? property.holds,
+      const invariants = of('always').map((check) => ({
+        ...check,
+        holds: check.property.begin?.() ?? check.holds,
       }));
-      const ends = of('eventually').map((property): Property<State, Stored> => {
-        const { withHistory } = property;
-        return withHistory === undefined
-          ? property
-          : { ...property, holds: (cluster) => withHistory(cluster, history(), hooks.costs?.()) };
-      });
+      const viewOf = (cluster: Cluster<State, Stored>): View =>
+        viewOfCluster(cluster, () => [[...(hooks.history?.() ?? [])], hooks.costs?.()]);
+      // These calls come between the steps of a run, where a node may be down, and nothing would catch an exception.
+      const resultAtEnd = (check: Check): CheckResult =>
+        world === undefined || runner.callLeniently(check, viewOf(clusterOf(world)));
       const paceUs = (system.paceMs?.(scenario.settings) ?? 0) * 1_000;
       const endUs = (scenario.calm.atMs + scenario.calm.limitMs) * 1_000;
       const wakeAt = (atUs: number): void => world && callAt(world, atUs, () => undefined);
       const stays = ends
-        .filter(({ staysForPaces = 0 }) => staysForPaces > 0)
-        .map((property) => ({
-          property,
+        .filter(({ property: { staysForPaces = 0 } }) => staysForPaces > 0)
+        .map(({ property, ...check }) => ({
+          check,
           staying: new Staying(
             Math.ceil((property.staysForPaces ?? 0) * paceUs),
             endUs,
@@ -157,30 +152,41 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
             property.mayRelapse === true,
           ),
         }));
-      const haveStayed = (): boolean => {
-        const cluster = world === undefined || stays.length === 0 ? undefined : clusterOf(world);
-        // Each property must see every state, even while another one is false.
-        const see = ({ property, staying }: (typeof stays)[number]): boolean =>
-          cluster === undefined || staying.see(judgeCalmly(property, cluster), context.nowUs());
-        return !stays.map(see).includes(false);
-      };
+      // Each property must see every state, even while another one is false.
+      const haveStayed = (): boolean =>
+        !stays.map(({ check, staying }) => staying.see(resultAtEnd(check), context.nowUs())).includes(false);
       const look = (): void => {
         if (hasEnded) haveStayed();
-        if (world === undefined || (invariants.length === 0 && reached.size === goals.length)) return;
-        const cluster = clusterOf(world, writes);
-        looks += 1;
-        for (const property of invariants) {
-          inspect(property, cluster);
-          const verdict = judge(property, cluster);
-          if (verdict !== true) throw new PropertyBroken(property.name, withStates(verdict));
-        }
-        for (const property of goals) {
-          const { name } = property;
-          if (reached.has(name) || judge(property, cluster) !== true) continue;
-          reached.add(name);
-          context.reach(name);
-        }
+        if (world === undefined || (invariants.length === 0 && !hasGoals)) return;
+        const view = viewOf(clusterOf(world, writes));
+        runner.demand(
+          invariants,
+          view,
+          (check, result) => new PropertyBroken(check.name, withStates(result)),
+        );
+        hasGoals &&= !runner.pursue(goals, view);
       };
+      /** The failures of `atEnd`, and of each `eventually` that does not stay true. Only the chosen one is put into words. */
+      const failuresAtEnd = (): readonly { readonly name: string; readonly describe: () => string }[] => [
+        ...of('atEnd').flatMap((check) => {
+          const result = resultAtEnd(check);
+          if (result === true) return [];
+          const costs = takesCosts(check.property) ? hooks.costs?.() : undefined;
+          const counts = costs === undefined ? [] : [`${costsLine(costs)}.`, ...typeRows(costs)];
+          return { name: check.name, describe: () => withStates(result, [...counts, ''].join('\n')) };
+        }),
+        ...stays
+          .filter(({ staying }) => staying.isRestless(context.nowUs()))
+          .map(({ check, staying }) => ({
+            name: check.name,
+            describe: () =>
+              withStates(
+                staying.lastVerdict,
+                `it became true again and again after the faults, but did not stay true for ${staying.lastsUs / 1_000} ms. ` +
+                  `If it need not, give \`eventually\` { staysForPaces: 0 }. `,
+              ),
+          })),
+      ];
       const opened: RunHooks<State, Message, Request, Answer, Stored> = {
         ...hooks,
         observer: {
@@ -208,46 +214,30 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
           hooks.startClients(begun);
         },
         settled(nodes) {
-          if (!hooks.settled(nodes)) return false;
-          if (world === undefined || ends.length === 0) return true;
-          const cluster = clusterOf(world);
-          for (const property of ends) inspect(property, cluster);
-          return ends.every((property) => judgeCalmly(property, cluster) === true);
+          return hooks.settled(nodes) && ends.every((check) => resultAtEnd(check) === true);
         },
         mayEnd() {
           hasEnded = true;
           return haveStayed() && hooks.mayEnd?.() !== false;
         },
-        explainStall() {
+        explainStall(): Failure | undefined {
           const inner = hooks.explainStall?.();
-          if (inner !== undefined || world === undefined || hooks.unfinished() > 0) return inner;
-          for (const property of ends) {
-            const verdict = property.withHistory === undefined || judgeCalmly(property, clusterOf(world));
-            if (verdict === true) continue;
-            const costs = takesCosts(property) ? hooks.costs?.() : undefined;
-            const counts = costs === undefined ? [] : [`${costsLine(costs)}.`, ...typeRows(costs)];
-            return {
-              property: property.name,
-              detail: withStates(verdict, [...counts, ''].join('\n')),
-              atUs: context.nowUs(),
-            };
-          }
-          const restless = stays.find(({ staying }) => staying.isRestless(context.nowUs()));
-          if (restless === undefined) return undefined;
-          const { property, staying } = restless;
-          const detail = withStates(
-            staying.lastVerdict,
-            `it became true again and again after the faults, but did not stay true for ${staying.lastsUs / 1_000} ms. ` +
-              `If it need not, give \`eventually\` { staysForPaces: 0 }. `,
-          );
-          return { property: property.name, detail, atUs: context.nowUs() };
+          const isDecided = inner !== undefined && acceptedAs(accept, inner) === undefined;
+          if (isDecided || hooks.unfinished() > 0) return inner;
+          const first = firstUnaccepted(accept, failuresAtEnd(), ({ name }) => ({
+            property: name,
+            detail: '',
+          }));
+          return first === undefined
+            ? inner
+            : { property: first.name, detail: first.describe(), atUs: context.nowUs() };
         },
         // Add the properties to `checked` only if the system lists its own checks there. Otherwise the list would look complete
         // but lack those.
         ...(hooks.checked && {
           checked: () => ({
             ...hooks.checked?.(),
-            ...Object.fromEntries([...invariants, ...ends].map(({ name }) => [name, true])),
+            ...runner.checked([...invariants, ...ends]),
           }),
         }),
         outcome: () =>
@@ -256,31 +246,18 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
             warnings: stays
               .filter(({ staying }) => staying.isExcused)
               .map(
-                ({ property, staying }) =>
-                  `"${property.name}" became true again and again after the faults, but did not stay true for ${staying.lastsUs / 1_000} ms. ` +
+                ({ check, staying }) =>
+                  `"${check.name}" became true again and again after the faults, but did not stay true for ${staying.lastsUs / 1_000} ms. ` +
                   `Give \`eventually\` { staysForPaces: ${DEFAULT_STAYS_FOR_PACES} } to make that a failure, or 0 to allow it`,
               ),
-            judged: Object.fromEntries([
-              ...invariants.map(({ name }) => [name, looks] as const),
-              ...ends.map(({ name }) => [name, Number(hasEnded)] as const),
-            ]),
+            judged: runner.judged([...invariants, ...ends]),
           }),
-        unmet(nodes) {
-          if (world === undefined || !hooks.settled(nodes)) return hooks.unmet?.(nodes);
-          for (const property of ends) {
-            const verdict = judgeCalmly(property, clusterOf(world));
-            if (verdict !== true)
-              return { name: property.name, words: verdict === false ? undefined : verdict };
-          }
-          return undefined;
-        },
+        unmet: (nodes) =>
+          hooks.settled(nodes) ? unmetAmong(of('eventually'), resultAtEnd) : (hooks.unmet?.(nodes) ?? []),
         describe(nodes) {
-          const cluster = world === undefined ? undefined : clusterOf(world);
-          const missing = ends.flatMap((property) => {
-            const verdict = cluster === undefined || judgeCalmly(property, cluster);
-            if (verdict === true) return [];
-            return `not yet: ${property.name}${typeof verdict === 'string' ? ` (${verdict})` : ''}`;
-          });
+          const missing = unmetAmong(ends, resultAtEnd).map(
+            ({ name, words }) => `not yet: ${name}${words === undefined ? '' : ` (${words})`}`,
+          );
           return [hooks.describe(nodes), ...missing].filter((words) => words !== '').join('; ');
         },
       };
@@ -289,26 +266,31 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
   };
 }
 
-/** @throws PropertyBroken as `resultOf` does. */
-export function judge<State, Stored>(
-  { type, name, holds }: Property<State, Stored>,
-  cluster: Cluster<State, Stored>,
-): boolean | string {
-  return resultOf({ kind: type, name }, () => holds(cluster));
+export function checkOf<State, Stored>({ type, name, holds, withHistory }: Property<State, Stored>): Check {
+  return type === 'eventually' && withHistory !== undefined
+    ? { kind: 'atEnd', name, holds: withHistory }
+    : { kind: type, name, holds };
 }
 
-/** As `judge`, but outside the steps of a run, where nothing would catch an exception. An exception counts as false, with its message. */
-function judgeCalmly<State, Stored>(
-  property: Property<State, Stored>,
+/**
+ * The states are not copied. The runs that check purity freeze them, so a check that changes one fails there.
+ *
+ * @param ofEnd the further arguments of an `atEnd`.
+ */
+export function viewOfCluster<State, Stored>(
   cluster: Cluster<State, Stored>,
-): boolean | string {
-  try {
-    return judge(property, cluster);
-  } catch (error) {
-    if (error instanceof PropertyBroken) return error.message;
-    throw error;
-  }
+  ofEnd: () => readonly unknown[] = () => [],
+): View {
+  return {
+    parameters: PARAMETERS,
+    given({ kind }) {
+      const own = { ...cluster, up: [...cluster.up], healed: [...cluster.healed] };
+      return kind === 'atEnd' ? [own, ...ofEnd()] : [own];
+    },
+  };
 }
+
+const PARAMETERS = ['cluster', 'history', 'costs'];
 
 /** The cluster as properties see it. It includes the current step, because a node's new state is in place when its observer is called. */
 function clusterOf<S, M, Q, A, D>(

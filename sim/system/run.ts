@@ -25,12 +25,13 @@ import { createWorld } from '../world/create-world.js';
 import { runWorld } from '../world/event-loop.js';
 import { startNode } from '../world/turns.js';
 import { callAt, type Failure, type Observer, type World } from '../world/world.js';
-import { acceptedAs } from './accept.js';
+import { acceptedAs, firstUnaccepted, warningsOfAccept, type FailureOptions } from './accept.js';
 import type { Costs } from './costs.js';
 import { formOf } from './form-of.js';
 import type { FailureMessage } from './narration.js';
-import type { Outcome } from './outcome.js';
+import { addOutcomes, type Outcome } from './outcome.js';
 import { withListeners, type RunListener, type RunSetup, type ToolContext } from './run-listener.js';
+import { asNamedBy, LIVENESS, stalledBy } from './stall.js';
 import { createStepCoverage } from './step-coverage.js';
 import type { System, RunHooks, Verdict } from './system.js';
 
@@ -338,19 +339,17 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
     return !isPaused;
   };
   const report = (): Report => {
-    const ended = stallOf(hooks, scenario, world, isComplete, healed);
+    const ended = stallOf(hooks, scenario, world, isComplete, healed, system.accept);
     const stalled = ended !== undefined && world.failure === undefined && !outOfBudget();
     const excuse = outOfBudget()
       ? `it needs more than ${budgets.maxEvents} events`
       : stalled && scenario.expect === 'refusal'
         ? 'more was destroyed than the system claims to survive, and it went silent'
         : undefined;
-    if (stalled) setup.narration?.explain(ended);
+    if (stalled) setup.narration?.explain(ended.message);
     let failure =
       world.failure ??
-      (stalled && excuse === undefined
-        ? (hooks.explainStall?.() ?? { property: 'liveness', detail: ended.detail, atUs: world.nowUs })
-        : undefined);
+      (stalled && excuse === undefined ? failureOfStall(ended, hooks.explainStall?.(), context) : undefined);
     let verdict: Verdict = failure !== undefined ? 'invalid' : outOfBudget() ? 'unknown' : 'valid';
     if (verdict === 'valid') ({ verdict, failure } = hooks.judge());
     const { asked, answered } = hooks.operations();
@@ -378,13 +377,27 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
       ...(hooks.costs && { costs: hooks.costs() }),
       ...hooks.outcome?.(),
     };
-    return withoutAccepted(whole, failure && acceptedAs(system.accept, failure));
+    const judged = withUncalled(withoutAccepted(whole, system.accept));
+    return { ...judged, failure: judged.failure && asNamedBy(scenario, judged.failure) };
   };
   return { world, hooks, advance, report };
 }
 
-/** Turns the report of an accepted failure into a valid one. @param name the key of `accept` that covers the failure, if any. */
-function withoutAccepted(report: Report, name: string | undefined): Report {
+/** A run passes only if it has called each check that the user wrote. */
+function withUncalled(report: Report): Report {
+  const { verdict, uncalled } = report;
+  return verdict === 'valid' && uncalled !== undefined
+    ? { ...report, verdict: 'unknown', excuse: uncalled.join('\n') }
+    : report;
+}
+
+/** Turns the report of an accepted failure into a valid one. */
+function withoutAccepted(plain: Report, accept: FailureOptions['accept']): Report {
+  const { failure } = plain;
+  if (failure === undefined || accept === undefined) return plain;
+  const warnings = warningsOfAccept(accept, failure, Object.keys({ ...plain.checked, ...plain.judged }));
+  const report = { ...plain, ...addOutcomes({ warnings: [...(plain.warnings ?? []), ...warnings] }) };
+  const name = acceptedAs(accept, failure);
   if (name === undefined) return report;
   return {
     ...report,
@@ -409,6 +422,24 @@ function inOrder(counts: ReadonlyMap<string, number>): Readonly<Record<string, n
   return Object.fromEntries([...counts].sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0)));
 }
 
+interface Stall {
+  readonly failure: Failure;
+  readonly message: FailureMessage;
+}
+
+/** The system's own explanation of a stall is better. But if that is accepted, it must not hide a broken `eventually`. */
+function failureOfStall(
+  { failure, message }: Stall,
+  explained: Failure | undefined,
+  { accept, listener }: ToolContext,
+): Failure {
+  if (explained === undefined) return failure;
+  const candidates = failure.isStall === true ? [explained, failure] : [explained];
+  if (firstUnaccepted(accept, candidates, (each) => each) === explained) return explained;
+  listener?.explain(message);
+  return failure;
+}
+
 /**
  * Why the run did not complete: its time was over, or no event was left although something was still to be done. Undefined for
  * a run that completed.
@@ -419,7 +450,8 @@ function stallOf<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
   isComplete: () => boolean,
   healed: Parameters<RunHooks<S, M, Q, A, D>['settled']>[0],
-): FailureMessage | undefined {
+  accept: FailureOptions['accept'],
+): Stall | undefined {
   if (world.failure !== undefined) return undefined;
   const isLate = world.nowUs > (calm.atMs + calm.limitMs) * US_PER_MS;
   const isStalled = !isLate && nextTime(world.queue) === undefined && !isComplete();
@@ -430,11 +462,20 @@ function stallOf<S, M, Q, A, D>(
       ? `at ${say.ms(nowMs)}, when no event is left (no message, timer or write)`
       : `${say.ms(calm.limitMs)} after the faults ended`;
   const unfinished = hooks.unfinished();
-  const unmet = unfinished > 0 ? undefined : hooks.unmet?.(healed);
+  const unmet = firstUnaccepted(accept, unfinished > 0 ? [] : (hooks.unmet?.(healed) ?? []), ({ name }) =>
+    stalledBy(name, '', world.nowUs),
+  );
   const what = unmet === undefined ? describeWaiting(unfinished) : `"${unmet.name}" does not hold`;
   const why = unmet === undefined ? hooks.describe(healed) : unmet.words;
   const words = (say: Wording): string => `${what} ${when(say)}${why === undefined ? '' : `: ${why}`}`;
-  return { detail: words(OF_NODES), isOfUser: unmet !== undefined, words };
+  const detail = words(OF_NODES);
+  return {
+    failure:
+      unmet === undefined
+        ? { property: LIVENESS, detail, atUs: world.nowUs }
+        : stalledBy(unmet.name, detail, world.nowUs),
+    message: { detail, isOfUser: unmet !== undefined, words },
+  };
 }
 
 function describeWaiting(clients: number): string {

@@ -28,6 +28,7 @@ export interface StormPlan<Settings> {
    * scenario.
    */
   readonly judgesMajority: boolean;
+  readonly hasEventually: boolean;
   /** The names of the goals that need no fault. */
   readonly easyGoals: readonly string[];
   /** The workload settings that the author has fixed; undefined for a system without clients. */
@@ -206,6 +207,7 @@ function stormOf<Settings>(
     system: plan.name,
     seed,
     draws: 'by time',
+    ...(plan.hasEventually && { namesStalls: true }),
     nodes,
     settings,
     ...conditions,

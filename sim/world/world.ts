@@ -148,6 +148,8 @@ export interface Failure {
   readonly operations?: readonly ConflictRow[];
   /** For a wrong answer: which node gave it, and when. */
   readonly answer?: { readonly node: number; readonly atUs: number };
+  /** The run has waited in vain for the `eventually` of this name. @internal */
+  readonly isStall?: true;
 }
 
 /** Builds the machine of a node, in one of the versions that the system has. */

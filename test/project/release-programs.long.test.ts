@@ -69,6 +69,18 @@ test.each([
   },
 );
 
+test('a stall that release 0.6.0 saved is still `liveness`, and a new one has the name of its check', () => {
+  const node = projectOf('service');
+  const sim = [WAVETANK, 'sim', '--system', 'stalling.mjs'];
+
+  const again = node(1, ...sim, '--scenario', 'stalling-29f694c0.jsonl');
+  const replayed = node(0, WAVETANK, 'replay', 'stalling-29f694c0.jsonl');
+
+  expect(again).toContain('broken     liveness, at 16968 ms');
+  expect(replayed).toContain('broken     liveness');
+  expect(node(1, ...sim, '--seed', '1')).toContain('broken     the mail is sent');
+});
+
 test.each([
   { release: '4477d979', trace: 'failure.jsonl', events: 30 },
   { release: '3f171621', trace: 'failure-3f171621.jsonl', events: 29 },

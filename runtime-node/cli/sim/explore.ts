@@ -441,7 +441,8 @@ function textOf(result: ExploreResult<unknown>, report: Report): string {
   const { verdict, states, generated, depth, limit, breach, collisionPpb, tableBytes } = result;
   const colour = { holds: pc.green, broken: pc.red, unknown: pc.yellow }[verdict];
   const why = { states: '--max-states', depth: '--max-depth', interrupted: 'an interruption' };
-  const empty = verdict === 'unknown' ? ': nothing was checked' : '';
+  const gap = result.checks?.uncalled === undefined ? 'nothing was checked' : 'a check is never called';
+  const empty = verdict === 'unknown' ? `: ${gap}` : '';
   const lines = [
     `model      ${report.model}: ${describeSettings(report.settings)}`,
     `verdict    ${colour(verdict)}${limit === undefined ? empty : `: ${why[limit]} came before the end of the bound`}`,
@@ -462,7 +463,7 @@ function textOf(result: ExploreResult<unknown>, report: Report): string {
 
 function describeChecks({ checks, verdict }: ExploreResult<unknown>): readonly string[] {
   if (checks === undefined) return [];
-  const { checked, judge, notChecked, remedy } = checks;
+  const { checked, judge, notChecked, uncalled = [], remedy } = checks;
   const describe = (name: string): string =>
     name === judge?.name
       ? `${name} (${grouped(judge.histories)} ${judge.histories === 1 ? 'history' : 'histories'} with answers)`
@@ -477,6 +478,7 @@ function describeChecks({ checks, verdict }: ExploreResult<unknown>): readonly s
           'unchecked',
           notChecked.map(({ name, why }) => `${name}: ${why}`),
         )),
+    ...rows('uncalled', uncalled),
     ...rows('remedy', remedy === null ? [] : [remedy]),
   ];
 }

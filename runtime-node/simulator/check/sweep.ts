@@ -6,6 +6,7 @@ import { linesOfRun } from '../../../sim/sweep/evidence.js';
 import {
   neverChecked,
   neverReached,
+  remediesOf,
   seedsDone,
   untestedBy,
   type SeedResult,
@@ -90,10 +91,13 @@ export function gapsOf(report: SweepReport): readonly string[] {
   const missed = neverReached(report);
   return [
     ...untestedBy(report),
-    ...neverChecked(report).map(
-      (name) =>
-        `${name} had nothing to check in ${seeds} seeds. Run more seeds, or let the clients or programs do what it looks at.`,
-    ),
+    ...remediesOf(report),
+    ...neverChecked(report)
+      .filter((name) => !Object.hasOwn(report.remedies ?? {}, name))
+      .map(
+        (name) =>
+          `${name} had nothing to check in ${seeds} seeds. Run more seeds, or let the clients or programs do what it looks at.`,
+      ),
     ...(missed.length === 0 ? [] : [`none of ${seeds} seeds reached: ${missed.join(', ')}`]),
   ];
 }

@@ -3,11 +3,12 @@
  * passing, for compatibility.
  */
 
-import { unknownFields, warningAbout } from '../../../core/machine/definition-fields.js';
+import { unknownFields } from '../../../core/machine/definition-fields.js';
 import type { ProcessSystem } from '../../../sim/processes/system.js';
 import { divergenceOf } from '../../../sim/sweep/determinism.js';
 import { narrowSystem, scenarioOfSeed } from '../../../sim/system/choose-profile.js';
-import { mistakeAmong } from '../../../sim/system/stray-fields.js';
+import { withMistakes } from '../../../sim/system/definition-mistakes.js';
+import { reviewFields } from '../../../sim/system/stray-fields.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { printable } from '../../support/terminal.js';
 import { mustBeAwaited } from '../check/awaited.js';
@@ -42,11 +43,11 @@ export function check(plain: ProcessSystem, options: CheckOptions = {}): Promise
 async function checkPrograms(plain: ProcessSystem, options: CheckOptions): Promise<void> {
   const { seeds = 100, from = 1, shrinkRuns = 300 } = options;
   validateOptions(options.scenario === undefined ? { seeds } : { scenario: options.scenario });
-  const strays = unknownFields('the options of check', options, OPTIONS);
-  const mistake = mistakeAmong(strays, PLACES);
-  if (mistake !== undefined) throw new TypeError(mistake);
-  for (const stray of strays) process.stderr.write(printable(`warning: ${warningAbout(stray)}\n`));
-  const system = narrowSystem(plain as unknown as AnySystem, options);
+  const strays = unknownFields('the options of check', options, OPTIONS, false);
+  const { refusal, uncalled, warnings } = reviewFields(strays, { places: PLACES });
+  if (refusal !== undefined) throw new TypeError(refusal);
+  for (const warning of warnings) process.stderr.write(printable(`warning: ${warning}\n`));
+  const system = withMistakes(narrowSystem(plain as unknown as AnySystem, options), { uncalled });
   const test = { system, options: { ...options, shrinkRuns } };
   if (options.scenario !== undefined) return checkScenario(test, String(options.scenario));
   const swept = await sweepInTest(test, {

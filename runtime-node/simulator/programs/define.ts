@@ -7,6 +7,7 @@ import type { Watcher } from '../../../sim/processes/watcher.js';
 import { processSystem, type ProcessSystem } from '../../../sim/processes/system.js';
 import { failureOptionsOf, type FailureOptions } from '../../../sim/system/accept.js';
 import { namesIn } from '../../../sim/system/checks.js';
+import { withMistakes } from '../../../sim/system/definition-mistakes.js';
 import type { Judgement } from '../../../sim/workload/workload.js';
 import { withComparison } from '../comparison/system.js';
 import { databaseOf } from '../databases/database.js';
@@ -83,7 +84,7 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
   const { always, eventually, atEnd, watch, judge, finishWithinMs } = definition as ProcessesDefinition;
   const goals = Array.isArray(sometimes) ? undefined : (sometimes as ProgramChecks);
   const named = { always, eventually, sometimes: goals, atEnd };
-  const warnings = checkFields(definition);
+  const { warnings, uncalled } = checkFields(definition);
   const problem = problemWith(processes, paceMs, finishWithinMs);
   if (problem !== undefined) throw new TypeError(`defineProcesses of "${name}": ${problem}`);
   const names = Object.keys(processes);
@@ -102,7 +103,7 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
     return database && ((): Server => (server ??= database.serverFor(names[place] ?? '')));
   });
   const prepare = (): void => servers.forEach((server) => server?.());
-  const system = processSystem({
+  const plain = processSystem({
     ...failureOptionsOf(definition),
     databases,
     postgresHosts: postgres,
@@ -188,6 +189,7 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
       return hostMachine((engine, boot) => engine(bundle, host, boot));
     },
   });
+  const system = withMistakes(plain, { uncalled });
   if (clients === undefined) return withSweepHooks(system);
   const outside = programs.flatMap(({ service }, place) => (service?.faults === undefined ? [] : place + 1));
   const compared = withSweepHooks(

@@ -1,10 +1,11 @@
 /** Validates the fields of a definition for `defineProcesses`. The types have the same rules, but do not help users of plain JavaScript. */
 
-import { warningAbout, unknownFields } from '../../../core/machine/definition-fields.js';
+import { unknownFields } from '../../../core/machine/definition-fields.js';
 import { WATCHER_METHODS } from '../../../sim/processes/watcher.js';
 import { FAILURE_OPTIONS, problemWithFailureOptions } from '../../../sim/system/accept.js';
-import { areChecks, problemWithAddedChecks } from '../../../sim/system/checks.js';
-import { misspeltKinds, mistakeAmong } from '../../../sim/system/stray-fields.js';
+import { areChecks, CHECK_KINDS, checksIn } from '../../../sim/system/checks.js';
+import { warningsOfNames } from '../../../sim/system/definition-mistakes.js';
+import { reviewAddedKinds, reviewFields, type FieldReview } from '../../../sim/system/stray-fields.js';
 import { inWords } from '../../../sim/world/authored.js';
 import { isRecordOf, type Rules } from './option-rules.js';
 
@@ -60,27 +61,28 @@ interface Given {
 }
 
 /**
- * Validates a definition, and returns the warnings about its unknown fields.
+ * Validates a definition, and returns what its unknown fields mean for its runs.
  *
  * @throws TypeError for a field of the wrong type, or a field that is misspelt or belongs elsewhere.
  */
-export function checkFields(definition: Given): readonly string[] {
+export function checkFields(definition: Given): Omit<FieldReview, 'refusal'> {
   const owner = `defineProcesses of "${definition.name}"`;
   for (const [field, [fits, wanted]] of Object.entries(FORMS)) {
     const value: unknown = Reflect.get(definition, field);
     if (value !== undefined && !fits(value))
       throw new TypeError(`${owner}: ${field} is ${inWords(value, 80)}, but must be ${wanted}.`);
   }
-  const problem =
-    problemWithFailureOptions(definition) ?? problemWithAddedChecks('the definition', definition, ADDED);
+  const kinds = reviewAddedKinds('the definition', definition, ADDED, false);
+  const problem = problemWithFailureOptions(definition) ?? kinds.refusal;
   if (problem !== undefined) throw new TypeError(`${owner}: ${problem}`);
   const strays = [
-    ...unknownFields(owner, definition, FIELDS),
+    ...unknownFields(owner, definition, FIELDS, false),
     ...Object.entries(definition.variants ?? {}).flatMap(([name, variant]) =>
       unknownFields(`the variant "${name}" in ${owner}`, variant, ['about', 'env']),
     ),
   ];
-  const mistake = mistakeAmong(strays, PLACES, ADDED);
-  if (mistake !== undefined) throw new TypeError(mistake);
-  return [...misspeltKinds(strays, ADDED), ...strays.map(warningAbout)];
+  const { refusal, uncalled, warnings } = reviewFields(strays, { places: PLACES, added: ADDED });
+  if (refusal !== undefined) throw new TypeError(refusal);
+  const checks = CHECK_KINDS.flatMap((kind) => checksIn(kind, Reflect.get(definition, kind)));
+  return { uncalled, warnings: [...warnings, ...kinds.warnings, ...warningsOfNames(owner, checks)] };
 }

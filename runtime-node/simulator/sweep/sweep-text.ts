@@ -17,6 +17,7 @@ import {
   isOfCalmRun,
   neverChecked,
   neverReached,
+  remediesOf,
   seedsDone,
   untestedBy,
   verdictOf,
@@ -32,9 +33,9 @@ export type Again = (failure: SweepFailure) => string;
 /** The `--json` output: the whole report, its verdict, and how to run each failure again. */
 export function sweepJson(report: SweepReport, again: Again): object {
   const { valid, invalid, unknown } = report.verdicts;
-  // `reads` and `doubts` are left out, because the warnings already have their results.
-  const { failures, reads: _, doubts: __, ...rest } = report;
-  const gaps = untestedBy(report);
+  // These fields are left out, because `warnings` and `untested` already have their results.
+  const { failures, reads: _, doubts: __, remedies: ___, uncalled: ____, ...rest } = report;
+  const gaps = [...untestedBy(report), ...remediesOf(report)];
   return {
     verdict: verdictOf(report),
     seeds: valid + invalid + unknown,
@@ -73,7 +74,9 @@ export function describeSweep(report: SweepReport, again: Again, told: readonly 
       : [`vacuous: in ${many(vacuous, 'valid seed')} the faults left no client an answer`]),
     ...(missed.length === 0 ? [] : [`never reached: ${missed.join('; ')}`]),
     ...closingLines(report),
-    ...(verdict === 'invalid' ? [] : untestedBy(report).map((gap) => `untested: ${gap}`)),
+    ...(verdict === 'invalid'
+      ? []
+      : [...untestedBy(report), ...remediesOf(report)].map((gap) => `untested: ${gap}`)),
     ...groupLines(report, again, told),
   ].join('\n');
 }

@@ -1,5 +1,5 @@
 /**
- * Checks the user's properties over all entities and fakes. A message is handled only after its sender has committed, so the
+ * What the user's properties over all entities and fakes see. A message is handled only after its sender has committed, so the
  * state after each commit is a consistent cut.
  */
 
@@ -8,8 +8,8 @@ import type { EntityRecord } from '../../../core/entities/record.js';
 import type { Entity } from '../../../core/machine/entity.js';
 import { parseEntityKey } from '../../../core/operations/entity-command.js';
 import { statusOf, type Run } from '../../../core/workflows/run-state.js';
-import { checksIn, demand, resultOf, type CheckKind } from '../../system/checks.js';
-import type { Inspector } from '../../system/inspector.js';
+import type { View } from '../../system/check-runner.js';
+import { checksIn, type Check, type CheckKind } from '../../system/checks.js';
 import { callAuthored } from '../../world/authored.js';
 
 /** The state of the application that the properties of `entitySystem` see. They must not change it. */
@@ -28,28 +28,49 @@ export type WorldProperties = Readonly<Record<string, (world: EntityWorld) => bo
 
 export type WorldChecks = { readonly [Kind in CheckKind]?: WorldProperties };
 
+export function worldChecksIn(kind: CheckKind, properties: WorldProperties | undefined): readonly Check[] {
+  return checksIn(kind, properties).map((check) =>
+    kind === 'sometimes' ? check : { ...check, what: 'the property' },
+  );
+}
+
 export interface Application {
   committed(entity: Entity, key: string, record: EntityRecord): void;
   /** Whether every workflow that has started has ended. */
   isFinished(): boolean;
-  /** @throws PropertyBroken with the name of the property. */
-  check(properties: WorldProperties | undefined, isQuiet: boolean, hasTimers: boolean): void;
-  /** Whether a `sometimes` holds now. @throws PropertyBroken */
-  reaches(name: string, holds: WorldProperties[string], isQuiet: boolean, hasTimers: boolean): boolean;
+  view(isQuiet: boolean, hasTimers: boolean): View;
+}
+
+interface Committed {
+  readonly entity: Entity;
+  readonly record: EntityRecord;
+}
+
+interface Copy {
+  /** By the name of a type, and by id. */
+  readonly states: ReadonlyMap<string, Map<string, unknown>>;
+  /** The records that `states` still lacks, by entity key. */
+  readonly changed: Map<string, Committed>;
 }
 
 /** @param fakeOf returns the state of an effect's fake (its simulated outside service); undefined if the system has no such effect. */
 export function createApplication(
   entities: readonly Entity[],
   fakeOf: (name: string) => unknown,
-  inspector?: Inspector,
 ): Application {
-  const states = new Map(entities.map(({ name }) => [name, new Map<string, unknown>()]));
-  /** The records that were committed since the last check, by entity key. Their states are decoded only when they are needed. */
-  const changed = new Map<string, { readonly entity: Entity; readonly record: EntityRecord }>();
+  const committed = new Map<string, Committed>();
+  /** Each check has its own states. The entry of `null` is that of the simulator. */
+  const copies = new Map<Check | null, Copy>();
   const running = new Set<string>();
 
-  function catchUp(): void {
+  /** States are decoded only when they are needed. */
+  function statesOf(reader: Check | null): Copy['states'] {
+    const copy = copies.get(reader) ?? {
+      states: new Map(entities.map(({ name }) => [name, new Map<string, unknown>()])),
+      changed: new Map(committed),
+    };
+    copies.set(reader, copy);
+    const { states, changed } = copy;
     for (const [key, { entity, record }] of changed) {
       const { name, id } = parseEntityKey(key);
       const newest = entities.find((each) => each.name === name) ?? entity;
@@ -65,6 +86,7 @@ export function createApplication(
       else states.get(name)?.set(id, state);
     }
     changed.clear();
+    return states;
   }
 
   function known<Value>(value: unknown, name: string): Value {
@@ -72,8 +94,8 @@ export function createApplication(
     return value as Value;
   }
 
-  function worldOf(isQuiet: boolean, hasTimers: boolean): EntityWorld {
-    catchUp();
+  function worldOf(check: Check, isQuiet: boolean, hasTimers: boolean): EntityWorld {
+    const states = statesOf(check);
     return {
       states: ({ name }) => known(states.get(name), name),
       fake: ({ name }) => known(fakeOf(name), name),
@@ -83,22 +105,20 @@ export function createApplication(
   }
 
   return {
-    reaches: (name, holds, isQuiet, hasTimers) =>
-      resultOf({ kind: 'sometimes', name }, () => holds(worldOf(isQuiet, hasTimers))) === true,
-    committed: (entity, key, record) => void changed.set(key, { entity, record }),
+    committed(entity, key, record) {
+      committed.set(key, { entity, record });
+      for (const { changed } of copies.values()) changed.set(key, { entity, record });
+    },
     isFinished() {
-      catchUp();
+      statesOf(null);
       return running.size === 0;
     },
-    check(properties, isQuiet, hasTimers) {
-      if (properties === undefined) return;
-      const world = worldOf(isQuiet, hasTimers);
-      for (const [name, holds] of checksIn(properties)) {
-        inspector?.see({ name: `the property "${name}"`, parameters: ['world'] }, holds, [
-          { ...world, states: [...states.values()] },
-        ]);
-        demand({ kind: 'always', name, what: 'the property' }, () => holds(world));
-      }
-    },
+    view: (isQuiet, hasTimers) => ({
+      parameters: ['world'],
+      given: (check) => [worldOf(check, isQuiet, hasTimers)],
+      inspected: (check) => [
+        { ...worldOf(check, isQuiet, hasTimers), states: [...statesOf(check).values()] },
+      ],
+    }),
   };
 }

@@ -10,8 +10,9 @@ import {
 } from '../../../core/machine/definition-fields.js';
 import type { Entity } from '../../../core/machine/entity.js';
 import { FAILURE_OPTIONS, problemWithFailureOptions } from '../../system/accept.js';
-import { CHECK_KINDS, problemWithAddedChecks, problemWithChecks } from '../../system/checks.js';
-import { misspeltKinds, mistakeAmong } from '../../system/stray-fields.js';
+import { CHECK_KINDS, checksIn, problemWithChecks } from '../../system/checks.js';
+import { warningsOfNames } from '../../system/definition-mistakes.js';
+import { reviewAddedKinds, reviewFields, type FieldReview } from '../../system/stray-fields.js';
 import { inWords } from '../../world/authored.js';
 
 const OPTIONS = [
@@ -38,49 +39,62 @@ const OF_OPTIONS = {
 };
 
 export function strayOptions(options: object): readonly UnknownField[] {
-  return unknownFields('the options of entitySystem', options, OPTIONS);
+  return unknownFields('the options of entitySystem', options, OPTIONS, false);
 }
 
-export function warningsOfChecks(parts: readonly object[], options: object): readonly string[] {
-  return [
-    ...misspeltKinds(parts.flatMap(unknownFieldsOf), ['always']),
-    ...misspeltKinds(strayOptions(options), ADDED),
-  ];
-}
-
-/** Describes the first such mistake; undefined if there is none. @param parts entities, workflows and effects, of all versions. */
-export function mistakeInChecks(
-  parts: readonly { readonly name: string }[],
+/**
+ * The mistakes of a system's definitions, and the warnings that those do not carry themselves.
+ *
+ * @param parts its entities, workflows and effects.
+ * @param previous their older versions. Their checks have had their time, so only a refusal counts.
+ */
+export function reviewChecks(
+  parts: readonly Part[],
+  previous: readonly Part[],
   options: object,
-): string | undefined {
+): FieldReview {
   const given = options as Readonly<Record<string, unknown>>;
+  const ofParts = parts.map(reviewPart);
+  const strays = reviewFields(strayOptions(options), { places: OF_OPTIONS, added: ADDED });
+  const kinds = reviewAddedKinds('entitySystem', options, ADDED, false);
   const ofFailures = problemWithFailureOptions(options);
-  return [
-    mistakeAmong(
-      parts.flatMap(unknownFieldsOf).filter((stray) => !isOwnData(stray)),
-      OF_PARTS,
-      ['always'],
-    ),
-    mistakeAmong(strayOptions(options), OF_OPTIONS, ADDED),
+  const refusal = [
+    ...[...ofParts, ...previous.map(reviewPart), strays].map((each) => each.refusal),
     ofFailures && `entitySystem: ${ofFailures}`,
-    ...parts.map((part) =>
-      problemWithChecks(`\`invariants\` of "${part.name}"`, (part as Entity).invariants),
-    ),
     ...['always', 'eventually'].map((name) => problemWithChecks(`\`${name}\` of entitySystem`, given[name])),
-    ...parts.map((part) => problemWithAddedChecks(`"${part.name}"`, part, ['always'])),
-    problemWithAddedChecks('entitySystem', options, ADDED),
+    kinds.refusal,
     ...['mayFail', 'cancels'].map((name) =>
       typeof (given[name] ?? false) === 'boolean'
         ? undefined
         : `\`${name}\` of entitySystem is ${inWords(given[name])}, but must be true or false.`,
     ),
   ].find((problem) => problem !== undefined);
+  const checks = CHECK_KINDS.flatMap((kind) => checksIn(kind, given[kind]));
+  return {
+    refusal,
+    uncalled: [...ofParts, strays].flatMap((each) => each.uncalled),
+    warnings: [
+      ...[...ofParts, kinds].flatMap((each) => each.warnings),
+      ...warningsOfNames('entitySystem', checks),
+    ],
+  };
 }
 
-/** Whether an unknown field named `properties` is the user's own data, and not misplaced checks. It is data if it contains no functions. */
-function isOwnData({ field, value }: UnknownField): boolean {
-  const hasCode = [value, ...Object.values(Object(value) as object)].some(
-    (each) => typeof each === 'function' || 'holds' in Object(each),
-  );
-  return field === 'properties' && !hasCode && !(value instanceof Map);
+interface Part {
+  readonly name: string;
+}
+
+function reviewPart(part: Part): FieldReview {
+  const owner = `"${part.name}"`;
+  const { invariants, always } = part as Entity;
+  const strays = reviewFields(unknownFieldsOf(part), {
+    places: OF_PARTS,
+    added: ['always', 'migrateMessage'],
+  });
+  const kinds = reviewAddedKinds(owner, part, ['always']);
+  return {
+    refusal: strays.refusal ?? problemWithChecks(`\`invariants\` of ${owner}`, invariants) ?? kinds.refusal,
+    uncalled: strays.uncalled,
+    warnings: [...kinds.warnings, ...warningsOfNames(owner, checksIn('always', invariants, always))],
+  };
 }

@@ -19,7 +19,7 @@ import { rethrowAssertion } from '../../../core/workflows/assertions.js';
 import { lacksExpiry } from '../../../core/workflows/expiry.js';
 import { codeOfWorkflow } from '../../../core/workflows/workflow.js';
 import { hashValue } from '../../trace/state-hash.js';
-import type { Inspector } from '../../system/inspector.js';
+import type { CheckRunner } from '../../system/check-runner.js';
 import { placeInStack } from '../../world/place.js';
 import { PropertyBroken } from '../../world/world.js';
 import { LINEARIZABLE } from './answer-rules.js';
@@ -28,7 +28,6 @@ import {
   checkInvariants,
   fasterTime,
   handleChecked,
-  invariantNames,
   isExcused,
   placeOfThrown,
   PURE,
@@ -58,8 +57,6 @@ export interface HandlerRules {
   committed(commit: Commit, before: EntityRecord, item: Outgoing | undefined): Rerun | undefined;
   /** Checks a failure of a handler for a message that will be retried. */
   failed(key: string, before: EntityRecord, record: EntityRecord): void;
-  /** By the name of each invariant: the number of states in which it was checked. */
-  judged(): Readonly<Record<string, number>>;
 }
 
 /**
@@ -70,10 +67,9 @@ export function createHandlerRules(
   { versions, speedUp, options, hosted }: HandlerSettings,
   { codesOf, codeOf, about }: Histories,
   isDisturbed: () => boolean,
-  inspector?: Inspector,
+  runner: CheckRunner,
 ): HandlerRules {
   const mayFail = (): boolean => options.mayFail === true || isDisturbed();
-  const judged = new Map((versions.at(-1) ?? []).flatMap(invariantNames).map((name) => [name, 0]));
 
   /**
    * Runs the handler again on the previous record, compares the result with the committed one, and checks the entity's
@@ -147,9 +143,7 @@ export function createHandlerRules(
         ...(asClient && { envelope: undefined }),
       });
     if (error !== '' || record.state === null || isDisturbed()) return rerun;
-    const code = codeOf(key, record);
-    for (const name of invariantNames(code)) judged.set(name, (judged.get(name) ?? 0) + 1);
-    checkInvariants(code, before, record, fasterTime(now, speedUp), inspector);
+    checkInvariants(codeOf(key, record), before, record, fasterTime(now, speedUp), runner);
     return rerun;
   }
 
@@ -197,7 +191,6 @@ export function createHandlerRules(
   }
 
   return {
-    judged: () => Object.fromEntries(judged),
     committed(commit, before, item) {
       const { key, record, isErasure } = commit;
       if (isErasure === true) return undefined;

@@ -14,8 +14,8 @@ import type { EntityInput } from '../../../core/entities/input.js';
 import type { EntityRecord } from '../../../core/entities/record.js';
 import { MAX_EXPIRES_MS, type Value } from '../../../core/operations/key-value-command.js';
 import { statusOf, type Parent, type Run } from '../../../core/workflows/run-state.js';
-import { checksIn, demand, namesIn } from '../../system/checks.js';
-import type { Inspector } from '../../system/inspector.js';
+import { CheckRunner } from '../../system/check-runner.js';
+import { checksIn, namesIn, type Check } from '../../system/checks.js';
 import { callAuthored } from '../../world/authored.js';
 import { ImpureCall, restoringOutside, withoutOutside } from '../../system/impurity.js';
 import { showData } from '../../system/plain-subject.js';
@@ -131,45 +131,48 @@ export function invariantNames({ invariants, always }: Entity): readonly string[
   return namesIn(invariants, always);
 }
 
+export function invariantsOf({ name, invariants, always }: Entity): readonly Check[] {
+  return checksIn('always', invariants, always).map((check) => ({
+    ...check,
+    what: 'the invariant',
+    title: `the invariant "${check.name}" of "${name}"`,
+  }));
+}
+
 /** @throws PropertyBroken with the name of the invariant. */
 export function checkInvariants(
   entity: Entity,
   before: EntityRecord,
   record: EntityRecord,
   now: number,
-  inspector?: Inspector,
+  runner = new CheckRunner(),
 ): void {
   const { codec } = entity;
-  const invariants = [entity.invariants, entity.always].flatMap(checksIn);
+  const invariants = invariantsOf(entity);
   if (invariants.length === 0) return;
-  const [state, step] = callAuthored(
-    'the codec',
-    () =>
-      [
-        stateInRecord(entity, record),
-        {
-          before: stateInRecord(entity, before),
-          message: decodeOrThrow(codec, record.message, 'the message'),
-          reply: record.reply === null ? undefined : decodeOrThrow(codec, record.reply, 'the reply'),
-          now,
-          ...(record.caller !== undefined && { caller: decodeCaller(record.caller) }),
-        },
-      ] as const,
-  );
-  // A workflow may get a signal before it has started. Its invariants do not apply yet.
-  if (entity.isWorkflow && statusOf(state as Run) === undefined) return;
-  for (const [name, holds] of invariants) {
-    inspector?.see(
-      {
-        name: `the invariant "${name}" of "${entity.name}"`,
-        parameters: ['state', 'step'],
-        hasPremises: true,
-      },
-      holds,
-      [state, step],
+  const decode = (): readonly unknown[] =>
+    callAuthored(
+      'the codec',
+      () =>
+        [
+          stateInRecord(entity, record),
+          {
+            before: stateInRecord(entity, before),
+            message: decodeOrThrow(codec, record.message, 'the message'),
+            reply: record.reply === null ? undefined : decodeOrThrow(codec, record.reply, 'the reply'),
+            now,
+            ...(record.caller !== undefined && { caller: decodeCaller(record.caller) }),
+          },
+        ] as const,
     );
-    demand({ kind: 'always', name, what: 'the invariant' }, () => holds(state, step));
-  }
+  const first = decode();
+  // A workflow may get a signal before it has started. Its invariants do not apply yet.
+  if (entity.isWorkflow && statusOf(first[0] as Run) === undefined) return;
+  runner.demand(invariants, {
+    parameters: ['state', 'step'],
+    hasPremises: true,
+    given: (check) => (check === invariants[0] ? first : decode()),
+  });
 }
 
 /** One encoded sample of the entity's messages. */

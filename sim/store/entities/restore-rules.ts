@@ -15,7 +15,8 @@ import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js'
 import { joinRecord } from '../../../core/wire/records/entity-rows.js';
 import { hashValue } from '../../trace/state-hash.js';
 import { PropertyBroken } from '../../world/world.js';
-import { createApplication, type WorldProperties } from './application.js';
+import { CheckRunner } from '../../system/check-runner.js';
+import { createApplication, worldChecksIn, type WorldProperties } from './application.js';
 import type { Commit } from './commits.js';
 import type { Histories } from './histories.js';
 import { sentBy } from './mail-rules.js';
@@ -64,10 +65,10 @@ export function createRestoreRules(
     const application = createApplication(versions.at(-1) ?? [], () => void (usesFake = true));
     for (const [key, { record }] of cut) application.committed(histories.codeOf(key, record), key, record);
     const hasTimers = [...cut.values()].some(({ record }) => record.timers.length > 0);
-    for (const [name, holds] of Object.entries(always)) {
+    for (const check of worldChecksIn('always', always)) {
       usesFake = false;
       try {
-        application.check({ [name]: holds }, isQuiet, hasTimers);
+        new CheckRunner().demand([check], application.view(isQuiet, hasTimers));
       } catch (error) {
         if (!usesFake) throw error;
       }

@@ -4,7 +4,8 @@
  */
 
 import { hasRunHandler } from '../../../core/entities/call-results.js';
-import { checksIn, namesIn } from '../../system/checks.js';
+import { CheckRunner } from '../../system/check-runner.js';
+import type { Check } from '../../system/checks.js';
 import { createFakes, type FakeAttempt, type FakeSurroundings } from '../../system/fakes.js';
 import { withSteps } from '../../system/narration.js';
 import { createCancellations, type CleanUps } from './cancellations.js';
@@ -13,16 +14,17 @@ import type { TimeLimit } from '../../../core/machine/entity.js';
 import { describeEntityKey, plainEnvelope, type Envelope } from '../../../core/operations/entity-command.js';
 import { addOutcomes, type Outcome } from '../../system/outcome.js';
 import type { ToolContext } from '../../system/run-listener.js';
+import { LIVENESS } from '../../system/stall.js';
 import type { RunContext, Verdict } from '../../system/system.js';
 import { failureBy, PropertyBroken, type Failure } from '../../world/world.js';
 import { createAnswerRules, type AnswerRules } from './answer-rules.js';
-import { createApplication, type WorldChecks, type WorldProperties } from './application.js';
+import { createApplication, worldChecksIn, type WorldChecks } from './application.js';
 import { createCallerRules, type CallerRules } from './caller-rules.js';
 import { createCallers, type Callers } from './callers.js';
 import type { Commit } from './commits.js';
 import { createCoverage } from './coverage.js';
 import { createHandlerRules, type HandlerRules, type HandlerSettings } from './handler-rules.js';
-import { PURE, showStep, SUCCEEDS } from './handlers.js';
+import { invariantsOf, PURE, showStep, SUCCEEDS } from './handlers.js';
 import { createHistories, STEPS_SHOWN, type Histories } from './histories.js';
 import { createKeyWarnings } from './key-warnings.js';
 import { createMailRules, sentBy, type MailRules } from './mail-rules.js';
@@ -85,8 +87,15 @@ const ID_DIGITS = 9;
 
 export function createEntityRules(settings: EntityRuleSettings, context: RunContext): EntityRules {
   const { versions, effects, speedUp } = settings;
-  const { mayFail = false, always, eventually, sometimes, atEnd } = settings.options;
-  const { inspector, listener } = context as ToolContext;
+  const { mayFail = false } = settings.options;
+  const always = worldChecksIn('always', settings.options.always);
+  const eventually = worldChecksIn('eventually', settings.options.eventually);
+  const goals = worldChecksIn('sometimes', settings.options.sometimes);
+  const atEnd = worldChecksIn('atEnd', settings.options.atEnd);
+  const ofWorld = [...always, ...eventually, ...atEnd];
+  const invariants = (versions.at(-1) ?? []).flatMap(invariantsOf);
+  const { listener } = context as ToolContext;
+  const runner = new CheckRunner(context);
   const histories = createHistories(versions, speedUp, listener);
   const { codeOf } = histories;
   const answers = createAnswerRules(histories);
@@ -101,7 +110,7 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
     perform: settings.perform,
   });
   const isDisturbed = (): boolean => operator.isDisturbed();
-  const handlers = createHandlerRules(settings, histories, isDisturbed, inspector);
+  const handlers = createHandlerRules(settings, histories, isDisturbed, runner);
   const callers = createCallers(versions, settings.seed);
   const access = createCallerRules(callers, histories, settings.options, (feature) => context.reach(feature));
   let timers = createTimerRules(settings, () => context.nowUs());
@@ -131,30 +140,24 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
     reach: (feature) => context.reach(feature),
     changed: noteStep,
   });
-  const application = createApplication(versions.at(-1) ?? [], (name) => fakes.stateOf(name), inspector);
+  const application = createApplication(versions.at(-1) ?? [], (name) => fakes.stateOf(name));
   const isQuiet = (): boolean => mail.isQuiet() && fakes.isQuiet();
-  const goals = new Map(checksIn(sometimes));
-  let isJudged = false;
-  let hasEnded = false;
-  let steps = 0;
 
   function noteStep(step: Commit | string): void {
     if (recent.push(step) > STEPS_SHOWN) recent.shift();
-    if (!isDisturbed()) steps += 1;
     checkWorld(always);
-    if (isDisturbed()) return;
-    for (const [name, holds] of goals) {
-      if (!application.reaches(name, holds, isQuiet(), timers.hasTimers())) continue;
-      goals.delete(name);
-      context.reach(name);
-    }
+    if (!isDisturbed()) runner.pursue(goals, application.view(isQuiet(), timers.hasTimers()));
   }
 
-  /** Checks the user's properties over all entities. A failure's text gets the last steps of all entities. */
-  function checkWorld(properties: WorldProperties | undefined): void {
-    if (isDisturbed()) return;
+  /**
+   * Checks the user's properties over all entities. A failure's text gets the last steps of all entities.
+   *
+   * @param isRepeat no handler and no fake has run since the last check.
+   */
+  function checkWorld(checks: readonly Check[], isRepeat = false): void {
+    if (isDisturbed() || checks.length === 0) return;
     try {
-      application.check(properties, isQuiet(), timers.hasTimers());
+      runner.demand(checks, { ...application.view(isQuiet(), timers.hasTimers()), isRepeat });
     } catch (error) {
       if (!(error instanceof PropertyBroken)) throw error;
       const steps = recent.map((step) =>
@@ -237,45 +240,38 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
         application.committed(code, key, record);
         noteStep(commit);
         mayCancel(code, key, record);
-      } else checkWorld(always);
+      } else checkWorld(always, true);
       if (settings.actions.length === 0) return;
       for (const item of sentBy(before, record)) operator.sent(item);
       if (code.isWorkflow && (hasMessage || isErasure)) operator.handled(key, status);
     },
     stall() {
       const detail = unfinished();
-      return detail === undefined ? undefined : { property: 'liveness', detail, atUs: context.nowUs() };
+      return detail === undefined ? undefined : { property: LIVENESS, detail, atUs: context.nowUs() };
     },
     judge() {
       const failure = failureBy(() => {
-        isJudged = !isDisturbed() && isQuiet() && application.isFinished();
-        checkWorld(always);
-        if (isJudged) checkWorld(eventually);
-        hasEnded = !isDisturbed();
-        checkWorld(atEnd);
+        const isIdle = !isDisturbed() && isQuiet() && application.isFinished();
+        checkWorld(always, true);
+        checkWorld([...(isIdle ? eventually : []), ...atEnd]);
       }, context.nowUs());
       return { verdict: failure === undefined ? 'valid' : 'invalid', failure };
     },
     checked: () => ({
       'the invariants and replies of the entities': histories.all.size > 0,
       ...(!isDisturbed() && {
-        ...Object.fromEntries(Object.keys(always ?? {}).map((name) => [name, histories.all.size > 0])),
-        ...Object.fromEntries(Object.keys(eventually ?? {}).map((name) => [name, isJudged])),
-        ...Object.fromEntries(namesIn(atEnd).map((name) => [name, hasEnded])),
+        ...runner.checked([...invariants, ...ofWorld]),
         ...coverage.timers(),
       }),
     }),
     outcome: () =>
       addOutcomes(
-        { judged: handlers.judged(), doubts: coverage.doubts() },
+        { judged: runner.judged([...invariants, ...ofWorld]), doubts: coverage.doubts() },
         { actions: operator.counts(), doubts: unawaited.doubts(), warnings: laws.warnings() },
         { warnings: keys.warnings() },
-        { judged: Object.fromEntries(Object.keys(always ?? {}).map((name) => [name, steps])) },
-        { judged: Object.fromEntries(Object.keys(eventually ?? {}).map((name) => [name, Number(isJudged)])) },
-        { judged: Object.fromEntries(namesIn(atEnd).map((name) => [name, Number(hasEnded)])) },
         isDisturbed()
           ? {
-              unjudged: Object.fromEntries(namesIn(always, eventually, atEnd).map((name) => [name, 1])),
+              unjudged: Object.fromEntries(ofWorld.map(({ name }) => [name, 1])),
             }
           : {},
       ),

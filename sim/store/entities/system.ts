@@ -21,9 +21,9 @@ import { isReference } from '../../../core/partition/value-reference.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import { failureOptionsOf, type FailureOptions } from '../../system/accept.js';
 import { namesIn } from '../../system/checks.js';
+import { withMistakes } from '../../system/definition-mistakes.js';
 import { guardOutside } from '../../system/impurity.js';
 import { runSystem } from '../../system/run.js';
-import { refusing } from '../../system/stray-fields.js';
 import type { AnySystem, System } from '../../system/system.js';
 import { nodeOptionsOf } from '../node-options.js';
 import { keyValueSystem } from '../system.js';
@@ -46,7 +46,7 @@ import {
 import { carrying } from '../../../core/machine/definition-fields.js';
 import { isEffect, type AnyEffect } from '../../../core/machine/effect.js';
 import type { WorldProperties } from './application.js';
-import { mistakeInChecks, strayOptions, warningsOfChecks } from './definition-checks.js';
+import { reviewChecks, strayOptions } from './definition-checks.js';
 import { beginWithoutCluster } from './driver.js';
 import { countEarlierVersions, firstEntities, problemWithPrevious } from './earlier-versions.js';
 import { problemWithKinds } from './expected-kinds.js';
@@ -148,9 +148,10 @@ export function entitySystem(
             cleanUps,
           }) as never)
         : beginOnCluster(scenario, context, { versions: versionsOf(scenario), effects, options, cleanUps });
+  const review = reviewChecks(parts, previous, options);
   const system: EntitySystem = {
     ...keyValueSystem(),
-    ...carrying(strayOptions(options), warningsOfChecks(parts, options)),
+    ...carrying(strayOptions(options), review.warnings),
     ...failureOptionsOf(options),
     name,
     storm: (seed) => entityStorm(shape, seed),
@@ -217,7 +218,7 @@ export function entitySystem(
         runAgain: (cleanUps) => runSystem({ ...system, begin: beginWith(cleanUps) }, scenario),
       }),
   };
-  return refusing(system, mistakeInChecks([...parts, ...previous], options));
+  return withMistakes(system, review);
 }
 
 const MAX_OPERATIONS = 10_000;

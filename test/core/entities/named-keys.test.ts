@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { defineEffect, defineEntity, type Flow } from '../../../core/index.js';
 import { unknownFieldsOf, warningsOf } from '../../../core/machine/definition-fields.js';
 import { MAX_NAMED_KEY } from '../../../core/machine/named-key.js';
-import { mistakeAmong } from '../../../sim/system/stray-fields.js';
+import { reviewFields } from '../../../sim/system/stray-fields.js';
 import { a, runOf, started, workflow, type TestRun } from './run-driver.js';
 
 const naming = (from: (input: unknown) => unknown) =>
@@ -117,5 +117,5 @@ it.each([
   expect(entity.open()).toHaveLength(2);
   expect(keysOf(started(paying(effect)))).toEqual([keysOf(started(paying(plain)))[0]]);
   expect(warningsOf(effect)).toEqual([expect.stringContaining(warning)]);
-  expect(mistakeAmong(unknownFieldsOf(effect))).toBeUndefined();
+  expect(reviewFields(unknownFieldsOf(effect)).refusal).toBeUndefined();
 });

@@ -300,6 +300,7 @@ describe('the schema as a document', () => {
         'epochMs',
         'linger',
         'restartsAfterThrow',
+        'namesStalls',
       ].sort(),
     );
     expect(document.required).not.toContain('spares');

@@ -153,7 +153,7 @@ it.each([false, true])('a failure shrinks to the commands that it needs (upgrade
 });
 
 it.each<[object, string]>([
-  [{ receive: () => 1 }, 'it has no field "receive"'],
+  [{ migarte: () => 1 }, 'Did you mean "migrate"?'],
   [{ initial: [] }, 'the state must be a plain object'],
   [{ apply: async () => 1 }, 'apply cannot wait'],
   [{ invariants: [] }, 'invariants must be an object'],

@@ -35,7 +35,7 @@ it.each<[string, Parts, string]>([
   ['clients.judge', { clients: { ask: () => 'well?', judge: fail } }, 'the system throws nothing'],
   ['the property "p"', { properties: ({ always }) => [always('p', fail)] }, 'p'],
   ['the property "p"', { properties: ({ sometimes }) => [sometimes('p', fail)] }, 'p'],
-  ['the property "p"', { properties: ({ eventually }) => [eventually('p', fail)] }, 'liveness'],
+  ['the property "p"', { properties: ({ eventually }) => [eventually('p', fail)] }, 'p'],
 ])('%s that throws breaks the run, which says so: %j', (what, parts, property) => {
   const system = defineSystem<object, State, never, string, string, never>({
     name: 'ticking',

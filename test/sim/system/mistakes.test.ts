@@ -44,7 +44,7 @@ function calmRun(system: AnySystem, limitMs = 3_000): Report {
 
 describe('a machine', () => {
   it.each<[object, string]>([
-    [{ invariants: {} }, 'Return it from `properties`'],
+    [{ invariants: { ask } }, 'Return it from `properties`'],
     [{ judge: ask }, 'Put it into `clients`'],
     [{ linksKeepOrder: true }, 'Put it into `assumes`'],
     [{ client: { ask } }, 'Did you mean "clients"?'],
@@ -68,17 +68,11 @@ describe('a machine', () => {
     expect(() => withProperties(machineWith({}), [[]] as never)).toThrow('Spread that');
   });
 
-  it('keeps a field of the user, and a property that is switched off, with a warning', () => {
-    const system = machineWith({
-      team: 'storage',
-      properties: (make: { always: typeof always }) => [make.always('off', () => false), false].slice(1),
-    });
+  it('keeps a field of the user with a warning, and a property that is switched off', () => {
+    const system = machineWith({ team: 'storage', properties: () => [false] });
 
     expect(calmRun(system).verdict).toBe('valid');
-    expect(warningsOf(system)).toEqual([
-      expect.stringContaining('unknown field "team"'),
-      expect.stringContaining('"off" is not checked'),
-    ]);
+    expect(warningsOf(system)).toEqual([expect.stringContaining('unknown field "team"')]);
   });
 
   it.each<[string, object]>([
@@ -106,7 +100,7 @@ describe('a machine', () => {
     });
   });
 
-  it('keeps a field that is nearly a known one, if a method reads it', () => {
+  it('keeps a field that is nearly a known one, if a method can read it', () => {
     const clients = {
       keys: ['a'],
       ask(): unknown {

@@ -12,7 +12,7 @@ import {
   type HttpExchange,
   type RunningClients,
 } from '../../../../sim/processes/clients.js';
-import { CheckBroken } from '../../../../sim/processes/named-checks.js';
+import { CheckBroken } from '../../../../sim/system/check-runner.js';
 import type { Scenario } from '../../../../sim/scenario/scenario.js';
 import { isInBursts, scheduleOperations } from '../../../../sim/workload/clients.js';
 import { callAuthored } from '../../../../sim/world/authored.js';

@@ -51,7 +51,7 @@ it.each<[object, string]>([
   [{ watch: nothing }, '`watch` returns undefined'],
   [{ watch: promised }, '`watch` returns a promise'],
   [{ watch: () => ({ exchange: nothing }) }, 'Did you mean "exchanged"?'],
-  [{ watch: () => ({ onEnd: nothing, ended: nothing }) }, 'Did you mean "atEnd"?'],
+  [{ watch: () => ({ atend: nothing, ended: nothing }) }, 'Did you mean "atEnd"?'],
   [{ watch: () => ({ judge: nothing }) }, 'Give it to defineProcesses'],
   [{ watch: () => new Misspelt() }, 'Did you mean "note"?'],
 ])('%o is refused: %s', async (fields, remedy) => {

@@ -3,12 +3,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defineEntity } from '../../../../core/index.js';
-import { warningsOf } from '../../../../core/machine/definition-fields.js';
 import { defineProcesses } from '../../../../runtime-node/processes/index.js';
 import { inOwnTask } from '../../../../runtime-node/support/own-task.js';
 import { entitySystem, type EntityWorld } from '../../../../sim/arbitraries/index.js';
 import { defineSystem, runSystem, type AnySystem } from '../../../../sim/index.js';
-import { MAX_OBSERVATIONS, NamedChecks } from '../../../../sim/processes/named-checks.js';
+import { MAX_OBSERVATIONS, DueChecks } from '../../../../sim/processes/due-checks.js';
 import type { Observed } from '../../../../sim/processes/observed.js';
 import { defineReplicated } from '../../../../sim/replicated/define.js';
 import { reportFailure } from '../../../../sim/story/report.js';
@@ -130,20 +129,12 @@ it.each([
 });
 
 it.each([
-  ['entities', 'atend', 'atEnd'],
-  ['entities', 'sometime', 'sometimes'],
-  ['programs', 'alwys', 'always'],
-  ['programs', 'eventualy', 'eventually'],
-  ['programs', 'end', 'atEnd'],
-])('a misspelling that release 0.5.0 accepted only warns: %s, %s', async (form, written, meant) => {
-  const system = FORMS[form]?.(written, () => false) as object;
-
-  const { verdict, warnings = [] } = await run(system);
-
-  expect(verdict).toBe('valid');
-  expect([...warnings, ...warningsOf(system)].join()).toContain(
-    `"${written}" are never called. Did you mean "${meant}"?`,
-  );
+  ['entities', 'atend'],
+  ['entities', 'sometime'],
+  ['programs', 'alwys'],
+  ['programs', 'end'],
+])('a misspelling that release 0.5.0 accepted still runs, but is no pass: %s, %s', async (form, written) => {
+  expect((await run(FORMS[form]?.(written, () => false))).verdict).toBe('unknown');
 });
 
 describe('a released name and its new one find the same', () => {
@@ -190,7 +181,9 @@ describe('a released name and its new one find the same', () => {
               seed,
             );
             verdicts.add(verdict);
-            return { verdict, events, property: failure?.property, atUs: failure?.atUs };
+            // The work of `watch.unfinished` has no name.
+            const property = failure?.property.replace('liveness', 'it');
+            return { verdict, events, property, atUs: failure?.atUs };
           };
           expect(await resultOf(current)).toEqual(await resultOf(released));
         },
@@ -246,7 +239,7 @@ it('a check of programs that reads only an empty list has checked nothing', asyn
 it('a check of a list that has reached its limit is given up, with a warning', () => {
   const warnings = new Set<string>();
   const atEnd = { all: ({ facts }: Observed) => facts.length > MAX_OBSERVATIONS };
-  const checks = new NamedChecks({ atEnd }, {}, { nowUs: () => 0, reach() {} }, (text) => warnings.add(text));
+  const checks = new DueChecks({ atEnd }, {}, { nowUs: () => 0, reach() {} }, (text) => warnings.add(text));
 
   for (let n = 0; n <= MAX_OBSERVATIONS; n += 1) checks.hear('note', {});
 

@@ -56,22 +56,82 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'free-name-refused',
       'a field that a release accepted is refused as a misspelt kind of check',
-      edit('sim/system/stray-fields.ts', '!added.includes(name) && ', ''),
+      edit('sim/system/stray-fields.ts', 'rules.added?.includes(name) !== true && ', ''),
     ),
     bug(
       'check-not-called-again',
       'a check of programs keeps its first result',
-      edit('sim/processes/named-checks.ts', 'this.#changed(list);', ''),
+      edit('sim/processes/due-checks.ts', 'this.#changed(list);', ''),
     ),
     bug(
       'empty-list-counts-as-checked',
       'a check of programs that had no input counts as checked',
-      edit('sim/processes/named-checks.ts', 'hasInput(check) ? check.calls : 0', 'check.calls'),
+      edit('sim/processes/due-checks.ts', '[...check.copies.keys()].some(isFilled) && ', ''),
     ),
     bug(
       'end-of-entities-unchecked',
       '`atEnd` of entities is never called',
-      edit('sim/store/entities/rules.ts', 'checkWorld(atEnd);', ''),
+      edit('sim/store/entities/rules.ts', ', ...atEnd]);', ']);'),
+    ),
+  ],
+  'test/runtime-node/simulator/check/mistakes.test.ts': [
+    bug(
+      'uncalled-check-passes',
+      'a run is valid although a check is never called',
+      edit(
+        'sim/system/run.ts',
+        'withUncalled(withoutAccepted(whole, system.accept))',
+        'withoutAccepted(whole, system.accept)',
+      ),
+    ),
+    bug(
+      'uncalled-check-explored',
+      'an exploration holds although a check is never called',
+      edit('sim/explore/explore.ts', ' || checks?.uncalled !== undefined', ''),
+    ),
+    bug(
+      'helpers-taken-for-checks',
+      'any field with functions counts as checks',
+      edit('sim/system/stray-fields.ts', 'names.some(isSentence)', 'names.length > 0'),
+    ),
+    bug(
+      'accepted-hides-next',
+      'an accepted failure hides another of the same moment',
+      edit('sim/system/accept.ts', 'failureOf(item)) === undefined', 'failureOf(item)) === null'),
+    ),
+    bug(
+      'liveness-covers-nothing',
+      'a released entry `liveness` no longer covers an `eventually`',
+      edit('sim/system/accept.ts', '? [LIVENESS] : []', '? [] : []'),
+    ),
+    bug(
+      'checks-not-inspected',
+      'the checks of a replicated service get no warning about a misspelt field',
+      edit('sim/replicated/hooks.ts', '{ accept, inspector, reach', '{ accept, reach'),
+    ),
+    bug(
+      'checks-share-facts',
+      'a check of programs changes what the others see',
+      edit('sim/processes/due-checks.ts', 'thawedCopy(item)', 'item'),
+    ),
+    bug(
+      'unused-method-passes',
+      'a misspelt method of a watcher counts as a helper',
+      edit('sim/processes/watcher.ts', 'isUsed: false', 'isUsed: true'),
+    ),
+  ],
+  'test/runtime-node/simulator/sweep/failure-names.test.ts': [
+    bug(
+      'failure-file-replaced',
+      'a later failure replaces the files of another',
+      edit('runtime-node/simulator/sweep/failure-names.ts', 'number >= MAX_NAMES', 'true'),
+    ),
+  ],
+  'test/sim/system/verdicts.test.ts': [
+    bug(
+      'released-stall-renamed',
+      'a saved scenario of a release fails with another name',
+      edit('sim/system/stall.ts', 'namesStalls === true', 'true'),
     ),
   ],
   'test/sim/story/one-clock.test.ts': [

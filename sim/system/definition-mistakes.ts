@@ -1,0 +1,59 @@
+/**
+ * What the mistakes of a definition do to its system. They show only when it is run or explored: `wavetank serve` and the replay of
+ * a trace load the same definition, and still work.
+ */
+
+import type { Check } from './checks.js';
+import { formOf } from './form-of.js';
+import { addOutcomes } from './outcome.js';
+import type { AnySystem } from './system.js';
+
+/** A symbol, so that it stays in the copies that programs make of a system. */
+const UNCALLED = Symbol.for('wavetank.uncalledChecks');
+
+export interface Mistakes {
+  /** The message of the error with which each run and each exploration is refused. */
+  readonly refusal?: string | undefined;
+  /** Describes each check that nothing calls. A run or an exploration that finds no failure is then `unknown`. */
+  readonly uncalled?: readonly string[];
+}
+
+export function withMistakes<Any extends Pick<AnySystem, 'abstraction'>>(
+  system: Any,
+  mistakes: Mistakes,
+): Any {
+  const { refusal, uncalled = [] } = mistakes;
+  if (refusal === undefined && uncalled.length === 0) return system;
+  const { abstraction } = formOf(system).exploring;
+  const refuse = (): never => {
+    throw new TypeError(refusal);
+  };
+  const begin: AnySystem['begin'] = (scenario, context) => {
+    const hooks = (system as unknown as AnySystem).begin(scenario, context);
+    return { ...hooks, outcome: () => addOutcomes(hooks.outcome?.() ?? {}, { uncalled }) };
+  };
+  return {
+    ...system,
+    ...(refusal === undefined ? { begin, [UNCALLED]: uncalled } : { begin: refuse, machineOf: refuse }),
+    ...(abstraction && { abstraction: withMistakes(abstraction, mistakes) }),
+  };
+}
+
+export function uncalledIn(system: object): readonly string[] {
+  return (system as { readonly [UNCALLED]?: readonly string[] })[UNCALLED] ?? [];
+}
+
+/** A warning for each name that several checks have. A goal and a property may share one, because no report mixes them. */
+export function warningsOfNames(
+  owner: string,
+  checks: readonly Pick<Check, 'kind' | 'name'>[],
+): readonly string[] {
+  const isGoal = ({ kind }: Pick<Check, 'kind'>): boolean => kind === 'sometimes';
+  const repeated = checks.filter((check, i) =>
+    checks.slice(0, i).some((other) => other.name === check.name && isGoal(other) === isGoal(check)),
+  );
+  return [...new Set(repeated.map(({ name }) => name))].map(
+    (name) =>
+      `${owner}: several checks have the name "${name}", so reports, goals and \`accept\` cannot tell them apart. Rename one`,
+  );
+}

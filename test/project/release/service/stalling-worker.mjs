@@ -1,0 +1,3 @@
+import { note } from 'wavetank/facts';
+
+note({ type: 'order' });

@@ -1,0 +1,524 @@
+/** Each form of system against each mistake that a user can make in a check or a definition. */
+
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { defineEntity, defineWorkflow } from '../../../../core/index.js';
+import { warningsOf } from '../../../../core/machine/definition-fields.js';
+import { check, defineProcesses } from '../../../../runtime-node/processes/index.js';
+import { describeSweep } from '../../../../runtime-node/simulator/sweep/sweep-text.js';
+import { runSweep } from '../../../../runtime-node/simulator/sweep/sweep.js';
+import { explore } from '../../../../sim/explore/explore.js';
+import { DEFAULT_SYSTEM_BOUND, systemModel } from '../../../../sim/explore/system-model.js';
+import type { Observed } from '../../../../sim/processes/observed.js';
+import { defineReplicated } from '../../../../sim/replicated/define.js';
+import type { EntityWorld } from '../../../../sim/store/entities/application.js';
+import { entitySystem } from '../../../../sim/store/entities/system.js';
+import { verdictOf } from '../../../../sim/sweep/report.js';
+import { CHECK_KINDS, type CheckKind } from '../../../../sim/system/checks.js';
+import { chooseProfile } from '../../../../sim/system/choose-profile.js';
+import { defineSystem } from '../../../../sim/system/define.js';
+import { always, type PropertyMakers } from '../../../../sim/system/properties.js';
+import type { AnySystem } from '../../../../sim/system/system.js';
+import { useFolder } from '../programs/support.js';
+
+type Fields = Readonly<Record<string, unknown>>;
+interface Counter {
+  count: number;
+  readonly coumt?: number;
+}
+interface Nodes {
+  readonly up: { readonly state: Counter }[];
+}
+
+/** Each system counts upwards. Its checks are written out, because the inspector reads their source. */
+interface Form {
+  define(fields: Fields): unknown;
+  /** Holds when something was counted, or nothing yet. */
+  readonly fine: (seen: never) => unknown;
+  /** Holds once something was counted. */
+  readonly hasCounted: (seen: never) => unknown;
+  /** Reads `coumt` for `count`. */
+  readonly misreads: (seen: never) => unknown;
+  /** Removes what it has got. */
+  readonly erases: (seen: never) => unknown;
+}
+
+const initial: Counter = { count: 0 };
+const add = (state: Counter): void => {
+  state.count += 1;
+};
+const counting = { name: 'count', initial, receive: add, messages: fc.nat() };
+const folder = useFolder();
+const counter = await folder.program(
+  'for (let count = 1; count < 4; count += 1) { note({ count }); await sleep(10); }',
+);
+
+/** A machine lists its checks, where the other forms name them. */
+function machine(fields: Fields): unknown {
+  const isKind = (name: string): boolean => CHECK_KINDS.some((kind) => kind === name);
+  return defineSystem<null, Counter, never, null, null, never>({
+    name: 'count',
+    nodes: [1],
+    settings: () => null,
+    paceMs: () => 100,
+    machine: () => ({
+      start: () => ({ state: initial, effects: [] }),
+      step: ({ count }, { events }) => ({
+        state: { count: count + 1 },
+        effects: events.flatMap((event) =>
+          event.type === 'RequestReceived'
+            ? { type: 'Reply' as const, token: event.token, answer: null }
+            : [],
+        ),
+      }),
+    }),
+    clients: { ask: () => null },
+    properties: (make) =>
+      CHECK_KINDS.flatMap((kind) =>
+        Object.entries(fields[kind] ?? {}).map(([name, holds]) => make[kind](name, holds as never)),
+      ),
+    ...Object.fromEntries(Object.entries(fields).filter(([name]) => !isKind(name))),
+  });
+}
+
+const FORMS = {
+  machine: {
+    define: machine,
+    fine: ({ up }: Nodes) => up.every(({ state }) => state.count >= 0),
+    hasCounted: ({ up }: Nodes) => up.some(({ state }) => state.count > 0),
+    misreads: ({ up }: Nodes) => up.every(({ state }) => state.coumt !== -1),
+    erases: ({ up }: Nodes) => up.splice(0).length >= 0,
+  },
+  replicated: {
+    define: (fields) =>
+      defineReplicated({ name: 'count', initial, apply: add, commands: fc.nat(), ...fields }),
+    fine: ({ count }: Counter) => count >= 0,
+    hasCounted: ({ count }: Counter) => count > 0,
+    misreads: ({ coumt }: Counter) => coumt !== -1,
+    erases: (state: Counter) => (state.count = 0) === 0,
+  },
+  entities: {
+    define: (fields) => entitySystem([defineEntity(counting)], { operations: 5, ...fields }),
+    fine: ({ states }: EntityWorld) => states(counting).size >= 0,
+    hasCounted: ({ states }: EntityWorld) => [...states(counting).values()].some(({ count }) => count > 0),
+    misreads: ({ states }: EntityWorld) => [...states(counting).values()].every(({ coumt }) => coumt !== -1),
+    erases: ({ states }: EntityWorld) =>
+      [...states(counting).values()].every((state) => (state.count = 0) === 0),
+  },
+  programs: {
+    define: (fields) => defineProcesses({ name: 'count', processes: { counter }, ...fields }),
+    fine: ({ facts }: Observed) => facts.length >= 0,
+    hasCounted: ({ facts }: Observed<Counter>) => facts.some(({ count }) => count > 0),
+    misreads: ({ facts }: Observed<Counter>) => facts.every(({ coumt }) => coumt !== -1),
+    erases: ({ facts }: Observed<Counter>) => facts.every((fact) => (fact.count = 0) === 0),
+  },
+} satisfies Readonly<Record<string, Form>>;
+type FormName = keyof typeof FORMS;
+
+type Result = 'valid' | 'invalid' | 'unknown' | 'refused';
+
+/** What a user gets for a sweep of one seed: its verdict, and all that is printed. */
+async function sweepOf(define: () => unknown): Promise<{ result: Result; text: string }> {
+  try {
+    const system = define() as AnySystem;
+    const profile = system.entities === undefined ? 'calm' : 'no-cluster';
+    const report = await runSweep(chooseProfile(system, profile), {
+      from: 1,
+      seeds: 1,
+      profile,
+      quiet: true,
+    });
+    const parts = [system, ...(system.entities ?? [])];
+    const details = report.failures.map(({ property, detail }) => `broken ${property}: ${detail}`);
+    return {
+      result: verdictOf(report),
+      text: [...parts.flatMap(warningsOf), ...details, describeSweep(report, () => '')].join('\n'),
+    };
+  } catch (error) {
+    if (!(error instanceof TypeError)) throw error;
+    return { result: 'refused', text: error.message };
+  }
+}
+
+interface Mistake {
+  readonly mistake: string;
+  readonly fields: (form: Form) => Fields;
+  /** The result in all forms, or in each. */
+  readonly result: Result | Readonly<Record<FormName, Result>>;
+  readonly says: string | RegExp;
+}
+
+const no = (): boolean => false;
+const reason = 'a known bug';
+const throws = (): never => {
+  throw new RangeError('out of bounds');
+};
+const FAILING_KINDS: readonly CheckKind[] = ['always', 'eventually', 'atEnd'];
+/** A form refuses the misspellings that its releases have refused. */
+const refusedBy = (...forms: readonly FormName[]): Readonly<Record<FormName, Result>> => ({
+  machine: 'unknown',
+  replicated: 'unknown',
+  entities: 'unknown',
+  programs: 'unknown',
+  ...Object.fromEntries(forms.map((form) => [form, 'refused'])),
+});
+
+function inEach(
+  kinds: readonly CheckKind[],
+  mistake: string,
+  checks: (form: Form) => Fields,
+  result: Mistake['result'],
+  says: Mistake['says'],
+): readonly Mistake[] {
+  return kinds.map((kind) => ({
+    mistake: `\`${kind}\` ${mistake}`,
+    fields: (form) => ({ always: { fine: form.fine }, [kind]: checks(form) }),
+    result,
+    says,
+  }));
+}
+
+function stray(field: string, value: unknown, result: Mistake['result'], says: Mistake['says']): Mistake {
+  return {
+    mistake: `the field "${field}" with ${typeof value === 'function' ? 'a function' : JSON.stringify(Object.keys(Object(value) as object))}`,
+    fields: ({ fine }) => ({ always: { fine }, [field]: value }),
+    result,
+    says,
+  };
+}
+
+const MISTAKES: readonly Mistake[] = [
+  ...inEach(FAILING_KINDS, 'has no mistake', ({ fine }) => ({ it: fine }), 'valid', /checked: .*\bit \(/),
+  ...inEach(FAILING_KINDS, 'is false', () => ({ it: no }), 'invalid', 'broken it: '),
+  ...inEach(CHECK_KINDS, 'is async', () => ({ it: async () => true }), 'invalid', /broken it: .*a promise/),
+  ...inEach(
+    CHECK_KINDS,
+    'returns a number',
+    () => ({ it: () => 1 }),
+    'invalid',
+    /broken it: .*returns 1, but/,
+  ),
+  ...inEach(
+    CHECK_KINDS,
+    'returns a list',
+    () => ({ it: () => [] }),
+    'invalid',
+    /broken it: .*returns \[\], but/,
+  ),
+  ...inEach(
+    FAILING_KINDS,
+    'lacks `return`',
+    () => ({ it() {} }),
+    'invalid',
+    /broken it: .*returns undefined/,
+  ),
+  ...inEach(CHECK_KINDS, 'throws', () => ({ it: throws }), 'invalid', /broken it: .*throws RangeError/),
+  ...inEach(CHECK_KINDS, 'is no function', () => ({ it: true }), 'refused', /function/),
+  ...inEach(CHECK_KINDS, 'is undefined', () => ({ it: undefined }), 'refused', /function/),
+  ...inEach(
+    CHECK_KINDS,
+    'reads a misspelt field',
+    ({ misreads }) => ({ it: misreads }),
+    'valid',
+    /"it" reads \S+\.coumt, which was never there. Did you mean "count"\?/,
+  ),
+  ...inEach(
+    ['eventually', 'atEnd'],
+    'changes what the next check needs',
+    ({ erases, hasCounted }) => ({ erases, hasCounted }),
+    'valid',
+    /checked: .*hasCounted/,
+  ),
+  {
+    mistake: '`always` changes what would break a later check',
+    fields: ({ erases, hasCounted }) => ({
+      always: { erases, it: (seen: never) => hasCounted(seen) === false },
+    }),
+    result: 'invalid',
+    says: 'broken it: ',
+  },
+  {
+    mistake: 'two checks have one name',
+    fields: ({ fine }) => ({ always: { it: fine }, atEnd: { it: fine } }),
+    result: 'valid',
+    says: 'several checks have the name "it"',
+  },
+  {
+    mistake: 'the second of two checks with one name is false',
+    fields: ({ fine }) => ({ always: { it: fine }, atEnd: { it: no } }),
+    result: 'invalid',
+    says: 'broken it: ',
+  },
+  {
+    mistake: 'a check has the name of a member of every object',
+    fields: ({ fine }) => ({ always: { constructor: fine }, atEnd: { toString: no }, accept: {} }),
+    result: 'invalid',
+    says: 'broken toString: ',
+  },
+
+  stray('alwys', { no }, 'unknown', /"alwys".*Did you mean "always"\?/),
+  stray('eventualy', { no }, refusedBy('replicated', 'entities'), /"eventualy".*Did you mean "eventually"\?/),
+  stray('Eventually', no, refusedBy('replicated', 'entities'), /"Eventually".*Did you mean "eventually"\?/),
+  stray('sometime', { no }, refusedBy('replicated', 'programs'), /"sometime".*Did you mean "sometimes"\?/),
+  stray('atend', { no }, refusedBy('replicated'), /"atend".*Did you mean "atEnd"\?/),
+  stray('at_end', new Map([['no', no]]), refusedBy('replicated'), /"at_end".*Did you mean "atEnd"\?/),
+  stray('checks', { no }, refusedBy('programs'), /"checks".*always/),
+  stray('never', { no }, refusedBy('machine', 'entities', 'programs'), /"never"/),
+  stray('rules', { 'no debt': no }, 'unknown', /"rules" are never called.*always/),
+  stray('extra', [always('it', no)], 'unknown', /"extra" are never called.*always/),
+  stray('helpers', { format: String, 'GET /a': String }, 'valid', 'unknown field "helpers"'),
+  stray('format', String, 'valid', 'unknown field "format"'),
+  stray('team', { name: 'storage' }, 'valid', 'unknown field "team"'),
+  stray('endMs', 5, 'valid', 'unknown field "endMs"'),
+  {
+    mistake: 'a misspelt kind stands beside a check that fails',
+    fields: () => ({ always: { it: no }, rules: { 'no debt': no } }),
+    result: 'invalid',
+    says: 'broken it: ',
+  },
+  {
+    mistake: 'the source text mentions a misspelt kind',
+    fields: ({ fine }) => ({ always: { fine }, atend: { no }, about: () => 'this.atend' }),
+    result: refusedBy('replicated'),
+    says: 'Did you mean "atEnd"?',
+  },
+
+  {
+    ...stray('acept', { it: reason }, 'valid', /"acept".*Did you mean "accept"\?/),
+    result: { machine: 'valid', replicated: 'valid', entities: 'refused', programs: 'refused' },
+  },
+  {
+    mistake: '`accept` is a list',
+    fields: ({ fine }) => ({ always: { fine }, accept: ['it'] }),
+    result: { machine: 'refused', replicated: 'valid', entities: 'refused', programs: 'refused' },
+    says: 'must give a reason for each failure',
+  },
+  {
+    mistake: 'an entry of `accept` misspells a failure',
+    fields: () => ({ atEnd: { 'no debt': no }, accept: { 'no dept': reason } }),
+    result: 'invalid',
+    says: '"no dept" does not cover this failure. Did you mean "no debt"?',
+  },
+  {
+    mistake: 'an entry of `accept` misspells a check that holds',
+    fields: ({ fine }) => ({ atEnd: { 'no debt': fine }, accept: { 'no dept': reason } }),
+    result: 'valid',
+    says: 'no dept. Did you mean "no debt"?',
+  },
+  ...FAILING_KINDS.map((kind): Mistake => ({
+    mistake: `an accepted \`${kind}\` stands before a second bug`,
+    fields: () => ({ [kind]: { known: no, it: no }, accept: { known: reason } }),
+    result: 'invalid',
+    says: 'broken it: ',
+  })),
+  {
+    mistake: 'an accepted `eventually` stands before a broken `atEnd`',
+    fields: () => ({ eventually: { known: no }, atEnd: { it: no }, accept: { known: reason } }),
+    result: 'invalid',
+    says: 'broken it: ',
+  },
+  {
+    mistake: 'an accepted `atEnd` stands beside a broken `eventually`',
+    fields: () => ({ eventually: { it: no }, atEnd: { known: no }, accept: { known: reason } }),
+    result: 'invalid',
+    says: 'broken it: ',
+  },
+  {
+    mistake: 'each run ends at an accepted `eventually`',
+    fields: () => ({ eventually: { known: no }, accept: { known: reason } }),
+    result: 'unknown',
+    says: 'accepted in 1 of 1 seed; it ended 1 of them early: known',
+  },
+];
+
+describe.each(Object.entries(FORMS) as [FormName, Form][])('%s', (name, form) => {
+  it.each(MISTAKES)('$mistake', async ({ fields, result, says }) => {
+    const swept = await sweepOf(() => form.define(fields(form)));
+
+    expect(swept.result, swept.text).toBe(typeof result === 'string' ? result : result[name]);
+    expect(swept.text).toMatch(says);
+  });
+});
+
+it.each(['machine', 'programs'] as const)(
+  'an entry "liveness" covers each `eventually` of %s as in release 0.6.0, with a warning',
+  async (name) => {
+    const { define } = FORMS[name];
+
+    const { text } = await sweepOf(() =>
+      define({ eventually: { a: no, b: no }, accept: { liveness: reason } }),
+    );
+
+    expect(text).toContain('0 failed');
+    expect(text).toContain(
+      '"liveness" covers every `eventually`, so it hides new bugs too. Accept "a" instead',
+    );
+  },
+);
+
+it('an `eventually` of programs may rely on an earlier one', async () => {
+  const { define, hasCounted } = FORMS.programs;
+  const isFirst = ({ facts, exits }: Observed) => exits.length > 0 && facts.length > 0;
+  const late = await folder.program('await sleep(200_000); note({ count: 1 });');
+  const eventually = { hasCounted, isFirst, relies: (seen: Observed) => isFirst(seen) || throws() };
+
+  expect((await sweepOf(() => define({ processes: { late }, eventually }))).result).toBe('valid');
+});
+
+it.each(['machine', 'replicated', 'entities'] as const)(
+  'the exploration of %s is `unknown` if a check is never called',
+  (name) => {
+    const entity = defineEntity({ ...counting, always: { fine: FORMS.replicated.fine } });
+    const resultWith = (fields: Fields) => {
+      const system = (
+        name === 'entities'
+          ? entitySystem([entity], fields)
+          : FORMS[name].define({ always: { fine: FORMS[name].fine }, ...fields })
+      ) as AnySystem;
+      return explore(
+        systemModel(system.abstraction ?? system, { ...DEFAULT_SYSTEM_BOUND, nodes: 1, requests: 1 }),
+        { order: 'breadth' },
+      );
+    };
+
+    expect(resultWith({}).verdict).toBe('holds');
+    expect(resultWith({ rules: { 'no debt': no } })).toMatchObject({
+      verdict: 'unknown',
+      checks: { uncalled: [expect.stringContaining('"rules" are never called')] },
+    });
+  },
+);
+
+it('a test of programs fails if a check is never called', async () => {
+  const system = defineProcesses({ name: 'count', processes: { counter }, ...{ atend: { no } } });
+
+  await expect(check(system, { seeds: 1 })).rejects.toThrow(/no verdict.*Did you mean "atEnd"\?/);
+});
+
+describe('mistakes that only one form allows', () => {
+  const { fine } = FORMS.replicated;
+  const ofEntity = (fields: Fields) => () =>
+    entitySystem([defineEntity({ ...counting, ...fields })], { operations: 5 });
+  const ofService = (fields: Fields) => () => FORMS.replicated.define(fields);
+  const ofWatcher = (fields: Fields) => () =>
+    FORMS.programs.define({ watch: () => ({ note() {}, ...fields }) });
+  const withoutReturn = (make: PropertyMakers<Counter, never, null, null>) => {
+    make.always('lost', no);
+    return [make.always('kept', () => true)];
+  };
+  const workflow = { name: 'flow', *run() {}, messages: fc.constant({ start: 1 }), alwys: { no } };
+  const idle = defineEntity({ name: 'idle', initial, receive: add, always: { no } });
+  const helped = {
+    step: 1,
+    atEnd: 5,
+    migrateRow: String,
+    check: String,
+    apply(this: { readonly step: number }, state: Counter): void {
+      const { step } = this;
+      state.count += step;
+    },
+  };
+  const ending = {
+    end() {},
+    note(): void {
+      this.end();
+    },
+  };
+
+  it.each<[string, () => unknown, Result, string | RegExp]>([
+    [
+      'a property is not returned',
+      () => machine({ properties: withoutReturn }),
+      'unknown',
+      '"lost" is never called',
+    ],
+    ['an entity misspells `always`', ofEntity({ alwys: { no } }), 'unknown', 'Did you mean "always"?'],
+    [
+      'an entity has a misspelt `atEnd`',
+      ofEntity({ atend: { no } }),
+      'unknown',
+      /"atEnd"\? Give it to entitySystem/,
+    ],
+    [
+      'a workflow misspells `always`',
+      () => entitySystem([defineWorkflow(workflow as never)]),
+      'unknown',
+      'Did you mean "always"?',
+    ],
+    [
+      'an entity with an invariant gets no message',
+      () => entitySystem([defineEntity(counting), idle], { operations: 5 }),
+      'unknown',
+      'to look at: no',
+    ],
+    [
+      'an invariant of an entity changes the state',
+      ofEntity({ always: { erases: FORMS.replicated.erases, it: ({ count }: Counter) => count === 0 } }),
+      'invalid',
+      'broken it: ',
+    ],
+    [
+      'an invariant of an entity misreads',
+      ofEntity({ always: { it: FORMS.replicated.misreads } }),
+      'valid',
+      'Did you mean "count"?',
+    ],
+    [
+      '`receive` returns the state',
+      ofEntity({ receive: () => ({ count: 1 }) }),
+      'invalid',
+      'change the draft',
+    ],
+    [
+      '`apply` returns the state',
+      ofService({ apply: () => ({ count: 1 }), always: { fine } }),
+      'unknown',
+      'change its first argument in place',
+    ],
+    ['an entity misspells `migrate`', ofEntity({ migarte: String }), 'refused', 'Did you mean "migrate"?'],
+    [
+      'an entity misspells `migrateMessage`',
+      ofEntity({ migrateMesage: String }),
+      'valid',
+      'Did you mean "migrateMessage"?',
+    ],
+    [
+      'an entity has `migrateCommand`',
+      ofEntity({ migrateCommand: String }),
+      'valid',
+      'Did you mean "migrateMessage"?',
+    ],
+    ['a service misspells `migrate`', ofService({ migarte: String }), 'refused', 'Did you mean "migrate"?'],
+    [
+      'a service misspells `migrateCommand`',
+      ofService({ migrateComand: String }),
+      'refused',
+      'Did you mean "migrateCommand"?',
+    ],
+    [
+      'a service has `migrateCommands`',
+      ofService({ migrateCommands: String }),
+      'valid',
+      'Did you mean "migrateCommand"?',
+    ],
+    [
+      'a service has `migrateMessage`',
+      ofService({ migrateMessage: String }),
+      'valid',
+      'Did you mean "migrateCommand"?',
+    ],
+    ['a service has helpers and data', ofService(helped), 'valid', 'unknown field "step"'],
+    [
+      'a watcher misspells a method',
+      ofWatcher({ onEnd: () => 'broken' }),
+      'unknown',
+      /"onEnd" of `watch`. Did you mean "ended"\?/,
+    ],
+    ['a watcher has a helper with such a name', ofWatcher(ending), 'valid', 'unknown field "end"'],
+  ])('%s', async (_mistake, define, result, says) => {
+    const swept = await sweepOf(define);
+
+    expect(swept.result, swept.text).toBe(result);
+    expect(swept.text).toMatch(says);
+  });
+});
