@@ -5,7 +5,7 @@ import type { MapHead, PartitionRecord, RangeDescriptor, RangeMove } from './map
 import { positive } from '../wire/fields.js';
 import { choice, list, text, unsigned } from '../wire/schema/kinds.js';
 import { message } from '../wire/schema/message.js';
-import { PRESENT_TEXT } from '../wire/schema/optional.js';
+import { optional, PRESENT_TEXT } from '../wire/schema/optional.js';
 import { optionalPart, part, several } from '../wire/schema/parts.js';
 import { checkedKey } from '../wire/values.js';
 
@@ -23,6 +23,7 @@ const RANGE_MOVE = message<RangeMove>('RangeMove', {
   target: unsigned(5, positive),
   phase: choice(6, ['copying', 'purging', 'undoing']),
   reason: text(7),
+  cause: optional(choice(8, ['unsettled', 'failed'], 1)),
 });
 
 /** The version of the partition map, and the move in progress. */

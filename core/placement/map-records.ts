@@ -39,6 +39,8 @@ export interface RangeMove {
   readonly phase: 'copying' | 'purging' | 'undoing';
   /** For people: why it was planned, or why it is undone. */
   readonly reason: string;
+  /** Why it is undone: `unsettled` if its prepared transactions did not end in time. Absent before cluster version 8. */
+  readonly cause?: 'unsettled' | 'failed';
 }
 
 /** The nodes that are to have and to lead a partition. A hashed partition without a record is on every member. */

@@ -122,6 +122,8 @@ export const CLUSTER_VERSIONS = {
       'convertedAgendas',
       // The times to live that a transaction gives count from its prepare.
       'leasesFromPrepare',
+      // The partition map names the cause of a move that is undone.
+      'undoCauses',
     ],
   },
 } as const;

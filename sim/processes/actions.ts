@@ -251,7 +251,7 @@ class NoticeReader {
         const previous = notices[i - 1];
         const place = n + IN_STEP.notices + (0.2 * i) / notices.length;
         if (isRunNotice(notice))
-          this.#hear(notice, node, place, previous?.type === 'Cause' ? previous.origin : undefined);
+          this.#addAction(notice, node, place, previous?.type === 'Cause' ? previous.origin : undefined);
         else this.#explain(notice, host, place);
       });
       if (effects.some(({ type }) => type === 'Halt')) add('end', 'the host stops');
@@ -310,7 +310,7 @@ class NoticeReader {
       });
   }
 
-  #hear(notice: RunNotice, node: number, place: number, given: Origin | undefined): void {
+  #addAction(notice: RunNotice, node: number, place: number, given: Origin | undefined): void {
     const { plan, run } = this;
     const host = run.nameOf(node);
     const isServer = plan.background.includes(node);
@@ -346,6 +346,7 @@ class NoticeReader {
       message,
       values: kind === 'end' ? [] : [message ?? text],
       isRejection: notice.type === 'Failed' && notice.isRejection === true,
+      isUnheard: notice.type === 'Failed' && notice.unheard !== undefined,
       cause,
       lines: origin?.way === 'call' || (kind === 'file' && origin !== undefined) ? origin.lines : [],
       accesses:

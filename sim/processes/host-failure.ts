@@ -6,14 +6,13 @@ import type { Notice } from './protocol.js';
 
 export const THROWS = 'no program throws';
 
-const UNHEARD_EVENT = /^Emitted 'error' event on (\S+) instance/m;
 const PACKAGE = /^ +at .*node_modules\/((?:@[^/]+\/)?[^/]+)\//m;
 
 export function brokenBy(
   host: string,
-  { property, detail }: Extract<Notice, { type: 'Failed' }>,
+  { property, detail, unheard }: Extract<Notice, { type: 'Failed' }>,
 ): PropertyBroken {
-  const emitter = UNHEARD_EVENT.exec(detail)?.[1];
+  const emitter = unheard?.emitter;
   // Use the emitter as the location, because one missing listener causes many different errors.
   const place = emitter === undefined ? placeInStack(detail) : `'error' event of ${emitter}`;
   return new PropertyBroken(

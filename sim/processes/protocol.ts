@@ -141,6 +141,8 @@ export type Notice =
       readonly detail: string;
       /** Whether the failure is an unhandled rejection. */
       readonly isRejection?: true;
+      /** Set if the error was thrown because an `error` event had no listener. `emitter` is the class, unless that is `EventEmitter`. */
+      readonly unheard?: { readonly emitter?: string };
     };
 
 /**

@@ -27,9 +27,6 @@ import type { Turn } from '../turn.js';
 import { rosterOf } from '../views.js';
 import type { Coordinator } from './state.js';
 
-/** Begins the reason that the victim gets. The protocol has no code for it. */
-export const DEADLOCK = 'a deadlock';
-
 /** A session of this node that must be aborted to break a deadlock. */
 export interface Victim {
   readonly number: number;
@@ -92,7 +89,7 @@ function younger(one: TransactionId, other: TransactionId): TransactionId {
 
 function reasonOf(cycle: readonly TransactionId[]): string {
   const [victim] = cycle;
-  return `${DEADLOCK}: ${[...cycle, victim].join(' waits for ')}; this transaction is the youngest of them and gives way`;
+  return `a deadlock: ${[...cycle, victim].join(' waits for ')}; this transaction is the youngest of them and gives way`;
 }
 
 /** The transaction for which a session of this node waits now; undefined if it waits for none, or is no session. */

@@ -19,7 +19,10 @@ import type { PendingCommand, Ranges } from './state.js';
 
 export type Result = Omit<RangeAnswer, 'family'>;
 
-/** The start of the reason for a move that is undone because prepared transactions in its range did not end in time. */
+/**
+ * The start of the reason for a move that is undone as `unsettled`. Before cluster version 8 the map has no `cause`, and nodes of
+ * release 0.6.0 read these words instead. So they must not change.
+ */
 export const NOT_QUIET = 'transactions in the range did not end';
 
 export function requested(turn: Turn, own: Ranges, token: number, command: RangeCommand): void {
@@ -153,7 +156,9 @@ function splitResult(
     return { status: 'Succeeded', reason: '', partition: target, generation: upper.generation };
   const { move } = headOf(map);
   if (move?.number !== number || move.phase !== 'undoing' || move.span.start !== splitKey) return undefined;
-  const status = move.reason.startsWith(NOT_QUIET) ? 'QuiesceFailed' : 'TransferFailed';
+  const isUnsettled =
+    move.cause === undefined ? move.reason.startsWith(NOT_QUIET) : move.cause === 'unsettled';
+  const status = isUnsettled ? 'QuiesceFailed' : 'TransferFailed';
   return { status, reason: `the split is undone, and no key is lost: ${move.reason}` };
 }
 

@@ -12,6 +12,7 @@ import type { ClientAnswer, Operation } from '../../operations/command.js';
 import { FIRST_CURSOR, RangeCode, type RangeOutcome } from '../../operations/range-command.js';
 import type { MapHead, RangeMove } from '../../placement/map-records.js';
 import { changeOf, type PartitionMap } from '../../placement/partition-map.js';
+import { isEnabled } from '../../versions/cluster-version.js';
 import type { Turn } from '../turn.js';
 import { afterAnswer, ask, inMs, mayAsk } from './asking.js';
 import { NOT_QUIET } from './commands.js';
@@ -50,9 +51,9 @@ function stepIn({ phase, kind }: RangeMove, step: MoveStep): MoveStep {
   return kind === 'split' ? { type: 'End' } : { type: 'CancelTarget' };
 }
 
-function requestOf({ options }: Turn, map: PartitionMap, planned: RangeMove, step: MoveStep): Operation {
+function requestOf(turn: Turn, map: PartitionMap, planned: RangeMove, step: MoveStep): Operation {
   const { number: move, span, source, target, phase } = planned;
-  const limit = options.rangeMoveBatchKeys;
+  const limit = turn.options.rangeMoveBatchKeys;
   switch (step.type) {
     case 'Send':
       return { type: 'BeginSending', group: source, move, span };
@@ -82,8 +83,11 @@ function requestOf({ options }: Turn, map: PartitionMap, planned: RangeMove, ste
       return changeOf(map, cutOver(map, planned));
     case 'Cancel':
       return { type: 'CancelMove', group: source, move, span };
-    case 'Undo':
-      return changeOf(map, { head: { move: { ...planned, phase: 'undoing', reason: step.reason } } });
+    case 'Undo': {
+      const { reason, cause = 'failed' } = step;
+      const why = { reason, ...(isEnabled(turn, 'undoCauses') && { cause }) };
+      return changeOf(map, { head: { move: { ...planned, phase: 'undoing', ...why } } });
+    }
     case 'CancelTarget':
       return { type: 'CancelMove', group: target, move, span };
     case 'Purge':
@@ -169,7 +173,7 @@ function nextStep(turn: Turn, mover: Mover, answer: RangeOutcome & ClientAnswer)
       return phase === 'ceded' ? { type: 'Activate', at } : INTERRUPTED;
     case 'Cancel':
       if (phase === 'ceded') return { type: 'Activate', at };
-      return phase === 'cancelled' ? { type: 'Undo', reason: step.reason } : step;
+      return phase === 'cancelled' ? { ...step, type: 'Undo' } : step;
     case 'Activate':
       return phase === 'active' ? { type: 'CutOver' } : step;
     case 'CancelTarget':
@@ -193,5 +197,9 @@ function afterBatch({ options, now, limits }: Turn, { frozenAt }: Mover, round: 
   }
   const { rangeMoveSettleTimeoutMs: ms } = options;
   if (now.monotonic - frozenAt < ms) return { type: 'Export', round: nextRound(round) };
-  return { type: 'Cancel', reason: `${NOT_QUIET} within ${ms} ms (rangeMoveSettleTimeoutMs)` };
+  return {
+    type: 'Cancel',
+    reason: `${NOT_QUIET} within ${ms} ms (rangeMoveSettleTimeoutMs)`,
+    cause: 'unsettled',
+  };
 }

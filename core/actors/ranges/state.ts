@@ -162,8 +162,8 @@ export type MoveStep =
   | { readonly type: 'Cede' }
   | { readonly type: 'Activate'; readonly at: Timestamp }
   | { readonly type: 'CutOver' }
-  | { readonly type: 'Cancel'; readonly reason: string }
-  | { readonly type: 'Undo'; readonly reason: string }
+  | { readonly type: 'Cancel'; readonly reason: string; readonly cause?: RangeMove['cause'] }
+  | { readonly type: 'Undo'; readonly reason: string; readonly cause?: RangeMove['cause'] }
   | { readonly type: 'CancelTarget' }
   | { readonly type: 'Purge'; readonly cursor: Cursor }
   | { readonly type: 'End' };

@@ -85,6 +85,8 @@ export interface Action {
   readonly hasBody?: boolean;
   /** For a failure: whether it is an unhandled rejection. */
   readonly isRejection?: boolean;
+  /** For a failure: whether it is an `error` event without a listener. */
+  readonly isUnheard?: boolean;
   /** For a statement: whether a fault has cut off its client without telling the server. */
   hasVanished?: boolean;
   /** The host of the program that performs the action. */

@@ -12,7 +12,6 @@ import {
   hangingCalls,
   keptConnections,
   lostConnection,
-  NO_LISTENER,
   OF_CONNECTION,
   openTransactions,
   repeatedError,
@@ -89,8 +88,8 @@ function unknownHost(evidence: Evidence): Hint | undefined {
 function missingListener({ run, failure }: Evidence): Hint | undefined {
   const { actions } = run;
   const thrown = thrownIn(run, failure);
-  if (thrown === undefined || !failure.detail.includes(NO_LISTENER)) return undefined;
-  const lost = lostConnection(run, failure, thrown);
+  if (thrown?.isUnheard !== true) return undefined;
+  const lost = lostConnection(run, thrown);
   const calls = actions.filter(
     (each) => each.host === thrown.host && each.peer === lost?.peer && each.kind !== 'connection',
   );

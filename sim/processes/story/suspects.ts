@@ -43,8 +43,6 @@ const MAX_FOLLOWED = 200;
 /** An error within this time of a connection's end may result from it. */
 const SOON_US = 500_000;
 export const OF_CONNECTION = /\bE(CONN[A-Z]+|AI_AGAIN|TIMEDOUT|PIPE|HOSTUNREACH)\b|connection|closed/i;
-/** Node adds this to an error that was emitted without a listener. */
-export const NO_LISTENER = "Emitted 'error' event";
 
 const MAX_JOB_ACTIONS = 10;
 
@@ -114,7 +112,7 @@ export function suspectsOf(
       actions: hanging.length > 0 ? hanging : lastOfNamedHost(run, headline),
     };
   const thrown = thrownIn(run, failure);
-  const lost = thrown && lostConnection(run, failure, thrown);
+  const lost = thrown && lostConnection(run, thrown);
   if (thrown !== undefined && lost !== undefined) {
     const call = actions.findLast(
       (each) => isCall(each) && each.host === lost.host && each.peer === lost.peer && each.hasFailed === true,
@@ -182,12 +180,8 @@ export function thrownIn({ actions }: ProgramRun, { detail }: Failure): Action |
 }
 
 /** The end of the connection whose `error` event had no listener. */
-export function lostConnection(
-  { actions }: ProgramRun,
-  { detail }: Failure,
-  thrown: Action,
-): Action | undefined {
-  if (!detail.includes(NO_LISTENER)) return undefined;
+export function lostConnection({ actions }: ProgramRun, thrown: Action): Action | undefined {
+  if (thrown.isUnheard !== true) return undefined;
   return actions.findLast(
     ({ kind, host, entry }) =>
       kind === 'connection' && host === thrown.host && Math.abs(thrown.entry.atUs - entry.atUs) <= SOON_US,

@@ -233,6 +233,8 @@ function checkStep(
   checkChunksTaken(node, before, step.state, turn.events);
   checkPartsKept(node, before, step.state, step.effects);
   clocks?.read(node, turn.now);
+  if ((step.state.coordination?.deadlocks ?? 0) > (before.coordination?.deadlocks ?? 0))
+    reach('a victim of a deadlock');
   const purged: GroupState[] = [];
   const changed = changedGroups(before, step.state, purged);
   checkGroups(rules, changed, step.state, nowMs, thread);

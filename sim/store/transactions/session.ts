@@ -1,6 +1,5 @@
 /** A simulated client takes a session from its start to its end, through any nodes. */
 
-import { DEADLOCK } from '../../../core/actors/coordinator/deadlocks.js';
 import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
 import {
   KeyValueCode,
@@ -175,7 +174,6 @@ export function runSession(front: ClientEnvironment, plan: SessionPlan, done: ()
           return 'again';
         case SessionCode.aborted:
           front.reach(`aborted at ${operation.type}`);
-          if (answer.reason?.startsWith(DEADLOCK) === true) front.reach('a victim of a deadlock');
           return leave;
         // The session's coordinator has restarted.
         case SessionCode.errored:

@@ -4,7 +4,7 @@
  */
 
 import { exitedWith, type ExitStatus } from './ending.js';
-import { emitterLineOf } from './error-event.js';
+import { emitterLineOf, unheardEventOf, type Thrown } from './error-event.js';
 import { AsyncResource } from 'node:async_hooks';
 import { EventEmitter } from 'node:events';
 import { inspect } from 'node:util';
@@ -254,9 +254,14 @@ export class Process {
 
   protected die(error: unknown, origin: string): void {
     const what = origin === 'uncaughtException' ? 'uncaught exception' : 'unhandled rejection';
-    const detail = `${what}: ${this.shown(inspect(error))}${emitterLineOf(error)}`;
+    const shown = this.shown(inspect(error));
+    const unheard = unheardEventOf(error);
+    const detail = `${what}: ${shown}${emitterLineOf(unheard)}`;
     if (!this.limits.mayThrow && !this.kernel.files.excuses(error))
-      return this.fail('no program throws', detail, origin !== 'uncaughtException');
+      return this.fail('no program throws', detail, {
+        ...(origin !== 'uncaughtException' && { isRejection: true }),
+        ...(unheard && { unheard }),
+      });
     this.log(detail);
     this.emitExit(1);
     this.stop(what, false);
@@ -322,8 +327,8 @@ export class Process {
     throw new Stop(`${call} is not simulated`);
   }
 
-  fail(property: string, detail: string, isRejection = false): void {
-    this.notify({ type: 'Failed', property, detail, ...(isRejection && { isRejection }) });
+  fail(property: string, detail: string, thrown: Thrown = {}): void {
+    this.notify({ type: 'Failed', property, detail, ...thrown });
     this.stop('it has failed', true);
   }
 

@@ -24,6 +24,7 @@ const SERVER = `import { createServer } from 'node:http'; import { EventEmitter 
   const isFirst = !fs.existsSync('started'); fs.writeFileSync('started', ''); let count = 0;
   createServer(({ url }, response) => {
     if (url === '/broken' && count === 0) response.statusCode = 500;
+    if (process.env.QUOTES) throw new Error("a worker said:\\nEmitted 'error' event on Mailer instance");
     if ((++count >= 2 && isFirst) || process.env.ALWAYS) new Mailer().emit('error', new Error('down'));
     response.end(isFirst ? 'right' : 'wrong');
   }).listen(80);`;
@@ -71,6 +72,13 @@ async function sweep(
     groups: groupsOf(report).map(({ key, seeds }) => [key, seeds]),
   };
 }
+
+it('an error that only quotes an unheard event is named by its own line', async () => {
+  const { groups } = await sweep({}, { env: { QUOTES: '1' } });
+
+  expect(groups).toContainEqual([expect.stringMatching(/^no program throws: .*\.ts:\d+/), expect.anything()]);
+  expect(groups.map(([key]) => key)).not.toContain(UNHEARD);
+});
 
 describe('a sweep that goes on', () => {
   it('shows the failure behind an exception, and the first report at once', async () => {

@@ -39,6 +39,29 @@ export const ASSERTIONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/check/isolation/cycle-search.ts', "rule === 'nonadjacent' && isCut", 'false'),
     ),
   ],
+  'test/core/node/ranges.test.ts': [
+    bug(
+      'undo-cause-too-early',
+      'the map names the cause of an undone move before the upgrade is finalized',
+      edit('core/actors/ranges/mover.ts', "isEnabled(turn, 'undoCauses') && ", ''),
+    ),
+    bug(
+      'undo-cause-of-old-map',
+      'a move that an earlier release has undone counts as a failed transfer',
+      edit('core/actors/ranges/commands.ts', 'move.reason.startsWith(NOT_QUIET)', 'false'),
+    ),
+  ],
+  'test/runtime-node/simulator/sweep/all-failures.test.ts': [
+    bug(
+      'emitter-by-text',
+      "an error's own message decides whether it is an unheard event",
+      edit(
+        'sim/processes/host-failure.ts',
+        'unheard?.emitter',
+        '/event on (\\S+) instance/.exec(detail)?.[1]',
+      ),
+    ),
+  ],
   'test/core/entities/run-assertions.test.ts': [
     bug(
       'assertion-fails-run',

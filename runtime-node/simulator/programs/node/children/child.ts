@@ -3,6 +3,7 @@
 import { FileFailure } from '../../kernel/files/inode.js';
 import { PipeEnd } from '../../kernel/pipes.js';
 import { openFilesOf, STANDARD } from '../../node-internals/fs/open-files.js';
+import type { Thrown } from '../error-event.js';
 import { deliverSignal, STOPPING } from '../builtins/signals.js';
 import type { ExitStatus } from '../ending.js';
 import { Process, type Handle, type Kernel } from '../process.js';
@@ -131,8 +132,8 @@ export class Child extends Process implements Member {
     return Buffer.from(input.read(into.length).data, 'latin1').copy(into);
   }
 
-  override fail(property: string, detail: string): void {
-    super.fail(property, `in the child process ${this.told ?? 'of a shell'}: ${detail}`);
+  override fail(property: string, detail: string, thrown?: Thrown): void {
+    super.fail(property, `in the child process ${this.told ?? 'of a shell'}: ${detail}`, thrown);
   }
 
   /** A signal also kills a child that has already exited by its own clock, if its host's clock has not reached that exit yet. */
