@@ -52,9 +52,9 @@ export function isOfPreviousRelease({ published }: Turn, { isUpgraded }: LogEntr
 export function whyRequestMustWait(turn: Turn, { operation, isInternal }: ClientCall): string | undefined {
   if (!isEnabled(turn, 'entityRows') && needsRows(turn, operation))
     return whyDisabled(turn, 'entityRows', 'cancel, terminate, resume and erasures of entities');
-  if (!isEnabled(turn, 'runRules') && operation.type === 'AskEntity')
+  if (!isEnabled(turn, 'recordedInputs') && operation.type === 'AskEntity')
     if (hasFieldOfRun(turn.options.entities?.types, operation, ['accept', 'again']))
-      return whyDisabled(turn, 'runRules', 'accepted changes and repeated cancellations of runs');
+      return whyDisabled(turn, 'recordedInputs', 'accepted changes and repeated cancellations of runs');
   if (operation.type === 'AskEntity') return whyDisabled(turn, 'entities', 'entities');
   if (operation.type === 'Scan' && isEntityKey(operation.prefix))
     return whyDisabled(turn, 'entityMessages', 'lists of entities');

@@ -18,9 +18,10 @@ import { checkSize, encodeWithin, type Encoding } from './encoding.js';
 import { outboxAfterErasure } from './erasure.js';
 import { ASYNC_ERRORS } from './errors.js';
 import { isHandled, withHandled } from './handled.js';
-import { hasFourthRules, type EntityInput } from './input.js';
+import type { EntityInput } from './input.js';
 import { messageId } from './message-ids.js';
 import { isStopped, NO_ENTITY_RECORD, type EntityRecord, type EntityTimer, type Outgoing } from './record.js';
+import { runRulesOf } from './run-rules.js';
 import { keepReplay, WORKFLOW_HOST, workflowHostOf, takeReplay } from './workflow-host.js';
 
 /** The bytes that a timer counts towards `maxBytes`, besides its message and its name. */
@@ -213,7 +214,7 @@ function receive(entity: Entity, before: EntityRecord, input: EntityInput, outbo
   const stored = stateInRecord(entity, before) as object;
   const draft = entity.isWorkflow ? stored : drafts.createDraft(stored);
   const isLimited = !entity.isWorkflow || input.hasRows !== true;
-  const hasNamedKeys = hasFourthRules(input);
+  const { hasNamedKeys } = runRulesOf(input);
   const context = contextOf(entity, asked, { id, now, caller, clockMs, ids, isLimited, hasNamedKeys });
   if (entity.isWorkflow)
     Object.assign(context, { [WORKFLOW_HOST]: workflowHostOf(entity, asked, before, input) });

@@ -4,11 +4,6 @@ import type { AnyEntity } from '../machine/entity.js';
 import type { Envelope } from '../operations/entity-command.js';
 import type { EntityTimer } from './record.js';
 
-export function hasFourthRules(input: EntityInput): boolean {
-  const isPending = input.isBeforeRunRules || input.isBeforeThirdRules || input.isBeforeFourthRules;
-  return input.hasRows === true && isPending !== true;
-}
-
 export interface EntityInput {
   readonly id: string;
   readonly message: Uint8Array;
@@ -27,11 +22,11 @@ export interface EntityInput {
    * is finalized.
    */
   readonly hasRows?: boolean;
-  /** True while the cluster lacks the workflow feature `runRules`: until the upgrade from release 0.3.0 is finalized. */
+  /** True while the cluster lacks the workflow feature `recordedInputs`: until the upgrade from release 0.3.0 is finalized. */
   readonly isBeforeRunRules?: boolean;
-  /** True while the cluster lacks `thirdRunRules`: until the upgrade from release 0.4.0 is finalized. */
+  /** True while the cluster lacks `keysFromInputs`: until the upgrade from release 0.4.0 is finalized. */
   readonly isBeforeThirdRules?: boolean;
-  /** True while the cluster lacks `fourthRunRules`: until the upgrade from release 0.5.0 is finalized. */
+  /** True while the cluster lacks `namedKeys`: until the upgrade from release 0.5.0 is finalized. */
   readonly isBeforeFourthRules?: boolean;
   /** The message is the result of a call that a workflow has stopped. */
   readonly isOfStoppedCall?: boolean;

@@ -9,19 +9,15 @@ import { dataCodec } from '../data/codec.js';
 import { utf8Text } from '../data/utf8.js';
 import type { Entity } from '../machine/entity.js';
 import { MAX_OUTBOX, MAX_OUTBOX_BYTES, bytesOfItem, type Asked } from './context.js';
-import { hasFourthRules, type EntityInput } from './input.js';
+import type { EntityInput } from './input.js';
 import { messageId } from './message-ids.js';
 import { LOST, STOPPED, type EntityRecord, type EntityTimer, type Outgoing } from './record.js';
+import { runRulesOf, type RunRules } from './run-rules.js';
 
 export interface WorkflowHost {
   /** Whether the cluster has the feature `entityRows`, which journals need. False until that upgrade is finalized. */
   readonly hasRows: boolean;
-  /** Whether the cluster has the workflow feature `runRules`. False until the upgrade from release 0.3.0 is finalized. */
-  readonly hasRunRules: boolean;
-  /** Whether the cluster has `thirdRunRules`. False until the upgrade from release 0.4.0 is finalized. */
-  readonly hasThirdRules: boolean;
-  /** Whether the cluster has `fourthRunRules`. False until the upgrade from release 0.5.0 is finalized. */
-  readonly hasFourthRules: boolean;
+  readonly rules: RunRules;
   /** The message is the result of a call that the run has stopped. */
   readonly isOfStoppedCall: boolean;
   /** The key of the entity that has sent the message, and the id of the message. Undefined for a client's. */
@@ -101,7 +97,7 @@ export function workflowHostOf(
   { state, journal = [], timersSet }: EntityRecord,
   input: EntityInput,
 ): WorkflowHost {
-  const { envelope, ids = '', hasRows = false, isBeforeRunRules, clockMs, onThrown } = input;
+  const { envelope, ids = '', hasRows = false, clockMs, onThrown } = input;
   const { outbox, events } = asked;
   let [counted, bytes] = [0, 0];
   /**
@@ -112,9 +108,7 @@ export function workflowHostOf(
   let indexed = 0;
   return {
     hasRows,
-    hasRunRules: hasRows && isBeforeRunRules !== true,
-    hasThirdRules: hasRows && isBeforeRunRules !== true && input.isBeforeThirdRules !== true,
-    hasFourthRules: hasFourthRules(input),
+    rules: runRulesOf(input),
     isOfStoppedCall: input.isOfStoppedCall === true,
     sentAs: envelope === undefined || envelope.from === '' ? undefined : [envelope.from, envelope.id],
     isAnswered: envelope === undefined || envelope.kind === 'call',

@@ -77,7 +77,7 @@ export const CLUSTER_VERSIONS = {
     features: [
       // Workflow runs record the inputs of their steps, and the version of the rules under which they began. They take the
       // `accept` command, and tell a child run why they stop waiting for it.
-      'runRules',
+      'recordedInputs',
       // A message that fails does not use up its idempotency key.
       'reusableKeys',
     ],
@@ -89,7 +89,7 @@ export const CLUSTER_VERSIONS = {
     backupFormat: 6,
     features: [
       // Workflow runs derive idempotency keys from inputs, abort the losers of races, and look for cycles of children.
-      'thirdRunRules',
+      'keysFromInputs',
       // The deletion that erases an entity names the revision that it expects.
       'conditionalErasures',
       // A node passes on a message between entities for a node that cannot reach the target's leader.
@@ -104,8 +104,10 @@ export const CLUSTER_VERSIONS = {
     features: [
       // The nodes of a replicated service send and store how much each has written, to notice an older copy of a folder.
       'folderMarks',
-      // Effects name their idempotency keys, a resumed run asks its failed children again, and a later `keepMs` removes ended runs.
-      'fourthRunRules',
+      // Effects name their idempotency keys, and a resumed run asks its failed children again.
+      'namedKeys',
+      // A later `keepMs` removes the runs that have ended before it.
+      'laterKeepMs',
       // The log of a replicated service has the results of commands. Its state has timers, calls of effects and used keys.
       'replicatedResults',
       // A transaction is committed as soon as all its partitions are prepared.

@@ -35,8 +35,8 @@ export function start({ code, run, context, host }: Handling, input: unknown, or
   Object.assign(run, { input, version: code.version, startedAt: context.now, steps: {} });
   if (host.serial > 0) run.serial = host.serial;
   if (host.hasRows) run.status = 'running';
-  if (host.hasRunRules) run.rules = host.hasThirdRules ? 3 : 2;
-  if (host.hasThirdRules && code.readInputs === 'whenBegun') run.readsLate = true;
+  if (host.rules.recordsInputs) run.rules = host.rules.derivesKeys ? 3 : 2;
+  if (host.rules.readsInputsLate && code.readInputs === 'whenBegun') run.readsLate = true;
   else delete run.readsLate;
   if (origin !== undefined) run.origin = origin;
   if (context.caller !== undefined) run.caller ??= context.caller;
@@ -146,7 +146,7 @@ function giveUpOrThrow(
     run.error = storedReason(`${run.error} (the code has thrown: ${textOf(thrown)})`);
     return endWithoutCleanUp(handling);
   }
-  if (isUnwound && host.hasRunRules) run.isUnwound = true;
+  if (isUnwound && host.rules.unwindsBranches) run.isUnwound = true;
   throw thrown;
 }
 
@@ -186,7 +186,11 @@ function give(handling: Handling, replay: Replay, { place, end: ended, isEcho }:
   giveEnd(
     replay,
     place,
-    recordEnd(handling, place, isAbandoned && handling.host.hasThirdRules ? { ...last, isAbandoned } : last),
+    recordEnd(
+      handling,
+      place,
+      isAbandoned && handling.host.rules.sparesChildren ? { ...last, isAbandoned } : last,
+    ),
   );
 }
 
@@ -217,7 +221,7 @@ function continueAsNew(handling: Handling, input: unknown): void {
   run.continued = (run.continued ?? 0) + 1;
   // Setting a timer gives the new run a new serial number.
   goOnLater(handling, 0);
-  const hasOrigin = host.hasRunRules || run.origin !== undefined;
+  const hasOrigin = host.rules.recordsOrigins || run.origin !== undefined;
   start(handling, input, hasOrigin ? originOfNextRun(handling.key, run) : undefined);
   run.serial = host.serial + 1;
 }

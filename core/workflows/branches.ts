@@ -20,8 +20,9 @@ import type { Measured } from './step-identity.js';
 export interface Branches {
   /** The value of `flow.now` for the branch that is executing. */
   now: number;
-  /** The run began under the rules of release 0.3.0 (`Run.rules`). */
-  readonly hasFirstRules: boolean;
+  /** Both are true for a run that began under release 0.3.0 (`Run.rules`). An error of a branch then never reaches its owner. */
+  readonly keepsErrorsInBranches: boolean;
+  readonly mayReuseSteps: boolean;
   main: Branch | undefined;
   /** The steps that the code waits for, by their place, such as `1.0.3`. */
   readonly open: Map<string, OpenStep>;
@@ -110,9 +111,20 @@ class Cancelled extends Error {
 
 const NOTHING: Given = { value: undefined };
 
-export function noBranches(now: number, hasFirstRules: boolean, observer: StepObserver): Branches {
+/** @param rules see `Run.rules`; 1 for release 0.3.0. */
+export function noBranches(now: number, rules: number, observer: StepObserver): Branches {
   const [main, outcome] = [undefined, undefined];
-  return { now, hasFirstRules, main, open: new Map(), ready: [], broken: [], outcome, observer };
+  return {
+    now,
+    keepsErrorsInBranches: rules === 1,
+    mayReuseSteps: rules === 1,
+    main,
+    open: new Map(),
+    ready: [],
+    broken: [],
+    outcome,
+    observer,
+  };
 }
 
 export function startMain(all: Branches, code: FlowStep<unknown>): void {
@@ -183,7 +195,7 @@ function advance(all: Branches, { branch, given }: Resumption): void {
     next = runCode(branch, given);
   } catch (thrown) {
     const isCancelled = thrown instanceof Cancelled && branch.cancellation !== undefined;
-    if (isCancelled || !all.hasFirstRules || branch.group === undefined)
+    if (isCancelled || !all.keepsErrorsInBranches || branch.group === undefined)
       return endBranch(all, branch, isCancelled ? 'cancelled' : { thrown });
     return void all.broken.push({ branch, thrown });
   }
@@ -204,7 +216,7 @@ function advance(all: Branches, { branch, given }: Resumption): void {
 }
 
 function misused(all: Branches, branch: Branch, thrown: unknown): void {
-  if (all.hasFirstRules) throw thrown;
+  if (all.keepsErrorsInBranches) throw thrown;
   resume(all, branch, { thrown }, branch.now);
 }
 
@@ -221,7 +233,7 @@ function startGroup(all: Branches, owner: Branch, { step: kind, steps }: GroupSt
     if (!Array.isArray(steps) || (kind === 'race' && steps.length === 0))
       throw new Error(`${kind} takes an array of steps, such as [flow.call(…), flow.sleep(…)]`);
     steps.forEach(checkGenerator);
-    if (!all.hasFirstRules) for (const step of steps) claimStep(step, kind === 'race');
+    if (!all.mayReuseSteps) for (const step of steps) claimStep(step, kind === 'race');
   } catch (error) {
     return misused(all, owner, error);
   }

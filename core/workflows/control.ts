@@ -133,7 +133,7 @@ function waitForLoser(handling: Handling): string {
 
 function cancelAgain(handling: Handling, reason: string): void {
   const { run, host } = handling;
-  if (!host.hasRunRules) return refuse(handling, `\`again\` needs ${FINALIZE}`);
+  if (!host.rules.cancelsAgain) return refuse(handling, `\`again\` needs ${FINALIZE}`);
   if ((run.cancels ?? 1) >= MAX_CANCELS)
     return refuse(handling, `the run was cancelled ${MAX_CANCELS} times, and goes on: terminate it`);
   if (run.lingering !== undefined && replayOf(handling).branches.outcome === 'cancelled')
@@ -168,7 +168,8 @@ function cancelFailed(handling: Handling, reason: string): void {
     return cannot(
       `it has failed after its cancellation, and its code still throws: ${textOf(failure.thrown)}`,
     );
-  if (broken.length > 0 && !host.hasRunRules) return cannot(`the clean-up of its branches needs ${FINALIZE}`);
+  if (broken.length > 0 && !host.rules.unwindsBranches)
+    return cannot(`the clean-up of its branches needs ${FINALIZE}`);
   if (typeof outcome === 'object' && 'output' in outcome && !run.isUnwound && mayHaveBroken(replay))
     return cannot('the deployed code takes it to its end, so nothing is left to cancel: resume it');
   if (typeof outcome === 'object') return giveUp(handling, reason);
@@ -183,7 +184,7 @@ function cancelFailed(handling: Handling, reason: string): void {
  * passing through the owner's `finally` blocks.
  */
 function mayHaveBroken({ branches, reached }: Replay): boolean {
-  return branches.hasFirstRules && [...reached].some((place) => place.includes('.'));
+  return branches.keepsErrorsInBranches && [...reached].some((place) => place.includes('.'));
 }
 
 /**
@@ -194,7 +195,7 @@ function mayHaveBroken({ branches, reached }: Replay): boolean {
  */
 function accept(handling: Handling, which: string): void {
   const { run, host } = handling;
-  if (!host.hasRunRules) return refuse(handling, `\`accept\` needs ${FINALIZE}`);
+  if (!host.rules.recordsInputs) return refuse(handling, `\`accept\` needs ${FINALIZE}`);
   let replay: Replay;
   try {
     replay = replayOf(handling);

@@ -18,7 +18,7 @@ export const LONGEST_CYCLE = 100;
 
 export function searchCycle(handling: Handling, parents: readonly Parent[]): void {
   const { key, run, context, host } = handling;
-  if (!host.hasThirdRules || (run.children === undefined && run.rules !== undefined)) return;
+  if (!host.rules.findsCycles || (run.children === undefined && run.rules !== undefined)) return;
   passOn(handling, parents, { from: key, search: quickDigest([key, context.now, parents]), length: 0 });
 }
 

@@ -175,7 +175,7 @@ function started(code: WorkflowCode, id: string, run: Run): Replay {
   const replay: Replay = {
     code,
     path: `${code.name}/${id}`,
-    branches: noBranches(startedAt, rules === 1, {
+    branches: noBranches(startedAt, rules, {
       reached: (step) => reached(replay, step),
       left(step) {
         replay.receivers.delete(step);

@@ -97,7 +97,11 @@ function childEnded(handling: Handling, { step, result, isEcho }: ChildEnded): v
   try {
     stepEnded(handling, step, result, isEcho);
   } catch (error) {
-    if (!(error instanceof WrongCode) || !handling.host.hasRunRules || (isEcho === true && !hasLingered))
+    if (
+      !(error instanceof WrongCode) ||
+      !handling.host.rules.recordsInputs ||
+      (isEcho === true && !hasLingered)
+    )
       throw error;
     if (!hasLingered) recordWithoutCode(handling, step, result);
     awaitOtherCode(handling, error);
@@ -107,9 +111,13 @@ function childEnded(handling: Handling, { step, result, isEcho }: ChildEnded): v
 function startOnce(handling: Handling, { start: input, origin }: Start): void {
   const { run, host } = handling;
   if (statusOf(run) === undefined) {
-    const isSent = host.hasRunRules && host.sentAs !== undefined;
-    start(handling, input, isSent ? (origin ?? originOfMessage(host.sentAs, host.hasThirdRules)) : undefined);
-    if (host.hasRunRules && origin === undefined) run.isIndependent = true;
+    const isSent = host.rules.recordsOrigins && host.sentAs !== undefined;
+    start(
+      handling,
+      input,
+      isSent ? (origin ?? originOfMessage(host.sentAs, host.rules.derivesKeys)) : undefined,
+    );
+    if (host.rules.recordsOrigins && origin === undefined) run.isIndependent = true;
     // If the code throws at once and the sender waits for the answer, the message fails: the sender gets the error, and the id
     // stays unused.
     return goOn(handling, undefined, host.isAnswered);
@@ -120,7 +128,7 @@ function startOnce(handling: Handling, { start: input, origin }: Start): void {
 function startChild(handling: Handling, message: Extract<ToChild, { readonly type: 'StartChild' }>): void {
   const { code, run, context } = handling;
   const { input, parent, origin } = message;
-  if (parent.key === handling.key && handling.host.hasRunRules) {
+  if (parent.key === handling.key && handling.host.rules.tracksChildren) {
     const error = `the run ${code.name}/${context.id} cannot be its own child: give the child another id, or use \`continueAsNew\``;
     return answer(handling, parent, { result: { ok: false, error, isOutcomeUnknown: false } });
   }
@@ -151,7 +159,7 @@ function cancelChild(handling: Handling, message: Extract<ToChild, { readonly ty
   }
   handling.cancelledBy = begunBy;
   handling.hasLost = message.hasLost === true;
-  const isOwned = !handling.host.hasThirdRules || !isIndependent(handling.run);
+  const isOwned = !handling.host.rules.sparesChildren || !isIndependent(handling.run);
   if (parents.length === 1 && isOwned) return control(handling, { cancel: CANCELLED_BY_PARENT, again });
   removeParent(handling, parent);
   answer(handling, parent, { result: isOwned ? SHARED_CHILD : INDEPENDENT_CHILD });

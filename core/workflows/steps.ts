@@ -53,7 +53,7 @@ export interface Handling {
  */
 const STEPS_AT_ONCE = 128;
 const BYTES_AT_ONCE = 256 << 10;
-const STEPS_BEFORE_RUN_RULES = 512;
+const STEPS_WITHOUT_INPUTS = 512;
 const MAX_STEPS = 100_000;
 export const MAX_JOURNAL_BYTES: number = 64 << 20;
 /** The steps move from the run's state into its journal when there are more than this, or when a result exceeds `SMALL_BYTES`. */
@@ -90,7 +90,7 @@ export function takeSteps(handling: Handling, replay: Replay): { readonly input:
   );
   delete run.hasUnseenEnds;
   let mayBegin = testToBegin(run, replay);
-  const most = host.hasRunRules ? STEPS_AT_ONCE : STEPS_BEFORE_RUN_RULES;
+  const most = host.rules.recordsInputs ? STEPS_AT_ONCE : STEPS_WITHOUT_INPUTS;
   for (let begun = 0, bytes = 0; ; begun += 1) {
     for (const step of replay.interrupted.splice(0))
       if (maySpare(handling, step)) replay.spared.push(step);
@@ -120,7 +120,7 @@ export function takeSteps(handling: Handling, replay: Replay): { readonly input:
       return undefined;
     }
     begin(handling, replay, step);
-    if (host.hasRunRules) bytes += inputOf(step).size;
+    if (host.rules.recordsInputs) bytes += inputOf(step).size;
   }
 }
 
@@ -128,7 +128,11 @@ export function takeSteps(handling: Handling, replay: Replay): { readonly input:
 function maySpare({ run, host }: Handling, { wanted, stoppedBy }: OpenStep): boolean {
   const isAwaited = (run.parents?.length ?? 0) > 0;
   return (
-    host.hasThirdRules && wanted.step === 'child' && stoppedBy === 'error' && !run.isCancelling && !isAwaited
+    host.rules.sparesChildren &&
+    wanted.step === 'child' &&
+    stoppedBy === 'error' &&
+    !run.isCancelling &&
+    !isAwaited
   );
 }
 
@@ -159,9 +163,10 @@ function begin(handling: Handling, replay: Replay, step: OpenStep): void {
     );
   if ('input' in wanted) checkInput(handling, place, wanted);
   perform(handling, replay, step);
-  const measured = host.hasRunRules ? inputOf(step) : undefined;
+  const measured = host.rules.recordsInputs ? inputOf(step) : undefined;
   if ((measured?.size ?? 0) > LARGE_INPUT) handling.isLarge = true;
-  const fingerprint = (host.hasThirdRules ? measured?.frameless : undefined) ?? measured?.fingerprint;
+  const fingerprint =
+    (host.rules.ignoresStackFrames ? measured?.frameless : undefined) ?? measured?.fingerprint;
   const { request, key } = step;
   (run.steps ??= {})[place] = {
     what: describeStep(wanted),
@@ -200,7 +205,7 @@ function perform(handling: Handling, replay: Replay, step: OpenStep): void {
       const then = { type: 'Result', step: place } as const;
       if (!isEffect(wanted.to) || !host.hasRows) {
         // A run that a call starts gets its idempotency keys like a child.
-        const isChild = host.hasRunRules && isStart(wanted);
+        const isChild = host.rules.recordsOrigins && isStart(wanted);
         const input = isChild ? { ...(wanted.input as object), origin: originOfRun() } : wanted.input;
         return context.call(wanted.to, input, then);
       }
@@ -216,10 +221,10 @@ function perform(handling: Handling, replay: Replay, step: OpenStep): void {
     case 'child': {
       if (!isRun(wanted.to)) throw new Error('child takes a workflow with an id: `shipment.of(id)`');
       const parent = { key, run: nameOfRun(run), step: place };
-      const origin = host.hasRunRules && { origin: originOfRun() };
+      const origin = host.rules.recordsOrigins && { origin: originOfRun() };
       const again = run.askedAgain?.[place] !== undefined && { isAskedAgain: true };
       context.send(wanted.to, { type: 'StartChild', input: wanted.input, parent, ...origin, ...again });
-      if (host.hasRunRules && Object.keys((run.children ??= {})).length < MAX_KNOWN_CHILDREN)
+      if (host.rules.tracksChildren && Object.keys((run.children ??= {})).length < MAX_KNOWN_CHILDREN)
         run.children[place] = entityKey(wanted.to.entity.name, wanted.to.id);
       return;
     }
@@ -246,7 +251,7 @@ function perform(handling: Handling, replay: Replay, step: OpenStep): void {
 /** A step that begins again keeps its first key, named or guessed, whatever code is deployed by now. */
 function namedKeyOf({ host }: Handling, step: OpenStep, effect: Effect, input: unknown): string | undefined {
   if (step.startedAt === undefined && namesItsKey(effect))
-    step.key ??= namedKey(effect, keptInput(input).input, host.hasFourthRules);
+    step.key ??= namedKey(effect, keptInput(input).input, host.rules.hasNamedKeys);
   return step.key;
 }
 
@@ -287,10 +292,10 @@ function stop(
   awaitsResult: boolean,
 ): void {
   const { place, wanted, stoppedBy } = step;
-  const hasLost = host.hasThirdRules && (stoppedBy === 'race' || hasRunLost === true);
+  const hasLost = host.rules.abortsLosersOfRaces && (stoppedBy === 'race' || hasRunLost === true);
   if (wanted.step === 'call') return host.stopCall({ type: 'Result', step: place }, awaitsResult, hasLost);
   if (wanted.step !== 'child') return context.cancel(place);
-  if (!host.hasRunRules) return context.send(wanted.to, { cancel: CANCELLED_BY_PARENT });
+  if (!host.rules.tracksChildren) return context.send(wanted.to, { cancel: CANCELLED_BY_PARENT });
   const parent = { key, run: nameOfRun(run), step: place };
   context.send(wanted.to, {
     type: 'CancelChild',

@@ -9,6 +9,7 @@ import {
   type ReplayRows,
   type WorkflowHost,
 } from '../entities/workflow-host.js';
+import { NO_RUN_RULES } from '../entities/run-rules.js';
 import type { Arbitrary } from '../machine/arbitrary.js';
 import type { Access, Caller } from '../machine/caller.js';
 import { carrying, unknownFields } from '../machine/definition-fields.js';
@@ -228,9 +229,7 @@ function handlingOf(
 /** For a unit test that calls `receive` with a context of its own. All steps then stay in the state. */
 const BY_HAND = {
   hasRows: false,
-  hasRunRules: false,
-  hasThirdRules: false,
-  hasFourthRules: false,
+  rules: NO_RUN_RULES,
   isAnswered: true,
   serial: 0,
   journal: [],

@@ -65,14 +65,14 @@ function judgeData(trial: Trial, request: Interrupted): Verdict | undefined {
     request.first.isSuccess
       ? judgeSuccess(trial, request, comparing(request, excuses))
       : judgeError(request, comparing(request, excuses));
-  const strict = decide(false);
-  if (strict === undefined) return undefined;
+  const withoutExcuses = decide(false);
+  if (withoutExcuses === undefined) return undefined;
   const swallowed = judgeSwallowed(trial, outcome, references, rules);
-  if (strict.level === 'warning' && swallowed !== undefined) return swallowed;
-  const lenient = decide(true);
-  if (lenient !== undefined) return strict.level === 'fails' ? lenient : strict;
-  if (strict.level === 'warning') return losesMainWork(request) ? strict : undefined;
-  return warningOfExcused(request, strict.tables);
+  if (withoutExcuses.level === 'warning' && swallowed !== undefined) return swallowed;
+  const despiteExcuses = decide(true);
+  if (despiteExcuses !== undefined) return withoutExcuses.level === 'fails' ? despiteExcuses : withoutExcuses;
+  if (withoutExcuses.level === 'warning') return losesMainWork(request) ? withoutExcuses : undefined;
+  return warningOfExcused(request, withoutExcuses.tables);
 }
 
 /** Each function takes the names of references. */

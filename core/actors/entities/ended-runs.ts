@@ -31,7 +31,7 @@ export function searchEndedRuns(turn: Turn, own: Entities, group: GroupId, from:
     .filter((each) => each > from || from.startsWith(each))
     .sort((a, b) => (a < b ? -1 : 1));
   if (prefix === undefined) return;
-  if (!isEnabled(turn, 'fourthRunRules'))
+  if (!isEnabled(turn, 'laterKeepMs'))
     return void wakeAt(own, group, now.monotonic + UPGRADE_CHECK_MS, { type: 'EndedRuns', from });
   const { beganPending = false } = ledPartition(own, group);
   const start = prefix > from ? prefix : from;

@@ -116,7 +116,7 @@ function leadershipChanged(turn: Turn, own: Entities, group: GroupId, term: Term
     alarmAt: undefined,
     isSearched: false,
     unloaded: emptyOrderedMap(),
-    ...(!isEnabled(turn, 'fourthRunRules') && { beganPending: true }),
+    ...(!isEnabled(turn, 'laterKeepMs') && { beganPending: true }),
     epoch: undefined,
     courier: IDLE_COURIER,
     nextPass: undefined,

@@ -309,7 +309,7 @@ function heldBack(record: EntityRecord, before: EntityRecord, input: EntityInput
 /** Gives a run that has ended the timer for the `keepMs` of the deployed code, if it lacks that. */
 function afterLoad(turn: Turn, { place }: Job, entity: Entity, record: EntityRecord): JobResult {
   const keepMs = codeOfWorkflow(entity)?.keepMs;
-  if (keepMs === undefined || !isEnabled(turn, 'fourthRunRules') || !lacksExpiry(record, keepMs))
+  if (keepMs === undefined || !isEnabled(turn, 'laterKeepMs') || !lacksExpiry(record, keepMs))
     return { record };
   const input = {
     id: '',
@@ -358,9 +358,9 @@ function inputOf(
     clockMs,
     ids,
     hasRows: isEnabled(turn, 'entityRows'),
-    isBeforeRunRules: !isEnabled(turn, 'runRules'),
-    isBeforeThirdRules: !isEnabled(turn, 'thirdRunRules'),
-    isBeforeFourthRules: !isEnabled(turn, 'fourthRunRules'),
+    isBeforeRunRules: !isEnabled(turn, 'recordedInputs'),
+    isBeforeThirdRules: !isEnabled(turn, 'keysFromInputs'),
+    isBeforeFourthRules: !isEnabled(turn, 'namedKeys'),
     types,
     onThrown,
     onWarning: (text) => onWarning?.(place.key, text),

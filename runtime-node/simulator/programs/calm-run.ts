@@ -28,8 +28,8 @@ export async function judgeCalmFailure(
   // Run again with server errors allowed, so that one failing request does not hide the other bugs of a service that otherwise
   // works.
   const looksOn = keepGoing && failure.property === NO_SERVER_ERROR;
-  const lenient = { ...system, accept: { ...system.accept, [NO_SERVER_ERROR]: 'it is known' } };
-  const last = looksOn ? (await inOwnTask(() => runSystem(lenient, scenario))).failure : failure;
+  const accepting = { ...system, accept: { ...system.accept, [NO_SERVER_ERROR]: 'it is known' } };
+  const last = looksOn ? (await inOwnTask(() => runSystem(accepting, scenario))).failure : failure;
   return { failure, endsSweep: [KEEPS_RUNNING, ANSWERS, NO_SERVER_ERROR].includes(last?.property ?? '') };
 }
 

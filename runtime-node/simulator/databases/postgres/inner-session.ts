@@ -89,7 +89,7 @@ export class InnerSession {
     this.#link = scheduler.connect({
       receive: (data) => {
         reader.add(data);
-        for (let next; (next = reader.next()) !== undefined;) this.#hear(next.type, next.body);
+        for (let next; (next = reader.next()) !== undefined;) this.#readMessage(next.type, next.body);
       },
       ended: () => this.#ended(),
     });
@@ -97,7 +97,7 @@ export class InnerSession {
     this.#link.write(message('', `${PROTOCOL}${toBytes(Object.entries(all).flat().join('\0'))}\0\0`));
   }
 
-  #hear(type: string, body: string): void {
+  #readMessage(type: string, body: string): void {
     if (type === 'D') this.#results.at(-1)?.push(valuesOf(body));
     else if (type === 'C') this.#results.push([]);
     else if (type === 'E') this.#error ??= errorOf(body);

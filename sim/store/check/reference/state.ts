@@ -78,6 +78,7 @@ export interface Reference extends Owner {
   readonly locks: Locks;
   readonly sequences: Sequences;
   readonly transactions: TransactionFacts;
+  /** The holds and the floor, which keep the history of keys. Released declarations have this name. */
   readonly pasts: Histories;
   readonly floors: Timeline<Floors>;
   /** By request id: the entry in which the request first took effect. */

@@ -72,12 +72,12 @@ export const HOSTS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'pending-upgrade-removes-runs',
       'a shorter `keepMs` removes runs while the cluster can still go back',
-      edit('core/actors/entities/running.ts', " || !isEnabled(turn, 'fourthRunRules')", ''),
+      edit('core/actors/entities/running.ts', " || !isEnabled(turn, 'laterKeepMs')", ''),
     ),
     bug(
       'ended-runs-searched-early',
       'a later `keepMs` needs a restart after the upgrade',
-      edit('core/actors/entities/ended-runs.ts', "!isEnabled(turn, 'fourthRunRules')", 'false'),
+      edit('core/actors/entities/ended-runs.ts', "!isEnabled(turn, 'laterKeepMs')", 'false'),
     ),
     bug(
       'pending-timer-stays',

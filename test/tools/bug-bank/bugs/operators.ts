@@ -54,7 +54,7 @@ export const OPERATORS: readonly Bug[] = [
     'the error of a branch passes no `finally` block of its owner',
     edit(
       'core/workflows/branches.ts',
-      'isCancelled || !all.hasFirstRules || branch',
+      'isCancelled || !all.keepsErrorsInBranches || branch',
       'isCancelled || branch',
     ),
   ),

@@ -122,7 +122,7 @@ export const RUN_HOSTING: readonly Bug[] = [
   bug(
     'run-sent-key-by-time',
     'a run whose start is delivered again after a restore has other keys',
-    edit('core/workflows/run.ts', 'origin ?? originOfMessage(host.sentAs, host.hasThirdRules)', 'origin'),
+    edit('core/workflows/run.ts', 'origin ?? originOfMessage(host.sentAs, host.rules.derivesKeys)', 'origin'),
   ),
   bug(
     'run-removed-child-started-again',

@@ -91,7 +91,10 @@ export class TlsHandle extends StreamHandle {
     below.consumer = (input) => this.#take(input);
     if (below instanceof ConnectionHandle) below.onGreeting = (text) => this.#takeGreeting(text);
     if (isServer)
-      this.#silence = new Timeout(() => this.#greet(QUESTION) || this.#hear(SILENT), SILENCE_MS).unref();
+      this.#silence = new Timeout(
+        () => this.#greet(QUESTION) || this.#answerGreeting(SILENT),
+        SILENCE_MS,
+      ).unref();
   }
 
   start(): void {
@@ -104,7 +107,7 @@ export class TlsHandle extends StreamHandle {
         certificate: this.#certificate,
       })
     )
-      current().post(current().bind(() => this.#hear({})));
+      current().post(current().bind(() => this.#answerGreeting({})));
   }
 
   /** Called when the server has chosen its secure context. */
@@ -227,13 +230,13 @@ export class TlsHandle extends StreamHandle {
 
   #takeGreeting(text: string): void {
     if (text === QUESTION) return;
-    if (text === NO_GREETING) return this.#hear(SILENT);
+    if (text === NO_GREETING) return this.#answerGreeting(SILENT);
     // The client has begun TLS after all: its socket was still plain when the server asked.
     if (this.#isServer && this.#peer === SILENT) this.#greet({ certificate: this.#ownCertificate() });
-    this.#hear(JSON.parse(text) as Greeting);
+    this.#answerGreeting(JSON.parse(text) as Greeting);
   }
 
-  #hear(greeting: Greeting): void {
+  #answerGreeting(greeting: Greeting): void {
     this.#silence?.close();
     if (this.#phase !== 'new') return;
     this.#phase = 'greeted';
@@ -269,7 +272,7 @@ export class TlsHandle extends StreamHandle {
   #take(input: Input): void {
     if (this.#phase === 'secure' || typeof input === 'number') return this.emit(input);
     this.#waiting.push(() => this.#phase === 'secure' && this.emit(input));
-    this.#hear(input.startsWith('PRI') ? SILENT_HTTP2 : SILENT);
+    this.#answerGreeting(input.startsWith('PRI') ? SILENT_HTTP2 : SILENT);
   }
 }
 

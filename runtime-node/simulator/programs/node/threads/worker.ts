@@ -97,7 +97,7 @@ export class Worker extends EventEmitter {
       ...(options.execArgv !== undefined && { preload: preloadsIn(options.execArgv) }),
     };
     const thread = (this.#thread = new Thread(parent, (event, value) =>
-      parent.post(() => this.#hear(event, value)),
+      parent.post(() => this.#emitFromThread(event, value)),
     ));
     const { threadId, stdout, stderr } = this;
     const input = new PassThrough();
@@ -157,7 +157,7 @@ export class Worker extends EventEmitter {
     this.#isReferenced = false;
   }
 
-  #hear(event: 'error' | 'exit', value: unknown): void {
+  #emitFromThread(event: 'error' | 'exit', value: unknown): void {
     if (event === 'exit') {
       const { parent } = this.#thread;
       parent.handles.delete(this.#handle);
