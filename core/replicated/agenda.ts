@@ -1,4 +1,9 @@
-/** What commands have left to do: timers, and calls of effects. Both are rows of the replica, so they survive whatever it survives. */
+/**
+ * What commands have left to do: timers, and calls of effects. Both are rows of the replica, so they survive whatever it survives.
+ *
+ * Each id contains `asked`, which only grows. So no id comes twice, and a late result cannot end another call. A timer with a name has a
+ * second row, which leads from the name to its id. The two come and go together.
+ */
 
 import { EMPTY_TABLE, firstWithPrefix, rowAfter, valueIn, withoutRow, withRow, type Table } from './table.js';
 

@@ -1,6 +1,9 @@
 /**
  * The state that all nodes agree on, and the entries of release 0.5.0, which each node runs for itself. Once the upgrade is finalized,
  * only changes of the members have that format. `results.ts` has the other entries.
+ *
+ * A replica follows from the log alone: nothing of the node, such as its clock or its limits, may reach it except through an entry. Only
+ * `differsSince` is the node's own. A replica is never changed, so a snapshot and the leader's states ahead can share it.
  */
 
 import { mixText } from '../data/digest.js';

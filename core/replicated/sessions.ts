@@ -1,4 +1,9 @@
-/** The last request of each session with its outcomes, so that a retry gets them again. The session that was idle longest goes first. */
+/**
+ * The last request of each session with its outcomes, so that a retry gets them again. The session that was idle longest goes first.
+ *
+ * The rows are in the order of their log indexes, so `forgotten` only grows. An unknown session that began before it may have been
+ * dropped, and its request must not run (`whyNotRun`). The newest row stays even if it exceeds the limit, because its batch may go on.
+ */
 
 import { rowAfter, valueIn, withoutRow, withRow, type Row, type Table } from './table.js';
 

@@ -1,5 +1,6 @@
 /** Writes a node's own snapshots. Commands go on meanwhile, because the replica of a moment never changes. */
 
+import { assert } from '../machine/assert.js';
 import { compact, snapshotAt } from '../raft/snapshot.js';
 import { logChangedFrom } from '../raft/turn.js';
 import { bytesOf } from './contents.js';
@@ -41,6 +42,11 @@ function isDue({ state, group }: Work, replica: Replica): boolean {
 }
 
 export function beginSnapshot({ state, group }: Work, replica: Replica): void {
+  // This one would remove the parts of the other when it is complete, and the other might still become the node's snapshot.
+  assert(
+    state.writing === undefined && state.receiving === undefined,
+    () => `a snapshot begins at ${state.applied} while another is under way`,
+  );
   state.writing = {
     index: state.applied,
     replica,

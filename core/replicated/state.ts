@@ -1,4 +1,12 @@
-/** The state of one node of a replicated state machine, its messages, and the mutable copy on which a step works. */
+/**
+ * The state of one node of a replicated state machine, its messages, and the mutable copy on which a step works. After each step:
+ *
+ * - `replica` is the result of the entries up to `applied`, which is Raft's commit index, and `digest` is that of its contents.
+ * - `durableWrite <= lastWrite`. A message waits in `unsent` until the write that it rests on is durable, so that no vote or
+ *   acknowledgement outlives a crash that undoes it.
+ * - At most one of `writing` and `receiving` is set, because a complete snapshot removes the parts of all earlier generations.
+ * - `lead` and `proposed` are empty unless the node leads.
+ */
 
 import type { Fifo } from '../collections/fifo.js';
 import type { OrderedMap } from '../collections/ordered-map.js';

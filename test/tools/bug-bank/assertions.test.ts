@@ -123,7 +123,7 @@ const WORKFLOW: Use = [
 const LEADER: Use = [
   'test/core/replicated/cluster.ts',
   `const apply = (state, count) => { for (let i = 0; i < count; i += 1) state.values.set('k' + i, 'x'.repeat(count)); };
-  const three = finalizedCluster(defineReplicated({ ...map.definition, apply }), { partBytes: 100 });
+  const three = finalizedCluster(defineReplicated({ ...map.definition, apply }), { partBytes: 100, snapshotAfterBytes: 1 });
   three.ask({ read: 'count', seen: three.ask({ read: 'count', seen: '' }).tag, waitMs: 10 });
   three.ask({ commands: [1, 100, 1], session: { id: 's', number: 1, since: 0 } });
   three.ask({ commands: [101, 1], session: { id: 's', number: 2, since: 0 } });
@@ -247,6 +247,13 @@ const MISTAKES: readonly (readonly [
   ],
   ['are no cycle', CYCLE, 'slots.reverse()', 'slots', WALK],
   ['has no cycle through', CYCLE, 'walker.search += 1;', '', WALK],
+  [
+    'while another is under way',
+    LEADER,
+    'state.writing !== undefined || ',
+    '',
+    'core/replicated/snapshots.ts',
+  ],
   ['is still ahead', LEADER, 'fifoPop(lead.ahead)', 'lead.ahead', APPLYING],
   ['but the newest is', LEADER, 'lead.newest?.index === index', 'false', APPLYING],
   ['nothing waits for it', LEADER, "lead.longTurn?.kind === 'slowCommand'", 'false', PROPOSING],

@@ -62,6 +62,23 @@ export const ASSERTIONS: Readonly<Record<string, readonly Bug[]>> = {
       ),
     ),
   ],
+  'test/runtime-node/simulator/comparison/sweep.test.ts': [
+    bug(
+      'confirmed-failure-passes',
+      'the run of a confirmed failure ends as valid',
+      edit(
+        'runtime-node/simulator/comparison/runs.ts',
+        'if (broken === undefined) return decided',
+        'if (broken !== null) return decided',
+      ),
+    ),
+    bug(
+      'experiments-without-result',
+      'a batch counts as done although its last experiments have not run',
+      edit('runtime-node/simulator/comparison/screen.ts', 'return examined;', 'return examined.slice(0, 1);'),
+      edit('runtime-node/simulator/comparison/sweep/experiments.ts', 'open.length === 0 ?', 'true ?'),
+    ),
+  ],
   'test/core/entities/run-assertions.test.ts': [
     bug(
       'assertion-fails-run',
