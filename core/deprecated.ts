@@ -312,7 +312,7 @@ export {
   /** @deprecated */ type Expiry as Lapse,
   /** @deprecated */ type SequenceTake,
 } from './operations/command.js';
-export { /** @deprecated */ COMMIT_REFUSALS } from './operations/commit-refusal.js';
+export { /** @deprecated */ COMMIT_REFUSALS } from './machine/commit-refusal.js';
 export {
   /** @deprecated */ type AskEntityOperation,
   /** @deprecated */ ENTITY_KEY_PREFIX,
@@ -335,7 +335,6 @@ export {
   /** @deprecated */ type GetFloorOperation,
   /** @deprecated */ type SetFloorOperation,
   /** @deprecated */ type HoldOutcome,
-  /** @deprecated */ MAX_HOLDS,
   /** @deprecated */ MAX_HOLDER_LENGTH,
 } from './operations/hold-command.js';
 export {
@@ -504,7 +503,6 @@ export {
 } from './partition/ranges/ownership.js';
 export type { /** @deprecated */ RetryRecord } from './partition/retry-blocks.js';
 export {
-  /** @deprecated */ RETRY_WINDOW,
   /** @deprecated */ type RetryTable,
   /** @deprecated */ EMPTY_RETRY_TABLE,
   /** @deprecated */ forEachRetryAfter,
@@ -861,3 +859,7 @@ export {
   /** @deprecated */ encodeStoredPieces,
 } from './wire/records/stored.js';
 export { /** @deprecated */ ENTITY_NAME } from './machine/definition-fields.js';
+export {
+  /** @deprecated */ MAX_HOLDS,
+  /** @deprecated */ RETRY_WINDOW,
+} from './operations/default-bounds.js';

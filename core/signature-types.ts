@@ -37,7 +37,7 @@ export type {
   Told,
   WriteOperation,
 } from './operations/command.js';
-export type { CommitRefusal } from './operations/commit-refusal.js';
+export type { CommitRefusal } from './machine/commit-refusal.js';
 export type {
   DeleteOperation,
   ExistsOperation,

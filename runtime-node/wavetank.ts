@@ -16,9 +16,9 @@ export type { Result, Target } from '../core/machine/target.js';
 export type { Flow, FlowStep } from '../core/workflows/flow.js';
 export type { Machine } from '../core/machine/machine.js';
 export { createClient } from './client/client.js';
-export { WavetankError } from './client/error.js';
-export { createMachineClient } from './client/machine-client.js';
-export { createReplicatedClient, type ReplicatedClient } from './client/replicated-client.js';
+export { WavetankError } from './client/common/error.js';
+export { createMachineClient } from './client/machines/machine-client.js';
+export { createReplicatedClient, type ReplicatedClient } from './client/machines/replicated-client.js';
 export type { CommandContext } from '../core/replicated/context.js';
 export { defineReplicated } from '../sim/replicated/define.js';
 export type { CommandStep, ReadsOf, Replicated, ReplicatedDefinition } from '../sim/replicated/definition.js';
@@ -32,8 +32,9 @@ export type {
   StageDefinition,
 } from './exercises/exercise.js';
 export { startEmbedded } from './store/embedded/embedded.js';
-export { startReplicated } from './store/embedded/replicated.js';
-export { defineSystem, entitySystem } from './store/systems.js';
+export { startReplicated } from './machines/start-replicated.js';
+export { defineSystem } from './machines/define.js';
+export { entitySystem } from './store/systems.js';
 export { storm } from '../sim/store/arbitraries.js';
 export type { EntitySystem, EntitySystemOptions } from '../sim/store/entities/system.js';
 export { linearizable } from '../sim/system/linearizable.js';

@@ -14,7 +14,7 @@ import { OWN_REQUEST_ID_PREFIX, type Command, type RequestId } from '../operatio
 import type { ValueReference } from '../operations/entries.js';
 import { withoutCache } from '../partition/paging/paged-maps.js';
 import { applyCommand, type PartitionState } from '../partition/partition.js';
-import { RETRY_WINDOW } from '../partition/retry-table.js';
+import { RETRY_WINDOW } from '../operations/default-bounds.js';
 import { simpleConfiguration } from '../raft/configuration.js';
 import { encodeChunk, FIRST_CHUNK } from '../wire/records/snapshot-chunk.js';
 

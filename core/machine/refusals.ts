@@ -7,3 +7,6 @@ export const NOTHING = {
   proposed: 'the operation was not proposed now',
   handedOn: 'the operation was not handed to any and has not taken effect',
 } as const;
+
+/** The suffix of a `reason` that marks an unknown outcome. It is part of the API: REST and gRPC clients look for it. */
+export const UNKNOWN_OUTCOME = '; whether it took effect is not known';

@@ -112,8 +112,5 @@ export interface HoldOutcome {
   readonly live: number;
 }
 
-/** The highest number of holds. */
-export const MAX_HOLDS = 10_000;
-
 /** The longest name of a holder, in UTF-16 units. */
 export const MAX_HOLDER_LENGTH = 1_024;

@@ -10,7 +10,7 @@
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { KeyBound } from '../keys/key-span.js';
 import type { GroupId, LogIndex, Revision, Term } from '../machine/units.js';
-import type { CommitRefusal } from './commit-refusal.js';
+import type { CommitRefusal } from '../machine/commit-refusal.js';
 import type { KeyValueOutcome, KeyValueWrite, Value } from './key-value-command.js';
 import type { LockOutcome, LockWrite } from './lock-command.js';
 import type { RequestId } from './request-id.js';

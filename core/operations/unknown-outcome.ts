@@ -5,16 +5,13 @@
  * operation id, so a repetition may take effect twice.
  */
 
-import { NOTHING } from '../machine/refusals.js';
+import { NOTHING, UNKNOWN_OUTCOME } from '../machine/refusals.js';
 import { KeyValueCode } from './key-value-command.js';
 
 interface Failure {
   readonly code: number;
   readonly reason?: string | undefined;
 }
-
-/** The suffix of a `reason` that marks an unknown outcome. It is part of the API: REST and gRPC clients look for it. */
-export const UNKNOWN_OUTCOME = '; whether it took effect is not known';
 
 /**
  * How releases up to 0.2.0 worded an unknown outcome. A message that a script throws ends with its line number, so it cannot

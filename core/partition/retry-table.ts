@@ -46,9 +46,6 @@ import {
 } from './retry-blocks.js';
 import { indexBefore, withoutMarksThrough, withWrites, type WriteCount } from './write-count.js';
 
-/** For how many further writes of its partition a request is recorded. The same on every node. */
-export const RETRY_WINDOW = 32_768;
-
 export type { RetryRecord };
 
 export interface RetryTable {

@@ -6,7 +6,7 @@
  */
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
-import type { CommitRefusal } from '../operations/commit-refusal.js';
+import type { CommitRefusal } from '../machine/commit-refusal.js';
 import type { KeyValueOperation, KeyValueOutcome, PageOutcome } from '../operations/key-value-command.js';
 import type { LockNeed } from '../operations/transaction-command.js';
 import type { Entry, ScriptCode } from '../script/effects.js';

@@ -2,7 +2,7 @@
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { GroupId, MonotonicMs, Revision, Term } from '../machine/units.js';
-import type { CommitRefusal } from '../operations/commit-refusal.js';
+import type { CommitRefusal } from '../machine/commit-refusal.js';
 import type {
   Decision,
   Observation,

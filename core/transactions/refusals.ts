@@ -1,7 +1,7 @@
 /** Classifies why a commit failed (`CommitRefusal`), from the request that failed and its outcome. */
 
 import type { ClientAnswer } from '../operations/command.js';
-import type { CommitRefusal } from '../operations/commit-refusal.js';
+import type { CommitRefusal } from '../machine/commit-refusal.js';
 import {
   TransactionCode,
   type TransactionOperation,

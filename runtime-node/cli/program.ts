@@ -6,13 +6,16 @@ import { packageVersion } from '../support/version.js';
 import { cleanValues } from './shared/flag-values.js';
 import { limitHelpWidth } from './shared/help-width.js';
 
-type Loaders = Readonly<Record<string, () => Promise<Command>>>;
+type Loaders = Readonly<Record<string, (mayShowHelp: boolean) => Promise<Command>>>;
 
 /** The commands under the headings of the help, in its order. */
 const GROUPS: Readonly<Record<string, Loaders>> = {
   'Find bugs:': {
     init: async () => (await import('./sim/init/command.js')).initCommand(),
-    sim: async () => (await import('./sim/sim.js')).simCommand(),
+    async sim(mayShowHelp) {
+      const { simCommand } = await import('./sim/sim.js');
+      return simCommand(mayShowHelp ? (await import('./sim/profile-help.js')).profileHelp() : '');
+    },
     explore: async () => (await import('./sim/explore.js')).exploreCommand(),
     check: async () => (await import('./sim/check.js')).checkCommand(),
   },
@@ -103,10 +106,13 @@ export async function createProgram(args: readonly string[] = []): Promise<Comma
   if (first === '--version' || first === '-V') return root;
   // `workflow list` has a `--version` of its own.
   root.enablePositionalOptions(first === 'workflow');
+  const mayShowHelp = !COMMANDS.includes(first) || args.some((arg) => arg === '--help' || arg === '-h');
   for (const [heading, loaders] of Object.entries(GROUPS)) {
     for (const [name, load] of Object.entries(loaders)) {
       if (name !== first && COMMANDS.includes(first)) continue;
-      root.addCommand((await load()).helpGroup(heading).showHelpAfterError(AFTER_ERRORS).exitOverride());
+      root.addCommand(
+        (await load(mayShowHelp)).helpGroup(heading).showHelpAfterError(AFTER_ERRORS).exitOverride(),
+      );
     }
   }
   limitHelpWidth(root);

@@ -1,7 +1,7 @@
 /** The transport of a client's calls about key ranges and placement: HTTP to a node, or direct calls of an embedded node. */
 
-import type { CallOptions } from './call-options.js';
-import type { Fields } from './rest-fields.js';
+import type { CallOptions } from './common/call-options.js';
+import type { Fields } from './common/json-body.js';
 
 /** The options of the calls about key ranges and placement. */
 export interface AdminOptions extends CallOptions {

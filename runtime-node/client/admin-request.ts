@@ -5,11 +5,12 @@
  */
 
 import { ADMIN_KEY_HEADER, problemWithAdminKey } from '../support/admin-key.js';
-import { urlAt } from './base-url.js';
-import { exchange, openConnections, type ConnectionOptions, type Connections } from './http.js';
-import { signalOf, sleepUnlessAborted } from './retry-policy.js';
-import { messageIn, parseObject, textIn, type Fields } from './rest-fields.js';
-import { describeTroubles } from './troubles.js';
+import { urlAt } from './common/base-url.js';
+import { exchange, openConnections, type ConnectionOptions, type Connections } from './common/http.js';
+import { signalOf, sleepUnlessAborted } from './common/sleep.js';
+import { textIn } from './rest-fields.js';
+import { messageIn, parseObject, type Fields } from './common/json-body.js';
+import { describeTroubles } from './common/troubles.js';
 
 export interface AdminTarget {
   /** The base URLs of the nodes to ask, in this order. */

@@ -4,7 +4,7 @@ import { createEntities, type ApplicationEntities, type Entities } from './entit
 import { createHistoryHolds, type HistoryHolds } from './history-holds.js';
 import { createHolds, type Holds } from './holds.js';
 import { createHttpPort } from './http-port.js';
-import type { TlsOptions } from './http.js';
+import type { ClientOptions, CommonOptions } from './common/client-options.js';
 import { createKeys, type Keys } from './keys.js';
 import type { Locks } from './lock.js';
 import { createLocks } from './locks.js';
@@ -14,34 +14,6 @@ import { createScripts, type Scripts } from './scripts.js';
 import { createSequences, type Sequences } from './sequences.js';
 import { createTransactions, type Transactions } from './transactions.js';
 import { createWorkflows, type Workflows } from './workflows.js';
-
-/** The options of `createClient`. */
-export interface ClientOptions extends CommonOptions {
-  /** The base URLs of some nodes of the cluster. Any node accepts any operation. */
-  readonly endpoints: readonly string[];
-  /** The TLS options for `https:` endpoints. */
-  readonly tls?: TlsOptions;
-  /** The token for nodes with an access file, as `wavetank access token` prints it. A client certificate in `tls` also works. */
-  readonly token?: string | undefined;
-  /** The key for nodes with `--admin-api-key-file`. It is sent only with changes of key ranges and placement. */
-  readonly adminApiKey?: string | undefined;
-  /**
-   * Whether an operation goes straight to the leader of its partition, once the client has learned that leader. The leader must
-   * be in `endpoints`, under the same URL that it advertises. Default true.
-   */
-  readonly routed?: boolean;
-}
-
-/** The options that the client of a cluster and an embedded node share. */
-export interface CommonOptions {
-  /** The timeout of one operation on keys or sequences, retries included. Default 10,000. */
-  readonly timeoutMs?: number;
-  /**
-   * Called with errors that no caller awaits: from releasing a lock or rolling back a session on disposal, and from extending a
-   * lease. By default they are ignored.
-   */
-  readonly onBackgroundError?: (error: unknown) => void;
-}
 
 /**
  * Locks, key/values, sequences, holds, transactions and scripts: of a cluster (`createClient`), or of a node in this process

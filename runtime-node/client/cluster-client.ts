@@ -1,7 +1,7 @@
 /** Asks any node about the cluster's members, or for a change of them. */
 
 import type { ChangeAnswer, MembersAnswer } from '../support/member-answers.js';
-import type { TlsOptions } from './http.js';
+import type { TlsOptions } from './common/http.js';
 import {
   requestAdmin,
   type AdminRequest,

@@ -10,7 +10,7 @@ export { /** @deprecated */ clientOver } from './client.js';
 export type {
   /** @deprecated Use `ClusterRequest`. */ ClusterRequest as ClusterAsk,
 } from './cluster-client.js';
-export type { /** @deprecated */ ConnectionOptions } from './http-connections.js';
+export type { /** @deprecated */ ConnectionOptions } from './common/http-connections.js';
 export type {
   /** @deprecated */ spaceOf,
   /** @deprecated */ modeOf,

@@ -8,11 +8,12 @@ import type { Revision } from '../../core/machine/units.js';
 import { describeEntityKey, entityKey } from '../../core/operations/entity-command.js';
 import { KeyValueCode } from '../../core/operations/key-value-command.js';
 import type { EntityRevision } from '../protocol/entity-revision.js';
-import type { CallOptions } from './call-options.js';
-import { WavetankError } from './error.js';
+import type { CallOptions } from './common/call-options.js';
+import { WavetankError } from './common/error.js';
 import type { ClientPort } from './port.js';
 import { describeAsk, unexpectedAnswer } from './request.js';
-import { persist, signalOf, sleepUnlessAborted, type RetryPolicy } from './retry-policy.js';
+import { persist, type RetryPolicy } from './retry-policy.js';
+import { signalOf, sleepUnlessAborted } from './common/sleep.js';
 import { atOf, type Moment } from './values.js';
 import { followEvents, followIds, type EventPage, type PublishedEvent } from '../protocol/entity-pages.js';
 

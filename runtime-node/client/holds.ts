@@ -2,7 +2,7 @@
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import { HoldCode } from '../../core/operations/hold-command.js';
-import type { CallOptions } from './call-options.js';
+import type { CallOptions } from './common/call-options.js';
 import type { ClientPort, PointRequest, Settled } from './port.js';
 import { unexpectedAnswer } from './request.js';
 import { persist } from './retry-policy.js';

@@ -1,9 +1,10 @@
 /** Sends calls about key ranges and placement over HTTP. A call is sent to one node after another, until a node gives a final answer. */
 
 import { type AdminCall, type AdminPort, type AdminLimits } from './admin-port.js';
-import { WavetankError, type WavetankErrorCode } from './error.js';
-import type { Connections } from './http.js';
-import { type Fields, textIn } from './rest-fields.js';
+import { WavetankError, type WavetankErrorCode } from './common/error.js';
+import type { Connections } from './common/http.js';
+import { textIn } from './rest-fields.js';
+import { type Fields } from './common/json-body.js';
 import { checkAdminKey, requestAdmin, type AdminRefusal } from './admin-request.js';
 
 export interface HttpAdminOptions {

@@ -4,10 +4,10 @@
  */
 
 import { JOINED_PATH, MAX_JOINED_BYTES, MAX_JOINED_CALLS } from '../protocol/joined-calls.js';
-import { urlAt } from './base-url.js';
-import { requestOf, within, type Connections, type Timeouts } from './http.js';
+import { urlAt } from './common/base-url.js';
+import { requestOf, within, type Connections, type Timeouts } from './common/http.js';
 import { ENVELOPE_BYTES, sendJoined, type PendingCall, type Reply } from './joined-request.js';
-import { parseObject } from './rest-fields.js';
+import { parseObject } from './common/json-body.js';
 
 export interface HttpCall extends Timeouts {
   /** A base URL. */

@@ -6,11 +6,11 @@
 
 import { randomFillSync } from 'node:crypto';
 
-import { urlAt } from './base-url.js';
+import { urlAt } from './common/base-url.js';
 import { createHttpAdminPort } from './http-admin-port.js';
 import { createHttpCalls } from './http-calls.js';
 import { createHttpWatchPort } from './http-watch-port.js';
-import { exchange, openConnections, type ConnectionOptions } from './http.js';
+import { exchange, openConnections, type ConnectionOptions } from './common/http.js';
 import { COME_BACK, type Reply } from './joined-request.js';
 import type {
   AnswerTo,
@@ -23,9 +23,10 @@ import type {
   Prepared,
 } from './port.js';
 import { hasRows, isDoneOnce, isMustRetry } from './request.js';
-import { parseObject, type Fields } from './rest-fields.js';
+import { parseObject, type Fields } from './common/json-body.js';
 import { routeOf } from './rest-route.js';
 import { createRoutes } from './routes.js';
+import { checkEndpoints } from './common/base-url.js';
 
 export interface HttpPortOptions {
   /** Base URLs. */
@@ -144,18 +145,6 @@ function waitMsOf(ask: ClientRequest): number {
   if (ask.type !== 'Begin') return 0;
   const { admissionWaitMs } = (ask as BeginRequest).options;
   return admissionWaitMs > 0 ? admissionWaitMs : ADMISSION_WAIT_MS;
-}
-
-/** @throws TypeError for no endpoint, or one that is no URL. */
-export function checkEndpoints(endpoints: readonly string[]): void {
-  if (endpoints.length === 0) throw new TypeError('endpoints: at least one base URL is needed');
-  for (const endpoint of endpoints) checkEndpoint(endpoint);
-}
-
-function checkEndpoint(endpoint: string): void {
-  const isKnown = URL.canParse(endpoint) && /^https?:$/.test(new URL(endpoint).protocol);
-  if (isKnown) return;
-  throw new TypeError(`endpoints: ${JSON.stringify(endpoint)} is no base URL such as http://127.0.0.1:2070`);
 }
 
 /** Random words are fetched in batches, because one call costs more than the rest of making an id. */

@@ -4,11 +4,11 @@ import type { IncomingMessage } from 'node:http';
 
 import { WatchCode, type WatchFrame } from '../../core/watches/frames.js';
 import { createEventReader } from './event-stream.js';
-import { headersOf, nodeTlsOf, type ConnectionOptions } from './http-connections.js';
-import { messageIn, parseObject, type Fields } from './rest-fields.js';
+import { headersOf, nodeTlsOf, type ConnectionOptions } from './common/http-connections.js';
+import { messageIn, parseObject, type Fields } from './common/json-body.js';
 import { frameIn, holdAnswerIn, holdFields, watchFields } from './rest-watch.js';
 import type { WatchPort } from './watch-port.js';
-import { urlAt } from './base-url.js';
+import { urlAt } from './common/base-url.js';
 
 /** A node that has not begun its response within this time may be down, so the request fails. */
 const ANSWER_MS = 3_000;

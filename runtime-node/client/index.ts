@@ -20,8 +20,9 @@ export type { HistoryHold } from '../../core/watches/hold-records.js';
 export type { Flow, FlowStep } from '../../core/workflows/flow.js';
 export { defineWorkflow, type WorkflowMessage, type WorkflowState } from '../../core/workflows/workflow.js';
 export type { AdminOptions } from './admin-port.js';
-export type { CallOptions } from './call-options.js';
-export { createClient, type ApplicationClient, type ClientOptions, type WavetankClient } from './client.js';
+export type { CallOptions } from './common/call-options.js';
+export { createClient, type ApplicationClient, type WavetankClient } from './client.js';
+export { type ClientOptions } from './common/client-options.js';
 export {
   changeMembers,
   listMembers,
@@ -33,14 +34,14 @@ export {
 export type { RunHandle } from '../protocol/run-handle.js';
 export type { ListedRun, RunDescription } from '../protocol/run-views.js';
 export type { Entities, EntityClient, EntityHandle } from './entities.js';
-export { isWavetankError, WavetankError, type WavetankErrorCode } from './error.js';
+export { isWavetankError, WavetankError, type WavetankErrorCode } from './common/error.js';
 export type { HistoryHolds } from './history-holds.js';
 export type { Hold, HoldOptions, Holds } from './holds.js';
-export type { TlsOptions } from './http-connections.js';
+export type { TlsOptions } from './common/http-connections.js';
 export type { KeyInfo, ReadOptions, SetOptions, WriteOptions } from './key-options.js';
 export type { DeleteResult, ExtendResult, Keys, KeyValue, SetResult } from './keys.js';
 export type { AcquireOptions, Lock, LockInfo, LockOptions, Locks } from './lock.js';
-export { createMachineClient, type MachineClient } from './machine-client.js';
+export { createMachineClient, type MachineClient } from './machines/machine-client.js';
 export type {
   ItemResult,
   KeyItem,
@@ -52,7 +53,7 @@ export type {
 } from './many-keys.js';
 export type { Partitioning } from './partitioning.js';
 export type { Page, RangeOptions, Ranges, Row, RowsOptions } from './ranges.js';
-export { createReplicatedClient, type ReplicatedClient } from './replicated-client.js';
+export { createReplicatedClient, type ReplicatedClient } from './machines/replicated-client.js';
 export type { RunOptions, Script, ScriptResult, Scripts } from './scripts.js';
 export type { CreateSequenceOptions, ReserveOptions, Sequences, UpdateSequenceOptions } from './sequences.js';
 export type { SessionKeys } from './session-needs.js';

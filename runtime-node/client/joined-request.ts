@@ -5,10 +5,11 @@
  * This module sends a call again only if it is certain that no node has executed it.
  */
 
-import type { HttpAnswer } from './http-answer.js';
-import type { Outcome } from './http-connections.js';
-import { requestOf, type Connections } from './http.js';
-import { asObject, numberIn, parseObject, type Fields } from './rest-fields.js';
+import type { HttpAnswer } from './common/http-answer.js';
+import type { Outcome } from './common/http-connections.js';
+import { requestOf, type Connections } from './common/http.js';
+import { numberIn } from './rest-fields.js';
+import { asObject, parseObject, type Fields } from './common/json-body.js';
 
 export type Reply =
   | {

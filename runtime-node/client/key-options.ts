@@ -10,7 +10,7 @@ import {
   type SpecialReadMode,
 } from '../../core/operations/command.js';
 import type { HandledFields } from '../../core/operations/handled-fields.js';
-import type { CallOptions } from './call-options.js';
+import type { CallOptions } from './common/call-options.js';
 import { atOf, bytesOf, type Moment, type ValueInput } from './values.js';
 
 /** Chooses between the persistent and the ephemeral key space. */

@@ -10,7 +10,7 @@ import {
 } from '../../core/operations/command.js';
 import type { HandledFields } from '../../core/operations/handled-fields.js';
 import type { WatchScope } from '../../core/watches/frames.js';
-import type { CallOptions } from './call-options.js';
+import type { CallOptions } from './common/call-options.js';
 import {
   readFields,
   setOperation,

@@ -6,8 +6,8 @@
  */
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
-import type { CallOptions } from './call-options.js';
-import { isWavetankError, WavetankError } from './error.js';
+import type { CallOptions } from './common/call-options.js';
+import { isWavetankError, WavetankError } from './common/error.js';
 import { suspendedMs } from './suspension.js';
 
 /** The result of `locks.acquire`. Look at `isAcquired` first. Disposing of it releases the lock. */

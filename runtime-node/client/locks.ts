@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 
 import type { HandledFields } from '../../core/operations/handled-fields.js';
 import { LockCode, type LockOperation } from '../../core/operations/lock-command.js';
-import { afterPossibleEffect, WavetankError, type WavetankErrorCode } from './error.js';
+import { afterPossibleEffect, WavetankError, type WavetankErrorCode } from './common/error.js';
 import { spaceOf } from './key-options.js';
 import {
   acquiredLock,
@@ -16,7 +16,8 @@ import {
 } from './lock.js';
 import type { AnswerTo, ClientPort, PointRequest, Settled } from './port.js';
 import { unexpectedAnswer } from './request.js';
-import { persist, signalOf, sleepUnlessAborted } from './retry-policy.js';
+import { persist } from './retry-policy.js';
+import { signalOf, sleepUnlessAborted } from './common/sleep.js';
 import { suspendedMs } from './suspension.js';
 
 /** The default timeout of `release`, `extend` and `info`. */

@@ -9,8 +9,8 @@ import {
   type Value,
 } from '../../core/operations/command.js';
 import type { HandledFields } from '../../core/operations/handled-fields.js';
-import type { CallOptions } from './call-options.js';
-import { isWavetankError } from './error.js';
+import type { CallOptions } from './common/call-options.js';
+import { isWavetankError } from './common/error.js';
 import { setOperation, spaceOf, type SpaceOptions, type WriteOptions } from './key-options.js';
 import type { AnswerTo, BatchOutcome, BatchRequest, ClientPort } from './port.js';
 import { unexpectedAnswer } from './request.js';

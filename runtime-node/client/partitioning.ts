@@ -13,7 +13,7 @@ import type {
   UnregisterAnswer,
 } from '../protocol/range-answers.js';
 import type { AdminCall, AdminOptions } from './admin-port.js';
-import { WavetankError } from './error.js';
+import { WavetankError } from './common/error.js';
 import type { ClientPort } from './port.js';
 
 /** Which replica to move, and to which node. */

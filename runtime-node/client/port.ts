@@ -19,7 +19,7 @@ import type {
   SetOperation,
   SpecialReadMode,
 } from '../../core/operations/command.js';
-import type { CommitRefusal } from '../../core/operations/commit-refusal.js';
+import type { CommitRefusal } from '../../core/machine/commit-refusal.js';
 import type { HoldOperation, HoldOutcome, SetFloorOperation } from '../../core/operations/hold-command.js';
 import type { LockOperation, LockOutcome } from '../../core/operations/lock-command.js';
 import type { RangeOperation } from '../../core/operations/range-command.js';

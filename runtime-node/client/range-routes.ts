@@ -1,7 +1,8 @@
 /** The key ranges of the cluster's routing map. They say which partition has a key, in a key space that is divided into ranges. */
 
 import { firstWhere } from '../../core/collections/binary-search.js';
-import { asObjects, numberIn, textIn, type Fields } from './rest-fields.js';
+import { asObjects, numberIn, textIn } from './rest-fields.js';
+import { type Fields } from './common/json-body.js';
 
 export interface RoutedRange {
   /** The bounds of the range. An empty string means that the range has no bound on that side. */

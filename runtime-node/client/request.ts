@@ -7,7 +7,7 @@ import { LockCode } from '../../core/operations/lock-command.js';
 import { SequenceCode } from '../../core/operations/sequence-command.js';
 import type { LockNeed } from '../../core/operations/transaction-command.js';
 import { SessionCode } from '../../core/transactions/calls.js';
-import { WavetankError } from './error.js';
+import { WavetankError } from './common/error.js';
 import type { ClientRequest, SessionRequest, Settled } from './port.js';
 import {
   nameIn,

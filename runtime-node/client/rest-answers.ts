@@ -12,7 +12,6 @@ import type {
 } from '../../core/operations/sequence-command.js';
 import type { BatchRequest, BatchOutcome, RangeOutcome } from './port.js';
 import {
-  asObject,
   asObjects,
   bytesIn,
   endIn,
@@ -21,8 +20,8 @@ import {
   revisionIn,
   textIn,
   timestampIn,
-  type Fields,
 } from './rest-fields.js';
+import { asObject, type Fields } from './common/json-body.js';
 
 type Explained<Outcome> = Outcome & { readonly reason?: string };
 

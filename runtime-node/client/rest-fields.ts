@@ -3,21 +3,7 @@
 import { ZERO_TIMESTAMP, type Timestamp } from '../../core/clock/hybrid-clock.js';
 import type { NodeId, Revision, WallMs } from '../../core/machine/units.js';
 import type { Value } from '../../core/operations/command.js';
-
-export type Fields = Readonly<Record<string, unknown>>;
-
-/** Returns undefined if the text is not a JSON object. */
-export function parseObject(text: string): Fields | undefined {
-  try {
-    return asObject(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
-}
-
-export function asObject(value: unknown): Fields | undefined {
-  return typeof value === 'object' && value !== null ? (value as Fields) : undefined;
-}
+import { asObject, type Fields } from './common/json-body.js';
 
 export function asObjects(value: unknown): readonly Fields[] {
   return Array.isArray(value) ? value.map((item) => asObject(item) ?? {}) : [];
@@ -69,10 +55,4 @@ export function base64(value: Value): string | null {
 
 export function timestampJson({ node, wall, counter }: Timestamp): Fields {
   return { n: node, l: wall, c: counter };
-}
-
-/** The message in a node's response to a request that it refused. */
-export function messageIn(text: string, status: number): string {
-  const message = parseObject(text)?.['message'];
-  return typeof message === 'string' ? message : `HTTP status ${status}`;
 }

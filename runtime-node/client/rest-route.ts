@@ -1,7 +1,7 @@
 /** The REST route of any request of the client. */
 
 import type { AnswerTo, ClientRequest } from './port.js';
-import type { Fields } from './rest-fields.js';
+import type { Fields } from './common/json-body.js';
 import { sessionRoute } from './rest-session.js';
 import { operationRoute, type AnyRoute } from './rest.js';
 

@@ -1,7 +1,7 @@
 /** The REST routes of sessions and scripts: their request bodies, and how their answers are read. */
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
-import { COMMIT_REFUSALS } from '../../core/operations/commit-refusal.js';
+import { COMMIT_REFUSALS } from '../../core/machine/commit-refusal.js';
 import type { LockNeed } from '../../core/operations/transaction-command.js';
 import type { Entry } from '../../core/script/effects.js';
 import {
@@ -27,8 +27,8 @@ import {
   textIn,
   timestampIn,
   timestampJson,
-  type Fields,
 } from './rest-fields.js';
+import { type Fields } from './common/json-body.js';
 import { operationRoute, spaceBody, type AnyRoute } from './rest.js';
 
 export function sessionRoute(ask: SessionRequest): AnyRoute {

@@ -9,16 +9,8 @@ import {
 } from '../../core/watches/frames.js';
 import type { WatchCursor } from '../../core/watches/cursor.js';
 import type { HistoryHoldAnswer, HistoryHoldRequest } from '../../core/watches/hold-plan.js';
-import {
-  asObjects,
-  bytesIn,
-  numberIn,
-  reasonIn,
-  textIn,
-  timestampIn,
-  timestampJson,
-  type Fields,
-} from './rest-fields.js';
+import { asObjects, bytesIn, numberIn, reasonIn, textIn, timestampIn, timestampJson } from './rest-fields.js';
+import { type Fields } from './common/json-body.js';
 
 export function watchFields({
   scope,

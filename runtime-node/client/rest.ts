@@ -7,7 +7,8 @@ import type { LockOperation } from '../../core/operations/lock-command.js';
 import type { SequenceOperation } from '../../core/operations/sequence-command.js';
 import type { BatchRequest, ClientRequest, RangeReadRequest, RowsRequest, SessionRequest } from './port.js';
 import { batchReader, readHold, readKeyValue, readLock, readPage, readSequence } from './rest-answers.js';
-import { base64, timestampJson, type Fields } from './rest-fields.js';
+import { base64, timestampJson } from './rest-fields.js';
+import { type Fields } from './common/json-body.js';
 
 export interface AnyRoute {
   readonly path: string;

@@ -3,15 +3,14 @@
  * timeout or an abort. It tracks whether a write may have taken effect, so that an error reports exactly what is known.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises';
-
 import { codeOfRefusal } from '../support/refusal.js';
-import type { CallOptions } from './call-options.js';
-import { WavetankError, type WavetankErrorCode } from './error.js';
+import type { CallOptions } from './common/call-options.js';
+import { WavetankError, type WavetankErrorCode } from './common/error.js';
 import type { Attempt, ClientPort, ClientRequest, OperationId, Settled } from './port.js';
 import { changesSomething, describeAsk, isMustRetry } from './request.js';
-import { describeTroubles } from './troubles.js';
+import { describeTroubles } from './common/troubles.js';
 import { isUnknownOutcome } from '../../core/operations/unknown-outcome.js';
+import { signalOf, sleepUnlessAborted } from './common/sleep.js';
 
 export interface RetryPolicy extends CallOptions {
   readonly timeoutMs: number;
@@ -147,16 +146,6 @@ function isAborted(signal: AbortSignal | undefined): boolean {
 /** Waits, with a jitter of ±25 %, so that clients which were refused together do not retry together. */
 async function pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
   await sleepUnlessAborted(ms * (0.75 + Math.random() / 2), signal);
-}
-
-/** Ends early, without an error, when the signal is aborted. */
-export async function sleepUnlessAborted(ms: number, signal: AbortSignal | undefined): Promise<void> {
-  if (ms <= 0 || signal?.aborted === true) return;
-  await sleep(ms, undefined, signalOf(signal)).catch(() => undefined);
-}
-
-export function signalOf(signal: AbortSignal | undefined): { readonly signal?: AbortSignal } {
-  return signal === undefined ? {} : { signal };
 }
 
 /** Timers count whole milliseconds, so one may fire a little before its deadline. */

@@ -13,7 +13,8 @@ import {
 } from '../../core/keys/partition-of-key.js';
 import type { ClientRequest } from './port.js';
 import { rangeOfKey, readRangeRoutes, type RangeRoutes, type RoutedRange } from './range-routes.js';
-import { asObject, asObjects, numberIn, textIn, type Fields } from './rest-fields.js';
+import { asObjects, numberIn, textIn } from './rest-fields.js';
+import { asObject, type Fields } from './common/json-body.js';
 
 export interface Routes {
   /** The index, among the endpoints, of the best node to ask; undefined if none is known. */

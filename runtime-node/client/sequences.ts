@@ -7,8 +7,8 @@ import {
   type SequenceOperation,
   type SequenceRecord,
 } from '../../core/operations/sequence-command.js';
-import type { CallOptions } from './call-options.js';
-import { afterPossibleEffect, WavetankError, type WavetankErrorCode } from './error.js';
+import type { CallOptions } from './common/call-options.js';
+import { afterPossibleEffect, WavetankError, type WavetankErrorCode } from './common/error.js';
 import type { ClientPort, PointRequest, Settled } from './port.js';
 import { describeAsk, unexpectedAnswer } from './request.js';
 import { persist } from './retry-policy.js';

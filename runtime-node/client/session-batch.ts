@@ -6,8 +6,8 @@
  */
 
 import { conditionsHold } from '../../core/partition/conditions.js';
-import type { CallOptions } from './call-options.js';
-import { WavetankError } from './error.js';
+import type { CallOptions } from './common/call-options.js';
+import { WavetankError } from './common/error.js';
 import { setOperation, spaceOf } from './key-options.js';
 import type { Keys } from './keys.js';
 import type { SetItem } from './many-keys.js';

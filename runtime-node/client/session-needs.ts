@@ -1,7 +1,7 @@
 /** The lock and the abort signal that each operation of a session uses. */
 
 import type { LockNeed } from '../../core/operations/transaction-command.js';
-import type { CallOptions } from './call-options.js';
+import type { CallOptions } from './common/call-options.js';
 import type { SpaceOptions } from './key-options.js';
 import type { Keys } from './keys.js';
 import type { AskInSession } from './port.js';

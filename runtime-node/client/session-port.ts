@@ -8,8 +8,8 @@
 
 import { SessionCode, type TransactionHandle } from '../../core/transactions/calls.js';
 import { changesSomething, describeAsk } from './request.js';
-import { WavetankError, type WavetankErrorCode } from './error.js';
-import { sleepUnlessAborted } from './retry-policy.js';
+import { WavetankError, type WavetankErrorCode } from './common/error.js';
+import { sleepUnlessAborted } from './common/sleep.js';
 import type {
   AnswerTo,
   ClientRequest,

@@ -6,17 +6,18 @@
  */
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
-import type { CommitRefusal } from '../../core/operations/commit-refusal.js';
+import type { CommitRefusal } from '../../core/machine/commit-refusal.js';
 import type { LockNeed } from '../../core/operations/transaction-command.js';
 import { SessionCode, type TransactionHandle } from '../../core/transactions/calls.js';
-import type { CallOptions } from './call-options.js';
-import { afterPossibleEffect, isWavetankError, WavetankError } from './error.js';
+import type { CallOptions } from './common/call-options.js';
+import { afterPossibleEffect, isWavetankError, WavetankError } from './common/error.js';
 import { spaceOf, type SpaceOptions } from './key-options.js';
 import { createKeys } from './keys.js';
 import type { SetItem } from './many-keys.js';
 import type { AskInSession, AttemptLimits, ClientPort, EndRequest, SessionLockRequest } from './port.js';
 import { describeAsk, unexpectedAnswer } from './request.js';
-import { persist, sleepUnlessAborted } from './retry-policy.js';
+import { persist } from './retry-policy.js';
+import { sleepUnlessAborted } from './common/sleep.js';
 import { setAll, type SetAllResult } from './session-batch.js';
 import {
   keysOf,

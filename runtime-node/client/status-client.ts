@@ -1,7 +1,7 @@
 /** Fetches the status of nodes. */
 
 import type { ServerStatus } from '../protocol/server-status.js';
-import type { ConnectionOptions } from './http.js';
+import type { ConnectionOptions } from './common/http.js';
 import { requestNode, type AdminResponse, type Judgement } from './admin-request.js';
 
 export type NodeReport =

@@ -3,11 +3,12 @@
 import { randomUUID } from 'node:crypto';
 
 import { SessionCode, type ConflictPolicy, type TransactionPriority } from '../../core/transactions/calls.js';
-import type { CallOptions } from './call-options.js';
-import { afterPossibleEffect, isWavetankError, WavetankError } from './error.js';
+import type { CallOptions } from './common/call-options.js';
+import { afterPossibleEffect, isWavetankError, WavetankError } from './common/error.js';
 import type { BeginRequest, ClientPort } from './port.js';
 import { unexpectedAnswer } from './request.js';
-import { persist, sleepUnlessAborted } from './retry-policy.js';
+import { persist } from './retry-policy.js';
+import { sleepUnlessAborted } from './common/sleep.js';
 import { createSession, type Session } from './session.js';
 import { timestampOf, type Moment } from './values.js';
 

@@ -18,7 +18,7 @@ import {
 import { newResumption, receiveFrame } from '../../core/watches/resume.js';
 import { nameOfScope } from '../../core/watches/scope.js';
 import { codeOfRefusal } from '../support/refusal.js';
-import { WavetankError, type WavetankErrorCode } from './error.js';
+import { WavetankError, type WavetankErrorCode } from './common/error.js';
 import type { ClientPort } from './port.js';
 import { timestampOf, type Moment } from './values.js';
 

@@ -6,11 +6,11 @@ import type { AnyEntity } from '../../core/machine/entity.js';
 import { describeEntityKey, entityKey } from '../../core/operations/entity-command.js';
 import { runHandleOver, type RunAnswer, type RunHandle, type WorkflowType } from '../protocol/run-handle.js';
 import { followRuns, queryOf, type ListedRun, type RunFilter } from '../protocol/run-views.js';
-import type { CallOptions } from './call-options.js';
+import type { CallOptions } from './common/call-options.js';
 import { askEntity, queryEntities } from './entities.js';
-import { WavetankError } from './error.js';
+import { WavetankError } from './common/error.js';
 import type { ClientPort } from './port.js';
-import { sleepUnlessAborted } from './retry-policy.js';
+import { sleepUnlessAborted } from './common/sleep.js';
 
 /** The client's methods for workflows. */
 export type Workflows = Added<{

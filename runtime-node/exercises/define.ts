@@ -6,7 +6,7 @@ import { chooseProfile } from '../../sim/system/choose-profile.js';
 import type { Definition } from '../../sim/system/define.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { inWords } from '../../sim/world/authored.js';
-import { defineSystem } from '../store/systems.js';
+import { defineSystem } from '../machines/define.js';
 import { reasonOf } from '../support/reason.js';
 import { DEFINITION_FIELDS, problemWithExercise, slugOf } from './definition-checks.js';
 import { messageLimitsOf } from './endless-messages.js';

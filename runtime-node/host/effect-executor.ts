@@ -104,3 +104,7 @@ export function failureIn(thrown: unknown): Failure {
     return { reason: storedReason(textOf(thrown)) };
   }
 }
+
+export function endsCall(outcome: Outcome): boolean {
+  return outcome instanceof Uint8Array || outcome.isUnstorable === true || outcome.isFinal === true;
+}

@@ -1,7 +1,7 @@
 /** Gives a session time to work, and answers the page with frames. It runs in a worker of the browser, or in `wavetank view`. */
 
 import type { GalleryBug } from '../../sim/page/gallery.js';
-import { openSession } from '../../sim/page/open-session.js';
+import { openSession, type StoreViews } from '../../sim/page/open-session.js';
 import { reasonOf } from '../../sim/page/problems.js';
 import type { Command, Frame, Position, View } from '../../sim/page/protocol.js';
 import type { Session } from '../../sim/page/session.js';
@@ -28,11 +28,11 @@ const WORK_MS = 120;
 export function createDriver(
   own?: AnySystem,
   gallery?: readonly GalleryBug[],
-): (question: PageRequest) => Reply {
+): (question: PageRequest, store: () => StoreViews) => Reply {
   let session: Session | undefined;
   let progress: string | undefined;
-  const answer = ({ command, view, isIdle }: PageRequest): Reply => {
-    if (command?.type === 'Open') session = openSession(command, decodeText, own, gallery);
+  const answer = ({ command, view, isIdle }: PageRequest, store: () => StoreViews): Reply => {
+    if (command?.type === 'Open') session = openSession(command, decodeText, store, own, gallery);
     if (session === undefined) throw new Error('Nothing is open. Load the page again.');
     if (command?.type === 'Save') return { saved: `${JSON.stringify(session.scenario(), null, 2)}\n` };
     const moveTo = command?.type === 'Open' ? session.start : command && session.handle(command);
@@ -48,9 +48,9 @@ export function createDriver(
     }
     return { moveTo, frame: { ...session.picture({ ...view, position }), isReached, progress } };
   };
-  return (question) => {
+  return (question, store) => {
     try {
-      return answer(question);
+      return answer(question, store);
     } catch (error) {
       return { error: reasonOf(error) };
     }

@@ -1,7 +1,7 @@
 /** The page with a run inside. The run is a block of data, which a browser does not execute. */
 
 import { basename } from 'node:path';
-import { openSession } from '../../sim/page/open-session.js';
+import { openSession, type StoreViews } from '../../sim/page/open-session.js';
 import type { GivenFile } from '../../sim/page/protocol.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { readPage } from '../http/page-file.js';
@@ -14,10 +14,11 @@ const ROOT = '<div id="app"></div>';
 export function exportedPage(
   given: readonly GivenFile[],
   system: AnySystem | undefined,
+  store: () => StoreViews,
   warn?: (text: string) => void,
 ): string {
   const files = given.map(({ name, bytes }) => ({ name: basename(name), bytes }));
-  const session = openSession({ type: 'Open', source: { type: 'Files', files } }, decodeText, system);
+  const session = openSession({ type: 'Open', source: { type: 'Files', files } }, decodeText, store, system);
   const json = session.exported?.();
   if (json === undefined) throw new Error('this file holds no run to export');
   const scenario = session.scenario();

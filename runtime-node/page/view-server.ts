@@ -9,9 +9,9 @@ import { text } from 'node:stream/consumers';
 import { readValue } from '../../core/data/tagged-json.js';
 import type { GivenFile } from '../../sim/page/protocol.js';
 import type { AnySystem } from '../../sim/system/system.js';
-import { inOwnTask } from '../support/own-task.js';
 import { createDriver, type PageRequest } from './driver.js';
 import { MAX_FILE_BYTES } from './limits.js';
+import { withStoreOnDemand } from './store-on-demand.js';
 import { readPage } from '../http/page-file.js';
 import { whyForeign } from '../security/same-origin.js';
 
@@ -43,7 +43,11 @@ export function createViewServer(files: readonly GivenFile[], system: AnySystem 
     drivers.delete(path);
     drivers.set(path, driver);
     for (const old of [...drivers.keys()].slice(0, -MAX_SESSIONS)) drivers.delete(old);
-    return [200, 'application/json', JSON.stringify(await inOwnTask(() => driver(question)))];
+    return [
+      200,
+      'application/json',
+      JSON.stringify(await withStoreOnDemand((store) => driver(question, store))),
+    ];
   };
 
   return createServer((request, response) => {

@@ -2,7 +2,7 @@
 
 import { ENTITY_GRACE_MS } from '../../core/entities/errors.js';
 import { textOf } from '../../core/machine/error-text.js';
-import { printWarnings } from './definition-warnings.js';
+import { printWarnings } from '../support/definition-warnings.js';
 import { isEffect, type AnyEffect } from '../../core/machine/effect.js';
 import type { AnyEntity } from '../../core/machine/entity.js';
 import { describeEntityKey, parseEntityKey } from '../../core/operations/entity-command.js';

@@ -34,7 +34,7 @@ import type { Supervisor } from '../host/supervisor.js';
 import { createApi } from './api.js';
 import { assembleNode } from './assembly.js';
 import { createBackupService, type BackupService } from './backups/service.js';
-import type { EffectProcesses } from './effects/processes.js';
+import type { EffectProcesses } from '../effects/processes.js';
 import { handOver } from './hand-over.js';
 import type { NodeHost } from './node-host.js';
 import { createNodeService, type NodeService, type Surroundings } from './node-service.js';
@@ -147,7 +147,7 @@ async function openEffectProcesses(
 ): Promise<EffectProcesses | undefined> {
   const { effectProcesses: asked, entities = [], log } = options;
   if (asked === undefined || !entities.some(isEffect)) return undefined;
-  const { childrenOf, startEffectProcesses } = await import('./effects/processes.js');
+  const { childrenOf, startEffectProcesses } = await import('../effects/processes.js');
   const processes = startEffectProcesses(childrenOf(asked, options), log);
   parts.add('effect processes', processes.stop);
   return processes;

@@ -1,19 +1,20 @@
 /** Recognizes the kind of a file, and validates it. A file is data: nothing in it is run, and it cannot name code to load. */
 
 import { parseJsonFile } from '../../core/data/json-file.js';
-import { parseSchedule, SCHEDULE_FORMAT } from '../explore/schedule.js';
+import { parseSchedule, SCHEDULE_FORMAT, type Schedule } from '../explore/schedule.js';
 import { isRecording } from '../recording/format.js';
+import { openRecordingOfMachines } from '../recording/of-machines.js';
+import type { OpenedRecording, RecordingOptions } from '../recording/open.js';
 import { count, microseconds } from '../scenario/fault-shapes.js';
 import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import type { Shape } from '../scenario/shape.js';
-import { parseTrace } from '../store/defaults.js';
-import { openRecording } from '../store/recording.js';
 import { formOf } from '../system/form-of.js';
+import { STORE_SYSTEM } from '../system/forms.js';
 import { subjectOf } from '../system/plain-subject.js';
 import type { AnySystem } from '../system/system.js';
 import type { TraceLine } from '../trace/record.js';
+import { parseTrace } from '../trace/replay.js';
 import type { Failure } from '../world/world.js';
-import { exploredRun } from './explored-run.js';
 import { reasonOf, requireScenario, requireShape } from './problems.js';
 import type { GivenFile, Probability } from './protocol.js';
 import { replayedRun } from './replayed-run.js';
@@ -35,6 +36,13 @@ export interface Origin {
 
 export type Decode = (bytes: Uint8Array) => string;
 
+/** What opening a file may need of the store. */
+export interface StoreFiles {
+  readonly system: AnySystem;
+  openRecording(files: readonly GivenFile[], options: RecordingOptions): OpenedRecording;
+  exploredRun(schedule: Schedule): Run;
+}
+
 const KINDS =
   'The page opens traces and scenarios of sim and shrink, the output of "explore --trace" and "why --json", and recordings.';
 
@@ -43,30 +51,49 @@ export function openFiles(
   files: readonly GivenFile[],
   systems: readonly AnySystem[],
   decode: Decode,
+  store: () => StoreFiles,
 ): Opened {
   const [first] = files;
   if (first === undefined) throw new Error(`No file was given. ${KINDS}`);
   const title = files.length === 1 ? first.name : `${first.name} and ${files.length - 1} more`;
   try {
-    if (files.some(({ bytes }) => isRecording(bytes))) return { title, run: recordedRun(files, systems) };
+    if (files.some(({ bytes }) => isRecording(bytes)))
+      return { title, run: recordedRun(files, systems, store) };
     if (files.length > 1)
       throw new Error('only the files of recordings can be opened together. Choose one file.');
     const text = decode(first.bytes);
     const isTrace = /^\s*\{[^\n]*?"wavetank"\s*:\s*"trace"/.test(text);
-    return { title, ...(isTrace ? openTrace(text.trim(), systems) : openJson(text, systems)) };
+    return { title, ...(isTrace ? openTrace(text.trim(), systems, store) : openJson(text, systems, store)) };
   } catch (error) {
     throw new Error(`Cannot open ${title}: ${reasonOf(error)}`, { cause: error });
   }
 }
 
-function recordedRun(files: readonly GivenFile[], systems: readonly AnySystem[]): Run {
-  const { trace, subject, notes, verified } = openRecording(files, { systems });
+function recordedRun(
+  files: readonly GivenFile[],
+  systems: readonly AnySystem[],
+  store: () => StoreFiles,
+): Run {
+  const { trace, subject, notes, verified } =
+    openRecordingOfMachines(files, { systems }) ?? store().openRecording(files, { systems });
   const run = replayedRun(trace, subject, verified !== null);
   run.record.notes.push(...notes);
   return run;
 }
 
-function openTrace(text: string, systems: readonly AnySystem[]): Omit<Opened, 'title'> {
+function systemNamed(
+  name: string,
+  systems: readonly AnySystem[],
+  store: () => StoreFiles,
+): AnySystem | undefined {
+  return systems.find((one) => one.name === name) ?? (name === STORE_SYSTEM ? store().system : undefined);
+}
+
+function openTrace(
+  text: string,
+  systems: readonly AnySystem[],
+  store: () => StoreFiles,
+): Omit<Opened, 'title'> {
   const trace = parseTrace(text);
   const { header, lines } = trace;
   const { scenario, failure, about } = header;
@@ -81,9 +108,8 @@ function openTrace(text: string, systems: readonly AnySystem[]): Omit<Opened, 't
   if (damaged >= 0) throw new Error(`line ${damaged + 2} of the trace is damaged; was the file changed?`);
 
   const isExplored = isSavedExploration(about);
-  const system = systems
-    .flatMap((one) => (isExplored ? [formOf(one).exploring.abstraction ?? one] : [one]))
-    .find(({ name }) => name === scenario.system);
+  const known = isExplored ? systems.map((one) => formOf(one).exploring.abstraction ?? one) : systems;
+  const system = systemNamed(scenario.system, known, store);
   if (system === undefined) {
     const run = replayedRun(trace, undefined);
     run.record.notes.push(`Only the steps are shown, and no states: ${needsCode(scenario.system)}`);
@@ -101,7 +127,11 @@ function isSavedExploration(about: unknown): boolean {
   return String(about).startsWith('exploration:');
 }
 
-function openJson(text: string, systems: readonly AnySystem[]): Omit<Opened, 'title'> {
+function openJson(
+  text: string,
+  systems: readonly AnySystem[],
+  store: () => StoreFiles,
+): Omit<Opened, 'title'> {
   let json: Readonly<Record<string, unknown>>;
   try {
     json = { ...(parseJsonFile(text) as object) };
@@ -114,7 +144,7 @@ function openJson(text: string, systems: readonly AnySystem[]): Omit<Opened, 'ti
       throw new Error('the exploration found no counterexample, so there is no run to show.');
     // The output of `explore --json` is a schedule that lacks the header fields, so add them.
     return {
-      run: exploredRun(
+      run: store().exploredRun(
         parseSchedule(
           JSON.stringify({ wavetank: 'schedule', format: SCHEDULE_FORMAT, about: 'broken', ...json }),
         ),
@@ -125,7 +155,7 @@ function openJson(text: string, systems: readonly AnySystem[]): Omit<Opened, 'ti
   const { system: name, faults } = given as Partial<Scenario>;
   if (typeof name !== 'string' || faults === undefined)
     throw new Error(`it holds no run. ${KINDS} "wavetank sim --seed N --trace FILE" writes a trace.`);
-  const system = systems.find((one) => one.name === name);
+  const system = systemNamed(name, systems, store);
   if (system === undefined) throw new Error(needsCode(name));
   const scenario = requireScenario(given, system);
   const opened = { run: simulatedRun(system, scenario, true), origin: { system, scenario } };

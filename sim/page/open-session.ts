@@ -1,10 +1,8 @@
 /** Opens the session that the browser viewer asks for: files, a gallery bug, a lesson, a simulated cluster or a live node. */
 
 import { canMeasureCosts } from '../costs/table.js';
-import { keyValueRules } from '../store/schema.js';
-import { keyValueSystem } from '../store/system.js';
-import { keyValueSubject } from '../store/trace/key-value-subject.js';
 import type { BugNotes } from '../story/bug-notes.js';
+import { STORE_SYSTEM } from '../system/forms.js';
 import type { AnySystem } from '../system/system.js';
 import { searchProbability, type ProbabilityPoint } from '../why/probability.js';
 import { effectiveUs, isHandAction, type Action } from './actions.js';
@@ -20,11 +18,10 @@ import {
 } from './branches.js';
 import { beginMeasurement, type CostMeasurement } from './cost-plot.js';
 import { exportRun } from './export/export-run.js';
-import { openExported } from './export/open-exported.js';
 import { findBug, notesOf, openBug, type GalleryBug } from './gallery.js';
-import { openLesson, type OpenLesson } from './lessons/open-lesson.js';
+import type { OpenLesson } from './lessons/open-lesson.js';
 import { liveSession } from './live-session.js';
-import { openFiles, type Decode, type Opened } from './open-file.js';
+import { openFiles, type Decode, type Opened, type StoreFiles } from './open-file.js';
 import { playgroundOf } from './playground.js';
 import { requireScenario } from './problems.js';
 import type { Command, Position } from './protocol.js';
@@ -34,25 +31,32 @@ import type { Session } from './session.js';
 import { simulatedRun } from './simulated-run.js';
 import { accountOfRecord } from './story.js';
 
-const OURS = { ...keyValueSystem(), subject: keyValueSubject, rules: keyValueRules } as unknown as AnySystem;
+/** What the viewer needs the store's code for (`store-views.ts`). */
+export interface StoreViews extends StoreFiles {
+  openExported(text: string): Opened;
+  openLesson(id: string, store: AnySystem): OpenLesson;
+}
+
 const CONTINUATIONS = 20;
 const SHORT_RUN_LINES = 5_000;
 
 /**
  * Opens a session for the viewer's `Open` command.
  *
+ * @param store is called only for a source that needs it, and before anything is changed.
  * @param own a system of the user.
  * @throws Error that says what is wrong with the file or the link.
  */
 export function openSession(
   { source, actions }: Extract<Command, { readonly type: 'Open' }>,
   decode: Decode,
+  store: () => StoreViews,
   own?: AnySystem,
   gallery: readonly GalleryBug[] = [],
 ): Session {
   if (source.type === 'Live') return liveSession();
   if (source.type === 'Exported') {
-    const opened = openExported(source.text);
+    const opened = store().openExported(source.text);
     return runSession(
       createBranches(opened, false),
       () => opened.run.account?.start ?? { atUs: 0 },
@@ -63,14 +67,10 @@ export function openSession(
     const bug = source.type === 'Bug' ? findBug(source.id, gallery) : undefined;
     if (bug !== undefined && 'report' in bug) return recordedSession(bug.notes, bug.report);
     const runnable = gallery.filter((each) => 'system' in each);
-    const systems = [
-      ...(own === undefined ? [] : [own]),
-      OURS,
-      ...new Set(runnable.map(({ system }) => system)),
-    ];
+    const systems = [...(own === undefined ? [] : [own]), ...new Set(runnable.map(({ system }) => system))];
     const opened =
       bug === undefined
-        ? openFiles(source.type === 'Files' ? source.files : [], systems, decode)
+        ? openFiles(source.type === 'Files' ? source.files : [], systems, decode, store)
         : openBug(bug);
     const branches = createBranches(opened, false);
     const { isOver, failure } = branches.shown.run.record;
@@ -82,8 +82,8 @@ export function openSession(
         : {};
     return runSession(branches, start, undefined, notes);
   }
-  const lesson = source.type === 'Lesson' ? openLesson(source.id, OURS) : undefined;
-  const system = lesson === undefined ? (own ?? OURS) : OURS;
+  const lesson = source.type === 'Lesson' ? store().openLesson(source.id, store().system) : undefined;
+  const system = (lesson === undefined ? own : undefined) ?? store().system;
   const scenario = requireScenario(
     source.type === 'Lesson' ? lesson?.scenario : playgroundOf(system, source),
     system,
@@ -204,7 +204,7 @@ function perform(branches: Branches, action: Action): Position | undefined {
   }
   // Limit the operations of the store's clients to those already begun. A client retries an operation until a node answers, so it
   // has begun at most one more than the nodes have received.
-  const isOurs = branches.opened.origin?.system === OURS;
+  const isOurs = branches.opened.origin?.system.name === STORE_SYSTEM;
   act(branches, isOurs ? { ...action, operations: branches.shown.run.record.calls.length + 1 } : action);
   return {};
 }

@@ -2,7 +2,7 @@
 
 import type { Scenario } from '../scenario/scenario.js';
 import { checkShape, describeProblem, type Problem, type Shape } from '../scenario/shape.js';
-import { parseScenario } from '../store/defaults.js';
+import { parseScenario } from '../scenario/schema.js';
 import { systemsOf } from '../system/rules.js';
 import type { AnySystem } from '../system/system.js';
 

@@ -4,13 +4,21 @@
  */
 
 import type { Scenario } from '../scenario/scenario.js';
-import { nodeSubject } from '../store/trace/node-subject.js';
 import { wordingOf } from '../system/form-of.js';
+import { plainSubject } from '../system/plain-subject.js';
 import type { TraceLine } from '../trace/record.js';
 import { createReplayer, createVerifier, type Parting, type Trace } from '../trace/replay.js';
 import type { TraceSubject } from '../trace/subject.js';
 import { reasonOf } from './problems.js';
 import { createRecord, locate, type Run } from './run.js';
+
+/** The trace has its own words for the events, and there are no states to describe. */
+const WITHOUT_CODE = plainSubject({
+  machineOf() {
+    throw new Error('a trace without the code of its system is not replayed');
+  },
+  leads: () => false,
+});
 
 const SLICE = 100;
 /** The number of events after a position that are replayed with it, to learn when its messages arrive. */
@@ -28,7 +36,7 @@ export function replayedRun(
   isVerifiable = true,
 ): Run {
   const { header, lines } = trace;
-  const record = createRecord(trace, subject ?? nodeSubject);
+  const record = createRecord(trace, subject ?? WITHOUT_CODE);
   const failure = header.failure ?? undefined;
   Object.assign(record, {
     isOver: true,

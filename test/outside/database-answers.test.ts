@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { defineProcesses, postgres, program } from '../../runtime-node/processes/index.js';
-import { SWEEP_WORKER } from '../../runtime-node/store/simulated/workers.js';
+import { SWEEP_WORKER } from '../../runtime-node/systems/workers.js';
 import { inOwnTask } from '../../runtime-node/support/own-task.js';
 import { runSweep } from '../../runtime-node/simulator/sweep/sweep.js';
 import { chooseProfile } from '../../sim/system/choose-profile.js';

@@ -13,7 +13,7 @@ const SIM_FRAMEWORK = `check scenario world workload faults schedule trace story
   explore arbitraries replicated`;
 
 const RUNTIME_FRAMEWORK =
-  'libraries support modules tls host storage transport upgrades recorder http security machines simulator/sweep simulator/check';
+  'libraries support modules tls host storage transport upgrades recorder http security effects client/common client/machines machines simulator/sweep simulator/check';
 const RUNTIME_TESTER = 'facts simulator simulator/requests/recording';
 const RUNTIME_STORE = `protocol browser client store/node-host.ts store/observe store/ranges store/watches store/backups store/recovery
   store/upgrades store/retention store/service store/rest store/grpc/messages store/endpoints store/replicated store/grpc
@@ -42,7 +42,10 @@ const ORDER: readonly (readonly [Product, readonly string[]])[] = [
   ['store', under('runtime-node', RUNTIME_STORE)],
   [
     'tools',
-    under('runtime-node', 'simulator/gallery exercises page cli/shared cli/data cli/cluster cli/sim cli'),
+    under(
+      'runtime-node',
+      'systems simulator/gallery exercises page cli/shared cli/data cli/cluster cli/sim cli',
+    ),
   ],
 ];
 

@@ -22,12 +22,12 @@ import type { Stamped } from '../../operations/log-entry.js';
 import { endOfLease, type Answer, type Change, type Contents } from '../contents.js';
 import {
   HoldCode,
-  MAX_HOLDS,
   type AcquireHoldOperation,
   type HoldWrite,
   type RenewHoldOperation,
   type SetFloorOperation,
 } from '../../operations/hold-command.js';
+import { MAX_HOLDS } from '../../operations/default-bounds.js';
 import { nothing } from '../../operations/hold-outcome.js';
 import type { HoldEntry } from './retention.js';
 

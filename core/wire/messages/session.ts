@@ -10,7 +10,7 @@ import {
   type SessionMessage,
   type WaitProbe,
 } from '../../messages/node-message.js';
-import { COMMIT_REFUSALS } from '../../operations/commit-refusal.js';
+import { COMMIT_REFUSALS } from '../../machine/commit-refusal.js';
 import type { KeyValueOutcome, PageOutcome, SetOperation } from '../../operations/key-value-command.js';
 import type { TransactionId } from '../../operations/transaction-command.js';
 import type { Parameter } from '../../script/step.js';

@@ -1,6 +1,6 @@
 /** The outcomes that partitions return to coordinators. */
 
-import { COMMIT_REFUSALS } from '../../operations/commit-refusal.js';
+import { COMMIT_REFUSALS } from '../../machine/commit-refusal.js';
 import {
   TransactionCode,
   type CommittedKey,

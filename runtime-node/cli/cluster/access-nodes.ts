@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 
-import { messageIn } from '../../client/rest-fields.js';
+import { messageIn } from '../../client/common/json-body.js';
 import type { ReloadAnswer, SelfAnswer } from '../../security/access-routes.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { withServiceOptions, type ServiceFlags } from '../shared/service.js';

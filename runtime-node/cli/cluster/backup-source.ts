@@ -7,7 +7,7 @@ import { InvalidArgumentError } from 'commander';
 import { chainOf, verifyChain, type Catalog } from '../../../core/backup/catalog.js';
 import { backupIdOf } from '../../../core/backup/manifest.js';
 import { BackupError } from '../../../core/backup/outcome.js';
-import { messageIn, parseObject } from '../../client/rest-fields.js';
+import { messageIn, parseObject } from '../../client/common/json-body.js';
 import { infosOfCatalog, type BackupInfo } from '../../store/backups/info.js';
 import type { StoreOptions } from '../../store/backups/options.js';
 import { runTask } from '../../store/backups/run-task.js';

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 
 import { codeIn } from '../../../core/replicated/carried.js';
 import { hostSettingsOf, noEffectOf } from '../../machines/settings.js';
-import { machineIn, type Service } from '../../store/service-file.js';
+import { machineIn, type Service } from '../../modules/service-file.js';
 import { refuseArguments } from '../shared/refuse.js';
 import type { ForwardedFlags } from './node-flags.js';
 import { settingsOf } from './settings.js';

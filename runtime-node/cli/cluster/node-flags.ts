@@ -2,7 +2,7 @@
 
 import { InvalidArgumentError } from 'commander';
 
-import { baseOf } from '../../client/base-url.js';
+import { baseOf } from '../../client/common/base-url.js';
 import { DEFAULT_RECORD_MEGABYTES, DEFAULT_RECORD_SECONDS } from '../../recorder/options.js';
 import { BALANCINGS } from '../../store/threads/options.js';
 import { LOG_LEVELS } from '../../support/log-level.js';

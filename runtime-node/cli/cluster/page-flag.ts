@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 
 import type { Address } from '../../support/address.js';
 import { refuseArguments } from '../shared/refuse.js';
-import { machineIn, type Service } from '../../store/service-file.js';
+import { machineIn, type Service } from '../../modules/service-file.js';
 
 /** The page is on loopback, wherever the API listens, and one port above the API. */
 export function defaultPageAddress({ port }: Address): Address {

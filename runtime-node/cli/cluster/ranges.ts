@@ -2,9 +2,9 @@
 
 import { Command } from 'commander';
 
-import type { CallOptions } from '../../client/call-options.js';
+import type { CallOptions } from '../../client/common/call-options.js';
 import type { WavetankClient } from '../../client/client.js';
-import { isWavetankError } from '../../client/error.js';
+import { isWavetankError } from '../../client/common/error.js';
 import type { PlacementReport } from '../../protocol/placement-report.js';
 import { measuredTable, plannedRangeMoves, planTable, rangeTable } from '../../protocol/placement-tables.js';
 import { keyText } from '../../protocol/range-words.js';

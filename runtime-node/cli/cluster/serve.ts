@@ -10,7 +10,7 @@ import { StartRefused } from '../../support/start-refused.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { addFlags } from '../shared/flag-table.js';
 import { refuse, refuseArguments, refuseCaught } from '../shared/refuse.js';
-import { dataFolderFor, loadService, machineIn, type Service } from '../../store/service-file.js';
+import { dataFolderFor, loadService, machineIn, type Service } from '../../modules/service-file.js';
 import { stopOnSignals } from '../shared/signals.js';
 import { backupOptionsOf } from './backup-flags.js';
 import { limitYoungGeneration, tuneV8ForServer } from './engine.js';
@@ -78,9 +78,8 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
   const backups = backupOptionsOf(flags, command);
   const unused = checkMachineFlags(service, flags, command);
   const security = securityFilesOf(flags, flags.id, command);
-  // Loaded here, so that the other commands start without LevelDB, fastify and the core.
-  const [{ startServer }, { createLog }, { readTlsIdentity }] = await Promise.all([
-    import('../../store/server.js'),
+  // Loaded here, so that the other commands start without them.
+  const [{ createLog }, { readTlsIdentity }] = await Promise.all([
     import('../../support/log.js'),
     import('../../tls/server-certificate.js'),
   ]);
@@ -134,14 +133,14 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     const machine = machineIn(service);
     if (machine !== undefined) {
       const { startMachineServer } = await import('../../machines/server.js');
-      const { openReplicatedBackups } = await import('../../store/replicated/backups.js');
-      const { childrenOf, startEffectProcesses } = await import('../../store/effects/processes.js');
+      const ofBackups = codeIn(machine) && (await import('../../store/replicated/backups.js'));
+      const { childrenOf, startEffectProcesses } = await import('../../effects/processes.js');
       const { effectProcesses } = options;
       const own = await startMachineServer(machine, {
         ...options,
         startEffects:
           effectProcesses && (() => startEffectProcesses(childrenOf(effectProcesses, options), log)),
-        openBackups: codeIn(machine) && ((host) => openReplicatedBackups(machine.name, options, host)),
+        openBackups: ofBackups && ((host) => ofBackups.openReplicatedBackups(machine.name, options, host)),
       });
       close = () => own.stop();
       return stopOnSignals(async (othersGoOn) => {
@@ -150,6 +149,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
         await own.stop();
       });
     }
+    const { startServer } = await import('../../store/server.js');
     const server = await startServer(options);
     finishEffectsWhenAsked(server);
     close = () => server.stop();

@@ -4,7 +4,7 @@ import { dataCodec, decodeOrThrow } from '../../../core/data/codec.js';
 import { admitMessage } from '../../../core/entities/client-message.js';
 import { NO_ENTITY_RECORD } from '../../../core/entities/record.js';
 import type { Entity } from '../../../core/machine/entity.js';
-import { machineIn, type Service } from '../../store/service-file.js';
+import { machineIn, type Service } from '../../modules/service-file.js';
 import { quoted } from '../../support/quoted.js';
 
 const SAMPLES = 20;

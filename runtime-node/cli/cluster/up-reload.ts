@@ -56,7 +56,7 @@ export function digestOf(file: string): string | undefined {
 }
 
 function problemWithCode(file: string): Promise<string | undefined> {
-  const loader = new URL('../../store/service-file.js', import.meta.url).href;
+  const loader = new URL('../../modules/service-file.js', import.meta.url).href;
   return new Promise((resolve) =>
     execFile(
       process.execPath,

@@ -5,9 +5,9 @@ import { fileURLToPath } from 'node:url';
 
 import { Command } from 'commander';
 
-import { urlAt } from '../../client/base-url.js';
-import { openConnections } from '../../client/http-connections.js';
-import { exchange } from '../../client/http.js';
+import { urlAt } from '../../client/common/base-url.js';
+import { openConnections } from '../../client/common/http-connections.js';
+import { exchange } from '../../client/common/http.js';
 import { askStatus, type NodeReport } from '../../client/status-client.js';
 import { formatAddress } from '../../support/address.js';
 import { listen } from '../../support/listen.js';
@@ -17,7 +17,7 @@ import { pc } from '../../support/colours.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { addFlags } from '../shared/flag-table.js';
 import { refuse, refuseArguments } from '../shared/refuse.js';
-import { dataFolderFor, machineIn, type Service } from '../../store/service-file.js';
+import { dataFolderFor, machineIn, type Service } from '../../modules/service-file.js';
 import { stopOnSignals } from '../shared/signals.js';
 import { rewriteLine } from '../../support/terminal.js';
 import { backupOptionsOf } from './backup-flags.js';

@@ -9,7 +9,7 @@ import { needsNoAcceptance, type Acceptance } from '../../../core/workflows/cont
 import { needsPreviousCode } from '../../../core/workflows/previous-code.js';
 import type { RunStep } from '../../../core/workflows/run-view.js';
 import type { ApplicationClient } from '../../client/client.js';
-import { isWavetankError } from '../../client/error.js';
+import { isWavetankError } from '../../client/common/error.js';
 import {
   addressIn,
   jsonOf,

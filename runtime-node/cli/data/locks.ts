@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 
-import { isWavetankError } from '../../client/error.js';
+import { isWavetankError } from '../../client/common/error.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { valueText } from './key-value.js';
 import { refuseArguments } from '../shared/refuse.js';

@@ -7,7 +7,7 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { SYNTAX_ERROR } from '../../../core/script/problem.js';
 import type { TransactionPriority } from '../../../core/transactions/calls.js';
 import type { WavetankClient } from '../../client/client.js';
-import { isWavetankError } from '../../client/error.js';
+import { isWavetankError } from '../../client/common/error.js';
 import type { ScriptEntry, ScriptParameters, ScriptResult } from '../../client/scripts.js';
 import { decodeText } from '../../support/decode-text.js';
 import { reasonOf } from '../../support/reason.js';

@@ -6,7 +6,7 @@
 import { Command, CommanderError } from 'commander';
 
 import type { WavetankClient } from '../../client/client.js';
-import { isWavetankError } from '../../client/error.js';
+import { isWavetankError } from '../../client/common/error.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { createHeldLocks } from '../shared/held-locks.js';
 import { exitCodeOf } from '../shared/refuse.js';

@@ -3,7 +3,7 @@
 import { InvalidArgumentError, Option } from 'commander';
 
 import { parseAddress, type Address } from '../../support/address.js';
-import { baseOf } from '../../client/base-url.js';
+import { baseOf } from '../../client/common/base-url.js';
 
 /** A parser of `HOST:PORT`. */
 export function hostAndPort(flag: string): (text: string) => Address {

@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 
-import type { CallOptions } from '../../client/call-options.js';
+import type { CallOptions } from '../../client/common/call-options.js';
 import { createClient, type WavetankClient } from '../../client/client.js';
 import { plainText } from '../../protocol/range-words.js';
 import { adminKeyOption, type AdminKeyFlags } from './admin-key-flag.js';

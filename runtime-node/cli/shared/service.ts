@@ -7,7 +7,7 @@ import type { Command } from 'commander';
 
 import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { createClient, type WavetankClient } from '../../client/client.js';
-import { isWavetankError, type WavetankError } from '../../client/error.js';
+import { isWavetankError, type WavetankError } from '../../client/common/error.js';
 import { askStatus } from '../../client/status-client.js';
 import { endpointsOption } from './addresses.js';
 import { wholeNumber } from './arguments.js';
@@ -17,7 +17,7 @@ import type { HeldLocks } from './held-locks.js';
 import { nameText } from '../../support/terminal.js';
 import { tlsOf, withTlsOptions, type TlsFlags } from './tls-options.js';
 import { withJsonOption } from './json-option.js';
-import { UNKNOWN_OUTCOME } from '../../../core/operations/unknown-outcome.js';
+import { UNKNOWN_OUTCOME } from '../../../core/machine/refusals.js';
 
 export interface ServiceFlags extends TlsFlags {
   readonly endpoints: readonly string[];

@@ -5,7 +5,7 @@ import { createSecureContext } from 'node:tls';
 
 import { InvalidArgumentError, Option, type Command } from 'commander';
 
-import type { ConnectionOptions } from '../../client/http-connections.js';
+import type { ConnectionOptions } from '../../client/common/http-connections.js';
 import { reasonOf } from '../../support/reason.js';
 import { secretsIn, wholeSecret } from '../../support/secret-file.js';
 import { readTextFile } from '../../support/text-file.js';

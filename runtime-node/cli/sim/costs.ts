@@ -15,7 +15,7 @@ import type { AnySystem } from '../../../sim/system/system.js';
 import { writeScenario } from '../../simulator/sweep/failure-files.js';
 import { createProgress } from '../../simulator/sweep/progress.js';
 import { againByFile } from '../../simulator/sweep/reproduce.js';
-import { loadSystem } from '../../store/simulated/load-system.js';
+import { loadSystem } from '../../systems/load-system.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { trySystem, variantOption } from './system-file.js';

@@ -3,7 +3,6 @@
 import { writeFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { explore, type ExploreResult, type ExploreVerdict } from '../../../sim/explore/explore.js';
-import type { Breach, StateModel } from '../../../sim/explore/model.js';
 import { follow, parseSchedule, SCHEDULE_FORMAT, type Schedule } from '../../../sim/explore/schedule.js';
 import {
   DEFAULT_SYSTEM_BOUND,
@@ -11,10 +10,6 @@ import {
   systemModel,
   type SystemBound,
 } from '../../../sim/explore/system-model.js';
-import { modelNamed } from '../../../sim/store/models/named-models.js';
-import { DEFAULT_NODE_BOUND, traceOf, type NodeBound } from '../../../sim/store/models/node-model.js';
-import { DEFAULT_RAFT_BOUND, type RaftBound } from '../../../sim/store/models/raft/raft-model.js';
-import { DEFAULT_TRANSACTION_BOUND } from '../../../sim/store/models/transactions/model.js';
 import { formOf } from '../../../sim/system/form-of.js';
 import { sourceFor } from '../../modules/trace-source.js';
 import { readTextFile } from '../../support/text-file.js';
@@ -24,7 +19,8 @@ import { createMeter } from '../../support/progress.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { traceText } from '../../simulator/sweep/failure-files.js';
 import { withExploredStepLimit } from '../../simulator/sweep/step-limit.js';
-import { loadSystem } from '../../store/simulated/load-system.js';
+import { loadSystem } from '../../systems/load-system.js';
+import { describeBreach, type ExploreFlags, type Subject } from './explore-subject.js';
 import { trySystem, variantOption } from './system-file.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 
@@ -33,38 +29,6 @@ const EXIT_CODES: Readonly<Record<ExploreVerdict, number>> = { holds: 0, broken:
 
 /** More than this does not fit into the memory that Node.js takes by default. */
 const DEFAULT_MAX_STATES = 10_000_000;
-
-interface ExploreFlags {
-  readonly system?: string;
-  readonly variant?: string;
-  readonly seed: number;
-  readonly model: 'raft' | 'two-phase-commit' | 'node' | 'transactions';
-  readonly nodes?: number;
-  readonly order: 'breadth' | 'depth';
-  readonly maxStates: number;
-  readonly maxDepth?: number;
-  readonly timeouts?: number;
-  readonly heartbeats?: number;
-  readonly lapses?: number;
-  readonly crashes?: number;
-  readonly requests?: number;
-  readonly clients?: number;
-  readonly reads?: number;
-  readonly snapshots?: number;
-  readonly losses?: number;
-  readonly duplicates?: number;
-  readonly messages?: number;
-  readonly overflow?: 'cut' | 'lose';
-  readonly maxTerm?: number;
-  readonly disk?: 'instant' | 'slow';
-  readonly singleEntries?: boolean;
-  readonly outcomesOnly?: boolean;
-  readonly symmetry?: boolean;
-  readonly reduction: boolean;
-  readonly trace?: string;
-  readonly replay?: string;
-  readonly json?: boolean;
-}
 
 export function exploreCommand(): Command {
   const count = (flag: string, what: string, least = 0): Option =>
@@ -168,38 +132,10 @@ Examples:
     });
 }
 
-/** A model with its parameters, so that a schedule can name it. */
-interface Subject {
-  readonly name: string;
-  readonly settings: Readonly<Record<string, unknown>>;
-  /** Calls a generic function with the model, whose types are hidden here. */
-  readonly use: <Result>(body: <State, Action>(model: StateModel<State, Action>) => Result) => Result;
-  /** The file contents for a counterexample, if it is not written as a schedule. */
-  readonly traceText?: (actions: readonly unknown[], breach: Breach, file: string) => string;
-}
-
 async function subjectOf(flags: ExploreFlags, command: Command): Promise<Subject> {
   if (flags.system !== undefined) return systemSubject(flags.system, flags, command);
-  if (flags.clients !== undefined) refuseArguments(command, '--clients needs --system; leave it out');
-  if (flags.variant !== undefined)
-    refuseArguments(command, '--variant needs --system FILE: the built-in models have no variants');
-  const base = DEFAULT_TRANSACTION_BOUND;
-  switch (flags.model) {
-    case 'two-phase-commit': {
-      const nodes = flags.nodes ?? 7;
-      if (nodes > 15) refuseArguments(command, 'two-phase commit has 1 to 15 resource managers');
-      // The published state counts are without symmetry reduction, so it is off by default for this model.
-      return subjectFrom('two-phase-commit', { nodes, symmetry: flags.symmetry ?? false });
-    }
-    case 'raft':
-      return subjectFrom('raft', { ...raftBound(flags, command) });
-    case 'node':
-      return subjectFrom('node', { ...nodeBound(flags) });
-    case 'transactions': {
-      const { crashes = base.crashes, losses = base.losses } = flags;
-      return subjectFrom('transactions', { ...base, crashes, losses });
-    }
-  }
+  const { builtInSubject } = await import('./explore-models.js');
+  return builtInSubject(flags, command);
 }
 
 /** The flags that only the built-in models support. */
@@ -281,73 +217,6 @@ function fewestNodes(system: AnySystem): number {
   return Math.min(...Array.from({ length: 20 }, (_, seed) => system.storm(seed + 1).nodes));
 }
 
-function subjectFrom(name: string, settings: Readonly<Record<string, unknown>>): Subject {
-  const model = modelNamed(name, settings);
-  const subject: Subject = { name, settings, use: (body) => body(model) };
-  if (name !== 'node') return subject;
-  return {
-    ...subject,
-    traceText: (actions, breach) => {
-      const about = describeBreach(breach);
-      const { scenario, lines } = traceOf(
-        settings as unknown as NodeBound,
-        actions as Parameters<typeof traceOf>[1],
-      );
-      const failure = { property: about, detail: 'found by exploration', atUs: lines.length * 1_000 };
-      return traceText({ about: `exploration: ${about}`, scenario, failure }, lines);
-    },
-  };
-}
-
-function raftBound(flags: ExploreFlags, command: Command): RaftBound {
-  const base = DEFAULT_RAFT_BOUND;
-  const nodes = flags.nodes ?? base.nodes;
-  if (nodes > 5) {
-    refuseArguments(
-      command,
-      '--nodes of a Raft group is 1 to 5; the states of more are beyond any exploration',
-    );
-  }
-  const elections = flags.timeouts ?? base.elections;
-  return {
-    nodes,
-    elections,
-    heartbeats: flags.heartbeats ?? base.heartbeats,
-    lapses: flags.lapses ?? base.lapses,
-    crashes: flags.crashes ?? base.crashes,
-    proposals: flags.requests ?? base.proposals,
-    snapshots: flags.snapshots ?? base.snapshots,
-    reads: flags.reads ?? base.reads,
-    losses: flags.losses ?? base.losses,
-    duplicates: flags.duplicates ?? base.duplicates,
-    inFlight: flags.messages ?? base.inFlight,
-    overflow: flags.overflow ?? base.overflow,
-    maxTerm: flags.maxTerm ?? Math.max(1, elections),
-    disk: flags.disk ?? base.disk,
-    singleEntries: flags.singleEntries ?? false,
-    rules: flags.outcomesOnly === true ? 'outcomes' : 'all',
-    symmetry: flags.symmetry ?? base.symmetry,
-    reduction: flags.reduction,
-  };
-}
-
-function nodeBound(flags: ExploreFlags): NodeBound {
-  const base = DEFAULT_NODE_BOUND;
-  return {
-    nodes: flags.nodes ?? base.nodes,
-    disk: flags.disk ?? base.disk,
-    bounds: {
-      timers: { timer: flags.timeouts ?? base.bounds.timers?.['timer'] ?? 1 },
-      crashes: flags.crashes ?? 0,
-      losses: flags.losses ?? 0,
-      duplicates: flags.duplicates ?? 0,
-      inFlight: flags.messages ?? base.bounds.inFlight ?? 4,
-    },
-    writes: flags.requests ?? base.writes,
-    reads: flags.reads ?? base.reads,
-  };
-}
-
 async function runExplore(flags: ExploreFlags, command: Command): Promise<number> {
   const subject = await subjectOf(flags, command);
   const meter = createMeter(flags.json === true);
@@ -390,10 +259,6 @@ interface Report {
 
 function aboutOf({ breach }: ExploreResult<unknown>): string {
   return breach === undefined ? 'all holds' : describeBreach(breach);
-}
-
-function describeBreach({ property, detail }: Breach): string {
-  return `${property}: ${detail}`;
 }
 
 function writeCounterexample(
@@ -499,7 +364,8 @@ function grouped(value: number): string {
   return String(value).replace(/\B(?=(\d{3})+$)/g, ',');
 }
 
-function replay(file: string, command: Command): number {
+async function replay(file: string, command: Command): Promise<number> {
+  const { subjectFrom } = await import('./explore-models.js');
   let schedule: Schedule;
   let subject: Subject;
   try {

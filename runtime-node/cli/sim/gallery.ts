@@ -9,7 +9,7 @@ import type { BugNotes, CodeLine } from '../../../sim/story/bug-notes.js';
 import { lacksDriver, readCatalog, type ListedBug } from '../../simulator/gallery/catalog.js';
 import { recordFailure } from '../../simulator/gallery/recording.js';
 import { PAGE_FILE } from '../../http/page-file.js';
-import { loadSystem } from '../../store/simulated/load-system.js';
+import { loadSystem } from '../../systems/load-system.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { quoted } from '../../support/quoted.js';
 import { refuseArguments } from '../shared/refuse.js';

@@ -6,12 +6,8 @@ import type { Command } from 'commander';
 import type { SweepReport } from '../../../sim/sweep/report.js';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
 import type { AnySystem } from '../../../sim/system/system.js';
-import { annotationsOf, sarifOf, workflowCommand } from '../../simulator/comparison/sweep/annotations.js';
-import {
-  differenceFrom,
-  repositoryRoot,
-  type Difference,
-} from '../../simulator/comparison/sweep/changes/git.js';
+import { annotationsOf, sarifOf, workflowCommand } from '../../simulator/sweep/annotations.js';
+import { differenceFrom, repositoryRoot, type Difference } from '../../simulator/sweep/git.js';
 import type { Findings } from '../../simulator/sweep/findings.js';
 import { sweepHooksOf } from '../../simulator/sweep/hooks.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';

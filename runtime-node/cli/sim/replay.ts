@@ -5,19 +5,18 @@
 
 import { writeFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
+import { openRecordingOfMachines } from '../../../sim/recording/of-machines.js';
 import type { OpenedRecording } from '../../../sim/recording/open.js';
 import { DEFAULT_MAX_EVENTS } from '../../../sim/recording/window.js';
-import { buildTimeline, parseTrace } from '../../../sim/store/defaults.js';
-import { openRecording } from '../../../sim/store/recording.js';
 import { formOf } from '../../../sim/system/form-of.js';
 import { subjectOf } from '../../../sim/system/plain-subject.js';
 import { openSession } from '../../../sim/trace/debugger/session.js';
 import { tolerantSubject, withRecordedEvents } from '../../../sim/trace/old-trace.js';
 import { FORMAT_WITHOUT_HASHES, type TraceLine } from '../../../sim/trace/record.js';
-import { walkTrace, type Trace, type Walk } from '../../../sim/trace/replay.js';
+import { parseTrace, walkTrace, type Trace, type Walk } from '../../../sim/trace/replay.js';
 import type { SystemSubject } from '../../../sim/trace/subject.js';
 import { describeInput, describeNode } from '../../../sim/trace/line-text.js';
-import { lastLine, type Timeline } from '../../../sim/trace/timeline.js';
+import { buildTimeline, lastLine, type Timeline } from '../../../sim/trace/timeline.js';
 import { hasChanged, systemFileOf } from '../../modules/trace-source.js';
 import { readRecording } from '../../recorder/files.js';
 import { readTextFile } from '../../support/text-file.js';
@@ -41,7 +40,7 @@ import {
   type ExportFormat,
   type View,
 } from './replay-views.js';
-import { loadRecordedSystem, loadSystem } from '../../store/simulated/load-system.js';
+import { loadRecordedSystem, loadSystem } from '../../systems/load-system.js';
 import { trySystem } from './system-file.js';
 import { withStoryWords } from '../../../sim/story/debugger-words.js';
 
@@ -188,12 +187,15 @@ async function openPaths(
   try {
     const files = readRecording([file, ...more]);
     const { systemFile, isChanged } = recordedSystem(files, flags.system);
-    const { trace, subject, ...recording } = openRecording(files, {
+    const options = {
       systems: systemFile === undefined ? [] : [await loadRecordedSystem(systemFile)],
       maxEvents: flags.events,
       untilUs: flags.until && Math.round(flags.until * 1_000_000),
       verifiesAll: flags.debug !== true && !wantsView(flags),
-    });
+    };
+    const { trace, subject, ...recording } =
+      openRecordingOfMachines(files, options) ??
+      (await import('../../../sim/store/recording.js')).openRecording(files, options);
     for (const note of recording.notes) process.stderr.write(`${pc.yellow('note:')} ${note}\n`);
     const changed = isChanged ? `${systemFile} has changed since the recording` : undefined;
     return { trace: trace as Trace, file, subject, systemFile, changed, recording };

@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { Command } from 'commander';
 import { quoted } from '../../support/quoted.js';
-import { loadSystem } from '../../store/simulated/load-system.js';
+import { loadSystem } from '../../systems/load-system.js';
 import { printResult, withJsonOption, type JsonFlag } from '../shared/json-option.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { chosenSystem, readScenario } from './scenario-file.js';

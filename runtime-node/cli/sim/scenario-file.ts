@@ -4,16 +4,15 @@ import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { parseJsonFile } from '../../../core/data/json-file.js';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
+import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
 import { STORE_SYSTEM } from '../../../sim/system/forms.js';
 import { RUNTIME_SYSTEM, systemFileOf, type Origin } from '../../modules/trace-source.js';
 import { readTextFile } from '../../support/text-file.js';
-import { REQUESTS_FILE } from '../../simulator/requests/format.js';
 import { BadFile } from '../../simulator/sweep/bad-file.js';
 import { headerIn, loadScenario } from '../../simulator/sweep/scenario-file.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import type { AnySystem } from '../../../sim/system/system.js';
-import { profileNames } from '../../../sim/store/profiles/services.js';
-import { loadSystem } from '../../store/simulated/load-system.js';
+import { loadSystem } from '../../systems/load-system.js';
 
 /** Reads the scenario for this system from a file. Any other content ends the command with an error. */
 export function readScenario(file: string, system: AnySystem, command: Command, variant?: string): Scenario {
@@ -57,7 +56,8 @@ export async function chosenSystem(
   if ((flags.system ?? named.system ?? flags.threads) !== undefined) return named;
   const system =
     scenarioFile !== undefined && isOfStore(scenarioFile) ? undefined : projectSystemFile(command);
-  if ((system ?? scenarioFile ?? flags.seed) === undefined) guardAgainstStore(command, flags.json === true);
+  if ((system ?? scenarioFile ?? flags.seed) === undefined)
+    await guardAgainstStore(command, flags.json === true);
   if (system === undefined) return {};
   if (scenarioFile !== undefined || !(await isOnlyOfStore(flags.profile, system))) return { system };
   process.stderr.write(
@@ -68,16 +68,19 @@ export async function chosenSystem(
 
 /** Whether the store has this profile, and the project's system lacks it. The command reports a system that does not load. */
 async function isOnlyOfStore(profile: string | undefined, file: string): Promise<boolean> {
-  if (!profileNames.some((name) => name === profile)) return false;
+  if (profile === undefined || profile === ALL_PROFILES) return false;
   const system = await loadSystem(file).catch(() => undefined);
-  return system !== undefined && system.profiles?.some(({ name }) => name === profile) !== true;
+  if (system === undefined || system.profiles?.some(({ name }) => name === profile) === true) return false;
+  const { profileNames } = await import('../../../sim/store/profiles/services.js');
+  return profileNames.some((name) => name === profile);
 }
 
 /**
  * Without a system file, a sweep simulates Wavetank's own store. This warns or refuses, so that the store's `valid` is not
  * mistaken for a verdict on the user's project.
  */
-function guardAgainstStore(command: Command, isJson: boolean): void {
+async function guardAgainstStore(command: Command, isJson: boolean): Promise<void> {
+  const { REQUESTS_FILE } = await import('../../simulator/requests/format.js');
   if (existsSync(REQUESTS_FILE))
     refuseArguments(
       command,

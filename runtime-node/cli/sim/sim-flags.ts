@@ -1,11 +1,10 @@
 /** The flags of `wavetank sim`, and the system that they choose. */
 
 import type { Command } from 'commander';
-import { profileOfSeed } from '../../../sim/store/profiles/default-sweep.js';
 import type { Shard } from '../../../sim/sweep/report.js';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
 import { refuseCaught } from '../shared/refuse.js';
-import { loadSystem } from '../../store/simulated/load-system.js';
+import { loadSystem } from '../../systems/load-system.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 
 export interface SimFlags {
@@ -48,9 +47,14 @@ export async function systemOf(flags: SimFlags, command: Command): Promise<AnySy
   }
 }
 
-/** The profile of a seed, if it has one. Undefined for a scenario from a file, which already contains the profile's choices. */
-export function profileUsed(seed: number, { profile, system, scenario }: SimFlags): string | undefined {
-  if (scenario !== undefined) return undefined;
-  if (profile !== ALL_PROFILES) return profile;
-  return system === undefined ? profileOfSeed(seed) : undefined;
+/** Gives the profile of a seed, if it has one. A scenario from a file has none, because it already contains the profile's choices. */
+export async function profilesUsed({
+  profile,
+  system,
+  scenario,
+}: SimFlags): Promise<(seed: number) => string | undefined> {
+  if (scenario !== undefined) return () => undefined;
+  if (profile !== ALL_PROFILES) return () => profile;
+  if (system !== undefined) return () => undefined;
+  return (await import('../../../sim/store/profiles/default-sweep.js')).profileOfSeed;
 }

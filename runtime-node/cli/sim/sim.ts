@@ -3,7 +3,7 @@
 import { availableParallelism } from 'node:os';
 import { Command, InvalidArgumentError } from 'commander';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
-import { scenarioJsonSchema } from '../../../sim/store/defaults.js';
+import { scenarioJsonSchema } from '../../../sim/scenario/schema.js';
 import { runOnceOrTwice } from '../../../sim/sweep/determinism.js';
 import { linesOfRun } from '../../../sim/sweep/evidence.js';
 import { failureOfSeed, type SeedResult, type Shard, type SweepFailure } from '../../../sim/sweep/report.js';
@@ -22,17 +22,18 @@ import { writeScenario, writeTrace, type WrittenTrace } from '../../simulator/sw
 import { claimName } from '../../simulator/sweep/failure-names.js';
 import { describeReport, SIM_EXIT_CODES } from '../../simulator/sweep/report-text.js';
 import { againByFile, againBySeed } from '../../simulator/sweep/reproduce.js';
-import { profileHelp, profileList } from './profile-list.js';
+import { profileList } from './profile-list.js';
 import { chosenSystem, readScenario } from './scenario-file.js';
 import { tuneV8ForSweep } from '../../simulator/sweep/engine.js';
-import { profileUsed, systemOf, type SimFlags } from './sim-flags.js';
+import { profilesUsed, systemOf, type SimFlags } from './sim-flags.js';
 import { RECHECK_PERCENT } from '../../simulator/sweep/task.js';
 import { sweep } from './sweep.js';
 import { trySystem, variantOption } from './system-file.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { ALL_PROFILES, scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 
-export function simCommand(): Command {
+/** @param profileHelp the part of the help on profiles, which needs the code of all products. */
+export function simCommand(profileHelp: string = ''): Command {
   return new Command('sim')
     .description('run the system with simulated faults, and check its properties')
     .option(
@@ -104,7 +105,7 @@ A seed decides everything: the cluster, its clients, every fault and every delay
 prints the same hash on every computer. For programs, the versions of Node and of the database
 matter too.
 
-${profileHelp()}
+${profileHelp}
 
 --jobs, --shard and --resume divide the experiments of the comparison. --seed and --profile leave it out. It gets half of
 --seconds, but never stops inside a run. With --shard or --report, its first phase ignores that limit, because all parts
@@ -157,7 +158,7 @@ async function withDefaults(given: SimFlags, command: Command): Promise<SimFlags
 
 async function printProfiles(flags: SimFlags, command: Command): Promise<void> {
   const system = flags.system === undefined ? undefined : await systemOf(flags, command);
-  process.stdout.write(`${profileList(system, flags.json === true)}\n`);
+  process.stdout.write(`${await profileList(system, flags.json === true)}\n`);
 }
 
 function printSchema(system: AnySystem): void {
@@ -241,24 +242,24 @@ async function runOne(flags: SimFlags, command: Command): Promise<number> {
     traceFile === undefined
       ? undefined
       : await inOwnTask(() => writeTrace(traceFile, scenario, system, flags));
-  const run = { result, realMs, scenario, system, trace };
+  const profile = (await profilesUsed(flags))(result.report.seed);
+  const run = { result, realMs, scenario, system, trace, profile };
   const report = await inOwnTask(() => reportOne(run, flags));
   const text =
     flags.json === true
-      ? JSON.stringify({ ...summaryOf(result, realMs, flags), report })
+      ? JSON.stringify({ ...summaryOf(run, flags), report })
       : describeOne(run, report, flags);
   process.stdout.write(`${text}\n`);
   return SIM_EXIT_CODES[failureOfSeed(result)?.verdict ?? 'valid'];
 }
 
 /** The `--json` output for one run. */
-function summaryOf(result: SeedResult, realMs: number, flags: SimFlags): object {
+function summaryOf({ result, realMs, profile }: RunOnce, flags: SimFlags): object {
   const failure = failureOfSeed(result);
   const verdict = failure?.verdict ?? 'valid';
   const reproduce = (again: SweepFailure): string =>
     flags.scenario === undefined ? againBySeed(again, flags) : againByFile(flags.scenario, again, flags);
   const failures = failure === undefined ? [] : [{ ...failure, reproduce: reproduce(failure) }];
-  const profile = profileUsed(result.report.seed, flags);
   return {
     seeds: 1,
     ...(profile === undefined ? {} : { profile }),
@@ -275,6 +276,7 @@ interface RunOnce {
   readonly scenario: Scenario;
   readonly system: AnySystem;
   readonly trace: WrittenTrace | undefined;
+  readonly profile: string | undefined;
 }
 
 /** Writes the files of a failure, unless the user has the scenario already or a program reads the output. */
@@ -292,14 +294,14 @@ function reportOne({ result, scenario, system, trace }: RunOnce, flags: SimFlags
 }
 
 function describeOne(
-  { result, realMs, trace }: RunOnce,
+  { result, realMs, trace, profile }: RunOnce,
   failure: FailureReport | undefined,
   flags: SimFlags,
 ): string {
   const { report } = result;
   return [
     ...(failure === undefined ? [] : [failureText(failure, flags.verbose)]),
-    describeReport(report, failureOfSeed(result), realMs, profileUsed(report.seed, flags)),
+    describeReport(report, failureOfSeed(result), realMs, profile),
     ...(failure === undefined ? linesOfRun(report) : warningLines(report.warnings)),
     ...(flags.coverage === true ? [describeCounts(report)] : []),
     ...(flags.save === undefined ? [] : [`scenario   ${flags.save}`]),

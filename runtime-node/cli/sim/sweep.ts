@@ -8,7 +8,7 @@ import { sweepHooksOf } from '../../simulator/sweep/hooks.js';
 import { withLastWords, type LastWords, type StuckTurn } from '../../simulator/sweep/last-words.js';
 import { sweepFileText } from '../../simulator/sweep/report-file.js';
 import { withStuckRun, type Standing } from '../../simulator/sweep/stuck-run.js';
-import { SWEEP_WORKER } from '../../store/simulated/workers.js';
+import { SWEEP_WORKER } from '../../systems/workers.js';
 import { inOwnTask } from '../../support/own-task.js';
 import { BadFile } from '../../simulator/sweep/bad-file.js';
 import { concludeSweep } from '../../simulator/sweep/conclusion.js';
@@ -18,13 +18,12 @@ import { createFindings } from '../../simulator/sweep/findings.js';
 import { SIM_EXIT_CODES } from '../../simulator/sweep/report-text.js';
 import { describeSweep, sweepJson, type Again } from '../../simulator/sweep/sweep-text.js';
 import { runSweep } from '../../simulator/sweep/sweep.js';
-import { saveWarnings } from '../../simulator/comparison/sweep/warning-files.js';
 import { printable } from '../../support/terminal.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { endInterrupted } from './interrupt.js';
 import { annotate, preparePullRequest } from './pull-request.js';
 import { runtimeFlagsOf } from './runtime-sweep.js';
-import { profileUsed, systemOf, type SimFlags } from './sim-flags.js';
+import { profilesUsed, systemOf, type SimFlags } from './sim-flags.js';
 
 /** @param onShrunk gets the name of the shrunk failure's files, without an extension. */
 export async function sweep(
@@ -85,6 +84,9 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
     quiet: isJson,
     worker: SWEEP_WORKER,
   };
+  const profileOf = await profilesUsed(flags);
+  const hasComparison = sweepHooksOf(system).runPhase !== undefined;
+  const files = hasComparison ? await import('../../simulator/comparison/sweep/warning-files.js') : undefined;
   const findings = createFindings(system, options);
   let standing: (() => Standing) | undefined;
   let swept: SweepReport | undefined;
@@ -95,12 +97,18 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
   };
   const interrupt = (): void => standing && endInterrupted(standing().report, findings.again, flags);
   // A listener delays Ctrl-C until a run ends. Other sweeps print their failures early, and are quick to repeat.
-  if (sweepHooksOf(system).runPhase !== undefined) process.once('SIGINT', interrupt);
+  if (hasComparison) process.once('SIGINT', interrupt);
   const { report, text } = await withLastWords(say, async () => {
     const all = await runSweep(system, {
       ...options,
       onFinding: findings.add,
-      onWarning: saveWarnings(system, flags, flags.verbose === true && !isJson ? printStory : undefined),
+      ...(files && {
+        onWarning: files.saveWarnings(
+          system,
+          flags,
+          flags.verbose === true && !isJson ? printStory : undefined,
+        ),
+      }),
       onStanding: (now) => (standing = now),
     }).catch((error: unknown) => {
       if (error instanceof BadFile) refuseArguments(command, error.message);
@@ -110,8 +118,7 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
     await inOwnTask(() => undefined);
     process.off('SIGINT', interrupt);
     swept = all;
-    const conclude = (): string =>
-      concludeSweep(system, options, all, findings, (seed) => profileUsed(seed, flags));
+    const conclude = (): string => concludeSweep(system, options, all, findings, profileOf);
     return { report: all, text: await inOwnTask(conclude) };
   });
   annotate(report, findings, flags);

@@ -5,15 +5,15 @@ import { Command, Option } from 'commander';
 import type { GivenFile } from '../../../sim/page/protocol.js';
 import { isRecording } from '../../../sim/recording/format.js';
 import { exportedPage } from '../../page/exported-page.js';
+import { withStoreOnDemand } from '../../page/store-on-demand.js';
 import { createViewServer } from '../../page/view-server.js';
 import { listen } from '../../support/listen.js';
-import { inOwnTask } from '../../support/own-task.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { stopOnSignals } from '../shared/signals.js';
 import { recordedSystem } from './recording-source.js';
 import { systemFileFor } from './scenario-file.js';
-import { loadRecordedSystem, loadSystem } from '../../store/simulated/load-system.js';
+import { loadRecordedSystem, loadSystem } from '../../systems/load-system.js';
 import { variantOption } from './system-file.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { readViewFiles } from './view-files.js';
@@ -81,7 +81,9 @@ async function view(paths: readonly string[], flags: ViewFlags, command: Command
   const { export: file } = flags;
   if (file === undefined) return servePage(files, system, flags.port, command);
   const warn = (text: string): void => void process.stderr.write(`warning: ${text}\n`);
-  await orRefuse(async () => writeFileSync(file, await inOwnTask(() => exportedPage(files, system, warn))));
+  await orRefuse(async () =>
+    writeFileSync(file, await withStoreOnDemand((store) => exportedPage(files, system, store, warn))),
+  );
   process.stdout.write(`Wrote ${file}. It opens in a browser, and needs no network and none of your code.\n`);
 }
 

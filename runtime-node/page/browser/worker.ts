@@ -3,6 +3,7 @@
 import { GALLERY } from 'wavetank:gallery';
 import { writeValue } from '../../../core/data/tagged-json.js';
 import type { GalleryBug } from '../../../sim/page/gallery.js';
+import { STORE_VIEWS } from '../../../sim/page/store-views.js';
 import { createDriver, type PageRequest, type Reply } from '../driver.js';
 
 const driver = createDriver(undefined, GALLERY as readonly GalleryBug[]);
@@ -18,7 +19,7 @@ self.onmessage = ({
     if (reply.error === undefined) showsBug = isBug;
     self.postMessage(reply);
   };
-  if (server === undefined || isBug) answer(driver(question));
+  if (server === undefined || isBug) answer(driver(question, () => STORE_VIEWS));
   else void askServer(server, question).then(answer);
 };
 

@@ -7,7 +7,7 @@ import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key
 import { refusal } from '../../../core/operations/operation.js';
 import { problemWithWrites } from '../service/requests/batch.js';
 import { changesSomething, describeAsk, isDoneOnce } from '../../client/request.js';
-import { WavetankError } from '../../client/error.js';
+import { WavetankError } from '../../client/common/error.js';
 import type {
   AnswerTo,
   ClientRequest,

@@ -13,7 +13,7 @@ import { DEFAULT_NODE_OPTIONS, withDefaultTuning, type NodeOptions } from '../..
 import type { NodeTuning } from '../../../core/settings/tuning.js';
 import type { TransactionAnswer } from '../../../core/transactions/calls.js';
 import type { AdminPort } from '../../client/admin-port.js';
-import type { CommonOptions } from '../../client/client.js';
+import type { CommonOptions } from '../../client/common/client-options.js';
 import type { ClientPort } from '../../client/port.js';
 import { watchSettingsOf, type WatchSettings } from '../../http/watch-limits.js';
 import { SILENT_LOG, type Log } from '../../support/log.js';

@@ -1,7 +1,7 @@
 /** The watches of a node in this process. */
 
 import { isTerminal, type WatchFrame } from '../../../core/watches/frames.js';
-import { WavetankError } from '../../client/error.js';
+import { WavetankError } from '../../client/common/error.js';
 import type { WatchPort } from '../../client/watch-port.js';
 import type { WatchService } from '../watches/service.js';
 

@@ -9,7 +9,7 @@ import { NO_RECORD, NO_SESSION } from '../../../core/transactions/lost-session.j
 import type { MicroOperation } from '../../../sim/check/isolation/history.js';
 import type { CallInput, Calls, ClientFact, NO_EFFECT } from '../../../sim/store/processes/client-checks.js';
 import { createClient } from '../../client/client.js';
-import { isWavetankError } from '../../client/error.js';
+import { isWavetankError } from '../../client/common/error.js';
 import type { SetOptions } from '../../client/key-options.js';
 import type { Lock } from '../../client/lock.js';
 import { note, record } from '../../facts/facts.js';

@@ -4,7 +4,7 @@ import { radixGet } from '../../../core/collections/radix-array.js';
 import type { NodeEffect } from '../../../core/node/host.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
-import { RETRY_WINDOW } from '../../../core/partition/retry-table.js';
+import { RETRY_WINDOW } from '../../../core/operations/default-bounds.js';
 import { META_GROUP } from '../../../core/placement/roster.js';
 import type { RaftState } from '../../../core/raft/state.js';
 import { NODE_TUNING } from '../../../core/settings/tuning.js';

@@ -9,10 +9,10 @@ import { KeyValueCode, SetFlag, type Trim } from '../../../core/operations/comma
 import {
   HoldCode,
   MAX_HOLDER_LENGTH,
-  MAX_HOLDS,
   type HoldOperation,
   type SetFloorOperation,
 } from '../../../core/operations/hold-command.js';
+import { MAX_HOLDS } from '../../../core/operations/default-bounds.js';
 import { holdIdOf, liveHolds } from '../../../core/partition/mvcc/holds.js';
 import { MAX_HISTORY, MAX_UNPAGED_HISTORY } from '../../../core/partition/key-entry.js';
 import { expiriesIn } from '../../../core/partition/expired.js';

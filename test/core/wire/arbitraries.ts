@@ -22,7 +22,7 @@ import type {
   SequenceTake,
   Trim,
 } from '../../../core/operations/command.js';
-import { COMMIT_REFUSALS } from '../../../core/operations/commit-refusal.js';
+import { COMMIT_REFUSALS } from '../../../core/machine/commit-refusal.js';
 import type { KeyEntry, KeyVersion, ValueReference } from '../../../core/operations/entries.js';
 import {
   KeyValueCode,

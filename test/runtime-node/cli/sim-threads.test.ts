@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { againBySeed } from '../../../runtime-node/simulator/sweep/reproduce.js';
-import { loadSystem } from '../../../runtime-node/store/simulated/load-system.js';
+import { loadSystem } from '../../../runtime-node/systems/load-system.js';
 import { beginSweep, mergeSweeps, type KeyValueScenario } from '../../../sim/index.js';
 
 describe('sim --threads', () => {

@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { createAnswerReader, type Reading } from '../../../runtime-node/client/http-answer.js';
+import { createAnswerReader, type Reading } from '../../../runtime-node/client/common/http-answer.js';
 
 const HEAD = 'HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n';
 

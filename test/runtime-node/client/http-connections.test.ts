@@ -10,7 +10,7 @@ import {
   openConnections,
   type Connections,
   type Exchange,
-} from '../../../runtime-node/client/http.js';
+} from '../../../runtime-node/client/common/http.js';
 import { useTurnClock } from '../support/turn-clock.js';
 
 const ANSWER = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}';

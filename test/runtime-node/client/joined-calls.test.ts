@@ -7,7 +7,11 @@ import seedrandom from 'seedrandom';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { KeyValueCode, refusal } from '../../../core/index.js';
-import type { Connections, Outcome, Streaming } from '../../../runtime-node/client/http-connections.js';
+import type {
+  Connections,
+  Outcome,
+  Streaming,
+} from '../../../runtime-node/client/common/http-connections.js';
 import { createClient } from '../../../runtime-node/client/index.js';
 import { sendJoined, type PendingCall, type Reply } from '../../../runtime-node/client/joined-request.js';
 import { runs } from '../../support/tiers.js';

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { STORE_VIEWS } from '../../../sim/page/store-views.js';
 import type { Actor } from '../../../core/index.js';
 import { exportedPage } from '../../../runtime-node/page/exported-page.js';
 import { decodeText } from '../../../runtime-node/support/decode-text.js';
@@ -46,7 +47,9 @@ it('an exported run shows at each event what the run with its code shows', () =>
 
 it('the page has the run as data, in which text of the user is no markup, and names no folder', () => {
   const [, json = ''] =
-    /<script type="application\/json" id="run">(.*?)<\/script>/s.exec(exportedPage(files, system)) ?? [];
+    /<script type="application\/json" id="run">(.*?)<\/script>/s.exec(
+      exportedPage(files, system, () => STORE_VIEWS),
+    ) ?? [];
 
   const { title, run } = view({ type: 'Exported', text: json }).at({}, 3);
 
@@ -57,7 +60,7 @@ it('the page has the run as data, in which text of the user is no markup, and na
 });
 
 it('a run that is too large, or has no states, is refused', () => {
-  const open = () => openFiles(files, [system], decodeText);
+  const open = () => openFiles(files, [system], decodeText, () => STORE_VIEWS);
   const long = open();
   (long.run.record.timeline.trace.lines as TraceLine[]).length = MAX_EXPORTED_EVENTS + 1;
   const trace = formatTrace(

@@ -1,3 +1,4 @@
+import { STORE_VIEWS } from '../../../sim/page/store-views.js';
 import { decodeText } from '../../../runtime-node/support/decode-text.js';
 import { formatTrace, recordRun, type AnySystem, type KeyValueScenario } from '../../../sim/index.js';
 import type { Intent } from '../../../sim/page/actions.js';
@@ -6,7 +7,7 @@ import type { Frame, Position, RunFrame, Source } from '../../../sim/page/protoc
 
 /** A session that does all its work before it gives a frame. */
 export function view(source: Source, own?: AnySystem, actions?: unknown) {
-  const session = openSession({ type: 'Open', source, actions }, decodeText, own);
+  const session = openSession({ type: 'Open', source, actions }, decodeText, () => STORE_VIEWS, own);
   const at = (position: Position, node = 1) => {
     while (session.approach(position) || session.work() !== undefined);
     return session.picture({ position, group: 1, node, path: [] }) as Frame & { run: RunFrame };

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { defineProcesses, httpClients, postgres, program } from '../../../runtime-node/processes/index.js';
 import { inOwnTask } from '../../../runtime-node/support/own-task.js';
-import { loadSystem } from '../../../runtime-node/store/simulated/load-system.js';
+import { loadSystem } from '../../../runtime-node/systems/load-system.js';
 import { shrinkRun } from '../../../sim/shrink/run.js';
 import { runSystem } from '../../../sim/system/run.js';
 import { BUGS, systemWith } from '../databases/bugs.js';

@@ -1,7 +1,7 @@
 /** How well the search finds planted bugs: their shares of seeds, each kind of storm with the same CPU time, and guided sweeps next to plain ones. */
 
 import { fileURLToPath } from 'node:url';
-import { loadSystem } from '../../../runtime-node/store/simulated/load-system.js';
+import { loadSystem } from '../../../runtime-node/systems/load-system.js';
 import { chooseProfile, chooseVariant, createGuide, runSystem, type AnySystem } from '../../../sim/index.js';
 import { MIX } from '../../../sim/system/storms.js';
 import { PLANTED_BUGS } from '../planted/bugs.js';

@@ -3,7 +3,7 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageFolder } from '../../../runtime-node/cli/sim/new-files.js';
-import { loadSystem } from '../../../runtime-node/store/simulated/load-system.js';
+import { loadSystem } from '../../../runtime-node/systems/load-system.js';
 import { chooseVariant, type AnySystem } from '../../../sim/index.js';
 import { system as caspaxos } from '../../machines/caspaxos.js';
 import { gossip } from '../../machines/gossip.js';

@@ -2,7 +2,7 @@
 
 import type { BackupOutcome } from '../../../core/backup/outcome.js';
 import type { AdminOutcome, AdminRefusal } from '../../../core/messages/admin.js';
-import { COMMIT_REFUSALS, type CommitRefusal } from '../../../core/operations/commit-refusal.js';
+import { COMMIT_REFUSALS, type CommitRefusal } from '../../../core/machine/commit-refusal.js';
 import { HoldCode } from '../../../core/operations/hold-command.js';
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import { LockCode } from '../../../core/operations/lock-command.js';
@@ -10,7 +10,7 @@ import { SequenceCode } from '../../../core/operations/sequence-command.js';
 import { ScriptCode } from '../../../core/script/effects.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
 import { ExitCode } from '../../../runtime-node/cli/shared/exit-codes.js';
-import type { WavetankErrorCode } from '../../../runtime-node/client/error.js';
+import type { WavetankErrorCode } from '../../../runtime-node/client/common/error.js';
 import type { refusedAnswer } from '../../../runtime-node/protocol/retention-answers.js';
 import { BACKUP_STATUSES } from '../../../runtime-node/store/rest/backups.js';
 import { ERROR_NAMES } from '../../../runtime-node/support/problem.js';

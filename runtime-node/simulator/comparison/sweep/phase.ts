@@ -7,7 +7,7 @@ import type { Phase } from '../../sweep/hooks.js';
 import type { SweepOptions } from '../../sweep/options.js';
 import type { Pool } from '../../sweep/pool.js';
 import { saveSweep } from '../../sweep/report-file.js';
-import type { Difference } from './changes/git.js';
+import type { Difference } from '../../sweep/git.js';
 import { runComparison } from './comparison.js';
 
 export interface ComparingOptions extends SweepOptions {

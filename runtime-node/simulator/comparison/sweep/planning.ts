@@ -9,7 +9,7 @@ import { neverSucceeded, summarizeReplay } from '../replay.js';
 import type { ComparisonOptions } from '../settings.js';
 import { untriedOfTours, warningsOfTours } from '../tour.js';
 import { unmatchedFailOn, unmatchedIdempotent } from '../unmatched.js';
-import type { Difference } from './changes/git.js';
+import type { Difference } from '../../sweep/git.js';
 import { selectRoutes } from './changes/routes.js';
 import type { Experiments } from './experiments.js';
 import type { Toured } from './touring.js';

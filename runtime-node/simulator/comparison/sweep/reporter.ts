@@ -10,7 +10,7 @@ import type { Finding, OnWarning } from '../../sweep/failure-files.js';
 import type { Pool } from '../../sweep/pool.js';
 import type { ComparisonOptions } from '../settings.js';
 import { withoutPrivateValues } from '../system.js';
-import type { Difference } from './changes/git.js';
+import type { Difference } from '../../sweep/git.js';
 import type { Ran } from './job-runner.js';
 
 export interface PhaseOptions {

@@ -1,6 +1,6 @@
 /** From the answers about sessions, their locks and scripts to the messages of gRPC. */
 
-import { COMMIT_REFUSALS } from '../../../../core/operations/commit-refusal.js';
+import { COMMIT_REFUSALS } from '../../../../core/machine/commit-refusal.js';
 import type { Entry as ScriptEntry } from '../../../../core/script/effects.js';
 import type { RunAnswer, SessionAnswer } from '../../../../core/transactions/calls.js';
 import { timeFields } from './data.js';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
 import { beforeEach, expect, it, vi } from 'vitest';
-import { check } from '../../../../runtime-node/store/simulated/check.js';
+import { check } from '../../../../runtime-node/systems/check.js';
 import {
   defineEntity,
   defineSystem,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { workflowCommand } from '../../../../runtime-node/simulator/comparison/sweep/annotations.js';
+import { workflowCommand } from '../../../../runtime-node/simulator/sweep/annotations.js';
 import { selectRoutes } from '../../../../runtime-node/simulator/comparison/sweep/changes/routes.js';
 import { outcome } from '../../../sim/comparison/outcomes.js';
 

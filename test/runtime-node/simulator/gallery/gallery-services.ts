@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type * as Catalog from '../../../../runtime-node/simulator/gallery/catalog.js';
 import type * as Recording from '../../../../runtime-node/simulator/gallery/recording.js';
-import type * as Loading from '../../../../runtime-node/store/simulated/load-system.js';
+import type * as Loading from '../../../../runtime-node/systems/load-system.js';
 import type * as Sweep from '../../../../runtime-node/simulator/sweep/sweep.js';
 import type { FailureReport } from '../../../../sim/story/report.js';
 import { seedsDone, verdictOf } from '../../../../sim/sweep/report.js';

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire, SourceMap, type SourceMapPayload } from 'node:module';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { STORE_VIEWS } from '../../../../sim/page/store-views.js';
 import { createDriver, type PageRequest, type Reply } from '../../../../runtime-node/page/driver.js';
 import { inOwnTask } from '../../../../runtime-node/support/own-task.js';
 import { parseTrace } from '../../../../sim/trace/replay.js';
@@ -65,7 +66,8 @@ describe('the tools, for programs', () => {
 
   it('the page shows the exchanges and log lines of a step', async () => {
     const answer = createDriver(payments as unknown as AnySystem);
-    const driver = (request: PageRequest): Promise<Reply> => inOwnTask(() => answer(request));
+    const driver = (request: PageRequest): Promise<Reply> =>
+      inOwnTask(() => answer(request, () => STORE_VIEWS));
     const view = { position: { n: retry }, group: 1, node: 2, path: [] };
     const files = [{ name: 'small.jsonl', bytes: readFileSync(trace) }];
 

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { STORE_VIEWS } from '../../../../sim/page/store-views.js';
 import { exportedPage } from '../../../../runtime-node/page/exported-page.js';
 import { defineProcesses } from '../../../../runtime-node/processes/index.js';
 import { cautionAboutGit } from '../../../../runtime-node/simulator/sweep/private-data.js';
@@ -30,7 +31,14 @@ it('an export warns that a program has read secrets', async () => {
   const files = [{ name: 'run.json', bytes: Buffer.from(JSON.stringify(system.storm(1))) }];
   const warnings: string[] = [];
 
-  await inOwnTask(() => exportedPage(files, system, (text) => warnings.push(text)));
+  await inOwnTask(() =>
+    exportedPage(
+      files,
+      system,
+      () => STORE_VIEWS,
+      (text) => warnings.push(text),
+    ),
+  );
 
   expect(warnings.join()).toMatch(/reads the real file \.env.*before you share it/);
 });

@@ -211,7 +211,7 @@ it('a process ends whose node and folder are gone before it has started', async 
   mkdirSync(cwd);
   writeFileSync(file, SYSTEM);
   const settings = { file, dataFolder: cwd, nodePid: 0, memoryBytes: 1e9, blockedMs: 5_000 };
-  const child = fork(join(MAIN, '../../store/effects/child-main.js'), [JSON.stringify(settings)], {
+  const child = fork(join(MAIN, '../../effects/child-main.js'), [JSON.stringify(settings)], {
     cwd,
     detached: true,
     execArgv: [],

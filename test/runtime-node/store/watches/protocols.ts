@@ -8,7 +8,7 @@ import { isTerminal, type WatchFrame, type WatchRequest } from '../../../../core
 import type { HistoryHoldAnswer, HistoryHoldRequest } from '../../../../core/watches/hold-plan.js';
 import { clientOver, type WavetankClient } from '../../../../runtime-node/client/client.js';
 import { createHttpPort } from '../../../../runtime-node/client/http-port.js';
-import type { Fields } from '../../../../runtime-node/client/rest-fields.js';
+import type { Fields } from '../../../../runtime-node/client/common/json-body.js';
 import {
   frameIn,
   holdAnswerIn,

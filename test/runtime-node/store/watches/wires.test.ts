@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 
 import { createEventReader } from '../../../../runtime-node/client/event-stream.js';
 import { createClient } from '../../../../runtime-node/client/index.js';
-import type { Fields } from '../../../../runtime-node/client/rest-fields.js';
+import type { Fields } from '../../../../runtime-node/client/common/json-body.js';
 import { frameIn } from '../../../../runtime-node/client/rest-watch.js';
 import { startService, until } from '../api/services/start.js';
 import { realNode } from '../../support/real-node.js';

@@ -4,7 +4,7 @@ import { parse } from 'node:path';
 import type { Visit } from '../../../../../sim/comparison/plan.js';
 import type { Selection } from '../../../../../sim/sweep/comparison-summary.js';
 import { changedFunctions, isOwnLine, type Unit } from './functions.js';
-import type { ChangedFile, Difference } from './git.js';
+import type { ChangedFile, Difference } from '../../../sweep/git.js';
 
 const CODE = /\.[cm]?[jt]sx?$/;
 /** Any other file may reach the service unseen, through a build or a migration. */

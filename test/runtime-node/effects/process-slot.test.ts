@@ -1,11 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { inheritedFlags } from '../../../../runtime-node/store/effects/child.js';
-import {
-  createProcessSlot,
-  MAX_ABORTED,
-  type Job,
-} from '../../../../runtime-node/store/effects/process-slot.js';
-import type { Batch, FromChild } from '../../../../runtime-node/store/effects/messages.js';
+import { inheritedFlags } from '../../../runtime-node/effects/child.js';
+import { createProcessSlot, MAX_ABORTED, type Job } from '../../../runtime-node/effects/process-slot.js';
+import type { Batch, FromChild } from '../../../runtime-node/effects/messages.js';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

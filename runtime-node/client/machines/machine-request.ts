@@ -1,11 +1,11 @@
 /** Sends one request to the nodes of a user's machine in turn, until an answer is final. */
 
-import { codeOfRefusal } from '../support/refusal.js';
-import { WavetankError, type WavetankErrorCode } from './error.js';
+import { codeOfRefusal } from '../../support/refusal.js';
+import { WavetankError, type WavetankErrorCode } from '../common/error.js';
 import type { MachineNodes } from './machine-nodes.js';
-import { messageIn } from './rest-fields.js';
-import { sleepUnlessAborted } from './retry-policy.js';
-import { describeTroubles } from './troubles.js';
+import { messageIn } from '../common/json-body.js';
+import { sleepUnlessAborted } from '../common/sleep.js';
+import { describeTroubles } from '../common/troubles.js';
 
 export type Heard<Answer> =
   | { readonly answer: Answer }

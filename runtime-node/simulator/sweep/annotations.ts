@@ -2,11 +2,11 @@
 
 import { existsSync } from 'node:fs';
 import { relative, sep } from 'node:path';
-import { findingsOfComparison } from '../../../../sim/sweep/comparison-summary.js';
-import { groupsOf } from '../../../../sim/sweep/groups.js';
-import { verdictOf, type SweepReport } from '../../../../sim/sweep/report.js';
-import { keyOf } from '../../../../sim/system/accept.js';
-import type { Findings } from '../../sweep/findings.js';
+import { findingsOfComparison } from '../../../sim/sweep/comparison-summary.js';
+import { groupsOf } from '../../../sim/sweep/groups.js';
+import { verdictOf, type SweepReport } from '../../../sim/sweep/report.js';
+import { keyOf } from '../../../sim/system/accept.js';
+import type { Findings } from './findings.js';
 
 export interface Annotation {
   readonly level: 'error' | 'warning';

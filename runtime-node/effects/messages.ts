@@ -1,6 +1,6 @@
 /** The messages between a node and its effect processes. */
 
-import type { Outcome, Task } from '../../host/effect-executor.js';
+import type { Outcome, Task } from '../host/effect-executor.js';
 
 /** The settings of an effect process. It gets them as JSON in its only command-line argument. */
 export interface ChildSettings {

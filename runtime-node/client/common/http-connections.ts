@@ -10,8 +10,8 @@ import {
   type ConnectionOptions as NodeTlsOptions,
 } from 'node:tls';
 
-import { readCertificates, trustedPem } from '../tls/pem-files.js';
-import { problemWithToken } from '../support/token-text.js';
+import { readCertificates, trustedPem } from '../../tls/pem-files.js';
+import { problemWithToken } from '../../support/token-text.js';
 import { createAnswerReader, type AnswerReader, type HttpAnswer, type TakePiece } from './http-answer.js';
 
 /** The certificates of a client for endpoints with `https:`. */

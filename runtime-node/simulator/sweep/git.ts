@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
-import { BadFile } from '../../../sweep/bad-file.js';
+import { BadFile } from './bad-file.js';
 
 export interface ChangedFile {
   /** From the working directory. */

@@ -1,18 +1,18 @@
 /** The typed client of a replicated state machine. */
 
-import { readValue } from '../../core/data/tagged-json.js';
-import type { Added } from '../../core/machine/added.js';
-import { codeIn } from '../../core/replicated/carried.js';
-import type { ReplicatedTypes } from '../../core/replicated/client-types.js';
-import { encodeWithin } from '../../core/replicated/limits.js';
-import type { Answer, Outcome } from '../../core/replicated/protocol.js';
-import type { CallOptions } from './call-options.js';
-import type { ClientOptions } from './client.js';
+import { readValue } from '../../../core/data/tagged-json.js';
+import type { Added } from '../../../core/machine/added.js';
+import { codeIn } from '../../../core/replicated/carried.js';
+import type { ReplicatedTypes } from '../../../core/replicated/client-types.js';
+import { encodeWithin } from '../../../core/replicated/limits.js';
+import type { Answer, Outcome } from '../../../core/replicated/protocol.js';
+import type { CallOptions } from '../common/call-options.js';
+import type { ClientOptions } from '../common/client-options.js';
 import { createBatches, MAX_COMMAND_BYTES } from './command-batches.js';
-import { WavetankError } from './error.js';
+import { WavetankError } from '../common/error.js';
 import { openMachineNodes, type MachineNodes } from './machine-nodes.js';
 import { askNodes, type Heard } from './machine-request.js';
-import { sleepUnlessAborted } from './retry-policy.js';
+import { sleepUnlessAborted } from '../common/sleep.js';
 
 /** The input of a read, and the options. @opaque */
 export type ReadArguments<Read> = Read extends (state: never, input: infer Input) => unknown

@@ -1,9 +1,9 @@
 /** The typed client of a user's machine that `wavetank serve --system` hosts. */
 
-import { readValue, writeValue } from '../../core/data/tagged-json.js';
-import type { System } from '../../sim/system/system.js';
-import type { CallOptions } from './call-options.js';
-import type { ClientOptions } from './client.js';
+import { readValue, writeValue } from '../../../core/data/tagged-json.js';
+import type { System } from '../../../sim/system/system.js';
+import type { CallOptions } from '../common/call-options.js';
+import type { ClientOptions } from '../common/client-options.js';
 import { openMachineNodes } from './machine-nodes.js';
 import { askNodes, type Heard } from './machine-request.js';
 

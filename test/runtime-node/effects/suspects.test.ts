@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { APART_MS, createSuspects, MAX_SUSPECTS } from '../../../../runtime-node/store/effects/suspects.js';
+import { APART_MS, createSuspects, MAX_SUSPECTS } from '../../../runtime-node/effects/suspects.js';
 
 const call = (key: number | string, effect = 'mail') => ({ effect, key: `${key}` });
 type Call = ReturnType<typeof call>;

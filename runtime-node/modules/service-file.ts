@@ -1,9 +1,9 @@
 /** Loads a user's file, which defines entities or a system. */
 
-import { printWarnings } from './definition-warnings.js';
+import { printWarnings } from '../support/definition-warnings.js';
 import { isEntity, problemWithEntities, type AnyEntity } from '../../core/machine/entity.js';
 import type { AnySystem } from '../../sim/system/system.js';
-import { importFile } from '../modules/load-module.js';
+import { importFile } from './load-module.js';
 import { isEffect, type AnyEffect } from '../../core/machine/effect.js';
 import { codeIn } from '../../core/replicated/carried.js';
 

@@ -1,18 +1,17 @@
 /** The `check` of `wavetank/test`. It also takes entities, whose system is made of the store's nodes. */
 
 import { inspect } from 'node:util';
-import { isEffect, type AnyEffect } from '../../../core/machine/effect.js';
-import { isEntity, type AnyEntity } from '../../../core/machine/entity.js';
-import { narrowSystem } from '../../../sim/system/choose-profile.js';
-import type { AnySystem, System } from '../../../sim/system/system.js';
-import { mustBeAwaited } from '../../simulator/check/awaited.js';
-import { runTest } from '../../simulator/check/check.js';
-import { validateOptions, type CheckOptions } from '../../simulator/check/options.js';
-import { callingFiles } from '../../simulator/check/system-source.js';
-import { withStepLimit } from '../../simulator/sweep/step-limit.js';
-import { withModuleVariables } from '../../simulator/sweep/variables/reachable.js';
-import { isSystem } from '../service-file.js';
-import { entitySystem } from '../systems.js';
+import { isEffect, type AnyEffect } from '../../core/machine/effect.js';
+import { isEntity, type AnyEntity } from '../../core/machine/entity.js';
+import { narrowSystem } from '../../sim/system/choose-profile.js';
+import type { AnySystem, System } from '../../sim/system/system.js';
+import { mustBeAwaited } from '../simulator/check/awaited.js';
+import { runTest } from '../simulator/check/check.js';
+import { validateOptions, type CheckOptions } from '../simulator/check/options.js';
+import { callingFiles } from '../simulator/check/system-source.js';
+import { withStepLimit } from '../simulator/sweep/step-limit.js';
+import { withModuleVariables } from '../simulator/sweep/variables/reachable.js';
+import { isSystem } from '../modules/service-file.js';
 import { SWEEP_WORKER } from './workers.js';
 
 /**
@@ -40,17 +39,21 @@ async function checkSubject(
   validateOptions(options);
   const source = { callers, worker: SWEEP_WORKER };
   return runTest({
-    system: narrowSystem(withStepLimit(withModuleVariables(systemOf(subject))), options),
+    system: narrowSystem(
+      withStepLimit(withModuleVariables(isSystem(subject) ? subject : await systemOf(subject))),
+      options,
+    ),
     options,
     source,
   });
 }
 
-function systemOf(subject: unknown): AnySystem {
-  if (isSystem(subject)) return subject;
+async function systemOf(subject: unknown): Promise<AnySystem> {
   const parts: readonly unknown[] = Array.isArray(subject) ? subject : [subject];
-  if (parts.every((part) => isEntity(part) || isEffect(part)))
+  if (parts.every((part) => isEntity(part) || isEffect(part))) {
+    const { entitySystem } = await import('../store/systems.js');
     return entitySystem(parts) as unknown as AnySystem;
+  }
   throw new TypeError(
     'check takes an entity, a list of entities, workflows and effects, or what entitySystem, defineSystem or defineProcesses gives. ' +
       `It got ${inspect(subject, { depth: 0, breakLength: Infinity }).slice(0, 200)}`,

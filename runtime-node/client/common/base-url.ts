@@ -17,3 +17,15 @@ export function baseOf(url: URL): string {
 function pathOf({ pathname }: URL): string {
   return pathname.replace(/\/+$/, '');
 }
+
+/** @throws TypeError for no endpoint, or one that is no URL. */
+export function checkEndpoints(endpoints: readonly string[]): void {
+  if (endpoints.length === 0) throw new TypeError('endpoints: at least one base URL is needed');
+  for (const endpoint of endpoints) checkEndpoint(endpoint);
+}
+
+function checkEndpoint(endpoint: string): void {
+  const isKnown = URL.canParse(endpoint) && /^https?:$/.test(new URL(endpoint).protocol);
+  if (isKnown) return;
+  throw new TypeError(`endpoints: ${JSON.stringify(endpoint)} is no base URL such as http://127.0.0.1:2070`);
+}

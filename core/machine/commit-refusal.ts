@@ -1,4 +1,7 @@
-/** The reasons why a commit can be refused. An answer's code says what the client should do; its `refusal` says why. */
+/**
+ * The reasons why a commit can be refused. An answer's code says what the client should do; its `refusal` says why. All
+ * clients throw one type of error, which has that field.
+ */
 
 /**
  * The position of a reason in this list is its number in Kahuna's protocol. The client's guide lists the reasons that a node

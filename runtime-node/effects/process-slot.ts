@@ -1,6 +1,6 @@
 /** A slot holds one effect process. It queues the attempts that wait for the process, and restarts it after a pause. */
 
-import type { Abort, Outcome, Task } from '../../host/effect-executor.js';
+import type { Abort, Outcome, Task } from '../host/effect-executor.js';
 import type { Child, StartChild } from './child.js';
 import type { FromChild, Trouble } from './messages.js';
 

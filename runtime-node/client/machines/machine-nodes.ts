@@ -1,10 +1,10 @@
 /** The nodes of a user's machine as a client knows them: which one to ask next, and which endpoint has which node id. */
 
-import { urlAt } from './base-url.js';
-import type { ClientOptions } from './client.js';
-import { checkEndpoints } from './http-port.js';
-import { exchange, openConnections, type Exchange } from './http.js';
-import { signalOf } from './retry-policy.js';
+import { urlAt } from '../common/base-url.js';
+import type { ClientOptions } from '../common/client-options.js';
+import { checkEndpoints } from '../common/base-url.js';
+import { exchange, openConnections, type Exchange } from '../common/http.js';
+import { signalOf } from '../common/sleep.js';
 
 export interface MachineNodes {
   readonly count: number;

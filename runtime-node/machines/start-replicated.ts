@@ -1,16 +1,16 @@
 /** A node of a replicated service in the user's own process. The client talks to its host as to one endpoint, without a socket. */
 
-import { readValue, writeValue } from '../../../core/data/tagged-json.js';
-import { present } from '../../../core/machine/assert.js';
-import { codeIn } from '../../../core/replicated/carried.js';
-import { problemWithRequest, refused } from '../../../core/replicated/protocol.js';
-import type { Replicated } from '../../../sim/replicated/definition.js';
-import type { MachineNodes } from '../../client/machine-nodes.js';
-import { connect, type ReplicatedClient } from '../../client/replicated-client.js';
-import type { MachineServer, MachineServerOptions } from '../../machines/server.js';
-import { reasonOf } from '../../support/reason.js';
-import { StartRefused } from '../../support/start-refused.js';
-import { printWarnings } from '../definition-warnings.js';
+import { readValue, writeValue } from '../../core/data/tagged-json.js';
+import { present } from '../../core/machine/assert.js';
+import { codeIn } from '../../core/replicated/carried.js';
+import { problemWithRequest, refused } from '../../core/replicated/protocol.js';
+import type { Replicated } from '../../sim/replicated/definition.js';
+import type { MachineNodes } from '../client/machines/machine-nodes.js';
+import { connect, type ReplicatedClient } from '../client/machines/replicated-client.js';
+import type { MachineServer, MachineServerOptions } from './server.js';
+import { reasonOf } from '../support/reason.js';
+import { StartRefused } from '../support/start-refused.js';
+import { printWarnings } from '../support/definition-warnings.js';
 
 const ANY_PORT = { host: '127.0.0.1', port: 0 };
 const OPTIONS = Object.keys({
@@ -68,8 +68,8 @@ export async function startReplicated<State, Command, Reply, Reads, Input>(
       'give `node`, the id of this node, and its address in `peers` or as `peerAddress`',
     );
   // Loaded lazily; otherwise every system that imports `wavetank` would load the whole node.
-  const { startMachineServer } = await import('../../machines/server.js');
-  const { SILENT_LOG } = await import('../../support/log.js');
+  const { startMachineServer } = await import('./server.js');
+  const { SILENT_LOG } = await import('../support/log.js');
   let fatal: string | undefined;
   const server = await startMachineServer(system, {
     cluster: 'wavetank',

@@ -1,7 +1,7 @@
 /** The only error type of the client. It names the operation and the cause, and says whether the operation may have taken effect. */
 
-import type { CommitRefusal } from '../../core/operations/commit-refusal.js';
-import { UNKNOWN_OUTCOME } from '../../core/operations/unknown-outcome.js';
+import type { CommitRefusal } from '../../../core/machine/commit-refusal.js';
+import { UNKNOWN_OUTCOME } from '../../../core/machine/refusals.js';
 
 /** Why an operation failed. */
 export type WavetankErrorCode =

@@ -9,7 +9,7 @@
  *    culprit is unknown, this applies to each effect that ran.
  */
 
-import type { Task } from '../../host/effect-executor.js';
+import type { Task } from '../host/effect-executor.js';
 
 const OF_EFFECTS = ['effects 1', 'effects 2', 'effects 3'] as const;
 const OF_SUSPECTS = ['suspects 1', 'suspects 2'] as const;

@@ -5,13 +5,13 @@ import { once } from 'node:events';
 import { closeSync, existsSync, fstatSync, readdirSync, readlinkSync, realpathSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 
-import { isEffect, type Effect } from '../../../core/machine/effect.js';
-import { effectsFrom } from '../../../core/replicated/calls.js';
-import { codeIn } from '../../../core/replicated/carried.js';
-import { ABORTED, failureIn, perform, type Outcome, type Task } from '../../host/effect-executor.js';
-import { saySeldom } from '../../support/rate-limited-log.js';
-import { guardOutput } from '../../support/terminal.js';
-import { readService } from '../service-file.js';
+import { isEffect, type Effect } from '../../core/machine/effect.js';
+import { effectsFrom } from '../../core/replicated/calls.js';
+import { codeIn } from '../../core/replicated/carried.js';
+import { ABORTED, failureIn, perform, type Outcome, type Task } from '../host/effect-executor.js';
+import { saySeldom } from '../support/rate-limited-log.js';
+import { guardOutput } from '../support/terminal.js';
+import { readService } from '../modules/service-file.js';
 import { endProcess } from './end-process.js';
 import {
   LAST_WORDS_FD,

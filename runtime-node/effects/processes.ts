@@ -2,14 +2,14 @@
 
 import { resolve } from 'node:path';
 
-import type { Executor } from '../../host/effect-executor.js';
-import type { Log } from '../../support/log.js';
-import { memoryLimit } from '../../support/memory-limit.js';
-import { saySeldom } from '../../support/rate-limited-log.js';
+import type { Executor } from '../host/effect-executor.js';
+import type { Log } from '../support/log.js';
+import { memoryLimit } from '../support/memory-limit.js';
+import { saySeldom } from '../support/rate-limited-log.js';
 import { startChild, type StartChild } from './child.js';
 import { createProcessSlot, LONGEST_PAUSE_MS, type Job, type ProcessSlot } from './process-slot.js';
 import type { Origin, Trouble } from './messages.js';
-import { endsCall } from './reports.js';
+import { endsCall } from '../host/effect-executor.js';
 import { createSuspects, type SlotName } from './suspects.js';
 
 export interface EffectProcesses extends Executor {

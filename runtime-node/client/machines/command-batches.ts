@@ -1,9 +1,9 @@
 /** Joins the commands of one client into batches. Each batch under way has a session, which the next batch uses again. */
 
 import { randomUUID } from 'node:crypto';
-import { MAX_BATCH, MAX_REQUEST_BYTES } from '../../core/replicated/limits.js';
-import type { Outcome } from '../../core/replicated/protocol.js';
-import type { CallOptions } from './call-options.js';
+import { MAX_BATCH, MAX_REQUEST_BYTES } from '../../../core/replicated/limits.js';
+import type { Outcome } from '../../../core/replicated/protocol.js';
+import type { CallOptions } from '../common/call-options.js';
 
 /** Sends the encoded commands until they have their outcomes. */
 export type SendBatch = (
