@@ -4,8 +4,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 
 it('the bundles of clients and nodes do not import fast-check', () => {
-  const bundles = ['core/client', 'core/node', 'sim/client', 'sim/node']
-    .map((name) => `dist/${name}.bundle.js`)
+  const bundles = ['client', 'node', 'framework-client', 'framework-node']
+    .flatMap((name) => [`dist/core/${name}.bundle.js`, `dist/sim/${name}.bundle.js`])
     .filter((file) => existsSync(file));
 
   const importers = bundles.filter((file) => readFileSync(file, 'utf8').includes('from "fast-check"'));
@@ -15,6 +15,6 @@ it('the bundles of clients and nodes do not import fast-check', () => {
 });
 
 it('the messages of Postgres and Redis load without the core and the simulator', () => {
-  for (const name of ['protocols/postgres-wire', 'protocols/resp', 'wire.bundle'])
+  for (const name of ['protocols/postgres-wire', 'protocols/resp', 'tester-wire.bundle'])
     expect(readFileSync(`dist/sim/${name}.js`, 'utf8')).not.toMatch(/(client|node|simulator)\.bundle/);
 });

@@ -8,6 +8,7 @@
 import { readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { build, type Plugin } from 'rolldown';
+import { productOf, type Product } from '../../project/folders.js';
 import { asciiOnly } from './ascii-only.js';
 
 const ROOT = join(import.meta.dirname, '../../../..');
@@ -16,10 +17,12 @@ const FOLDERS = ['core', 'sim'];
 const LIBRARY = /^(?!@noble\/hashes)[@a-z](?!:)/i;
 
 /**
- * A module goes into the bundle of the first user that imports it, directly or not. So a client does not load the whole core, and a
+ * A module goes into a bundle of the first user that imports it, directly or not. So a client does not load the whole core, and a
  * node does not load the simulator. A module that none of them imports stays in its own file.
  */
 const USERS = {
+  // `wavetank serve` reads these for every system.
+  flags: ['core/settings/tuning.ts', 'core/messages/thread-post.ts'],
   client: [
     'runtime-node/client/index.ts',
     'runtime-node/cli/cluster/status.ts',
@@ -29,6 +32,15 @@ const USERS = {
   // These are loaded into the user's tests and into simulated processes.
   wire: ['sim/protocols/postgres-wire.ts', 'sim/protocols/resp.ts'],
   simulator: ['sim/index.ts'],
+  replicated: ['sim/replicated/define.ts'],
+};
+
+/** Each product has its own bundles, in the order of their imports. So the framework loads without the others. */
+const PREFIXES: Readonly<Record<Product, string>> = {
+  framework: 'framework-',
+  tester: 'tester-',
+  store: '',
+  tools: 'tools-',
 };
 
 /** The name of the bundle, by the path of a module. */
@@ -49,7 +61,8 @@ async function planBundles(): Promise<ReadonlyMap<string, string>> {
     for (const id of reached) {
       for (const imported of imports.get(id) ?? []) reached.add(imported);
       const folder = FOLDERS.find((name) => id.startsWith(join(ROOT, name, '/')));
-      if (folder !== undefined && !bundles.has(id)) bundles.set(id, `${folder}/${user}.bundle`);
+      if (folder !== undefined && !bundles.has(id))
+        bundles.set(id, `${folder}/${PREFIXES[productOf(relative(ROOT, id))]}${user}.bundle`);
     }
   }
   return bundles;
@@ -84,8 +97,9 @@ const modules = FOLDERS.flatMap((folder) =>
 ).sort();
 const bundles = await planBundles();
 // A group also takes what its modules import, unless an earlier group has it.
-const groups = Object.keys(USERS)
-  .flatMap((user) => FOLDERS.map((folder) => `${folder}/${user}.bundle`))
+const groups = Object.values(PREFIXES)
+  .flatMap((prefix) => Object.keys(USERS).map((user) => prefix + user))
+  .flatMap((name) => FOLDERS.map((folder) => `${folder}/${name}.bundle`))
   .map((name) => ({ name, test: (id: string): boolean => bundles.get(id) === name }));
 
 await build({
