@@ -9,18 +9,30 @@ import { pathToFileURL } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
 import { reasonOf } from '../support/reason.js';
 import { userFrameOf } from '../support/user-frame.js';
-import { localFilesOf, newerSourceOf, TYPESCRIPT, type LocalFile } from './local-imports.js';
+import * as entryHooks from './entry-hooks.js';
+import { isOurs, localFilesOf, newerSourceOf, TYPESCRIPT, type LocalFile } from './local-imports.js';
 import * as typeHooks from './type-hooks.js';
 
 /** An API of newer Node versions, which our version of the types lacks. */
 interface NewerModule {
-  readonly registerHooks?: (hooks: Pick<typeof typeHooks, 'resolve' | 'load'>) => void;
+  readonly registerHooks?: (hooks: Hooks) => void;
 }
 
-let takesTypes = false;
+interface Hooks {
+  readonly resolve: unknown;
+  readonly load: unknown;
+}
 
-/** @throws Error with the cause, where it is, and what can be done. */
-export async function importFile(file: string): Promise<Readonly<Record<string, unknown>>> {
+const registered = new Set<Hooks>();
+
+/**
+ * @param options.isNarrow the file gets only what it imports of our entries. That needs hooks, so it is for our own processes.
+ * @throws Error with the cause, where it is, and what can be done.
+ */
+export async function importFile(
+  file: string,
+  options: { readonly isNarrow?: boolean } = {},
+): Promise<Readonly<Record<string, unknown>>> {
   const path = resolve(file);
   if (!existsSync(path)) throw new Error(`cannot load ${file}: there is no such file at ${path}`);
   if (!/\.([cm]?[jt]s|tsx)$/.test(path))
@@ -30,26 +42,32 @@ export async function importFile(file: string): Promise<Readonly<Record<string, 
     process.stderr.write(`warning: ${file} is older than ${source}. Compile it again, or name that file.\n`);
   try {
     if (!localFilesOf(path).every(isPlain)) takeTypes();
+    // These come last, so that they see compiled code. From the sources, there are no entries to narrow.
+    if (options.isNarrow === true && isOurs(import.meta.url)) register(entryHooks, './entry-hooks.js');
     return (await import(pathToFileURL(path).href)) as Readonly<Record<string, unknown>>;
   } catch (error) {
     throw new Error(`cannot load ${file}: ${explain(error, path)}`, { cause: error });
   }
 }
 
-/** Whether Node can load the file without our loader hooks, which slow down all later imports. */
+/** Whether Node can load the file without our hooks for TypeScript. */
 function isPlain({ path, bytes, isNamedExactly }: LocalFile): boolean {
   return isNamedExactly && /\.[cm]?js$/.test(path) && isUtf8(bytes) && !bytes.subarray(0, 2).includes(0);
 }
 
-/** Registers the TypeScript hooks, once for each thread. */
 function takeTypes(): void {
-  if (takesTypes) return;
-  takesTypes = true;
   // Source maps make stack traces show the lines of the TypeScript source.
   process.setSourceMapsEnabled(true);
+  register(typeHooks, './type-hooks.js');
+}
+
+/** Registers a module of hooks, once for each thread. */
+function register(hooks: Hooks, specifier: string): void {
+  if (registered.has(hooks)) return;
+  registered.add(hooks);
   const { registerHooks } = nodeModule as NewerModule;
-  if (registerHooks === undefined) nodeModule.register('./type-hooks.js', import.meta.url);
-  else registerHooks({ resolve: typeHooks.resolve, load: typeHooks.load });
+  if (registerHooks === undefined) nodeModule.register(specifier, import.meta.url);
+  else registerHooks({ resolve: hooks.resolve, load: hooks.load });
 }
 
 function explain(error: unknown, path: string): string {

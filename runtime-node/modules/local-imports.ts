@@ -101,6 +101,13 @@ function pathsOfTsconfig(specifier: string, parent: string): readonly string[] {
   });
 }
 
+const OUR_DIST = /^file:.*\/dist\//.exec(import.meta.url)?.[0];
+
+/** Whether a URL is of Wavetank's own compiled code. */
+export function isOurs(url: string): boolean {
+  return OUR_DIST !== undefined && url.startsWith(OUR_DIST);
+}
+
 export function isInPackage(file: string): boolean {
   return /[\\/]node_modules[\\/]/.test(file);
 }

@@ -24,7 +24,7 @@ export async function loadService(file: string): Promise<Service> {
 
 /** Like `loadService`, but without warnings, for a process whose parent has printed them. */
 export async function readService(file: string): Promise<Service> {
-  const module = await importFile(file);
+  const module = await importFile(file, { isNarrow: true });
   const ofEntities = [...new Set(Object.values(module).filter(isSystem))].filter(
     (each) => each.entities ?? codeIn(each),
   );

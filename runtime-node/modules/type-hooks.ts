@@ -11,10 +11,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
 import { compileTypes, mapComment } from './compile-types.js';
-import { isInPackage, localFileOf, sourceText, TYPESCRIPT } from './local-imports.js';
-
-/** The URL of Wavetank's own `dist` folder. The hooks leave the compiled code in it alone. */
-const OURS = /^file:.*\/dist\//.exec(import.meta.url)?.[0];
+import { isInPackage, isOurs, localFileOf, sourceText, TYPESCRIPT } from './local-imports.js';
 
 interface Context {
   readonly parentURL?: string | undefined;
@@ -26,7 +23,7 @@ interface Context {
 function userFileOf(url: string | undefined): string | undefined {
   if (url?.startsWith('file:') !== true) return undefined;
   const file = fileURLToPath(url);
-  const isOthers = isInPackage(file) || (OURS !== undefined && url.startsWith(OURS));
+  const isOthers = isInPackage(file) || isOurs(url);
   return isOthers && !TYPESCRIPT.test(file) ? undefined : file;
 }
 
