@@ -1,6 +1,6 @@
 /**
  * What a leader keeps for one term. None of it is on the disk, and all of it goes when the node steps down, because another leader
- * may replace the entries from which it was computed. A recording has these fields by their names.
+ * may replace the entries from which it was computed. Files of the flight recorder have these fields, so keep their names.
  *
  * Only the leader runs the user's code. An entry has the results, and the followers copy them. A request moves like this:
  *
@@ -8,7 +8,7 @@
  *       `--(a command writes more than one entry holds)--> large --(its last entry is proposed)--> ahead
  *
  * So a request is in exactly one of `queue`, `large.answers` and the `answers` in `ahead`. Whoever drops one of them must tell its
- * clients to retry. A batch stays first in `queue` until its last command has run, even if the log has its earlier ones.
+ * clients to retry. A request with several commands stays first in `queue` until the last has run, even if the log has the others.
  *
  * `queuedBytes`, `newest` and `watchers` follow from other fields, and only save a walk over them. `assertLead` checks the relations
  * that cost constant time.
@@ -50,7 +50,7 @@ export interface Lead {
   /** Undefined until all entries of earlier terms are applied. Until then it makes no entry with results, and begins no effect. */
   readonly clock: Clock | undefined;
 
-  /** The last turn has left work that can go on at once, so the next turn must not wait for an event. Each turn resets it. */
+  /** The last turn has left work that can go on at once, so the next turn must not wait for an event. `advanceClock` resets it. */
   readonly hasBacklog: boolean;
   /**
    * The next entry takes the leader's own commands (due timers and results of effects) before the requests in `queue`. It alternates

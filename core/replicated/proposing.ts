@@ -89,7 +89,8 @@ export function enqueue(work: Work, asker: Asker, request: Commands, length: num
 export function proposeResults(work: Work): void {
   const { state, group, now } = work;
   // 1. A new leader waits until the entries of earlier terms are applied. `ahead` does not have them, so only then does an empty
-  // `ahead` mean that all results are committed (rule 4). The clock and the open calls go on from them too. Requests wait in the queue.
+  // `ahead` mean that all results are committed (rule 4). The clock and the open calls also start from the state after those entries.
+  // Requests wait in the queue.
   if (state.applied < group.raft.termStart) return;
   assertLead(leadOf(work), state.applied);
 
@@ -117,7 +118,7 @@ export function proposeResults(work: Work): void {
   // 5. A migration without a step waits, mostly for a commit. Commands must wait too (rule 3). This follows case 4, which alone ends it.
   if (tip.service.migratesTo !== null) return;
 
-  // 6. Commands. A slow one comes here even if it has gone meanwhile, so that its long turn ends.
+  // 6. Commands. A slow command may have left the queue meanwhile. This case must still run, because only it ends the long turn.
   const nextOwn = ownItems(work, clock.due);
   if (hasSlowCommand || fifoPeek(queue) !== undefined || nextOwn(tip) !== undefined)
     return proposeCommands(work, tip, clock, nextOwn);
@@ -144,7 +145,7 @@ function unobserved({ code, node }: Work): Applier {
   return { code, node, isForDebugger: false, calls: undefined };
 }
 
-/** The clock goes on from the log. It leaves out a migration, a large result and a pause of this node, in which no client could renew anything. */
+/** The clock goes on from the log. It leaves out a migration, a large result and a pause of this node, in which no client could renew a lease. */
 function advanceClock(work: Work, tip: Replica): Clock {
   const { electionTimeoutMs, heartbeatIntervalMs } = work.state.tuning;
   const at = work.now.monotonic;
@@ -227,7 +228,7 @@ function proposeLarge(work: Work, tip: Replica, large: LargeResult): void {
   if (newest !== undefined) return;
   const steps = stagesOf(edits, staged, work.state.tuning);
   if (steps.length > 0) return proposeSteps(work, tip, heading, steps);
-  // The leader takes its rows from `large`, so only the followers would lose them.
+  // Without the batches, the followers would lack these rows. The leader would not notice, because it takes them from `large`.
   assert(
     (tip.service?.staged.rows.size ?? 0) > 0,
     () => `a large result of ${edits.length} edits ends, but the replicas keep no batch`,
