@@ -178,7 +178,9 @@ function raftReceived(
   // Ignore a message for a group that this node has not created yet, or has deleted. Raft resends what is needed.
   if (radixGet(own.groups, group) === undefined) return;
   const opened = openGroup(turn, own, group);
-  if (message.type === 'Append' && message.entries.length > 0 && isFarBehind(turn, opened)) return;
+  // An append of a later term is taken in any case, so that a former leader steps down.
+  const hasEntries = message.type === 'Append' && message.entries.length > 0;
+  if (hasEntries && message.term <= opened.raft.term && isFarBehind(turn, opened)) return;
   raftReceive(opened.raftTurn, from, message);
   // This replica is damaged and cannot lead. Asking the leader for a copy of the state makes the leader abandon its leadership
   // transfer to this node.

@@ -1,5 +1,6 @@
 /** Checks that a node which has been isolated for long keeps no request waiting for a leader, so that its client can try another node. */
 
+import { isServing } from '../../../core/actors/views.js';
 import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
 import type { Turn } from '../../../core/machine/machine.js';
 import { NO_NODE } from '../../../core/machine/units.js';
@@ -35,9 +36,11 @@ export function createReachRules(reach: (feature: string) => void): ReachRules {
       if (after.halted || silence.silentMs <= ELECTION_TIMEOUTS * electionTimeoutMs) return;
       reach('a node heard nobody for long');
       radixForEach(after.requests, ({ group, requestId, sentTo, retryAt }) => {
+        // A node whose replica is being moved away only forwards. It asks for no votes, so silence tells it nothing.
+        const raft = radixGet(after.groups, group)?.raft;
+        if (raft === undefined || !isServing(after.hosting, raft)) return;
         // The only voter of a group needs no other node. A replica that knows no voters has not started yet.
-        const voters = radixGet(after.groups, group)?.raft.config.voters.length ?? 0;
-        if (sentTo !== NO_NODE || voters < 2 || retryAt <= now.monotonic) return;
+        if (sentTo !== NO_NODE || raft.config.voters.length < 2 || retryAt <= now.monotonic) return;
         throw new PropertyBroken(
           'who is cut off says so',
           `node ${node} has heard nobody for ${silence.silentMs} ms, and request ${requestId} still waits there for a leader`,

@@ -132,6 +132,21 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['check-expects-other-bucket-in-page'],
     breaks: 'scans are of one time',
   },
+  {
+    scenario: 'old-message-when-due',
+    mistakes: ['check-blames-old-message'],
+    breaks: 'older terms mean nothing',
+  },
+  {
+    scenario: 'leaving-replica-cut-off',
+    mistakes: ['check-asks-leaving-replica'],
+    breaks: 'who is cut off says so',
+  },
+  {
+    scenario: 'later-term-far-behind',
+    mistakes: ['far-behind-keeps-term'],
+    breaks: 'later terms are followed',
+  },
   { scenario: 'scan-time-ahead', mistakes: ['scan-time-refused'], breaks: 'answers make sense' },
   { scenario: 'scan-version-gone', mistakes: ['scan-not-restarted'], breaks: 'answers make sense' },
   {

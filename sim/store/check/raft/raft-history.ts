@@ -154,13 +154,14 @@ function checkOlderTerm(before: Raft, after: Raft, message: Message): void {
     before.role === after.role &&
     before.votes === after.votes &&
     before.electionDeadline === after.electionDeadline;
+  // In any turn, a leader may append what has become due, such as the expiry of a key.
+  const hasProposed = before.role === 'leader' && after.log.lastIndex > before.log.lastIndex;
   const same =
     (gaveUp || sameRole) &&
     before.term === after.term &&
     before.leader === after.leader &&
-    before.log === after.log &&
+    (hasProposed || (before.log === after.log && before.peers === after.peers)) &&
     before.commit === after.commit &&
-    before.peers === after.peers &&
     before.readRounds === after.readRounds &&
     before.rest === after.rest;
   if (!same)

@@ -12,6 +12,11 @@ const bug = bugsOf('elections');
 
 export const ELECTIONS: readonly Bug[] = [
   bug(
+    'far-behind-keeps-term',
+    'a replica that cannot apply its log drops an append before it has looked at the term',
+    edit('core/actors/consensus/consensus.ts', ' && message.term <= opened.raft.term', ''),
+  ),
+  bug(
     'vote-twice',
     'a follower votes for everybody who asks in a term',
     edit(

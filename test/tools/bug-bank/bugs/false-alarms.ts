@@ -6,6 +6,16 @@ const falseAlarm = bugsOf('false alarm');
 
 export const FALSE_ALARMS: readonly Bug[] = [
   falseAlarm(
+    'check-blames-old-message',
+    'entries that were due at a leader are blamed on a message of an older term in the same turn',
+    edit('sim/store/check/raft/raft-history.ts', '(hasProposed || (', '(('),
+  ),
+  falseAlarm(
+    'check-asks-leaving-replica',
+    'a node whose replica is being moved away is expected to notice that it is cut off from that group',
+    edit('sim/store/check/reach-rules.ts', ' || !isServing(after.hosting, raft)', ''),
+  ),
+  falseAlarm(
     'check-expects-other-bucket',
     'the scan of a range is expected to show a bucket whose name begins with that of its key space',
     edit('sim/store/check/reference/keys.ts', ' && isInSpace(key)', ''),
