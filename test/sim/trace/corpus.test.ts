@@ -43,7 +43,9 @@ describe('the folder of traces', () => {
   });
 
   it('has no scenario without a mistake', () => {
-    expect(filesIn(SCENARIO_FOLDER)).toEqual(GUARDS.map(({ scenario }) => `${scenario}.json`).sort());
+    expect(filesIn(SCENARIO_FOLDER)).toEqual(
+      [...new Set(GUARDS.map(({ scenario }) => `${scenario}.json`))].sort(),
+    );
     expect(GUARDS.flatMap(({ mistakes }) => mistakes).filter((id) => !MISTAKES.has(id))).toEqual([]);
   });
 });
