@@ -28,7 +28,7 @@ describe('the tiers', () => {
   it('run a file again in the long tier only if it asks for its tier', () => {
     const long = filesOfTier(ROOT, 'long');
 
-    expect(long).toContain('test/sim/trace/corpus.test.ts');
+    expect(long).toContain('test/sim/store/trace/corpus.test.ts');
     expect(long).not.toContain('test/project/imports.test.ts');
   });
 
@@ -67,8 +67,8 @@ describe('the order of files', () => {
     const files = [
       'test/guides/guides.test.ts',
       'test/runtime-node/client/locks.test.ts',
-      'test/sim/sweep.long.test.ts',
-      'test/sim/run.test.ts',
+      'test/sim/store/sweep.long.test.ts',
+      'test/sim/store/run.test.ts',
       'test/core/data/codec.test.ts',
     ];
 

@@ -16,13 +16,13 @@ export const LONGEST: readonly string[] = [
   'test/outside/packed-guides.test.ts',
   'test/tools/bug-bank/bug-bank.test.ts',
   'test/project/package.long.test.ts',
-  'test/sim/sweep.long.test.ts',
+  'test/sim/store/sweep.long.test.ts',
   'test/sim/search/planted-bugs.long.test.ts',
-  'test/sim/trace/corpus.test.ts',
+  'test/sim/store/trace/corpus.test.ts',
 ];
 
 /** Code that has seen frozen objects stays slower in its worker, so these run last. */
-const FREEZING = ['test/sim/purity.', 'test/core/'];
+const FREEZING = ['test/sim/store/purity.', 'test/core/'];
 
 /** A file with a lower rank starts earlier. The path is from the project's root. */
 export function rankOf(file: string): number {

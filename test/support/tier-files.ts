@@ -12,7 +12,7 @@ export const NEED_MORE = ['browser', 'outside'] as const;
 
 /** Unit tests of pure code, and the import rules. They need no process, socket or build. */
 const QUICK = [
-  /^test\/core\/(?!node\/|recovery\/|threads\/)/,
+  /^test\/core\/(?!node\/|recovery\/)/,
   /^test\/sim\/(world|recording|check\/(?!history-files)[^/]+)\//,
   /\/imports\.test\.ts$/,
 ];

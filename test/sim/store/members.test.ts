@@ -5,7 +5,7 @@ import { emptyRadixArray, groupId, logIndex, nodeId, radixSet, type NodeState } 
 import { simpleConfiguration } from '../../../core/raft/configuration.js';
 import type { Raft } from '../../../sim/store/check/raft/group-history.js';
 import { watchMembers } from '../../../sim/store/members.js';
-import { raft } from '../check/support/states.js';
+import { raft } from './check/support/states.js';
 
 const GROUP = groupId(1);
 

@@ -7,7 +7,7 @@ import {
   type Operation,
 } from '../../../core/index.js';
 import { checkServices, type ServiceEvent } from '../../../sim/store/service-histories.js';
-import { verdictOf } from '../check/support/states.js';
+import { verdictOf } from './check/support/states.js';
 
 const TRUE_CLOCKS = { keepToDrift: true, mayDifferMs: 0 };
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { emptyRadixArray, nodeId, radixSet, type GroupState, type NodeState } from '../../../core/index.js';
 import type { Raft } from '../../../sim/store/check/raft/group-history.js';
 import { isLed } from '../../../sim/store/replicas.js';
-import { leader, raft } from '../check/support/states.js';
+import { leader, raft } from './check/support/states.js';
 
 type Nodes = Parameters<typeof isLed>[0];
 

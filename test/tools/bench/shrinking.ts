@@ -1,7 +1,7 @@
 /** How small the shrinker makes the failures of planted bugs. */
 
 import { run } from '../../../sim/index.js';
-import { MINIMA, shrinkPlanted } from '../../sim/shrink/planted-minima.js';
+import { MINIMA, shrinkPlanted } from '../../sim/store/shrink/planted-minima.js';
 import { PROTOCOL_BUGS, SHRUNK_EVENTS, shrunkSizeOf } from '../planted/shrunk-size.js';
 import { median, type Section } from './table.js';
 

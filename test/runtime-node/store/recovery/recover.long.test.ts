@@ -19,7 +19,7 @@ import { createRealCluster, type RealCluster } from '../../../integration/real-c
 import { until } from '../../support/lone-server.js';
 
 const MAIN = fileURLToPath(new URL('../../../../dist/runtime-node/cli/main.js', import.meta.url));
-const FORMAT_2 = fileURLToPath(new URL('../../storage/format-2', import.meta.url));
+const FORMAT_2 = fileURLToPath(new URL('../storage/format-2', import.meta.url));
 const root = fs.mkdtempSync(join(tmpdir(), 'wavetank-recover-test-'));
 const scratch = join(root, 'tmp');
 const env = {

@@ -1,4 +1,4 @@
-/** The operator of a sweep. `test/sim/trace/corpus.test.ts` shows that each law finds its mistake. */
+/** The operator of a sweep. `test/sim/store/trace/corpus.test.ts` shows that each law finds its mistake. */
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';

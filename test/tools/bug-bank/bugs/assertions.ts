@@ -51,7 +51,7 @@ export const ASSERTIONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/actors/ranges/commands.ts', 'move.reason.startsWith(NOT_QUIET)', 'false'),
     ),
   ],
-  'test/runtime-node/simulator/sweep/all-failures.test.ts': [
+  'test/runtime-node/simulator/programs/all-failures.test.ts': [
     bug(
       'emitter-by-text',
       "an error's own message decides whether it is an unheard event",

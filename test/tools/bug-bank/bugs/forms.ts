@@ -134,7 +134,7 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/system/stall.ts', 'namesStalls === true', 'true'),
     ),
   ],
-  'test/sim/story/one-clock.test.ts': [
+  'test/sim/store/one-clock.test.ts': [
     bug(
       'checker-time-in-us',
       "a report has the checker's time in microseconds",

@@ -7,7 +7,7 @@ const UPGRADE = 'runtime-node/machines/upgrade.ts';
 const ROOM = 'core/replicated/room.ts';
 
 export const HOSTS: Readonly<Record<string, readonly Bug[]>> = {
-  'test/runtime-node/machine-upgrade.test.ts': [
+  'test/runtime-node/machines/machine-upgrade.test.ts': [
     bug(
       'new-messages-in-old-folder',
       'a pending node takes the messages of a finalized one',

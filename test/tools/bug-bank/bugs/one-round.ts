@@ -107,7 +107,7 @@ export const ONE_ROUND: readonly Bug[] = [
 
 /** Sweeps seldom or never reach these. */
 export const ONE_ROUND_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
-  'test/sim/explore/one-round.test.ts': [
+  'test/sim/store/models/one-round.test.ts': [
     bug(
       'refusal-aborts',
       'a coordinator reports an abort without a probe',

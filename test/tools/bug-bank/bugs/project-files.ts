@@ -67,7 +67,7 @@ export const PROJECT_FILES: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/support/user-frame.ts', '!OURS.test(line)', 'true'),
     ),
   ],
-  'test/runtime-node/support/env-file.test.ts': [
+  'test/runtime-node/simulator/programs/env-file.test.ts': [
     bug(
       'env-file-ignores-cr',
       'CR ends no line of a .env file',
@@ -152,7 +152,7 @@ export const PROJECT_FILES: Readonly<Record<string, readonly Bug[]>> = {
       ),
     ),
   ],
-  'test/runtime-node/simulator/sweep/private-data.test.ts': [
+  'test/runtime-node/simulator/programs/private-data.test.ts': [
     bug(
       'failure-files-untold',
       'files that git would commit get no caution',

@@ -85,7 +85,7 @@ export const REPLICATED_OPERATION: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/recovery/replicated.ts', '!acceptsOtherState', 'false'),
     ),
   ],
-  'test/runtime-node/replicated-operation.test.ts': [
+  'test/runtime-node/machines/replicated-operation.test.ts': [
     bug(
       'replicated-backup-lags',
       'a backup lacks acknowledged commands',

@@ -357,14 +357,14 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/replicated/reads.ts', '>= MAX_WATCHES', '< 0'),
     ),
   ],
-  'test/runtime-node/replicated-embedded.test.ts': [
+  'test/runtime-node/machines/replicated-embedded.test.ts': [
     bug(
       'replicated-header-ignored',
       'a command with the same Idempotency-Key runs twice',
       edit('runtime-node/machines/api.ts', "key === ''", 'true'),
     ),
   ],
-  'test/runtime-node/replicated-warnings.test.ts': [
+  'test/runtime-node/machines/replicated-warnings.test.ts': [
     bug(
       'replicated-small-disk-is-low',
       'a small disk always gets a warning',

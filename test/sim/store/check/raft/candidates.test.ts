@@ -9,7 +9,7 @@ import {
 } from '../../../../../sim/store/check/raft/group-history.js';
 import { checkLateAcceptance } from '../../../../../sim/store/check/raft/message-rules.js';
 import { checkVoteAsked } from '../../../../../sim/store/check/raft/state-rules.js';
-import { entry, judge, raft, scene, verdictOf } from '../../../check/support/states.js';
+import { entry, judge, raft, scene, verdictOf } from '../support/states.js';
 
 let history: GroupHistory;
 

@@ -10,7 +10,7 @@ import {
   type RaftHistory,
 } from '../../../../../sim/store/check/raft/raft-history.js';
 import type { Raft } from '../../../../../sim/store/check/raft/group-history.js';
-import { entry, leader, progress, raft, verdictOf } from '../../../check/support/states.js';
+import { entry, leader, progress, raft, verdictOf } from '../support/states.js';
 
 type Message = RaftMessage<PartitionState>;
 

@@ -22,7 +22,7 @@ import {
   type Raft,
 } from '../../../../../sim/store/check/raft/group-history.js';
 import type { Snapshot } from '../../../../../core/raft/messages.js';
-import { entry, progress, raft, verdictOf } from '../../../check/support/states.js';
+import { entry, progress, raft, verdictOf } from '../support/states.js';
 
 let history: GroupHistory;
 

@@ -7,7 +7,7 @@ import {
   checkQuestions,
 } from '../../../../../sim/store/check/raft/liveness-rules.js';
 import type { Raft } from '../../../../../sim/store/check/raft/group-history.js';
-import { leader, progress, raft, verdictOf } from '../../../check/support/states.js';
+import { leader, progress, raft, verdictOf } from '../support/states.js';
 
 const LIMITS = {
   maxInflightAppends: 2,

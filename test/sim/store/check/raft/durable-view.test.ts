@@ -9,7 +9,7 @@ import {
   noteChange,
   type DurableView,
 } from '../../../../../sim/store/check/raft/durable-view.js';
-import { entry } from '../../../check/support/states.js';
+import { entry } from '../support/states.js';
 
 const put = (value: Stored): StorageChange<Stored> => ({ type: 'Put', key: 'group/00000001/any', value });
 

@@ -11,7 +11,7 @@ import {
   createCoveragePoints,
   type CoveragePoints,
 } from '../../../../../sim/store/check/raft/coverage-points.js';
-import { entry, leader, raft } from '../../../check/support/states.js';
+import { entry, leader, raft } from '../support/states.js';
 
 let reached: string[];
 let coveragePoints: CoveragePoints;

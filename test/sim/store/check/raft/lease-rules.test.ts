@@ -16,7 +16,7 @@ import {
   shortestPromiseUs,
   type LeaseRules,
 } from '../../../../../sim/store/check/raft/lease-rules.js';
-import { entry, leader, raft, verdictOf } from '../../../check/support/states.js';
+import { entry, leader, raft, verdictOf } from '../support/states.js';
 
 const TOLD = { leaseMs: 101, maxClockDriftPercent: 25 };
 const PROMISE_US = 80_000;

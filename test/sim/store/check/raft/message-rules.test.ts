@@ -3,7 +3,7 @@ import { logIndex, nodeId, term, type PartitionState, type RaftMessage } from '.
 import { checkMessage } from '../../../../../sim/store/check/raft/message-rules.js';
 import type { DurableView } from '../../../../../sim/store/check/raft/durable-view.js';
 import type { Raft } from '../../../../../sim/store/check/raft/group-history.js';
-import { leader, raft, scene, store, verdictOf, type Scene } from '../../../check/support/states.js';
+import { leader, raft, scene, store, verdictOf, type Scene } from '../support/states.js';
 
 type Message = RaftMessage<PartitionState>;
 

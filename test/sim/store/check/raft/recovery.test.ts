@@ -8,7 +8,7 @@ import {
   type DurableView,
 } from '../../../../../sim/store/check/raft/durable-view.js';
 import { checkRecovered } from '../../../../../sim/store/check/raft/recovery.js';
-import { entry, raft, verdictOf } from '../../../check/support/states.js';
+import { entry, raft, verdictOf } from '../support/states.js';
 
 function viewOf(...records: readonly (readonly [string, Stored])[]): DurableView {
   const view = createDurableView();

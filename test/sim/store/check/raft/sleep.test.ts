@@ -18,7 +18,7 @@ import {
   createQuiescenceHistory,
 } from '../../../../../sim/store/check/raft/quiescence.js';
 import { PropertyBroken } from '../../../../../sim/world/world.js';
-import { leader, progress, raft } from '../../../check/support/states.js';
+import { leader, progress, raft } from '../support/states.js';
 
 const TERMS = [1, 1];
 

@@ -26,7 +26,7 @@ import {
   store,
   verdictOf,
   type Scene,
-} from '../../../check/support/states.js';
+} from '../support/states.js';
 
 let context: Scene;
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { monotonicMs, nodeId } from '../../../../../core/index.js';
 import { checkTarget, checkTransfer } from '../../../../../sim/store/check/raft/transfer-rules.js';
 import type { Raft } from '../../../../../sim/store/check/raft/group-history.js';
-import { leader, progress, raft, verdictOf } from '../../../check/support/states.js';
+import { leader, progress, raft, verdictOf } from '../support/states.js';
 
 const transfer = { target: nodeId(2), deadline: monotonicMs(300), told: false };
 const handing = (terms: readonly number[], match = 0): Raft =>

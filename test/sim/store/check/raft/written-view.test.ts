@@ -3,7 +3,7 @@ import { nodeId } from '../../../../../core/index.js';
 import { createDurableView, type DurableView } from '../../../../../sim/store/check/raft/durable-view.js';
 import type { Raft } from '../../../../../sim/store/check/raft/group-history.js';
 import { checkWritten, copyOfView } from '../../../../../sim/store/check/raft/written-view.js';
-import { raft, verdictOf } from '../../../check/support/states.js';
+import { raft, verdictOf } from '../support/states.js';
 
 let view: DurableView;
 

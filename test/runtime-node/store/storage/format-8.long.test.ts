@@ -1,0 +1,63 @@
+/**
+ * A data folder of format 8, where LevelDB holds the whole state. An embedded node with two partitions and a checkpoint every 20 entries
+ * wrote it: 45 times the key `often` and a key `keys/N`, with the values of `valueOf`.
+ */
+
+import { cp } from 'node:fs/promises';
+import { extname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+import { Level } from 'level';
+import { expect, it } from 'vitest';
+
+import { startEmbedded } from '../../../../runtime-node/embedded/index.js';
+import { cacheLogIdentity, readLogIdentity } from '../../../../runtime-node/storage/log-folder.js';
+import { encodeIdentity, readIdentity } from '../../../../runtime-node/storage/identity.js';
+import { openStorage } from '../../../../runtime-node/storage/open.js';
+import { recordFilesIn } from '../../../../runtime-node/storage/record-files.js';
+import { IDENTITY_KEY, sealRecord } from '../../../../runtime-node/storage/record.js';
+import { temporaryFolder } from '../../support/temporary-folder.js';
+import { textCodec } from '../../support/text-codec.js';
+
+const valueOf = (i: number): string => `value ${i}`.padEnd(i % 8 === 0 ? 600 : 0, '.');
+
+async function copyOfFormat8(): Promise<string> {
+  const folder = join(await temporaryFolder(), 'data');
+  await cp(fileURLToPath(new URL('format-8', import.meta.url)), folder, { recursive: true });
+  return folder;
+}
+
+const identityOf = async (folder: string) =>
+  readIdentity(folder, ((await readLogIdentity(folder)) as Uint8Array).subarray(0, -4));
+
+it('opens completely, and its state moves from LevelDB to files', async () => {
+  const folder = await copyOfFormat8();
+  const kinds = async () => new Set((await recordFilesIn(folder)).map((name) => extname(name)));
+
+  for (let start = 0; start < 2; start += 1) {
+    await using node = await startEmbedded({ folder, partitions: 2 });
+    for (let i = 0; i < 45; i += 1) {
+      expect(await node.keys.getText(`keys/${i}`)).toBe(valueOf(i));
+      expect(await node.keys.getText('often', { revision: i })).toBe(valueOf(i));
+    }
+    await expect.poll(kinds, { timeout: 60_000 }).toEqual(new Set(['.history', '.snapshot', '.values']));
+  }
+
+  const database = new Level(folder);
+  expect(await database.keys({ gte: 'data/', lt: 'data0' }).all()).toEqual([]);
+  await database.close();
+  expect((await identityOf(folder)).format).toBe(15);
+});
+
+it('gets format 10 where a finalization has given it format 8', async () => {
+  const folder = await copyOfFormat8();
+  const identity = await identityOf(folder);
+  const identityFile = await cacheLogIdentity(folder);
+  await identityFile.replace(
+    sealRecord(IDENTITY_KEY, encodeIdentity(identity, identity.folder, 8, { raisedFrom: 7 })),
+  );
+
+  await (await openStorage({ folder, identity, codec: textCodec, keepsOldFormat: true })).close();
+
+  expect(await identityOf(folder)).toMatchObject({ format: 10, raisedFrom: 7 });
+});

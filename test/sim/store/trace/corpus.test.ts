@@ -1,0 +1,95 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import {
+  keyValueRules,
+  parseScenario,
+  parseTrace,
+  replayTrace,
+  run,
+  runSystem,
+  type KeyValueScenario,
+} from '../../../../sim/index.js';
+import type { EntityScenario } from '../../../../sim/store/entities/scenario.js';
+import { BUGS, FALSE_ALARMS } from '../../../tools/bug-bank/bugs.js';
+import { GUARDS, SCENARIO_FOLDER } from '../../../tools/bug-bank/guards.js';
+import { runScenario } from '../../../tools/bug-bank/run-scenario.js';
+import { system as workflows } from '../../../tools/bug-bank/workflow-system.js';
+import { defined } from '../../../support/defined.js';
+import { long, runs } from '../../../support/tiers.js';
+
+const TRACES = join(SCENARIO_FOLDER, '..');
+const MISTAKES = new Map([...BUGS, ...FALSE_ALARMS].map((bug) => [bug.id, bug]));
+const RELEASED_FORMATS = [2, 3, 4, 6, 7, 8, 9];
+
+/** Scenarios that once showed a bug, and no longer reach it. */
+const FORMER = join(import.meta.dirname, 'former-findings');
+
+const fileOf = (scenario: string): string => join(SCENARIO_FOLDER, `${scenario}.json`);
+const read = (file: string) => JSON.parse(readFileSync(file, 'utf8')) as KeyValueScenario;
+const SYSTEMS = { 'key-value': keyValueRules, [workflows.name]: defined(workflows.rules) };
+const runSaved = (saved: KeyValueScenario) =>
+  saved.system === workflows.name ? runSystem(workflows, saved as EntityScenario) : run(saved);
+const filesIn = (folder: string): string[] =>
+  readdirSync(folder)
+    .filter((name) => !name.startsWith('.'))
+    .sort();
+
+describe('the folder of traces', () => {
+  it('has one trace of each released format, and the scenarios', () => {
+    const traces = RELEASED_FORMATS.map((format) => `format-${format}.jsonl`);
+
+    expect(filesIn(TRACES)).toEqual(['README.md', ...traces, 'replicated', 'runtime', 'scenarios']);
+  });
+
+  it('has no scenario without a mistake', () => {
+    expect(filesIn(SCENARIO_FOLDER)).toEqual(
+      [...new Set(GUARDS.map(({ scenario }) => `${scenario}.json`))].sort(),
+    );
+    expect(GUARDS.flatMap(({ mistakes }) => mistakes).filter((id) => !MISTAKES.has(id))).toEqual([]);
+  });
+});
+
+// The state of a node has changed since format 3. `cli/replay.long.test.ts` opens that trace.
+it.each([2, 4, 6, 7])('the trace of format %i replays to its end', (format) => {
+  const trace = parseTrace(readFileSync(join(TRACES, `format-${format}.jsonl`), 'utf8'));
+
+  const { parted, replayed } = replayTrace(trace);
+
+  expect(trace.header.format).toBe(format);
+  expect(trace.header.about).not.toBe('');
+  expect(parted).toBeUndefined();
+  expect(replayed).toBeGreaterThan(0);
+  expect(replayed).toBe(trace.lines.length);
+});
+
+describe('the scenario', () => {
+  it.each(GUARDS)('$scenario is accepted by `wavetank sim --scenario`', ({ scenario }) => {
+    expect(parseScenario(read(fileOf(scenario)), SYSTEMS).ok).toBe(true);
+  });
+
+  it.each(GUARDS.slice(0, runs(GUARDS.length, 2)))('$scenario passes without a mistake', ({ scenario }) => {
+    const report = runSaved(read(fileOf(scenario)));
+
+    expect(report.failure).toBeUndefined();
+    expect(report.verdict).toBe('valid');
+  });
+
+  long.it.each(GUARDS)('$scenario fails with $mistakes', async ({ scenario, mistakes, breaks }) => {
+    const edits = mistakes.flatMap((id) => MISTAKES.get(id)?.edits ?? []);
+
+    const failure = await runScenario({ name: scenario, edits }, fileOf(scenario));
+
+    expect(failure?.property, failure?.detail).toBe(breaks);
+  });
+});
+
+long.it.each(filesIn(FORMER))('the former finding %s is accepted and passes', (name) => {
+  const scenario = read(join(FORMER, name));
+
+  const report = runSaved(scenario);
+
+  expect(parseScenario(scenario, SYSTEMS).ok).toBe(true);
+  expect(report.failure).toBeUndefined();
+  expect(report.verdict).toBe('valid');
+});
