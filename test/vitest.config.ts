@@ -1,25 +1,23 @@
 /**
- * The mode selects the tests: `quick`, `standard`, `gate` or `long` for a tier, and `browser` or `outside` for that folder. With `built` or
- * without a mode, every file that needs only Node runs in full.
+ * The mode selects the tests: `quick`, `standard`, `gate` or `long` for a tier, `framework`, `store`, `tester` or `tools` for a product,
+ * and `browser` or `outside` for that folder. With `built` or without a mode, every file that needs only Node runs in full.
  */
 
 import { dirname, join, relative, resolve } from 'node:path';
 import { defineConfig, type Plugin } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { rankOf, shuffledRankOf } from './support/file-order.js';
-import { filesOfTier, NEED_MORE, testFiles, TIERS } from './support/tier-files.js';
+import { selectionOf } from './support/modes.js';
 
 const ROOT = dirname(import.meta.dirname);
-const BUILT_MODES = ['standard', 'gate', 'long', 'built', ...NEED_MORE];
 
 /**
- * In these modes, tests import the product from `dist/`, and Node loads it itself. Vitest's own loader turns every
+ * In most modes, tests import the product from `dist/`, and Node loads it itself. Vitest's own loader turns every
  * import into a getter, which makes simulated runs slower. In other modes, tests import the sources and need no build.
  */
 const built: Plugin = {
   name: 'built',
   enforce: 'pre',
-  apply: (_config, { mode }) => BUILT_MODES.includes(mode),
   resolveId(source, importer) {
     if (importer === undefined || !source.startsWith('.')) return undefined;
     const file = relative(ROOT, resolve(dirname(importer), source));
@@ -37,7 +35,6 @@ const ENTRIES: Readonly<Record<string, string>> = {
 const machinesFromSources: Plugin = {
   name: 'machines-from-sources',
   enforce: 'pre',
-  apply: (_config, { mode }) => !BUILT_MODES.includes(mode),
   resolveId(source, importer) {
     const entry = importer?.includes('/test/machines/') === true ? ENTRIES[source] : undefined;
     return entry === undefined ? undefined : join(ROOT, entry);
@@ -64,12 +61,6 @@ class ByRank extends BaseSequencer {
   }
 }
 
-function filesOf(mode: string): string[] {
-  const tier = TIERS.find((each) => each === mode);
-  if (tier !== undefined) return [...filesOfTier(ROOT, tier)];
-  return NEED_MORE.some((name) => name === mode) ? [`test/${mode}/*.test.ts`] : [...testFiles(ROOT)];
-}
-
 const PRELOAD = ['short-process.cjs', ...(wholeNumberIn('TEST_PAUSES') === undefined ? [] : ['pauses.cjs'])]
   .map((file) => `--require ${JSON.stringify(join(ROOT, 'test/support', file))}`)
   .join(' ');
@@ -78,31 +69,34 @@ const PRELOAD = ['short-process.cjs', ...(wholeNumberIn('TEST_PAUSES') === undef
  * Tests say what holds, not how fast: the limits below only end a test that hangs. fast-check prints its
  * seed, with the path to the counterexample, when a property fails.
  */
-export default defineConfig(({ mode }) => ({
-  root: ROOT,
-  plugins: [built, machinesFromSources],
-  test: {
-    server: { deps: { external: [/\/dist\/(core|sim|runtime-node)\//] } },
-    include: filesOf(mode),
-    setupFiles: ['test/support/setup.ts'],
-    // Runs from the sources keep the transformed modules in `node_modules`, for the next run.
-    experimental: { fsModuleCache: !BUILT_MODES.includes(mode) },
-    pool: 'forks',
-    // Tests of real time often wait. A third worker keeps two cores busy.
-    maxWorkers: 3,
-    // Tests are short, so cheap compilation counts more than fast code.
-    execArgv: ['--max-inlined-bytecode-size-cumulative=100'],
-    env: {
-      TEST_TIER: mode,
-      NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} ${PRELOAD}`,
-      // Node parses this file at every start. Tests connect only to their own servers, with their own certificates.
-      NODE_EXTRA_CA_CERTS: '',
+export default defineConfig(({ mode }) => {
+  const { files, tier, isBuilt } = selectionOf(ROOT, mode);
+  return {
+    root: ROOT,
+    plugins: [isBuilt ? built : machinesFromSources],
+    test: {
+      server: { deps: { external: [/\/dist\/(core|sim|runtime-node)\//] } },
+      include: [...files],
+      setupFiles: ['test/support/setup.ts'],
+      // Runs from the sources keep the transformed modules in `node_modules`, for the next run.
+      experimental: { fsModuleCache: !isBuilt },
+      pool: 'forks',
+      // Tests of real time often wait. A third worker keeps two cores busy.
+      maxWorkers: 3,
+      // Tests are short, so cheap compilation counts more than fast code.
+      execArgv: ['--max-inlined-bytecode-size-cumulative=100'],
+      env: {
+        TEST_TIER: tier,
+        NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} ${PRELOAD}`,
+        // Node parses this file at every start. Tests connect only to their own servers, with their own certificates.
+        NODE_EXTRA_CA_CERTS: '',
+      },
+      sequence: { sequencer: ByRank },
+      // Loading the core anew for each of some hundred files took a tenth of the whole. So helpers keep no state from file to file.
+      isolate: false,
+      expect: { poll: { timeout: 60_000 } },
+      testTimeout: 900_000,
+      hookTimeout: 900_000,
     },
-    sequence: { sequencer: ByRank },
-    // Loading the core anew for each of some hundred files took a tenth of the whole. So helpers keep no state from file to file.
-    isolate: false,
-    expect: { poll: { timeout: 60_000 } },
-    testTimeout: 900_000,
-    hookTimeout: 900_000,
-  },
-}));
+  };
+});

@@ -3,7 +3,8 @@
  * subfolders that are not listed.
  */
 
-export type Product = 'framework' | 'store' | 'tester' | 'tools';
+export const PRODUCTS = ['framework', 'store', 'tester', 'tools'] as const;
+export type Product = (typeof PRODUCTS)[number];
 
 const CORE_FRAMEWORK = 'data machine collections clock raft versions replicated wal';
 const CORE_STORE = `wire/fields.ts keys operations entities workflows script partition leases wire/values.ts wire/schema planner placement

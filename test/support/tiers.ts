@@ -7,7 +7,7 @@
 import { describe, it, type TestFunction } from 'vitest';
 import { TIERS, type Tier } from './tier-files.js';
 
-/** `vitest.config.ts` sets the variable. Outside the tiers, as in an editor, a file runs in full. */
+/** `vitest.config.ts` sets the variable. Without it, a file runs in full. */
 const TIER: Tier = TIERS.find((tier) => tier === process.env['TEST_TIER']) ?? 'long';
 
 /** Whether `runs` gives the full number. An assertion that counts what the runs reached holds only then. */
