@@ -150,21 +150,22 @@ export function checkInvariants(
   const { codec } = entity;
   const invariants = invariantsOf(entity);
   if (invariants.length === 0) return;
-  const decode = (): readonly unknown[] =>
-    callAuthored(
-      'the codec',
-      () =>
-        [
-          stateInRecord(entity, record),
-          {
-            before: stateInRecord(entity, before),
-            message: decodeOrThrow(codec, record.message, 'the message'),
-            reply: record.reply === null ? undefined : decodeOrThrow(codec, record.reply, 'the reply'),
-            now,
-            ...(record.caller !== undefined && { caller: decodeCaller(record.caller) }),
-          },
-        ] as const,
-    );
+  const decode = (): readonly unknown[] => {
+    let earlier: unknown;
+    return callAuthored('the codec', () => [
+      stateInRecord(entity, record),
+      {
+        // Each invariant has its own copies, and few read this one.
+        get before(): unknown {
+          return (earlier ??= callAuthored('the codec', () => stateInRecord(entity, before)));
+        },
+        message: decodeOrThrow(codec, record.message, 'the message'),
+        reply: record.reply === null ? undefined : decodeOrThrow(codec, record.reply, 'the reply'),
+        now,
+        ...(record.caller !== undefined && { caller: decodeCaller(record.caller) }),
+      },
+    ]);
+  };
   const first = decode();
   // A workflow may get a signal before it has started. Its invariants do not apply yet.
   if (entity.isWorkflow && statusOf(first[0] as Run) === undefined) return;
