@@ -104,7 +104,7 @@ function stageSystem(
   const kinds = profiles.map((profile) => chooseProfile(system, profile));
   const forTools: Pick<AnySystem, 'listenerOf' | 'hintFor'> = {
     listenerOf: messageLimitsOf,
-    hintFor: (property) => hintFor(stage, property),
+    hintFor: (property) => hintFor(stage, property, system.properties),
   };
   return {
     ...system,

@@ -1,5 +1,8 @@
 /** Chooses the hint for a broken property. */
 
+import { checkOf } from '../../sim/system/properties.js';
+import { LIVENESS } from '../../sim/system/stall.js';
+import type { AnySystem } from '../../sim/system/system.js';
 import { STEPS_END } from '../simulator/sweep/step-limit.js';
 import { ENDLESS_HINT, MESSAGES_END } from './endless-messages.js';
 import type { ExerciseStage } from './exercise.js';
@@ -17,7 +20,13 @@ export const GENERAL_HINTS: ExerciseStage['hints'] = {
   'the machine throws nothing': 'A handler has thrown an error. Begin with its message and its place.',
 };
 
-export function hintFor({ hints }: Pick<ExerciseStage, 'hints'>, property: string): string | undefined {
+/** @param properties those of the stage. The hint for `liveness` also serves each `eventually` that has none. */
+export function hintFor(
+  { hints }: Pick<ExerciseStage, 'hints'>,
+  property: string,
+  properties: AnySystem['properties'] = [],
+): string | undefined {
   const all = new Map(Object.entries({ ...GENERAL_HINTS, ...hints }));
-  return all.get(property) ?? all.get('*');
+  const isAwaited = properties.some((each) => each.name === property && checkOf(each).kind === 'eventually');
+  return all.get(property) ?? (isAwaited ? all.get(LIVENESS) : undefined) ?? all.get('*');
 }

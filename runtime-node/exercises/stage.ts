@@ -64,7 +64,7 @@ export function runStage(
   const answers = new AnswerCounts();
   const failed = (failure: StageFailure): FailedStage => {
     const isSilent = answers.areAllMissing() && !(failure.property in GENERAL_HINTS);
-    const parts = [isSilent && SILENCE_HINT, hintFor(stage, failure.property)];
+    const parts = [isSilent && SILENCE_HINT, hintFor(stage, failure.property, system.properties)];
     const hint = parts.filter(Boolean).join('\n');
     return { failure: { ...failure, ...(hint !== '' && { hint }) } };
   };

@@ -95,7 +95,7 @@ function describeUncalled({ owner, field, known }: UnknownField, rules: FieldRul
     `${owner}: the checks in "${field}" are never called.`,
     ...(isTaken ? [`Did you mean "${meant}"?`] : []),
     ...(place === undefined ? [] : [`${place}.`]),
-    ...(!isTaken && kinds.length > 0 ? [`Put them into ${kinds.join(' or ')}.`] : []),
+    ...(!isTaken && kinds.length > 0 ? [`Its fields for checks are ${kinds.join(', ')}.`] : []),
     'If they are no checks, move them out of the definition.',
   ].join(' ');
 }

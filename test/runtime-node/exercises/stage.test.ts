@@ -3,6 +3,7 @@ import { createMachine } from '../../../core/machine/actor-machine.js';
 import type { Actor } from '../../../core/machine/actor.js';
 import { defineExercise } from '../../../runtime-node/exercises/define.js';
 import { hintFor } from '../../../runtime-node/exercises/hints.js';
+import { atEnd, eventually } from '../../../sim/system/properties.js';
 import { limitedSystem, runStage } from '../../../runtime-node/exercises/stage.js';
 import { workloads } from '../../../sim/workload/ready/index.js';
 
@@ -169,4 +170,11 @@ describe('defineExercise', () => {
   ])('refuses the solution %j', (solution, message) => {
     expect(() => defineExercise(BASE).systemOf('one', solution)).toThrow(message);
   });
+});
+
+it('the hint for `liveness` serves an `eventually`, but no `atEnd`', () => {
+  const stage = { hints: { liveness: 'Retry.', '*': 'Think.' } };
+  const properties = [eventually('a', () => false), atEnd('b', () => false)];
+
+  expect(['a', 'b'].map((name) => hintFor(stage, name, properties))).toEqual(['Retry.', 'Think.']);
 });
