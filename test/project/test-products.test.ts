@@ -10,10 +10,11 @@ const ROOT = join(import.meta.dirname, '../..');
 const mirrorOf = (path: string): string => posix.relative('test', posix.dirname(path));
 
 describe('the commands of the products', () => {
-  it('together run each file of `npm test` and the gate once', () => {
+  it('together run each file of `npm test` and the gate once, except the long ones', () => {
     const files = PRODUCTS.flatMap((product) => selectionOf(ROOT, product).files);
+    const gate = filesOfTier(ROOT, 'gate').filter((file) => !file.endsWith('.long.test.ts'));
 
-    expect(files.toSorted()).toEqual([...filesOfTier(ROOT, 'standard'), ...filesOfTier(ROOT, 'gate')].sort());
+    expect(files.toSorted()).toEqual([...filesOfTier(ROOT, 'standard'), ...gate].sort());
   });
 
   it.each(PRODUCTS)('have a script for the %s', (product) => {

@@ -8,6 +8,9 @@ const COMPUTING = /^test\/(core|sim|machines|project|tools\/(bug-bank|reference)
 /** The slowest files. They start first within their group, so that no worker runs one alone at the end. */
 export const LONGEST: readonly string[] = [
   'test/upgrades/rolling-upgrade.long.test.ts',
+  'test/upgrades/machines.long.test.ts',
+  'test/runtime-node/host/stopped-code.test.ts',
+  'test/runtime-node/simulator/check/mistakes.test.ts',
   'test/guides/guides.test.ts',
   'test/runtime-node/examples.test.ts',
   'test/runtime-node/simulator/programs/heap.long.test.ts',

@@ -1,6 +1,7 @@
 /** What each mode of Vitest runs. */
 
 import { PRODUCTS } from '../project/folders.js';
+import { SLOW } from './gate-files.js';
 import { productOfTest } from './test-products.js';
 import { filesOfTier, NEED_MORE, testFiles, TIERS, type Tier } from './tier-files.js';
 
@@ -20,7 +21,7 @@ export function selectionOf(root: string, mode: string): Selection {
   const tier = TIERS.find((each) => each === mode);
   if (tier !== undefined) return { files: filesOfTier(root, tier), tier, isBuilt: tier !== 'quick' };
   if (PRODUCTS.some((product) => product === mode)) {
-    const files = [...filesOfTier(root, 'standard'), ...filesOfTier(root, 'gate')];
+    const files = [...filesOfTier(root, 'standard'), ...SLOW];
     return { files: files.filter((file) => productOfTest(file) === mode), tier: 'gate', isBuilt: true };
   }
   if (NEED_MORE.some((name) => name === mode))
