@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-import { productOf } from '../project/folders.js';
+import { folderOf, productOf } from '../project/folders.js';
 import { anchorsOf, brokenLinksOf, linksOf } from './links.js';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -50,7 +50,11 @@ describe('the manual', () => {
         .filter((entry) => entry.isDirectory() && entry.name !== 'docs')
         .map(({ name }) => `${parent}/${name}`)
         .flatMap((folder) => (folder === 'runtime-node/simulator' ? foldersIn(folder) : folder));
-    const folders = [...foldersIn(part)].sort();
+    const ofOtherProduct = (parent: string): readonly string[] =>
+      foldersIn(parent).filter(
+        (folder) => folderOf(folder) !== undefined && productOf(folder) !== productOf(parent),
+      );
+    const folders = foldersIn(part).flatMap((folder) => [folder, ...ofOtherProduct(folder)]);
     const headings = {
       framework: 'The framework',
       tester: 'The tester of services',

@@ -277,6 +277,6 @@ it('after a loop the same request is refused without another loop, and all other
     authorizer.whyRefused(counted as never, 'key', { user }, () => ({ type: 'list', prefix: '' }));
 
   expect([judge('ada'), judge('ada')]).toEqual(Array(2).fill(expect.stringContaining('did not return')));
-  expect(() => judge('bob')).toThrow('restart the process');
+  expect(() => judge('bob')).toThrow('restart that process');
   expect(calls).toBe(1);
 });
