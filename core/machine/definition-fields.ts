@@ -54,7 +54,8 @@ function membersOf(owner: object, names: readonly string[]): readonly Member[] {
   return names.map((name) => [name, Object.getOwnPropertyDescriptor(owner, name)?.value]);
 }
 
-function methodsOf(instance: object): readonly Member[] {
+/** The methods that an instance has from its classes. */
+export function methodsOf(instance: object): readonly Member[] {
   if (!isInstance(instance)) return [];
   const prototype = Object.getPrototypeOf(instance) as object;
   const names = Object.getOwnPropertyNames(prototype).filter((name) => name !== 'constructor');

@@ -1,6 +1,8 @@
 /** Loads the system that a command tests: the store, or one that a file exports. It loads only the product that the system needs. */
 
 import { ALL_PROFILES, narrowSystem } from '../../sim/system/choose-profile.js';
+import { withMistakes } from '../../sim/system/definition-mistakes.js';
+import { checksAddedTo } from '../../sim/system/lost-checks.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { RUNTIME_SYSTEM } from '../modules/trace-source.js';
 import { withStepLimit } from '../simulator/sweep/step-limit.js';
@@ -45,7 +47,7 @@ async function importSystem(file: string, defaults: object = {}): Promise<AnySys
     return runtimeSystem() as unknown as AnySystem;
   }
   const { system, entities, effects } = await loadService(file);
-  if (system !== undefined) return system;
+  if (system !== undefined) return withMistakes(system, { uncalled: checksAddedTo(system) });
   const { entitySystem } = await import('../store/systems.js');
   return entitySystem([
     ...entities.map((entity) => ({ ...defaults, ...entity })),

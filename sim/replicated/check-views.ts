@@ -37,6 +37,7 @@ export function checkInvariants(code: TestedCode, call: Applied, runner = new Ch
   const invariants = invariantsOf(code);
   runner.demand(invariants, {
     parameters: OF_INVARIANTS,
+    hasPremises: true,
     given: () => [
       openContents(call.after),
       {

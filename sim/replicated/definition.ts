@@ -21,6 +21,7 @@ import { MAX_STATE_BYTES } from '../../core/replicated/limits.js';
 import { FAILURE_OPTIONS, problemWithFailureOptions, type FailureOptions } from '../system/accept.js';
 import { CHECK_KINDS, checksIn } from '../system/checks.js';
 import { warningsOfNames } from '../system/definition-mistakes.js';
+import { reviewCheckFields } from '../system/lost-checks.js';
 import { holdsChecks, reviewAddedKinds, reviewFields, type FieldReview } from '../system/stray-fields.js';
 import type { AnySystem } from '../system/system.js';
 
@@ -219,13 +220,15 @@ export function reviewDefinition(definition: AnyDefinition): FieldReview {
     ...checksIn('always', definition.invariants),
     ...CHECK_KINDS.flatMap((kind) => checksIn(kind, definition[kind])),
   ];
+  const lost = reviewCheckFields(owner, definition);
   const ofFailures = problemWithFailureOptions(definition);
   return {
     refusal: strays.refusal ?? kinds.refusal,
-    uncalled: strays.uncalled,
+    uncalled: [...strays.uncalled, ...lost.uncalled],
     warnings: [
       ...strays.warnings,
       ...kinds.warnings,
+      ...lost.warnings,
       ...warningsOfAdded(definition),
       ...warningsOfNames(owner, checks),
       ...(ofFailures === undefined ? [] : [`${owner}: ${ofFailures}`]),

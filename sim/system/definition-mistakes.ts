@@ -34,7 +34,9 @@ export function withMistakes<Any extends Pick<AnySystem, 'abstraction'>>(
   };
   return {
     ...system,
-    ...(refusal === undefined ? { begin, [UNCALLED]: uncalled } : { begin: refuse, machineOf: refuse }),
+    ...(refusal === undefined
+      ? { begin, [UNCALLED]: [...uncalledIn(system), ...uncalled] }
+      : { begin: refuse, machineOf: refuse }),
     ...(abstraction && { abstraction: withMistakes(abstraction, mistakes) }),
   };
 }

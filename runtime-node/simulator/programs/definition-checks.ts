@@ -5,6 +5,7 @@ import { WATCHER_METHODS } from '../../../sim/processes/watcher.js';
 import { FAILURE_OPTIONS, problemWithFailureOptions } from '../../../sim/system/accept.js';
 import { areChecks, CHECK_KINDS, checksIn } from '../../../sim/system/checks.js';
 import { warningsOfNames } from '../../../sim/system/definition-mistakes.js';
+import { reviewCheckFields } from '../../../sim/system/lost-checks.js';
 import { reviewAddedKinds, reviewFields, type FieldReview } from '../../../sim/system/stray-fields.js';
 import { inWords } from '../../../sim/world/authored.js';
 import { isRecordOf, type Rules } from './option-rules.js';
@@ -84,5 +85,9 @@ export function checkFields(definition: Given): Omit<FieldReview, 'refusal'> {
   const { refusal, uncalled, warnings } = reviewFields(strays, { places: PLACES, added: ADDED });
   if (refusal !== undefined) throw new TypeError(refusal);
   const checks = CHECK_KINDS.flatMap((kind) => checksIn(kind, Reflect.get(definition, kind)));
-  return { uncalled, warnings: [...warnings, ...kinds.warnings, ...warningsOfNames(owner, checks)] };
+  const lost = reviewCheckFields(owner, definition);
+  return {
+    uncalled: [...uncalled, ...lost.uncalled],
+    warnings: [...warnings, ...kinds.warnings, ...lost.warnings, ...warningsOfNames(owner, checks)],
+  };
 }

@@ -89,7 +89,8 @@ export function createApplication(
     return states;
   }
 
-  function known<Value>(value: unknown, name: string): Value {
+  function known<Value>(value: unknown, name: string | undefined): Value {
+    if (name === undefined) throw new Error('give the entity or effect itself, and not its name');
     if (value === undefined) throw new Error(`"${name}" is not among the parts of entitySystem`);
     return value as Value;
   }

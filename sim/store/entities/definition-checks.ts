@@ -12,6 +12,7 @@ import type { Entity } from '../../../core/machine/entity.js';
 import { FAILURE_OPTIONS, problemWithFailureOptions } from '../../system/accept.js';
 import { CHECK_KINDS, checksIn, problemWithChecks } from '../../system/checks.js';
 import { warningsOfNames } from '../../system/definition-mistakes.js';
+import { reviewCheckFields } from '../../system/lost-checks.js';
 import { reviewAddedKinds, reviewFields, type FieldReview } from '../../system/stray-fields.js';
 import { inWords } from '../../world/authored.js';
 
@@ -70,11 +71,12 @@ export function reviewChecks(
     ),
   ].find((problem) => problem !== undefined);
   const checks = CHECK_KINDS.flatMap((kind) => checksIn(kind, given[kind]));
+  const lost = reviewCheckFields('entitySystem', options);
   return {
     refusal,
-    uncalled: [...ofParts, strays].flatMap((each) => each.uncalled),
+    uncalled: [...ofParts, strays, lost].flatMap((each) => each.uncalled),
     warnings: [
-      ...[...ofParts, kinds].flatMap((each) => each.warnings),
+      ...[...ofParts, kinds, lost].flatMap((each) => each.warnings),
       ...warningsOfNames('entitySystem', checks),
     ],
   };
@@ -92,9 +94,14 @@ function reviewPart(part: Part): FieldReview {
     added: ['always', 'migrateMessage'],
   });
   const kinds = reviewAddedKinds(owner, part, ['always']);
+  const lost = reviewCheckFields(owner, part);
   return {
     refusal: strays.refusal ?? problemWithChecks(`\`invariants\` of ${owner}`, invariants) ?? kinds.refusal,
-    uncalled: strays.uncalled,
-    warnings: [...kinds.warnings, ...warningsOfNames(owner, checksIn('always', invariants, always))],
+    uncalled: [...strays.uncalled, ...lost.uncalled],
+    warnings: [
+      ...kinds.warnings,
+      ...lost.warnings,
+      ...warningsOfNames(owner, checksIn('always', invariants, always)),
+    ],
   };
 }

@@ -1,12 +1,15 @@
 /** Each form of system against each mistake that a user can make in a check or a definition. */
 
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { defineEntity, defineWorkflow } from '../../../../core/index.js';
 import { warningsOf } from '../../../../core/machine/definition-fields.js';
 import { check, defineProcesses } from '../../../../runtime-node/processes/index.js';
 import { describeSweep } from '../../../../runtime-node/simulator/sweep/sweep-text.js';
 import { runSweep } from '../../../../runtime-node/simulator/sweep/sweep.js';
+import { loadSystem } from '../../../../runtime-node/systems/load-system.js';
 import { explore } from '../../../../sim/explore/explore.js';
 import { DEFAULT_SYSTEM_BOUND, systemModel } from '../../../../sim/explore/system-model.js';
 import type { Observed } from '../../../../sim/processes/observed.js';
@@ -395,6 +398,18 @@ it('a test of programs fails if a check is never called', async () => {
   await expect(check(system, { seeds: 1 })).rejects.toThrow(/no verdict.*Did you mean "atEnd"\?/);
 });
 
+it('checks that a file adds to its finished system make the sweep `unknown`', async () => {
+  const file = join(folder.path, 'added.mjs');
+  writeFileSync(file, 'export const system = { ...globalThis.finished, always: { no: () => false } };');
+  vi.stubGlobal('finished', FORMS.replicated.define({ always: { fine: FORMS.replicated.fine } }));
+  const system = await loadSystem(file).finally(() => vi.unstubAllGlobals());
+
+  expect(await sweepOf(() => system)).toEqual({
+    result: 'unknown',
+    text: expect.stringContaining('added to the finished system'),
+  });
+});
+
 describe('mistakes that only one form allows', () => {
   const { fine } = FORMS.replicated;
   const ofEntity = (fields: Fields) => () =>
@@ -418,6 +433,12 @@ describe('mistakes that only one form allows', () => {
       state.count += step;
     },
   };
+  class Methods {
+    no(): boolean {
+      return false;
+    }
+  }
+  type Step = { readonly command: { readonly type: string } };
   const ending = {
     end() {},
     note(): void {
@@ -506,6 +527,47 @@ describe('mistakes that only one form allows', () => {
       ofService({ migrateMessage: String }),
       'valid',
       'Did you mean "migrateCommand"?',
+    ],
+    ['a service has checks as methods', ofService({ always: new Methods() }), 'unknown', 'as checks: "no"'],
+    ['an entity has checks as methods', ofEntity({ always: new Methods() }), 'unknown', 'as checks: "no"'],
+    [
+      'entities have checks as methods',
+      () => FORMS.entities.define({ atEnd: new Methods() }),
+      'unknown',
+      'as checks: "no"',
+    ],
+    [
+      'programs have checks as methods',
+      () => FORMS.programs.define({ always: new Methods() }),
+      'unknown',
+      'as checks: "no"',
+    ],
+    [
+      'a class has a method beside its checks',
+      ofService({ always: Object.assign(new Methods(), { fine }) }),
+      'valid',
+      'as checks: "no"',
+    ],
+    [
+      'a kind is undefined',
+      ofService({ always: { fine }, atEnd: undefined }),
+      'valid',
+      '"atEnd" is undefined',
+    ],
+    [
+      'an invariant of a service waits for a command that never comes',
+      ofService({
+        commands: fc.constant({ type: 'Buy' }),
+        always: { it: (state: Counter, step: Step) => step.command.type !== 'buy' || state.count < 0 },
+      }),
+      'valid',
+      /"it".*"buy"/,
+    ],
+    [
+      'a check names an entity by a text',
+      () => FORMS.entities.define({ always: { it: ({ states }: EntityWorld) => states('count' as never) } }),
+      'invalid',
+      'give the entity or effect itself',
     ],
     ['a service has helpers and data', ofService(helped), 'valid', 'unknown field "step"'],
     [

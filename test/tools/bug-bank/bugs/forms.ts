@@ -90,6 +90,24 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/explore/explore.ts', ' || checks?.uncalled !== undefined', ''),
     ),
     bug(
+      'methods-never-called',
+      'checks that are methods of a class are dropped, and the run is valid',
+      edit(
+        'sim/system/lost-checks.ts',
+        'hasEntries ? warnings : uncalled',
+        'hasEntries ? warnings : warnings',
+      ),
+    ),
+    bug(
+      'added-checks-never-called',
+      'checks that a file adds to its finished system are dropped in silence',
+      edit(
+        'runtime-node/systems/load-system.ts',
+        'uncalled: checksAddedTo(system)',
+        'uncalled: checksAddedTo(system).slice(1)',
+      ),
+    ),
+    bug(
       'helpers-taken-for-checks',
       'any field with functions counts as checks',
       edit('sim/system/stray-fields.ts', 'names.some(isSentence)', 'names.length > 0'),
