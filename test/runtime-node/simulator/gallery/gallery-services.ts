@@ -14,7 +14,7 @@ const built = (path: string): Promise<unknown> =>
   import(new URL(`../../../../dist/runtime-node/${path}`, import.meta.url).href);
 const { readCatalog } = (await built('simulator/gallery/catalog.js')) as typeof Catalog;
 const { recordFailure } = (await built('simulator/gallery/recording.js')) as typeof Recording;
-const { loadSystem } = (await built('store/simulated/load-system.js')) as typeof Loading;
+const { loadSystem } = (await built('systems/load-system.js')) as typeof Loading;
 const { runSweep } = (await built('simulator/sweep/sweep.js')) as typeof Sweep;
 const catalog = await readCatalog();
 
