@@ -53,7 +53,14 @@ export interface AdminRequest {
  */
 export interface HostRequest {
   readonly admin:
-    ReportCpu | ReportSpareCpu | ReportDamage | ReportDatabase | ReportHeap | ReportBusy | Compact;
+    | ReportCpu
+    | ReportSpareCpu
+    | ReportOverload
+    | ReportDamage
+    | ReportDatabase
+    | ReportHeap
+    | ReportBusy
+    | Compact;
 }
 
 /** The only way to send a `HostRequest`. Code that reads the requests of a node widens them to `NodeRequest | HostRequest`. */
@@ -99,6 +106,12 @@ export interface ReportSpace {
 export interface ReportCpu {
   readonly type: 'ReportCpu';
   readonly cpu: CpuLoad;
+}
+
+/** The host reports whether the node's main thread has no idle time, whenever that changes; answered with `Done`. @opaque */
+export interface ReportOverload {
+  readonly type: 'ReportOverload';
+  readonly isOverloaded: boolean;
 }
 
 /** The host reports whether the node's threads have time to spare, whenever that changes; answered with `Done`. */

@@ -1,5 +1,6 @@
 /** The messages between nodes. The codecs in `core/wire` cover exactly these messages and the records in `disk.ts`. */
 
+import type { Probe } from '../health/state.js';
 import type { ClockReading } from '../clock/cluster-time.js';
 import type { Operation, Outcome, RequestId } from '../operations/command.js';
 import type { PartitionState } from '../partition/partition.js';
@@ -31,11 +32,27 @@ export type NodeMessage =
   | IdentityMessage
   | PlacementMessage
   | MemberMessage
+  | DetourMessage
   | ThreadPost;
 
 /** The messages between nodes about the cluster's members. */
 export type ClusterMessage =
-  RosterAsk | RosterNews | SurveyAsk | SurveyAnswer | AdminForward | AdminForwarded;
+  RosterAsk | RosterNews | SurveyAsk | SurveyAnswer | AdminForward | AdminForwarded | HealthProbe;
+
+/** Measures the link between two members (`core/health`). @opaque */
+export interface HealthProbe {
+  readonly type: 'HealthProbe';
+  readonly probe: Probe;
+}
+
+/** A message that a third member passes on, because the link between these two is bad (`health/detours.ts`). @opaque */
+export interface DetourMessage {
+  readonly type: 'Detour';
+  readonly from: NodeId;
+  readonly to: NodeId;
+  /** It is in no envelope of its own. */
+  readonly message: NodeMessage;
+}
 
 /** The messages between nodes about sessions. */
 export type SessionMessage = SessionForward | SessionForwarded | WaitProbe | Condemn;

@@ -1,5 +1,6 @@
 /** Messages to consensus, which has the Raft state and the replicated state of every partition of this node. */
 
+import type { Relief } from '../health/verdict.js';
 import type { GroupId, LogIndex, NodeId, Term, WriteNumber } from '../machine/units.js';
 import type { Expiry, SequenceTake, Work } from '../operations/command.js';
 import type { Upkeep } from '../operations/log-entry.js';
@@ -125,6 +126,16 @@ type FromMembership =
       readonly group: GroupId;
       readonly roster: Roster;
       readonly leaving: readonly NodeId[];
+      /** These get it only if no other node can. @internal */
+      readonly avoided?: readonly NodeId[];
+    }
+  /** Hand over the leadership of a group to a healthy node, if one can take it. */
+  | {
+      readonly to: 'consensus';
+      readonly type: 'Relieve';
+      readonly group: GroupId;
+      readonly roster: Roster;
+      readonly relief: Relief;
     }
   /** Hand over the leadership of a group, if another node should lead it. Membership gets `LeaderMoved`. */
   | {
@@ -141,6 +152,8 @@ type FromMembership =
       readonly group: GroupId;
       readonly target: NodeId | undefined;
       readonly roster: Roster;
+      /** Without a target, these get it only if no other node can. @internal */
+      readonly avoided?: readonly NodeId[];
       readonly task: number;
     }
   /**

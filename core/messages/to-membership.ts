@@ -80,6 +80,7 @@ export type ToMembership =
   /** The disk has stalled, or answers again. */
   | { readonly to: 'membership'; readonly type: 'DiskStallChanged'; readonly isStalled: boolean }
   | { readonly to: 'membership'; readonly type: 'HeapReported'; readonly isFull: boolean }
+  | { readonly to: 'membership'; readonly type: 'OverloadReported'; readonly isOverloaded: boolean }
   | { readonly to: 'membership'; readonly type: 'DatabaseReported'; readonly isDamaged: boolean }
   /** Another node says that the upgrade of the cluster to this version is finalized. */
   | {

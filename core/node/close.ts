@@ -47,7 +47,7 @@ import { closeTurn } from '../raft/step.js';
 import type { Outgoing } from '../raft/turn.js';
 import { clockReading } from './clock-reports.js';
 import { noteDiskWork } from './disk-stall.js';
-import { mailed } from './member-mail.js';
+import { detoured, mailed } from './member-mail.js';
 import type { GroupState, Held, NodeState } from './state.js';
 import type { NodeTurn, PartitionActors } from './turn.js';
 import type { NodeEffect } from './host.js';
@@ -363,9 +363,12 @@ function tidyGroup(turn: NodeTurn, opened: OpenGroup, hasWritten: boolean): void
  * Wraps outgoing messages in a `MemberMessage` envelope where that is needed: after an upgrade, or for a member that has rejoined
  * under a new id.
  */
-function mailOf(turn: NodeTurn, messages: readonly Addressed[]): readonly Addressed[] {
+function mailOf(turn: NodeTurn, given: readonly Addressed[]): readonly Addressed[] {
   const { options, membership, identity } = turn;
-  if (messages.length === 0) return messages;
+  if (given.length === 0) return given;
+  const { health } = membership.state;
+  const hasDetours = health !== undefined && health.detours.length > 0;
+  const messages = hasDetours ? given.map((message) => detoured(options.node, health, message)) : given;
   if (announcesUpgrade(membership.state)) return upgradedMail(turn, messages);
   return identity.state === undefined ? messages : messages.map((message) => mailed(options.node, message));
 }
@@ -409,6 +412,7 @@ function earliestAlarm(turn: NodeTurn): MonotonicMs | undefined {
     turn.placement.state?.wakeAt ?? never,
     turn.threads?.state.wakeAt ?? never,
     membership.state.maintenanceAt ?? never,
+    membership.state.health?.probeAt ?? never,
     linkAlarmAfter(consensus.raftContext.pause, consensus, options.electionTimeoutMs) ?? never,
   );
   return earliest === never ? undefined : monotonicMs(earliest);

@@ -2,10 +2,11 @@
 
 import { fifoPeek, fifoPop } from '../collections/fifo.js';
 import { added } from '../collections/list.js';
+import { withBusyLinks } from '../health/measuring.js';
 import { assert, unreachable } from '../machine/assert.js';
 import type { NodeId, WriteNumber } from '../machine/units.js';
 import type { Alarms } from '../actors/alarms.js';
-import { reply } from '../actors/outbox.js';
+import { reply, sendAtOnce } from '../actors/outbox.js';
 import { send } from '../actors/turn.js';
 import { rosterOf } from '../actors/views.js';
 import type { HostRequest, NodeRequest, ReportBusy } from '../messages/admin.js';
@@ -81,6 +82,8 @@ function requested(turn: NodeTurn, token: number, request: NodeRequest | HostReq
     send(turn, { to: 'placement', type: 'CpuReported', cpu: command.cpu });
   } else if (command.type === 'ReportSpareCpu') {
     send(turn, { to: 'gateway', type: 'SpareCpuReported', hasSpareCpu: command.hasSpareCpu });
+  } else if (command.type === 'ReportOverload') {
+    send(turn, { to: 'membership', type: 'OverloadReported', isOverloaded: command.isOverloaded });
   } else if (command.type === 'ReportBusy') {
     expectSilence(turn, command);
   } else if (command.type === 'ReportSpace') {
@@ -95,13 +98,17 @@ function requested(turn: NodeTurn, token: number, request: NodeRequest | HostReq
 }
 
 /** After a slow call of its own, this node waits for all others, because they stop sending to a silent node. */
-function expectSilence({ consensus, published, options, now }: NodeTurn, { node, forMs }: ReportBusy): void {
+function expectSilence(turn: NodeTurn, { node, forMs }: ReportBusy): void {
+  const { consensus, membership, published, options, now } = turn;
   const isOwn = node === nodeOfMember(options.node);
   const peers = published.heard
     .map((heard) => heard.node)
     .filter((peer) => isOwn || nodeOfMember(peer) === node);
   const pause = withBusyPeers(consensus.raftContext.pause, peers, now.monotonic, forMs);
   consensus.raftContext = { ...consensus.raftContext, pause };
+  const { health } = membership.state;
+  if (health !== undefined)
+    membership.state = { ...membership.state, health: withBusyLinks(health, peers, now.monotonic + forMs) };
 }
 
 function received(turn: NodeTurn, from: NodeId, sent: NodeMessage): void {
@@ -180,7 +187,11 @@ function messageReceived(turn: NodeTurn, from: NodeId, message: NodeMessage | Re
     case 'SurveyAnswer':
     case 'AdminForward':
     case 'AdminForwarded':
+    case 'HealthProbe':
       return send(turn, { to: 'membership', type: 'MessageReceived', from, message });
+    case 'Detour':
+      if (message.to === turn.options.node) return messageReceived(turn, message.from, message.message);
+      return sendAtOnce(turn, message.to, message);
     case 'SessionForward':
     case 'SessionForwarded':
     case 'WaitProbe':

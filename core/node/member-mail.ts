@@ -6,6 +6,8 @@
  * All other messages need no envelope, because member id and node id are equal.
  */
 
+import { detourTo } from '../health/detours.js';
+import type { Health } from '../health/state.js';
 import type { NodeId } from '../machine/units.js';
 import type { IdentityMessage } from '../messages/identity.js';
 import { FIRST_REJOINED_ID, nodeOfMember } from '../placement/member-id.js';
@@ -16,6 +18,15 @@ import type { Addressed } from '../actors/outbox.js';
 export function isIdentityMessage(message: NodeMessage): message is IdentityMessage {
   const { type } = message;
   return type === 'IdentityAsk' || type === 'IdentityAnswer' || type === 'ProgressNote';
+}
+
+/** Addresses a message to the member that is to pass it on, if the link to its receiver is bad. */
+export function detoured(self: NodeId, health: Health, addressed: Addressed): Addressed {
+  const { to, message } = addressed;
+  const via = detourTo(health, to);
+  const isDirect = message.type === 'HealthProbe' || message.type === 'Detour' || isIdentityMessage(message);
+  if (via === undefined || isDirect) return addressed;
+  return { to: via, message: { type: 'Detour', from: self, to, message } };
 }
 
 /**

@@ -20,3 +20,5 @@ export const DEFAULT_RAFT_OPTIONS: RaftOptions = {
 
 /** The `appendFallbackMs` of real nodes. */
 export const APPEND_FALLBACK_MS = 20;
+/** Their `minAppendFallbackMs`. Clocks count whole milliseconds, so a wait of 1 could end at once. */
+export const MIN_APPEND_FALLBACK_MS = 2;

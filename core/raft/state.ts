@@ -55,6 +55,7 @@ export interface RaftOptions {
   readonly quiesceAfterMs: number;
   readonly readFallbackMs?: number;
   readonly appendFallbackMs?: number;
+  readonly minAppendFallbackMs?: number;
 }
 
 /** A leader's choice of followers for new entries (`append-quorum.ts`). A set of followers has one bit for each place in `peers`. */
@@ -69,6 +70,9 @@ export interface AppendQuorum {
   /** The first entry after either time goes to all followers. */
   readonly compareAt: MonotonicMs;
   readonly busyUntil: MonotonicMs;
+  /** When `watched` was chosen, and the mean time in which such entries are committed. Absent without `minAppendFallbackMs`. */
+  readonly watchedAt?: MonotonicMs;
+  readonly commitMs?: number;
 }
 
 /** One member of a Raft group. A caller reads `role`, `leader`, `term`, `commit`, `config`, `snapshot` and `log`, and passes the rest on. @opaque */

@@ -26,8 +26,16 @@ export type TransferStart =
 /** Why the leadership cannot move now. */
 export type TransferRefusal = 'not the leader' | 'no voter' | 'not answering' | 'being transferred';
 
-/** Asks this leader to transfer its leadership to `target`. */
-export function transferLeadership<Image>(turn: RaftTurn<Image>, target: NodeId): TransferStart {
+/**
+ * Asks this leader to transfer its leadership to `target`.
+ *
+ * @param extraMs gives a transfer over slow links more time than an election timeout.
+ */
+export function transferLeadership<Image>(
+  turn: RaftTurn<Image>,
+  target: NodeId,
+  extraMs: number = 0,
+): TransferStart {
   const { raft, context } = turn;
   const refused = (why: TransferRefusal, reason: string): TransferStart => ({ type: 'Refused', why, reason });
   if (raft.role === 'leader') wake(turn);
@@ -42,7 +50,7 @@ export function transferLeadership<Image>(turn: RaftTurn<Image>, target: NodeId)
   if (!hasHeardFrom(turn, target)) {
     return refused('not answering', `node ${target} has not answered for ${electionTimeoutMs} ms`);
   }
-  raft.transfer = { target, deadline: monotonicMs(context.now + electionTimeoutMs), told: false };
+  raft.transfer = { target, deadline: monotonicMs(context.now + electionTimeoutMs + extraMs), told: false };
   return { type: 'Started' };
 }
 

@@ -14,6 +14,8 @@ export interface HostFacts {
   readonly heap: Heap;
   /** The user's code is not stopped before this time, however short the election timeout is. Release 0.6.0 had none. */
   readonly leastLimitMs?: number;
+  /** The process has no idle time. */
+  readonly isOverloaded?: boolean;
 }
 
 export interface Heap {
@@ -31,6 +33,7 @@ export function withReport(facts: HostFacts, report: HostReport, replica: Replic
   return {
     ...facts,
     clusterVersion,
+    ...(report.isOverloaded !== undefined && { isOverloaded: report.isOverloaded }),
     heap: { limitBytes, ...(isHeapFull && { fullAtBytes: fullAtBytes ?? stateBytes, replyBytes }) },
   };
 }

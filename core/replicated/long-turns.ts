@@ -11,6 +11,7 @@ import { membersOf } from '../raft/configuration.js';
 import { withBusyPeers } from '../raft/pause.js';
 import type { LongTurn } from './lead.js';
 import { changeLead, leadOf } from './leading.js';
+import { excuseLinks } from './node-health.js';
 import type { HostReport } from './protocol.js';
 import { nodeOf } from './roster.js';
 import { post, type Work } from './state.js';
@@ -28,6 +29,7 @@ export function expectSilence(work: Work, { node, forMs }: NonNullable<HostRepor
   const { state, group, now } = work;
   const members = membersOf(group.raft.config).filter((each) => node === work.node || nodeOf(each) === node);
   state.pause = withBusyPeers(state.pause, members, now.monotonic, forMs);
+  excuseLinks(work, members, forMs);
   work.group = { ...group, context: { ...group.context, pause: state.pause } };
 }
 

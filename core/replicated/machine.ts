@@ -2,6 +2,7 @@
 
 import { emptyFifo } from '../collections/fifo.js';
 import { emptyOrderedMap } from '../collections/ordered-map.js';
+import { detourTo } from '../health/detours.js';
 import { assert } from '../machine/assert.js';
 import type { Boot, HostEvent, InspectedTurn, Machine, Step } from '../machine/machine.js';
 import type { Supervise } from '../machine/supervision.js';
@@ -13,6 +14,7 @@ import {
   type NodeId,
   type WriteNumber,
 } from '../machine/units.js';
+import { membersOf } from '../raft/configuration.js';
 import { DEFAULT_RAFT_OPTIONS } from '../raft/defaults.js';
 import { writesCompleted } from '../raft/durability.js';
 import { newestPause } from '../raft/pause.js';
@@ -29,6 +31,7 @@ import { MAX_STATE_BYTES } from './limits.js';
 import { allowForLongTurn, busyMsOf } from './long-turns.js';
 import { followRoster } from './members.js';
 import { endMigration } from './migration.js';
+import { excuseLinks, probed, probeIfDue } from './node-health.js';
 import {
   advanceOwnMark,
   checkOwnFolder,
@@ -197,6 +200,7 @@ function open(
       write: writeNumber(before.lastWrite + 1),
       pause: state.pause,
       cannotLead: (before.replica?.differsSince ?? 0) > 0 && !before.tuning.acceptsOtherState,
+      reluctant: before.health?.isAvoided === true,
       bend,
     }),
     now,
@@ -223,7 +227,9 @@ function step(
   turn: AnyTurn,
 ): Step<ReplicatedState, Effect> {
   const work = open(options, before, turn);
-  for (const event of turn.events) if (event.type === 'MessageReceived') checkOwnFolder(work, event.message);
+  for (const event of turn.events)
+    if (event.type === 'MessageReceived' && event.message.isToPassOn !== true)
+      checkOwnFolder(work, event.message);
   let hasTimerFired = false;
   for (const event of turn.events) {
     if (event.type === 'WriteFailed')
@@ -234,7 +240,10 @@ function step(
     else if (event.type === 'WriteCompleted') writeCompleted(work, event.write);
   }
   allowForLongTurn(work);
-  if (hasTimerFired) tick(work.group);
+  if (hasTimerFired) {
+    tick(work.group);
+    probeIfDue(work);
+  }
   return close(work, before, hasTimerFired);
 }
 
@@ -252,6 +261,7 @@ function writeCompleted({ state, group }: Work, write: WriteNumber): void {
 function messageReceived(work: Work, message: Message): void {
   const { state, group } = work;
   const { cluster, from, to, version, wall, applied, digest, heap, busyMs, body } = message;
+  if (message.isToPassOn === true) return passOn(work, message);
   if (isOutdated(work, message)) return post(work, from, { type: 'Identity' });
   // A late message from before the sender joined must not hide that it has.
   if (cluster !== 0 || state.heard[nodeOf(from)]?.from !== from || state.heard[nodeOf(from)]?.cluster === 0)
@@ -278,6 +288,7 @@ function messageReceived(work: Work, message: Message): void {
   if (state.cluster === 0) joinCluster(work, cluster);
   dropOlderCopy(work);
   noteMarks(work, message);
+  if (busyMs !== undefined) excuseLinks(work, [from], busyMs);
   // Under load the indexes seldom meet, and the entries carry this comparison (`replica.ts`).
   if (from === group.raft.leader && applied === state.applied && state.replica !== undefined) {
     const differsSince = digest === state.digest ? 0 : state.replica.differsSince || applied;
@@ -286,9 +297,16 @@ function messageReceived(work: Work, message: Message): void {
   if (body.type === 'OfferSnapshot') snapshotOffered(work, from, body);
   else if (body.type === 'WantPart') partWanted(work, from, body);
   else if (body.type === 'Part') partReceived(work, from, body);
+  else if (body.type === 'Probe') probed(work, from, body.probe);
   else if (body.type === 'Forward') serve(work, body.asker, body.request);
   else if (body.type === 'Answer') answerReceived(work, body.asker, body.answer);
   else receive(group, from, body);
+}
+
+function passOn({ state, node, effects }: Work, { isToPassOn: _, ...message }: Message): void {
+  const to = nodeOf(message.to);
+  if (message.cluster === state.cluster && to !== node)
+    effects.push({ type: 'Send', to, messages: [message] });
 }
 
 /** @param before undefined at the start. */
@@ -354,11 +372,13 @@ function sendDurable(work: Work): void {
   const frames = new Map<NodeId, Message[]>();
   const unsent: Unsent[] = [];
   const busyMs = busyMsOf(work);
+  if (busyMs !== undefined) excuseLinks(work, membersOf(group.raft.config), busyMs);
   for (const each of [...state.unsent, ...work.outgoing]) {
     const { to, body, after } = each;
     if (Math.max(after, state.selfWrite) > state.durableWrite) unsent.push(each);
     else if (nodeOf(to) !== work.node) {
-      const frame = frames.get(nodeOf(to)) ?? [];
+      const via = body.type === 'Probe' ? undefined : detourTo(state.health, to);
+      const frame = frames.get(nodeOf(via ?? to)) ?? [];
       const marks = marksFor(work, to, body);
       frame.push({
         cluster: state.cluster,
@@ -371,9 +391,10 @@ function sendDurable(work: Work): void {
         ...(state.host && { heap: state.host.heap }),
         ...(busyMs && { busyMs }),
         ...(marks && { marks }),
+        ...(via !== undefined && { isToPassOn: true }),
         body,
       });
-      frames.set(nodeOf(to), frame);
+      frames.set(nodeOf(via ?? to), frame);
     }
   }
   state.unsent = unsent;
@@ -386,7 +407,7 @@ function setTimer(work: Work, hasTimerFired: boolean): void {
   const ofRaft =
     (state.cluster === 0 ? undefined : nextDeadline(group.raft)) ??
     monotonicMs(now.monotonic + state.tuning.heartbeatIntervalMs);
-  const at = monotonicMs(Math.min(ofRaft, nextTurnAt(work)));
+  const at = monotonicMs(Math.min(ofRaft, nextTurnAt(work), state.health?.probeAt ?? Infinity));
   if (!hasTimerFired && state.timerAt !== undefined && state.timerAt <= at) return;
   state.timerAt = at;
   effects.push({ type: 'SetTimer', at });

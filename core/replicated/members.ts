@@ -1,5 +1,6 @@
 /** The leader brings Raft's configuration into line with the roster. A new folder is a learner until it has caught up. */
 
+import { unwantedLeaders } from '../health/verdict.js';
 import type { NodeId } from '../machine/units.js';
 import { hasVote, isJoint, isMember, membersOf } from '../raft/configuration.js';
 import { hasHeardFrom, placeOf } from '../raft/progress.js';
@@ -66,9 +67,12 @@ export function describeMembers(work: Work, { roster, rosterVersion }: Replica):
 }
 
 /** Begins to transfer the leadership. Returns false if this node does not lead, or no other can. */
-export function handOver({ group }: Work): boolean {
+export function handOver({ group, state }: Work): boolean {
+  const avoided = unwantedLeaders(state.health);
   return group.raft.peers
-    .toSorted((a, b) => b.match - a.match)
+    .toSorted(
+      (a, b) => Number(avoided.includes(a.peer)) - Number(avoided.includes(b.peer)) || b.match - a.match,
+    )
     .some(({ peer }) => transferLeadership(group, peer).type === 'Started');
 }
 

@@ -64,6 +64,7 @@ export type Request =
 export interface HostReport {
   readonly clusterVersion?: ClusterVersion;
   readonly isHeapFull?: boolean;
+  readonly isOverloaded?: boolean;
   /** That node runs a slow call of the user's code, and may be silent for this long. It may be this node. */
   readonly busy?: { readonly node: number; readonly forMs: number };
 }

@@ -10,6 +10,7 @@
 
 import type { Fifo } from '../collections/fifo.js';
 import type { OrderedMap } from '../collections/ordered-map.js';
+import type { Health, Probe } from '../health/state.js';
 import type { Clocks, HostEffect } from '../machine/machine.js';
 import type { LogIndex, MonotonicMs, NodeId, Term } from '../machine/units.js';
 import type { RaftMessage, Snapshot } from '../raft/messages.js';
@@ -34,6 +35,8 @@ export interface Tuning extends RaftOptions {
   readonly partBytes: number;
   /** A simulated node notices an older copy of its folder. The scenarios of release 0.5.0 lack it. */
   readonly hasMarks?: boolean;
+  /** As the store's setting, with its default. */
+  readonly healthyAfterMs?: number;
   readonly maxSessionBytes: number;
   /** The operator lets the node start and lead although its state is not the one that clients have seen. */
   readonly acceptsOtherState: boolean;
@@ -54,6 +57,7 @@ export type Body =
       readonly part: Part;
       readonly next: Cursor | null;
     }
+  | { readonly type: 'Probe'; readonly probe: Probe }
   | { readonly type: 'Forward'; readonly asker: Asker; readonly request: string }
   | { readonly type: 'Answer'; readonly asker: Asker; readonly answer: string };
 
@@ -74,11 +78,13 @@ export interface Message {
   readonly busyMs?: number;
   /** The sender's mark comes first. */
   readonly marks?: readonly Mark[];
+  /** The receiver is a third node, which passes the message on (`health/detours.ts`). */
+  readonly isToPassOn?: true;
   readonly body: Body;
 }
 
 /** The last message of another node. */
-export interface Heard extends Omit<Message, 'body' | 'applied' | 'digest' | 'marks'> {
+export interface Heard extends Omit<Message, 'body' | 'applied' | 'digest' | 'marks' | 'isToPassOn'> {
   readonly at: MonotonicMs;
 }
 
@@ -123,6 +129,8 @@ export interface ReplicatedState {
   /** Absent in the scenarios and recordings of release 0.5.0. */
   readonly marks?: Marks;
   readonly heard: Readonly<Record<number, Heard>>;
+  /** Absent until the cluster version has `nodeHealth`, and on a node without peers. */
+  readonly health?: Health | undefined;
   readonly raft: RaftState<Replica>;
   /** Undefined until the first snapshot arrives. */
   readonly replica: Replica | undefined;

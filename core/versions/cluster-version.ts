@@ -126,6 +126,8 @@ export const CLUSTER_VERSIONS = {
       'leasesFromPrepare',
       // The partition map names the cause of a move that is undone.
       'undoCauses',
+      // Nodes probe each other, avoid unhealthy leaders, and pass messages on around a bad link.
+      'nodeHealth',
     ],
   },
 } as const;

@@ -18,7 +18,7 @@ import {
 import { isPartKey } from '../../core/replicated/records.js';
 import type { RosterMember } from '../../core/replicated/roster.js';
 import type { ReplicatedState, Tuning } from '../../core/replicated/state.js';
-import { APPEND_FALLBACK_MS } from '../../core/raft/defaults.js';
+import { APPEND_FALLBACK_MS, MIN_APPEND_FALLBACK_MS } from '../../core/raft/defaults.js';
 import type { ClusterVersion } from '../../core/versions/cluster-version.js';
 import type { Deployment } from '../../sim/system/system.js';
 import type { Executor } from '../host/effect-executor.js';
@@ -155,6 +155,7 @@ export function replicatedHosting(
         host: { clusterVersion, heap: { limitBytes: heapLimit() }, leastLimitMs: LEAST_LIMIT_MS },
         tuning: {
           appendFallbackMs: APPEND_FALLBACK_MS,
+          minAppendFallbackMs: MIN_APPEND_FALLBACK_MS,
           ...tuning,
           acceptsOtherState: acceptsOtherState(),
         },

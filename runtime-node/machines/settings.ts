@@ -23,6 +23,8 @@ const OF_REPLICATED = new Map<string, readonly [field: keyof Tuning, least: numb
   ['heartbeatIntervalMs', ['heartbeatIntervalMs', 1]],
   ['electionTimeoutMs', ['electionTimeoutMs', 1]],
   ['appendFallbackMs', ['appendFallbackMs', 0]],
+  ['minAppendFallbackMs', ['minAppendFallbackMs', 0]],
+  ['healthyAfterMs', ['healthyAfterMs', 0]],
   ['maxAppendBytes', ['maxAppendBytes', 1]],
   ['maxInflightAppends', ['maxInflightAppends', 1]],
   ['maxInflightBytes', ['maxInflightBytes', 1]],

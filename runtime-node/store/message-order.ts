@@ -15,13 +15,15 @@ const LARGE_BYTES = 64 << 10;
  */
 export const MESSAGE_ORDER: MessageOrder<NodeMessage> = {
   seriesOf(message) {
-    if (message.type === 'MemberMessage') return MESSAGE_ORDER.seriesOf(message.message);
+    if (message.type === 'MemberMessage' || message.type === 'Detour')
+      return MESSAGE_ORDER.seriesOf(message.message);
     if (message.type === 'SnapshotChunk') return message.group;
     return message.type === 'Group' && message.message.type === 'Append' ? message.group : undefined;
   },
   isLarge(message: NodeMessage | RepairMessage) {
     switch (message.type) {
       case 'MemberMessage':
+      case 'Detour':
         return MESSAGE_ORDER.isLarge(message.message);
       case 'Group':
         return message.message.type === 'Append' && hasMoreThan(LARGE_BYTES, message.message.entries);
@@ -42,6 +44,10 @@ export const MESSAGE_ORDER: MessageOrder<NodeMessage> = {
   // A leader repeats its probe of a follower, with entries, at every heartbeat.
   placeOf(message) {
     if (message.type === 'MemberMessage') return MESSAGE_ORDER.placeOf?.(message.message);
+    if (message.type === 'Detour') {
+      const place = MESSAGE_ORDER.placeOf?.(message.message);
+      return place === undefined ? undefined : `${message.to}/${place}`;
+    }
     if (message.type !== 'Group' || message.message.type !== 'Append') return undefined;
     const { term, previousIndex, entries } = message.message;
     return entries.length === 0 ? undefined : `${term}/${previousIndex}`;
@@ -50,6 +56,10 @@ export const MESSAGE_ORDER: MessageOrder<NodeMessage> = {
     switch (message.type) {
       case 'MemberMessage':
         return MESSAGE_ORDER.requestOf?.(message.message);
+      case 'Detour': {
+        const request = MESSAGE_ORDER.requestOf?.(message.message);
+        return request && { ...request, id: `${message.to}/${request.id}` };
+      }
       case 'Forward':
       case 'ForwardAnswer':
         return { id: `${message.group}/${message.requestId}`, isAnswer: message.type === 'ForwardAnswer' };

@@ -81,7 +81,7 @@ function numberOf(value: unknown): number | undefined {
 const MESSAGE_TYPES: readonly Body['type'][] = [
   ...(['PreVoteRequest', 'PreVoteAnswer', 'VoteRequest', 'VoteAnswer', 'CampaignNow', 'NotMember'] as const),
   ...(['Append', 'AppendAccepted', 'AppendRefused', 'Heartbeat', 'HeartbeatAnswer'] as const),
-  ...(['Identify', 'Identity', 'OfferSnapshot', 'WantPart', 'Part', 'Forward', 'Answer'] as const),
+  ...(['Identify', 'Identity', 'OfferSnapshot', 'WantPart', 'Part', 'Forward', 'Answer', 'Probe'] as const),
 ];
 
 const RAFT_FIELDS: readonly StateField[] = [

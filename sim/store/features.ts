@@ -44,6 +44,7 @@ function periodsOf({ electionTimeoutMs }: NodeSettings): typeof VALUES {
     quiesceAfterMs: [1, 50, 250, 1_500],
     expirySweepMs: [100, 1_000],
     placementIntervalMs: [100, 700],
+    healthyAfterMs: [4 * electionTimeoutMs, 10 * electionTimeoutMs],
   };
 }
 

@@ -17,6 +17,7 @@ const ENTRY_BYTES = 12;
 /** The approximate size of the wire encoding, which is exact enough to simulate a slow link. */
 export function bytesOf(message: unknown): number {
   const known = message as NodeMessage;
+  if (known.type === 'Detour') return HEAD_BYTES + bytesOf(known.message);
   if (known.type === 'SnapshotChunk') return HEAD_BYTES + known.bytes.length;
   if (known.type === 'Heartbeats' || known.type === 'HeartbeatAnswers') {
     return HEAD_BYTES + ENTRY_BYTES * known.items.length;

@@ -12,7 +12,7 @@ export type Subject = 'raft' | 'cluster' | 'forwarding' | 'session' | Family;
 
 type Kind = Exclude<
   (NodeMessage | SpokenMessage | RepairMessage)['type'],
-  'Group' | 'MemberMessage' | 'ThreadPost'
+  'Group' | 'MemberMessage' | 'Detour' | 'ThreadPost'
 >;
 
 const KINDS: Readonly<Record<Kind, Subject>> = {
@@ -46,6 +46,7 @@ const KINDS: Readonly<Record<Kind, Subject>> = {
   SurveyAnswer: 'cluster',
   AdminForward: 'cluster',
   AdminForwarded: 'cluster',
+  HealthProbe: 'cluster',
   IdentityAsk: 'cluster',
   IdentityAnswer: 'cluster',
   ProgressNote: 'cluster',
@@ -74,7 +75,7 @@ export const MESSAGE_TYPES: ReadonlyMap<string, Subject> = new Map([
 /** The names of a message. A batch has those of all its operations, or of all their answers. */
 export function typesOf(message: unknown): readonly string[] {
   const known = message as NodeMessage;
-  if (known.type === 'MemberMessage') return typesOf(known.message);
+  if (known.type === 'MemberMessage' || known.type === 'Detour') return typesOf(known.message);
   const carried =
     known.type === 'Forward'
       ? operationsIn(known.operation).map(({ type }) => type)

@@ -24,6 +24,8 @@ export const FEATURES_OFF = {
   versionsPerBlock: 0,
   readFallbackMs: 0,
   appendFallbackMs: 0,
+  minAppendFallbackMs: 0,
+  healthyAfterMs: 0,
 } as const;
 
 /** The options of one node in a run. */

@@ -59,6 +59,8 @@ function nodePlayer(recorded: Extract<RecordedMachine, { type: 'Node' }>, hosted
   // A recording of an earlier release lacks these settings.
   const options = {
     appendFallbackMs: 0,
+    minAppendFallbackMs: 0,
+    healthyAfterMs: 0,
     oneRoundCommits: 0,
     scriptLockWaitMs: 0,
     ...(recorded.options as Omit<NodeOptions, 'entities'>),

@@ -18,6 +18,7 @@ import type { Reference } from './check/reference.js';
 import { watchRightClocks } from './check/right-clocks.js';
 import { createSpaceRules } from './check/space-rules.js';
 import { watchStalls } from './check/stall-rules.js';
+import { withoutDetours } from './detours.js';
 import { createStamps } from './check/stamps.js';
 import { changePoliciesInTurn, compactInTurn } from './compactions.js';
 import { judgeRun, type NodeHooks } from './final-checks.js';
@@ -73,7 +74,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
     references,
     ranges.rules,
   );
-  const rules = threads?.show(ofNodes) ?? ofNodes;
+  const rules = withoutDetours(threads?.show(ofNodes) ?? ofNodes, context.reach);
   const founders = foundersOf(scenario.nodes);
   const isChecked = settings.node.checksIdentity === true;
   const forgetting = createForgetting();

@@ -6,7 +6,7 @@
 export const PRODUCTS = ['framework', 'store', 'tester', 'tools'] as const;
 export type Product = (typeof PRODUCTS)[number];
 
-const CORE_FRAMEWORK = 'data machine collections clock raft versions replicated wal';
+const CORE_FRAMEWORK = 'data machine collections clock raft health versions replicated wal';
 const CORE_STORE = `wire/fields.ts keys operations entities workflows script partition leases wire/values.ts wire/schema planner placement
   transactions watches messages wire settings actors node feed backup recovery`;
 

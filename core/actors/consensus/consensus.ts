@@ -29,7 +29,7 @@ import { heartbeatsAnswered, heartbeatsReceived } from './heartbeats.js';
 import { wakeToLead } from './leadership.js';
 import { countQuiescence } from './liveness.js';
 import { isInFlight, proposeOperation, proposeOwn, proposeTick } from './proposals.js';
-import { handOver, moveLeader, reconcile, transfer, yieldTo } from './reconcile.js';
+import { handOver, moveLeader, reconcile, relieve, transfer, yieldTo } from './reconcile.js';
 import { askForCopy, copyAsked, copyChunkReceived, copyReceived, sendCopyAsk } from './state-copy.js';
 import {
   openGroup,
@@ -109,7 +109,9 @@ export function receive(turn: Turn, own: Consensus, message: ToConsensus): void 
     case 'Reconcile':
       return reconcile(turn, openGroup(turn, own, message.group), message.roster);
     case 'HandOver':
-      return handOver(turn, openGroup(turn, own, message.group), message.roster, message.leaving);
+      return handOver(turn, openGroup(turn, own, message.group), message);
+    case 'Relieve':
+      return relieve(openGroup(turn, own, message.group), message.roster, message.relief);
     case 'MoveLeader':
       return moveLeader(turn, openGroup(turn, own, message.group), message.roster, message.leaving);
     case 'Transfer':

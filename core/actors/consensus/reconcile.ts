@@ -9,6 +9,7 @@
  * configuration, and continues. No progress needs to be stored.
  */
 
+import type { Relief } from '../../health/verdict.js';
 import type { NodeId } from '../../machine/units.js';
 import { nodeOfMember } from '../../placement/member-id.js';
 import type { Roster } from '../../placement/roster.js';
@@ -35,14 +36,30 @@ export function reconcile(turn: Turn, { raftTurn, raft }: OpenGroup, roster: Ros
 export function handOver(
   turn: Turn,
   { raftTurn }: OpenGroup,
-  roster: Roster,
-  leaving: readonly NodeId[],
+  { roster, leaving, avoided }: Extract<ToConsensus, { readonly type: 'HandOver' }>,
 ): void {
-  const target = bestTarget(raftTurn, roster, (node) => !leaving.includes(node));
+  const target = healthiestTarget(raftTurn, roster, avoided, (node) => !leaving.includes(node));
   if (target !== undefined) transferLeadership(raftTurn, target);
   // No node can take over yet. The intended leader may still lack a vote, and only this leader can give it one, so continue to
   // change the members.
   else if (turn.options.meta) reconcileGroup(raftTurn, roster, mayPurge(turn));
+}
+
+export function relieve({ raftTurn }: OpenGroup, roster: Roster, { targets, extraMs }: Relief): void {
+  const target = bestTarget(raftTurn, roster, (node) => targets.includes(node));
+  if (target !== undefined) transferLeadership(raftTurn, target, extraMs);
+}
+
+function healthiestTarget<Image>(
+  turn: RaftTurn<Image>,
+  roster: Roster,
+  avoided: readonly NodeId[] = [],
+  isFit: (node: NodeId) => boolean = () => true,
+): NodeId | undefined {
+  return (
+    bestTarget(turn, roster, (node) => isFit(node) && !avoided.includes(node)) ??
+    bestTarget(turn, roster, isFit)
+  );
 }
 
 function mayPurge(turn: Turn): boolean {
@@ -65,9 +82,9 @@ export function moveLeader(
 export function transfer(
   turn: Turn,
   { raftTurn }: OpenGroup,
-  { target: named, roster, task }: Extract<ToConsensus, { readonly type: 'Transfer' }>,
+  { target: named, roster, avoided, task }: Extract<ToConsensus, { readonly type: 'Transfer' }>,
 ): void {
-  const target = named ?? bestTarget(raftTurn, roster);
+  const target = named ?? healthiestTarget(raftTurn, roster, avoided);
   const start = target === undefined ? undefined : transferLeadership(raftTurn, target);
   send(turn, { to: 'membership', type: 'TransferStarted', task, target, start });
 }

@@ -8,7 +8,7 @@ import type { GroupId, MonotonicMs, NodeId } from '../../machine/units.js';
 import { memberOf, type Roster } from '../../placement/roster.js';
 import type { Turn } from '../turn.js';
 import { forEachGroup } from '../views.js';
-import { isDraining, type GroupWork, type MembershipActor } from './state.js';
+import { isUnwilling, type GroupWork, type MembershipActor } from './state.js';
 
 /** Whether this node should campaign later than others, because it is handing over its leaderships or has priority 0. */
 export function isReluctant(draining: boolean, roster: Roster | undefined, node: NodeId): boolean {
@@ -27,15 +27,15 @@ export function takeRoster(turn: Turn, own: MembershipActor, roster: Roster): vo
 export function beginToDrain(turn: Turn, own: MembershipActor): void {
   if (own.state.draining) return;
   own.state = withFields(own.state, { draining: true });
-  drainingChanged(turn, own);
+  willToLeadChanged(turn, own);
 }
 
 export function diskStallChanged(turn: Turn, own: MembershipActor, isDiskStalled: boolean): void {
   own.state = withFields(own.state, { isDiskStalled });
-  drainingChanged(turn, own);
+  willToLeadChanged(turn, own);
 }
 
-function drainingChanged(turn: Turn, own: MembershipActor): void {
+export function willToLeadChanged(turn: Turn, own: MembershipActor): void {
   maintainAt(own, turn.now.monotonic);
   reviewReluctance(turn, own);
   noteAllLed(turn, own);
@@ -43,7 +43,7 @@ function drainingChanged(turn: Turn, own: MembershipActor): void {
 
 function reviewReluctance({ options }: Turn, own: MembershipActor): void {
   const { state } = own;
-  own.state = withFields(state, { reluctant: isReluctant(isDraining(state), state.roster, options.node) });
+  own.state = withFields(state, { reluctant: isReluctant(isUnwilling(state), state.roster, options.node) });
 }
 
 export function noteAllLed(turn: Turn, own: MembershipActor, isUrgent = false): void {
@@ -61,7 +61,7 @@ export function noteGroup(
 ): void {
   const { state } = own;
   // With fixed members there is nothing to do except handing over.
-  if (!options.meta && !isDraining(state)) return;
+  if (!options.meta && !isUnwilling(state)) return;
   const since = now.monotonic;
   const work: GroupWork =
     isUrgent || radixGet(state.work, group)?.isUrgent === true ? { since, isUrgent: true } : { since };

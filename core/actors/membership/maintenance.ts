@@ -24,6 +24,7 @@ import { send, type Turn } from '../turn.js';
 import { groupView, isMemberHere, leaderOf, leads, mapOf, rosterOf } from '../views.js';
 import { tasksDue } from './admin.js';
 import { maintainAt, takeRoster } from './groups-to-reconcile.js';
+import { avoidedField, relieve } from './node-health.js';
 import { rosterIn } from './roster-in-log.js';
 import { isDraining, type GroupWork, type MembershipActor } from './state.js';
 import { mapVersion } from '../../placement/partition-map.js';
@@ -166,10 +167,15 @@ function lookAtGroup(turn: Turn, own: MembershipActor, group: GroupId): void {
   if (raft.transfer !== undefined) return maintainAt(own, soon);
   if (isDraining(own.state)) {
     maintainAt(own, soon);
-    const leaving = leavingNow(turn, own);
-    return send(turn, { to: 'consensus', type: 'HandOver', group, roster, leaving });
+    return handOver(turn, own, group, roster);
   }
-  if (!options.meta) return forget(own, group);
+  if (own.state.health?.isAvoided === true) {
+    // The wait lets an operator's transfer to this node be confirmed.
+    const dueAt = (radixGet(own.state.work, group)?.since ?? 0) + options.electionTimeoutMs;
+    if (now.monotonic >= dueAt) relieve(turn, own, group);
+    maintainAt(own, monotonicMs(now.monotonic + options.electionTimeoutMs));
+  }
+  if (!options.meta) return forgetIfWell(own, group);
   // Wait if the log had a newer roster at the start, committed or not. With the older roster a group might return to members that
   // are gone.
   if ((book?.version ?? 0) > roster.version) return maintainAt(own, soon);
@@ -178,9 +184,14 @@ function lookAtGroup(turn: Turn, own: MembershipActor, group: GroupId): void {
   // knows no leader of the groups that have removed it, so it could not finish transactions with them. Hand the group over.
   if (group !== META_GROUP && !isMemberHere(turn)) {
     maintainAt(own, soon);
-    return send(turn, { to: 'consensus', type: 'HandOver', group, roster, leaving: leavingNow(turn, own) });
+    return handOver(turn, own, group, roster);
   }
   send(turn, { to: 'consensus', type: 'Reconcile', group, roster });
+}
+
+function handOver(turn: Turn, own: MembershipActor, group: GroupId, roster: Roster): void {
+  const leaving = leavingNow(turn, own);
+  send(turn, { to: 'consensus', type: 'HandOver', group, roster, leaving, ...avoidedField(own) });
 }
 
 /**
@@ -217,7 +228,7 @@ export function reconciled(
   const roster = rosterOfGroup(turn, group);
   if (!hasSameMembers(asked, roster)) return inMs(options.heartbeatIntervalMs);
   const self = options.node;
-  if (options.placementIntervalMs === 0 || !isMisplaced(roster, group, self)) return forget(own, group);
+  if (options.placementIntervalMs === 0 || !isMisplaced(roster, group, self)) return forgetIfWell(own, group);
   const settledAt = monotonicMs(known.since + options.placementSettleMs);
   if (now.monotonic < settledAt && known.isUrgent !== true) return maintainAt(own, settledAt);
   // An even distribution alone does not justify the loss of ephemeral keys or locks.
@@ -229,7 +240,8 @@ export function reconciled(
   const { movesLeft } = own.state;
   if (movesLeft === 0) return;
   own.state = withFields(own.state, { movesLeft: movesLeft - 1 });
-  send(turn, { to: 'consensus', type: 'MoveLeader', group, roster, leaving: leavingNow(turn, own) });
+  const leaving = [...leavingNow(turn, own), ...(avoidedField(own).avoided ?? [])];
+  send(turn, { to: 'consensus', type: 'MoveLeader', group, roster, leaving });
 }
 
 function hasSameMembers({ members: a }: Roster, { members: b }: Roster): boolean {
@@ -242,6 +254,11 @@ export function leaderMoved({ now }: Turn, own: MembershipActor, group: GroupId,
   own.state = isStarted
     ? { ...state, placedAt: since, work: radixSet(state.work, group, { since }) }
     : withFields(state, { movesLeft: state.movesLeft + 1 });
+}
+
+/** A node that is avoided looks at its groups until it has handed them over. */
+function forgetIfWell(own: MembershipActor, group: GroupId): void {
+  if (own.state.health?.isAvoided !== true) forget(own, group);
 }
 
 function forget(own: MembershipActor, group: GroupId): void {

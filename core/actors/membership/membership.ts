@@ -18,6 +18,7 @@ import {
 import { rosterWritten } from './change-members.js';
 import { diskStallChanged, maintainAt, noteAllLed, noteGroup } from './groups-to-reconcile.js';
 import { leaderMoved, maintain, metaApplied, reconciled, rosterAsked, rosterNews } from './maintenance.js';
+import { probed, probeIfDue } from './node-health.js';
 import { knowsNewestRoster, writeRoster } from './roster-writing.js';
 import type { MembershipActor } from './state.js';
 import { surveyAnswered, surveyAsked } from './survey.js';
@@ -71,7 +72,11 @@ export function receive(turn: Turn, own: MembershipActor, message: ToMembership)
       return heapReported(turn, own, message.isFull);
     case 'WakeHolds':
       return maintainAt(own, message.at);
+    case 'OverloadReported':
+      own.state = { ...own.state, isOverloaded: message.isOverloaded };
+      return;
     case 'TimerDue': {
+      probeIfDue(turn, own);
       const { maintenanceAt } = own.state;
       if (maintenanceAt !== undefined && maintenanceAt <= turn.now.monotonic) maintain(turn, own);
       return;
@@ -97,6 +102,8 @@ function messageReceived(turn: Turn, own: MembershipActor, from: NodeId, message
     case 'RosterAsk':
       if (message.heap !== undefined) noteHeap(turn, own, from, message.heap === 'full');
       return rosterAsked(turn, own, from, message);
+    case 'HealthProbe':
+      return probed(turn, own, from, message.probe);
     case 'RosterNews':
       return rosterNews(turn, own, message);
     case 'SurveyAsk':

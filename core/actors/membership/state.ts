@@ -2,6 +2,7 @@
 
 import { EMPTY_LIST } from '../../collections/list.js';
 import { emptyRadixArray, type RadixArray } from '../../collections/radix-array.js';
+import type { Health } from '../../health/state.js';
 import type { GroupId, MonotonicMs, NodeId } from '../../machine/units.js';
 import type { FullHeap } from '../turn.js';
 import type { AdminCommand, GroupReport } from '../../messages/admin.js';
@@ -35,6 +36,10 @@ export interface Membership {
   readonly isDiskStalled?: boolean;
   /** True while this node would lose the state of all its groups at a restart. @internal */
   readonly isDatabaseDamaged?: boolean;
+  /** Absent until the cluster version has `nodeHealth`, and on a node without peers. @internal */
+  readonly health?: Health | undefined;
+  /** As the host has last reported. @internal */
+  readonly isOverloaded?: boolean;
   /** At most one for each node. @internal */
   readonly fullHeaps?: readonly FullHeap[];
   /** The nodes that have announced that they drain, and when each announcement expires. */
@@ -114,6 +119,11 @@ export interface MemberSurvey {
 /** Whether this node hands over what it leads. */
 export function isDraining({ draining, isDiskStalled }: Membership): boolean {
   return draining || isDiskStalled === true;
+}
+
+/** Whether this node hands over what it leads, or as much of it as it can without a loss. */
+export function isUnwilling(state: Membership): boolean {
+  return isDraining(state) || state.health?.isAvoided === true;
 }
 
 export function emptyMembership(book: Roster | undefined, reluctant: boolean): Membership {

@@ -8,6 +8,7 @@ import { memberOfNode, nameNodes } from '../../placement/roster.js';
 import type { ToMembership } from '../../messages/to-membership.js';
 import { send, type Turn } from '../turn.js';
 import { groupView, isHosted, leaderOf, leads, rosterOf, useRoute } from '../views.js';
+import { avoidedField } from './node-health.js';
 import type { AdminStage, AdminTask, MembershipActor } from './state.js';
 import { finish, keep, refusedAnswer, saveTask, taskNumbered } from './tasks.js';
 import { rosterOfGroup } from '../group-rosters.js';
@@ -29,6 +30,7 @@ export function beginTransfer(
     target,
     roster: rosterOfGroup(turn, group),
     task: task.number,
+    ...avoidedField(own),
   });
 }
 

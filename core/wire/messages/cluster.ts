@@ -1,5 +1,6 @@
-/** The messages between nodes about the cluster's members: fields 50 to 55 of a `NodeMessage`. */
+/** The messages between nodes about the cluster's members: fields 50 to 56 of a `NodeMessage`. */
 
+import { LINK_TROUBLES, TROUBLES, type BadLink, type Probe } from '../../health/state.js';
 import {
   ADMIN_OUTCOMES,
   ADMIN_REFUSALS,
@@ -16,6 +17,7 @@ import type {
   AdminForwarded,
   ClusterMessage,
   ForwardedCommand,
+  HealthProbe,
   RosterAsk,
   RosterNews,
   SurveyAnswer,
@@ -142,6 +144,27 @@ const ADMIN_FORWARDED = message<AdminForwarded>('AdminForwarded', {
   answer: orElse(optionalPart(2, ADMIN_ANSWER), undefined),
 });
 
+/** A link about which either end complains. */
+const BAD_LINK = message<BadLink>('BadLink', {
+  node: unsigned(1, positive),
+  trouble: choice(2, LINK_TROUBLES),
+});
+
+/** What a member has measured. Each sends one to each other in every second heartbeat interval. */
+const PROBE = message<Probe>('Probe', {
+  sentAt: unsigned(1), // By the sender's monotonic clock.
+  echo: explicitUnsigned(2), // The `sent_at` of the receiver's last probe, plus the time since it arrived.
+  complaint: optional(choice(3, LINK_TROUBLES, 1)), // The sender's own measurement of this link.
+  badLinks: repeated(4, BAD_LINK),
+  trouble: optional(choice(5, TROUBLES, 1)), // Why the sender should not lead.
+  majorityMs: unsigned(6), // The recent delay within which the sender hears from a majority.
+  diskMs: unsigned(7), // The recent delay of its disk.
+  isBusy: called('busy', bool(8)), // It has more work than it can do in time.
+});
+
+/** Measures the link between two members. */
+const HEALTH_PROBE = message<HealthProbe>('HealthProbe', { type: 'HealthProbe', probe: part(1, PROBE) });
+
 export const CLUSTER_MESSAGES: Alternatives<ClusterMessage> = {
   RosterAsk: [50, ROSTER_ASK],
   RosterNews: [51, ROSTER_NEWS],
@@ -149,4 +172,5 @@ export const CLUSTER_MESSAGES: Alternatives<ClusterMessage> = {
   SurveyAnswer: [53, SURVEY_ANSWER],
   AdminForward: [54, ADMIN_FORWARD],
   AdminForwarded: [55, ADMIN_FORWARDED],
+  HealthProbe: [56, HEALTH_PROBE],
 };

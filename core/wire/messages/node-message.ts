@@ -4,7 +4,13 @@ import type { ClockReading } from '../../clock/cluster-time.js';
 import type { Decoded } from '../../data/decoded.js';
 import { ImpossibleState } from '../../machine/assert.js';
 import type { GroupId } from '../../machine/units.js';
-import type { GroupMessage, MemberMessage, NodeMessage, SpokenMessage } from '../../messages/node-message.js';
+import type {
+  DetourMessage,
+  GroupMessage,
+  MemberMessage,
+  NodeMessage,
+  SpokenMessage,
+} from '../../messages/node-message.js';
 import type { RepairMessage } from '../../messages/repair.js';
 import type { ThreadPost } from '../../messages/thread-post.js';
 import { decoded, encoded, encodedPieces, malformed, positive, type Reader } from '../fields.js';
@@ -71,7 +77,10 @@ interface Envelope {
 }
 
 /** One message. The sender is known from the connection. */
-function nodeMessageWith(memberMessage: Codec<MemberMessage>): Codec<NodeMessage> {
+function nodeMessageWith(
+  memberMessage: Codec<MemberMessage>,
+  detour: Codec<DetourMessage>,
+): Codec<NodeMessage> {
   const { read, write, layout } = hotMessage<Envelope>('NodeMessage', {
     /** The Raft group that the message is about; 0 is the meta partition. Absent if the body has a field number of 40 or more. */
     group: unsigned(1),
@@ -89,6 +98,7 @@ function nodeMessageWith(memberMessage: Codec<MemberMessage>): Codec<NodeMessage
         ...SESSION_MESSAGES,
         ...IDENTITY_MESSAGES,
         MemberMessage: [83, memberMessage],
+        Detour: [84, detour],
         ...PLACEMENT_MESSAGES,
       },
       'NodeMessage holds no message that this version knows',
@@ -128,19 +138,34 @@ function messageIn(reader: Reader, { group, body, clock }: Envelope): NodeMessag
   return body;
 }
 
-// A `MemberMessage` within a `MemberMessage` is refused before it is read, so that bytes cannot nest messages without limit.
+// Only a `Detour` may be within a `MemberMessage`. Other envelopes are refused before they are read, so that bytes cannot nest
+// messages without limit.
 const INNER_MEMBER_MESSAGE: Codec<MemberMessage> = {
   write: (writer, message) => MEMBER_MESSAGE.write(writer, message),
   read: (reader) => malformed(reader, 'MemberMessage.message is a MemberMessage'),
   layout: emptyLayout('MemberMessage'),
 };
 
+const INNER_DETOUR: Codec<DetourMessage> = {
+  write: (writer, message) => DETOUR.write(writer, message),
+  read: (reader) => malformed(reader, 'Detour.message is a Detour'),
+  layout: emptyLayout('Detour'),
+};
+
+/** A message that a third member passes on, because the link between these two is bad. */
+const DETOUR = hotMessage<DetourMessage>('Detour', {
+  type: 'Detour',
+  from: unsigned(1, positive),
+  to: unsigned(2, positive),
+  message: part(3, nodeMessageWith(INNER_MEMBER_MESSAGE, INNER_DETOUR)), // Neither a Detour nor a MemberMessage.
+});
+
 /** Wraps a message with the member ids of its sender and receiver, for members whose ids differ from those of their nodes. */
 const MEMBER_MESSAGE = hotMessage<MemberMessage>('MemberMessage', {
   type: 'MemberMessage',
   from: unsigned(1, positive),
   to: unsigned(2, positive),
-  message: part(3, nodeMessageWith(INNER_MEMBER_MESSAGE)), // Not another MemberMessage.
+  message: part(3, nodeMessageWith(INNER_MEMBER_MESSAGE, DETOUR)), // Not another MemberMessage.
   /**
    * A sender that has finalized an upgrade wraps all its messages in a MemberMessage, with this field, `cluster_version`, or
    * both. This field is present if its cluster began at cluster version 1. It is `recorded` if the sender's roster also has the
@@ -150,7 +175,7 @@ const MEMBER_MESSAGE = hotMessage<MemberMessage>('MemberMessage', {
   clusterVersion: optional(unsigned(5)), // The cluster version to which the sender has finalized an upgrade, if that is 3 or more.
 });
 
-const NODE_MESSAGE = nodeMessageWith(MEMBER_MESSAGE);
+const NODE_MESSAGE = nodeMessageWith(MEMBER_MESSAGE, DETOUR);
 
 /** The messages that one node sends to another at once. The transport says where a frame ends. */
 export const FRAME = hotMessage<{ readonly messages: readonly NodeMessage[] }>('Frame', {

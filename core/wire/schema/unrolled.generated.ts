@@ -1042,6 +1042,28 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
+  'Detour type=Detour from():8 to():16 message!:26':
+  ({ from, to, message }: Columns<'from' | 'to' | 'message'>, rule) => ({
+    write(writer, it) {
+      from.write(writer, 8, it.from);
+      to.write(writer, 16, it.to);
+      message.write(writer, 26, it.message);
+    },
+    read(reader) {
+      let $from = from.initial, $to = to.initial, $message = message.initial;
+      while (reader.pos < reader.len) {
+        const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
+        if (tag === 8) $from = from.read(reader, from.what, $from);
+        else if (tag === 16) $to = to.read(reader, to.what, $to);
+        else if (tag === 26) $message = message.read(reader, message.what, $message);
+        else skipField(reader, tag);
+      }
+      if ($message === message.initial) malformed(reader, message.missing);
+      const made: Record<string, unknown> = { type: 'Detour', from: from.value(reader, $from, from.what), to: to.value(reader, $to, to.what), message: $message };
+      rule?.(reader, made);
+      return made;
+    },
+  }),
   'Command requestId():10 basis:16 stampedAt!:26 operation!:34+/34 lapsed?():162 take?:170+/170 trim?:442 reclaim?:722 rows?():786 tick?:762 isUpgraded?:456 keepsExpiry?:736/736@464 skipsDead?:728/728@768 versionsPerBlock?():776 startsLeases?:880':
   ({ requestId, basis, stampedAt, operation, lapsed, take, trim, reclaim, rows, tick, isUpgraded, keepsExpiry, skipsDead, versionsPerBlock, startsLeases }: Columns<'requestId' | 'basis' | 'stampedAt' | 'operation' | 'lapsed' | 'take' | 'trim' | 'reclaim' | 'rows' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'skipsDead' | 'versionsPerBlock' | 'startsLeases'>, rule) => ({
     write(writer, it) {

@@ -157,6 +157,10 @@ export function describeMessage(sent: NodeMessage): string {
       return `says that it is ${describeFolder(message)}, and has seen progress ${message.progress}`;
     case 'ProgressNote':
       return `member ${message.member} has progress ${message.progress}`;
+    case 'HealthProbe':
+      return `probes the link${message.probe.trouble === undefined ? '' : `; its trouble: ${message.probe.trouble}`}`;
+    case 'Detour':
+      return `on a detour from member ${message.from} to member ${message.to}: ${describeMessage(message.message)}`;
     case 'ThreadPost':
       return 'a post between threads';
     case 'MemberMessage':
@@ -228,6 +232,8 @@ function describeCommand(command: (AdminRequest | HostRequest)['admin']): string
       return `the main thread is ${command.cpu.busyPercent} % busy`;
     case 'ReportSpareCpu':
       return command.hasSpareCpu ? 'the threads have time to spare' : 'the threads are busy';
+    case 'ReportOverload':
+      return command.isOverloaded ? 'the main thread has no idle time' : 'the main thread has idle time';
     case 'ReportBusy':
       return `node ${command.node} runs slow code, and may be silent for ${command.forMs} ms`;
     case 'ReportSpace':

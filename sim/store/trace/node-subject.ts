@@ -118,6 +118,8 @@ const MESSAGE_TYPES: Readonly<
   IdentityAnswer: true,
   ProgressNote: true,
   MemberMessage: true,
+  HealthProbe: true,
+  Detour: true,
 };
 
 export const nodeSubject: TraceSubject = {

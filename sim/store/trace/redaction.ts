@@ -107,6 +107,7 @@ function redactMessage(message: NodeMessage): RedactedMessage {
   const { type } = message;
   switch (type) {
     case 'MemberMessage':
+    case 'Detour':
       return redactMessage(message.message);
     // The descriptions of these messages contain no keys or values, so they need no redaction.
     case 'Group':
