@@ -72,6 +72,7 @@ export interface Peer {
   readonly hasJustReturned: boolean;
 }
 
+/** What a node has measured, and what follows from it. @opaque */
 export interface Health {
   /** When the next round of probes is due. */
   readonly probeAt: MonotonicMs;

@@ -72,7 +72,7 @@ export interface AppendQuorum {
   readonly busyUntil: MonotonicMs;
   /** When `watched` was chosen, and the mean time in which such entries are committed. Absent without `minAppendFallbackMs`. */
   readonly watchedAt?: MonotonicMs;
-  readonly commitMs?: number;
+  readonly commitUs?: number;
 }
 
 /** One member of a Raft group. A caller reads `role`, `leader`, `term`, `commit`, `config`, `snapshot` and `log`, and passes the rest on. @opaque */

@@ -8,6 +8,7 @@ import { randomFillSync } from 'node:crypto';
 
 import { urlAt } from './common/base-url.js';
 import { createHttpAdminPort } from './http-admin-port.js';
+import { healthyNodes } from './common/healthy-node.js';
 import { createHttpCalls } from './http-calls.js';
 import { createHttpWatchPort } from './http-watch-port.js';
 import { exchange, openConnections, type ConnectionOptions } from './common/http.js';
@@ -54,6 +55,7 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
   const closing = new AbortController();
   let preferred = 0;
   const leavingUntil: number[] = [];
+  const healthy = healthyNodes(endpoints, connections);
   const routes =
     routed && endpoints.length > 1 ? createRoutes(endpoints, fetchMap, () => performance.now()) : undefined;
 
@@ -89,7 +91,8 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
 
     async function attempt({ timeoutMs, patienceMs, mayRepeat, signal }: AttemptLimits): Promise<Attempt<A>> {
       const routedTo = place === undefined ? routes?.placeOf(ask) : undefined;
-      const here = place ?? (ask.type === 'Begin' ? staying(routedTo ?? preferred) : (routedTo ?? preferred));
+      const first = place ?? routedTo ?? healthy.from(preferred);
+      const here = place === undefined && ask.type === 'Begin' ? staying(first) : first;
       place = (here + 1) % endpoints.length;
       const endpoint = endpoints[here] as string;
       const startedAt = performance.now();
@@ -112,6 +115,7 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
       const isGood = result.type === 'Answered' && !isMustRetry(ask, result.answer);
       // An abort or a timeout of the caller is no evidence that the node is down.
       const isGivenUp = signal?.aborted === true || performance.now() - startedAt >= timeoutMs;
+      if (result.type === 'Failed') healthy.failed(here);
       if (result.type === 'Failed' && !isGivenUp) routes?.avoid(here);
       else if (isGood) routes?.trust(here);
       // `preferred` is the node for operations whose leader is unknown. A success at a partition's known leader does not change

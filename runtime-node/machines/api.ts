@@ -23,6 +23,7 @@ import { addRoutes, needs, type Route, type RouteTable } from '../security/route
 import type { Security } from '../security/security.js';
 import { gauge, METRICS_TYPE, renderMetrics, type MetricFamily } from '../support/exposition.js';
 import { createHistogram } from '../support/histogram.js';
+import { AVOID_HEADER } from '../support/avoid-header.js';
 import type { Log } from '../support/log.js';
 import { BadRequest } from '../support/problem.js';
 import { processFamilies } from '../support/process-metrics.js';
@@ -51,6 +52,8 @@ export interface MachineRoutes {
   withKey?(request: unknown, header: string): unknown;
   statusOf?(answer: unknown): number;
   whyNotReady?(state: unknown): string | undefined;
+  /** Whether clients should prefer another node. */
+  isAvoided?(state: unknown): boolean;
   /** Why the node takes no request now. */
   whyBusy?(): string | undefined;
   metrics?(state: unknown): readonly MetricFamily[];
@@ -151,8 +154,10 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
   }
 
   app.setErrorHandler((error, request, reply) => answerError(error, request, reply, log));
-  app.addHook('onSend', (request, { statusCode }, payload, done) => {
+  app.addHook('onSend', (request, reply, payload, done) => {
+    const { statusCode } = reply;
     bodies.answered(request.raw);
+    if (own.isAvoided?.(host.state()) === true) reply.header(AVOID_HEADER, '1');
     if (request.method === 'POST') statuses.set(statusCode, (statuses.get(statusCode) ?? 0) + 1);
     done(null, payload);
   });

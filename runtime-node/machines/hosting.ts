@@ -33,7 +33,15 @@ import { REPLICATED } from './cluster-name.js';
 import { askMembers, OPERATOR_ROUTES } from './operator-routes.js';
 import type { ProcessOptions } from './process-options.js';
 import { createAttempts } from './replicated-effects.js';
-import { createHealthLog, replicatedMetrics, warningsOfNode, whyNotReady } from './replicated-health.js';
+import { watchHealth } from '../host/node-health.js';
+import { watchOverload } from '../host/overload-watch.js';
+import {
+  createHealthLog,
+  healthReportOf,
+  replicatedMetrics,
+  warningsOfNode,
+  whyNotReady,
+} from './replicated-health.js';
 import { MEMBER_ROUTES, statusOf } from './replicated-routes.js';
 import { createSupervision, LEAST_LIMIT_MS, type Supervision } from './replicated-supervision.js';
 import { acceptsOtherState } from './settings.js';
@@ -179,6 +187,7 @@ export function replicatedHosting(
     warnings: (state: ReplicatedState) => warningsOfNode(code, state),
     statusOf,
     whyNotReady,
+    isAvoided: (state: ReplicatedState) => state.health?.isAvoided === true,
     routes: { ...MEMBER_ROUTES, ...OPERATOR_ROUTES },
     metrics: (state: ReplicatedState) => replicatedMetrics(code, state),
     follow(transport, hostOf, executor) {
@@ -193,6 +202,8 @@ export function replicatedHosting(
         addresses.look();
         listAddresses(hostOf(), addresses.unlisted());
       }, LOOK_EVERY_MS);
+      const stopHealthLog = watchHealth(() => healthReportOf(hostOf().state() as ReplicatedState), log);
+      const stopOverload = watchOverload((isOverloaded) => tell(hostOf(), { isOverloaded }));
       return {
         watch(state: ReplicatedState) {
           logHealth(state);
@@ -201,6 +212,8 @@ export function replicatedHosting(
         },
         close() {
           clearInterval(timer);
+          stopHealthLog();
+          stopOverload();
           runAttempts(undefined);
         },
       };

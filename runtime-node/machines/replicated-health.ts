@@ -11,6 +11,7 @@ import { roomOf, type Room } from '../../core/replicated/room.js';
 import { nodeOf } from '../../core/replicated/roster.js';
 import { problemWithShape, type Shape } from '../../core/replicated/shape.js';
 import type { ReplicatedState } from '../../core/replicated/state.js';
+import { healthFamilies, reportOfHealth, warningsOfHealth, type HealthReport } from '../host/node-health.js';
 import { gauge, type MetricFamily } from '../support/exposition.js';
 import type { Log } from '../support/log.js';
 import { warningOfAgenda } from './replicated-waiting.js';
@@ -26,6 +27,10 @@ export function whyNotReady(state: ReplicatedState): string | undefined {
   return state.replica === undefined || state.receiving !== undefined
     ? 'this node is getting a snapshot'
     : undefined;
+}
+
+export function healthReportOf({ health, raft }: ReplicatedState): HealthReport {
+  return reportOfHealth(health, raft.self, nodeOf);
 }
 
 export function replicatedMetrics(code: Code, state: ReplicatedState): readonly MetricFamily[] {
@@ -68,6 +73,7 @@ export function replicatedMetrics(code: Code, state: ReplicatedState): readonly 
       "1 if this node's state is not the leader's.",
       Math.sign(replica?.differsSince ?? 0),
     ),
+    ...healthFamilies(healthReportOf(state)),
   ];
 }
 
@@ -133,7 +139,7 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
 
 /** For `wavetank status`. */
 export function warningsOfNode(code: Code, state: ReplicatedState): readonly string[] {
-  const warnings: string[] = [];
+  const warnings = [...warningsOfHealth(healthReportOf(state))];
   reportProblems(code, state, (_level, _event, text) => warnings.push(text));
   const { version = code.version, failedUpgrade } = state.replica ?? {};
   if (version < code.version && failedUpgrade === null)

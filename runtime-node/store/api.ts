@@ -26,6 +26,7 @@ import { createSharedPort } from '../http/shared-port.js';
 import { createAdminGuard } from '../security/admin-guard.js';
 import { guardRoutes } from '../security/http-guard.js';
 import type { Security } from '../security/security.js';
+import { AVOID_HEADER } from '../support/avoid-header.js';
 import type { Log } from '../support/log.js';
 import { shareOf } from '../support/memory-budget.js';
 import { memoryLimit } from '../support/memory-limit.js';
@@ -161,6 +162,7 @@ export async function createApi(
   app.addHook('onSend', (request, reply, payload, done) => {
     bodies.answered(request.raw);
     if (isClosing()) reply.header('connection', 'close');
+    if (backend.isAvoided?.() === true) reply.header(AVOID_HEADER, '1');
     done(null, payload);
   });
   const { sending } = limits;

@@ -3,6 +3,7 @@
 import { counter, gauge, renderMetrics, type MetricFamily } from '../support/exposition.js';
 import { processFamilies } from '../support/process-metrics.js';
 import { heapFamilies, type HeapStatus } from '../host/heap-watch.js';
+import { healthFamilies, type HealthReport } from '../host/node-health.js';
 import type { DamageStatus, NodeHost } from './node-host.js';
 import type { DiskReading } from './observe/disk-watch.js';
 import { entityFamilies } from './observe/entity-metrics.js';
@@ -29,6 +30,7 @@ export interface Readings {
   readonly stall?: Stall | undefined;
   readonly damage?: DamageStatus | undefined;
   readonly heap?: HeapStatus | undefined;
+  readonly health?: HealthReport | undefined;
 }
 
 interface Stall {
@@ -47,6 +49,7 @@ export function metricsPage({
   stall,
   damage,
   heap,
+  health,
 }: Readings): string {
   return renderMetrics([
     gauge('wavetank_ready', 'Whether this node takes requests.', isReady ? 1 : 0),
@@ -64,6 +67,7 @@ export function metricsPage({
     ...(stall === undefined ? [] : stallFamilies(stall)),
     ...(damage === undefined ? [] : damageFamilies(damage)),
     ...(heap === undefined ? [] : heapFamilies(heap)),
+    ...(health === undefined ? [] : healthFamilies(health)),
     ...threads,
     ...processFamilies(),
   ]);

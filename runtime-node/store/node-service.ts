@@ -32,6 +32,7 @@ import type { DiskWatch } from './observe/disk-watch.js';
 import { lackingOn } from './observe/lacking-code.js';
 import { isOut } from './observe/member-watch.js';
 import { createRequestMetrics, type RequestMetrics } from './observe/request-metrics.js';
+import { healthReportOf, healthWarnings } from './observe/health-report.js';
 import { whyStalled } from './observe/stall-watch.js';
 import { createRangeService, type RangeService } from './ranges/service.js';
 import { RouteProvenance, type ApiBackend, type RouteHint } from './service/backend.js';
@@ -210,6 +211,7 @@ export function createNodeService(
     admin: (command: AdminCommand) => ask({ admin: command }) as Promise<AdminAnswer>,
     underWay: () => (host === undefined ? 0 : host.waiting() - host.effects.reporting()),
     isLeaving: () => isLeaving,
+    isAvoided: () => host?.state().membership.health?.isAvoided === true,
     partitions: options.partitions,
     ranges,
     requests,
@@ -238,6 +240,7 @@ export function createNodeService(
         ...(damage === '' ? [] : [damage]),
         ...(heap === undefined || heap.level === 'well' ? [] : [describeHeap(heap, HEAP_ADVICE)]),
         ...(host === undefined ? [] : fullNodeWarnings(host.state(), options.node, host.now())),
+        ...(host === undefined ? [] : healthWarnings(host.state(), options.node)),
       ];
       return {
         node: options.node,
@@ -271,6 +274,7 @@ export function createNodeService(
         host,
         damage: host?.damage?.(),
         heap: host?.heap?.(),
+        health: host && healthReportOf(host.state(), options.node),
         stall: host && {
           silenceMs: diskSilenceMs(host.state().diskWork, host.now()),
           isStalled: whyStalled(options, host) !== undefined,

@@ -40,6 +40,10 @@ import type { NodeHost } from './node-host.js';
 import { createNodeService, type NodeService, type Surroundings } from './node-service.js';
 import { watchClock } from './observe/clock-watch.js';
 import { watchCpu } from './observe/cpu-watch.js';
+import { healthReportOf } from './observe/health-report.js';
+import { watchHealth } from '../host/node-health.js';
+import { watchOverload } from '../host/overload-watch.js';
+import { hostRequest } from '../../core/messages/admin.js';
 import { watchSpareCpu } from './observe/spare-cpu.js';
 import { watchIdentity } from './observe/identity-watch.js';
 import { watchLeadership } from './observe/leader-watch.js';
@@ -327,6 +331,14 @@ function run(
   parts.add('observers', watchStall(nodeOptions, storage.folder, host, log));
   parts.add('observers', watchCpu(host, withDefaultTuning(nodeOptions).loadReportIntervalMs));
   parts.add('observers', watchSpareCpu(host, threads?.busyMs));
+  parts.add(
+    'observers',
+    watchHealth(() => healthReportOf(host.state(), nodeOptions.node), log),
+  );
+  // The request is rejected only when the node stops.
+  const reportOverload = (isOverloaded: boolean): void =>
+    void host.request(hostRequest({ type: 'ReportOverload', isOverloaded })).catch(() => undefined);
+  parts.add('observers', watchOverload(reportOverload));
   parts.add('observers', watchClock(host.state, log));
   parts.add('observers', watchIdentity(nodeOptions, host.state, log));
   const leave = (): Promise<void> => handOver(nodeService, host, log);

@@ -36,7 +36,7 @@ export interface Membership {
   readonly isDiskStalled?: boolean;
   /** True while this node would lose the state of all its groups at a restart. @internal */
   readonly isDatabaseDamaged?: boolean;
-  /** Absent until the cluster version has `nodeHealth`, and on a node without peers. @internal */
+  /** Absent until the cluster version has `nodeHealth`, and on a node without peers. */
   readonly health?: Health | undefined;
   /** As the host has last reported. @internal */
   readonly isOverloaded?: boolean;

@@ -1,5 +1,6 @@
 /** Handing over the leadership of one group, as an operator asks. */
 
+import { avoidedPeers } from '../../health/verdict.js';
 import { unreachable } from '../../machine/assert.js';
 import { NO_NODE, type NodeId } from '../../machine/units.js';
 import type { TransferLeadership } from '../../messages/admin.js';
@@ -86,7 +87,11 @@ export function transferDue(
   const leader = leaderOf(turn, group);
   const { version } = rosterOf(turn);
   if (leader === target) {
-    const reason = `node ${nodeOfMember(target)} leads group ${group}`;
+    const isAvoided = avoidedPeers(own.state.health).some(({ node }) => node === target);
+    const warning = isAvoided
+      ? ', but is avoided as a leader, and may hand it back: see `wavetank status`'
+      : '';
+    const reason = `node ${nodeOfMember(target)} leads group ${group}${warning}`;
     return finish(turn, own, task, { outcome: 'Done', reason, version });
   }
   if (!isHosted(turn, group)) useRoute(turn, group);

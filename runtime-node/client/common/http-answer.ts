@@ -3,6 +3,8 @@
  * the connection. For malformed input it returns a description of the problem.
  */
 
+import { AVOID_HEADER } from '../../support/avoid-header.js';
+
 export type Reading =
   /** More bytes are needed. */
   | { readonly type: 'Incomplete' }
@@ -14,6 +16,8 @@ export interface HttpAnswer {
   readonly body: string;
   /** How long the connection may be reused, in milliseconds from now; 0 if it must be closed. */
   readonly keepsMs: number;
+  /** The node asks its clients to prefer another one. */
+  readonly isAvoided?: true;
 }
 
 /** Receives the body of a response with status 200 as it arrives. The complete response then has an empty body. */
@@ -28,6 +32,7 @@ export interface AnswerReader {
 interface Head {
   readonly status: number;
   readonly keepsMs: number;
+  readonly isAvoided: boolean;
   /** How the end of the body is known. */
   readonly framing:
     { readonly type: 'Length'; readonly bytes: number } | { readonly type: 'Chunked' | 'UntilEnd' };
@@ -36,6 +41,7 @@ interface Head {
 const INCOMPLETE: Reading = { type: 'Incomplete' };
 const END_OF_HEAD = Buffer.from('\r\n\r\n');
 const END_OF_LINE = Buffer.from('\r\n');
+const AVOIDED = new RegExp(`\r\n${AVOID_HEADER}:`, 'i');
 const MAX_HEAD_BYTES = 64 << 10;
 /** The keep-alive time assumed for a server that announces none. It may close an idle connection at any time, but most wait longer. */
 const USUAL_KEEP_MS = 4_000;
@@ -114,10 +120,10 @@ export function createAnswerReader(): AnswerReader {
     }
   }
 
-  function whole({ status, keepsMs }: Head): Reading {
+  function whole({ status, keepsMs, isAvoided }: Head): Reading {
     const [only] = parts;
     const body = parts.length === 1 && only !== undefined ? only : Buffer.concat(parts);
-    const answer = { status, body: body.toString('utf8'), keepsMs };
+    const answer = { status, body: body.toString('utf8'), keepsMs, ...(isAvoided && { isAvoided }) };
     head = undefined;
     parts = [];
     held = 0;
@@ -155,7 +161,8 @@ function readHead(text: string): Head | undefined {
     : isEmpty || length !== null
       ? { type: 'Length', bytes: isEmpty ? 0 : Number(length?.[1]) }
       : { type: 'UntilEnd' };
-  return { status, keepsMs: isClosing || framing.type === 'UntilEnd' ? 0 : keepOf(text), framing };
+  const keepsMs = isClosing || framing.type === 'UntilEnd' ? 0 : keepOf(text);
+  return { status, keepsMs, isAvoided: AVOIDED.test(text), framing };
 }
 
 function keepOf(text: string): number {

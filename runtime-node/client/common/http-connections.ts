@@ -99,9 +99,14 @@ export interface Connections {
     done: (outcome: Outcome) => void,
     streaming?: Streaming,
   ): (reason: string) => void;
+  /** Whether the node at this origin has lately asked its clients to prefer another one. */
+  isAvoided(origin: string): boolean;
   /** Aborts all requests in progress. The pool cannot be used afterwards. */
   destroy(): void;
 }
+
+/** How long the request to prefer another node lasts. */
+const AVOIDED_MS = 5_000;
 
 interface Connection {
   readonly socket: Socket;
@@ -120,6 +125,7 @@ export function openConnections(options: ConnectionOptions = {}): Connections {
   /** Idle connections by origin, the most recently used one last. */
   const idle = new Map<string, Connection[]>();
   const all = new Set<Connection>();
+  const avoidedUntil = new Map<string, number>();
 
   function connectionTo(url: URL): Connection {
     const waiting = idle.get(url.origin);
@@ -193,6 +199,7 @@ export function openConnections(options: ConnectionOptions = {}): Connections {
         const { done } = connection;
         connection.done = undefined;
         connection.streaming = undefined;
+        if (answer.isAvoided === true) avoidedUntil.set(origin, performance.now() + AVOIDED_MS);
         if (answer.keepsMs > 0 && !connection.socket.destroyed) rest(connection, origin, answer.keepsMs);
         else connection.socket.destroy();
         done?.({ type: 'Answered', answer });
@@ -231,6 +238,7 @@ export function openConnections(options: ConnectionOptions = {}): Connections {
         connection.socket.destroy();
       };
     },
+    isAvoided: (origin) => avoidedUntil.size > 0 && (avoidedUntil.get(origin) ?? 0) > performance.now(),
     destroy() {
       for (const connection of all) {
         finish(connection, 'the client is closed');

@@ -3,6 +3,7 @@
 import { urlAt } from '../common/base-url.js';
 import type { ClientOptions } from '../common/client-options.js';
 import { checkEndpoints } from '../common/base-url.js';
+import { healthyNodes } from '../common/healthy-node.js';
 import { exchange, openConnections, type Exchange } from '../common/http.js';
 import { signalOf } from '../common/sleep.js';
 
@@ -31,6 +32,7 @@ export function openMachineNodes({
   checkEndpoints(endpoints);
   const connections = openConnections({ ...tls, ...(token === undefined ? {} : { token }) });
   const distinct = [...new Set(endpoints)];
+  const healthy = healthyNodes(distinct, connections);
   const ids = new Map<string, number>();
   const lookups = new Map<string, { readonly at: number; readonly done: Promise<void> }>();
   let preferred = distinct[0] as string;
@@ -53,7 +55,7 @@ export function openMachineNodes({
 
   return {
     count: distinct.length,
-    preferred: () => preferred,
+    preferred: () => (preferred = distinct[healthy.from(distinct.indexOf(preferred))] as string),
     ask: (endpoint, body, timeoutMs, signal) =>
       exchange({
         method: 'POST',
@@ -66,6 +68,7 @@ export function openMachineNodes({
     passOver(endpoint) {
       // The node must answer a lookup before the client turns to it again.
       ids.delete(endpoint);
+      healthy.failed(distinct.indexOf(endpoint));
       if (preferred === endpoint)
         preferred = distinct[(distinct.indexOf(endpoint) + 1) % distinct.length] as string;
     },

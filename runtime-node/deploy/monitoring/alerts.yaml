@@ -48,6 +48,13 @@ groups:
         annotations:
           summary: 'A partition had {{ $value }} elections in 15 minutes.'
 
+      - alert: WavetankNodeAvoided
+        expr: wavetank_node_avoided{reason!="silent"} == 1 or wavetank_detours > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} avoids a node or a link that is slow or keeps failing.'
+
       - alert: WavetankReplicaBehind
         expr: >-
           count by (job, instance) (wavetank_raft_commit_index - wavetank_raft_applied_lag < on (job, group)

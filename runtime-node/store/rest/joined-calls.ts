@@ -6,6 +6,7 @@
 
 import type { FastifyRequest } from 'fastify';
 
+import { AVOID_HEADER } from '../../support/avoid-header.js';
 import { sendLines } from '../../http/answer-lines.js';
 import { problemOf, WANTS_JSON } from '../../http/errors.js';
 import type { Json } from '../../http/json-pieces.js';
@@ -35,6 +36,7 @@ export function joinedCallsRoute(rows: RouteTable<{ readonly json?: JsonCall }>)
     const { backend, backendOf, bodies, sending, isClosing, log } = context;
     const calls = readCalls(request, context);
     const response = reply.hijack().raw;
+    if (backend.isAvoided?.() === true) response.setHeader(AVOID_HEADER, '1');
     const lines = sendLines(response, calls.length, sending, isClosing);
     const isWanted = (): boolean => !response.destroyed;
     const backends = new Map<string, ApiBackend>();

@@ -29,6 +29,8 @@ export interface ApiBackend extends ClusterBackend {
   underWay(): number;
   /** Whether this node is about to stop, so that clients should use another one. */
   isLeaving(): boolean;
+  /** Whether the cluster avoids this node, so that clients should prefer another one. */
+  isAvoided?(): boolean;
   /**
    * The route hint with the leader of a partition; undefined if no leader is known. The same object is returned while the hint is
    * unchanged.

@@ -3,7 +3,8 @@ import { expect, it } from 'vitest';
 import { KeyValueCode } from '../../../core/operations/command.js';
 import { get, set, startReadyCluster, type TestCluster } from './support.js';
 
-const STALL = { diskStallMs: 2_000 };
+/** Without probes, which would notice a slow disk earlier. */
+const STALL = { diskStallMs: 2_000, healthyAfterMs: 0 };
 let token = 100;
 
 /** Time passes, with a write to the leader in every heartbeat interval. */

@@ -167,10 +167,11 @@ describe('a member without its storage', () => {
   });
 
   it('is not counted on when another member is to be removed', () => {
-    const cluster = startCluster(3, OPTIONS);
+    const cluster = startCluster(3, { ...OPTIONS, partitions: 1 });
     cluster.pass(3_000);
     const { id: leader } = cluster.leader(0);
-    const [lost, leaving] = cluster.ids.filter((id) => id !== leader) as [number, number];
+    const lost = defined(cluster.ids.find((id) => id !== leader && id !== cluster.leader(1).id));
+    const leaving = defined(cluster.ids.find((id) => id !== leader && id !== lost));
     cluster.restart(lost, []);
 
     const admin = { type: 'ChangeMembers', add: [], promote: [], remove: [nodeId(leaving)], priorities: [] };

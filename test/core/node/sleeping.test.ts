@@ -40,7 +40,7 @@ describe('heartbeats of many groups', () => {
     const frames: NodeMessage[] = [];
 
     cluster.pass(1_000, ({ message }) => {
-      frames.push(message);
+      if (message.type !== 'HealthProbe') frames.push(message);
       return true;
     });
 
@@ -74,7 +74,7 @@ describe('groups of which nothing is asked', () => {
     const frames: NodeMessage[] = [];
 
     cluster.pass(1_000, ({ message }) => {
-      frames.push(message);
+      if (message.type !== 'HealthProbe') frames.push(message);
       return true;
     });
 

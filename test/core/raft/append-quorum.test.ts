@@ -140,3 +140,38 @@ describe('the choice', () => {
     expect(writes(2, leader, [2, 3]).map(({ to }) => to)).toEqual([[2, 3], [2]]);
   });
 });
+
+describe('the wait for a silent follower', () => {
+  /** After commits that each take this long. */
+  function waitAfter(commitMs: number, options: Partial<RaftOptions>, lastMs = commitMs): number {
+    const leader = startLeader(options);
+    for (let i = 1; i <= 40; i += 1) {
+      leader.propose('a');
+      leader.durable();
+      leader.pass(i === 40 ? lastMs : commitMs);
+      for (const peer of [2, 3]) leader.receive(peer, say.accepted(1, leader.state.log.lastIndex));
+      leader.tick();
+    }
+    leader.propose('a');
+    return (leader.state.appendQuorum?.fallbackAt ?? Infinity) - leader.now;
+  }
+
+  it.each([
+    [0, 2, 2],
+    [3, 6, 8],
+    [25, 10, 30],
+  ])('after commits of %i ms is from %i to %i ms', (commitMs, least, most) => {
+    const waitMs = waitAfter(commitMs, { minAppendFallbackMs: 2 });
+
+    expect(waitMs).toBeGreaterThanOrEqual(least);
+    expect(waitMs).toBeLessThanOrEqual(most);
+  });
+
+  it('is not stretched by one stall', () => {
+    expect(waitAfter(0, { minAppendFallbackMs: 2 }, 60)).toBe(2);
+  });
+
+  it('is about appendFallbackMs with minAppendFallbackMs 0', () => {
+    expect(waitAfter(0, { minAppendFallbackMs: 0 })).toBeGreaterThanOrEqual(10);
+  });
+});

@@ -244,6 +244,7 @@ it('the reader of joined answers ends each call once, however the bytes are cut 
     const connections: Connections = {
       headers: {},
       destroy: () => undefined,
+      isAvoided: () => false,
       ask(_url, _request, done, streaming) {
         asked = [done, streaming];
         return () => undefined;

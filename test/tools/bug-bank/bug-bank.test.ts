@@ -14,6 +14,7 @@ import { MACHINE_CHECKS } from './bugs/machine-checks.js';
 import { AGEING } from './bugs/packing.js';
 import { MEMORY_BY_TEST } from './bugs/memory.js';
 import { APPEND_QUORUM } from './bugs/append-quorum.js';
+import { HEALTH } from './bugs/health.js';
 import { ONE_ROUND_BY_TEST } from './bugs/one-round.js';
 import { SETTLING_BY_TEST } from './bugs/settling.js';
 import { PROJECT_FILES } from './bugs/project-files.js';
@@ -38,6 +39,7 @@ const ALL = [
     AGEING,
     APPEND_QUORUM,
     CHAINS,
+    HEALTH,
     COMPARISONS,
     MACHINE_CHECKS,
     MEMORY_BY_TEST,
