@@ -1,6 +1,6 @@
 /** Tells operators which nodes are avoided and why (`core/health`), for the store and for replicated services. */
 
-import type { Detour, Health, Trouble } from '../../core/health/state.js';
+import { TROUBLES, type Detour, type Health, type Trouble } from '../../core/health/state.js';
 import { avoidedPeers, type AvoidedNode } from '../../core/health/verdict.js';
 import type { NodeId } from '../../core/machine/units.js';
 import { gauge, type MetricFamily } from '../support/exposition.js';
@@ -47,15 +47,20 @@ export function warningsOfHealth(report: HealthReport): readonly string[] {
   ];
 }
 
-export function healthFamilies({ avoided, detours }: HealthReport): readonly MetricFamily[] {
+export function healthFamilies({ self, avoided, detours }: HealthReport): readonly MetricFamily[] {
   // A node that has lost its folder is two members for a while.
   const reasons = new Map(avoided.map(({ node, trouble }) => [node, trouble]));
+  // The node's own series always exist, so that a query can tell health from a missing metric.
+  const clear = TROUBLES.filter((reason) => reason !== reasons.get(self));
   return [
     {
       name: 'wavetank_node_avoided',
-      help: 'The nodes that should not lead, as this node sees them. The reason is slow, unsteady, silent or disk.',
+      help: '1 for a node that should not lead, as this node sees it. The reason is slow, unsteady, silent or disk.',
       type: 'gauge',
-      samples: [...reasons].map(([member, reason]) => ({ labels: { member, reason }, value: 1 })),
+      samples: [
+        ...[...reasons].map(([member, reason]) => ({ labels: { member, reason }, value: 1 })),
+        ...clear.map((reason) => ({ labels: { member: self, reason }, value: 0 })),
+      ],
     },
     gauge('wavetank_detours', 'The nodes that this node reaches through a third one.', detours.length),
   ];
