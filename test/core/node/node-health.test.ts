@@ -30,7 +30,10 @@ function passSlowly(cluster: TestCluster, node: number, ms: number, { delayMs = 
   let held: { readonly at: number; readonly one: InFlight }[] = [];
   const due = new Set<InFlight>();
   for (let now = 0; now < ms; now += 10) {
-    for (const { one } of held.filter(({ at }) => at <= now)) (cluster.network.push(one), due.add(one));
+    for (const { one } of held.filter(({ at }) => at <= now)) {
+      cluster.network.push(one);
+      due.add(one);
+    }
     held = held.filter(({ at }) => at > now);
     each();
     cluster.pass(10, (one) => {
