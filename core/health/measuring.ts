@@ -3,7 +3,8 @@
  *
  * - One stall means nothing. It gives one late sample, or counts as one silence.
  * - A delay is late only if it is several times that of the others, so uniform slowness marks nothing.
- * - A delay or a silence does not count while either end is busy, because overload would follow the leader to any node.
+ * - A delay does not count while either end is busy, because overload would follow the leader to any node. A silence counts
+ *   unless it was announced: a node that keeps crashing is busy after each start.
  * - A mark stays until `healthyAfterMs` have passed without its cause.
  */
 
@@ -53,6 +54,8 @@ const SLOW_DEBT = 4 * LATE_DEBT;
 const SOONER_AFTER_ONE = 3;
 /** In silences: nodes notice a change at different times, so a node is avoided only when it has been worse for this long. */
 const WORSE_FOR = 3;
+/** In silences. A probe may have waited through a long pause, and writes wait for a transfer that is timed by the samples. */
+const LONGEST_SAMPLE = 2;
 
 const NO_DELAYS: Delays = { peakMs: 0, debt: 0, slowUntil: 0 };
 
@@ -61,7 +64,6 @@ const NO_HEALTH: Health = {
   peers: [],
   disk: NO_DELAYS,
   watched: undefined,
-  busyUntil: 0,
   trouble: undefined,
   worseSince: undefined,
   isAvoided: false,
@@ -70,10 +72,9 @@ const NO_HEALTH: Health = {
 
 /** @param known undefined before the first round. */
 export function nextRound(known: Health | undefined, options: HealthOptions, observed: Observed): Round {
-  const { now, isBusy } = observed;
+  const { now } = observed;
   const roundMs = roundMsOf(options);
-  const busyUntil = Math.max(known?.busyUntil ?? 0, isBusy ? now + roundMs : 0);
-  const before = { ...(known ?? NO_HEALTH), busyUntil };
+  const before = known ?? NO_HEALTH;
   const peers = measureLinks(before, options, observed);
   const { disk, watched } = measureDisk(before, options, observed);
   const trouble = now < disk.slowUntil ? 'disk' : troubleOfLinks(peers, observed.isVoter);
@@ -84,7 +85,6 @@ export function nextRound(known: Health | undefined, options: HealthOptions, obs
     peers,
     disk,
     watched,
-    busyUntil,
     trouble,
     worseSince,
     isAvoided: worseSince !== undefined && now - worseSince >= WORSE_FOR * silenceMsOf(options),
@@ -100,16 +100,19 @@ export function probeReceived(
   { from, probe }: { readonly from: NodeId; readonly probe: Probe },
 ): Health {
   const heard = (known: Peer): Peer => {
-    const busyUntil = Math.max(known.busyUntil, probe.isBusy ? now + roundMsOf(options) : 0);
-    const peer = { ...known, probe, heardAt: now, busyUntil };
+    const peer = { ...known, probe, heardAt: now };
     // The nodes of a cluster start at different times.
     if (known.probe === undefined) return peer;
     const gapMs = now - known.heardAt;
     if (gapMs < silenceMsOf(options)) {
       const delayMs = Math.max(gapMs - roundMsOf(options), now - (probe.echo ?? now));
-      return { ...peer, sampleMs: Math.max(known.sampleMs ?? 0, delayMs) };
+      const sampleMs = Math.min(
+        LONGEST_SAMPLE * silenceMsOf(options),
+        Math.max(known.sampleMs ?? 0, delayMs),
+      );
+      return { ...peer, sampleMs };
     }
-    if (known.heardAt < Math.max(busyUntil, health.busyUntil)) return peer;
+    if (known.heardAt < known.excusedUntil) return peer;
     const { healthyAfterMs } = options;
     const isRepeated = known.heardAt - (known.returnedAt ?? -Infinity) < healthyAfterMs;
     return {
@@ -122,9 +125,9 @@ export function probeReceived(
 }
 
 /** Notes that these peers have announced a silence. This node announces its own by naming all of them. */
-export function withBusyLinks(health: Health, nodes: readonly NodeId[], until: number): Health {
+export function withExcusedLinks(health: Health, nodes: readonly NodeId[], until: number): Health {
   const peers = health.peers.map((peer) =>
-    nodes.includes(peer.node) && peer.busyUntil < until ? { ...peer, busyUntil: until } : peer,
+    nodes.includes(peer.node) && peer.excusedUntil < until ? { ...peer, excusedUntil: until } : peer,
   );
   return { ...health, peers };
 }
@@ -141,15 +144,15 @@ function silenceMsOf(options: HealthOptions): number {
 function measureLinks(
   before: Health,
   options: HealthOptions,
-  { now, others, isVoter }: Observed,
+  { now, others, isVoter, isBusy }: Observed,
 ): readonly Peer[] {
   const reported = before.peers.flatMap((peer) => currentProbeOfVoter(peer)?.majorityMs ?? []);
-  const bestMs = Math.min(majorityMsOf(before.peers, isVoter), ...reported);
-  const lateMs = Math.max(LEAST_LATE_LINK * options.heartbeatIntervalMs, SLOWER * bestMs);
+  const othersMs = Math.min(majorityMsOf(before.peers, isVoter), ...reported);
+  const leastMs = LEAST_LATE_LINK * options.heartbeatIntervalMs;
   return others.map((other) => {
     const peer = before.peers.find(({ node }) => node === other.node) ?? newPeer(other, now);
-    const isBusy = now - roundMsOf(options) < Math.max(before.busyUntil, peer.busyUntil);
-    const delays = withSample(peer.delays, options, now, { ms: peer.sampleMs, lateMs, isBusy });
+    const isExcused = isBusy || peer.probe?.isBusy === true || now - roundMsOf(options) < peer.excusedUntil;
+    const delays = withSample(peer.delays, options, now, { ms: peer.sampleMs, leastMs, othersMs, isExcused });
     const measured = { ...peer, isVoter: other.isVoter, delays, sampleMs: undefined };
     const complaint = complaintOf(measured, options, now);
     const hasJustReturned = now - (peer.returnedAt ?? -Infinity) < options.healthyAfterMs / SOONER_AFTER_ONE;
@@ -164,43 +167,51 @@ function complaintOf(peer: Peer, options: HealthOptions, now: number): LinkTroub
 }
 
 function measureDisk(
-  { disk, watched, peers, busyUntil }: Health,
+  { disk, watched, peers }: Health,
   options: HealthOptions,
-  { now, isVoter, lastWrite, durableWrite }: Observed,
+  { now, isVoter, isBusy, lastWrite, durableWrite }: Observed,
 ): Pick<Health, 'disk' | 'watched'> {
   const isPending = watched !== undefined && durableWrite < watched.write;
   const ms = isPending ? now - watched.since : 0;
   const reported = peers.flatMap((peer) => currentProbeOfVoter(peer)?.diskMs ?? []);
-  const othersMs = reported.sort((a, b) => a - b)[majorityOf(votersIn(peers, isVoter)) - 1] ?? Infinity;
-  const lateMs = Math.max(LEAST_LATE_DISK * options.heartbeatIntervalMs, SLOWER * othersMs);
+  const othersMs = reported.sort((a, b) => a - b)[majorityOf(votersIn(peers, isVoter)) - 1];
+  const leastMs = LEAST_LATE_DISK * options.heartbeatIntervalMs;
   const next = durableWrite < lastWrite ? { write: lastWrite, since: now } : undefined;
   return {
-    disk: withSample(disk, options, now, { ms, lateMs, isBusy: now < busyUntil }),
+    disk: withSample(disk, options, now, { ms, leastMs, othersMs, isExcused: isBusy }),
     watched: isPending ? watched : next,
   };
+}
+
+interface Sample {
+  readonly ms: number | undefined;
+  /** It is late above `leastMs`, if it is also much longer than `othersMs`. That is undefined while too few nodes are heard. */
+  readonly leastMs: number;
+  readonly othersMs: number | undefined;
+  readonly isExcused: boolean;
 }
 
 function withSample(
   delays: Delays,
   { healthyAfterMs }: HealthOptions,
   now: number,
-  {
-    ms,
-    lateMs,
-    isBusy,
-  }: { readonly ms: number | undefined; readonly lateMs: number; readonly isBusy: boolean },
+  { ms, leastMs, othersMs, isExcused }: Sample,
 ): Delays {
   if (ms === undefined) return delays;
   const peakMs = Math.max(ms, Math.floor(PEAK_KEPT * delays.peakMs));
-  if (ms <= lateMs || isBusy) return { ...delays, peakMs, debt: Math.max(0, delays.debt - 1) };
+  // When all become slow at once, the others' reports of it are slow too. So the first samples may have set a wrong mark.
+  if (othersMs !== undefined && othersMs > leastMs && peakMs <= SLOWER * othersMs)
+    return { ...NO_DELAYS, peakMs };
+  const isLate = ms > Math.max(leastMs, SLOWER * (othersMs ?? Infinity));
+  if (!isLate || isExcused) return { ...delays, peakMs, debt: Math.max(0, delays.debt - 1) };
   const debt = Math.min(SLOW_DEBT, delays.debt + LATE_DEBT);
   return { peakMs, debt, slowUntil: debt === SLOW_DEBT ? now + healthyAfterMs : delays.slowUntil };
 }
 
 function probesOf(
-  { peers, trouble, disk, busyUntil }: Health,
+  { peers, trouble, disk }: Health,
   roundMs: number,
-  { now, isVoter }: Observed,
+  { now, isVoter, isBusy }: Observed,
 ): Round['probes'] {
   const report: Probe = {
     sentAt: now,
@@ -208,7 +219,7 @@ function probesOf(
     ...(trouble && { trouble }),
     majorityMs: majorityMsOf(peers, isVoter),
     diskMs: disk.peakMs,
-    isBusy: now < busyUntil,
+    isBusy,
   };
   return peers.map(({ node, probe, heardAt, complaint }) => {
     // Clocks run at different rates, so an old probe would give a wrong round trip.
@@ -244,7 +255,7 @@ function newPeer({ node, isVoter }: Observed['others'][number], now: number): Pe
     delays: NO_DELAYS,
     returnedAt: undefined,
     unsteadyUntil: 0,
-    busyUntil: 0,
+    excusedUntil: 0,
     complaint: undefined,
     link: undefined,
     hasJustReturned: false,

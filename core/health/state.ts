@@ -63,8 +63,8 @@ export interface Peer {
   /** When its last silence ended. */
   readonly returnedAt: number | undefined;
   readonly unsteadyUntil: number;
-  /** Work explains its delays up to this time. */
-  readonly busyUntil: number;
+  /** One end of the link has announced a silence up to this time. */
+  readonly excusedUntil: number;
   /** As of the last round: what this node has measured, and the worse of that and the peer's complaint. */
   readonly complaint: LinkTrouble | undefined;
   readonly link: LinkTrouble | undefined;
@@ -81,8 +81,6 @@ export interface Health {
   readonly disk: Delays;
   /** The write whose delay is being measured. */
   readonly watched: { readonly write: number; readonly since: number } | undefined;
-  /** Work explains this node's delays up to this time. */
-  readonly busyUntil: number;
   readonly trouble: Trouble | undefined;
   /** Since when this node has trouble while some other voter has none. */
   readonly worseSince: number | undefined;

@@ -2,7 +2,7 @@
 
 import { fifoPeek, fifoPop } from '../collections/fifo.js';
 import { added } from '../collections/list.js';
-import { withBusyLinks } from '../health/measuring.js';
+import { withExcusedLinks } from '../health/measuring.js';
 import { assert, unreachable } from '../machine/assert.js';
 import type { NodeId, WriteNumber } from '../machine/units.js';
 import type { Alarms } from '../actors/alarms.js';
@@ -108,7 +108,10 @@ function expectSilence(turn: NodeTurn, { node, forMs }: ReportBusy): void {
   consensus.raftContext = { ...consensus.raftContext, pause };
   const { health } = membership.state;
   if (health !== undefined)
-    membership.state = { ...membership.state, health: withBusyLinks(health, peers, now.monotonic + forMs) };
+    membership.state = {
+      ...membership.state,
+      health: withExcusedLinks(health, peers, now.monotonic + forMs),
+    };
 }
 
 function received(turn: NodeTurn, from: NodeId, sent: NodeMessage): void {

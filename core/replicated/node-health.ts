@@ -4,7 +4,7 @@ import {
   BUSY_BYTES,
   nextRound,
   probeReceived,
-  withBusyLinks,
+  withExcusedLinks,
   type HealthOptions,
 } from '../health/measuring.js';
 import { HEALTHY_AFTER_MS, type Probe } from '../health/state.js';
@@ -60,12 +60,15 @@ export function probed(work: Work, from: NodeId, probe: Probe): void {
 
 /** The links to these members may be silent for this long, because one end runs the user's code. */
 export function excuseLinks({ state, now }: Work, members: readonly NodeId[], forMs: number): void {
-  if (state.health !== undefined) state.health = withBusyLinks(state.health, members, now.monotonic + forMs);
+  if (state.health !== undefined)
+    state.health = withExcusedLinks(state.health, members, now.monotonic + forMs);
 }
 
-function relieve({ state, group }: Work): void {
+function relieve({ state, group, now }: Work): void {
   const relief = reliefOf(state.health);
   if (relief === undefined || group.raft.role !== 'leader' || group.raft.transfer !== undefined) return;
+  // The wait lets an operator's transfer to this node be confirmed.
+  if (now.monotonic - group.raft.leaderHeardAt < 2 * state.tuning.electionTimeoutMs) return;
   // A member that lags would make the writes wait.
   const target = group.raft.peers
     .filter(({ peer }) => relief.targets.includes(peer) && isLevel(group, peer))

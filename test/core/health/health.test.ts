@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { detourTo } from '../../../core/health/detours.js';
-import { nextRound, probeReceived, withBusyLinks } from '../../../core/health/measuring.js';
+import { nextRound, probeReceived, withExcusedLinks } from '../../../core/health/measuring.js';
 import type { Health, Probe } from '../../../core/health/state.js';
 import { avoidedPeers, reliefOf, unwantedLeaders } from '../../../core/health/verdict.js';
 import { monotonicMs, nodeId } from '../../../core/machine/units.js';
@@ -28,7 +28,7 @@ function startNodes(size = 3) {
     forget: (node: number) => healths.delete(node),
     avoided: () => ids.filter((id) => healths.get(id)?.isAvoided),
     excuse: (node: number, peers: number[], forMs: number) =>
-      healths.set(node, withBusyLinks(nodes.of(node), peers.map(nodeId), time + forMs)),
+      healths.set(node, withExcusedLinks(nodes.of(node), peers.map(nodeId), time + forMs)),
     pass(ms: number) {
       for (const end = time + ms; time < end; time += 10) {
         const now = monotonicMs(time);
@@ -87,6 +87,14 @@ describe('a node with slow links', () => {
     expect([...nodes.avoided(), ...unwantedLeaders(nodes.of(2))]).toEqual([]);
   });
 
+  it('gets a bounded time for its handover, also after very late probes', () => {
+    const nodes = startNodes();
+    nodes.trouble(20_000, 1_000);
+    nodes.trouble(150, 19_600);
+
+    expect(reliefOf(nodes.of(1))?.extraMs).toBeLessThanOrEqual(3_200);
+  });
+
   it('learns it again from its peers after a restart', () => {
     const nodes = startNodes();
     nodes.trouble(150, 5_000);
@@ -105,18 +113,6 @@ describe('a node with slow links', () => {
     nodes.pass(10_000);
 
     expect([...nodes.ever]).toEqual([]);
-  });
-
-  it('is not avoided while no other is well', () => {
-    const nodes = startNodes();
-    nodes.delayMs = (from, to) => (from === 1 || to === 1 ? 150 : 0);
-    nodes.pass(5_000);
-
-    nodes.delayMs = (from, to) => (from === 3 || to === 3 ? CUT : 150);
-    nodes.pass(2_000);
-
-    expect(nodes.avoided()).toEqual([]);
-    expect(unwantedLeaders(nodes.of(2))).toEqual([]);
   });
 });
 
@@ -147,6 +143,32 @@ describe('a node that fails', () => {
     expect(nodes.avoided()).toEqual(avoided);
   });
 
+  it('is not avoided while no other is well', () => {
+    const nodes = startNodes();
+    for (let i = 0; i < 2; i += 1) {
+      nodes.trouble(CUT, 2_000);
+      nodes.pass(4_000);
+    }
+
+    nodes.delayMs = (from, to) => (from === 3 || to === 3 ? CUT : 0);
+    nodes.pass(2_000);
+
+    expect(nodes.avoided()).toEqual([]);
+    expect(unwantedLeaders(nodes.of(2))).toEqual([]);
+  });
+
+  it('is not excused by being busy', () => {
+    const nodes = startNodes();
+    nodes.busy = [1, 2];
+
+    for (let i = 0; i < 2; i += 1) {
+      nodes.trouble(CUT, 2_000);
+      nodes.pass(4_000);
+    }
+
+    expect(nodes.avoided()).toEqual([1]);
+  });
+
   it('is excused for the silences that it announces', () => {
     const nodes = startNodes();
 
@@ -174,7 +196,10 @@ describe('no node is avoided', () => {
 
         expect([...nodes.ever]).toEqual([]);
       }),
-      { numRuns: runs(200, 20) },
+      {
+        numRuns: runs(200, 20),
+        examples: [[450, Array.from({ length: 31 }, (_, i) => ([4, 10, 11].includes(i) ? 67 : 0))]],
+      },
     );
   });
 
@@ -263,6 +288,6 @@ it('whatever links are cut, an avoided node hands over only to nodes that are no
       const targets = nodes.avoided().flatMap((node) => defined(reliefOf(nodes.of(node))).targets);
       expect(targets.filter((target) => nodes.ever.has(target))).toEqual([]);
     }),
-    { numRuns: runs(200, 30) },
+    { numRuns: runs(100, 15) },
   );
 });

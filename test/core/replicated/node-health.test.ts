@@ -36,6 +36,21 @@ it.each<[string, () => Cluster]>([
   expect([cluster.leader(), cluster.state(1).health]).toEqual([1, undefined]);
 });
 
+it('a node that was slow leads for a moment if an operator asks, and hands back', () => {
+  const cluster = start();
+  slowDown(cluster, 2);
+  cluster.delays = () => [0];
+  cluster.run(1_000);
+
+  cluster.ask({ members: true, transferTo: 2 }, 1);
+  cluster.run(800);
+  const meanwhile = cluster.leader();
+  cluster.run(1_500);
+
+  expect(meanwhile).toBe(2);
+  expect(cluster.leader()).not.toBe(2);
+});
+
 it('an overloaded leader stays', () => {
   const cluster = start();
   cluster.ask({ host: { isOverloaded: true } }, 1);

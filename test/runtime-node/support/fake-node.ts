@@ -16,6 +16,8 @@ export type FakeAnswer = object | number | 'hang up' | 'silence';
 export interface FakeNode {
   readonly endpoint: string;
   readonly asked: SeenRequest[];
+  /** Sent with each answer. */
+  readonly headers: Record<string, string>;
 }
 
 /** A node that answers each request as the list says, and repeats the last; or as a function of the request says. */
@@ -28,7 +30,9 @@ type Answers = readonly (FakeAnswer | ((asked: SeenRequest) => FakeAnswer))[];
 /** Like `fakeNode`, at a given address. */
 export async function fakeNodeAt(place: string, ...answers: Answers): Promise<FakeNode> {
   const asked: SeenRequest[] = [];
+  const headers: Record<string, string> = {};
   const server = createServer((request, response) => {
+    for (const [name, value] of Object.entries(headers)) response.setHeader(name, value);
     void readText(request).then((text) => {
       const question = {
         path: request.url ?? '',
@@ -44,7 +48,7 @@ export async function fakeNodeAt(place: string, ...answers: Answers): Promise<Fa
     server.closeAllConnections();
     server.close();
   });
-  return { endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked };
+  return { endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked, headers };
 }
 
 async function readText(request: IncomingMessage): Promise<string> {

@@ -11,16 +11,20 @@ const OF_SERVICE = 'core/replicated/node-health.ts';
 
 export const HEALTH: Readonly<Record<string, readonly Bug[]>> = {
   'test/core/health/health.test.ts': [
-    bug('health-absolute-link', 'a link is slow although all are', edit(MEASURING, 'SLOWER * bestMs', '0')),
     bug(
-      'health-absolute-disk',
-      'a disk is slow although all are',
-      edit(MEASURING, 'SLOWER * othersMs', '6 * options.heartbeatIntervalMs'),
+      'health-absolute',
+      'a link or a disk is slow although it is like the others',
+      edit(MEASURING, 'SLOWER * (othersMs ?? Infinity)', '0'),
+    ),
+    bug(
+      'health-onset-marks',
+      'the beginning of uniform slowness marks some links',
+      edit(MEASURING, 'othersMs > leastMs', 'false'),
     ),
     bug(
       'health-busy-counts',
       'an overloaded node is avoided',
-      edit(MEASURING, 'ms <= lateMs || isBusy', 'ms <= lateMs'),
+      edit(MEASURING, '!isLate || isExcused', '!isLate'),
     ),
     bug('health-one-stall', 'one stall makes a node slow', edit(MEASURING, '4 * LATE_DEBT', 'LATE_DEBT')),
     bug(
@@ -36,7 +40,7 @@ export const HEALTH: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'health-announced-silence',
       'an announced silence is a failure',
-      edit(MEASURING, 'known.heardAt < Math.max(busyUntil, health.busyUntil)', 'false'),
+      edit(MEASURING, 'known.heardAt < known.excusedUntil', 'false'),
     ),
     bug(
       'health-complaint-ignored',
@@ -67,6 +71,11 @@ export const HEALTH: Readonly<Record<string, readonly Bug[]>> = {
       'detour-to-nowhere',
       'a detour leads over a cut link',
       edit('core/health/detours.ts', 'worseOf(first, second)', 'first'),
+    ),
+    bug(
+      'health-endless-transfer',
+      'one old probe lets a transfer block writes for long',
+      edit(MEASURING, 'LONGEST_SAMPLE * silenceMsOf(options)', 'Infinity'),
     ),
   ],
   'test/core/node/node-health.test.ts': [
@@ -131,6 +140,23 @@ export const HEALTH: Readonly<Record<string, readonly Bug[]>> = {
       'service-detour-not-taken',
       'a node behind a cut link serves nothing',
       edit('core/replicated/machine.ts', 'detourTo(state.health, to)', 'undefined'),
+    ),
+    bug(
+      'service-hands-back-at-once',
+      "an operator's transfer is undone before it is confirmed",
+      edit(OF_SERVICE, '2 * state.tuning.electionTimeoutMs', '0'),
+    ),
+  ],
+  'test/runtime-node/client/healthy-node.test.ts': [
+    bug(
+      'client-stays-at-avoided',
+      'a client stays at an avoided node',
+      edit('runtime-node/client/http-port.ts', 'healthy.from(preferred)', 'preferred'),
+    ),
+    bug(
+      'client-prefers-unreachable',
+      'a client leaves an avoided node for one that fails',
+      edit('runtime-node/client/http-port.ts', 'healthy.failed(here)', 'void here'),
     ),
   ],
   'test/core/raft/append-quorum.test.ts': [
