@@ -154,7 +154,7 @@ describe('a node that fails', () => {
     nodes.pass(2_000);
 
     expect(nodes.avoided()).toEqual([]);
-    expect(unwantedLeaders(nodes.of(2))).toEqual([]);
+    expect(avoidedPeers(nodes.of(2))).toEqual([]);
   });
 
   it('is not excused by being busy', () => {
