@@ -1,5 +1,5 @@
 /**
- * The network between real nodes, so that tests can cut it: a proxy in front of each node, through which the others reach it.
+ * The network between real nodes, so that tests can cut or slow it: a proxy in front of each node, through which the others reach it.
  *
  * A cut link forwards nothing and closes nothing, as a network does that loses every packet. Connections on which bytes were
  * lost stay silent for ever, as TCP's do for about as long again as the outage lasted; new ones work as soon as the link is back.
@@ -17,6 +17,8 @@ export interface Link {
 export interface Links {
   /** Loses all bytes on these links, until `heal`. */
   cut(links: readonly Link[]): void;
+  /** All bytes on these links arrive so much later, in their order, until `heal`. */
+  delay(links: readonly Link[], ms: number): void;
   /** All links work again. */
   heal(): void;
   close(): Promise<void>;
@@ -35,6 +37,7 @@ export async function createLinks(
   targets: ReadonlyMap<number, number>,
 ): Promise<Links> {
   let lost = new Set<string>();
+  let delays = new Map<string, number>();
   const sockets = new Set<Socket>();
   const servers: Server[] = [];
   const isCut = (from: number, to: number): boolean => lost.has(`${from}>${to}`);
@@ -62,21 +65,23 @@ export async function createLinks(
     const far = connect({ host: '127.0.0.1', port: targets.get(to) as number, noDelay: true });
     keep(far);
     far.write(greeting);
-    carry(near, far, () => isCut(from, to));
-    carry(far, near, () => isCut(to, from));
+    carry(near, far, { from, to });
+    carry(far, near, { from: to, to: from });
   }
 
-  function carry(source: Socket, sink: Socket, isLost: () => boolean): void {
+  function carry(source: Socket, sink: Socket, { from, to }: Link): void {
+    const isLost = (): boolean => isCut(from, to);
+    const forward = delayedInOrder(() => delays.get(`${from}>${to}`) ?? 0);
     source.on('close', () => {
       // The end of a connection is not forwarded while its link is cut.
-      if (!isLost()) sink.destroy();
+      if (!isLost()) forward(() => sink.destroy());
     });
     sink.on('drain', () => source.resume());
     source.on('data', (bytes: Buffer) => {
       if (isLost()) {
         source.removeAllListeners('data').pause();
         sink.removeAllListeners('drain');
-      } else if (!sink.write(bytes)) source.pause();
+      } else forward(() => sink.write(bytes) || source.pause());
     });
     source.resume();
   }
@@ -92,13 +97,31 @@ export async function createLinks(
     cut(links) {
       lost = new Set(links.map(({ from, to }) => `${from}>${to}`));
     },
+    delay(links, ms) {
+      delays = new Map(links.map(({ from, to }) => [`${from}>${to}`, ms]));
+    },
     heal() {
       lost = new Set();
+      delays = new Map();
     },
     async close() {
       const closed = servers.map((server) => new Promise((resolve) => server.close(resolve)));
       for (const socket of sockets) socket.destroy();
       await Promise.all(closed);
     },
+  };
+}
+
+/** Runs each action after the delay that applies when it is given, but never before an earlier one. */
+function delayedInOrder(delayMs: () => number): (action: () => unknown) => void {
+  let line: Promise<void> | undefined;
+  return (action) => {
+    if (line === undefined && delayMs() === 0) return void action();
+    const due = new Promise((resolve) => setTimeout(resolve, delayMs()));
+    const own = Promise.all([line, due]).then(() => {
+      if (line === own) line = undefined;
+      action();
+    });
+    line = own;
   };
 }

@@ -30,6 +30,8 @@ export interface MixedLoad {
   /** From here on other keys are worked on. */
   nextEpoch(): void;
   readonly epoch: () => number;
+  /** From here on each client waits up to this long between its operations. */
+  thinkUpTo(ms: number): void;
   /** Resolves when each kind of client has had `operations` more answers; rejects when one of them fails. */
   progress(operations: number): Promise<void>;
   /** Lets every client finish what it is doing; rejects when one of them failed. */
@@ -66,6 +68,7 @@ export async function startMixedLoad(
   const observed: ClientOperation[] = [];
   const client = createClient({ endpoints: [...endpoints], timeoutMs: OBSERVER_TIMEOUT_MS });
   let epoch = 1;
+  let longestThoughtMs = LONGEST_THOUGHT_MS;
   let stopping = false;
   let failure: Error | undefined;
 
@@ -85,7 +88,7 @@ export async function startMixedLoad(
       for (let count = 1; !stopping; count += 1) {
         const isAnswered = await work(count);
         if (isAnswered) counts[kind] += 1;
-        const thinkMs = isAnswered ? drawBelow(thought, LONGEST_THOUGHT_MS, count) : AFTER_SILENCE_MS;
+        const thinkMs = isAnswered ? drawBelow(thought, longestThoughtMs, count) : AFTER_SILENCE_MS;
         await new Promise((resolve) => setTimeout(resolve, thinkMs));
       }
     } catch (error) {
@@ -124,6 +127,7 @@ export async function startMixedLoad(
     done: () => KINDS.reduce((sum, kind) => sum + counts[kind], 0),
     nextEpoch: () => (epoch += 1),
     epoch: () => epoch,
+    thinkUpTo: (ms) => void (longestThoughtMs = ms),
     async progress(operations) {
       const targets = KINDS.map((kind) => counts[kind] + operations);
       while (!stopping && KINDS.some((kind, i) => counts[kind] < (targets[i] as number)))

@@ -10,6 +10,8 @@ import { wholeNumber } from '../../../runtime-node/cli/shared/arguments.js';
 import { createMeter } from '../../../runtime-node/support/progress.js';
 import { runNemesis, type NemesisResult } from './run.js';
 import { testApplications } from './applications.js';
+import { CONDITIONS, type Condition } from './lasting/conditions.js';
+import { CALL_KINDS } from './lasting/laws.js';
 import { testOverload } from './overload/overload.js';
 import { WORKLOADS } from './overload/workloads.js';
 import { testWorkflows } from './workflows.js';
@@ -23,6 +25,7 @@ interface Flags {
   readonly backups?: boolean;
   readonly ranges?: boolean;
   readonly threads?: number;
+  readonly lasting?: true | readonly Condition[];
   readonly applications?: boolean;
   readonly workflows?: boolean;
   readonly overload?: boolean;
@@ -34,7 +37,7 @@ const command = new Command('nemesis')
   .description(
     'inject faults into the processes, disks, clocks and links of a three-node cluster under load, and check what its clients saw',
   )
-  .option('--kills <count>', 'the number of processes to kill', wholeNumber('--kills', 1), 50)
+  .option('--kills <count>', 'the number of processes to kill', wholeNumber('--kills', 0), 50)
   .option('--minutes <count>', 'it goes on for so long at least', wholeNumber('--minutes', 0), 0)
   .option(
     '--seed <number>',
@@ -56,6 +59,14 @@ const command = new Command('nemesis')
     '--threads <count>',
     'of each node; partitions move between them at random',
     wholeNumber('--threads', 2),
+  )
+  .addOption(
+    new Option(
+      '--lasting [conditions...]',
+      'after the kills, these conditions of one node last (default: all); the cluster must be no worse than with that node dead',
+    )
+      .choices(CONDITIONS)
+      .conflicts(['applications', 'workflows', 'overload', 'ranges']),
   )
   .option(
     '--applications',
@@ -93,6 +104,7 @@ async function main({
   backups,
   ranges = false,
   threads,
+  lasting,
   applications = false,
   workflows = false,
   overload = false,
@@ -118,6 +130,7 @@ async function main({
     keepIn,
     ranges,
     threads,
+    lasting: lasting === true ? CONDITIONS : lasting,
     ...(record === undefined ? {} : { record: { folder: record, seconds: 40 } }),
     ...(backups === true ? { restoreTo: [1, 5] } : {}),
     onFault: (now) =>
@@ -150,6 +163,7 @@ function describe(result: NemesisResult): string {
         ]),
     ...describeBackups(result),
     ...describeRanges(result),
+    ...describeLasting(result),
     ...(result.threadMoves === null
       ? []
       : [`threads     ${result.threadMoves} moves of partitions between threads`]),
@@ -168,6 +182,16 @@ function describeRanges({ ranges }: NemesisResult): readonly string[] {
     `ranges      ${splits} splits (${automaticSplits} automatic), ${merges} merges, ${replicaMoves} moves of replicas`,
     `sixth node  ${shareMs === null ? 'has not got its share' : `had its share ${Math.round(shareMs / 1_000)} s after its start`}`,
   ];
+}
+
+function describeLasting({ lasting }: NemesisResult): readonly string[] {
+  return lasting.flatMap(({ name, node, seconds, newTerms, ready, calls }) => [
+    `${name.padEnd(12)}node ${node}: ${newTerms} new terms in ${seconds} s; ready: ${ready.join(', ')}`,
+    ...CALL_KINDS.map((kind) => {
+      const { all, succeeded, medianMs, p90Ms } = calls[kind];
+      return `${''.padEnd(12)}${kind}: ${succeeded} of ${all}, median ${medianMs} ms, p90 ${p90Ms} ms`;
+    }),
+  ]);
 }
 
 function describeBackups({ backups }: NemesisResult): readonly string[] {

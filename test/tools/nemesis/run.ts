@@ -18,6 +18,8 @@ import { createNemesisBackups, type BackupVerdict } from './backups.js';
 import { wrongDate } from './dates.js';
 import { judge } from './judge.js';
 import { HASHED_NAMES, RANGE_NAMES } from './key-names.js';
+import type { Condition } from './lasting/conditions.js';
+import { endureConditions, type LastingResult } from './lasting/run.js';
 import { startMixedLoad, type Histories, type MixedLoad } from './load.js';
 import { describeFault, killsIn, faultsOf, type NemesisFault, type InjectedFault } from './plan.js';
 import { RANGE_FLAGS, startRangeWork, type RangeCounts, type RangeWork } from './range-work.js';
@@ -35,6 +37,8 @@ export interface NemesisOptions {
   readonly forMs?: number;
   /** The faults; drawn from the seed unless given. */
   readonly plannedFaults?: Iterable<InjectedFault>;
+  /** After the faults, each of these conditions lasts for a while, and the cluster must keep the laws in `lasting/laws.ts`. */
+  readonly lasting?: readonly Condition[] | undefined;
   /** Called after every fault. */
   readonly onFault?: (progress: NemesisProgress) => void;
   /** Where the histories are written if anything is wrong. */
@@ -82,6 +86,8 @@ export interface NemesisResult {
   readonly ranges: (RangeCounts & { readonly shareMs: number | null }) | null;
   /** Partitions that were seen to move between threads; null without `threads`. */
   readonly threadMoves: number | null;
+  /** What was measured under each lasting condition. */
+  readonly lasting: LastingResult['measured'];
   /** Empty when all is well. */
   readonly problems: readonly string[];
   /** Where the histories are, when all is not well. */
@@ -121,6 +127,7 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisResult
   let rangeWork: RangeWork | undefined;
   let joining: Promise<void> | undefined;
   let shareMs: number | null = null;
+  let lasted: LastingResult | undefined;
 
   async function addNode(work: RangeWork): Promise<void> {
     const joinedAt = performance.now();
@@ -153,6 +160,10 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisResult
       const fault = describeFault(next.fault);
       injected.push(`${fault}: recovered in ${Math.round(recoveryMs)} ms`);
       onFault?.({ kills: killed, faults: injected.length, fault, operations: load.done() });
+    }
+    if (options.lasting !== undefined) {
+      lasted = await endureConditions(cluster, nodes, load, options.lasting, seed);
+      problems.push(...lasted.problems);
     }
     if (moves?.total() === 0) problems.push('no partition has moved between threads');
     await rangeWork?.stop();
@@ -211,6 +222,7 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisResult
     backups: backedUp ?? null,
     ranges: rangeWork === undefined ? null : { ...rangeWork.counts(), shareMs },
     threadMoves: moves?.total() ?? null,
+    lasting: lasted?.measured ?? [],
     problems,
     keptIn,
   };
