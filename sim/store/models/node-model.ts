@@ -62,6 +62,8 @@ const NODE = {
   heartbeatIntervalMs: 500,
   electionTimeoutMs: 1_000,
   quiesceAfterMs: 0,
+  // Probes would add messages and a timer to each state.
+  healthyAfterMs: 0,
   requestTimeoutMs: TIMEOUT_MS,
   forwardTimeoutMs: TIMEOUT_MS,
 };

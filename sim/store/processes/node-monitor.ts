@@ -18,6 +18,7 @@ import type { RunContext } from '../../system/system.js';
 import type { NodeObserver } from '../check/node-observer.js';
 import { createNodeRules } from '../check/node-rules.js';
 import { createSpaceRules } from '../check/space-rules.js';
+import { withoutDetours } from '../detours.js';
 import { createForgetting, showMembers } from '../identities.js';
 import { createLogModel, type LogModel } from './log-model.js';
 
@@ -102,7 +103,8 @@ function rulesFor(given: NodeOptions, context: RunContext): NodeObserver {
     },
     context,
   );
+  const direct = withoutDetours(rules, context.reach);
   return space.watch(
-    options.checksIdentity === true ? showMembers(rules, context, createForgetting()) : rules,
+    options.checksIdentity === true ? showMembers(direct, context, createForgetting()) : direct,
   );
 }
