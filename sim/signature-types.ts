@@ -76,6 +76,7 @@ export type {
   NetworkSettings,
   WorkloadSettings,
 } from './scenario/scenario.js';
+export type { LastingCondition, LastingFault, LastingSettings } from './scenario/lasting.js';
 export type { Parsed } from './scenario/schema.js';
 export type { Problem } from './scenario/shape.js';
 export type { Disruption, StepRule } from './scenario/step-rule.js';
@@ -92,7 +93,7 @@ export type { LogDescription } from './system/log-views.js';
 export type { Outcome as RunOutcome, RequestCounts } from './system/outcome.js';
 export type { Description } from './system/plain-subject.js';
 export type { Makers, PropertyMakers } from './system/properties.js';
-export type { Predicate } from './system/property.js';
+export type { MessageFilter, Predicate, SeenFault } from './system/property.js';
 export type { Verdict } from './system/system.js';
 export type { Drawing, DrawnEntry } from './trace/drawing.js';
 export type { TraceHeader as TraceHeaderOf } from './trace/record.js';

@@ -207,5 +207,10 @@ function clusterOf<State, Message, Stored>({
     ),
     size: nodes.length,
     healed: ids,
+    faults: nodes.flatMap(({ node, state }) =>
+      state === undefined ? { type: 'down' as const, nodes: [node], sinceMs: 0, isLasting: false } : [],
+    ),
+    slow: [],
+    sent: () => 0,
   };
 }

@@ -3,6 +3,7 @@
 import { drawBelow, drawBetween, drawLogarithmic, drawOne, streamOf } from '../world/chance.js';
 import { nodeOf, type World } from '../world/world.js';
 import { destroyed, type Fault } from '../scenario/fault.js';
+import { LASTING_FAULTS, type LastingFault } from '../scenario/lasting.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { checkShape, describeProblem, type Shape } from '../scenario/shape.js';
 import { keepToLinks } from './assumed-links.js';
@@ -32,6 +33,12 @@ export interface Assumptions {
    * not enough: see `isProgress` of the clients. Default false.
    */
   readonly majorityProgresses?: boolean;
+  /**
+   * The faults of one node or link that the system survives while they last: true for all, or a list. Leaders must then settle, a
+   * sick node must be no worse than a dead one, the healthy nodes must answer, and each `eventually` must hold. By default all are
+   * tried, and a breach gives a warning. With false, none is tried.
+   */
+  readonly lastingFaults?: boolean | readonly LastingFault[];
   /** How the disks of a minority of the nodes may come back after a crash. Default `kept`. */
   readonly disks?: 'kept' | 'empty' | 'older' | 'empty or older';
   /** Messages between two nodes may be lost, but do not overtake each other and are not repeated. Default false. */
@@ -60,6 +67,7 @@ const FIELDS: Readonly<Record<keyof Assumptions, Shape>> = {
   maxDown: ANYTHING,
   majorityAnswers: { type: 'truth', about: 'It says whether a majority must answer.' },
   majorityProgresses: { type: 'truth', about: 'It says whether a majority must make progress.' },
+  lastingFaults: { type: 'truth', about: "A list such as ['deaf', 'stuck disk'] is allowed too." },
   disks: {
     type: 'choice',
     about: 'It says how disks come back.',
@@ -80,6 +88,13 @@ const FIELDS: Readonly<Record<keyof Assumptions, Shape>> = {
   },
 };
 
+const LASTING_LIST: Shape = {
+  type: 'list',
+  about: 'For none, write false.',
+  of: { type: 'choice', about: 'It names a fault that lasts.', of: LASTING_FAULTS },
+  least: 1,
+};
+
 export const ASSUMPTION_NAMES: readonly string[] = Object.keys(FIELDS);
 
 const MAX_DRIFT_PERCENT = 90;
@@ -89,7 +104,11 @@ export function problemWithAssumptions(assumes: Assumptions): string | undefined
   const shape: Shape = {
     type: 'record',
     about: 'See `Assumptions`.',
-    fields: typeof assumes?.topology === 'function' ? { ...FIELDS, topology: ANYTHING } : FIELDS,
+    fields: {
+      ...FIELDS,
+      ...(typeof assumes?.topology === 'function' && { topology: ANYTHING }),
+      ...(Array.isArray(assumes?.lastingFaults) && { lastingFaults: LASTING_LIST }),
+    },
     optional: Object.keys(FIELDS),
   };
   const [problem] = checkShape(shape, assumes, 'assumes');

@@ -1,6 +1,7 @@
 /** The profiles that apply to any system. Each selects the kinds of fault, and the conditions of the network, disks and clocks. */
 
 import type { Fault } from '../scenario/fault.js';
+import { withoutLasting } from '../scenario/lasting.js';
 import type { Scenario } from '../scenario/scenario.js';
 import type { FaultKind } from './storm.js';
 
@@ -72,7 +73,7 @@ export function smooth<Settings>(scenario: Scenario<Settings>): Scenario<Setting
       ...(disk.readFailChance !== undefined && { readFailChance: 0 }),
     },
     bends: { ...bends, onChance: 0 },
-    calm: { ...scenario.calm, heal: 'all' },
+    calm: { ...withoutLasting(scenario).calm, heal: 'all' },
   };
 }
 

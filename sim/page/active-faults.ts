@@ -2,13 +2,14 @@
 
 import type { Fault, Target } from '../scenario/scenario.js';
 import { kindOf } from '../scenario/fault-kinds.js';
+import { describeLasting, isOfLink, type LastingRecord } from '../scenario/lasting.js';
 import { readFault } from '../scenario/stored-faults.js';
 import type { Wording } from '../scenario/wording.js';
 import { formatFault } from '../story/fault-words.js';
 import { wordingOf } from '../system/form-of.js';
 import { stateAt, type Timeline } from '../trace/timeline.js';
 import type { ActiveFault, ClusterPicture } from './protocol.js';
-import { countWhile } from './run.js';
+import { countWhile, type RunRecord } from './run.js';
 
 export function activeFaults(
   timeline: Timeline,
@@ -33,6 +34,35 @@ export function cutsAt(timeline: Timeline, atUs: number): ClusterPicture['cuts']
         .map((to) => ({ from, to, fault })),
     ),
   );
+}
+
+/** The lasting condition has no index among the faults, and cannot be ended by hand. */
+const NO_INDEX = -1;
+
+export function lastingFaults(record: RunRecord, atUs: number, say: Wording): readonly ActiveFault[] {
+  const lasting = lastingAt(record, atUs);
+  if (lasting === undefined) return [];
+  return [{ fault: NO_INDEX, type: 'lasting', node: lasting.nodes[0], text: describeLasting(lasting, say) }];
+}
+
+export function lastingCuts(record: RunRecord, atUs: number): ClusterPicture['cuts'] {
+  const lasting = lastingAt(record, atUs);
+  if (lasting === undefined || !isCutting(lasting, atUs)) return [];
+  const [node = 0, ...ends] = lasting.nodes;
+  return (isOfLink(lasting.condition) ? ends : record.timeline.nodes)
+    .filter((other) => other !== node)
+    .map((other) => ({ from: Math.min(node, other), to: Math.max(node, other), fault: NO_INDEX }));
+}
+
+function lastingAt(record: RunRecord, atUs: number): LastingRecord | undefined {
+  const lasting = record.lasting ?? record.failure?.lasting;
+  return lasting && atUs >= lasting.sinceUs && atUs < (lasting.untilUs ?? Infinity) ? lasting : undefined;
+}
+
+function isCutting({ condition, sinceUs }: LastingRecord, atUs: number): boolean {
+  if (condition.type !== 'flapping') return ['deaf', 'mute', 'cut link'].includes(condition.type);
+  const { by, downMs, upMs } = condition;
+  return by === 'cut' && ((atUs - sinceUs) / 1_000) % (downMs + upMs) < downMs;
 }
 
 function faultsOf({ trace }: Timeline): readonly Fault[] {

@@ -11,7 +11,7 @@ import { DRAWN_ENTRIES, type Drawing } from '../trace/drawing.js';
 import { showBrief } from '../trace/show.js';
 import type { TraceSubject } from '../trace/subject.js';
 import { lastOfNode, type Timeline } from '../trace/timeline.js';
-import { cutsAt } from './active-faults.js';
+import { cutsAt, lastingCuts } from './active-faults.js';
 import { clip, partsOf } from './details.js';
 import { reasonOf } from './problems.js';
 import type { ClusterPicture, Flight, NodePicture, Position } from './protocol.js';
@@ -39,7 +39,7 @@ export function clusterPicture(record: RunRecord, at: Required<Position>, group:
   return {
     nodes: nodes.map((node) => nodePicture(timeline, node, at, group)),
     flights: [...clientFlights(record, at), ...peerFlights(record, at)].slice(0, MAX_FLIGHTS),
-    cuts: cutsAt(timeline, at.atUs),
+    cuts: [...cutsAt(timeline, at.atUs), ...lastingCuts(record, at.atUs)],
   };
 }
 

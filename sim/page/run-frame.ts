@@ -6,7 +6,7 @@ import { formOfSubject, wordingOf } from '../system/form-of.js';
 import { BARE, briefEffect } from '../trace/brief-words.js';
 import { describeInput } from '../trace/line-text.js';
 import { stateAt } from '../trace/timeline.js';
-import { activeFaults } from './active-faults.js';
+import { activeFaults, lastingFaults } from './active-faults.js';
 import { canUndo, type Branch, type Branches } from './branches.js';
 import { describePlace, lineNoun, timeAt } from './clock.js';
 import { clusterPicture } from './cluster-picture.js';
@@ -146,7 +146,7 @@ function controlsAt(
     requests:
       byHandOf(system)?.requests ?? ((system.ask ?? system.entities) === undefined ? 'none' : 'drawn'),
     canChangeMembers: system.rules?.orders?.(settings) === 'members',
-    faults: activeFaults(timeline, atUs, say),
+    faults: [...activeFaults(timeline, atUs, say), ...lastingFaults(branch.run.record, atUs, say)],
     nextId: Math.max(0, ...asks.map(({ id }) => id)) + 1,
     asks: asks
       .filter((ask) => ask.atUs <= atUs)

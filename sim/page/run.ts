@@ -1,6 +1,7 @@
 /** The page's record of a run: a timeline that grows in small steps, and indexes that are built from it afterwards. */
 
 import type { ManualRequest } from '../scenario/intervention.js';
+import type { LastingRecord } from '../scenario/lasting.js';
 import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import type { Waiting } from '../schedule/mail.js';
 import { formOfSubject, wordingOf } from '../system/form-of.js';
@@ -44,6 +45,8 @@ export interface RunRecord {
   isOver: boolean;
   verdict: string | undefined;
   failure: Failure | undefined;
+  /** The lasting condition, as far as the run has come. A replayed run has it only in its failure. */
+  lasting?: LastingRecord | undefined;
   /** While the user chooses the steps: the messages that can still be delivered. */
   waiting?: readonly Waiting[];
   add(moment: Moment): void;

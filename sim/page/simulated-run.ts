@@ -37,6 +37,7 @@ export function simulatedRun(system: AnySystem, scenario: Scenario, toEnd: boole
         `The page shows up to ${MAX_EVENTS} steps. Run the scenario with "wavetank sim --scenario FILE" for its verdict.`,
       );
     } else record.isOver = false;
+    record.lasting = run.world.lasting;
     record.index(Infinity);
     return true;
   };

@@ -114,6 +114,7 @@ export function beginReplicated(
       assumes: {},
       recovered: undefined,
       paceMs: PACE_MS,
+      hasLeader: true,
       typeOf: (message) => (message as Message).body.type,
       bytesOf: sizeOfData,
       atMost: {},

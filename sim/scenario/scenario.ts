@@ -8,6 +8,7 @@
 import type { ComparisonJob } from './comparison.js';
 import type { Fault } from './fault.js';
 import type { Intervention } from './intervention.js';
+import type { LastingSettings } from './lasting.js';
 import type { StepSchedule } from './schedule.js';
 
 export type { Fault, Target } from './fault.js';
@@ -233,6 +234,8 @@ export interface CalmSettings {
   readonly othersStayDown?: boolean;
   /** The time after the faults within which all requests must be answered, and the healed nodes must converge. */
   readonly limitMs: number;
+  /** A condition that begins when all nodes have recovered. It needs `heal: 'all'`. */
+  readonly lasting?: LastingSettings;
 }
 
 /** The limits on the work of a run and of its checks. */

@@ -10,6 +10,7 @@ import { count, faultShape, microseconds, milliseconds, perMillion } from './fau
 import { changesMembers, destroyed, hasChain, isOrder, type Fault } from './fault.js';
 import { canActOn, kindOf, type HostKind } from './fault-kinds.js';
 import { highestNodeOf, INTERVENTION_SHAPES } from './intervention.js';
+import { LASTING_SHAPE } from './lasting.js';
 import { machinesOf, type Scenario } from './scenario.js';
 import { checkSchedule, scheduleShape } from './schedule-shape.js';
 import { checkShape, suggest, toJsonSchema, type Problem, type RecordShape, type Shape } from './shape.js';
@@ -31,6 +32,8 @@ export interface SystemRules {
   readonly variants?: readonly string[];
   /** Whether a scenario may have a `schedule`. */
   readonly hasSchedules?: boolean;
+  /** Whether a scenario may have a lasting condition. @internal */
+  readonly hasLasting?: boolean;
   /** Whether a scenario may have the field `comparison`, which checks overlapping HTTP requests. */
   readonly compares?: boolean;
   /** The kind of each node's host; machines when absent. */
@@ -257,8 +260,9 @@ function scenarioShape(rules: SystemRules | undefined, name?: string): RecordSha
             'The time in which all requests must be answered and the nodes must converge.',
             1,
           ),
+          lasting: LASTING_SHAPE,
         },
-        ['othersStayDown'],
+        ['othersStayDown', 'lasting'],
       ),
       minimumMs: milliseconds('The minimum length of the run.'),
       linger: record('A run with few events goes on for longer.', {
@@ -358,7 +362,28 @@ function checkRules(scenario: Scenario, rules: SystemRules): readonly Problem[] 
       `The schedule asks the impossible: destroy at most ${minority}, or expect refusal.`,
     );
   }
-  return [...problems, ...checkSchedule(scenario, rules), ...rules.check(scenario)];
+  return [
+    ...problems,
+    ...checkLasting(scenario, rules),
+    ...checkSchedule(scenario, rules),
+    ...rules.check(scenario),
+  ];
+}
+
+function checkLasting({ calm, nodes, schedule, expect }: Scenario, rules: SystemRules): readonly Problem[] {
+  if (calm.lasting === undefined) return [];
+  const obstacles = [
+    rules.hasLasting !== true && 'Only machines, replicated services and the store take one.',
+    calm.heal !== 'all' && 'It begins when all nodes are healed. Set calm.heal to "all".',
+    expect !== 'service' && 'It begins when the system has recovered. Set expect to "service".',
+    schedule !== undefined && 'A scenario with a schedule takes none.',
+    nodes < 3 &&
+      calm.lasting.condition.type !== 'load' &&
+      'A faulty node is a minority only of three or more.',
+  ];
+  return obstacles.flatMap((advice) =>
+    advice === false ? [] : { path: 'calm.lasting', seen: 'present', expected: 'absent', advice },
+  );
 }
 
 const OF_PROGRAMS: readonly Disruption[] = ['slow reader', 'deploy'];

@@ -3,12 +3,14 @@
  * of steps. Any other failure is shrunk by removing faults and operations.
  */
 
+import { withoutLasting } from '../scenario/lasting.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { withCurrentFaults } from '../scenario/stored-faults.js';
 import { watchRun, type WatchedRun } from '../story/watch.js';
 import { isAboutCosts } from '../system/cost-limits.js';
 import { formOf } from '../system/form-of.js';
 import { operationsOf, pinFaults } from '../system/pin.js';
+import { isStall } from '../system/stall.js';
 import type { AnySystem, System } from '../system/system.js';
 import { createBudget, scheduleBudget, timedBudget, hasLimit, type Budget } from './budget.js';
 import { foundIn, ownShrinker, type ShrunkRun } from './hooks.js';
@@ -80,10 +82,11 @@ export function shrinkWatched(
 
 function shrinkFailing<Settings, S, M, Q, A, D>(
   system: System<Settings, S, M, Q, A, D>,
-  pinned: Scenario<Settings>,
+  given: Scenario<Settings>,
   failure: Found,
   options: ShrinkOptions<Settings>,
 ): Shrunk<Settings> | undefined {
+  const pinned = failure.lasting === undefined ? withoutLasting(given) : given;
   const hasSchedules = system.rules?.hasSchedules === true;
   let size = sizeOf(pinned, failure);
   if (isAboutCosts(system, failure.property))
@@ -92,8 +95,11 @@ function shrinkFailing<Settings, S, M, Q, A, D>(
   const hasOwnRules = (options.allows ?? options.smaller) !== undefined;
   // A system that assumes a fixed message delay (`linkMs`) is not shrunk as a schedule, because removing steps makes timers late,
   // which that assumption rules out.
+  // A schedule has no lasting condition either, so it cannot show a stall under one.
   const isTimed =
-    !hasSchedules || (pinned.schedule === undefined && (hasOwnRules || system.assumes?.linkMs !== undefined));
+    !hasSchedules ||
+    (failure.lasting !== undefined && isStall(failure)) ||
+    (pinned.schedule === undefined && (hasOwnRules || system.assumes?.linkMs !== undefined));
   const byDefault = isTimed
     ? timedBudget(
         failure.events ?? 0,

@@ -12,6 +12,7 @@ import { fewerNodes, fewerOperations, firstOperations, smallerSettings } from '.
 import { neutralConditions } from './conditions.js';
 import { fewerDecisions, nameFates, type Fates } from './decisions.js';
 import { fewerFaults, fewerKindsOfFault, simplerFaults } from './faults.js';
+import { onlyLasting } from './lasting.js';
 import { firstPart, lastPart, lessUnderOtherSeeds, shortStorms, type Drawn } from './parts.js';
 import { lastOperations, planFinalRequests, planOperations, type OperationsOf } from './plan.js';
 import { earlierSeeds, otherSeeds } from './seeds.js';
@@ -186,6 +187,17 @@ function allPasses<S>({ hand, take, settle }: Search<S>, options: ShrinkOptions<
   const { paceMs, operationsOf, sizes, fates } = options;
   const { best: scenario, failure: first } = hand;
   let before = sizeOf(scenario, first);
+  if (
+    first.lasting !== undefined &&
+    take(onlyLasting()) &&
+    hand.best.workload.operations?.length === 0 &&
+    isStall(first)
+  ) {
+    // Each run has the whole condition, so the passes that try many seeds or decisions would cost much and remove little.
+    // The settings stay, because the laws may need a feature that smaller ones lack.
+    settle([fewerNodes(sizes), neutralConditions(), cutEnd()]);
+    return before;
+  }
   if (paceMs !== undefined && operationsOf !== undefined && scenario.draws !== undefined) {
     // A replicated state machine offers a scenario that it has shrunk itself, or else a storm on one node.
     const isReplaced = options.smallStorms !== undefined && take(smallerStorm(options.smallStorms(scenario)));

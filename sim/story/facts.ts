@@ -5,9 +5,12 @@
 
 import type { Operation } from '../check/linearizability/history.js';
 import type { Fault, PlannedOperation, Scenario } from '../scenario/scenario.js';
+import type { LastingRecord } from '../scenario/lasting.js';
 import type { ScheduledStep } from '../scenario/schedule.js';
 import type { FailureMessage, Narration } from '../system/narration.js';
+import { isStall } from '../system/stall.js';
 import type { AnyEvent } from '../trace/any-machine.js';
+import type { Failure } from '../world/world.js';
 
 export interface InjectedFault {
   /** The fault, with the times that it really had. */
@@ -51,6 +54,13 @@ export interface RunFacts {
   readonly history?: readonly Operation<unknown, unknown>[] | undefined;
   readonly narration?: Narration | undefined;
   readonly message?: FailureMessage | undefined;
+}
+
+/** The condition under which the system has failed to serve. Undefined for any other failure. */
+export function stalledUnder(failure: Failure | null): LastingRecord | undefined {
+  return failure !== null && isStall(failure) && failure.lasting?.untilUs === undefined
+    ? failure.lasting
+    : undefined;
 }
 
 /** The facts that follow from the scenario alone, without running it. */

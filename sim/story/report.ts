@@ -9,7 +9,9 @@ import { lastLine, stateAt } from '../trace/timeline.js';
 import type { Failure } from '../world/world.js';
 import { describeConditions } from './conditions.js';
 import { shortDetail } from './detail.js';
+import { stalledUnder } from './facts.js';
 import { reportFormOf } from './form.js';
+import { lastingStory } from './lasting-story.js';
 import { narratedStory } from './narrated.js';
 import { many, oneLine, rowsOf, type Story, type StoryRow } from './rows.js';
 import { machineStory } from './story.js';
@@ -115,6 +117,8 @@ export function bareReport(
 const NO_STORY: Story = { entries: [], leftOut: [] };
 
 function storyOf({ timeline, facts }: WatchedRun): Story {
+  const lasting = stalledUnder(timeline.trace.header.failure);
+  if (lasting !== undefined) return lastingStory(timeline, facts, lasting);
   return facts.narration !== undefined && facts.narration.steps.length > 0
     ? narratedStory(timeline, facts, facts.narration)
     : machineStory(timeline, facts);
@@ -127,6 +131,9 @@ function sizeOf({ timeline, facts: { narration, injected } }: WatchedRun): strin
   const members = many(nodes.length, wordingOf(subject).noun);
   if (narration !== undefined)
     return `${many(narration.steps.filter(({ step }) => step !== undefined).length, narration.noun ?? 'step')}${nodes.length > 1 ? ` on ${members}` : ''}${faults}`;
+  const lasting = stalledUnder(trace.header.failure);
+  if (lasting !== undefined)
+    return `${many(moments.length, 'step')} on ${members}${faults}, and a lasting condition (${lasting.condition.type})`;
   const calmUs = trace.header.scenario.calm.atMs * 1_000;
   const calm = moments.filter(({ line }) => line.at >= calmUs).length;
   if (calm === 0 || calm === moments.length) return `${many(moments.length, 'step')} on ${members}${faults}`;

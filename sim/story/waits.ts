@@ -4,6 +4,7 @@ import { formOfSubject } from '../system/form-of.js';
 import { timersIn } from '../system/timers.js';
 import { lastLine, momentAt, type Timeline } from '../trace/timeline.js';
 import type { Failure } from '../world/world.js';
+import { stalledUnder } from './facts.js';
 import { unanswered } from './focus.js';
 import { trafficOf } from './messages.js';
 import { repeatsIn, withoutFates } from './repeats.js';
@@ -25,6 +26,9 @@ export function waitsOf(run: WatchedRun, failure: Failure): readonly string[] {
 }
 
 function ofNodes({ timeline, facts }: WatchedRun, { atUs }: Failure): readonly string[] {
+  // The story of a lasting condition shows the repeated steps itself.
+  if (stalledUnder(timeline.trace.header.failure) !== undefined)
+    return timeline.nodes.flatMap((node) => ofNode(timeline, node, undefined, atUs));
   const last = lastLine(timeline);
   const steps = stepsOf(timeline, Math.max(1, last - LAST_LINES), last, 'no bookkeeping');
   const repeats = repeatsIn(timeline, stepEntries(timeline, trafficOf(timeline), facts, steps, 'no fates'));
@@ -34,7 +38,7 @@ function ofNodes({ timeline, facts }: WatchedRun, { atUs }: Failure): readonly s
 function ofNode(
   timeline: Timeline,
   node: number,
-  repeats: readonly Entry[],
+  repeats: readonly Entry[] | undefined,
   endUs: number,
 ): readonly string[] {
   const who = `node ${node}`;
@@ -46,7 +50,7 @@ function ofNode(
   const open = [...new Set(unanswered(run))].map(
     (moment) => `${requestsIn(timeline.subject, moment).join(', ')} (step ${moment.line.n})`,
   );
-  const repeated = describeRepeats(who, repeats);
+  const repeated = describeRepeats(who, repeats ?? []);
   const timers = timersIn(last.after).map(({ message, name }) => message ?? name);
   const hasTimer =
     run.findLastIndex(({ effects }) => effects.some(({ type }) => type === 'SetTimer')) >=
@@ -62,7 +66,7 @@ function ofNode(
     ...(open.length === 0
       ? []
       : [`${who} has not answered ${atMost(open, MAX_OPEN, 'requests').join(', ')}`]),
-    ...(repeated.length > 0
+    ...(repeated.length > 0 || repeats === undefined
       ? repeated
       : [
           `${who} has been idle for ${describeMs((endUs - last.line.at) / 1_000)}, since step ${last.line.n}, and ${awaited}`,

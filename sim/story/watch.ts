@@ -3,6 +3,7 @@
 import { assert, present } from '../../core/machine/assert.js';
 import { isInBackground } from '../../core/wal/write-order.js';
 import type { Persist } from '../../core/machine/machine.js';
+import { withoutLasting } from '../scenario/lasting.js';
 import { machinesOf, type Fault, type PlannedOperation, type Scenario } from '../scenario/scenario.js';
 import { formOf, formOfSubject } from '../system/form-of.js';
 import type { FailureMessage, Narration } from '../system/narration.js';
@@ -19,7 +20,7 @@ import type { Moment, SystemSubject } from '../trace/subject.js';
 import type { Timeline } from '../trace/timeline.js';
 import { isObject } from './changes.js';
 import { followPlainSystem, withoutVariant } from './divergence.js';
-import type { TakenStep, InjectedFault, RunFacts } from './facts.js';
+import { stalledUnder, type TakenStep, type InjectedFault, type RunFacts } from './facts.js';
 
 export interface WatchedRun {
   /** The timeline of the run. The scenario in its header lists the faults that the run drew from `StepRule`s, instead of those rules. */
@@ -146,8 +147,10 @@ export function watchRun<Settings, S, M, Q, A, D>(
   const { hooks, world, message, thrown } = seen;
   // The store hosts entities in some seeds. Their steps explain only their own failures.
   const isNarrated = message?.isNarrated === true && message.detail === failure?.detail;
-  const narration =
+  const heard =
     (seen.narration && form.narrationOf?.(seen.narration)) ?? (isNarrated ? seen.narration : undefined);
+  // The laws of a lasting condition are about the nodes, and not about the code that they host.
+  const narration = stalledUnder(failure) === undefined ? heard : undefined;
   const faulty = world?.calm === true ? world.nodes.filter(({ calm, idle }) => !calm && !idle) : [];
   const unhealed = faulty.map(({ id }) => id);
   const hasStalled =
@@ -184,7 +187,10 @@ export function watchRun<Settings, S, M, Q, A, D>(
       taken,
       unhealed,
       stall,
-      unlevelSince: stall === 'nodes' && narration === undefined ? differSince(scenario) : undefined,
+      unlevelSince:
+        stall === 'nodes' && narration === undefined && failure?.lasting === undefined
+          ? differSince(withoutLasting(scenario))
+          : undefined,
       lostWrites,
       thrown,
       divergence: plain?.divergence(),

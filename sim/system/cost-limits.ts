@@ -95,7 +95,8 @@ export function isUndisturbed(scenario: Scenario): boolean {
     faults.length + interventions.length + workload.skip.length === 0 &&
     (schedule ?? network.decisions ?? workload.operations) === undefined &&
     chances.every((chance) => chance === 0) &&
-    calm.heal === 'all'
+    calm.heal === 'all' &&
+    calm.lasting === undefined
   );
 }
 

@@ -37,7 +37,7 @@ import {
 import type { Property } from './property.js';
 import { rulesFor } from './rules.js';
 import { createRunHooks, drawOperation } from './run-hooks.js';
-import { chainOfSeed, defaultStorm, profilesOf, sizedStorm, type StormPlan } from './storms.js';
+import { defaultStorm, profilesOf, sizedStorm, sweepStormOf, type StormPlan } from './storms.js';
 import { withSweepStorm } from './sweep-storm.js';
 import type { System, Variant } from './system.js';
 import { createAnswerProbe } from './who-answers.js';
@@ -161,6 +161,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
   const checks = properties.filter(Boolean).map(checkOf);
   const hasEventually = checks.some(({ kind }) => kind === 'eventually');
   const warnings = warningsOfNames(`defineSystem of "${name}"`, checks);
+  const underLoad = properties.filter((property) => property.underLoad === true);
   const plan: StormPlan<Settings> = {
     name,
     sizes: definition.nodes,
@@ -172,6 +173,8 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     atMost,
     judgesMajority: assumes.majorityAnswers === true || hasEventually,
     hasEventually,
+    underLoadPaces:
+      underLoad.length === 0 ? undefined : Math.max(...underLoad.map((each) => each.staysForPaces ?? 0)),
     easyGoals: properties.filter(({ needsNoFault }) => needsNoFault === true).map((goal) => goal.name),
     workload: workload && (workload.workload ?? {}),
   };
@@ -204,7 +207,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     leads: (state, group) => group === 1 && callAuthored('leads', () => definition.leads?.(state)) === true,
     ...withSweepStorm(
       (seed) => defaultStorm(plan, seed),
-      (seed, goals) => chainOfSeed(plan, seed, goals),
+      (seed, goals) => sweepStormOf(plan, seed, goals),
     ),
     profiles: profilesOf(plan),
     surround: guardOutside,
@@ -241,6 +244,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
           assumes,
           recovered: definition.recovered && ((state: State) => hasRecovered(definition, state)),
           paceMs: paceOf(definition, scenario.settings),
+          hasLeader: plan.hasLeader,
           typeOf,
           bytesOf,
           atMost,

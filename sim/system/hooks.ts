@@ -4,6 +4,7 @@ import type { NodeId } from '../../core/machine/units.js';
 import type { Operation } from '../check/linearizability/history.js';
 import type { Orders } from '../faults/operator.js';
 import type { Fault } from '../scenario/scenario.js';
+import type { FurtherRounds } from '../workload/further-rounds.js';
 import type { Failure, Observer, World } from '../world/world.js';
 import type { Costs } from './costs.js';
 import type { Outcome } from './outcome.js';
@@ -53,8 +54,41 @@ export interface RunHooks<State, Message, Request, Answer, Stored> {
   costs?(): Costs;
   /** Each `eventually` that does not hold, if nothing else keeps the run from its end. @internal */
   unmet?(nodes: readonly NodeId[]): readonly { readonly name: string; readonly words: string | undefined }[];
+  /** Absent if the system takes no lasting condition. @internal */
+  readonly lasting?: LastingHooks;
   /** The counts and warnings of programs. */
   outcome?(): Outcome;
   /** A hash of all that the nodes hold at the end. */
   finalHash(): number;
+}
+
+/** What `lasting-phase.ts` needs of a system. */
+export interface LastingHooks {
+  /** What a breach of a law does. */
+  readonly demands: 'fail' | 'warn' | 'none';
+  /** Whether the system promises answers of a healthy majority under the present condition, whatever `demands` says. */
+  promisesAnswers(): boolean;
+  /** The groups that have a leader. */
+  readonly groups: readonly number[];
+  clients(): FurtherRounds | undefined;
+  readonly isSuccess: (answered: Operation<unknown, unknown>) => boolean;
+  /** What the health check of a node would say. Absent if only answers show that a node is ready. */
+  readonly whyUnready?: (node: NodeId) => string | undefined;
+  describeWaiting?(): string;
+  /** Judges the history before the condition begins. If it is not valid, the run ends there. */
+  isValidSoFar(): boolean;
+  /** Stops the checks on the end of the run. `resume` begins them anew, with this time limit. */
+  suspend(): void;
+  resume(limitUs: number): void;
+  /** Whether the system has an `eventually`. */
+  readonly awaits?: boolean;
+  /**
+   * Follows each `eventually`, or the marked ones, from now on. The result lists those that have not stayed true for their time yet.
+   *
+   * @param mostUs the limit of that time.
+   */
+  watch?(
+    which: 'all' | 'under load',
+    mostUs: number,
+  ): () => readonly { readonly name: string; readonly words: string | undefined }[];
 }

@@ -2,10 +2,11 @@
 
 import type { Operation } from '../check/linearizability/history.js';
 import type { Assumptions } from '../faults/assumptions.js';
+import { demandsLaws } from '../faults/lasting-storms.js';
 import type { Clients } from '../workload/load.js';
 import type { Workload } from '../workload/workload.js';
 import { AUTHORED, callAuthored, inWords } from '../world/authored.js';
-import { PropertyBroken, type World } from '../world/world.js';
+import { healedNodes, PropertyBroken, type World } from '../world/world.js';
 
 export const PROGRESS = 'progress while a minority is down';
 
@@ -19,32 +20,28 @@ export interface ProgressCheck {
 }
 
 export function checkProgress<Settings, S, M, Q, A, D>(
-  { nodes }: World<S, M, Q, A, D>,
-  { majorityAnswers = false }: Assumptions,
+  world: World<S, M, Q, A, D>,
+  assumes: Assumptions,
   workload: Workload<Settings, Q, A>,
   clientsOf: () => Clients<unknown, A> | undefined,
 ): ProgressCheck {
   let [isLacking, isChecked] = [false, false];
-  const faulty = (): typeof nodes => nodes.filter(({ calm }) => !calm);
+  const { nodes } = world;
+  const faulty = (): typeof nodes => nodes.filter((node) => !healedNodes(world).includes(node));
   const answered = (): readonly Operation<unknown, A>[] => {
-    const { history = [], finalFrom = Infinity } = clientsOf() ?? {};
-    return history.slice(finalFrom).filter(({ answeredAt }) => answeredAt !== undefined);
-  };
-  const isProgress = ({ output, input }: Operation<unknown, A>): boolean => {
-    const result = callAuthored('clients.isProgress', () => workload.isProgress?.(output as A, input));
-    if (typeof result === 'boolean') return result;
-    throw new PropertyBroken(
-      AUTHORED,
-      `clients.isProgress gives ${inWords(result)}, but must give true or false`,
-    );
+    const { history = [], roundFrom = Infinity } = clientsOf() ?? {};
+    return history.slice(roundFrom).filter(({ answeredAt }) => answeredAt !== undefined);
   };
   return {
     isLacking() {
       // A faulty node that still runs can disturb the others for ever, as in Raft without a pre-vote.
-      const areQuiet = majorityAnswers || faulty().every(({ refuses }) => refuses !== undefined);
+      const areQuiet =
+        assumes.majorityAnswers === true ||
+        (world.lasting !== undefined && (demandsLaws(assumes) || world.lasting.condition.type === 'down')) ||
+        faulty().every(({ refuses }) => refuses !== undefined);
       const isDue = areQuiet && 2 * faulty().length < nodes.length;
       isChecked ||= isDue && faulty().length > 0;
-      return (isLacking = isDue && !answered().some(isProgress));
+      return (isLacking = isDue && !answered().some((each) => isProgress(workload, each)));
     },
     isChecked: () => isChecked,
     describe() {
@@ -55,6 +52,19 @@ export function checkProgress<Settings, S, M, Q, A, D>(
       return `${who} no progress. ${last ? `The last answer is ${inWords(last.output)}` : 'No request gets a final answer'}`;
     },
   };
+}
+
+/** Whether the answer of an operation shows progress. @throws PropertyBroken if the author's function gives no boolean. */
+export function isProgress<Settings, Q, A>(
+  workload: Workload<Settings, Q, A>,
+  { output, input }: Operation<unknown, unknown>,
+): boolean {
+  const result = callAuthored('clients.isProgress', () => workload.isProgress?.(output as A, input));
+  if (typeof result === 'boolean') return result;
+  throw new PropertyBroken(
+    AUTHORED,
+    `clients.isProgress gives ${inWords(result)}, but must give true or false`,
+  );
 }
 
 export function problemWithProgress(

@@ -9,19 +9,28 @@ import { joinLists } from '../../core/machine/list-records.js';
 import type { Operation } from '../check/linearizability/history.js';
 import { inWords } from '../world/authored.js';
 import { readDisk } from '../world/disk.js';
-import { callAt, PropertyBroken, type Failure, type SimNode, type World } from '../world/world.js';
+import {
+  callAt,
+  healedNodes,
+  PropertyBroken,
+  type Failure,
+  type SimNode,
+  type World,
+} from '../world/world.js';
 import { acceptedAs, firstUnaccepted } from './accept.js';
 import { NO_PROPERTY } from './breadth.js';
-import { CheckRunner, unmetAmong, type CheckResult, type View } from './check-runner.js';
+import { CheckRunner, unmetAmong, type CheckResult, type Unmet, type View } from './check-runner.js';
 import type { Check, CheckKind } from './checks.js';
 import { takesCosts } from './cost-limits.js';
 import { costsLine, typeRows, type Costs } from './costs.js';
 import { problemWithProperty } from './definition-checks.js';
 import { quoteStates } from './machine-form.js';
 import { addOutcomes } from './outcome.js';
-import type { Cluster, Member, Predicate, Property } from './property.js';
+import type { Cluster, SeenFault, Member, Predicate, Property } from './property.js';
 import type { ToolContext } from './run-listener.js';
-import { DEFAULT_STAYS_FOR_PACES, MAX_STAYS_FOR_PACES, Staying } from './staying.js';
+import { FaultWatch, slowAmong } from './seen-faults.js';
+import { SentMessages } from './sent-messages.js';
+import { DEFAULT_STAYS_FOR_PACES, MAX_STAYS_FOR_PACES, Stayed, Staying } from './staying.js';
 import type { RunHooks, System } from './system.js';
 import { progressAfter, progressAtStart, progressAtSync, type WriteProgress } from './write-progress.js';
 
@@ -45,26 +54,33 @@ export function sometimes<State, Stored>(
  * Makes a liveness property: after the faults have ended, it must become true within the time limit and stay true.
  *
  * @param options `staysForPaces` says for how long, from 0 to 60. With 0, one moment is enough. Without it, 5 are
- * expected, but a property that becomes true again and again gives only a warning.
+ * expected, but a property that becomes true again and again gives only a warning. With `underLoad`, it must also
+ * become true and stay true while the clients work.
  * @throws TypeError when an option is wrong.
  */
 export function eventually<State, Stored>(
   name: string,
   holds: Predicate<State, Stored>,
-  options: { readonly staysForPaces?: number } = {},
+  options: { readonly staysForPaces?: number; readonly underLoad?: boolean } = {},
 ): Property<State, Stored> {
-  const { staysForPaces = DEFAULT_STAYS_FOR_PACES, ...others } = options;
+  const { staysForPaces = DEFAULT_STAYS_FOR_PACES, underLoad = false, ...others } = options;
   const isInRange =
     typeof staysForPaces === 'number' && staysForPaces >= 0 && staysForPaces <= MAX_STAYS_FOR_PACES;
-  if (typeof options !== 'object' || Object.keys(others).length > 0 || !isInRange)
+  if (
+    typeof options !== 'object' ||
+    Object.keys(others).length > 0 ||
+    !isInRange ||
+    typeof underLoad !== 'boolean'
+  )
     throw new TypeError(
-      `eventually "${name}" has the options ${inWords(options)}, but takes only { staysForPaces } from 0 to ${MAX_STAYS_FOR_PACES}`,
+      `eventually "${name}" has the options ${inWords(options)}, but takes only { staysForPaces } from 0 to ${MAX_STAYS_FOR_PACES}, and { underLoad: true }`,
     );
   return {
     type: 'eventually',
     name,
     holds,
     staysForPaces,
+    ...(underLoad && { underLoad }),
     ...(options.staysForPaces === undefined && { mayRelapse: true }),
   };
 }
@@ -111,6 +127,7 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
   const of = (...kinds: readonly CheckKind[]): typeof all => all.filter(({ kind }) => kinds.includes(kind));
   const goals = of('sometimes');
   const ends = of('eventually', 'atEnd');
+  const marked = of('eventually').filter(({ property }) => property.underLoad === true);
   return {
     ...system,
     sometimes: [...system.sometimes, ...goals.map(({ name }) => name)],
@@ -129,6 +146,13 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
       let hasGoals = goals.length > 0;
       let hasEnded = false;
       const writes: WriteProgress[] = [];
+      let faults: FaultWatch | undefined;
+      const sent = new SentMessages(system.messageType ?? system.parcels?.kindOf ?? (() => 'message'));
+      const countSends = (node: number, effects: Parameters<SentMessages['see']>[1]): void => {
+        if (all.length > 0) sent.see(node, effects, Math.floor(context.nowUs() / 1_000));
+      };
+      const clusterNow = (now: NonNullable<typeof world>, progress?: typeof writes): Cluster<State, Stored> =>
+        clusterOf(now, faults?.now() ?? [], sent, progress);
       const invariants = of('always').map((check) => ({
         ...check,
         holds: check.property.begin?.() ?? check.holds,
@@ -137,28 +161,47 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
         viewOfCluster(cluster, () => [[...(hooks.history?.() ?? [])], hooks.costs?.()]);
       // These calls come between the steps of a run, where a node may be down, and nothing would catch an exception.
       const resultAtEnd = (check: Check): CheckResult =>
-        world === undefined || runner.callLeniently(check, viewOf(clusterOf(world)));
+        world === undefined || runner.callLeniently(check, viewOf(clusterNow(world)));
       const paceUs = (system.paceMs?.(scenario.settings) ?? 0) * 1_000;
-      const endUs = (scenario.calm.atMs + scenario.calm.limitMs) * 1_000;
       const wakeAt = (atUs: number): void => world && callAt(world, atUs, () => undefined);
-      const stays = ends
-        .filter(({ property: { staysForPaces = 0 } }) => staysForPaces > 0)
-        .map(({ property, ...check }) => ({
-          check,
-          staying: new Staying(
-            Math.ceil((property.staysForPaces ?? 0) * paceUs),
-            endUs,
-            wakeAt,
-            property.mayRelapse === true,
-          ),
-        }));
+      const staysUntil = (endUs: number): readonly { readonly check: Check; readonly staying: Staying }[] =>
+        ends
+          .filter(({ property: { staysForPaces = 0 } }) => staysForPaces > 0)
+          .map(({ property, ...check }) => ({
+            check,
+            staying: new Staying(
+              Math.ceil((property.staysForPaces ?? 0) * paceUs),
+              endUs,
+              wakeAt,
+              property.mayRelapse === true,
+            ),
+          }));
+      const firstStays = staysUntil((scenario.calm.atMs + scenario.calm.limitMs) * 1_000);
+      let stays = firstStays;
+      /** Set while a lasting condition has some checks watched. */
+      let watched: (() => readonly Unmet[]) | undefined;
+      let hasMetLoad = false;
+      const watch = (which: 'all' | 'under load', mostUs: number): (() => readonly Unmet[]) => {
+        hasMetLoad ||= which === 'under load';
+        const open = (which === 'all' ? of('eventually') : marked).map((check) => {
+          const { staysForPaces = 0, mayRelapse } = check.property;
+          const paces = which === 'all' && mayRelapse === true ? 0 : staysForPaces;
+          return { check, stayed: new Stayed(Math.min(mostUs, paces * paceUs)) };
+        });
+        watched = () =>
+          open
+            .filter(({ check, stayed }) => !stayed.see(() => resultAtEnd(check), context.nowUs()))
+            .map(({ check, stayed }) => ({ name: check.name, words: stayed.lastVerdict || undefined }));
+        return watched;
+      };
       // Each property must see every state, even while another one is false.
       const haveStayed = (): boolean =>
         !stays.map(({ check, staying }) => staying.see(resultAtEnd(check), context.nowUs())).includes(false);
       const look = (): void => {
         if (hasEnded) haveStayed();
+        watched?.();
         if (world === undefined || (invariants.length === 0 && !hasGoals)) return;
-        const view = viewOf(clusterOf(world, writes));
+        const view = viewOf(clusterNow(world, writes));
         runner.demand(
           invariants,
           view,
@@ -187,21 +230,49 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
               ),
           })),
       ];
+      const { lasting: inner } = hooks;
       const opened: RunHooks<State, Message, Request, Answer, Stored> = {
         ...hooks,
+        ...(inner && {
+          lasting: {
+            ...inner,
+            awaits: inner.awaits === true || of('eventually').length > 0,
+            watch(which, mostUs) {
+              const ofInner = inner.watch?.(which, mostUs);
+              const own = watch(which, mostUs);
+              return () => [...(ofInner?.() ?? []), ...own()];
+            },
+            suspend() {
+              inner.suspend();
+              hasEnded = false;
+              watched = undefined;
+            },
+            resume(limitUs) {
+              inner.resume(limitUs);
+              stays = staysUntil(limitUs);
+            },
+          },
+        }),
         observer: {
           ...hooks.observer,
           started(...seen) {
             hooks.observer.started(...seen);
             const [node, , { effects }] = seen;
             writes[node] = progressAtStart(writes[node], effects);
+            faults?.started(node);
+            countSends(node, effects);
             look();
           },
           stepped(...seen) {
             hooks.observer.stepped(...seen);
             const [node, , { events }, { effects }] = seen;
             writes[node] = progressAfter(writes[node], events, effects);
+            countSends(node, effects);
             look();
+          },
+          crashed(node) {
+            hooks.observer.crashed(node);
+            faults?.crashed(node);
           },
           synced(node, synced) {
             hooks.observer.synced(node, synced);
@@ -211,6 +282,11 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
         },
         startClients(begun) {
           world = begun;
+          faults = new FaultWatch(begun);
+          begun.listeners = [
+            ...begun.listeners,
+            { faultInjected: (fault, node) => faults?.injected(fault, node) },
+          ];
           hooks.startClients(begun);
         },
         settled(nodes) {
@@ -221,15 +297,15 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
           return haveStayed() && hooks.mayEnd?.() !== false;
         },
         explainStall(): Failure | undefined {
-          const inner = hooks.explainStall?.();
-          const isDecided = inner !== undefined && acceptedAs(accept, inner) === undefined;
-          if (isDecided || hooks.unfinished() > 0) return inner;
+          const ofInner = hooks.explainStall?.();
+          const isDecided = ofInner !== undefined && acceptedAs(accept, ofInner) === undefined;
+          if (isDecided || hooks.unfinished() > 0) return ofInner;
           const first = firstUnaccepted(accept, failuresAtEnd(), ({ name }) => ({
             property: name,
             detail: '',
           }));
           return first === undefined
-            ? inner
+            ? ofInner
             : { property: first.name, detail: first.describe(), atUs: context.nowUs() };
         },
         // Add the properties to `checked` only if the system lists its own checks there. Otherwise the list would look complete
@@ -242,8 +318,11 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
         }),
         outcome: () =>
           addOutcomes(hooks.outcome?.() ?? {}, {
-            ...(invariants.length + ends.length > 0 && { doubts: { [NO_PROPERTY]: 1 } }),
-            warnings: stays
+            doubts: {
+              ...(invariants.length + ends.length > 0 && { [NO_PROPERTY]: 1 }),
+              ...(marked.length > 0 && { [NO_LOAD]: Number(hasMetLoad) }),
+            },
+            warnings: [...firstStays, ...stays]
               .filter(({ staying }) => staying.isExcused)
               .map(
                 ({ check, staying }) =>
@@ -266,6 +345,9 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
   };
 }
 
+const NO_LOAD =
+  'no `eventually` was judged under load. That takes clients, and some seeds of the default mix or the profile `lasting`';
+
 export function checkOf<State, Stored>({ type, name, holds, withHistory }: Property<State, Stored>): Check {
   return type === 'eventually' && withHistory !== undefined
     ? { kind: 'atEnd', name, holds: withHistory }
@@ -284,7 +366,13 @@ export function viewOfCluster<State, Stored>(
   return {
     parameters: PARAMETERS,
     given({ kind }) {
-      const own = { ...cluster, up: [...cluster.up], healed: [...cluster.healed] };
+      const own = {
+        ...cluster,
+        up: [...cluster.up],
+        healed: [...cluster.healed],
+        faults: [...cluster.faults],
+        slow: [...cluster.slow],
+      };
       return kind === 'atEnd' ? [own, ...ofEnd()] : [own];
     },
   };
@@ -295,14 +383,19 @@ const PARAMETERS = ['cluster', 'history', 'costs'];
 /** The cluster as properties see it. It includes the current step, because a node's new state is in place when its observer is called. */
 function clusterOf<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
+  faults: readonly SeenFault[],
+  sent: SentMessages,
   writes: readonly WriteProgress[] = [],
 ): Cluster<S, D> {
-  const healed = world.calm ? world.nodes.filter(({ calm }) => calm) : world.nodes;
+  const healed = world.calm ? healedNodes(world) : world.nodes;
   return {
     nowMs: Math.floor(world.nowUs / 1_000),
     up: world.nodes.filter(({ state }) => state !== undefined).map((node) => memberOf(node, writes[node.id])),
     size: world.nodes.length,
     healed: healed.map(({ id }) => id),
+    faults,
+    slow: slowAmong(faults),
+    sent: sent.count,
   };
 }
 

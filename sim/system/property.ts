@@ -1,19 +1,48 @@
 /** The type of a property, and its view of the cluster. */
 
+import type { Added } from '../../core/machine/added.js';
 import type { StoredRecord } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
+import type { LastingFault } from '../scenario/lasting.js';
 import type { Costs } from './costs.js';
 import type { WriteProgress } from './write-progress.js';
 
 /** The nodes of a simulated cluster, as a property sees them. */
-export interface Cluster<State, Stored> {
+export interface Cluster<State, Stored> extends Added<{
+  /** The faults that are active now. */
+  readonly faults: readonly SeenFault[];
+  /** The nodes that work, but have a slow link, processor or disk now. */
+  readonly slow: readonly NodeId[];
+  /** Counts the messages that nodes have sent to other nodes, whether they arrived or not. `explore` always gives 0. */
+  readonly sent: (filter?: MessageFilter) => number;
+}> {
   readonly nowMs: number;
   /** The nodes that run, in ascending order. */
   readonly up: readonly Member<State, Stored>[];
   /** How many nodes there are, running or not. */
   readonly size: number;
-  /** During the fault phase, all nodes. After it, only the nodes whose faults have ended, which may be a bare majority. */
+  /** During the fault phase, all nodes. After it, only the nodes whose faults have ended, which may be a bare majority. A lasting fault takes its nodes off this list. */
   readonly healed: readonly NodeId[];
+}
+
+/** An active fault, as a property sees it. */
+export interface SeenFault {
+  readonly type: LastingFault | 'isolated' | 'paused' | 'full disk' | 'bad network' | 'wrong clock';
+  /** The nodes that it hits. For a link, these are both ends. */
+  readonly nodes: readonly NodeId[];
+  readonly sinceMs: number;
+  /** Whether it stays after the fault phase has ended. */
+  readonly isLasting: boolean;
+}
+
+/** The messages that `Cluster.sent` counts. An absent field allows any value. */
+export interface MessageFilter {
+  /** The message's type, as traces name it. */
+  readonly type?: string | undefined;
+  readonly from?: number | undefined;
+  readonly to?: number | undefined;
+  /** Counts only from this time on, as `nowMs` gives it. */
+  readonly sinceMs?: number | undefined;
 }
 
 /** One running node, as a property sees it. */
@@ -41,6 +70,8 @@ export interface Property<State, Stored> {
   readonly begin?: () => Predicate<State, Stored>;
   /** For an `eventually`: how long it must stay true, in multiples of the system's `paceMs`. Default 0. */
   readonly staysForPaces?: number;
+  /** For an `eventually`: it must also become true and stay true while the clients work. */
+  readonly underLoad?: boolean;
   /** An `eventually` that is true again and again, but never for that long, gives only a warning. */
   readonly mayRelapse?: boolean;
   /** A `sometimes` that runs of every profile reach. @internal */

@@ -23,6 +23,7 @@ export function rulesFor<Settings>(
     versions,
     variants,
     hasSchedules: true,
+    hasLasting: true,
     // `LowDisk` cannot affect a user's machine. Older scenarios, which lack the field `draws`, may contain it. They are still
     // accepted, and the run counts the fault as refused.
     check: ({ draws, faults }) =>

@@ -3,11 +3,13 @@
 import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { Operation } from '../check/linearizability/history.js';
 import { limitDown, type Assumptions } from '../faults/assumptions.js';
+import { demandsLaws } from '../faults/lasting-storms.js';
 import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import { scheduleClients } from '../schedule/clients.js';
 import { followSchedule } from '../schedule/follow.js';
 import { fingerprint } from './fingerprint.js';
 import { createClients, startClients } from '../workload/clients.js';
+import type { FurtherRounds } from '../workload/further-rounds.js';
 import { askJudge, warningOfSilence } from '../workload/judgement.js';
 import type { Client, Clients, Load } from '../workload/load.js';
 import type { Judgement, Workload } from '../workload/workload.js';
@@ -19,7 +21,7 @@ import { judgeLimits, type CostLimits, type LimitJudgement } from './cost-limits
 import { createCostMeter } from './cost-meter.js';
 import type { Guard } from './guard.js';
 import { addOutcomes } from './outcome.js';
-import { checkProgress, PROGRESS, type ProgressCheck } from './progress.js';
+import { checkProgress, isProgress, PROGRESS, type ProgressCheck } from './progress.js';
 import type { ToolContext } from './run-listener.js';
 import type { RunContext, RunHooks } from './system.js';
 import type { AnswerProbe, WhoAnswers } from './who-answers.js';
@@ -31,6 +33,7 @@ export interface RunPlan<Settings, State, Request, Answer> {
   readonly assumes: Assumptions;
   readonly recovered: ((state: State) => boolean) | undefined;
   readonly paceMs: number;
+  readonly hasLeader: boolean;
   readonly typeOf: (message: unknown) => string;
   readonly bytesOf: (message: unknown) => number;
   readonly atMost: CostLimits;
@@ -39,6 +42,8 @@ export interface RunPlan<Settings, State, Request, Answer> {
 }
 
 const ANSWERS = 'answers after the faults';
+const NO_LASTING =
+  'no run had a lasting fault. That takes three nodes, a fault that the rest of `assumes` allows, and some seeds of the default mix or the profile `lasting`';
 const VALID: Judgement = { verdict: 'valid', failure: undefined };
 const ignore = (): void => undefined;
 
@@ -50,6 +55,7 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
   const { workload, ownJudge, assumes, atMost, recovered, paceMs, typeOf, whoAnswers, guard } = plan;
   let world: World<S, M, Q, A, D> | undefined;
   let clients: Clients<unknown, A> | undefined;
+  let further: FurtherRounds | undefined;
   let onStart: ((node: number) => void) | undefined;
   let judged: Judgement | undefined;
   let progress: ProgressCheck | undefined;
@@ -59,6 +65,7 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
   const meter = createCostMeter(plan, scenario.nodes, () => clients);
   // The costs of the shrinker's many candidates are not measured, because nobody needs them.
   const isMetered = (context as ToolContext).trial === undefined;
+  let isCounting = isMetered;
   let limits: LimitJudgement | undefined;
   const limitsSoFar = (): LimitJudgement =>
     limits ?? judgeLimits(atMost, scenario, undefined, context.nowUs());
@@ -88,15 +95,37 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
     if (judged?.failure === undefined) return judged ?? VALID;
     return { ...judged, failure: withAnswer(judged.failure, clients, judged.wrongId) };
   };
+  const describe = (): string => {
+    const lack = progress?.describe() ?? '';
+    if (lack !== '') return lack;
+    const { silent = [], unfinished = 0 } = clients ?? {};
+    if (silent.length === 0 || unfinished === 0) return '';
+    const contrast = mustAnswer() === 'none' ? '' : ', though the system answers when there are no faults';
+    return `no final answer from node ${silent.join(', ')}${contrast}`;
+  };
   return {
+    lasting: {
+      demands: demandsLaws(assumes) ? 'fail' : plan.hasLeader ? 'warn' : 'none',
+      promisesAnswers: () =>
+        assumes.majorityAnswers === true ||
+        (assumes.majorityProgresses === true && world?.lasting?.condition.type === 'down'),
+      groups: plan.hasLeader ? [1] : [],
+      clients: () => further,
+      isSuccess: (operation) => workload?.isProgress === undefined || isProgress(workload, operation),
+      describeWaiting: describe,
+      isValidSoFar: () => judgeHistory().verdict === 'valid',
+      // The costs are those of the run without the condition.
+      suspend: () => void (isCounting = false),
+      resume: ignore,
+    },
     observer: {
       started(node, { now }, { effects }) {
         onStart?.(node);
-        if (isMetered) meter.see(node, effects);
+        if (isCounting) meter.see(node, effects);
         breadth.see(now.monotonic, effects);
       },
       stepped(node, _before, { now }, { effects }) {
-        if (isMetered) meter.see(node, effects);
+        if (isCounting) meter.see(node, effects);
         if (context.nowUs() < scenario.calm.atMs * 1_000) breadth.see(now.monotonic, effects);
       },
       synced: ignore,
@@ -119,7 +148,9 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
       };
       const { schedule } = scenario;
       if (schedule === undefined) {
-        clients = load && startClients(opened, scenario.workload, load);
+        const started = load && startClients(opened, scenario.workload, load);
+        clients = started;
+        further = started?.further;
         return;
       }
       const idle = load && createClients(opened, scenario.workload, load);
@@ -136,14 +167,7 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
     },
     unfinished: () => clients?.unfinished ?? 0,
     settled: () => true,
-    describe() {
-      const lack = progress?.describe() ?? '';
-      if (lack !== '') return lack;
-      const { silent = [], unfinished = 0 } = clients ?? {};
-      if (silent.length === 0 || unfinished === 0) return '';
-      const contrast = mustAnswer() === 'none' ? '' : ', though the system answers when there are no faults';
-      return `no final answer from node ${silent.join(', ')}${contrast}`;
-    },
+    describe,
     history,
     explainStall: () => (scenario.draws === undefined ? undefined : judgeHistory().failure),
     judge() {
@@ -174,6 +198,9 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
       const seen = judged === undefined || judged.unchecked !== undefined ? 0 : answered();
       return addOutcomes(
         { warnings: [...(guard()?.warnings ?? [])], doubts: limitsSoFar().doubts },
+        demandsLaws(assumes)
+          ? { doubts: { [NO_LASTING]: Number((world?.lasting?.nodes.length ?? 0) > 0) } }
+          : {},
         breadth.outcome(workload && (workload.judge !== undefined || workload.converged !== undefined)),
         hasJudge
           ? {

@@ -38,6 +38,8 @@ export interface RunSetup<S, M, Q, A, D> {
     ((machine: Machine<S, M, Q, A, D>, node: number, version: number) => Machine<S, M, Q, A, D>) | undefined;
   /** Whether the run ends once its clients are done, even if the nodes have not converged. */
   readonly endsUnsettled?: boolean;
+  /** The run only measures its service under the lasting condition, for another run to compare with. It then ends. */
+  readonly isTwin?: boolean;
   readonly branch?: Branch | undefined;
   readonly narration?: NarrationListener;
   readonly trial?: Trial;

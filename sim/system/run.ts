@@ -11,6 +11,7 @@ import { endFaults } from '../faults/calm.js';
 import type { ManualRequest } from '../scenario/intervention.js';
 import { createOperator } from '../faults/operator.js';
 import type { Decision, Fault, PlannedOperation, Scenario } from '../scenario/scenario.js';
+import { withoutLasting } from '../scenario/lasting.js';
 import { withCurrentFaults } from '../scenario/stored-faults.js';
 import { createStepFaults } from '../faults/step-faults.js';
 import { createStepKinds } from '../faults/step-kinds.js';
@@ -28,6 +29,8 @@ import { callAt, type Failure, type Observer, type World } from '../world/world.
 import { acceptedAs, firstUnaccepted, warningsOfAccept, type FailureOptions } from './accept.js';
 import type { Costs } from './costs.js';
 import { formOf } from './form-of.js';
+import type { Service } from './lasting-laws.js';
+import { LastingPhase } from './lasting-phase.js';
 import type { FailureMessage } from './narration.js';
 import { addOutcomes, type Outcome } from './outcome.js';
 import { withListeners, type RunListener, type RunSetup, type ToolContext } from './run-listener.js';
@@ -164,7 +167,7 @@ function withVacuity(report: Report, undisturbed: Report): Report {
 }
 
 export function withoutFaults<Settings>(scenario: Scenario<Settings>): Scenario<Settings> {
-  const { network, disk, bends, calm } = scenario;
+  const { network, disk, bends, calm } = withoutLasting(scenario);
   const { timerTickMs, ...host } = scenario.host;
   const { schedule, ...unscheduled } = scenario;
   return {
@@ -231,6 +234,8 @@ export interface OpenRun<S, M, Q, A, D> {
   readonly hooks: RunHooks<S, M, Q, A, D>;
   /** Runs everything up to and including `untilUs`, but pauses after `events` events. Returns whether the run is over. */
   advance(untilUs: number, events?: number): boolean;
+  /** How well the clients were served under the lasting condition, once that is measured. @internal */
+  service(): Service | undefined;
   /** Judges a run that is over. */
   report(): Report;
 }
@@ -315,20 +320,42 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   for (const listener of listeners) listener.begun?.(world, hooks);
   hooks.startClients(world);
 
-  const endUs = (calm.atMs + calm.limitMs) * US_PER_MS;
+  const phase =
+    calm.lasting === undefined || hooks.lasting === undefined || setup.endsUnsettled === true
+      ? undefined
+      : new LastingPhase({
+          scenario,
+          settings: calm.lasting,
+          world,
+          hooks,
+          own: hooks.lasting,
+          context,
+          leads,
+          runTwin:
+            setup.isTwin === true
+              ? undefined
+              : (twin) => serviceOfTwin(system, twin as Scenario<Settings>, setup),
+        });
+  const firstLimitUs = (calm.atMs + calm.limitMs) * US_PER_MS;
+  const limitUs = (): number => phase?.limitUs ?? firstLimitUs;
   const minimumUs = scenario.minimumMs * US_PER_MS;
   // Schedule an empty event. An idle cluster has no events, and the end of a run is checked only after one.
   callAt(world, minimumUs, () => undefined);
   const outOfBudget = (): boolean => world.events > budgets.maxEvents;
   const isComplete = (): boolean =>
+    phase?.stage !== 'on' &&
     world.nowUs >= minimumUs &&
     hooks.unfinished() === 0 &&
     (setup.endsUnsettled === true || (hooks.settled(healed) && hooks.mayEnd?.() !== false));
   const { linger } = scenario;
-  const lingerUs = linger === undefined ? 0 : Math.min(linger.untilMs * US_PER_MS, endUs);
+  const lingerUs = linger === undefined ? 0 : Math.min(linger.untilMs * US_PER_MS, firstLimitUs);
   if (linger !== undefined) callAt(world, lingerUs, () => undefined);
   const lingers = (): boolean => world.events < (linger?.events ?? 0) && world.nowUs < lingerUs;
-  const isOver = (): boolean => world.nowUs > endUs || outOfBudget() || (!lingers() && isComplete());
+  const isOver = (): boolean =>
+    world.nowUs > limitUs() ||
+    outOfBudget() ||
+    (setup.isTwin === true && phase?.service !== undefined) ||
+    (!lingers() && isComplete() && phase?.takesOver() !== true);
   const advance = (untilUs: number, events = Infinity): boolean => {
     const lastEvent = world.events + events;
     let isPaused = false;
@@ -339,7 +366,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
     return !isPaused;
   };
   const report = (): Report => {
-    const ended = stallOf(hooks, scenario, world, isComplete, healed, system.accept);
+    const ended = stallOf(hooks, scenario, world, limitUs(), isComplete, healed, system.accept);
     const stalled = ended !== undefined && world.failure === undefined && !outOfBudget();
     const excuse = outOfBudget()
       ? `it needs more than ${budgets.maxEvents} events`
@@ -362,7 +389,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
       answered,
       virtualMs: Math.floor(world.nowUs / US_PER_MS),
       hash: hashText([tally.hash, hooks.finalHash()]),
-      failure,
+      failure: failure && world.lasting ? { ...failure, lasting: world.lasting } : failure,
       excuse:
         excuse ??
         (verdict === 'unknown'
@@ -375,12 +402,27 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
       reached: inOrder(new Map([...coverage.counts(), ...reached])),
       ...(hooks.checked && { checked: hooks.checked() }),
       ...(hooks.costs && { costs: hooks.costs() }),
-      ...hooks.outcome?.(),
+      ...(world.lasting && phase ? addOutcomes(hooks.outcome?.() ?? {}, phase.outcome()) : hooks.outcome?.()),
     };
     const judged = withUncalled(withoutAccepted(whole, system.accept));
     return { ...judged, failure: judged.failure && asNamedBy(scenario, judged.failure) };
   };
-  return { world, hooks, advance, report };
+  return { world, hooks, advance, report, service: () => phase?.service };
+}
+
+/** The twin has the same seed and faults, so it is the same run until its lasting condition begins. */
+function serviceOfTwin<Settings, S, M, Q, A, D>(
+  system: System<Settings, S, M, Q, A, D>,
+  twin: Scenario<Settings>,
+  { branch, machineOf }: RunSetup<S, M, Q, A, D>,
+): Service | undefined {
+  const run = beginRun(system, twin, {
+    isTwin: true,
+    branch,
+    machineOf: machineOf ?? formOf(system).shrinking.uncheckedMachineOf?.(twin),
+  });
+  run.advance(Infinity);
+  return run.service();
 }
 
 /** A run passes only if it has called each check that the user wrote. */
@@ -448,12 +490,13 @@ function stallOf<S, M, Q, A, D>(
   hooks: RunHooks<S, M, Q, A, D>,
   { calm }: Scenario,
   world: World<S, M, Q, A, D>,
+  limitUs: number,
   isComplete: () => boolean,
   healed: Parameters<RunHooks<S, M, Q, A, D>['settled']>[0],
   accept: FailureOptions['accept'],
 ): Stall | undefined {
   if (world.failure !== undefined) return undefined;
-  const isLate = world.nowUs > (calm.atMs + calm.limitMs) * US_PER_MS;
+  const isLate = world.nowUs > limitUs;
   const isStalled = !isLate && nextTime(world.queue) === undefined && !isComplete();
   if (!isLate && !isStalled) return undefined;
   const nowMs = Math.floor(world.nowUs / US_PER_MS);

@@ -18,5 +18,6 @@ export function isStall({ property, isStall }: Pick<Failure, 'property' | 'isSta
 /** The failure as its scenario names it. A scenario of an earlier release keeps the result that it had there. */
 export function asNamedBy({ namesStalls }: Scenario, failure: Failure): Failure {
   if (failure.isStall !== true || namesStalls === true) return failure;
-  return { property: LIVENESS, detail: failure.detail, atUs: failure.atUs };
+  const { detail, atUs, lasting } = failure;
+  return { property: LIVENESS, detail, atUs, ...(lasting && { lasting }) };
 }

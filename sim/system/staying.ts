@@ -7,6 +7,25 @@ export const DEFAULT_STAYS_FOR_PACES = 5;
 /** In multiples of `paceMs`. The fault-free phase lasts at least 120 of them, and the system needs some to make the property true. */
 export const MAX_STAYS_FOR_PACES = 60;
 
+/** Whether a property has once been true for a while, from a given moment on. */
+export class Stayed {
+  #sinceUs: number | undefined;
+  #hasStayed = false;
+  /** The property's result when it was last false. */
+  lastVerdict: false | string = false;
+
+  constructor(readonly lastsUs: number) {}
+
+  see(resultOf: () => boolean | string, nowUs: number): boolean {
+    if (this.#hasStayed) return true;
+    const verdict = resultOf();
+    if (verdict !== true) this.lastVerdict = verdict;
+    this.#sinceUs = verdict === true ? (this.#sinceUs ?? nowUs) : undefined;
+    this.#hasStayed = this.#sinceUs !== undefined && nowUs - this.#sinceUs >= this.lastsUs;
+    return this.#hasStayed;
+  }
+}
+
 /** Tracks one property from the moment at which the run is otherwise complete. */
 export class Staying {
   /** How often the property was true and became false again. */

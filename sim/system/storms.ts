@@ -5,7 +5,8 @@ import type { Fault } from '../scenario/fault.js';
 import type { Scenario, WorkloadSettings } from '../scenario/scenario.js';
 import { asStorm, STORM_KINDS, withLostWrites, type StormKind } from '../faults/storm-kinds.js';
 import { drawConditions, drawFaults } from '../faults/storm.js';
-import { GENERIC_PROFILES, type GenericProfile } from '../faults/generic-profiles.js';
+import { GENERIC_PROFILES, smooth, type GenericProfile } from '../faults/generic-profiles.js';
+import { ABOUT_LASTING, LASTING_PROFILE, LASTING_TURNS, withLasting } from '../faults/lasting-storms.js';
 import { drawPaces, ORDER_STORMS, type OrderStorm, type Paces } from '../faults/order-storms.js';
 import { drawBelow, drawOne, streamOf } from '../world/chance.js';
 import { ALL_PROFILES } from './choose-profile.js';
@@ -29,6 +30,8 @@ export interface StormPlan<Settings> {
    */
   readonly judgesMajority: boolean;
   readonly hasEventually: boolean;
+  /** The longest `staysForPaces` of the checks that must hold under load. Undefined if there are none. */
+  readonly underLoadPaces: number | undefined;
   /** The names of the goals that need no fault. */
   readonly easyGoals: readonly string[];
   /** The workload settings that the author has fixed; undefined for a system without clients. */
@@ -76,8 +79,43 @@ const CALM_ONE_OF = 4;
  */
 const CHAINS = { after: 3 * MIX.length, count: 3, of: 5 };
 
+/**
+ * Of the seeds up to `first`, those with these remainders by 6 end in a lasting condition. They are never those that leave a
+ * minority down. Of the later seeds, one in `laterOneOf` is drawn.
+ */
+const LASTING = { first: 20, remainders: [2, 3, 0], laterOneOf: 8 };
+
+/** The scenario of a seed in the default sweep. */
+export function sweepStormOf<Settings>(
+  plan: StormPlan<Settings>,
+  seed: number,
+  goals: readonly string[],
+): Scenario<Settings> {
+  const storm = chainOfSeed(plan, seed, goals) ?? defaultStorm(plan, seed);
+  const turn = isCalm(plan, seed) ? undefined : lastingTurnOf(seed);
+  return turn === undefined ? storm : withLasting(plan, storm, plan.paceMs(storm.settings), turn);
+}
+
+function lastingTurnOf(seed: number): number | undefined {
+  const { first, remainders, laterOneOf } = LASTING;
+  if (seed < 1 || seed > first) {
+    const stream = streamOf(seed, 'storm', 'has lasting');
+    return drawBelow(stream, laterOneOf, 0) === 0
+      ? drawBelow(stream, 3 * LASTING_TURNS.length, 1)
+      : undefined;
+  }
+  const place = remainders.indexOf(seed % 6);
+  return place < 0 ? undefined : remainders.length * Math.floor((seed - 1) / 6) + place;
+}
+
+/** A scenario of the profile `lasting`: a short run without faults, and then the condition. */
+function lastingStorm<Settings>(plan: StormPlan<Settings>, seed: number, size?: number): Scenario<Settings> {
+  const quiet = smooth({ ...stormOf(plan, 'short', seed, 0, size), faults: [] });
+  return withLasting(plan, quiet, plan.paceMs(quiet.settings), Math.max(0, seed - 1));
+}
+
 /** The chain that a sweep runs in place of `defaultStorm`, if any. */
-export function chainOfSeed<Settings>(
+function chainOfSeed<Settings>(
   plan: StormPlan<Settings>,
   seed: number,
   goals: readonly string[],
@@ -119,6 +157,7 @@ export function sizedStorm<Settings>(plan: StormPlan<Settings>): WithSizedStorm<
   return {
     [SIZED_STORM](profile, seed, nodes) {
       if (profile === ALL_PROFILES) return defaultStorm(plan, seed, nodes);
+      if (profile === LASTING_PROFILE) return lastingStorm(plan, seed, nodes);
       if (profilesOf(plan).some(({ name }) => name === profile))
         return stormOf(plan, profile as ProfileName, seed, 0, nodes);
       throw new Error(`the system "${plan.name}" has no profile "${profile}"`);
@@ -132,12 +171,16 @@ export function profilesOf<Settings>(plan: StormPlan<Settings>): readonly Profil
     ...Object.entries(STORM_KINDS),
     ...Object.entries(ORDER_STORMS).map(([name, { about }]) => [name, about] as const),
   ];
-  return abouts.map(([name, about]) => ({
+  const storms = abouts.map(([name, about]): Profile<Settings> => ({
     name,
     about,
     storm: (seed) =>
       stormOf(plan, name as ProfileName, seed, Object.hasOwn(GENERIC_PROFILES, name) ? LONG_STORM_MS : 0),
   }));
+  return [
+    ...storms,
+    { name: LASTING_PROFILE, about: ABOUT_LASTING, storm: (seed) => lastingStorm(plan, seed) },
+  ];
 }
 
 /**

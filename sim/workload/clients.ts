@@ -8,6 +8,7 @@ import type { PlannedOperation, WorkloadSettings } from '../scenario/scenario.js
 import { drawBelow, streamOf } from '../world/chance.js';
 import { callAt, type World } from '../world/world.js';
 import { makeFinalRequests } from './final-requests.js';
+import { furtherRounds, type FurtherRounds } from './further-rounds.js';
 import type { Client, Clients, Load } from './load.js';
 import { startManualClients } from './manual-clients.js';
 import { drawNode, performOperation, type ClientRun } from './operation.js';
@@ -16,19 +17,23 @@ export type { Client, Clients, Drawn, Load } from './load.js';
 
 const MS = 1_000;
 
+export interface StartedClients<I, O> extends Clients<I, O> {
+  readonly further: FurtherRounds;
+}
+
 /** Starts all clients of a workload in a world. */
 export function startClients<S, M, Q, A, D, I, O>(
   world: World<S, M, Q, A, D>,
   settings: WorkloadSettings,
   load: Load<Q, A, I, O>,
-): Clients<I, O> {
+): StartedClients<I, O> {
   const { run, all, finish } = createClients(world, settings, load);
   schedule(run, all, finish, (client, number, node, done) => {
     if (load.perform?.(client, number, done) === true) return;
     performOperation(run, { client, number, drawn: load.draw(client, number), node }, done);
   });
   startManualClients(world, settings.clients, load, run.clients.history);
-  return run.clients;
+  return Object.assign(run.clients, { further: furtherRounds(run, all) });
 }
 
 /**

@@ -5,10 +5,11 @@
  */
 
 import type { NodeId } from '../../core/machine/units.js';
+import type { Operation } from '../check/linearizability/history.js';
 import { streamOf } from '../world/chance.js';
-import { callAt } from '../world/world.js';
+import { callAt, healedNodes } from '../world/world.js';
 import type { Client } from './load.js';
-import { performOperation, type ClientRun } from './operation.js';
+import { nodesToAsk, performOperation, type ClientRun } from './operation.js';
 
 const MS = 1_000;
 /** Without final reads, each node must give this number of answers, so that a read is likely among them. */
@@ -26,19 +27,51 @@ export function makeFinalRequests<S, M, Q, A, D, I, O>(
   clients: readonly Client[],
   done: () => void,
 ): void {
-  const { world, settings } = run;
-  const { atMs = 0, limitMs = 0 } = world.settings.calm ?? {};
-  callAt(world, atMs * MS, () => {
+  const { atMs = 0, limitMs = 0 } = run.world.settings.calm ?? {};
+  callAt(run.world, atMs * MS, () => {
     run.clients.finalFrom = run.clients.history.length;
-    const healed = world.nodes.filter(({ calm }) => calm).map(({ id }) => id);
-    const read = (): void => readFinally(run, healed, (atMs + limitMs) * MS, done);
-    if (settings.finalRequests === 'reads') read();
-    else
-      askAll(run, clients, healed, (number) =>
-        askForProgress(run, clients.at(-1) as Client, healed, number, read),
-      );
+    finalRound(run, clients, (atMs + limitMs) * MS, done);
   });
 }
+
+/** Makes the final requests now. */
+export function finalRound<S, M, Q, A, D, I, O>(
+  run: ClientRun<S, M, Q, A, D, I, O>,
+  clients: readonly Client[],
+  limitUs: number,
+  done: () => void,
+): void {
+  const healed = healedNodes(run.world).map(({ id }) => id);
+  const read = (): void => readFinally(run, healed, limitUs, done);
+  if (run.settings.finalRequests === 'reads') read();
+  else askHealed(run, clients, read);
+}
+
+/** The final requests without the reads. */
+export function askHealed<S, M, Q, A, D, I, O>(
+  run: ClientRun<S, M, Q, A, D, I, O>,
+  clients: readonly Client[],
+  done: () => void,
+): void {
+  const healed = nodesToAsk(run.world, run.load).map(({ id }) => id);
+  run.clients.roundFrom = run.clients.history.length;
+  askAll(run, clients, healed, (number) =>
+    askForProgress(run, clients.at(-1) as Client, healed, number, done),
+  );
+}
+
+/**
+ * Turns the final reads so far into ordinary operations, because the run goes on. A judge expects that a final read shows every
+ * write. Each gets a client of its own, because they overlap.
+ */
+export function retireFinalReads<I, O>(history: Operation<I, O>[]): void {
+  history.forEach((operation, id) => {
+    if (operation.client.startsWith(FINAL))
+      history[id] = { ...operation, client: `${2 * FIRST_READER + id}.0` };
+  });
+}
+
+const FINAL = 'final ';
 
 function timeoutOf(clientTimeoutMs: number, tries: number): number {
   return clientTimeoutMs * (1 << Math.min(tries, MAX_DOUBLINGS));
@@ -55,17 +88,21 @@ function askAll<S, M, Q, A, D, I, O>(
   done: (number: number) => void,
 ): void {
   const { world, settings, load } = run;
+  // A round under a lasting condition ends with that condition.
+  const { lasting } = world;
   const wanted = load.finalReads === undefined ? ANSWERS_WITHOUT_READS : 1;
   const nodes = healed.map((node) => ({ node, answers: 0, failures: 0 }));
   type Asked = (typeof nodes)[number];
   const isOpen = ({ answers, failures }: Asked): boolean => {
-    if (answers >= wanted) return false;
+    if (answers >= wanted || world.lasting !== lasting) return false;
     if (failures < POLITE_TRIES) return true;
     const due = load.mustAnswer?.() ?? 'all';
     return answers === 0 && (due === 'all' || (due === 'one' && nodes.every((other) => other.answers === 0)));
   };
   run.clients.silent = healed;
-  let unused = settings.operationsPerClient + 1;
+  // The first round keeps the numbers that saved scenarios rely on.
+  const first = Math.max(settings.operationsPerClient, world.lasting ? (run.clients.lastNumber ?? 0) : 0) + 1;
+  let unused = first;
   const busy = joiner(clients.length, () => done(unused));
   clients.forEach((client, place) => {
     const own = nodes.filter((_, i) => i % clients.length === place);
@@ -74,7 +111,7 @@ function askAll<S, M, Q, A, D, I, O>(
       const asked = open[turn % open.length];
       if (asked === undefined) return busy();
       const { node } = asked;
-      const number = settings.operationsPerClient + 1 + turn;
+      const number = first + turn;
       unused = Math.max(unused, number + 1);
       const finalTimeoutMs = timeoutOf(settings.clientTimeoutMs, asked.failures);
       const untilUs = world.nowUs + finalTimeoutMs * MS;
@@ -138,7 +175,8 @@ function readFinally<S, M, Q, A, D, I, O>(
   const reads = load.finalReads?.() ?? [];
   if (reads.length === 0 || healed.length === 0) return done();
   const lastUs = Math.floor((world.nowUs + limitUs) / 2);
-  let number = 0;
+  // A system may recognize a repeated request by its client and number.
+  let number = world.lasting === undefined ? 0 : clients.history.length;
   const round = (rounds: number): void => {
     const waitMs = timeoutOf(settings.clientTimeoutMs, rounds);
     const finish = joiner(healed.length * reads.length, () => {
@@ -162,7 +200,7 @@ function readFinally<S, M, Q, A, D, I, O>(
         number += 1;
         performOperation(
           run,
-          { client, number, drawn, node, finalTimeoutMs: 2 * waitMs, asker: `final ${node}` },
+          { client, number, drawn, node, finalTimeoutMs: 2 * waitMs, asker: `${FINAL}${node}` },
           (isAnswered) => {
             if (!isAnswered) failures += 1;
             finish();

@@ -77,4 +77,8 @@ export interface Clients<Input, Output> {
   silent?: readonly number[];
   /** The place in the history at which the final requests begin, once they have. */
   finalFrom?: number;
+  /** The place at which their latest round begins. A lasting condition adds rounds. */
+  roundFrom?: number;
+  /** The highest number of an operation that a client of the workload has begun. */
+  lastNumber?: number;
 }

@@ -4,7 +4,7 @@ import type { NodeId } from '../../core/machine/units.js';
 import type { WorkloadSettings } from '../scenario/scenario.js';
 import { drawChance, drawOne } from '../world/chance.js';
 import { ask } from '../world/client-link.js';
-import { callAt, nodesInUse, type World } from '../world/world.js';
+import { callAt, healedNodes, nodesInUse, type SimNode, type World } from '../world/world.js';
 import type { Client, Clients, Drawn, Load } from './load.js';
 
 export interface ClientRun<S, M, Q, A, D, I, O> {
@@ -33,14 +33,28 @@ const RETRY_MS = 20;
 /** The maximum number of redirects that one attempt follows, because nodes may redirect in a circle. */
 const MAX_REDIRECTS = 8;
 
-/** The node for an attempt. After the faults have ended, clients ask only healed nodes. */
+/**
+ * The nodes that clients ask after the faults: the healed ones. If only a leader answers, they also ask the nodes of a lasting
+ * condition, because one of those may rightly still lead.
+ */
+export function nodesToAsk<S, M, Q, A, D>(
+  world: World<S, M, Q, A, D>,
+  load: Pick<Load<Q, A, unknown, unknown>, 'mustAnswer'> | undefined,
+): readonly SimNode<S, M, Q, A, D>[] {
+  return world.lasting !== undefined && load?.mustAnswer?.() === 'one'
+    ? nodesInUse(world)
+    : healedNodes(world);
+}
+
+/** The node for an attempt. */
 export function drawNode<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
   { stream }: Client,
   number: number,
   attempt: number,
+  load?: Pick<Load<Q, A, unknown, unknown>, 'mustAnswer'>,
 ): NodeId {
-  const nodes = world.calm ? world.nodes.filter(({ calm }) => calm) : nodesInUse(world);
+  const nodes = world.calm ? nodesToAsk(world, load) : nodesInUse(world);
   const drawWith = (salt: number): NodeId =>
     drawOne(stream, nodes.length > 0 ? nodes : world.nodes, number * 64 + attempt, salt).id;
   const node = drawWith(7);
@@ -60,6 +74,7 @@ export function performOperation<S, M, Q, A, D, I, O>(
   const id = task.resumes ?? clients.history.length;
   const invokedAt = clients.history[id]?.invokedAt ?? world.nowUs;
   if (task.resumes === undefined) client.asked?.push(id);
+  if (task.asker === undefined) clients.lastNumber = Math.max(clients.lastNumber ?? 0, number);
   // Use literals of one shape and no spread, because checkers spend most of their time on these records.
   const note = (node: NodeId, answeredAt?: number, output?: O): void =>
     void (clients.history[id] = { id, client: asker, key, input, invokedAt, answeredAt, output, node });
@@ -99,7 +114,7 @@ export function performOperation<S, M, Q, A, D, I, O>(
     if (finished) return;
     attempts += 1;
     const mine = attempts;
-    const node = mine === 1 ? task.node : drawNode(world, client, number, mine);
+    const node = mine === 1 ? task.node : drawNode(world, client, number, mine, load);
     send(load.node?.(request, client, node) ?? node, mine, 0);
     callAt(world, world.nowUs + (finalTimeoutMs ?? settings.clientTimeoutMs) * MS, () => {
       if (finished || mine !== attempts) return;

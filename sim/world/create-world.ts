@@ -87,6 +87,7 @@ export function createWorld<State, Message, Request, Answer, Stored>(
     nextQuestion: 1,
     events: 0,
     calm: false,
+    lasting: undefined,
     failure: undefined,
   };
 }

@@ -73,8 +73,10 @@ export interface Link {
   connection: number;
   /** Whether random long delays are turned off for this link. */
   prompt: boolean;
-  /** Healed for good: nothing is cut, lost, repeated, damaged or slow any more. */
+  /** Healed: nothing is cut, lost, repeated, damaged or slow any more, except by a `defect`. */
   calm: boolean;
+  /** What a lasting condition does to this link. @internal */
+  defect?: LinkDefect | undefined;
   /**
    * The number of messages sent on this link, by kind. It is counted only if decisions, which name a message by that number, are
    * used or recorded.
@@ -82,6 +84,11 @@ export interface Link {
   readonly sent: Map<string, number>;
   /** The pending `Lose` interventions. Each number says which of the next messages on this link is lost, counted from 1. */
   losses: readonly number[];
+}
+
+export interface LinkDefect {
+  readonly lossChance: number;
+  readonly lagUs: number;
 }
 
 export function createNetwork(
@@ -113,6 +120,7 @@ export function createNetwork(
         connection: 0,
         prompt: false,
         calm: false,
+        defect: undefined,
         sent: new Map(),
         losses: [],
       })),
@@ -246,6 +254,8 @@ export function arrivals(
     countEffect(felt, cut);
     if (settings.neverLoses !== true) return NEVER;
   }
+  // The salt is apart from those of `drawnArrivals`. The messages of one moment share their fate, as those of one packet do.
+  if (link.defect !== undefined && drawChance(link.stream, link.defect.lossChance, nowUs, -1)) return NEVER;
   if (decided !== undefined) return decidedArrivals(network, link, decided, message, nowUs);
   const copies = drawnArrivals(network, link, message, nowUs);
   if (onFate !== undefined) {
@@ -261,7 +271,7 @@ export function arrivals(
 
 /** The microseconds for which faults hold up a message that is sent now. */
 function lagOf({ settings }: Network, link: Link, nowUs: number): number {
-  if (link.calm) return 0;
+  if (link.calm) return link.defect?.lagUs ?? 0;
   return link.lagUs + (settings.neverLoses === true ? Math.max(0, (link.cutUntilUs ?? 0) - nowUs) : 0);
 }
 
@@ -279,10 +289,12 @@ function drawnArrivals(network: Network, link: Link, message: unknown, nowUs: nu
     link.sentAtOnce = 0;
   }
   const salt = link.sentAtOnce * 8;
-  if (link.calm)
+  if (link.calm) {
+    const leavesUs = nowUs + lagOf(network, link, nowUs);
     return [
-      { atUs: arrival(network, link, settings.maxDelayUs, nowUs, nowUs, salt + 1), corrupt: undefined },
+      { atUs: arrival(network, link, settings.maxDelayUs, nowUs, leavesUs, salt + 1), corrupt: undefined },
     ];
+  }
   const { weather } = network;
   if (network.squalls.size > 0) countEffect(felt, 'Squall');
   if (drawChance(link.stream, weather.lossChance, nowUs, salt)) {

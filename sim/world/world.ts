@@ -24,6 +24,7 @@ import type { ConflictRow } from '../check/linearizability/report.js';
 import type { HostKind } from '../scenario/fault-kinds.js';
 import type { Fault } from '../scenario/fault.js';
 import type { ManualRequest } from '../scenario/intervention.js';
+import type { LastingRecord } from '../scenario/lasting.js';
 import type { PlannedOperation, Scenario } from '../scenario/scenario.js';
 import type { ClockChange, OperationName, ScheduledStep } from '../scenario/schedule.js';
 import type { Buggifiers } from './buggify.js';
@@ -88,6 +89,8 @@ export interface World<State, Message, Request, Answer, Stored> {
   events: number;
   /** Whether the fault phase is over. The clients' links then lose nothing. */
   calm: boolean;
+  /** The lasting condition, once it has begun. @internal */
+  lasting?: LastingRecord | undefined;
   /** Set at the first broken property; the run stops there. */
   failure: Failure | undefined;
   /** The chain of faults that is under way. `pass` calls `send` at once, later or never. @internal */
@@ -150,6 +153,8 @@ export interface Failure {
   readonly answer?: { readonly node: number; readonly atUs: number };
   /** The run has waited in vain for the `eventually` of this name. @internal */
   readonly isStall?: true;
+  /** The lasting condition that had begun by then. @internal */
+  readonly lasting?: LastingRecord;
 }
 
 /** Builds the machine of a node, in one of the versions that the system has. */
@@ -288,6 +293,15 @@ export function nodeOf<S, M, Q, A, D>(world: World<S, M, Q, A, D>, id: number): 
 /** The nodes that have ever been started: all but the spares that nobody needed yet. */
 export function nodesInUse<S, M, Q, A, D>(world: World<S, M, Q, A, D>): readonly SimNode<S, M, Q, A, D>[] {
   return (world.settings.spares ?? 0) === 0 ? world.nodes : world.nodes.filter(({ idle }) => !idle);
+}
+
+/** After the fault phase: the nodes that are healed, and that no lasting condition hits now. */
+export function healedNodes<S, M, Q, A, D>({
+  nodes,
+  lasting,
+}: World<S, M, Q, A, D>): readonly SimNode<S, M, Q, A, D>[] {
+  const sick = lasting?.untilUs === undefined ? lasting?.nodes : undefined;
+  return nodes.filter(({ id, calm }) => calm && sick?.includes(id) !== true);
 }
 
 /** Runs `call` at a virtual time; for clients, faults and whatever else stands outside the machines. */

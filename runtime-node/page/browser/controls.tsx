@@ -33,7 +33,15 @@ export function FaultControls({
   readonly cluster: ClusterPicture;
 }): VNode {
   const { faults, isCalm, canChangeMembers } = controls;
-  if (isCalm) return <p class="faint">The faults of this run have ended here. Go back in time to add one.</p>;
+  if (isCalm) {
+    const lasting = faults.find(({ type }) => type === 'lasting');
+    const state = lasting ? `A condition lasts: ${lasting.text}.` : 'The faults of this run have ended here.';
+    return (
+      <p class="faint">
+        {state} Go back in time to add {lasting ? 'a fault' : 'one'}.
+      </p>
+    );
+  }
   const lasting = (type: string): number | undefined =>
     faults.find((one) => one.node === node && one.type === type)?.fault;
   const button = (type: NodeAction, begin: string, end = '', fault = lasting(type)): VNode => (

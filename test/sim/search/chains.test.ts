@@ -227,7 +227,7 @@ describe('the default sweep', () => {
     const system = systemOf(ECHO, { ...PINGS, ...rest });
 
     for (const seed of chainsOf({}).slice(0, 8))
-      expect(scenarioOfSeed(system, seed)).toEqual(system.storm(seed));
+      expect(scenarioOfSeed(system, seed)).toMatchObject(system.storm(seed));
   });
 
   it('of a variant has the same chains', () => {

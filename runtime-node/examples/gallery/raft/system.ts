@@ -19,7 +19,8 @@ export const system = defineSystem({
   variants: BUGS,
   settings: (below) => ({ batch: below('batch', 2) === 0 ? 64 : 1 }),
   paceMs: () => 2 * ELECTION_MS,
-  assumes: { disks: 'kept' },
+  // It has no pre-vote, and a leader never steps down by itself. So it does not survive a node that stays deaf or slow.
+  assumes: { disks: 'kept', lastingFaults: ['down', 'mute', 'stuck disk'] },
   machine: ({ node, nodes, settings, variant }) =>
     createMachine({ node, nodes, actors: { raft: raft(settings.batch, variant as Bug | undefined) } }),
   leads: ({ actors }) => actors.raft.role === 'leader',

@@ -1,0 +1,98 @@
+/** Mistakes in the simulator's lasting conditions and their laws. Each is listed under the test that finds it. */
+
+import { bugsOf, edit, type Bug } from './bug.js';
+
+const bug = bugsOf('runtime');
+
+const PHASE = 'sim/system/lasting-phase.ts';
+const LAWS = 'sim/system/lasting-laws.ts';
+const STORMS = 'sim/faults/lasting-storms.ts';
+
+export const LASTING: Readonly<Record<string, readonly Bug[]>> = {
+  'test/sim/system/lasting.test.ts': [
+    bug(
+      'lasting-hides-failure',
+      'a lasting condition begins in a run that has failed',
+      edit(PHASE, ' && own.isValidSoFar()', ''),
+    ),
+    bug(
+      'law-fails-released',
+      'a law fails a system that has not promised it',
+      edit('sim/system/run-hooks.ts', "? 'warn' : 'none'", "? 'fail' : 'none'"),
+    ),
+    bug(
+      'cut-link-has-one-victim',
+      'answers are due although a cut link leaves no healthy majority',
+      edit(PHASE, ' && 2 * healed.length > scenario.nodes', ''),
+    ),
+    bug(
+      'lasting-misses-leader',
+      'a condition for the leader hits a follower',
+      edit('sim/faults/lasting.ts', "aim === 'leader'", "aim !== 'leader'"),
+    ),
+    bug(
+      'leaders-may-change',
+      'leaders may change for ever',
+      edit(LAWS, 'nodes.length <= MAX_NEW_LEADERS', 'nodes.length <= 99'),
+    ),
+    bug(
+      'uniform-slowness-fails',
+      'late answers fail although they are as late in the twin',
+      edit(LAWS, '2 * usualMs + slackMs', 'slackMs'),
+    ),
+    bug(
+      'unready-majority-passes',
+      'both ends of a cut link may be unready',
+      edit(LAWS, '2 * unready.length < size && ', ''),
+    ),
+    bug(
+      'twin-keeps-condition',
+      'the twin has the same condition',
+      edit(PHASE, "{ ...settings, condition: { type: 'down' } } as const", 'settings'),
+    ),
+    bug(
+      'slow-leader-not-asked',
+      'clients avoid a slow leader, although only it answers',
+      edit('sim/workload/operation.ts', "load?.mustAnswer?.() === 'one'", 'false'),
+    ),
+    bug(
+      'early-reads-stay-final',
+      'reads before the condition count as final',
+      edit('sim/workload/further-rounds.ts', 'retireFinalReads(clients.history);', ''),
+    ),
+    bug(
+      'mark-is-ignored',
+      'a marked check is not judged under load',
+      edit(PHASE, "isPromised || settings.condition.type === 'load'", 'isPromised'),
+    ),
+  ],
+  'test/sim/faults/lasting-storms.test.ts': [
+    bug(
+      'reliable-link-is-cut',
+      'a lasting fault loses messages of reliable links',
+      edit(STORMS, 'linksLose || !LOSSES.includes(fault)', 'true'),
+    ),
+    bug(
+      'lasting-beyond-max-down',
+      'a node stays away although none may be down',
+      edit(STORMS, 'maxDownOf(assumes, nodes) > 0 && ', ''),
+    ),
+  ],
+  'test/sim/story/lasting-story.test.ts': [
+    bug(
+      'lasting-shrinks-to-two',
+      'a lasting fault hits one of two nodes',
+      edit(PHASE, 'scenario.nodes >= 3', 'true'),
+    ),
+    bug(
+      'loop-not-counted',
+      'the story shows no loop',
+      edit('sim/story/lasting-story.ts', '.filter(repeats)', '.filter(() => false)'),
+    ),
+    bug(
+      'lasting-stays-in-shrunk',
+      'a shrunk failure keeps a condition that never began',
+      edit('sim/shrink/run.ts', 'withoutLasting(given) : given', 'given : given'),
+    ),
+  ],
+};
