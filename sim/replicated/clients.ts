@@ -19,7 +19,7 @@ const BATCH_BYTES = 192 << 10;
 const SALT = { read: 0, input: 1, count: 2, commands: 3, caller: 100, watch: 101 };
 
 export function createRequests(
-  { settings, workload }: Scenario<Settings>,
+  { settings, workload, calm }: Scenario<Settings>,
   oracle: Oracle,
 ): (client: ClientContext<Settings, unknown, Answer>) => Request {
   const { script, maxBatch, isLong = false, resultsAtMs } = settings;
@@ -60,7 +60,10 @@ export function createRequests(
     const read = reads[below((isLong ? 12 : 4) * reads.length || 1, SALT.read)];
     if (read !== undefined) {
       const request = drawRead(definition, read, open, below(SEEDS, SALT.input));
-      return resultsAtMs === 0 && below(2, SALT.watch) === 0 ? watching(request) : request;
+      // A watch waits on purpose, so the laws of a lasting condition would take it for a slow answer.
+      return resultsAtMs === 0 && calm.lasting === undefined && below(2, SALT.watch) === 0
+        ? watching(request)
+        : request;
     }
     const count = 1 + below(maxBatch, SALT.count);
     const draw = (i: number, many: number): readonly unknown[] =>

@@ -12,6 +12,9 @@ import { isPartKey, type Stored } from '../../core/replicated/records.js';
 import type { Message, ReplicatedState } from '../../core/replicated/state.js';
 import type { Interrupted } from '../../core/replicated/time-limits.js';
 import { CLUSTER_VERSION, type ClusterVersion } from '../../core/versions/cluster-version.js';
+import { LASTING_ONE_OF } from '../faults/lasting-of-servers.js';
+import { LASTING_PROFILE } from '../faults/lasting-storms.js';
+import type { Scenario } from '../scenario/scenario.js';
 import { failureOptionsOf } from '../system/accept.js';
 import { namesIn } from '../system/checks.js';
 import { defineSystem } from '../system/define.js';
@@ -39,6 +42,7 @@ import { simulatedMember } from './orders.js';
 import { scriptedStorms, timeOfNext, withClock } from './script.js';
 import {
   drawSettings,
+  lastingRun,
   loneStorms,
   longRun,
   PACE_MS,
@@ -133,14 +137,16 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
     storm: (seed) => withMemberChanges(withUpgrade(base.storm(seed))),
     sweepStorm(seed) {
       // A program may copy the system, and give it storms of its own.
-      return seed % 4 !== 1 && this.storm === system.storm ? longRun(base.storm(seed)) : this.storm(seed);
+      if (seed % 4 === 1 || this.storm !== system.storm) return this.storm(seed);
+      const hasLasting = seed > 0 && seed % LASTING_ONE_OF === 0;
+      return hasLasting ? lastingRun(base.storm(seed), seed / LASTING_ONE_OF - 1) : longRun(base.storm(seed));
     },
     profiles: base.profiles.map((profile) => ({
       ...profile,
-      storm: (seed) => withUpgrade(profile.storm(seed)),
+      storm: (seed) => ofProfile(profile.name, profile.storm(seed)),
     })),
     smallStorms: (scenario) => [...scriptedStorms(system, code, scenario), ...loneStorms(scenario)],
-    [SIZED_STORM]: (...given) => withUpgrade(base[SIZED_STORM](...given)),
+    [SIZED_STORM]: (profile, ...given) => ofProfile(profile, base[SIZED_STORM](profile, ...given)),
     begin: (scenario, context) => beginReplicated(code, scenario, context),
     subject: replicatedSubject(code, plainSubject({ ...base, machineOf }, values)),
     abstraction: replicatedAbstraction(code),
@@ -150,6 +156,10 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
     },
   };
   return system;
+}
+
+function ofProfile(profile: string, storm: Scenario<Settings>): Scenario<Settings> {
+  return profile === LASTING_PROFILE ? lastingRun(storm, Math.max(0, storm.seed - 1)) : withUpgrade(storm);
 }
 
 function foundersOf(node: number, nodes: number): ReplicatedState['founders'] {

@@ -1,6 +1,8 @@
 /** One run of a replicated state machine: its clients, its checks, and its steps for a failure report. */
 
 import { bytesOfAgenda, dueTimer, type Times } from '../../core/replicated/agenda.js';
+import { whyNoLeader } from '../../core/replicated/founding.js';
+import { NO_NODE } from '../../core/machine/units.js';
 import { openContents } from '../../core/replicated/contents.js';
 import type { ReplicatedStep } from '../../core/replicated/machine.js';
 import type { Answer, Request } from '../../core/replicated/protocol.js';
@@ -11,6 +13,7 @@ import type { Operation } from '../check/linearizability/history.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { CheckRunner } from '../system/check-runner.js';
 import { sizeOfData } from '../system/costs.js';
+import type { LastingHooks } from '../system/hooks.js';
 import type { NarratedStep } from '../system/narration.js';
 import { addOutcomes } from '../system/outcome.js';
 import { createRunHooks } from '../system/run-hooks.js';
@@ -111,7 +114,7 @@ export function beginReplicated(
         judge,
       },
       ownJudge: undefined,
-      assumes: {},
+      assumes: { lastingFaults: true },
       recovered: undefined,
       paceMs: PACE_MS,
       hasLeader: true,
@@ -131,6 +134,17 @@ export function beginReplicated(
   );
   return {
     ...hooks,
+    lasting: {
+      ...(hooks.lasting as LastingHooks),
+      whyUnready(node) {
+        const state = world?.nodes[node - 1]?.state;
+        if (state === undefined) return 'it is down';
+        return state.raft.leader === NO_NODE ? whyNoLeader(state) : undefined;
+      },
+      // The oracle judges each answer once, at the end, and no later operation can hide a wrong one.
+      isValidSoFar: () => true,
+      resume: () => void (end = undefined),
+    },
     observer: {
       ...hooks.observer,
       started(...seen) {

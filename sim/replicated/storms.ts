@@ -2,7 +2,9 @@
 
 import { MAX_BATCH } from '../../core/replicated/limits.js';
 import type { Tuning } from '../../core/replicated/state.js';
+import { APPEND_FALLBACK_MS, MIN_APPEND_FALLBACK_MS } from '../../core/raft/defaults.js';
 import { smooth } from '../faults/generic-profiles.js';
+import { lastingOfServers } from '../faults/lasting-of-servers.js';
 import { drawMemberChanges } from '../faults/member-plan.js';
 import type { Fault, Scenario } from '../scenario/scenario.js';
 import { withoutFaults } from '../system/run.js';
@@ -127,6 +129,20 @@ export function longRun(storm: Scenario<Settings>): Scenario<Settings> {
     calm: { ...quiet.calm, atMs },
     minimumMs: atMs,
   };
+}
+
+/** A cluster with the settings of `serve`, under the lasting condition of this turn. */
+export function lastingRun({ system, seed, nodes }: Scenario<Settings>, turn: number): Scenario<Settings> {
+  const settings: Settings = {
+    timeScale: 1,
+    isUpgrade: false,
+    maxBatch: 1,
+    resultsAtMs: 0,
+    finalizedAtMs: 0,
+    modelledCommands: LONG.modelledCommands,
+    tuning: { appendFallbackMs: APPEND_FALLBACK_MS, minAppendFallbackMs: MIN_APPEND_FALLBACK_MS },
+  };
+  return { system, nodes, settings, ...lastingOfServers(seed, turn) };
 }
 
 /** For a failure without a script: one node and single commands, which a shrinker can remove. */

@@ -4,7 +4,7 @@ import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { Stored } from '../../core/messages/disk.js';
 import type { RunContext } from '../system/system.js';
 import { hashValue } from '../trace/state-hash.js';
-import { startClients, type Clients } from '../workload/clients.js';
+import { startClients, type StartedClients } from '../workload/clients.js';
 import { EPOCH_MS } from '../world/clock.js';
 import { nodesInUse } from '../world/world.js';
 import { createBackupOperator } from './backups/operator.js';
@@ -23,6 +23,7 @@ import { createStamps } from './check/stamps.js';
 import { changePoliciesInTurn, compactInTurn } from './compactions.js';
 import { judgeRun, type NodeHooks } from './final-checks.js';
 import { createForgetting, showMembers } from './identities.js';
+import { lastingHooksOf } from './lasting-faults.js';
 import { wallSpreadOf } from './leases.js';
 import { keyHistory, keyValueLoad, serviceHistory, type WorkInput, type WorkOutput } from './load.js';
 import { heapReport, hearOrder, spaceReport, toCommand, watched, watchMembers } from './members.js';
@@ -59,7 +60,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
       ? createBackupOperator(scenario, modelOfStore(references), context, threads)
       : undefined;
   let world: NodeWorld | undefined;
-  let clients: Clients<WorkInput, WorkOutput> | undefined;
+  let clients: StartedClients<WorkInput, WorkOutput> | undefined;
   let ownWork: TransactionLoad | undefined;
   let side: SideClients = { history: [], unfinished: 0 };
   const nodes = (): NodeWorld['nodes'] => (world === undefined ? [] : nodesInUse(world));
@@ -127,6 +128,11 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
           : [...(watch?.electorates(wishes) ?? [founders]), ...ranges.electorates().map(forgetting.holders)],
       ...(isChecked ? { forgets } : {}),
     },
+    lasting: lastingHooksOf(
+      scenario,
+      () => world as NodeWorld,
+      () => clients?.further,
+    ),
     reportSpace: heaps === undefined ? spaceReport : heapReport,
     startClients(opened) {
       world = opened;

@@ -240,6 +240,7 @@ export const keyValueRules: SystemRules = {
   },
   groups: (settings) => (settings as KeyValueSettings).partitions,
   versions: 2,
+  hasLasting: true,
   orders: (settings) => ((settings as KeyValueSettings).node.meta ? 'members' : 'leaders'),
   check: (scenario) => [
     ...checkThreads((scenario.settings as KeyValueSettings).threads),

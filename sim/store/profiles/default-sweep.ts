@@ -4,8 +4,10 @@
  * Both rotate with the seed. Threads and the other options are drawn for each seed.
  */
 
+import { LASTING_ONE_OF } from '../../faults/lasting-of-servers.js';
 import { sizesOf } from '../../faults/storm.js';
 import { spread, takeTurns } from '../../faults/turns.js';
+import { lastingScenario } from '../lasting-faults.js';
 import { withTinyLimits } from '../limits/tiny-limits.js';
 import { withSomeMessageFaults } from '../message-faults.js';
 import { withPendingUpgrade } from '../pending-upgrade.js';
@@ -51,12 +53,21 @@ const SHARES: Readonly<Partial<Record<ProfileName, number>>> = {
 
 const profileTurns = takeTurns(
   'profiles',
-  spread(profileNames.map((name) => [name, SHARES[name] ?? 1] as const)),
+  spread(profileNames.filter((name) => name !== 'lasting').map((name) => [name, SHARES[name] ?? 1] as const)),
 );
 
 /** The profile of a seed in the default sweep. */
 export function profileOfSeed(seed: number): ProfileName {
-  return profileTurns(seed);
+  const profile = profileTurns(seed);
+  if (profile !== 'mixed') return profile;
+  // In each block of seeds, the last turn of `mixed` goes to `lasting`. So its conditions can take turns by the block.
+  const end = (blockOf(seed) + 1) * LASTING_ONE_OF;
+  for (let later = seed + 1; later <= end; later += 1) if (profileTurns(later) === 'mixed') return profile;
+  return 'lasting';
+}
+
+function blockOf(seed: number): number {
+  return Math.floor(Math.max(0, seed - 1) / LASTING_ONE_OF);
 }
 
 /** Turns on the setting `leadersTogether` in one of four scenarios that have a meta partition. */
@@ -78,6 +89,7 @@ function withFullHeaps(scenario: KeyValueScenario): KeyValueScenario {
 /** The scenario of a seed in the default sweep. */
 export function sweepScenario(seed: number): KeyValueScenario {
   const profile = profileOfSeed(seed);
+  if (profile === 'lasting') return lastingScenario(seed, blockOf(seed));
   // These profiles choose their own length and options.
   if (profile === 'limits' || profile === 'commit-recovery') return profileScenario(profile, seed);
   const drawn = profileScenario(profile, seed, pacesOfSeed(seed));

@@ -58,5 +58,6 @@ export const FOCUSED_PROFILES: readonly ProfileName[] = profileNames.filter(
       'dead-entries',
       'damage',
       'limits',
+      'lasting',
     ].includes(name),
 );

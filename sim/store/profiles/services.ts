@@ -9,6 +9,8 @@ import { sizesOf, type FaultKind } from '../../faults/storm.js';
 import { STORM_KINDS, type StormKind } from '../../faults/storm-kinds.js';
 import { GENERIC_PROFILES } from '../../faults/generic-profiles.js';
 import { withFeatures } from '../features.js';
+import { ABOUT_LASTING } from '../../faults/lasting-storms.js';
+import { lastingScenario } from '../lasting-faults.js';
 import { reachLimits } from '../limits/parts.js';
 import { monthsScenario } from '../months/scenario.js';
 import { placeReplicas, splitAndMerge, splitUnderTransactions } from '../ranges/scenarios.js';
@@ -244,6 +246,7 @@ const PROFILES = {
     change: ({ seed }): KeyValueScenario => reachLimits(seed, profileScenario),
     isPlanned: true,
   },
+  lasting: { about: ABOUT_LASTING, change: ({ seed }) => lastingScenario(seed, Math.max(0, seed - 1)) },
   months: {
     about:
       'Two months of churn with restarts. Every part of the state and the disk must level off, and shrink again.',
@@ -276,7 +279,7 @@ export function profileScenario(name: ProfileName, seed: number, paces?: number)
   const storm = withFeatures(stormScenario(seed));
   const focused = kinds === undefined ? storm : ofKinds(storm, kinds);
   const whole = change === undefined ? focused : change(focused);
-  if (whole.settings.months === true) return whole;
+  if (whole.settings.months === true || whole.calm.lasting !== undefined) return whole;
   const cut = paces === undefined ? whole : cutTo(paces, whole, isPlanned);
   return withTrueDrift(kind === undefined ? cut : underStorm(kind, cut));
 }
