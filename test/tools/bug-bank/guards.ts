@@ -261,4 +261,7 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['run-error-overtakes-call'],
     breaks: 'a clean-up does not begin while its call may still run',
   },
+  { scenario: 'flapping-node-leads', mistakes: ['health-never-measured'], breaks: 'leaders settle' },
+  { scenario: 'one-link-cut', mistakes: ['health-never-measured'], breaks: 'a healthy majority is ready' },
+  { scenario: 'slow-node-leads', mistakes: ['health-never-measured'], breaks: 'sick is no worse than dead' },
 ];

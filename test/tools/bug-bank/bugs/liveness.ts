@@ -168,4 +168,13 @@ export const LIVENESS: readonly Bug[] = [
       "if (progress.mode === 'probe') return withProbing(progress, turn.outgoing.length > 3);",
     ),
   ),
+  bug(
+    'health-never-measured',
+    'nodes do not probe each other, so a sick one keeps leading and a cut link has no detour',
+    edit(
+      'core/actors/membership/node-health.ts',
+      'options.healthyAfterMs === 0 ||',
+      'options.healthyAfterMs >= 0 ||',
+    ),
+  ),
 ];

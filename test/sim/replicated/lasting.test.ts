@@ -1,0 +1,26 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { runSystem } from '../../../sim/index.js';
+import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
+import { system } from './count-system.js';
+
+type Storm = ReturnType<typeof system.storm>;
+
+it('one default seed in twenty has a lasting condition, and the first a slow leader', () => {
+  const all = Array.from({ length: 40 }, (_, i) => scenarioOfSeed(system, i + 1).calm.lasting ?? []).flat();
+
+  expect(all).toMatchObject([
+    { aim: 'leader', condition: { type: 'slow' } },
+    { condition: { type: 'flapping' } },
+  ]);
+});
+
+it('the saved scenario slow-leader is valid, and fails if the leader ignores its health', () => {
+  const text = readFileSync(join(import.meta.dirname, '../../../traces/replicated/slow-leader.json'), 'utf8');
+  const saved = JSON.parse(text) as Storm;
+  const settings = { ...saved.settings, tuning: { ...saved.settings.tuning, healthyAfterMs: 0 } };
+
+  expect(runSystem(system, saved).verdict).toBe('valid');
+  expect(runSystem(system, { ...saved, settings }).failure?.property).toBe('sick is no worse than dead');
+});
