@@ -12,6 +12,7 @@
  * come from those. A multi-armed bandit chooses among them, with a reward for every rare point that is reached.
  */
 
+import { withoutLasting } from '../scenario/lasting.js';
 import { changesMembers, type Fault } from '../scenario/fault.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { formOf } from '../system/form-of.js';
@@ -205,7 +206,8 @@ function neighbour<Settings>(
   stream: Stream,
   number: number,
 ): Scenario<Settings> {
-  const luck = { ...parent, seed: fresh.seed };
+  // The times of a lasting condition fit only the network and the disks that it was drawn with.
+  const luck = { ...withoutLasting(parent), seed: fresh.seed };
   switch (drawOne(stream, ['luck', 'sea', 'faults'] as const, number, 3)) {
     case 'luck':
       return luck;
