@@ -23,8 +23,8 @@ export const system = defineSystem({
   variants: BUGS,
   settings: (below) => ({ batch: below('batch', 2) === 0 ? 64 : 1 }),
   paceMs: () => SESSION_MS,
-  // A leader that stays deaf or slow still sends its heartbeats, so the controller does not replace it.
-  assumes: { disks: 'kept', lastingFaults: ['down', 'mute'] },
+  // It needs the controller and the last member of the ISR, so no node may stay faulty.
+  assumes: { disks: 'kept', lastingFaults: false },
   machine({ node, nodes, settings, variant }): Machine<State, Message, Request, Answer, unknown> {
     const bug = variant as Bug | undefined;
     const brokers = Array.from({ length: nodes - 1 }, (_, i) => i + 2);
