@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { runSystem } from '../../../sim/index.js';
+import { runSystem, type Scenario } from '../../../sim/index.js';
 import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 import { system } from './count-system.js';
 
-type Storm = ReturnType<typeof system.storm>;
+type Storm = Scenario<{ readonly tuning: object }>;
 
 it('one default seed in twenty has a lasting condition, and the first a slow leader', () => {
   const all = Array.from({ length: 40 }, (_, i) => scenarioOfSeed(system, i + 1).calm.lasting ?? []).flat();
