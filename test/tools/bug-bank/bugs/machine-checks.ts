@@ -59,7 +59,7 @@ export const MACHINE_CHECKS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'busy-is-progress',
       'any final answer counts as progress',
-      edit('sim/system/progress.ts', '.some(isProgress)', '.length'),
+      edit('sim/system/progress.ts', '.some((each) => isProgress(workload, each))', '.length'),
     ),
     bug(
       'progress-despite-disturber',
