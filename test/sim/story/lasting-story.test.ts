@@ -30,7 +30,10 @@ it('it keeps a majority beside the faulty node', () => {
 it('a failure before the condition loses it', () => {
   const early = deputies({}, { properties: ({ always }) => [always('early', ({ nowMs }) => nowMs < 50)] });
 
-  expect(shrinkRun(early, stormy)?.scenario.calm).not.toHaveProperty('lasting');
+  const shrunk = shrinkRun(early, stormy, { allows: () => true, maxRuns: 5 });
+
+  expect(shrunk?.scenario.calm).toMatchObject({ heal: 'all' });
+  expect(shrunk?.scenario.calm).not.toHaveProperty('lasting');
 });
 
 it('its story names the condition, and shows each step of the loop once, with its count', () => {
