@@ -36,7 +36,8 @@ export function withCutPromotion(scenario: KeyValueScenario): KeyValueScenario {
   ];
   return {
     ...scenario,
-    settings: { ...settings, node: { ...settings.node, ...LONG_LOGS } },
+    // The sequence needs its leaders where it puts them, whatever their health.
+    settings: { ...settings, node: { ...settings.node, ...LONG_LOGS, healthyAfterMs: 0 } },
     faults: [...planned, ...faults.filter((fault) => fault.atMs >= endMs && !changesMembers(fault))],
   };
 }
