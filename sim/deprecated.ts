@@ -379,4 +379,4 @@ export {
   /** @deprecated */ nodesInUse,
   /** @deprecated */ callAt,
   /** @deprecated */ failureBy,
-} from './world/world.js';
+} from './world/state.js';

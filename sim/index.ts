@@ -36,6 +36,6 @@ export { workloads } from './workload/ready/index.js';
 export type { LogOperation } from './workload/ready/log.js';
 export type { ClientContext, Workload } from './workload/workload.js';
 export { drawBelow, drawBetween, drawChance, drawOne, type Stream } from './world/chance.js';
-export { PropertyBroken } from './world/world.js';
+export { PropertyBroken } from './world/state.js';
 export type * from './signature-types.js';
 export * from './deprecated.js';

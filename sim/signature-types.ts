@@ -123,4 +123,4 @@ export type { Generate, UniqueIdsOptions } from './workload/ready/unique-ids.js'
 export type { ClientOptions, Judgement as WorkloadJudgement } from './workload/workload.js';
 export type { Codec } from './world/encoding.js';
 export type { MessageInfo } from './world/network.js';
-export type { Failure, MachineOf } from './world/world.js';
+export type { Failure, MachineOf } from './world/state.js';

@@ -8,7 +8,7 @@ import type { Scenario } from '../../sim/scenario/scenario.js';
 import { briefData } from '../../sim/system/plain-subject.js';
 import { sizeOfData } from '../../sim/system/costs.js';
 import type { AnyRunListener } from '../../sim/system/run-listener.js';
-import { PropertyBroken } from '../../sim/world/world.js';
+import { PropertyBroken } from '../../sim/world/state.js';
 
 export const MESSAGES_END = 'messages come to an end';
 export const ENDLESS_HINT =

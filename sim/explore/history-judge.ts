@@ -6,7 +6,7 @@
 import type { Operation } from '../check/linearizability/history.js';
 import { askJudge } from '../workload/judgement.js';
 import type { Judgement, Workload } from '../workload/workload.js';
-import { failureBy } from '../world/world.js';
+import { failureBy } from '../world/state.js';
 import { remembered, type ClientHistory } from './client-history.js';
 import type { Breach } from './model.js';
 

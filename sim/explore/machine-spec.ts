@@ -3,7 +3,7 @@
 import type { HostEffect, HostEvent, Machine, StoredRecord } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import type { HostedNode } from '../schedule/executor.js';
-import type { Observer } from '../world/world.js';
+import type { Observer } from '../world/state.js';
 import type { Fingerprint } from './fingerprint.js';
 import type { Breach, Property, StateModel } from './model.js';
 

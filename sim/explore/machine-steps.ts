@@ -10,7 +10,7 @@ import {
   syncWrites,
   type HostedNode,
 } from '../schedule/executor.js';
-import { PropertyBroken, type Observer } from '../world/world.js';
+import { PropertyBroken, type Observer } from '../world/state.js';
 import type { AssumedSpec } from './assumed.js';
 import type { Parts } from './machine-parts.js';
 import type { Flight, Happened, Place } from './machine-spec.js';

@@ -1,7 +1,7 @@
 /** Applies an action to a whole explored state. */
 
 import { nodeId, type NodeId } from '../../core/machine/units.js';
-import type { Observer } from '../world/world.js';
+import type { Observer } from '../world/state.js';
 import type { AssumedSpec } from './assumed.js';
 import { dropEarlier } from './link-order.js';
 import { CRASH, DUPLICATE, LOSS, PASS, type Budgets } from './machine-budgets.js';

@@ -16,7 +16,7 @@ import type { Cluster, Property } from '../system/property.js';
 import type { System } from '../system/system.js';
 import type { TraceLine } from '../trace/record.js';
 import { createObserver } from '../trace/recorder.js';
-import { failureBy, PropertyBroken } from '../world/world.js';
+import { failureBy, PropertyBroken } from '../world/state.js';
 import { assumedBy, type AssumedSpec } from './assumed.js';
 import { exploredClients, NO_HISTORY, type ClientHistory } from './client-history.js';
 import { historyJudge } from './history-judge.js';

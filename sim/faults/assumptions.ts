@@ -1,7 +1,7 @@
 /** A system's assumptions about faults, and the restriction of scenarios to them. */
 
 import { drawBelow, drawBetween, drawLogarithmic, drawOne, streamOf } from '../world/chance.js';
-import { nodeOf, type World } from '../world/world.js';
+import { nodeOf, type World } from '../world/state.js';
 import { destroyed, type Fault } from '../scenario/fault.js';
 import { LASTING_FAULTS, type LastingFault } from '../scenario/lasting.js';
 import type { Scenario } from '../scenario/scenario.js';

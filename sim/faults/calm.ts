@@ -14,7 +14,7 @@ import { crashNode } from '../world/crashes.js';
 import { resumeDisk } from '../world/disk-requests.js';
 import { setClock } from '../world/node-clocks.js';
 import { pauseNode, reportSpace, startNode, wakeNode } from '../world/turns.js';
-import { nodesInUse, type SimNode, type World } from '../world/world.js';
+import { nodesInUse, type SimNode, type World } from '../world/state.js';
 import type { CalmSettings, Scenario } from '../scenario/scenario.js';
 
 /**

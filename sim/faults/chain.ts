@@ -12,7 +12,7 @@ import type { Scenario } from '../scenario/scenario.js';
 import { readStepKey } from '../scenario/step-key.js';
 import { drawBelow, drawChance, streamOf, type Stream } from '../world/chance.js';
 import { countEffect } from '../world/fault-effects.js';
-import { callAt, type World } from '../world/world.js';
+import { callAt, type World } from '../world/state.js';
 import { minorityOf } from './assumptions.js';
 import { HeldMessages, type Route } from './held-messages.js';
 

@@ -16,7 +16,7 @@ import { crashNode, destroyDisk, rotDisk, swapDisk } from '../world/crashes.js';
 import { resumeDisk } from '../world/disk-requests.js';
 import { setClock } from '../world/node-clocks.js';
 import { pauseNode, receiveRequest, reportSpace, startNode, startSpare } from '../world/turns.js';
-import { callAt, nodeOf, type SimNode, type World } from '../world/world.js';
+import { callAt, nodeOf, type SimNode, type World } from '../world/state.js';
 import type { Operator } from './operator.js';
 
 /** Says whether a node in this state leads a group, so that faults can target leaders. */

@@ -12,7 +12,7 @@ import { countEffect, INJECTED } from '../world/fault-effects.js';
 import { linkOf, type LinkDefect } from '../world/network.js';
 import { setClock } from '../world/node-clocks.js';
 import { pauseNode, startNode, wakeNode } from '../world/turns.js';
-import { callAt, nodesInUse, type SimNode, type World } from '../world/world.js';
+import { callAt, nodesInUse, type SimNode, type World } from '../world/state.js';
 
 const MS = 1_000;
 const ALL = 1_000_000;

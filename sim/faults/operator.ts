@@ -10,7 +10,7 @@ import { drawOne, streamOf } from '../world/chance.js';
 import { countEffect } from '../world/fault-effects.js';
 import { ask } from '../world/client-link.js';
 import { crashNode } from '../world/crashes.js';
-import { callAt, nodeOf, nodesInUse, type SimNode, type World } from '../world/world.js';
+import { callAt, nodeOf, nodesInUse, type SimNode, type World } from '../world/state.js';
 import type { Scenario } from '../scenario/scenario.js';
 
 /** An operator's request to a cluster. All parts of a `Change` are made in one step. */

@@ -4,7 +4,7 @@
  */
 
 import type { HostEffect, HostEvent } from '../../core/machine/machine.js';
-import type { World } from '../world/world.js';
+import type { World } from '../world/state.js';
 
 /** Called for every step. If the step is part of a race, the returned function gives the microseconds until the rival message arrives. */
 export type Races = (

@@ -10,7 +10,7 @@ import type { Fault } from '../scenario/fault.js';
 import { kindOf } from '../scenario/fault-kinds.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { rulesIn } from '../scenario/timed-rules.js';
-import type { World } from '../world/world.js';
+import type { World } from '../world/state.js';
 import { createChain } from './chain.js';
 import { createRaces, type Races } from './races.js';
 import { createStepInjector } from './step-injection.js';

@@ -5,7 +5,7 @@ import type { Scenario } from '../scenario/scenario.js';
 import { readStepKey } from '../scenario/step-key.js';
 import type { TimedRule } from '../scenario/timed-rules.js';
 import { drawBelow, drawChance, drawLogarithmic, drawOne, streamOf, type Stream } from '../world/chance.js';
-import { nodeOf, type World } from '../world/world.js';
+import { nodeOf, type World } from '../world/state.js';
 import { disrupt } from './disruption.js';
 
 /**

@@ -14,7 +14,7 @@ import { subjectOf } from '../system/plain-subject.js';
 import type { AnySystem } from '../system/system.js';
 import type { TraceLine } from '../trace/record.js';
 import { parseTrace } from '../trace/replay.js';
-import type { Failure } from '../world/world.js';
+import type { Failure } from '../world/state.js';
 import { reasonOf, requireScenario, requireShape } from './problems.js';
 import type { GivenFile, Probability } from './protocol.js';
 import { replayedRun } from './replayed-run.js';

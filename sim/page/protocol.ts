@@ -12,7 +12,7 @@ import type { StoryRow } from '../story/rows.js';
 import type { Drawing } from '../trace/drawing.js';
 import type { PathStep } from '../trace/show.js';
 import type { ProbabilityPoint } from '../why/probability.js';
-import type { Failure } from '../world/world.js';
+import type { Failure } from '../world/state.js';
 import type { Action } from './actions.js';
 import type { LiveReport } from './live-report.js';
 

@@ -12,7 +12,7 @@ import { createObserver } from '../trace/recorder.js';
 import type { Trace } from '../trace/replay.js';
 import type { Moment, SystemSubject, TraceSubject } from '../trace/subject.js';
 import { stateAt, type Timeline } from '../trace/timeline.js';
-import type { Failure, Observer } from '../world/world.js';
+import type { Failure, Observer } from '../world/state.js';
 import type { Account } from './account.js';
 import type { Action } from './actions.js';
 import type { CallRow, HandFrame, Mark, Position } from './protocol.js';

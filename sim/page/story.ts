@@ -15,7 +15,7 @@ import { watchRun, type WatchedRun } from '../story/watch.js';
 import { wordingOf } from '../system/form-of.js';
 import type { AnySystem } from '../system/system.js';
 import type { Trace } from '../trace/replay.js';
-import type { Failure } from '../world/world.js';
+import type { Failure } from '../world/state.js';
 import { accountOf, type Account } from './account.js';
 import { machineReport } from './machine-report.js';
 import type { RunRecord } from './run.js';

@@ -2,7 +2,7 @@
 
 import type { Operation } from '../check/linearizability/history.js';
 import type { Scenario } from '../scenario/scenario.js';
-import type { World } from '../world/world.js';
+import type { World } from '../world/state.js';
 import type { Environment, HostRequest, HostState, Segment } from './protocol.js';
 
 export const ANSWERS = 'the service answers';

@@ -4,7 +4,7 @@
  */
 
 import type { Fault } from '../scenario/fault.js';
-import { callAt } from '../world/world.js';
+import { callAt } from '../world/state.js';
 import type { HostWorld } from './clients.js';
 import type { HostStep } from './protocol.js';
 

@@ -5,7 +5,7 @@
 
 import { oneLine } from '../story/rows.js';
 import { receiveRequest } from '../world/turns.js';
-import { callAt, failureOf, nodeOf, type Failure, type PropertyBroken } from '../world/world.js';
+import { callAt, failureOf, nodeOf, type Failure, type PropertyBroken } from '../world/state.js';
 import type { HostWorld } from './clients.js';
 import { brokenBy, THROWS } from './host-failure.js';
 import type { HostStep } from './protocol.js';

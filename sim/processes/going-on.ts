@@ -3,7 +3,7 @@
 import type { Scenario } from '../scenario/scenario.js';
 import { acceptedAs, type FailureOptions } from '../system/accept.js';
 import type { Outcome } from '../system/outcome.js';
-import { failureOf, type PropertyBroken } from '../world/world.js';
+import { failureOf, type PropertyBroken } from '../world/state.js';
 import type { HostWorld } from './clients.js';
 import { restartLater, RESTART_DELAYS_MS } from './failed-starts.js';
 import { THROWS } from './host-failure.js';

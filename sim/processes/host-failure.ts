@@ -1,7 +1,7 @@
 /** Converts a failure that a host reports into a `PropertyBroken`, with its source location. */
 
 import { placeInStack } from '../world/place.js';
-import { PropertyBroken } from '../world/world.js';
+import { PropertyBroken } from '../world/state.js';
 import type { Notice } from './protocol.js';
 
 export const THROWS = 'no program throws';

@@ -6,7 +6,7 @@ import { MAX_WARNINGS, type RequestCount } from '../system/outcome.js';
 import type { ToolContext } from '../system/run-listener.js';
 import type { RunContext } from '../system/system.js';
 import type { Judgement } from '../workload/workload.js';
-import type { Failure, PropertyBroken } from '../world/world.js';
+import type { Failure, PropertyBroken } from '../world/state.js';
 import { ProcessBreadth, type BreadthPlan } from './breadth.js';
 import type { ClientsPlan, RunningClients } from './clients.js';
 import { DatabaseChecks } from './database-checks.js';

@@ -5,7 +5,7 @@ import { addOutcomes, type Outcome, type RequestCounts } from '../system/outcome
 import { LIVENESS, stalledBy } from '../system/stall.js';
 import { askJudge, warningOfSilence } from '../workload/judgement.js';
 import type { Judgement } from '../workload/workload.js';
-import { failureBy, type Failure } from '../world/world.js';
+import { failureBy, type Failure } from '../world/state.js';
 import { ANSWERS } from './clients.js';
 import { KEEPS_RUNNING } from './lives.js';
 import { answered, noticeEndOfFaults, ownRequests, wholeHistory, type ProcessRun } from './run-state.js';

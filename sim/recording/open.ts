@@ -6,7 +6,7 @@ import type { AnySystem } from '../system/system.js';
 import { TRACE_FORMAT, type TraceHeader } from '../trace/record.js';
 import type { Trace } from '../trace/replay.js';
 import type { SystemSubject } from '../trace/subject.js';
-import type { Failure } from '../world/world.js';
+import type { Failure } from '../world/state.js';
 import { asTrace } from './as-trace.js';
 import { chainsOf, endUsOf, type Chain } from './chains.js';
 import type { SegmentHeader } from './format.js';

@@ -14,7 +14,7 @@ import { showData } from '../system/plain-subject.js';
 import type { AnySystem } from '../system/system.js';
 import { AUTHORED } from '../world/authored.js';
 import { EPOCH_MS } from '../world/clock.js';
-import { failureBy, type Failure } from '../world/world.js';
+import { failureBy, type Failure } from '../world/state.js';
 import { checkInvariants } from './check-views.js';
 import type { TestedCode } from './definition.js';
 import { drawCommand, SEEDS } from './draw.js';

@@ -4,7 +4,7 @@ import { readValue } from '../../core/data/tagged-json.js';
 import type { Agenda, Waiting } from '../../core/replicated/agenda.js';
 import { admitCommand, codeAt } from '../../core/replicated/code.js';
 import { valueIn } from '../../core/replicated/table.js';
-import { PropertyBroken } from '../world/world.js';
+import { PropertyBroken } from '../world/state.js';
 import type { TestedCode } from './definition.js';
 import { withoutClocks, type AppliedCommand } from './model.js';
 import { differences, shown } from './words.js';

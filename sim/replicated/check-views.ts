@@ -7,7 +7,7 @@ import type { Outcome } from '../../core/replicated/protocol.js';
 import type { Applied } from '../../core/replicated/replica.js';
 import { CheckRunner, type View } from '../system/check-runner.js';
 import { checksIn, type Check } from '../system/checks.js';
-import { failureBy } from '../world/world.js';
+import { failureBy } from '../world/state.js';
 import type { ReplicatedOutside, TestedCode } from './definition.js';
 import { commandOf } from './model.js';
 

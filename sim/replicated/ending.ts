@@ -12,7 +12,7 @@ import { decideOwn, itemOfResult, type OwnItem } from '../../core/replicated/dec
 import type { Applied, Replica } from '../../core/replicated/replica.js';
 import { applyEntry, beginEntry, encodeResults } from '../../core/replicated/results.js';
 import { rowAfter } from '../../core/replicated/table.js';
-import { failureBy } from '../world/world.js';
+import { failureBy } from '../world/state.js';
 import { endChecksOf } from './check-views.js';
 import type { TestedCode } from './definition.js';
 import { withoutClocks } from './model.js';

@@ -7,7 +7,7 @@
 import { versionsAfter } from '../../core/replicated/code.js';
 import { effectsFrom } from '../../core/replicated/calls.js';
 import type { Applied } from '../../core/replicated/replica.js';
-import { failureOf, type Failure } from '../world/world.js';
+import { failureOf, type Failure } from '../world/state.js';
 import type { TestedCode } from './definition.js';
 import { upgradesOf, type Settings } from './storms.js';
 

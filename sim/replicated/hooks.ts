@@ -21,7 +21,7 @@ import type { ToolContext } from '../system/run-listener.js';
 import type { RunHooks } from '../system/system.js';
 import type { Judgement } from '../workload/workload.js';
 import { receiveRequest } from '../world/turns.js';
-import { callAt, failureBy, type World } from '../world/world.js';
+import { callAt, failureBy, type World } from '../world/state.js';
 import { ON_TIME } from './agenda-check.js';
 import { endChecksOf, invariantsOf } from './check-views.js';
 import { createRequests } from './clients.js';

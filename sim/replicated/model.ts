@@ -14,7 +14,7 @@ import { thawedCopy } from '../system/freeze.js';
 import { ImpureCall, withoutOutside } from '../system/impurity.js';
 import { showData } from '../system/plain-subject.js';
 import { thrownInWords } from '../world/authored.js';
-import { PropertyBroken } from '../world/world.js';
+import { PropertyBroken } from '../world/state.js';
 import type { TestedCode } from './definition.js';
 import { livingCopy, whatIsLost } from './living.js';
 import { differences } from './words.js';

@@ -20,7 +20,7 @@ import type { Operation } from '../check/linearizability/history.js';
 import { CheckRunner } from '../system/check-runner.js';
 import { checksIn, type Check } from '../system/checks.js';
 import { thrownInWords } from '../world/authored.js';
-import { PropertyBroken } from '../world/world.js';
+import { PropertyBroken } from '../world/state.js';
 import { ACCEPTED, AgendaCheck, ON_TIME } from './agenda-check.js';
 import { checkInvariants, viewOfEnd, viewOfState } from './check-views.js';
 import type { ReplicatedOutside, TestedCode } from './definition.js';

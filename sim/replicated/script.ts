@@ -17,7 +17,7 @@ import { namesIn } from '../system/checks.js';
 import { guardOutside } from '../system/impurity.js';
 import { runListened, withoutFaults } from '../system/run.js';
 import type { System } from '../system/system.js';
-import { failureBy } from '../world/world.js';
+import { failureBy } from '../world/state.js';
 import { checkInvariants } from './check-views.js';
 import type { TestedCode } from './definition.js';
 import { followCall, withoutClocks, type AppliedCommand } from './model.js';

@@ -15,7 +15,7 @@ import type { Form } from '../system/forms.js';
 import { isFieldName, showData, unfold, type Description } from '../system/plain-subject.js';
 import { drawRaft } from '../trace/drawing.js';
 import type { CommandSubject, Moment, SizeField, StateField, SystemSubject } from '../trace/subject.js';
-import { failureBy } from '../world/world.js';
+import { failureBy } from '../world/state.js';
 import type { TestedCode } from './definition.js';
 import { checkInvariants, wasBrokenBefore } from './check-views.js';
 import { REPLICATED_FORM } from './form.js';

@@ -13,7 +13,7 @@ import type { ScheduledStep, StepOf, StepSchedule } from '../scenario/schedule.j
 import { countEffect } from '../world/fault-effects.js';
 import { setClock } from '../world/node-clocks.js';
 import { sendMessage } from '../world/sending.js';
-import { callAt, nodeOf, type World } from '../world/world.js';
+import { callAt, nodeOf, type World } from '../world/state.js';
 import { allowsStep } from './assumptions.js';
 import type { ScheduledClients } from './clients.js';
 import { invariant } from './invariant.js';

@@ -10,7 +10,7 @@ import { swapDisk } from '../world/crashes.js';
 import { resumeDisk } from '../world/disk-requests.js';
 import { armTimer } from '../world/node-clocks.js';
 import { arrive, beginBoot } from '../world/turns.js';
-import { PropertyBroken, type SimNode, type World } from '../world/world.js';
+import { PropertyBroken, type SimNode, type World } from '../world/state.js';
 import { performStep, stoppedNode, survivingRecords, syncWrites, type HostedNode } from './executor.js';
 import { invariant } from './invariant.js';
 

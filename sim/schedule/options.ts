@@ -5,7 +5,7 @@
 
 import type { Assumptions } from '../faults/assumptions.js';
 import type { ScheduledStep, StepAction } from '../scenario/schedule.js';
-import type { World } from '../world/world.js';
+import type { World } from '../world/state.js';
 import type { ScheduledClients } from './clients.js';
 import type { Mail, Waiting } from './mail.js';
 import { nextEntropy, type ScheduledNode } from './node.js';

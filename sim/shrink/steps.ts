@@ -6,7 +6,7 @@
  */
 
 import type { Scenario } from '../scenario/scenario.js';
-import type { Failure } from '../world/world.js';
+import type { Failure } from '../world/state.js';
 
 /** A failure, and the cost of the run that showed it. */
 export interface Found extends Failure {

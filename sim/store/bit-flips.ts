@@ -22,7 +22,7 @@ import { countEffect } from '../world/fault-effects.js';
 import { ask } from '../world/client-link.js';
 import { crashNode } from '../world/crashes.js';
 import { startNode } from '../world/turns.js';
-import { callAt, nodesInUse, PropertyBroken } from '../world/world.js';
+import { callAt, nodesInUse, PropertyBroken } from '../world/state.js';
 import type { NodeWorld } from './replicas.js';
 import type { BitFlip, KeyValueScenario } from './settings.js';
 

@@ -6,7 +6,7 @@ import { SetFlag } from '../../core/operations/key-value-command.js';
 import { encodePolicies } from '../../core/partition/mvcc/policies.js';
 import { hostRequest } from '../../core/messages/admin.js';
 import { ask } from '../world/client-link.js';
-import { callAt, nodesInUse } from '../world/world.js';
+import { callAt, nodesInUse } from '../world/state.js';
 import type { NodeWorld } from './replicas.js';
 
 const EVERY_US = 900_000;

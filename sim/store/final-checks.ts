@@ -14,7 +14,7 @@ import type { ToolContext } from '../system/run-listener.js';
 import type { RunHooks } from '../system/system.js';
 import type { Clients } from '../workload/clients.js';
 import { writtenRecords } from '../world/disk.js';
-import { failureBy, PropertyBroken } from '../world/world.js';
+import { failureBy, PropertyBroken } from '../world/state.js';
 import type { BackupOperator } from './backups/operator.js';
 import { checkBlocks } from './check/block-rules.js';
 import type { Reference } from './check/reference.js';

@@ -8,7 +8,7 @@ import { sizesOf } from '../faults/storm.js';
 import { STORE_SYSTEM } from '../system/forms.js';
 import type { LastingHooks } from '../system/hooks.js';
 import { readClocks } from '../world/clock.js';
-import { nodeOf } from '../world/world.js';
+import { nodeOf } from '../world/state.js';
 import type { WorkOutput } from './load.js';
 import { nodeOptionsOf } from './node-options.js';
 import type { NodeWorld } from './replicas.js';

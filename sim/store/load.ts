@@ -8,7 +8,7 @@ import type { Operation as Done } from '../check/linearizability/history.js';
 import type { KeyValueInput, KeyValueOutput } from '../check/linearizability/key-value-operations.js';
 import type { Drawn, Load } from '../workload/clients.js';
 import { drawBelow } from '../world/chance.js';
-import { PropertyBroken } from '../world/world.js';
+import { PropertyBroken } from '../world/state.js';
 import { isErrored, isInvalid, isPutOff } from './check/reference.js';
 import { isRefusedForSpace } from './check/space-rules.js';
 import { noteStamp, type Stamps } from './check/stamps.js';

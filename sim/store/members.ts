@@ -35,7 +35,7 @@ import { newestOf, type RaftState } from '../../core/raft/state.js';
 import { decodeEntry } from '../../core/wire/operations/command.js';
 import { decodeRoster } from '../../core/wire/records/roster.js';
 import type { Orders, Wish } from '../faults/operator.js';
-import type { Observer, SimNode } from '../world/world.js';
+import type { Observer, SimNode } from '../world/state.js';
 import { memberOn } from './identities.js';
 import { soleOperationOf } from '../../core/operations/log-entry.js';
 

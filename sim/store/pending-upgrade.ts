@@ -10,7 +10,7 @@ import { CLUSTER_VERSION, isUpgradePending, versionInUse } from '../../core/vers
 import type { RunContext } from '../system/system.js';
 import { drawBelow, streamOf } from '../world/chance.js';
 import { ask } from '../world/client-link.js';
-import { callAt, PropertyBroken } from '../world/world.js';
+import { callAt, PropertyBroken } from '../world/state.js';
 import type { NodeObserver } from './check/node-observer.js';
 import { hasFeature } from './features.js';
 import type { NodeHooks } from './final-checks.js';

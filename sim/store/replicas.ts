@@ -8,7 +8,7 @@ import type { Stored } from '../../core/messages/disk.js';
 import type { NodeMessage } from '../../core/messages/node-message.js';
 import type { NodeState } from '../../core/node/state.js';
 import { describeNode } from '../../core/node/status.js';
-import { PropertyBroken, type World } from '../world/world.js';
+import { PropertyBroken, type World } from '../world/state.js';
 import { hashContents } from './contents-hash.js';
 
 export type NodeWorld = World<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>;

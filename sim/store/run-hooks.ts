@@ -6,7 +6,7 @@ import type { RunContext } from '../system/system.js';
 import { hashValue } from '../trace/state-hash.js';
 import { startClients, type StartedClients } from '../workload/clients.js';
 import { EPOCH_MS } from '../world/clock.js';
-import { nodesInUse } from '../world/world.js';
+import { nodesInUse } from '../world/state.js';
 import { createBackupOperator } from './backups/operator.js';
 import { modelOfStore } from './backups/rules.js';
 import { damageLeft, startBitFlips } from './bit-flips.js';

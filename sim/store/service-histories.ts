@@ -20,7 +20,7 @@ import type {
   SequenceOperation as SequenceEvent,
   SequenceRequest,
 } from '../check/sequences/history.js';
-import { PropertyBroken } from '../world/world.js';
+import { PropertyBroken } from '../world/state.js';
 import { toText } from './text.js';
 
 /** A client's operation and its answer. Times are in microseconds of true time. */

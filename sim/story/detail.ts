@@ -6,7 +6,7 @@
 import { retellingOf, type HistoryWords, type Retelling } from '../check/retelling.js';
 import { formOfSubject, wordingOf } from '../system/form-of.js';
 import { messageLines } from '../system/message-lines.js';
-import type { Failure } from '../world/world.js';
+import type { Failure } from '../world/state.js';
 import { describeMs } from './rows.js';
 import type { WatchedRun } from './watch.js';
 

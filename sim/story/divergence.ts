@@ -9,7 +9,7 @@ import { fingerprint } from '../system/fingerprint.js';
 import { formOf } from '../system/form-of.js';
 import type { AnySystem } from '../system/system.js';
 import type { AnyMachine } from '../trace/any-machine.js';
-import type { Observer } from '../world/world.js';
+import type { Observer } from '../world/state.js';
 
 export const DIVERGES = 'the bug first matters here: the correct code does something else';
 

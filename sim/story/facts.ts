@@ -10,7 +10,7 @@ import type { ScheduledStep } from '../scenario/schedule.js';
 import type { FailureMessage, Narration } from '../system/narration.js';
 import { isStall } from '../system/stall.js';
 import type { AnyEvent } from '../trace/any-machine.js';
-import type { Failure } from '../world/world.js';
+import type { Failure } from '../world/state.js';
 
 export interface InjectedFault {
   /** The fault, with the times that it really had. */

@@ -3,7 +3,7 @@
 import { findCauses, requestOf } from '../trace/causes.js';
 import type { Moment } from '../trace/subject.js';
 import { lastLine, momentAt, type Timeline } from '../trace/timeline.js';
-import type { Failure } from '../world/world.js';
+import type { Failure } from '../world/state.js';
 import type { RunFacts } from './facts.js';
 
 export interface Focus {

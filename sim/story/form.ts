@@ -3,7 +3,7 @@
 import { formOfSubject } from '../system/form-of.js';
 import type { Form } from '../system/forms.js';
 import type { Timeline } from '../trace/timeline.js';
-import type { Failure } from '../world/world.js';
+import type { Failure } from '../world/state.js';
 import type { RunFacts } from './facts.js';
 import type { Entry, Story } from './rows.js';
 import type { WatchedRun } from './watch.js';

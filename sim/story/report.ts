@@ -6,7 +6,7 @@ import { wordingOf } from '../system/form-of.js';
 import type { Shrinking } from '../system/forms.js';
 import type { System } from '../system/system.js';
 import { lastLine, stateAt } from '../trace/timeline.js';
-import type { Failure } from '../world/world.js';
+import type { Failure } from '../world/state.js';
 import { describeConditions } from './conditions.js';
 import { shortDetail } from './detail.js';
 import { stalledUnder } from './facts.js';

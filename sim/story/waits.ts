@@ -3,7 +3,7 @@
 import { formOfSubject } from '../system/form-of.js';
 import { timersIn } from '../system/timers.js';
 import { lastLine, momentAt, type Timeline } from '../trace/timeline.js';
-import type { Failure } from '../world/world.js';
+import type { Failure } from '../world/state.js';
 import { stalledUnder } from './facts.js';
 import { unanswered } from './focus.js';
 import { trafficOf } from './messages.js';

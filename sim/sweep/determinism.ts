@@ -6,7 +6,7 @@ import { fingerprint } from '../system/fingerprint.js';
 import { runSystem, type Report } from '../system/run.js';
 import type { System } from '../system/system.js';
 import { hashValue } from '../trace/state-hash.js';
-import type { Observer } from '../world/world.js';
+import type { Observer } from '../world/state.js';
 import type { SeedResult } from './report.js';
 
 /** Runs a scenario. It runs `recheckPercent` percent of the seeds, evenly spread, a second time and compares the runs. */

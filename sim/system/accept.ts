@@ -2,7 +2,7 @@
 
 import { distance } from '../../core/machine/spelling.js';
 import { inWords } from '../world/authored.js';
-import type { Failure } from '../world/world.js';
+import type { Failure } from '../world/state.js';
 import { LIVENESS } from './stall.js';
 
 /** The options for handling failures, which the definition of any kind of system may have. @opaque */

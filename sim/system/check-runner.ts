@@ -10,7 +10,7 @@
 
 import { assert } from '../../core/machine/assert.js';
 import { callAuthored, inWords } from '../world/authored.js';
-import { PropertyBroken } from '../world/world.js';
+import { PropertyBroken } from '../world/state.js';
 import { firstUnaccepted } from './accept.js';
 import type { Check, CheckKind } from './checks.js';
 import type { CheckSite } from './inspector.js';

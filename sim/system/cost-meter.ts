@@ -3,7 +3,7 @@
 import type { HostEffect } from '../../core/machine/machine.js';
 import type { Clients } from '../workload/load.js';
 import { SPREADING, spreadsOf, type Spreading, type WithSpreading } from '../workload/spread.js';
-import { failureBy } from '../world/world.js';
+import { failureBy } from '../world/state.js';
 import type { Measured } from './cost-limits.js';
 import { MessageCounter } from './costs.js';
 

@@ -16,7 +16,7 @@ import { AUTHORED, callAuthored, inWords } from '../world/authored.js';
 import { streamOf } from '../world/chance.js';
 import { carrierOf, type Carrier, type Codec } from '../world/encoding.js';
 import type { MessageInfo } from '../world/network.js';
-import { PropertyBroken, type MachineOf } from '../world/world.js';
+import { PropertyBroken, type MachineOf } from '../world/state.js';
 import { failureOptionsOf, type FailureOptions } from './accept.js';
 import { problemWithLimits, type CostLimits } from './cost-limits.js';
 import { sizeOfData } from './costs.js';

@@ -16,7 +16,7 @@ import { withoutOutside, ImpureCall } from './impurity.js';
 import { drawBelow, drawOne, streamOf } from '../world/chance.js';
 import { isPromise } from '../../core/machine/promise.js';
 import { RETURNS_A_PROMISE } from '../world/authored.js';
-import { PropertyBroken } from '../world/world.js';
+import { PropertyBroken } from '../world/state.js';
 
 export interface FakeAttempt {
   readonly effect: string;

@@ -19,7 +19,7 @@ import { inWords, thrownInWords } from '../world/authored.js';
 import type { Carrier } from '../world/encoding.js';
 import { NotPlainData } from '../world/plain-data.js';
 import { placeInStack } from '../world/place.js';
-import { PropertyBroken } from '../world/world.js';
+import { PropertyBroken } from '../world/state.js';
 import { wrongStep } from './effect-check.js';
 import { freezeDeep, thawedCopy } from './freeze.js';
 import { ImpureCall, withoutOutside } from './impurity.js';

@@ -5,7 +5,7 @@ import type { Operation } from '../check/linearizability/history.js';
 import type { Orders } from '../faults/operator.js';
 import type { Fault } from '../scenario/scenario.js';
 import type { FurtherRounds } from '../workload/further-rounds.js';
-import type { Failure, Observer, World } from '../world/world.js';
+import type { Failure, Observer, World } from '../world/state.js';
 import type { Costs } from './costs.js';
 import type { Outcome } from './outcome.js';
 

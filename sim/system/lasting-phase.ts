@@ -14,7 +14,7 @@ import { beginCondition } from '../faults/lasting.js';
 import { describeLasting, type LastingRecord, type LastingSettings } from '../scenario/lasting.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { OF_NODES } from '../scenario/wording.js';
-import { callAt, healedNodes, nodeOf, nodesInUse, type World } from '../world/world.js';
+import { callAt, healedNodes, nodeOf, nodesInUse, type World } from '../world/state.js';
 import { acceptedAs, firstUnaccepted } from './accept.js';
 import type { LastingHooks, RunHooks } from './hooks.js';
 import {

@@ -6,7 +6,7 @@ import { demandsLaws } from '../faults/lasting-storms.js';
 import type { Clients } from '../workload/load.js';
 import type { Workload } from '../workload/workload.js';
 import { AUTHORED, callAuthored, inWords } from '../world/authored.js';
-import { healedNodes, PropertyBroken, type World } from '../world/world.js';
+import { healedNodes, PropertyBroken, type World } from '../world/state.js';
 
 export const PROGRESS = 'progress while a minority is down';
 

@@ -16,7 +16,7 @@ import {
   type Failure,
   type SimNode,
   type World,
-} from '../world/world.js';
+} from '../world/state.js';
 import { acceptedAs, firstUnaccepted } from './accept.js';
 import { NO_PROPERTY } from './breadth.js';
 import { CheckRunner, unmetAmong, type CheckResult, type Unmet, type View } from './check-runner.js';

@@ -15,7 +15,7 @@ import type { Client, Clients, Load } from '../workload/load.js';
 import type { Judgement, Workload } from '../workload/workload.js';
 import { AUTHORED, callAuthored, inWords } from '../world/authored.js';
 import { drawBelow } from '../world/chance.js';
-import { failureBy, PropertyBroken, type Failure, type World } from '../world/world.js';
+import { failureBy, PropertyBroken, type Failure, type World } from '../world/state.js';
 import { MachineBreadth } from './breadth.js';
 import { judgeLimits, type CostLimits, type LimitJudgement } from './cost-limits.js';
 import { createCostMeter } from './cost-meter.js';

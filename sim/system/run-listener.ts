@@ -4,7 +4,7 @@ import type { Machine } from '../../core/machine/machine.js';
 import type { Decision, Fault } from '../scenario/scenario.js';
 import type { Trial } from '../schedule/follow.js';
 import type { Branch } from '../world/branch.js';
-import type { MachineOf, Observer, World, WorldListener } from '../world/world.js';
+import type { MachineOf, Observer, World, WorldListener } from '../world/state.js';
 import type { FailureOptions } from './accept.js';
 import type { ModuleVariables } from './module-variables.js';
 import type { NarrationListener } from './narration.js';

@@ -4,7 +4,7 @@ import type { NodeId } from '../../core/machine/units.js';
 import { ailmentOf } from '../faults/calm.js';
 import type { Fault } from '../scenario/fault.js';
 import { kindOf } from '../scenario/fault-kinds.js';
-import type { World } from '../world/world.js';
+import type { World } from '../world/state.js';
 import type { SeenFault } from './property.js';
 
 /** A crash is missing, because the nodes themselves tell when they are down. */

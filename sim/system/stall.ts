@@ -1,7 +1,7 @@
 /** The failures of a run that does not come to its end. */
 
 import type { Scenario } from '../scenario/scenario.js';
-import type { Failure } from '../world/world.js';
+import type { Failure } from '../world/state.js';
 
 /** The name of a stall that no `eventually` explains, such as that of clients which get no answer. */
 export const LIVENESS = 'liveness';

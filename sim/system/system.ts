@@ -13,7 +13,7 @@ import type { SystemRules } from '../scenario/schema.js';
 import type { SystemSubject } from '../trace/subject.js';
 import type { Workload } from '../workload/workload.js';
 import type { MessageInfo } from '../world/network.js';
-import type { MachineOf } from '../world/world.js';
+import type { MachineOf } from '../world/state.js';
 import type { FailureOptions } from './accept.js';
 import type { RunContext, RunHooks, Verdict } from './hooks.js';
 import type { ModuleVariables } from './module-variables.js';

@@ -1,7 +1,7 @@
 /** Shows the recorded events of a trace that the current code no longer replays. */
 
 import { nodeId } from '../../core/machine/units.js';
-import { PropertyBroken } from '../world/world.js';
+import { PropertyBroken } from '../world/state.js';
 import type { AnyEffect, AnyEvent } from './any-machine.js';
 import type { TraceLine } from './record.js';
 import { createReplayer } from './replay.js';

@@ -7,7 +7,7 @@
  */
 
 import type { Scenario } from '../scenario/scenario.js';
-import type { Failure } from '../world/world.js';
+import type { Failure } from '../world/state.js';
 
 /**
  * The version of the trace format. The additions of each version are:

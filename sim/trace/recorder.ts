@@ -3,7 +3,7 @@
 import { mixWord } from '../../core/data/digest.js';
 import type { HostEffect, Step } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
-import type { Observer } from '../world/world.js';
+import type { Observer } from '../world/state.js';
 import type { AnyEffect, AnyEvent } from './any-machine.js';
 import type { Notation } from './notation.js';
 import type { TraceEvent, TraceLine, TurnLine } from './record.js';

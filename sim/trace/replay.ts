@@ -8,7 +8,7 @@
 import { ImpossibleState } from '../../core/machine/assert.js';
 import type { Step } from '../../core/machine/machine.js';
 import type { Scenario } from '../scenario/scenario.js';
-import { PropertyBroken } from '../world/world.js';
+import { PropertyBroken } from '../world/state.js';
 import type { AnyEffect, AnyEvent, AnyMachine } from './any-machine.js';
 import {
   FORMAT_WITHOUT_HASHES,

@@ -12,7 +12,7 @@ import type { AnyEffect, AnyEvent, AnyMachine } from './any-machine.js';
 import type { Drawing } from './drawing.js';
 import type { StartLine, TraceHeader, TraceLine, TurnLine } from './record.js';
 import type { TraceWriter } from './recorder.js';
-import type { Failure } from '../world/world.js';
+import type { Failure } from '../world/state.js';
 
 /**
  * The adapter between one kind of machine and the tools for traces. Every `unknown` in it is a state, message or effect of that

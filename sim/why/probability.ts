@@ -8,7 +8,7 @@ import { runSystem } from '../system/run.js';
 import type { System } from '../system/system.js';
 import type { Branch } from '../world/branch.js';
 import { drawBelow, streamOf } from '../world/chance.js';
-import type { Failure } from '../world/world.js';
+import type { Failure } from '../world/state.js';
 import { faultTimes } from './fault-times.js';
 
 export interface ProbabilityOptions {

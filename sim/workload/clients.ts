@@ -6,7 +6,7 @@
 import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { PlannedOperation, WorkloadSettings } from '../scenario/scenario.js';
 import { drawBelow, streamOf } from '../world/chance.js';
-import { callAt, type World } from '../world/world.js';
+import { callAt, type World } from '../world/state.js';
 import { makeFinalRequests } from './final-requests.js';
 import { furtherRounds, type FurtherRounds } from './further-rounds.js';
 import type { Client, Clients, Load } from './load.js';

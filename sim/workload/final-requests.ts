@@ -7,7 +7,7 @@
 import type { NodeId } from '../../core/machine/units.js';
 import type { Operation } from '../check/linearizability/history.js';
 import { streamOf } from '../world/chance.js';
-import { callAt, healedNodes } from '../world/world.js';
+import { callAt, healedNodes } from '../world/state.js';
 import type { Client } from './load.js';
 import { nodesToAsk, performOperation, type ClientRun } from './operation.js';
 

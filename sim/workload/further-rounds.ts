@@ -6,7 +6,7 @@
 import type { Operation } from '../check/linearizability/history.js';
 import { assert } from '../../core/machine/assert.js';
 import { drawBetween } from '../world/chance.js';
-import { callAt } from '../world/world.js';
+import { callAt } from '../world/state.js';
 import { askHealed, finalRound, retireFinalReads } from './final-requests.js';
 import type { Client } from './load.js';
 import { drawNode, performOperation, type ClientRun } from './operation.js';

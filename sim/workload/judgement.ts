@@ -1,7 +1,7 @@
 /** Calls a user's judge, and validates its result. */
 
 import { AUTHORED, callAuthored, inWords } from '../world/authored.js';
-import { PropertyBroken } from '../world/world.js';
+import { PropertyBroken } from '../world/state.js';
 import type { Judgement } from './workload.js';
 
 /**

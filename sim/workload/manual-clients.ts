@@ -8,7 +8,7 @@ import type { Operation } from '../check/linearizability/history.js';
 import type { ManualRequest } from '../scenario/intervention.js';
 import { streamOf } from '../world/chance.js';
 import { ask } from '../world/client-link.js';
-import { callAt, type World } from '../world/world.js';
+import { callAt, type World } from '../world/state.js';
 import type { Client, Load } from './load.js';
 
 /** @param others the number of the workload's clients. The manual clients are numbered after them. */

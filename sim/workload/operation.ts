@@ -4,7 +4,7 @@ import type { NodeId } from '../../core/machine/units.js';
 import type { WorkloadSettings } from '../scenario/scenario.js';
 import { drawChance, drawOne } from '../world/chance.js';
 import { ask } from '../world/client-link.js';
-import { callAt, healedNodes, nodesInUse, type SimNode, type World } from '../world/world.js';
+import { callAt, healedNodes, nodesInUse, type SimNode, type World } from '../world/state.js';
 import type { Client, Clients, Drawn, Load } from './load.js';
 
 export interface ClientRun<S, M, Q, A, D, I, O> {

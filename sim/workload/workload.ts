@@ -3,7 +3,7 @@
 import type { Verdict } from '../check/linearizability/check.js';
 import type { Operation } from '../check/linearizability/history.js';
 import type { WorkloadSettings } from '../scenario/scenario.js';
-import type { Failure } from '../world/world.js';
+import type { Failure } from '../world/state.js';
 
 /**
  * A judge's verdict on a history. `failure.atUs` is the `answeredAt` of the wrong answer; the failure report shows the steps up

@@ -5,7 +5,7 @@
 
 import { ImpossibleState } from '../../core/machine/assert.js';
 import { isPromise } from '../../core/machine/promise.js';
-import { PropertyBroken } from './world.js';
+import { PropertyBroken } from './state.js';
 
 export const AUTHORED = 'the system throws nothing';
 

@@ -2,7 +2,7 @@
 
 import { draw } from './chance.js';
 import { linkOf } from './network.js';
-import { callAt, type World } from './world.js';
+import { callAt, type World } from './state.js';
 
 /** @opaque */
 export interface Branch {

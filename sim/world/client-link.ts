@@ -4,7 +4,7 @@ import type { NodeId } from '../../core/machine/units.js';
 import { drawBetween, drawChance } from './chance.js';
 import { pushEvent } from './event-queue.js';
 import { clientFate, linkOf, takeLoss } from './network.js';
-import { callAt, keyOf, type Attempt, type World } from './world.js';
+import { callAt, keyOf, type Attempt, type World } from './state.js';
 
 /**
  * A client asks a node, over a link that delays and loses like the others. `onAnswer` is called when the answer

@@ -9,7 +9,7 @@ import { damageLog, tearWrite } from './disk-bytes.js';
 import { applyWrite, dropUnsynced, finishBackground, readDisk, wipeDisk } from './disk.js';
 import { countEffect } from './fault-effects.js';
 import { mangle } from './mangle.js';
-import { nodeOf, NOTHING, PropertyBroken, type SimNode, type World } from './world.js';
+import { nodeOf, NOTHING, PropertyBroken, type SimNode, type World } from './state.js';
 
 /**
  * Ends a node's process: it loses its memory, and of its unsynced writes all but a drawn prefix.

@@ -10,7 +10,7 @@ import { createEventQueue } from './event-queue.js';
 import type { FaultEffects } from './fault-effects.js';
 import { createNetwork, type MessageInfo } from './network.js';
 import { drawClock } from './node-clocks.js';
-import { NOTHING, type MachineOf, type Observer, type World, type WorldSettings } from './world.js';
+import { NOTHING, type MachineOf, type Observer, type World, type WorldSettings } from './state.js';
 
 const PLAIN_MESSAGE_INFO: MessageInfo = { kindOf: () => 'message', bytesOf: () => 100 };
 

@@ -5,7 +5,7 @@ import { drawBetween, drawChance } from './chance.js';
 import { beginSync } from './disk.js';
 import { pushEvent } from './event-queue.js';
 import { countEffect } from './fault-effects.js';
-import { keyOf, type SimNode, type World } from './world.js';
+import { keyOf, type SimNode, type World } from './state.js';
 
 export function startSync<S, M, Q, A, D>(world: World<S, M, Q, A, D>, node: SimNode<S, M, Q, A, D>): void {
   if (node.disk.stuck > 0 && node.disk.syncing === 0 && node.disk.pending.length > 0) {

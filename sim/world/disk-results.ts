@@ -10,7 +10,7 @@ import { countEffect } from './fault-effects.js';
 import { mangle } from './mangle.js';
 import { sendDurable } from './sending.js';
 import { arrive } from './turns.js';
-import { keyOf, type SimNode, type World } from './world.js';
+import { keyOf, type SimNode, type World } from './state.js';
 
 export function syncFinished<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,

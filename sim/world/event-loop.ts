@@ -7,7 +7,7 @@ import { assert } from '../../core/machine/assert.js';
 import { backgroundFinished, readFinished, syncFinished } from './disk-results.js';
 import { nextTime, popEvent } from './event-queue.js';
 import { arrive, receiveRequest, takeTurnIfFree } from './turns.js';
-import { failureOf, nodeOf, type Happening, type World } from './world.js';
+import { failureOf, nodeOf, type Happening, type World } from './state.js';
 
 const TIMER_FIRED = { type: 'TimerFired' } as const;
 

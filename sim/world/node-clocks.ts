@@ -5,7 +5,7 @@ import type { ClockChange } from '../scenario/schedule.js';
 import { drawBelow, drawBetween, streamOf } from './chance.js';
 import { changeClock, EPOCH_MS, readClocks, whenMonotonic, type NodeClock } from './clock.js';
 import { pushEvent } from './event-queue.js';
-import type { SimNode, World, WorldSettings } from './world.js';
+import type { SimNode, World, WorldSettings } from './state.js';
 
 /** The clock with which a node begins. */
 export function drawClock({ seed, clocks, epochMs = EPOCH_MS }: WorldSettings, id: NodeId): NodeClock {

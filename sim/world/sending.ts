@@ -6,7 +6,7 @@ import { streamOf } from './chance.js';
 import { pushEvent } from './event-queue.js';
 import { mangle } from './mangle.js';
 import { arrivals, linkOf, takeLoss } from './network.js';
-import type { SimNode, World } from './world.js';
+import type { SimNode, World } from './state.js';
 
 /**
  * Sends a message over the simulated network. @param sentUs is earlier than now for a message that was sent during a schedule and

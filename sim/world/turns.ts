@@ -16,7 +16,7 @@ import { pushEvent } from './event-queue.js';
 import { countEffect } from './fault-effects.js';
 import { armTimer, restartClock } from './node-clocks.js';
 import { sendDurable, sendMessage } from './sending.js';
-import { callAt, nodeOf, NOTHING, PropertyBroken, type SimNode, type World } from './world.js';
+import { callAt, nodeOf, NOTHING, PropertyBroken, type SimNode, type World } from './state.js';
 
 const NOT_BUGGIFIED: readonly string[] = [];
 

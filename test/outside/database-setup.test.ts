@@ -17,7 +17,7 @@ import { chooseProfile } from '../../sim/system/choose-profile.js';
 import { subjectOf } from '../../sim/system/plain-subject.js';
 import { runSystem } from '../../sim/system/run.js';
 import { buildTimeline } from '../../sim/trace/timeline.js';
-import type { Failure } from '../../sim/world/world.js';
+import type { Failure } from '../../sim/world/state.js';
 import { useFolder } from '../runtime-node/simulator/programs/support.js';
 import { DB, POSTGRES, runBeside, VALKEYS, WITH_PG, WITH_VALKEY } from './databases.js';
 

@@ -83,7 +83,7 @@ describe.each(['machine.ts', 'service.ts'])('for %s', (file) => {
     for (const command of commands) {
       await run(...command);
 
-      expect(loaded('framework')).toContain('sim/world/world.ts');
+      expect(loaded('framework')).toContain('sim/world/state.ts');
       expect(loaded('store', 'tester'), command.join(' ')).toEqual([]);
     }
   });

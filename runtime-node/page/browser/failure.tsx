@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks';
 import type { Frame, PageReport, Probability, RunFrame } from '../../../sim/page/protocol.js';
 import { positionOf } from '../../../sim/page/row-position.js';
 import { allRowsOf } from '../../../sim/story/all-rows.js';
-import type { Failure } from '../../../sim/world/world.js';
+import type { Failure } from '../../../sim/world/state.js';
 import { BugPanel } from './bug.js';
 import { NodesPanel } from './cluster.js';
 import { Panel, percent, Scrolls } from './parts.js';

@@ -3,7 +3,7 @@
 import type { HostWorld } from '../../../sim/processes/clients.js';
 import type { Inspected, Inspection } from '../../../sim/processes/protocol.js';
 import { receiveRequest } from '../../../sim/world/turns.js';
-import { callAt, nodeOf } from '../../../sim/world/world.js';
+import { callAt, nodeOf } from '../../../sim/world/state.js';
 import { waitFor, type Script } from './script.js';
 
 /** The state of a service cannot be read or set. */

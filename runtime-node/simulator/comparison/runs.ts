@@ -20,7 +20,7 @@ import { SAME_TWICE } from '../../../sim/sweep/report.js';
 import { fingerprint } from '../../../sim/system/fingerprint.js';
 import type { Report } from '../../../sim/system/run.js';
 import { EPOCH_MS } from '../../../sim/world/clock.js';
-import { PropertyBroken } from '../../../sim/world/world.js';
+import { PropertyBroken } from '../../../sim/world/state.js';
 import type { Examined, Judging } from './examiner.js';
 import { decide, type Decision, type KnownOutcomes } from './fresh-runs.js';
 import { watchIdle, type Watched } from './idle.js';

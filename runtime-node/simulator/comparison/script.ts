@@ -5,7 +5,7 @@
 
 import { assert } from '../../../core/machine/assert.js';
 import type { HostWorld } from '../../../sim/processes/clients.js';
-import { callAt } from '../../../sim/world/world.js';
+import { callAt } from '../../../sim/world/state.js';
 
 /** Starts a wait, and calls `resume` once when the wait is over. */
 type Wait = (resume: (value: unknown) => void) => void;

@@ -14,7 +14,7 @@ import type { HostRequest, HostStep, Notice } from '../../../sim/processes/proto
 import type { IdleWork } from '../../../sim/scenario/comparison.js';
 import { oneLine } from '../../../sim/story/rows.js';
 import { pauseNode, receiveRequest } from '../../../sim/world/turns.js';
-import { callAt, nodeOf } from '../../../sim/world/world.js';
+import { callAt, nodeOf } from '../../../sim/world/state.js';
 import type { Order, Result } from '../programs/http/sender.js';
 import { Questions, StateError } from './questions.js';
 import { sleep, waitFor, type Script } from './script.js';

@@ -2,7 +2,7 @@
 
 import type { Answer, Outcome } from '../../../sim/comparison/outcome.js';
 import { MAX_REPEATS, WAIT_MS, type StatementName, type Trial } from '../../../sim/scenario/comparison.js';
-import { callAt } from '../../../sim/world/world.js';
+import { callAt } from '../../../sim/world/state.js';
 import type { Result } from '../programs/http/sender.js';
 import { sleep, type Script } from './script.js';
 import type { Service } from './service.js';

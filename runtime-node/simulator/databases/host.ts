@@ -14,7 +14,7 @@ import type {
   StoryNotice,
 } from '../../../sim/processes/protocol.js';
 import { TRACE_FORMAT } from '../../../sim/trace/record.js';
-import { PropertyBroken } from '../../../sim/world/world.js';
+import { PropertyBroken } from '../../../sim/world/state.js';
 import { Alarms, type Alarm } from '../programs/kernel/alarms.js';
 import { createRandom, ERRORS } from '../programs/kernel/basics.js';
 import type { Connection } from '../programs/kernel/connection.js';

@@ -9,7 +9,7 @@ import inspector from 'node:inspector';
 import { formOf } from '../../../sim/system/form-of.js';
 import { restoringOutside } from '../../../sim/system/impurity.js';
 import type { AnySystem } from '../../../sim/system/system.js';
-import { PropertyBroken } from '../../../sim/world/world.js';
+import { PropertyBroken } from '../../../sim/world/state.js';
 import { timeLimitOf } from '../../host/time-limit.js';
 
 export const STEPS_END = 'steps terminate';

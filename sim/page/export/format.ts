@@ -7,7 +7,7 @@ import type { Scenario } from '../../scenario/scenario.js';
 import type { Drawing } from '../../trace/drawing.js';
 import type { Trace } from '../../trace/replay.js';
 import type { Moment } from '../../trace/subject.js';
-import type { Failure } from '../../world/world.js';
+import type { Failure } from '../../world/state.js';
 import type { Account, UserStep } from '../account.js';
 import type { PoolEntry, Pooled } from './value-pool.js';
 

@@ -4,7 +4,7 @@
  */
 
 import { placeInStack } from '../../world/place.js';
-import type { Failure } from '../../world/world.js';
+import type { Failure } from '../../world/state.js';
 import { isCall, placeOf, type Action, type ProgramRun } from './actions.js';
 import { describeMs } from '../../story/rows.js';
 import { isRolledBack, sqlStateOf } from './statements.js';

@@ -5,7 +5,7 @@
 
 import type { OwnStory } from '../../story/form.js';
 import type { Timeline } from '../../trace/timeline.js';
-import type { Failure } from '../../world/world.js';
+import type { Failure } from '../../world/state.js';
 import { isCall, isRoutine, placeOf, withRemark, type Action, type ProgramRun } from './actions.js';
 import { DIVERGES } from '../../story/divergence.js';
 import type { InjectedFault, RunFacts } from '../../story/facts.js';

@@ -4,7 +4,7 @@
  */
 
 import { groupBy } from '../../../core/collections/group-by.js';
-import type { Failure } from '../../world/world.js';
+import type { Failure } from '../../world/state.js';
 import { isAmong, isCall, isWrite, placeOf, type Access, type Action, type ProgramRun } from './actions.js';
 import type { RunFacts } from '../../story/facts.js';
 import { findsNoRow, hidesWrite } from './statements.js';

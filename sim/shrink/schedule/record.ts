@@ -16,7 +16,7 @@ import type { AnyRunListener } from '../../system/run-listener.js';
 import { beginRun } from '../../system/run.js';
 import type { AnySystem } from '../../system/system.js';
 import type { AnyMachine } from '../../trace/any-machine.js';
-import { nodeOf, type Attempt } from '../../world/world.js';
+import { nodeOf, type Attempt } from '../../world/state.js';
 
 export interface Recording {
   /**

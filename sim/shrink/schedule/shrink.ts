@@ -4,7 +4,7 @@ import type { Scenario } from '../../scenario/scenario.js';
 import type { ScheduledStep } from '../../scenario/schedule.js';
 import { beginRun, withoutFaults } from '../../system/run.js';
 import type { AnySystem } from '../../system/system.js';
-import type { Failure } from '../../world/world.js';
+import type { Failure } from '../../world/state.js';
 import type { Budget } from '../budget.js';
 import { isSameFailure } from '../shrink.js';
 import { PASSES, shake } from './passes.js';

@@ -7,7 +7,7 @@ import { namedMessage, nearestMessage, type ChooseMessage, type Sent } from '../
 import { isSameData } from '../../system/log-views.js';
 import { beginRun } from '../../system/run.js';
 import type { AnySystem } from '../../system/system.js';
-import type { Failure } from '../../world/world.js';
+import type { Failure } from '../../world/state.js';
 import type { Budget } from '../budget.js';
 import { createMemoRun, type Memo } from './memo.js';
 

@@ -33,7 +33,7 @@ import { META_GROUP } from '../../../core/placement/roster.js';
 import type { RunContext } from '../../system/system.js';
 import { drawBelow, streamOf } from '../../world/chance.js';
 import { ask } from '../../world/client-link.js';
-import { callAt, nodeOf, nodesInUse, PropertyBroken } from '../../world/world.js';
+import { callAt, nodeOf, nodesInUse, PropertyBroken } from '../../world/state.js';
 import type { NodeObserver } from '../check/node-observer.js';
 import type { NodeWorld } from '../replicas.js';
 import type { KeyValueScenario } from '../settings.js';

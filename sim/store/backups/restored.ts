@@ -18,7 +18,7 @@ import { META_GROUP } from '../../../core/placement/roster.js';
 import { DEFAULT_NODE_OPTIONS } from '../../../core/settings/options.js';
 import { decodeVersions } from '../../../core/wire/records/archived-revisions.js';
 import { applyWrite, bootRecords } from '../../world/disk.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { createKeyPages } from '../check/key-pages.js';
 import { finishTask, memoryHost, type MemoryHost } from './memory-host.js';
 

@@ -24,7 +24,7 @@ import { routeKey } from '../../../core/placement/routing.js';
 import type { Reference } from '../check/reference.js';
 import { isArmedBy, type KeyFact } from '../check/reference/keys.js';
 import { sameBytes, stateAt } from '../check/reference/timeline.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { historiesOf, lastWithin, type History, type KeyMoment } from './key-histories.js';
 import { catalogOf, type MemoryHost } from './memory-host.js';
 import {

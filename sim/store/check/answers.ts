@@ -16,7 +16,7 @@ import type { NodeEvent } from '../../../core/node/host.js';
 import { tokenOnMain } from '../../../core/node/threads/direct.js';
 import type { ClientAnswer, ClientCall, Operation } from '../../../core/operations/command.js';
 import { answerRead } from '../../../core/partition/execute.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { AnswerContext, SeenRequest, Served } from './answer-context.js';
 import {
   checkGranted,

@@ -16,7 +16,7 @@ import { countSlots, type Blocks } from '../../../core/partition/mvcc/version-bl
 import type { PartitionState } from '../../../core/partition/partition.js';
 import { versionsIn } from '../../../core/wire/records/history-records.js';
 import { slotsInRecord } from '../../../core/wire/records/version-blocks.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 
 /**
  * Called at the end of a run.

@@ -14,7 +14,7 @@ import type { Clocks } from '../../../core/machine/machine.js';
 import type { NodeState } from '../../../core/node/state.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
 import { EPOCH_MS } from '../../world/clock.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 
 export interface ClockLimits {
   /** The voters are the nodes 1 to `voters`. These rules do not follow membership changes. */

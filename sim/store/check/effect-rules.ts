@@ -15,7 +15,7 @@ import type { GroupState, NodeState } from '../../../core/node/state.js';
 import { EMPTY_PARTITION, type PartitionState } from '../../../core/partition/partition.js';
 import type { RaftMessage } from '../../../core/raft/messages.js';
 import type { RaftState } from '../../../core/raft/state.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { Served } from './answer-context.js';
 import { checkMessageBounds } from './limit-rules.js';
 import type { Changed, NodeLimits, NodeRuleState } from './node-rule-state.js';

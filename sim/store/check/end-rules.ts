@@ -15,7 +15,7 @@ import type { Operation, Outcome } from '../../../core/operations/command.js';
 import { KeyValueCode, type ScanOperation } from '../../../core/operations/key-value-command.js';
 import { LockCode } from '../../../core/operations/lock-command.js';
 import { decodeEntry } from '../../../core/wire/operations/command.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { Reference } from './reference.js';
 import { isThere } from './reference/keys.js';
 import { mostLeft, type Lease } from './reference/lease-clock.js';

@@ -8,7 +8,7 @@
 
 import { radixGet } from '../../../core/collections/radix-array.js';
 import { decodeEntry } from '../../../core/wire/operations/command.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { Raft } from './raft/group-history.js';
 import { armedBy, type Reference } from './reference.js';
 

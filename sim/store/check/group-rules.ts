@@ -16,7 +16,7 @@ import { groupOfOperation } from '../../../core/operations/operation.js';
 import { META_GROUP, ROSTER_KEY } from '../../../core/placement/roster.js';
 import { hasFeature } from '../../../core/versions/cluster-version.js';
 import { decodeEntry } from '../../../core/wire/operations/command.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { KeyPages } from './key-pages.js';
 import { checkGroupBounds } from './limit-rules.js';
 import type { Changed, NodeLimits, NodeRuleState } from './node-rule-state.js';

@@ -12,7 +12,7 @@ import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../core
 import type { ClientAnswer, Operation } from '../../../core/operations/command.js';
 import { HoldCode } from '../../../core/operations/hold-command.js';
 import { KeyValueCode, SetFlag } from '../../../core/operations/key-value-command.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 
 /** A request and its answer. Times are in milliseconds of true time. */
 export interface HistoryReadEvent {

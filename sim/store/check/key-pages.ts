@@ -11,7 +11,7 @@ import type { NodeEffect } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
 import { withPageLoaded } from '../../../core/wire/records/leaf-pages.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 
 export interface KeyPages {
   /** Records the pages that a step writes. */

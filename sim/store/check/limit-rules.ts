@@ -12,7 +12,7 @@ import { logIndex } from '../../../core/machine/units.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
 import { entryAt } from '../../../core/raft/log.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { checkEntityMemory } from './entity-memory-rules.js';
 import {
   checkEphemeralMemory,

@@ -13,7 +13,7 @@ import type {
   RangeMove,
 } from '../../../core/placement/map-records.js';
 import { headOf, mapIn, partitionRecords, rangesOf } from '../../../core/placement/partition-map.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { liesIn, ownsAllAt, ownsAt } from './reference/ownership.js';
 import type { Cluster, Reference } from './reference/state.js';
 import { latest } from './reference/timeline.js';

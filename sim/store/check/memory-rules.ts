@@ -20,7 +20,7 @@ import { bytesOfSpan, type PagedLeases } from '../../../core/leases/paged-leases
 import type { GroupState, NodeState } from '../../../core/node/state.js';
 import { MAX_PAGE_BYTES } from '../../../core/partition/scan.js';
 import type { InternalLimits } from '../../../core/settings/internal-limits.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 
 export interface Shares extends InternalLimits {
   readonly partitions: number;

@@ -8,7 +8,7 @@ import type { PageOutcome, ScanOperation } from '../../../core/operations/key-va
 import { isRangeOperation, isRead, nameIn } from '../../../core/operations/operation-table.js';
 import { groupOfOperation } from '../../../core/operations/operation.js';
 import { TransactionCode } from '../../../core/operations/transaction-command.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { isEphemeral, type AnswerContext, type SeenRequest, type Served } from './answer-context.js';
 import {
   checkGift,

@@ -6,7 +6,7 @@ import type { Turn } from '../../../core/machine/machine.js';
 import { NO_NODE } from '../../../core/machine/units.js';
 import type { NodeEvent } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 
 export interface ReachRules {
   started(node: number, nowMs: number): void;

@@ -5,7 +5,7 @@ import type { Outcome } from '../../../core/operations/command.js';
 import { nameIn } from '../../../core/operations/operation-table.js';
 import { holdsLease } from '../../../core/raft/lease.js';
 import type { HeartbeatAnswer, ReadIndexAnswer } from '../../../core/raft/messages.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { isEphemeral, type AnswerContext, type SeenRequest, type Served } from './answer-context.js';
 import { isQuorum } from './raft/quorum.js';
 import { isOfRequest } from './reference.js';

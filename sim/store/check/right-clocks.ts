@@ -2,7 +2,7 @@
 
 import { NODE_TUNING } from '../../../core/settings/tuning.js';
 import type { Fault } from '../../scenario/fault.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { wallSpreadOf } from '../leases.js';
 import type { KeyValueScenario } from '../settings.js';
 import type { NodeObserver } from './node-observer.js';

@@ -8,7 +8,7 @@ import type { SnapshotChunk } from '../../../core/messages/node-message.js';
 import { COPY_TERM } from '../../../core/messages/repair.js';
 import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { inherited, type ThreadTurn } from './thread-turn.js';
 
 /** A node's limits on snapshot transfers. `NodeOptions` documents the fields. */

@@ -16,7 +16,7 @@ import { isEntityKey } from '../../../core/operations/entity-command.js';
 import { ROSTER_KEY } from '../../../core/placement/roster.js';
 import { decodeEntry } from '../../../core/wire/operations/command.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { ThreadStep } from '../threads/machine.js';
 import type { NodeObserver } from './node-observer.js';
 import type { Raft } from './raft/group-history.js';

@@ -7,7 +7,7 @@ import { radixForEach } from '../../../core/collections/radix-array.js';
 import type { NodeId } from '../../../core/machine/units.js';
 import type { NodeState } from '../../../core/node/state.js';
 import type { NodeOptions } from '../../../core/settings/options.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { NodeObserver } from './node-observer.js';
 import type { Raft } from './raft/group-history.js';
 

@@ -4,7 +4,7 @@
  */
 
 import { compareTimestamps, type Timestamp } from '../../../core/clock/hybrid-clock.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 
 /** By key and revision: the timestamp that answers have reported for that revision. */
 export type Stamps = Map<string, Map<number, Timestamp>>;

@@ -19,7 +19,7 @@ import { tokenOnMain } from '../../../core/node/threads/direct.js';
 import type { GroupTransfer } from '../../../core/node/threads/parcel.js';
 import type { PostToMain } from '../../../core/node/threads/posts.js';
 import { parcelsIn, type ThreadedState, type ThreadStep } from '../threads/machine.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 
 export interface ThreadRules {
   started(node: number): void;

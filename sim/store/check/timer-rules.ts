@@ -6,7 +6,7 @@ import type { NodeId } from '../../../core/machine/units.js';
 import { MAIN_THREAD } from '../../../core/messages/thread-post.js';
 import type { NodeEffect } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { Changed, NodeRuleState, Run } from './node-rule-state.js';
 import { checkAwake, checkQuestions } from './raft/liveness-rules.js';
 import { pauseOf } from './raft/pause-rules.js';

@@ -8,7 +8,7 @@ import { compareTimestamps, type Timestamp } from '../../../core/clock/hybrid-cl
 import type { Operation } from '../../../core/operations/command.js';
 import { isRead } from '../../../core/operations/operation-table.js';
 import { TransactionCode, type Participant } from '../../../core/operations/transaction-command.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { Reference } from './reference.js';
 import { isUnrecorded } from '../../../core/operations/joined-writes.js';
 import type { Effect } from './reference/state.js';

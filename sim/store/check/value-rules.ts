@@ -20,7 +20,7 @@ import type { GroupTransfer } from '../../../core/node/threads/parcel.js';
 import { FIRST_BLOCK, forEachOfPage, mayReferTo } from '../../../core/partition/mvcc/archived-revisions.js';
 import { forEachReference } from '../../../core/partition/mvcc/key-history.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { inherited, type ThreadTurn } from './thread-turn.js';
 
 export interface ValueRules {

@@ -9,7 +9,7 @@ import type { Clocks, Step } from '../../../core/machine/machine.js';
 import { groupMessagesOf } from '../../../core/messages/group-messages.js';
 import type { NodeEffect, NodeMachine } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 
 /** Wraps a machine so that each deferrable event is tried in a turn whose result is discarded. */
 export function checkingWaits(machine: NodeMachine): NodeMachine {

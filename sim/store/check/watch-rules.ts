@@ -9,7 +9,7 @@ import { RESERVED_KEY_PREFIX } from '../../../core/operations/key-value-command.
 import type { ChangeKind, KeyChange } from '../../../core/watches/change.js';
 import type { WatchCursor } from '../../../core/watches/cursor.js';
 import { WatchCode, type WatchFrame, type WatchScope } from '../../../core/watches/frames.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { Reference } from './reference.js';
 import { isArmedBy, type KeyFact } from './reference/keys.js';
 import { sameBytes } from './reference/timeline.js';

@@ -19,7 +19,7 @@ import { AUTHORED } from '../../world/authored.js';
 import { defineSystem } from '../../system/define.js';
 import type { System } from '../../system/system.js';
 import { EPOCH_MS } from '../../world/clock.js';
-import { failureBy, PropertyBroken, type Failure } from '../../world/world.js';
+import { failureBy, PropertyBroken, type Failure } from '../../world/state.js';
 import type { WorldChecks } from './application.js';
 import { allowsMessage } from './caller-rules.js';
 import { drawCaller } from './callers.js';

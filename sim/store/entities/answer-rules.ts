@@ -8,7 +8,7 @@ import type { Entity } from '../../../core/machine/entity.js';
 import type { AskEntityOperation } from '../../../core/operations/entity-command.js';
 import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key-value-command.js';
 import { valuesEqual } from '../../../core/partition/value-reference.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { AUTHORIZED } from './caller-rules.js';
 import type { Commit } from './commits.js';
 import type { Histories } from './histories.js';

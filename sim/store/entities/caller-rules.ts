@@ -13,7 +13,7 @@ import type { Access } from '../../../core/machine/caller.js';
 import type { Entity, TimeLimit } from '../../../core/machine/entity.js';
 import { parseEntityKey } from '../../../core/operations/entity-command.js';
 import { restoringOutside } from '../../system/impurity.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { CALLERS, type Callers } from './callers.js';
 import { callPure, isExcused, placeOfThrown, PURE, SUCCEEDS, TERMINATES } from './handlers.js';
 import type { Histories } from './histories.js';

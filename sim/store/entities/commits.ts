@@ -19,7 +19,7 @@ import type { RowWrite } from '../../../core/operations/command.js';
 import { joinRecord } from '../../../core/wire/records/entity-rows.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import { findStoredRetry as findRetry } from '../../../core/wire/records/retry-blocks.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { namedIn } from '../../../core/operations/log-entry.js';
 
 export interface Commit {

@@ -17,7 +17,7 @@ import { startClients, type Clients } from '../../workload/clients.js';
 import { drawBelow, streamOf } from '../../world/chance.js';
 import { EPOCH_MS } from '../../world/clock.js';
 import { ask } from '../../world/client-link.js';
-import { callAt, type World } from '../../world/world.js';
+import { callAt, type World } from '../../world/state.js';
 import type { Commit } from './commits.js';
 import type { HostAction } from './operator.js';
 import { createAsks } from './load.js';

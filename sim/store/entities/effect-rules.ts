@@ -3,7 +3,7 @@
 import type { EffectAttempt } from '../../../core/actors/entities/courier-state.js';
 import { namesItsKey, type Effect } from '../../../core/machine/effect.js';
 import { describeEntityKey } from '../../../core/operations/entity-command.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { Histories } from './histories.js';
 
 const ENDS_ONCE = 'an effect with a committed result never runs again';

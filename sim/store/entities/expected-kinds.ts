@@ -7,7 +7,7 @@
 import { NO_ENTITY_RECORD } from '../../../core/entities/record.js';
 import { admitMessage } from '../../../core/entities/client-message.js';
 import { entityNamed, type Entity } from '../../../core/machine/entity.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { drawMessage } from './handlers.js';
 import { kindOf, kindOfMessage, NO_KIND } from './kinds.js';
 

@@ -12,7 +12,7 @@ import { count } from '../../scenario/fault-shapes.js';
 import type { Shape } from '../../scenario/shape.js';
 import type { RunContext } from '../../system/system.js';
 import { ask } from '../../world/client-link.js';
-import { callAt } from '../../world/world.js';
+import { callAt } from '../../world/state.js';
 import { createHeapRules } from '../check/heap-rules.js';
 import type { NodeObserver } from '../check/node-observer.js';
 import { createSpaceRules } from '../check/space-rules.js';

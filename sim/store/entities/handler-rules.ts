@@ -21,7 +21,7 @@ import { codeOfWorkflow } from '../../../core/workflows/workflow.js';
 import { hashValue } from '../../trace/state-hash.js';
 import type { CheckRunner } from '../../system/check-runner.js';
 import { placeInStack } from '../../world/place.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { LINEARIZABLE } from './answer-rules.js';
 import type { Commit } from './commits.js';
 import {

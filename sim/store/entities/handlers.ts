@@ -20,7 +20,7 @@ import { callAuthored } from '../../world/authored.js';
 import { ImpureCall, restoringOutside, withoutOutside } from '../../system/impurity.js';
 import { showData } from '../../system/plain-subject.js';
 import { EPOCH_MS } from '../../world/clock.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { DEFAULT_CALLERS, hasCallers } from './callers.js';
 import { isEffect } from '../../../core/machine/effect.js';
 import { describeEntityKey, isEntityKey, pathOfEntity } from '../../../core/operations/entity-command.js';

@@ -5,7 +5,7 @@ import { present } from '../../../core/machine/assert.js';
 import { entityNamed, type Entity } from '../../../core/machine/entity.js';
 import { describeEntityKey, parseEntityKey } from '../../../core/operations/entity-command.js';
 import { withSteps, type NarrationListener } from '../../system/narration.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { Commit } from './commits.js';
 import { showEncoded, showStep } from './handlers.js';
 

@@ -7,7 +7,7 @@ import { entityKey, type AskEntityOperation } from '../../../core/operations/ent
 import { KeyValueCode, type GetOperation } from '../../../core/operations/key-value-command.js';
 import type { Client, Load } from '../../workload/clients.js';
 import { draw, drawBelow, drawOne, streamOf } from '../../world/chance.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { CALLERS } from './callers.js';
 import { drawMessage, showEncoded } from './handlers.js';
 import { mayBeTrimmed } from './retention.js';

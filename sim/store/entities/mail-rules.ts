@@ -7,7 +7,7 @@ import { prefixOfId } from '../../../core/entities/message-ids.js';
 import type { EntityRecord, Outgoing } from '../../../core/entities/record.js';
 import { describeEntityKey } from '../../../core/operations/entity-command.js';
 import { valuesEqual } from '../../../core/partition/value-reference.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { Commit } from './commits.js';
 
 export const EXACTLY_ONCE = 'messages between entities are handled once, and in order';

@@ -15,7 +15,7 @@ import { startClients, type Clients } from '../../workload/clients.js';
 import { drawBelow, streamOf } from '../../world/chance.js';
 import { EPOCH_MS } from '../../world/clock.js';
 import { ask } from '../../world/client-link.js';
-import { callAt, failureBy } from '../../world/world.js';
+import { callAt, failureBy } from '../../world/state.js';
 import { createBackupOperator } from '../backups/operator.js';
 import type { BackupModel } from '../backups/rules.js';
 import { createKeyPages } from '../check/key-pages.js';

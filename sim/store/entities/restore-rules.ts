@@ -14,7 +14,7 @@ import type { RowWrite } from '../../../core/operations/command.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import { joinRecord } from '../../../core/wire/records/entity-rows.js';
 import { hashValue } from '../../trace/state-hash.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { CheckRunner } from '../../system/check-runner.js';
 import { createApplication, worldChecksIn, type WorldProperties } from './application.js';
 import type { Commit } from './commits.js';

@@ -10,7 +10,7 @@ import { rowsOf } from '../../../core/keys/row-keys.js';
 import type { RowWrite } from '../../../core/operations/command.js';
 import { nodeId } from '../../../core/machine/units.js';
 import { isEntityKey } from '../../../core/operations/entity-command.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { catalogOf } from '../backups/memory-host.js';
 import { restoreAndStart } from '../backups/restored.js';
 import { asProperty, type BackupRun } from '../backups/rules.js';

@@ -16,7 +16,7 @@ import { addOutcomes, type Outcome } from '../../system/outcome.js';
 import type { ToolContext } from '../../system/run-listener.js';
 import { LIVENESS } from '../../system/stall.js';
 import type { RunContext, Verdict } from '../../system/system.js';
-import { failureBy, PropertyBroken, type Failure } from '../../world/world.js';
+import { failureBy, PropertyBroken, type Failure } from '../../world/state.js';
 import { createAnswerRules, type AnswerRules } from './answer-rules.js';
 import { createApplication, worldChecksIn, type WorldChecks } from './application.js';
 import { createCallerRules, type CallerRules } from './caller-rules.js';

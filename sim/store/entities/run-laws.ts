@@ -15,7 +15,7 @@ import { describeEntityKey, isEntityKey, parseEntityKey } from '../../../core/op
 import { valuesEqual } from '../../../core/partition/value-reference.js';
 import { stepsOfRun } from '../../../core/workflows/run-view.js';
 import { showData } from '../../system/plain-subject.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { Commit } from './commits.js';
 import type { Rerun } from './handler-rules.js';
 import { showEncoded } from './handlers.js';

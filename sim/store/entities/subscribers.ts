@@ -11,7 +11,7 @@ import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key
 import type { RunContext } from '../../system/system.js';
 import { drawBelow, drawLogarithmic, streamOf } from '../../world/chance.js';
 import { receiveRequest } from '../../world/turns.js';
-import { callAt } from '../../world/world.js';
+import { callAt } from '../../world/state.js';
 import type { NodeWorld } from '../replicas.js';
 import type { NodeSettings } from '../settings.js';
 import type { Commit } from './commits.js';

@@ -7,7 +7,7 @@ import type { EventPage, PublishedEvent } from '../../../core/entities/event-pag
 import { isDestroyed } from '../../../core/entities/record.js';
 import { FROM_THE_START } from '../../../core/feed/entity-events.js';
 import { valuesEqual } from '../../../core/partition/value-reference.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { NodeSettings } from '../settings.js';
 import type { Commit } from './commits.js';
 import type { Histories } from './histories.js';

@@ -3,7 +3,7 @@
 import type { EntityRecord } from '../../../core/entities/record.js';
 import { describeEntityKey } from '../../../core/operations/entity-command.js';
 import { EPOCH_MS } from '../../world/clock.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { ONCE } from './answer-rules.js';
 import type { Commit } from './commits.js';
 import { TERMINATES } from './handlers.js';

@@ -5,7 +5,7 @@ import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import { LockCode } from '../../../core/operations/lock-command.js';
 import { valuesEqual } from '../../../core/partition/value-reference.js';
 import type { KeyValueScenario } from '../settings.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { OWNER, perform, setOf, tellAlarm, type Work } from './churn.js';
 import { CHURN, DAY_MS } from './scenario.js';
 

@@ -19,7 +19,7 @@ import type { RunContext, RunHooks } from '../../system/system.js';
 import { hashValue } from '../../trace/state-hash.js';
 import { drawBetween, streamOf } from '../../world/chance.js';
 import { ask } from '../../world/client-link.js';
-import { callAt, failureBy, PropertyBroken } from '../../world/world.js';
+import { callAt, failureBy, PropertyBroken } from '../../world/state.js';
 import { nameOfRound, workOfRound, type Work } from './churn.js';
 import { createFeeds } from './feeds.js';
 import { watchLifetimes } from './lifetimes.js';

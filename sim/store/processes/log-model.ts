@@ -8,7 +8,7 @@ import type { Persist, StoredRecord } from '../../../core/machine/machine.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import { encodeStored } from '../../../core/wire/records/stored.js';
 import { deferBackground, type BackgroundLane } from '../../world/background-lane.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 
 export interface LogModel {
   write(persist: Persist<Stored>): void;

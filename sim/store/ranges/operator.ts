@@ -15,7 +15,7 @@ import type { NodeWorld } from '../replicas.js';
 import type { RunContext } from '../../system/system.js';
 import { drawOne, streamOf } from '../../world/chance.js';
 import { ask } from '../../world/client-link.js';
-import { callAt, nodesInUse, PropertyBroken } from '../../world/world.js';
+import { callAt, nodesInUse, PropertyBroken } from '../../world/state.js';
 import type { OperatorCommand } from './settings.js';
 
 const MS = 1_000;

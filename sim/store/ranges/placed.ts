@@ -13,7 +13,7 @@ import type { KnownMap } from '../check/map-rules.js';
 import type { NodeWorld } from '../replicas.js';
 import type { KeyValueSettings } from '../settings.js';
 import { writtenRecords } from '../../world/disk.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 
 /** The members that the group is to have, as a roster. */
 export function rosterOfGroup({ partitions }: KnownMap, roster: Roster, group: number): Roster {

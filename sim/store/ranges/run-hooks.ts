@@ -6,7 +6,7 @@ import { describeSpan } from '../../../core/keys/key-span.js';
 import { nodeId, type NodeId } from '../../../core/machine/units.js';
 import { foundingRoster } from '../../../core/placement/roster.js';
 import type { RunContext } from '../../system/system.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { NodeObserver } from '../check/node-observer.js';
 import { createRangeRules, type RangeRules } from '../check/range-rules.js';
 import { createCluster, type Reference } from '../check/reference.js';

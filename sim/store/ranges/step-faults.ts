@@ -8,7 +8,7 @@ import type { RunContext } from '../../system/system.js';
 import { countEffect } from '../../world/fault-effects.js';
 import { crashNode } from '../../world/crashes.js';
 import { pauseNode, startNode } from '../../world/turns.js';
-import { callAt } from '../../world/world.js';
+import { callAt } from '../../world/state.js';
 import type { StepName, MoveFault } from './settings.js';
 
 const MS = 1_000;

@@ -3,7 +3,7 @@
  * scan shows all of them with one value, or none.
  */
 
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { toText } from '../text.js';
 import { runScript, type Round, type RoundContext, type SideClient } from './round.js';
 

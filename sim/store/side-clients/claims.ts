@@ -3,7 +3,7 @@
  * succeed unless their reads are validated (write skew).
  */
 
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { runScript, type SideClient } from './round.js';
 
 const BUCKETS = 4;

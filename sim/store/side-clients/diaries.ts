@@ -12,7 +12,7 @@ import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import type { Flow } from '../../../core/workflows/flow.js';
 import { defineWorkflow } from '../../../core/workflows/workflow.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { ONCE } from '../entities/answer-rules.js';
 import { erase, expectErased } from './erasures.js';
 import { perform, type Round, type RoundContext, type SideClient } from './round.js';

@@ -2,7 +2,7 @@
 
 import { revision, type Revision } from '../../../core/machine/units.js';
 import { KeyValueCode, SetFlag } from '../../../core/operations/key-value-command.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { toBytes } from '../text.js';
 import { perform, type Round, type SideClient } from './round.js';
 

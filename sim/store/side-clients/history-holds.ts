@@ -5,7 +5,7 @@ import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import { META_GROUP } from '../../../core/placement/roster.js';
 import { planHolds, type HistoryHoldRequest } from '../../../core/watches/hold-plan.js';
 import { historyHoldsIn } from '../../../core/watches/hold-records.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { perform, type SideClient } from './round.js';
 
 const LIMITS = { historyHoldMaxLeaseMs: 3_000, historyHoldMaxPerHolder: 2, historyHoldMaxTotal: 3 };

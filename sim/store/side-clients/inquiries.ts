@@ -1,7 +1,7 @@
 /** An operator asks for the reports behind `status`, `may-stop`, `placement`, `ranges` and `upgrade`, in any state of the cluster. */
 
 import { isAdminAnswer, type NodeRequest } from '../../../core/messages/admin.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { SideClient } from './round.js';
 
 const INQUIRIES: readonly NodeRequest[] = [

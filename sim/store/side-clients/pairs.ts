@@ -1,6 +1,6 @@
 /** Several workers write pairs of keys in two partitions with scripts, so that commits overlap. The keys of a pair are always equal. */
 
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { toText } from '../text.js';
 import { setOperation } from '../transactions/programs.js';
 import { nonsense, perform, runScript, type Round, type RoundContext, type SideClient } from './round.js';

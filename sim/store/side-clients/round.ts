@@ -6,7 +6,7 @@ import type { ClientAnswer, Operation } from '../../../core/operations/command.j
 import { isUnknownOutcome } from '../../../core/operations/unknown-outcome.js';
 import { ScriptCode } from '../../../core/script/effects.js';
 import type { RunAnswer, SessionAnswer, TransactionCall } from '../../../core/transactions/calls.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { ClientOperation } from '../client-history/history.js';
 import type { KeyValueSettings } from '../settings.js';
 import { toBytes } from '../text.js';

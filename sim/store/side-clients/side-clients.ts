@@ -6,7 +6,7 @@
 import type { RequestId } from '../../../core/operations/command.js';
 import type { RunContext } from '../../system/system.js';
 import { drawBelow, streamOf } from '../../world/chance.js';
-import { callAt } from '../../world/world.js';
+import { callAt } from '../../world/state.js';
 import type { ClientOperation } from '../client-history/history.js';
 import type { NodeWorld } from '../replicas.js';
 import type { KeyValueScenario, SideClientName } from '../settings.js';

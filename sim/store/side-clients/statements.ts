@@ -7,7 +7,7 @@ import { revision } from '../../../core/machine/units.js';
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import type { LockNeed } from '../../../core/operations/transaction-command.js';
 import { SessionCode, type SessionAnswer, type SessionOperation } from '../../../core/transactions/calls.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { toText } from '../text.js';
 import { setOperation } from '../transactions/programs.js';
 import { callSession, perform, type RoundContext, type SideClient } from './round.js';

@@ -21,7 +21,7 @@ import { drawBelow, streamOf } from '../../world/chance.js';
 import { readClocks, whenMonotonic } from '../../world/clock.js';
 import { countEffect } from '../../world/fault-effects.js';
 import { arrive, takeTurnWith } from '../../world/turns.js';
-import { callAt, nodeOf } from '../../world/world.js';
+import { callAt, nodeOf } from '../../world/state.js';
 import { mainStateOf, type ThreadedState, type ThreadStep } from './machine.js';
 import { orderEvent } from './orders.js';
 import type { ThreadSettings } from './settings.js';

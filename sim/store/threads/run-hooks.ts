@@ -4,7 +4,7 @@ import { radixForEach } from '../../../core/collections/radix-array.js';
 import type { NodeId } from '../../../core/machine/units.js';
 import { MAIN_THREAD } from '../../../core/messages/thread-post.js';
 import type { RunContext } from '../../system/system.js';
-import { callAt, nodeOf } from '../../world/world.js';
+import { callAt, nodeOf } from '../../world/state.js';
 import type { NodeObserver } from '../check/node-observer.js';
 import { createThreadRules } from '../check/thread-rules.js';
 import type { ThreadTurn } from '../check/thread-turn.js';

@@ -12,7 +12,7 @@ import { drawBelow, streamOf, type Stream } from '../../world/chance.js';
 import { countEffect } from '../../world/fault-effects.js';
 import { crashNode } from '../../world/crashes.js';
 import { arrive, startNode } from '../../world/turns.js';
-import { callAt, nodeOf } from '../../world/world.js';
+import { callAt, nodeOf } from '../../world/state.js';
 import type { ThreadHost } from './host.js';
 import { mainStateOf, type ThreadedState, type ThreadStep } from './machine.js';
 import { orderEvent } from './orders.js';

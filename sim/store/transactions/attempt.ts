@@ -2,7 +2,7 @@
 
 import { compareTimestamps, type Timestamp } from '../../../core/clock/hybrid-clock.js';
 import type { MicroOperation } from '../../check/isolation/history.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { TransactionKind } from '../settings.js';
 
 export type TransactionMode = 'pessimistic' | 'optimistic' | 'snapshot' | 'script' | 'plain';

@@ -7,7 +7,7 @@ import type { WorkloadSettings } from '../../scenario/scenario.js';
 import type { RunContext } from '../../system/system.js';
 import { drawOne, streamOf } from '../../world/chance.js';
 import { ask } from '../../world/client-link.js';
-import { callAt, nodesInUse, type World } from '../../world/world.js';
+import { callAt, nodesInUse, type World } from '../../world/state.js';
 import type { AnyAnswer, AnyRequest, ClientEnvironment } from './asking.js';
 
 const MS = 1_000;

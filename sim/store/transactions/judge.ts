@@ -5,7 +5,7 @@ import type { Transaction } from '../../check/isolation/history.js';
 import { explainAnomalies } from '../../check/isolation/report.js';
 import { inMs, TIMES_IN_MS } from '../../check/retelling.js';
 import type { NarrationListener } from '../../system/narration.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { Attempt } from './attempt.js';
 import { accountKey, ACCOUNTS, BALANCE, balanceOf, PLACES } from './programs.js';
 

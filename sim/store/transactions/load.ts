@@ -11,7 +11,7 @@ import {
 import type { MicroOperation } from '../../check/isolation/history.js';
 import type { Client as Asker } from '../../workload/clients.js';
 import { drawBelow, drawOne, type Stream } from '../../world/chance.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { elementsOf } from '../client-history/history.js';
 import { isRefused, recognizesRetries } from '../load.js';
 import {

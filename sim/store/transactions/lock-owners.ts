@@ -15,7 +15,7 @@ import { transactionIdOf, type TransactionId } from '../../../core/operations/tr
 import { memberOf } from '../../../core/placement/roster.js';
 import { timestampOf } from '../../../core/transactions/names.js';
 import { readClocks, type NodeClock } from '../../world/clock.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { NodeObserver } from '../check/node-observer.js';
 
 interface Known {

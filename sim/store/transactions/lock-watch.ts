@@ -7,7 +7,7 @@
  */
 
 import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { Attempt } from './attempt.js';
 
 export interface LockWatch {

@@ -1,7 +1,7 @@
 /** Transactions as scripts. The node that gets the request runs the script, and a client that gets no answer cannot retry it. */
 
 import { ScriptCode } from '../../../core/script/effects.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { elementsOf } from '../client-history/history.js';
 import { toBytes, toText } from '../text.js';
 import type { ClientEnvironment } from './asking.js';

@@ -14,7 +14,7 @@ import {
   type TransactionCall,
   type TransactionHandle,
 } from '../../../core/transactions/calls.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import { askUntilKnown, type AnyAnswer, type ClientRequest, type ClientEnvironment } from './asking.js';
 import { reportEnding, type Attempt } from './attempt.js';
 import type { LockWatch } from './lock-watch.js';

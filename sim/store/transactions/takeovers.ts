@@ -18,7 +18,7 @@ import {
   type SessionOptions,
   type TransactionCall,
 } from '../../../core/transactions/calls.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { AnyAnswer, AnyRequest, ClientEnvironment } from './asking.js';
 
 interface Watched {

@@ -6,7 +6,7 @@
 
 import type { Operation } from '../../check/linearizability/history.js';
 import { callAuthored, inWords } from '../../world/authored.js';
-import { PropertyBroken } from '../../world/world.js';
+import { PropertyBroken } from '../../world/state.js';
 import type { ClientContext, ClientOptions, Workload } from '../workload.js';
 
 /** `ok`: the operation took effect. `failed`: it did not and never will. `unknown`: it may, now or later. */

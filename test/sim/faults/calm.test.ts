@@ -5,10 +5,8 @@ import type { CalmSettings, Fault, Scenario } from '../../../sim/scenario/scenar
 import { scheduleFaults } from '../../../sim/faults/inject.js';
 import { runSystem, type Report } from '../../../sim/system/run.js';
 import type { System } from '../../../sim/system/system.js';
-import { createWorld } from '../../../sim/world/create-world.js';
-import { runWorld } from '../../../sim/world/event-loop.js';
-import { startNode } from '../../../sim/world/turns.js';
-import { callAt, type World } from '../../../sim/world/world.js';
+import { type World } from '../../../sim/world/state.js';
+import { callAt, createWorld, runWorld, startNode } from '../../../sim/world/world.js';
 
 /** A machine that sends a message to all others every 10 ms, and writes to its disk. */
 type Chatter = Machine<number, string, never, never, number>;

@@ -12,10 +12,8 @@ import { FILE_DAMAGES } from '../../../sim/scenario/fault.js';
 import type { Fault } from '../../../sim/scenario/scenario.js';
 import { endFaults } from '../../../sim/faults/calm.js';
 import { scheduleFaults } from '../../../sim/faults/inject.js';
-import { createWorld } from '../../../sim/world/create-world.js';
-import { runWorld } from '../../../sim/world/event-loop.js';
-import { startNode } from '../../../sim/world/turns.js';
-import { callAt, type World, type WorldSettings } from '../../../sim/world/world.js';
+import { type World, type WorldSettings } from '../../../sim/world/state.js';
+import { callAt, createWorld, runWorld, startNode } from '../../../sim/world/world.js';
 
 /**
  * A simple machine: every 10 ms it greets the others and writes how often it did, twice in one write. It halts when a write

@@ -4,10 +4,8 @@ import { nodeId, type HostEffect, type Machine } from '../../../core/index.js';
 import { createOperator, type Orders, type Wish } from '../../../sim/faults/operator.js';
 import type { Fault, Scenario } from '../../../sim/scenario/scenario.js';
 import { scheduleFaults } from '../../../sim/faults/inject.js';
-import { createWorld } from '../../../sim/world/create-world.js';
-import { runWorld } from '../../../sim/world/event-loop.js';
-import { startNode } from '../../../sim/world/turns.js';
-import { callAt, type World } from '../../../sim/world/world.js';
+import { type World } from '../../../sim/world/state.js';
+import { callAt, createWorld, runWorld, startNode } from '../../../sim/world/world.js';
 import { runs } from '../../support/tiers.js';
 
 /** A machine that only receives an operator's requests, and answers each as the test says. */

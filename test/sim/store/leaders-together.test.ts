@@ -6,7 +6,7 @@ import { hostRequest, type AdminCommand } from '../../../core/messages/admin.js'
 import { ask } from '../../../sim/world/client-link.js';
 import { crashNode } from '../../../sim/world/crashes.js';
 import { startNode } from '../../../sim/world/turns.js';
-import { nodeOf } from '../../../sim/world/world.js';
+import { nodeOf } from '../../../sim/world/state.js';
 import { rowNamed } from '../../tools/bench/counted-rows.js';
 import {
   countSimulated,

@@ -8,18 +8,10 @@ import {
   type HostEvent,
   type Machine,
 } from '../../../core/index.js';
-import { ask } from '../../../sim/world/client-link.js';
 import { crashNode } from '../../../sim/world/crashes.js';
-import { createWorld } from '../../../sim/world/create-world.js';
-import { runWorld } from '../../../sim/world/event-loop.js';
-import { pauseNode, startNode } from '../../../sim/world/turns.js';
-import {
-  callAt,
-  PropertyBroken,
-  type Observer,
-  type World,
-  type WorldSettings,
-} from '../../../sim/world/world.js';
+import { pauseNode } from '../../../sim/world/turns.js';
+import { PropertyBroken, type Observer, type World, type WorldSettings } from '../../../sim/world/state.js';
+import { ask, callAt, createWorld, runWorld, startNode } from '../../../sim/world/world.js';
 
 /** A machine that does what it is asked to do, and keeps a list of all that happened to it. */
 type Log = readonly string[];

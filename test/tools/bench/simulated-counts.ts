@@ -13,11 +13,8 @@ import { createNode } from '../../../core/node/node.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { KeyValueCode, SetFlag } from '../../../core/index.js';
 import { DEFAULT_NODE_OPTIONS, type ThreadedNodeOptions } from '../../../core/settings/options.js';
-import { ask } from '../../../sim/world/client-link.js';
-import { createWorld } from '../../../sim/world/create-world.js';
-import { runWorld } from '../../../sim/world/event-loop.js';
-import { startNode } from '../../../sim/world/turns.js';
-import { callAt, type World, type WorldSettings } from '../../../sim/world/world.js';
+import { type World, type WorldSettings } from '../../../sim/world/state.js';
+import { ask, callAt, createWorld, runWorld, startNode } from '../../../sim/world/world.js';
 import { PARTITIONS, questionOf, type CountedRow } from './counted-rows.js';
 import { VALUE, type Question } from './service-task.js';
 

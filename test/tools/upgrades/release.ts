@@ -14,7 +14,7 @@ import { decodeFrame, encodeFrame } from '../../../core/wire/messages/node-messa
 import type { Chunk, ChunkPlace } from '../../../core/wire/records/snapshot-chunk.js';
 import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
 import type { KeyPages } from '../../../sim/store/check/key-pages.js';
-import { PropertyBroken } from '../../../sim/world/world.js';
+import { PropertyBroken } from '../../../sim/world/state.js';
 
 /**
  * The parts of the release's core that are needed. Its values are typed as ours, which they resemble; only its own functions look

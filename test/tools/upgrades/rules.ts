@@ -21,7 +21,7 @@ import {
 import { encodeStored } from '../../../core/wire/records/stored.js';
 import { createKeyPages } from '../../../sim/store/check/key-pages.js';
 import type { RunContext } from '../../../sim/system/system.js';
-import { PropertyBroken, type Observer } from '../../../sim/world/world.js';
+import { PropertyBroken, type Observer } from '../../../sim/world/state.js';
 import { COMPATIBLE, isOfRelease, readable, type Release } from './release.js';
 
 export interface UpgradeRules {

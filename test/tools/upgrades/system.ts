@@ -44,7 +44,7 @@ import type { RunContext, RunHooks, System } from '../../../sim/system/system.js
 import { hashValue } from '../../../sim/trace/state-hash.js';
 import { startClients, type Clients } from '../../../sim/workload/clients.js';
 import { ask } from '../../../sim/world/client-link.js';
-import { callAt, failureBy, nodesInUse } from '../../../sim/world/world.js';
+import { callAt, failureBy, nodesInUse } from '../../../sim/world/state.js';
 import { isOfRelease, releaseNode, type Release } from './release.js';
 import { createUpgradeRules, REACHED } from './rules.js';
 import { Program, upgradeScenario, type UpgradeScenario, type UpgradeSettings } from './scenario.js';

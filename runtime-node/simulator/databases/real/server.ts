@@ -11,7 +11,7 @@ import { clearInterval, setInterval } from 'node:timers';
 import type { ServerAnswer } from '../../../../sim/processes/protocol.js';
 import { quote } from '../../../../sim/processes/words.js';
 import { SAME_TWICE } from '../../../../sim/sweep/report.js';
-import { PropertyBroken } from '../../../../sim/world/world.js';
+import { PropertyBroken } from '../../../../sim/world/state.js';
 import { encode, RECORD, type ServerRecord } from '../records.js';
 import type { Image } from './data-folder.js';
 import { ServerProcesses, type Command } from './processes.js';

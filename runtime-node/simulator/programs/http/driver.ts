@@ -18,7 +18,7 @@ import { isInBursts, scheduleOperations } from '../../../../sim/workload/clients
 import { callAuthored } from '../../../../sim/world/authored.js';
 import { draw, streamOf } from '../../../../sim/world/chance.js';
 import { receiveRequest } from '../../../../sim/world/turns.js';
-import { callAt, nodeOf, PropertyBroken } from '../../../../sim/world/world.js';
+import { callAt, nodeOf, PropertyBroken } from '../../../../sim/world/state.js';
 import type { Login } from '../../comparison/login.js';
 import { RecordedLoad } from '../../comparison/recorded-load.js';
 import type { Target } from '../../comparison/settings.js';

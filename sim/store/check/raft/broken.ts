@@ -1,6 +1,6 @@
 /** Reports a broken rule about one group on one node. */
 
-import { PropertyBroken } from '../../../world/world.js';
+import { PropertyBroken } from '../../../world/state.js';
 import type { Raft } from './group-history.js';
 
 /** @throws PropertyBroken always. The message gives the node, the group and the term before the detail. */

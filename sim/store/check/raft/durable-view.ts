@@ -9,7 +9,7 @@ import { IDENTITY_RECORD } from '../../../../core/actors/identity/state.js';
 import { COLD_PREFIX, type StorageChange } from '../../../../core/machine/machine.js';
 import type { LogIndex, NodeId, Term } from '../../../../core/machine/units.js';
 import type { Stored, StoredSnapshot } from '../../../../core/messages/disk.js';
-import { PropertyBroken } from '../../../world/world.js';
+import { PropertyBroken } from '../../../world/state.js';
 import type { Raft } from './group-history.js';
 
 export interface DurableView {

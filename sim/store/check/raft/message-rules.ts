@@ -7,7 +7,7 @@ import type { NodeId } from '../../../../core/machine/units.js';
 import type { PartitionState } from '../../../../core/partition/partition.js';
 import { termAt } from '../../../../core/raft/log.js';
 import type { RaftMessage } from '../../../../core/raft/messages.js';
-import { PropertyBroken } from '../../../world/world.js';
+import { PropertyBroken } from '../../../world/state.js';
 import { durableTermAt, everHeld, lastDurableIndex, type DurableView } from './durable-view.js';
 import { isAhead, noteStated, pairKey, type GroupHistory, type Raft } from './group-history.js';
 import { checkTarget } from './transfer-rules.js';

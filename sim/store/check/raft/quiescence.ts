@@ -13,7 +13,7 @@ import type { NodeState } from '../../../../core/node/state.js';
 import { isJoint } from '../../../../core/raft/configuration.js';
 import { termAt } from '../../../../core/raft/log.js';
 import type { Rest } from '../../../../core/raft/state.js';
-import { PropertyBroken } from '../../../world/world.js';
+import { PropertyBroken } from '../../../world/state.js';
 import { broken } from './broken.js';
 import type { Raft } from './group-history.js';
 import { pauseOf, silenceCountsUntil } from './pause-rules.js';

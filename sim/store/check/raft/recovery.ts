@@ -1,7 +1,7 @@
 /** Checks that a node recovers exactly the state that its disk holds. */
 
 import { termAt } from '../../../../core/raft/log.js';
-import { PropertyBroken } from '../../../world/world.js';
+import { PropertyBroken } from '../../../world/state.js';
 import { durableTermAt, lastDurableIndex, type DurableView } from './durable-view.js';
 import type { Raft } from './group-history.js';
 

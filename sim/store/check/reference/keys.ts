@@ -27,7 +27,7 @@ import { MAX_HISTORY, MAX_UNPAGED_HISTORY } from '../../../../core/partition/key
 import { isInBlocks, type HistoryPage } from '../../../../core/partition/mvcc/archived-revisions.js';
 import { openPageOf } from '../../../../core/partition/mvcc/block-pages.js';
 import { isReference } from '../../../../core/partition/value-reference.js';
-import { PropertyBroken } from '../../../world/world.js';
+import { PropertyBroken } from '../../../world/state.js';
 import { NO_FLOORS, untilOfKey, untilOfRange, type Floors } from './floors.js';
 import { latest, put, sameBytes, stateAt, type Timeline } from './timeline.js';
 

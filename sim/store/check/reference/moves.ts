@@ -8,7 +8,7 @@
 import { compareTimestamps } from '../../../../core/clock/hybrid-clock.js';
 import { describeSpan } from '../../../../core/keys/key-span.js';
 import type { ActivateRange, MovePhase, MoveWrite } from '../../../../core/operations/range-command.js';
-import { PropertyBroken } from '../../../world/world.js';
+import { PropertyBroken } from '../../../world/state.js';
 import { raiseFloors } from './dead.js';
 import { writeFloor } from './holds.js';
 import { trimKeys, type Keys } from './keys.js';

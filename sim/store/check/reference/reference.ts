@@ -29,7 +29,7 @@ import {
 import { refusal, refusalOf } from '../../../../core/operations/operation.js';
 import { MAP_HEAD_KEY, type ChangeMapOperation } from '../../../../core/operations/range-command.js';
 import { TransactionCode, type ValidateOperation } from '../../../../core/operations/transaction-command.js';
-import { PropertyBroken } from '../../../world/world.js';
+import { PropertyBroken } from '../../../world/state.js';
 import { reclaimDead } from './dead.js';
 import { eraseKey } from './erasure.js';
 import { floorsAt } from './floors.js';

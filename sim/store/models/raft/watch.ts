@@ -22,7 +22,7 @@ import {
 } from '../../check/raft/group-history.js';
 import { checkMessage } from '../../check/raft/message-rules.js';
 import { checkStates, type StateContext } from '../../check/raft/state-rules.js';
-import { PropertyBroken } from '../../../world/world.js';
+import { PropertyBroken } from '../../../world/state.js';
 import { put, putBag, putBytes, type Fingerprint } from '../../../explore/fingerprint.js';
 import type { Happened, Names, Watch, World } from '../../../explore/machine-spec.js';
 import { putConfiguration } from './projection.js';

@@ -12,7 +12,7 @@ import { Network } from '../../../../runtime-node/simulator/programs/kernel/netw
 import { takeOwnFault } from '../../../../runtime-node/simulator/programs/own-fault.js';
 import { OWN_FAULT } from '../../../../runtime-node/support/own-fault.js';
 import { createMail, type Sent } from '../../../../sim/schedule/mail.js';
-import { failureBy } from '../../../../sim/world/world.js';
+import { failureBy } from '../../../../sim/world/state.js';
 
 const kernel = () => ({
   now: { monotonic: monotonicMs(0), wall: wallMs(0) },

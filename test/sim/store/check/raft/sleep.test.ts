@@ -17,7 +17,7 @@ import {
   checkQuiescenceHistory,
   createQuiescenceHistory,
 } from '../../../../../sim/store/check/raft/quiescence.js';
-import { PropertyBroken } from '../../../../../sim/world/world.js';
+import { PropertyBroken } from '../../../../../sim/world/state.js';
 import { leader, progress, raft } from '../support/states.js';
 
 const TERMS = [1, 1];

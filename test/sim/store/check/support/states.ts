@@ -15,7 +15,7 @@ import {
 import { createDurableView, type DurableView } from '../../../../../sim/store/check/raft/durable-view.js';
 import { createGroupHistory, pairKey, type Raft } from '../../../../../sim/store/check/raft/group-history.js';
 import { checkStates, type StateContext } from '../../../../../sim/store/check/raft/state-rules.js';
-import { PropertyBroken } from '../../../../../sim/world/world.js';
+import { PropertyBroken } from '../../../../../sim/world/state.js';
 
 export const VOTERS = [1, 2, 3].map(nodeId);
 export const MAX_INFLIGHT = 2;
