@@ -1078,16 +1078,22 @@ const plainMessage: fc.Arbitrary<NodeMessage> = fc.oneof(
   },
 );
 
+const detour = fc.record(
+  { type: fc.constant('Detour' as const), from: node, to: node, message: plainMessage },
+  { noNullPrototype: true },
+);
+
 export const nodeMessage: fc.Arbitrary<NodeMessage> = fc.oneof(
   { arbitrary: plainMessage, weight: 8 },
   { arbitrary: identityMessage, weight: 1 },
+  { arbitrary: detour, weight: 1 },
   {
     arbitrary: withOptional(
       {
         type: fc.constant('MemberMessage' as const),
         from: node,
         to: node,
-        message: fc.oneof(plainMessage, identityMessage),
+        message: fc.oneof(plainMessage, identityMessage, detour),
       },
       { upgrade: fc.constantFrom('finalized' as const, 'recorded' as const), clusterVersion: numbers(1) },
     ),

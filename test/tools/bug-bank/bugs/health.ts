@@ -159,6 +159,17 @@ export const HEALTH: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/client/http-port.ts', 'healthy.failed(here)', 'void here'),
     ),
   ],
+  'test/sim/store/trace/detours.test.ts': [
+    bug(
+      'detour-hashed-as-object',
+      'a replay parts from its trace where a node passes on a decoded message',
+      edit(
+        'sim/store/threads/hash.ts',
+        'isDetour(each) ? encodeNodeMessage(each) : each',
+        'isDetour(each) ? each : encodeNodeMessage(each)',
+      ),
+    ),
+  ],
   'test/core/raft/append-quorum.test.ts': [
     bug(
       'spared-wait-fixed',
