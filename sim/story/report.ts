@@ -127,15 +127,16 @@ function storyOf({ timeline, facts }: WatchedRun): Story {
 function sizeOf({ timeline, facts: { narration, injected } }: WatchedRun): string {
   const { nodes, subject, moments, trace } = timeline;
   const count = injected.length + (narration?.steps.filter(({ step }) => step === undefined).length ?? 0);
-  const faults = count === 0 ? '' : `, ${many(count, 'fault')}`;
+  const lasting = trace.header.failure?.lasting;
+  const faults =
+    (count === 0 ? '' : `, ${many(count, 'fault')}`) +
+    (lasting === undefined ? '' : `, and a lasting condition (${lasting.condition.type})`);
   const members = many(nodes.length, wordingOf(subject).noun);
   if (narration !== undefined)
     return `${many(narration.steps.filter(({ step }) => step !== undefined).length, narration.noun ?? 'step')}${nodes.length > 1 ? ` on ${members}` : ''}${faults}`;
-  const lasting = stalledUnder(trace.header.failure);
-  if (lasting !== undefined)
-    return `${many(moments.length, 'step')} on ${members}${faults}, and a lasting condition (${lasting.condition.type})`;
   const calmUs = trace.header.scenario.calm.atMs * 1_000;
   const calm = moments.filter(({ line }) => line.at >= calmUs).length;
-  if (calm === 0 || calm === moments.length) return `${many(moments.length, 'step')} on ${members}${faults}`;
+  if (lasting !== undefined || calm === 0 || calm === moments.length)
+    return `${many(moments.length, 'step')} on ${members}${faults}`;
   return `${many(moments.length - calm, 'step')} on ${members} (and ${calm} in the calm)${faults}`;
 }

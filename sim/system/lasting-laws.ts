@@ -85,7 +85,7 @@ export function breachOfNoWorse(
   const dead = withNodeDown();
   if (dead === undefined || dead.successes < ENOUGH) return undefined;
   if (3 * sick.successes < dead.successes)
-    return `${sick.successes} operations succeeded, but ${dead.successes} do with that node down`;
+    return `${sick.successes} operations succeeded in time, but ${dead.successes} do with that node down`;
   const usualMs = dead.waitsMs[Math.floor(0.9 * (dead.waitsMs.length - 1))] ?? Infinity;
   const limitMs = 2 * usualMs + slackMs;
   // Quick refusals are no better service than late successes.

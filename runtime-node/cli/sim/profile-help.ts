@@ -19,7 +19,7 @@ Profiles of entities, among others:
 ${table(rowsOf(PLACES))}
 
 Profiles of machines, among others:
-  ${[...new Set(MIX), 'chains'].join(', ')}
+  ${[...new Set(MIX), 'chains', 'lasting'].join(', ')}
 
 Without --system, the command tests Wavetank's own store. For every ${STORE_SEEDS_PER_RUNTIME_SEED} seeds, the default sweep then also runs one
 with the real client, API, transport and log files. --system ${RUNTIME_SYSTEM} runs only those.`;

@@ -45,6 +45,15 @@ it('its story names the condition, and shows each step of the loop once, with it
   expect(text.split('\n').length).toBeLessThan(35);
 });
 
+it('the report of a broken invariant names the condition too', () => {
+  const strict = deputies(
+    {},
+    { properties: ({ always }) => [always('well', ({ faults }) => !faults.some((each) => each.isLasting))] },
+  );
+
+  expect(failureText(reportFailure(strict, small) as FailureReport)).toContain('a lasting condition (deaf)');
+});
+
 it('the viewer has the same story, and shows the condition from its start', () => {
   const { at } = view(fileOf(JSON.stringify(small)), system);
   const end = at({});

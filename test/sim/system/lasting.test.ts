@@ -144,7 +144,9 @@ describe('the laws', () => {
     expect(breachOfNoWorse(service(300), 50, () => service(5))).toMatch(
       /40 of 40 operations took more than 60 ms/,
     );
-    expect(breachOfNoWorse(service(5, 5), 50, () => service(5))).toMatch(/5 operations succeeded, but 40/);
+    expect(breachOfNoWorse(service(5, 5), 50, () => service(5))).toMatch(
+      /5 operations succeeded in time, but 40/,
+    );
     expect(breachOfNoWorse(service(300), 50, () => service(200))).toBeUndefined();
     expect(breachOfNoWorse(service(300), 50, () => service(5, 20))).toBeUndefined();
     expect(breachOfNoWorse(service(300, 0), 50, () => service(5, 3))).toBeUndefined();
