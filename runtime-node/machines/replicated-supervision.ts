@@ -40,8 +40,9 @@ export function createSupervision(self: number, log: Log): Supervision {
       });
       return retireWhenUntrusted(
         {
-          // Every node runs the commands in the entries of release 0.5.0, and none can leave them out.
-          mustStopAtOnce: () => state().replica?.service === undefined,
+          // Every node runs the commands in the entries of release 0.5.0, and none can leave them out. A leader has applied all of
+          // those once it has proposed an entry with results, also if that is not committed yet.
+          mustStopAtOnce: () => (state().lead?.newest ?? state()).replica?.service === undefined,
           writes: state,
           voters: () => state().raft.config.voters.length,
           handOver,

@@ -17,7 +17,7 @@ export const MAIN = join(PACKAGE, 'dist/runtime-node/cli/main.js');
 /** With these flags of `serve`, a cluster keeps its leaders and serves requests although its processes often stand still for a second. */
 export const UNHURRIED_FLAGS: readonly string[] = [
   '--set',
-  'electionTimeoutMs=4000,requestTimeoutMs=30000,intentGraceMs=60000,healthyAfterMs=0',
+  'electionTimeoutMs=4000,requestTimeoutMs=30000,intentGraceMs=60000',
 ];
 
 export interface RealCluster {

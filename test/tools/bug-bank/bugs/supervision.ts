@@ -48,6 +48,13 @@ export const SUPERVISION: Readonly<Record<string, readonly Bug[]>> = {
       ),
     ),
   ],
+  'test/runtime-node/machines/replicated-supervision.test.ts': [
+    bug(
+      'first-loop-unanswered',
+      'a node whose first command loops stops before it has answered',
+      edit('runtime-node/machines/replicated-supervision.ts', '(state().lead?.newest ?? state())', 'state()'),
+    ),
+  ],
   'test/runtime-node/host/stopped-code.test.ts': [
     bug(
       'untrusted-schema-runs',
