@@ -73,6 +73,8 @@ export interface AppendQuorum {
   /** When `watched` was chosen, and the mean time in which such entries are committed. Absent without `minAppendFallbackMs`. */
   readonly watchedAt?: MonotonicMs;
   readonly commitUs?: number;
+  /** For this many further commits, `fallbackAt` follows `commitUs`. */
+  readonly shortWaits?: number;
 }
 
 /** One member of a Raft group. A caller reads `role`, `leader`, `term`, `commit`, `config`, `snapshot` and `log`, and passes the rest on. @opaque */

@@ -142,13 +142,13 @@ describe('the choice', () => {
 });
 
 describe('the wait for a silent follower', () => {
-  /** After commits that each take this long. */
-  function waitAfter(commitMs: number, options: Partial<RaftOptions>, lastMs = commitMs): number {
+  /** After commits that each take this long, except that the fortieth is late. */
+  function waitAfter(commitMs: number, options: Partial<RaftOptions>, commits = 60): number {
     const leader = startLeader(options);
-    for (let i = 1; i <= 40; i += 1) {
+    for (let i = 1; i <= commits; i += 1) {
       leader.propose('a');
       leader.durable();
-      leader.pass(i === 40 ? lastMs : commitMs);
+      leader.pass(i === 40 ? 60 : commitMs);
       for (const peer of [2, 3]) leader.receive(peer, say.accepted(1, leader.state.log.lastIndex));
       leader.tick();
     }
@@ -168,8 +168,15 @@ describe('the wait for a silent follower', () => {
   });
 
   it('is not stretched by one stall', () => {
-    expect(waitAfter(0, { minAppendFallbackMs: 2 }, 60)).toBe(2);
+    expect(waitAfter(0, { minAppendFallbackMs: 2 }, 40)).toBe(2);
   });
+
+  it.each([39, 540])(
+    'is about appendFallbackMs after %i commits, since no recent one was late',
+    (commits) => {
+      expect(waitAfter(0, { minAppendFallbackMs: 2 }, commits)).toBeGreaterThanOrEqual(10);
+    },
+  );
 
   it('is about appendFallbackMs with minAppendFallbackMs 0', () => {
     expect(waitAfter(0, { minAppendFallbackMs: 0 })).toBeGreaterThanOrEqual(10);

@@ -179,11 +179,12 @@ export const HEALTH: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'spared-wait-stretched',
       'one stall stretches the wait',
-      edit(
-        'core/raft/append-quorum.ts',
-        'Math.min(now - watchedAt, waitMsOf(options, commitUs))',
-        '(now - watchedAt)',
-      ),
+      edit('core/raft/append-quorum.ts', 'Math.min(now - watchedAt, lateMs)', '(now - watchedAt)'),
+    ),
+    bug(
+      'spared-wait-always-short',
+      'the timer fires for nearly each commit, although none is late',
+      edit('core/raft/append-quorum.ts', 'shortWaits > 0 ?', 'shortWaits >= 0 ?'),
     ),
   ],
 };
