@@ -105,7 +105,8 @@ describe('leaders that are together', () => {
     const heir = leaderOf(world, 0);
     countSimulated(world, rowNamed('put (1)'), 20);
     startNode(world, nodeId(1));
-    pass(world, 10_000);
+    // A node that has restarted gets nothing for the first 10 s.
+    pass(world, 20_000);
 
     expect(heir).toBeGreaterThan(1);
     expect(without).toEqual([heir]);
