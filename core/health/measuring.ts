@@ -54,10 +54,12 @@ const SLOW_DEBT = 4 * LATE_DEBT;
 const SOONER_AFTER_ONE = 3;
 /** In silences: nodes notice a change at different times, so a node is avoided only when it has been worse for this long. */
 const WORSE_FOR = 3;
+/** In silences: a mark that has lasted this long is not taken back when the others become slow too. */
+const CONFIRMED_AFTER = 2 * WORSE_FOR;
 /** In silences. A probe may have waited through a long pause, and writes wait for a transfer that is timed by the samples. */
 const LONGEST_SAMPLE = 2;
 
-const NO_DELAYS: Delays = { peakMs: 0, debt: 0, slowUntil: 0 };
+const NO_DELAYS: Delays = { peakMs: 0, debt: 0, slowSince: 0, slowUntil: 0 };
 
 const NO_HEALTH: Health = {
   probeAt: monotonicMs(0),
@@ -193,19 +195,28 @@ interface Sample {
 
 function withSample(
   delays: Delays,
-  { healthyAfterMs }: HealthOptions,
+  options: HealthOptions,
   now: number,
   { ms, leastMs, othersMs, isExcused }: Sample,
 ): Delays {
   if (ms === undefined) return delays;
   const peakMs = Math.max(ms, Math.floor(PEAK_KEPT * delays.peakMs));
-  // When all become slow at once, the others' reports of it are slow too. So the first samples may have set a wrong mark.
-  if (othersMs !== undefined && othersMs > leastMs && peakMs <= SLOWER * othersMs)
+  const isMarked = now < delays.slowUntil;
+  // When all become slow at once, the others' reports of it are slow too. So the first samples may have set a wrong mark. An older
+  // mark stays, or each stall of the others would give a slow node its groups back.
+  const isConfirmed = isMarked && now - delays.slowSince >= CONFIRMED_AFTER * silenceMsOf(options);
+  if (!isConfirmed && othersMs !== undefined && othersMs > leastMs && peakMs <= SLOWER * othersMs)
     return { ...NO_DELAYS, peakMs };
   const isLate = ms > Math.max(leastMs, SLOWER * (othersMs ?? Infinity));
   if (!isLate || isExcused) return { ...delays, peakMs, debt: Math.max(0, delays.debt - 1) };
   const debt = Math.min(SLOW_DEBT, delays.debt + LATE_DEBT);
-  return { peakMs, debt, slowUntil: debt === SLOW_DEBT ? now + healthyAfterMs : delays.slowUntil };
+  if (debt < SLOW_DEBT) return { ...delays, peakMs, debt };
+  return {
+    peakMs,
+    debt,
+    slowSince: isMarked ? delays.slowSince : now,
+    slowUntil: now + options.healthyAfterMs,
+  };
 }
 
 function probesOf(

@@ -48,6 +48,8 @@ export interface Delays {
   readonly peakMs: number;
   /** A late sample adds much, and one in time takes off a little. */
   readonly debt: number;
+  /** It is marked as slow between these times. */
+  readonly slowSince: number;
   readonly slowUntil: number;
 }
 

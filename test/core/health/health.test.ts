@@ -87,6 +87,17 @@ describe('a node with slow links', () => {
     expect([...nodes.avoided(), ...unwantedLeaders(nodes.of(2))]).toEqual([]);
   });
 
+  it('stays avoided through a stall of the others', () => {
+    const nodes = startNodes();
+    nodes.trouble(150, 10_000);
+
+    nodes.delayMs = () => 150;
+    nodes.pass(1_000);
+    nodes.trouble(150, 1_000);
+
+    expect(nodes.avoided()).toEqual([1]);
+  });
+
   it('gets a bounded time for its handover, also after very late probes', () => {
     const nodes = startNodes();
     nodes.trouble(20_000, 1_000);

@@ -22,6 +22,11 @@ export const HEALTH: Readonly<Record<string, readonly Bug[]>> = {
       edit(MEASURING, 'othersMs > leastMs', 'false'),
     ),
     bug(
+      'health-stall-clears-mark',
+      'a stall of the others gives a slow node its groups back',
+      edit(MEASURING, '!isConfirmed && ', ''),
+    ),
+    bug(
       'health-busy-counts',
       'an overloaded node is avoided',
       edit(MEASURING, '!isLate || isExcused', '!isLate'),
