@@ -41,7 +41,7 @@ export interface AnswerContext {
   referenceOf(group: number): Reference;
   lastCommitted(group: number): number;
   /** Absent for a cluster without a partition map. */
-  readonly ranges?: Pick<RangeRules, 'cluster' | 'spaces' | 'serving'>;
+  readonly ranges?: Pick<RangeRules, 'cluster' | 'spaces' | 'serving' | 'versions'>;
   /** Whether the clocks stay within the drift that leases assume. */
   readonly trustsLeases: boolean;
   /** Whether the disk of the node whose turn it is has little free space, or it knows of a full heap. */

@@ -24,7 +24,7 @@ import {
   checkRangePage,
   floorsFor,
   isLocking,
-  isOfRanges,
+  isPageOfRanges,
   mustBeLed,
 } from './outcome-rules.js';
 import {
@@ -196,7 +196,7 @@ export function createAnswerRules(context: AnswerContext): AnswerRules {
         );
       }
       const { operation } = known;
-      if (operation.type === 'Scan' && answer.family === 'page' && isOfRanges(context, operation))
+      if (operation.type === 'Scan' && answer.family === 'page' && isPageOfRanges(context, operation, answer))
         return checkRangePage(context, node, known, operation, answer);
       const { group, index } = servedAt;
       const handedOn = turn.events.some(

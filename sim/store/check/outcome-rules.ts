@@ -51,12 +51,23 @@ export function mustBeLed(operation: Operation, told: Outcome): boolean {
 }
 
 /** Whether the operation is on a key space that was ever registered for range partitioning. Its keys may be in any partition. */
-export function isOfRanges(context: AnswerContext, operation: Operation): boolean {
+function isOfRanges(context: AnswerContext, operation: Operation): boolean {
   if (context.ranges === undefined || context.ranges.spaces.size === 0 || isEphemeral(operation))
     return false;
   if (operation.type === 'Scan')
     return operation.group === undefined && context.ranges.spaces.has(bucketNamed(operation.prefix));
   return 'key' in operation && context.ranges.spaces.has(keySpaceOf(operation.key));
+}
+
+/** Once a key space is unregistered, a scan reads its partition again. So it may show a bucket whose name begins with that of the space. */
+export function isPageOfRanges(context: AnswerContext, operation: ScanOperation, page: PageOutcome): boolean {
+  if (!isOfRanges(context, operation)) return false;
+  const space = bucketNamed(operation.prefix);
+  if (page.items.every(({ key }) => keySpaceOf(key) === space)) return true;
+  const had = (context.ranges?.versions ?? []).map(({ ranges }) =>
+    ranges.some((each) => each.keySpace === space),
+  );
+  return !had.includes(false, had.indexOf(true));
 }
 
 export function floorsFor(context: AnswerContext, operation: Operation): SeenRequest['floors'] {

@@ -123,6 +123,11 @@ export const GUARDS: readonly Guard[] = [
     breaks: 'answers are true',
   },
   {
+    scenario: 'scan-after-unregistering',
+    mistakes: ['check-forgets-unregistering'],
+    breaks: 'scans are of one time',
+  },
+  {
     scenario: 'scan-beside-longer-bucket',
     mistakes: ['check-expects-other-bucket'],
     breaks: 'answers are true',

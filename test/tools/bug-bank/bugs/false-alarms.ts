@@ -16,6 +16,11 @@ export const FALSE_ALARMS: readonly Bug[] = [
     edit('sim/store/check/reach-rules.ts', ' || !isServing(after.hosting, raft)', ''),
   ),
   falseAlarm(
+    'check-forgets-unregistering',
+    'the scan of a key space that is no longer registered may not show a bucket with a longer name',
+    edit('sim/store/check/outcome-rules.ts', '!had.includes(false, had.indexOf(true))', 'had.includes(true)'),
+  ),
+  falseAlarm(
     'check-expects-other-bucket',
     'the scan of a range is expected to show a bucket whose name begins with that of its key space',
     edit('sim/store/check/reference/keys.ts', ' && isInSpace(key)', ''),
