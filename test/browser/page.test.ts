@@ -153,9 +153,9 @@ describe('a failure', () => {
     const n = await shownEvent();
 
     const chain = await page.getByLabel('Causal chain').getByRole('button').allInnerTexts();
-    expect(chain).toEqual(
-      (await wavetank('replay', 'stale.jsonl', '--why', String(n))).match(/\d+(?= +[\d.]+ ms +node)/g),
-    );
+    const why = await wavetank('replay', 'stale.jsonl', '--why', String(n));
+    // The page shows the nearest twelve links.
+    expect(chain).toEqual(why.match(/\d+(?= +[\d.]+ ms +node)/g)?.slice(0, 12));
     expect(await group('State changes').innerText()).toContain('->');
     await press('ArrowLeft', 'ArrowLeft', 'ArrowLeft', 'ArrowRight');
     expect(await shownEvent()).toBe(n - 2);
