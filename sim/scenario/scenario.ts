@@ -163,6 +163,11 @@ export interface ClockSettings {
 export interface HostSettings {
   /** How long a node is busy with one turn; what arrives meanwhile is handled in the next one, together. */
   readonly turnUs: number;
+  /**
+   * The processor time that each event takes; none when absent. A machine then takes one event in each turn, and the others queue.
+   * For a program, an event is a new connection or a read from a socket. Databases, stand-ins and `httpClients` have no such cost.
+   */
+  readonly eventUs?: number;
   /** The delay after which a node that halted because its disk failed is restarted. */
   readonly restartMs: number;
   /** During the fault phase, timers fire only at multiples of this time. So the timeouts of several nodes often end at the same moment. */

@@ -177,10 +177,11 @@ function scenarioShape(rules: SystemRules | undefined, name?: string): RecordSha
         'How nodes run.',
         {
           turnUs: microseconds('How long one turn takes, in microseconds.'),
+          eventUs: microseconds('The processor time that each event takes, in microseconds.'),
           restartMs: milliseconds('The delay before a node restarts after its disk has failed.'),
           timerTickMs: milliseconds('Until the faults end, timers fire only at multiples of this time.', 1),
         },
-        ['timerTickMs'],
+        ['eventUs', 'timerTickMs'],
       ),
       workload: record(
         'The number of clients, and the rate of their requests.',

@@ -32,6 +32,10 @@ const NEUTRAL: readonly Change[] = [
   (scenario) => ({ ...scenario, clocks: { ...scenario.clocks, maxWallOffsetMs: 0 } }),
   (scenario) => ({ ...scenario, host: { ...scenario.host, turnUs: 0 } }),
   (scenario) => {
+    const { eventUs, ...host } = scenario.host;
+    return eventUs === undefined ? scenario : { ...scenario, host };
+  },
+  (scenario) => {
     const { timerTickMs, ...host } = scenario.host;
     return timerTickMs === undefined ? scenario : { ...scenario, host };
   },

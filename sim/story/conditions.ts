@@ -27,6 +27,7 @@ export function describeConditions(
   only?: readonly string[],
 ): readonly string[] {
   const { variant, settings, host, bends, calm } = scenario;
+  const { eventUs = 0 } = host;
   const rows: Readonly<Record<string, readonly string[]>> = {
     variant: when(variant !== undefined, variant ?? ''),
     settings: describeSettings(settings),
@@ -37,6 +38,7 @@ export function describeConditions(
       host.turnUs > 0,
       `each takes ${ms(host.turnUs)}, and what arrives meanwhile is handled together`,
     ),
+    events: when(eventUs > 0, `each keeps its ${say.noun} busy for ${ms(eventUs)}, and the others queue`),
     bends: when(
       bends.onChance > 0 && bends.fireChance > 0,
       `${percent(bends.onChance)} of the rare points in the code are on, and are taken about ${percent(bends.fireChance)} of the time` +

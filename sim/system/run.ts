@@ -286,6 +286,8 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   world.reportSpace = hooks.reportSpace;
   world.passFault = hooks.passFault;
   world.hosts = system.rules?.hosts ?? [];
+  // A program pays for its events on its own clock, where it can measure them.
+  if (world.hosts.length > 0) for (const node of world.nodes) node.eventUs = 0;
   const operator =
     hooks.orders === undefined ? undefined : createOperator(world, hooks.orders, scenario.expect);
   if (scenario.schedule === undefined)

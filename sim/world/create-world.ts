@@ -56,6 +56,7 @@ export function createWorld<State, Message, Request, Answer, Stored>(
       timer: 0,
       timerAt: undefined,
       turnUs: settings.host.turnUs,
+      eventUs: settings.host.eventUs ?? 0,
       crashAtWrite: undefined,
       mayHalt: false,
       refuses: undefined,

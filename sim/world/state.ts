@@ -211,6 +211,8 @@ export interface SimNode<State, Message, Request, Answer, Stored> {
   timerAt: MonotonicMs | undefined;
   /** How long one turn takes now. */
   turnUs: number;
+  /** How long each event takes now. Above 0, a turn takes one event. */
+  eventUs: number;
   crashAtWrite: (() => void) | undefined;
   /** Whether the node's disk has failed, so that it may halt. */
   mayHalt: boolean;

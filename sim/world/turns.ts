@@ -1,6 +1,6 @@
 /**
  * The process of a node: its start, its inbox, its turns and their effects. Events wait in the inbox while the node is busy or paused,
- * and one turn takes them all. `takeTurn` decides how long a turn keeps the node busy.
+ * and one turn takes them all, or only the oldest if events have a cost. `takeTurn` decides how long a turn keeps the node busy.
  *
  * The observer sees each step before any of its effects is performed, so a check fails before the world has acted on the mistake.
  */
@@ -67,11 +67,13 @@ export function takeTurnIfFree<S, M, Q, A, D>(
 function takeTurn<S, M, Q, A, D>(world: World<S, M, Q, A, D>, node: SimNode<S, M, Q, A, D>): void {
   if (node.state === undefined) return;
   sendDurable(world, node);
-  const events = node.inbox;
-  node.inbox = NOTHING;
-  node.needsTurn = false;
-  node.busyUntilUs = Math.max(node.busyUntilUs, world.nowUs + node.turnUs);
+  const leavesEvents = node.eventUs > 0 && node.inbox.length > 1;
+  const events = leavesEvents ? node.inbox.splice(0, 1) : node.inbox;
+  if (!leavesEvents) node.inbox = NOTHING;
+  node.needsTurn = leavesEvents;
+  node.busyUntilUs = Math.max(node.busyUntilUs, world.nowUs + node.turnUs + node.eventUs);
   takeTurnWith(world, node, events);
+  if (leavesEvents) takeTurnIfFree(world, node);
 }
 
 /** Takes a turn with these events, regardless of the inbox and of whether the node is busy. This is the turn of another thread. */

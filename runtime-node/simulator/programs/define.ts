@@ -147,7 +147,7 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
     warnings,
     surround: (run) => (demandWorkingNode(defineProcesses), surround(run)),
     stopInProgram,
-    machine(node, { seed, settings, variant, comparison }, isForStory, traceFormat) {
+    machine(node, { seed, settings, variant, comparison, host: { eventUs } }, isForStory, traceFormat) {
       demandWorkingNode(defineProcesses);
       const chosen = programs[node - 1];
       if (chosen === undefined)
@@ -180,6 +180,7 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
         mayThrow: options.mayThrow ?? false,
         graceMs: options.graceMs ?? GRACE_MS,
         maxSteps: options.maxSteps ?? MAX_STEPS,
+        ...(eventUs !== undefined && service?.isUnderTest !== false && node !== clients?.node && { eventUs }),
         tellsCauses: comparison !== undefined,
         ...(service === undefined && node !== clients?.node && { mockedHosts }),
         ...(isForStory && {

@@ -151,7 +151,7 @@ function sinkOf(process: Process): FactSink {
       process.notify({ type: 'Fact', fact: structuredClone(fact) as Members });
     },
     reach: (goal) => process.notify({ type: 'Reached', goal }),
-    probe: (value) => void (process.end === undefined && process.kernel.probes.push(value)),
+    probe: (value) => void (process.end === undefined && process.kernel.probe(value)),
     invoke(input, key) {
       const call = ((tableOf(process).main() ?? process).local(callCount).value += 1);
       process.notify({ type: 'Invoked', call, key, input: structuredClone(input) });

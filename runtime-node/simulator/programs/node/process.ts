@@ -26,8 +26,8 @@ export interface Kernel extends KernelBasics {
   readonly network: Network;
   readonly files: FileSystem;
   readonly project: Project;
-  /** Values that the program reports to the run's checks, which get them at the end of the turn. */
-  readonly probes: unknown[];
+  /** Reports a value to the run's checks, which get it at the end of the turn. */
+  probe(value: unknown): void;
   /** Syncs a file. The process does nothing more until that is done. */
   block(inode: Inode): void;
   notify(notice: Notice): void;
@@ -43,6 +43,8 @@ export interface Limits {
   /** The maximum number of loop iterations, async calls and ticks in one turn. */
   readonly maxSteps: number;
   readonly mayThrow: boolean;
+  /** The processor time of a new connection, and of a read from a socket. If it is set, the event loop's monitors show busy time. */
+  readonly eventUs?: number | undefined;
 }
 
 /** A timer, socket or server. The process stays alive while any handle is referenced. */
@@ -188,6 +190,14 @@ export class Process {
   soon(task: Task, costMs = 0): void {
     const busyMs = costMs === 0 ? 0 : costMs * (0.75 + this.kernel.random() / 2);
     this.loop.inPool(this.bind(task), busyMs, this.kernel.random() < 0.75 ? 0 : 1);
+  }
+
+  /** Spends the processor time of one event. What the process has written so far leaves before that. */
+  payForEvent(): void {
+    const { eventUs = 0 } = this.limits;
+    if (eventUs === 0) return;
+    this.kernel.network.flush();
+    this.clock.spend(eventUs / 1_000);
   }
 
   /** Counts a step towards `maxSteps`. The loader puts this call into every loop. */

@@ -180,6 +180,12 @@ export class Host implements Kernel {
     );
   }
 
+  /** If events have a cost, the process may be far ahead of its host. A check of times must not get its reports that early. */
+  probe(value: unknown): void {
+    if (this.#settings.eventUs === undefined) this.probes.push(value);
+    else this.#inTime(() => this.probes.push(value));
+  }
+
   persist(write: number, changes: readonly Change[]): void {
     this.#inTime(() => this.#effects.push({ type: 'Persist', write: writeNumber(write), changes }));
   }

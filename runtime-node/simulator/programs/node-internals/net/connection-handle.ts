@@ -80,6 +80,7 @@ export abstract class ConnectionHandle extends StreamHandle {
     const accept = bound((connection: Connection) => {
       this.#unaccepted.delete(connection);
       if (this.#isClosed) return this.#socket.offer(connection);
+      this.#process.payForEvent();
       const accepted = this.sibling();
       accepted.#attach(connection);
       this.onconnection(0, accepted);
@@ -269,6 +270,7 @@ export abstract class ConnectionHandle extends StreamHandle {
   }
 
   #read(connection: Connection): void {
+    this.#process.payForEvent();
     const { unread, hasEnded, error = 'EOF' } = connection;
     this.#hasInputEnded = unread.length === 0;
     const input = this.#hasInputEnded

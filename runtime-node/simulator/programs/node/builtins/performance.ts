@@ -1,10 +1,10 @@
-/** `performance` and `perf_hooks`, in the time of the process. The monitors report an idle event loop. */
+/** `performance` and `perf_hooks`, in the time of the process. The monitors report an idle event loop, unless events have a cost. */
 
 import perfHooks, { type RecordableHistogram } from 'node:perf_hooks';
 import { checkInteger, checkType } from '../arguments.js';
 import { current, type Process } from '../process.js';
 import { classified, refused, type Module } from '../refusing.js';
-import { sinceStart } from '../timers.js';
+import { sinceStart, Timeout } from '../timers.js';
 import { zeros } from './machine.js';
 import {
   addEntry,
@@ -29,6 +29,7 @@ interface Span {
 
 interface Utilization {
   readonly idle: number;
+  readonly active?: number;
 }
 
 const MILESTONES = zeros('nodeStart v8Start environment bootstrapComplete loopStart');
@@ -51,8 +52,16 @@ function clear(type: string, name: string | undefined): void {
 const entries = (): PerformanceObserverEntryList => new PerformanceObserverEntryList(timeline().entries);
 
 function eventLoopUtilization(first?: Utilization, second?: Utilization): object {
-  const idle = first && second ? first.idle - second.idle : sinceStart() - (first?.idle ?? 0);
-  return { idle, active: 0, utilization: 0 };
+  const [end, start] = first && second ? [first, second] : [utilizationSoFar(), first];
+  const idle = end.idle - (start?.idle ?? 0);
+  const active = (end.active ?? 0) - (start?.active ?? 0);
+  return { idle, active, utilization: active === 0 ? 0 : active / (active + idle) };
+}
+
+function utilizationSoFar(): Utilization {
+  const { clock, limits } = current();
+  const active = limits.eventUs === undefined ? 0 : clock.spentMs;
+  return { idle: sinceStart() - active, active };
 }
 
 function timerify(
@@ -169,7 +178,7 @@ function createHistogram(options?: perfHooks.CreateHistogramOptions): Recordable
 
 /**
  * While it is enabled, the histogram has one sample without delay, because packages take an empty histogram to mean a blocked
- * event loop.
+ * event loop. If events have a cost, a timer adds the real samples.
  */
 function monitorEventLoopDelay(options: { resolution?: number } = {}): object {
   checkType('options', 'object', options);
@@ -179,14 +188,31 @@ function monitorEventLoopDelay(options: { resolution?: number } = {}): object {
   const reset = histogram.reset.bind(histogram);
   let isEnabled = false;
   const sample = (): void => void (isEnabled && histogram.record(resolution * 1e6));
-  const switchTo = (isOn: boolean) => (): boolean =>
-    isEnabled !== isOn && ((isEnabled = isOn), sample(), true);
+  let sampler: Timeout | undefined;
+  const switchTo = (isOn: boolean) => (): boolean => {
+    if (isEnabled === isOn) return false;
+    isEnabled = isOn;
+    sample();
+    sampler?.close();
+    if (isOn && current().limits.eventUs !== undefined) sampler = sampleDelays(histogram, resolution);
+    return true;
+  };
   return Object.assign(histogram, {
     enable: switchTo(true),
     disable: switchTo(false),
     [Symbol.dispose]: switchTo(false),
     reset: () => (reset(), sample()),
   });
+}
+
+function sampleDelays(histogram: RecordableHistogram, resolutionMs: number): Timeout {
+  let lastUs = current().clock.readUs();
+  const sample = (): void => {
+    const us = current().clock.readUs();
+    histogram.record(1_000 * (us - lastUs));
+    lastUs = us;
+  };
+  return new Timeout(sample, resolutionMs, [], true).unref();
 }
 
 export const PERFORMANCE_CLASSES = {

@@ -59,6 +59,7 @@ export class Child extends Process implements Member {
     // exit code.
     super(kernel, {
       maxSteps: parent.limits.maxSteps,
+      eventUs: parent.limits.eventUs,
       mayThrow: channel === undefined || (tableOf(parent).main()?.limits.mayThrow ?? false),
     });
     for (const source of streams)

@@ -112,14 +112,14 @@ function kernelAhead(
     wall: host.now.wall - host.now.monotonic + monotonic,
   });
   let now = clocksAt(startMs);
-  const { name, alarms, random, files, project, probes } = host;
+  const { name, alarms, random, files, project } = host;
   const kernel: Kernel = {
     name,
     alarms,
     random,
     files,
     project,
-    probes,
+    probe: (value) => host.probe(value),
     isSynchronous: true,
     get now() {
       return now;

@@ -27,6 +27,8 @@ export class Clock {
   readonly #seed: number;
   #us: number;
   #readings = 0;
+  /** The time that the process has computed so far. */
+  spentMs = 0;
 
   constructor(kernel: Pick<KernelBasics, 'now'>, seed: number) {
     this.#kernel = kernel;
@@ -65,6 +67,7 @@ export class Clock {
   /** Advances the clock by the time that the process computes. */
   spend(ms: number): void {
     this.#us = this.readUs() + Math.ceil(ms * US_PER_MS);
+    this.spentMs += ms;
   }
 
   /**
