@@ -42,5 +42,5 @@ it('a program pays for each connection and each read, and its event loop shows t
 it('without a cost of events, the event loop of a program is idle', async () => {
   const { active, utilization, longestMs } = await monitorsWith({});
 
-  expect([active, utilization, Math.round(longestMs)]).toEqual([0, 0, 10]);
+  expect([active, utilization, Math.round(Number(longestMs))]).toEqual([0, 0, 10]);
 });
