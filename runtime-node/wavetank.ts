@@ -20,6 +20,7 @@ export { WavetankError } from './client/common/error.js';
 export { createMachineClient } from './client/machines/machine-client.js';
 export { createReplicatedClient, type ReplicatedClient } from './client/machines/replicated-client.js';
 export type { CommandContext } from '../core/replicated/context.js';
+export { entriesIn, type KeyRange } from '../core/replicated/key-ranges.js';
 export { defineReplicated } from '../sim/replicated/define.js';
 export type { CommandStep, ReadsOf, Replicated, ReplicatedDefinition } from '../sim/replicated/definition.js';
 export { defineExercise } from './exercises/define.js';
@@ -32,7 +33,8 @@ export type {
   StageDefinition,
 } from './exercises/exercise.js';
 export { startEmbedded } from './store/embedded/embedded.js';
-export { startReplicated } from './machines/start-replicated.js';
+export type { Leadership } from './machines/start-replicated.js';
+export { startReplicated, type ReplicatedNode } from './store/replicated/start.js';
 export { defineSystem } from './machines/define.js';
 export { entitySystem } from './store/systems.js';
 export { storm } from '../sim/store/arbitraries.js';

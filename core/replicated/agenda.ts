@@ -5,7 +5,17 @@
  * second row, which leads from the name to its id. The two come and go together.
  */
 
-import { EMPTY_TABLE, firstWithPrefix, rowAfter, valueIn, withoutRow, withRow, type Table } from './table.js';
+import { mapForEach } from '../collections/ordered-map.js';
+import {
+  EMPTY_TABLE,
+  firstWithPrefix,
+  rowAfter,
+  valueIn,
+  withoutRow,
+  withRow,
+  type Row,
+  type Table,
+} from './table.js';
 
 export interface Agenda {
   /** The timers by their ids, and the id for each name. */
@@ -15,6 +25,8 @@ export interface Agenda {
   readonly asked: number;
   /** The last version to which all commands were converted (`converting.ts`). Absent before cluster version 8. */
   readonly convertedTo?: number;
+  /** `asked` when an operator last took the time back. The dates of earlier timers may be wrong. */
+  readonly resetAt?: number;
 }
 
 export const EMPTY_AGENDA: Agenda = { timers: EMPTY_TABLE, calls: EMPTY_TABLE, asked: 0 };
@@ -41,6 +53,11 @@ export interface Timer {
   readonly unconverted?: Unconverted;
   /** How often the command was refused. */
   readonly failures?: number;
+  /** The last refusal, and the id at the first one, by which an operator knows the timer. Absent before cluster version 8, like `setAt`. */
+  readonly error?: string;
+  readonly firstId?: string;
+  /** For a timer of `at`: `now` of the command that has set it. */
+  readonly setAt?: number;
 }
 
 export interface EffectCall {
@@ -70,8 +87,15 @@ export type Ask = Waiting | { readonly type: 'Cancel'; readonly name: string };
 
 const PREFIX = { after: 'a', call: 'c', at: 'd', name: 'n' } as const;
 
-function sortable(number: number): string {
-  return number.toString(36).padStart(11, '0');
+const DIGITS = 11;
+
+export function sortable(number: number): string {
+  return number.toString(36).padStart(DIGITS, '0');
+}
+
+/** The number of asks before the timer or the call with this id. */
+export function askedOf(id: string): number {
+  return Number.parseInt(id.slice(-DIGITS), 36);
 }
 
 export function newTimer({ asked }: Agenda, timer: Omit<Timer, 'type' | 'id'>): Timer {
@@ -106,7 +130,7 @@ export function withoutItem(agenda: Agenda, id: string): Agenda {
 }
 
 /** The timer that is due for the longest time. */
-export function dueTimer({ timers }: Agenda, { clockMs, now }: Times): Timer | undefined {
+export function dueTimer({ timers, resetAt = 0 }: Agenda, { clockMs, now }: Times): Timer | undefined {
   const first = (prefix: string, before: number): Timer | undefined => {
     const row = firstWithPrefix(timers, prefix);
     return row !== undefined && row.key < prefix + sortable(before)
@@ -114,9 +138,27 @@ export function dueTimer({ timers }: Agenda, { clockMs, now }: Times): Timer | u
       : undefined;
   };
   if (timers.rows.size === 0) return undefined;
-  const after = first(PREFIX.after, clockMs);
+  let after = first(PREFIX.after, clockMs);
+  // Its date would take `now` ahead again.
+  if (after !== undefined && askedOf(after.id) < resetAt) after = { ...after, now: 0 };
   const at = first(PREFIX.at, now);
   return at === undefined || (after !== undefined && after.now <= at.now) ? after : at;
+}
+
+/** The rows of the timers of `after` that are due before the service's clock shows this. */
+export function timersBefore({ timers }: Agenda, clockMs: number): readonly Row[] {
+  return rowsBetween(timers, PREFIX.after, PREFIX.after + sortable(clockMs));
+}
+
+/** The rows of the timers of `at`. */
+export function timersOfDates({ timers }: Agenda): readonly Row[] {
+  return rowsBetween(timers, PREFIX.at, `${PREFIX.at}~`);
+}
+
+function rowsBetween({ rows }: Table, from: string, before: string): readonly Row[] {
+  const found: Row[] = [];
+  mapForEach(rows, (key, row) => key < before && found.push(row) > 0, from);
+  return found;
 }
 
 /** A migration writes only the rows whose commands change. */

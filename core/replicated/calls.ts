@@ -3,13 +3,14 @@
  * reports how they end. A new leader begins all open calls again, with the same keys.
  */
 
-import { mapForEach } from '../collections/ordered-map.js';
 import type { Effect } from '../machine/effect.js';
 import { DEFAULT_CONCURRENCY, pauseAfter, whyGivenUp, type AttemptFailure } from '../machine/retries.js';
 import type { EffectCall, Times } from './agenda.js';
+import { countKnown, fillWindows, type Windows } from './call-windows.js';
 import type { Code } from './code.js';
 import type { Lead, OpenCall } from './lead.js';
 import { changeLead, leadOf } from './leading.js';
+import { CALL_WINDOW } from './limits.js';
 import type { AttemptReport } from './protocol.js';
 import type { Work } from './state.js';
 import { valueIn, type Table } from './table.js';
@@ -27,25 +28,21 @@ export function effectFor(code: Code, { to, version }: EffectCall): Effect | und
 
 /** @param isDue whether the times have advanced, so that pauses and attempts may have ended. */
 export function advanceCalls(work: Work, committed: Table, times: Times, isDue: boolean): void {
-  const { calls: before } = leadOf(work);
+  const { calls: before, backlog: known } = leadOf(work);
   if (before.length === 0 && committed.rows.size === 0) return;
-  const calls = before.filter(
+  const kept = before.filter(
     ({ call, phase }) => phase.type !== 'Ended' || valueIn(committed, call.id) !== undefined,
   );
-  if (!isDue && calls.length === before.length && calls.length === committed.rows.size) return;
-  const lastId = calls.at(-1)?.call.id ?? '';
-  mapForEach(
-    committed.rows,
-    (id, { value }) => {
-      if (id !== lastId)
-        calls.push({
-          call: JSON.parse(value) as EffectCall,
-          failures: 0,
-          phase: { type: 'Waiting', untilMs: 0 },
-        });
-    },
-    lastId,
-  );
+  const knowsAll = (windows: Windows): boolean => countKnown(windows) === committed.rows.size;
+  if (!isDue && kept.length === before.length && knowsAll({ calls: kept, backlog: known })) return;
+  const effectOf = effectFinder(work.code);
+  const windowOf = (name: string): number =>
+    work.state.tuning.callWindow ??
+    Math.max(
+      CALL_WINDOW,
+      ...effectsFrom(work.code).map((each) => (each.name === name && each.concurrency) || 0),
+    );
+  const { calls, backlog } = fillWindows({ calls: kept, backlog: known }, committed, times.now, windowOf);
   const running = new Map<string, number>();
   const count = (name: string): void => void running.set(name, (running.get(name) ?? 0) + 1);
   for (const { call, phase } of calls) if (phase.type === 'Running') count(call.to);
@@ -53,7 +50,7 @@ export function advanceCalls(work: Work, committed: Table, times: Times, isDue: 
   function advance(open: OpenCall): OpenCall {
     const { call, phase } = open;
     if (phase.type === 'Ended') return open;
-    const effect = effectFor(work.code, call);
+    const effect = effectOf(call);
     const reason = whyGivenUp(call, effect ?? {}, open, times.now);
     if (reason !== undefined) return ended(open, encodeFailure(reason, true));
     if (phase.type === 'Running')
@@ -72,6 +69,18 @@ export function advanceCalls(work: Work, committed: Table, times: Times, isDue: 
   }
 
   changeLead(work, { calls: calls.map(advance) });
+  if (known !== undefined || backlog !== undefined)
+    changeLead(work, { backlog, hasBacklog: !knowsAll({ calls, backlog }) });
+}
+
+/** Like `effectFor`, for many calls. Most have the effect of the one before. */
+function effectFinder(code: Code): (call: EffectCall) => Effect | undefined {
+  let last: { readonly call: EffectCall; readonly effect: Effect | undefined } | undefined;
+  return (call) => {
+    if (last?.call.to !== call.to || last.call.version !== call.version)
+      last = { call, effect: effectFor(code, call) };
+    return last.effect;
+  };
 }
 
 /** For hosts. Each attempt has its own name. */

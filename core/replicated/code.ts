@@ -6,9 +6,11 @@ import { describeIssues, validate, type Schema } from '../machine/standard-schem
 import { bytesOfAgenda, type Agenda, type Ask } from './agenda.js';
 import { bytesOf, entriesOf, openContents, type Contents, type OpenState } from './contents.js';
 import { openContext, type CommandContext, type Surroundings } from './context.js';
+import { beginMetering, type Meter } from './costs.js';
 import { encodeWithin, MAX_ASK_BYTES, MAX_READ_BYTES, MAX_REPLY_BYTES, NotStorable } from './limits.js';
 import { bytesOfPatch, closeWithPatch, type Patch } from './patch.js';
 import { refused, type Refused } from './protocol.js';
+import { bothObservers, type Observer } from './touches.js';
 
 /** One version of a user's code, without its types. `ReplicatedDefinition` describes the fields. */
 export interface Code {
@@ -27,6 +29,12 @@ export interface Code {
   readonly migrate: (old: OpenState, version: number) => unknown;
   readonly migrateCommand: ((old: unknown, version: number) => unknown) | undefined;
   readonly previous: this | undefined;
+  /** Learns the costs of commands and reads. It changes no result. */
+  readonly meter?: Meter;
+}
+
+export function withMeter<Own extends Code>(code: Own, meter: Meter): Own {
+  return { ...code, meter, previous: code.previous && withMeter(code.previous, meter) };
 }
 
 /** The node cannot go on with the code that it has. */
@@ -114,11 +122,11 @@ export function runCommand(code: Code, before: Contents, command: unknown, call:
   const { context, asked } = openContext(code, call);
   const bytesBefore = bytesOf(before) + bytesOfAgenda(asked.agenda);
   try {
-    const state = openContents(before, call.isForDebugger);
-    const outcome = encodeDone(
-      code.apply(state, admitCommand(code, command, call), context),
-      MAX_REPLY_BYTES,
-    );
+    const metering = code.meter && beginMetering(code.meter, before, '`apply`');
+    const state = openContents(before, call.isForDebugger, metering);
+    const reply = code.apply(state, admitCommand(code, command, call), context);
+    metering?.returned();
+    const outcome = encodeDone(reply, MAX_REPLY_BYTES);
     const { contents, patch } = closeWithPatch(before, state);
     const { asks, agenda, readsCaller } = asked;
     const askBytes = asks.reduce((sum, ask) => sum + JSON.stringify(ask).length, 0);
@@ -158,6 +166,7 @@ export function runRead(
   input: unknown,
   context: { readonly now: number },
   isForDebugger: boolean,
+  observer?: Observer,
 ): string {
   const read = code.reads.get(name);
   if (read === undefined)
@@ -168,7 +177,14 @@ export function runRead(
       ),
     );
   try {
-    return encodeDone(read(openContents(contents, isForDebugger), input, context), MAX_READ_BYTES);
+    const metering = code.meter && beginMetering(code.meter, contents, `the read "${name}"`);
+    const value = read(
+      openContents(contents, isForDebugger, bothObservers(observer, metering)),
+      input,
+      context,
+    );
+    metering?.returned();
+    return encodeDone(value, MAX_READ_BYTES);
   } catch (thrown) {
     return encodeRefusal(refusalOf(thrown));
   }

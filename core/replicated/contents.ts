@@ -8,6 +8,7 @@ import { readValue } from '../data/tagged-json.js';
 import { encodeWithin, MAX_VALUE_BYTES, NotStorable } from './limits.js';
 import { StoredMap, type Closed } from './stored-map.js';
 import type { Table } from './table.js';
+import { observeField, type Observer } from './touches.js';
 
 export interface Contents {
   /** The state with null in place of each `Map`. */
@@ -21,13 +22,21 @@ export type OpenState = Record<string, unknown>;
 const SHOWN_ENTRIES = 10_000;
 
 /** A copy of the state that may be changed. */
-export function openContents({ fields, maps }: Contents, isForDebugger: boolean = false): OpenState {
+export function openContents(
+  { fields, maps }: Contents,
+  isForDebugger: boolean = false,
+  observer?: Observer,
+): OpenState {
   const state = readValue(fields) as OpenState;
   for (const { name, table } of maps) {
     const map = new StoredMap(table, name);
     state[name] = map;
     if (isForDebugger) map.decodeFirst(SHOWN_ENTRIES);
+    map.observeWith(observer?.observe);
   }
+  if (observer?.seesFields === true)
+    for (const name of Object.keys(state))
+      if (!(state[name] instanceof StoredMap)) observeField(state, name, observer.observe);
   return state;
 }
 

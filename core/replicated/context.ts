@@ -7,7 +7,7 @@ import { checkDate, checkDelay, checkThen, checkTimerName } from '../machine/con
 import { isEffect, type AnyEffect } from '../machine/effect.js';
 import { namedKey } from '../machine/named-key.js';
 import type { Target, Then } from '../machine/target.js';
-import { EMPTY_AGENDA, newTimer, nextCallId, withAsk, type Agenda, type Ask } from './agenda.js';
+import { EMPTY_AGENDA, newTimer, nextCallId, withAsk, type Agenda, type Ask, type Timer } from './agenda.js';
 import { encodeWithin, MAX_OPEN_CALLS, MAX_REPLY_BYTES, NotStorable } from './limits.js';
 
 /** The last argument of `apply`. What it is asked to do is committed with the new state. Pass it on whole: a spread copies only `now`. */
@@ -28,7 +28,7 @@ export interface CommandContext<Command = unknown> extends Added<{
     then: Then<Command, NoInfer<Out>>,
   ): void;
 }> {
-  /** Milliseconds since 1970, as the clocks of a majority had reached them. It never goes back. */
+  /** Milliseconds since 1970, as the clocks of a majority had reached them. Only `wavetank reset-clock` takes it back. */
   readonly now: number;
   /** The sender of the command. Undefined for timers and results, without an access file, and until an upgrade from 0.5.0 is finalized. */
   readonly caller?: Caller | undefined;
@@ -38,6 +38,8 @@ export interface Surroundings {
   readonly now: number;
   /** Encoded. */
   readonly caller?: string | undefined;
+  /** The cluster may still go back to release 0.6.0, so the agenda keeps its limit and its fields. */
+  readonly hasOldAgenda?: boolean | undefined;
   /** Absent for an entry in the format of release 0.5.0. */
   readonly leader?:
     | {
@@ -58,7 +60,7 @@ export interface Asked {
 
 export function openContext(
   { version, effects }: { readonly version: number; readonly effects: readonly AnyEffect[] },
-  { now, caller, leader }: Surroundings,
+  { now, caller, leader, hasOldAgenda = false }: Surroundings,
 ): { readonly context: CommandContext; readonly asked: Asked } {
   const asked: Asked = { asks: [], agenda: leader?.agenda ?? EMPTY_AGENDA, readsCaller: false };
   const { clockMs = 0, name: origin = '' } = leader ?? {};
@@ -70,7 +72,7 @@ export function openContext(
     asked.agenda = withAsk(asked.agenda, what);
   }
 
-  function setTimer(times: { now: number; clockMs?: number }, later: unknown, name?: string): void {
+  function setTimer(times: Pick<Timer, 'now' | 'clockMs' | 'setAt'>, later: unknown, name?: string): void {
     if (name !== undefined) checkTimerName(name);
     const command = encode(later, 'the command of a timer');
     ask(newTimer(asked.agenda, { ...times, command, version, ...(name && { name }) }));
@@ -85,7 +87,7 @@ export function openContext(
 
   function at(time: number, later: unknown, name?: string): void {
     checkDate(time);
-    setTimer({ now: Math.max(now, Math.ceil(time)) }, later, name);
+    setTimer({ now: Math.max(now, Math.ceil(time)), ...(!hasOldAgenda && { setAt: now }) }, later, name);
   }
 
   function cancel(name: string): void {
@@ -98,7 +100,7 @@ export function openContext(
     const { name: to, withinMs } = effect;
     if (!effects.some(({ name }) => name === to))
       throw new TypeError(`the effect "${to}" is not in \`effects\` of the definition: add it there`);
-    if (asked.agenda.calls.rows.size >= MAX_OPEN_CALLS)
+    if (hasOldAgenda && asked.agenda.calls.rows.size >= MAX_OPEN_CALLS)
       throw new NotStorable(
         `${MAX_OPEN_CALLS} calls of effects are open: send the command again when some have ended`,
         true,

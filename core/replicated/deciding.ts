@@ -22,7 +22,7 @@ import { valueIn } from './table.js';
 import { KEY_PREFIX } from './used-keys.js';
 
 /** What stays the same within an entry. */
-export interface Decider extends Pick<Call, 'maxBytes' | 'isForDebugger'> {
+export interface Decider extends Pick<Call, 'maxBytes' | 'isForDebugger' | 'hasOldAgenda'> {
   readonly isHeapLimit: boolean;
   readonly code: Code;
   readonly node: number;
@@ -47,7 +47,8 @@ export interface Draft {
 
 /** What a command counts besides its texts. */
 const COMMAND_BYTES = 128;
-const OWN_BACKOFF = { backoff: { firstMs: 1_000 } };
+export const LONGEST_OWN_PAUSE_MS: number = 60_000;
+const OWN_BACKOFF = { backoff: { firstMs: 1_000, maxMs: LONGEST_OWN_PAUSE_MS } };
 
 const REPLY_DROPPED = encodeAnswer({
   ...refused(
@@ -147,7 +148,7 @@ export function closeRequest({ index, heading }: Decider, draft: Draft): Draft {
 
 /** A timer that is due, or a call with the command for its result. */
 export type OwnItem = Pick<EffectCall, 'id' | 'version' | 'unconverted' | 'command'> &
-  Partial<Pick<Timer, 'now' | 'name' | 'failures'>>;
+  Partial<Pick<Timer, 'now' | 'name' | 'failures' | 'firstId'>>;
 
 /** @param result encoded. */
 export function itemOfResult({ id, version, unconverted, command }: EffectCall, result: string): OwnItem {
@@ -167,7 +168,7 @@ export function itemOfResult({ id, version, unconverted, command }: EffectCall, 
 
 /** No client could repeat this command. So a refused one becomes a timer, and is tried until room or corrected code lets it pass. */
 export function decideOwn(decider: Decider, draft: Draft, item: OwnItem): Draft {
-  const { id, unconverted, command, name, failures = 0, now: least = 0 } = item;
+  const { id, unconverted, command, name, failures = 0, firstId = id, now: least = 0 } = item;
   const version = versionOfCommand(draft.replica.service.agenda, item);
   const now = Math.max(draft.replica.now, least);
   const service = { ...draft.replica.service, agenda: withoutItem(draft.replica.service.agenda, id) };
@@ -194,6 +195,10 @@ export function decideOwn(decider: Decider, draft: Draft, item: OwnItem): Draft 
       failures: failures + 1,
       ...(name && { name }),
       ...(unconverted && { unconverted }),
+      ...(decider.hasOldAgenda !== true && {
+        firstId,
+        error: (JSON.parse(decided.outcome) as Refused).reason,
+      }),
     });
     decided = { ...decided, asks: [again] };
     replica = { ...before, service: { ...service, agenda: withAsk(service.agenda, again) } };
@@ -207,7 +212,7 @@ export function decideOwn(decider: Decider, draft: Draft, item: OwnItem): Draft 
 }
 
 function decideCommand(
-  { code, heading, refusal, enter, maxBytes, isHeapLimit, isForDebugger }: Decider,
+  { code, heading, refusal, enter, maxBytes, isHeapLimit, isForDebugger, hasOldAgenda }: Decider,
   before: Served,
   { now, clientVersion: version, caller, ends }: Handled,
   command: string,
@@ -221,6 +226,7 @@ function decideCommand(
     maxBytes,
     isHeapLimit,
     isForDebugger,
+    hasOldAgenda,
     isOwn: ends !== undefined,
   };
   enter?.(`\`apply\` of "${code.name}"`, () => [command]);

@@ -24,6 +24,7 @@ import type { Edit } from './patch.js';
 import type { Asker, Session } from './protocol.js';
 import type { Replica } from './replica.js';
 import type { Handled, Heading } from './results.js';
+import type { Use } from './uses.js';
 
 export interface Lead {
   /** The record is valid only while the node leads in this term. */
@@ -83,17 +84,28 @@ export interface Lead {
    */
   readonly staged: number;
 
-  /** The calls of effects that the committed state has, in their order. One leaves when the entry with its result is committed. */
+  /** The committed calls of effects on which it works (`call-windows.ts`). One leaves when the entry with its result is committed. */
   readonly calls: readonly OpenCall[];
+  /** The other committed calls, if there are any. */
+  readonly backlog?: Backlog | undefined;
+  /** The orders of an operator (`mending.ts`): the timers to fire or to remove now, and whether to take the time back. */
+  readonly ordered?: readonly { readonly id: string; readonly type: 'Retry' | 'Drop' }[];
+  readonly resetsClock?: boolean;
   /** For the node's log only: why the command of a timer or a result was last refused. */
   readonly ownRefusal: { readonly outcome: string } | undefined;
 
-  /** By the encoded name and input of their read. Each has somebody waiting. */
+  /** By the encoded name and input of their read. Each has somebody waiting, or `keptUntil`. */
   readonly watches: OrderedMap<Watch>;
   /** The sum of `waiting.length` in `watches`. Above a limit, clients must poll. */
   readonly watchers: number;
   /** When the watches were last checked, at which applied index, and when they are due again. */
-  readonly watched: { readonly at: number; readonly index: number; readonly dueAt: number };
+  readonly watched: {
+    readonly at: number;
+    readonly index: number;
+    readonly dueAt: number;
+    /** The state up to which the stale watches are marked (`watches.ts`). */
+    readonly basis?: Pick<Replica, 'contents' | 'version'>;
+  };
 }
 
 /** @param lead of the present term. */
@@ -105,7 +117,7 @@ export function assertLead(lead: Lead, applied: number): void {
     () => `the queue and its size of ${queuedBytes} bytes disagree`,
   );
   assert(
-    (watches.size === 0) === (watchers === 0),
+    watchers >= 0 && (watches.size > 0 || watchers === 0),
     () => `${watches.size} watches have ${watchers} watchers`,
   );
   // An entry that stays would keep its clients, and those of all later entries, waiting.
@@ -194,11 +206,25 @@ export interface OpenCall {
     | { readonly type: 'Ended'; readonly result: string };
 }
 
+export interface Backlog {
+  /** The last row of the calls that the leader has looked at. */
+  readonly lastId: string;
+  /** The ids of the waiting calls, by their effect and id. */
+  readonly queued: OrderedMap<string>;
+  /** The ids of those with a deadline, in its order. */
+  readonly deadlines: OrderedMap<string>;
+}
+
 /** All who wait for another answer of one read. */
 export interface Watch {
   readonly tag: string;
   /** The applied index at which the read gave that tag. */
   readonly index: number;
   readonly readsTime: boolean;
+  /** What the read has used. Absent before cluster version 8. */
+  readonly uses?: readonly Use[];
+  /** Some of that has changed since. */
+  readonly isStale?: true;
+  readonly keptUntil?: number;
   readonly waiting: readonly { readonly asker: Asker; readonly until: number }[];
 }

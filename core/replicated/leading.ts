@@ -4,8 +4,8 @@ import { emptyFifo, fifoToArray } from '../collections/fifo.js';
 import { emptyOrderedMap, mapForEach } from '../collections/ordered-map.js';
 import { readValue } from '../data/tagged-json.js';
 import { present } from '../machine/assert.js';
-import { reachedByQuorum } from '../raft/configuration.js';
-import { isInVersion } from '../versions/cluster-version.js';
+import { isInVersion, type Feature } from '../versions/cluster-version.js';
+import { wallOfQuorum } from './clocks.js';
 import type { Lead } from './lead.js';
 import { retry, type Answer, type Asker } from './protocol.js';
 import { DEEPEST, encodeAnswer, type Replica } from './replica.js';
@@ -18,6 +18,11 @@ export function usesResults({ state: { host, replica } }: Work): boolean {
     replica?.service !== undefined ||
     (host !== undefined && isInVersion(host.clusterVersion, 'replicatedResults'))
   );
+}
+
+/** Whether this node knows that an upgrade with this feature is finalized. */
+export function hasFeature({ state: { host } }: Pick<Work, 'state'>, feature: Feature): boolean {
+  return host !== undefined && isInVersion(host.clusterVersion, feature);
 }
 
 /** The node must lead. */
@@ -87,11 +92,7 @@ export function replicaOf({ state }: Work): Replica {
 
 export function wallOfMajority({ state, group, now }: Work): number {
   // One wrong clock must not move the time, which never goes back.
-  return reachedByQuorum(group.raft.config, (member) => {
-    if (member === group.raft.self) return now.wall;
-    const heard = state.heard[nodeOf(member)];
-    return heard === undefined ? 0 : heard.wall + now.monotonic - heard.at;
-  });
+  return wallOfQuorum(state, group.raft, now, 0);
 }
 
 /** Whether all nodes have just said that they have the leader's version. */

@@ -44,7 +44,7 @@ import {
 } from './older-copy.js';
 import { nextTurnAt, proposeResults } from './proposing.js';
 import type { Answer, Request } from './protocol.js';
-import { checkWatches } from './reads.js';
+import { serveWatches } from './reads.js';
 import { put, restoreOwnRecords, type Stored } from './records.js';
 import {
   answerReads,
@@ -207,6 +207,7 @@ function open(
     changes: [],
     outgoing: [],
     effects: [],
+    staleReads: [],
     limiter: {
       electionTimeoutMs: before.tuning.electionTimeoutMs,
       leastLimitMs: before.host?.leastLimitMs ?? 0,
@@ -327,7 +328,7 @@ function close(work: Work, before: ReplicatedState | undefined, hasTimerFired: b
   giveUpProposals(work);
   if (raft.role === 'leader' && usesResults(work)) {
     proposeResults(work);
-    checkWatches(work);
+    serveWatches(work);
   }
   endMigration(work);
   const hasLeaderChanged = before?.raft.leader !== NO_NODE && before?.raft.leader !== raft.leader;

@@ -21,7 +21,7 @@ import { assert } from '../machine/assert.js';
 import { UNTRUSTED } from '../machine/supervision.js';
 import { entryAt } from '../raft/log.js';
 import { propose } from '../raft/replication.js';
-import { dueTimer, type EffectCall, type Times } from './agenda.js';
+import { dueTimer, type EffectCall, type Timer, type Times } from './agenda.js';
 import { advanceCalls } from './calls.js';
 import { codeAt } from './code.js';
 import { digestOf } from './contents.js';
@@ -36,8 +36,9 @@ import {
 } from './deciding.js';
 import { largeBytesOf, largeResultOf, stagesOf, withLargeResult } from './large-result.js';
 import { assertLead, type Ahead, type Clock, type LargeResult } from './lead.js';
-import { changeLead, leadOf, replicaOf, respond, turnAway, wallOfMajority } from './leading.js';
+import { changeLead, hasFeature, leadOf, replicaOf, respond, turnAway, wallOfMajority } from './leading.js';
 import { mayRunLong } from './long-turns.js';
+import { endOrders } from './mending.js';
 import { nextMigrationSteps } from './migration.js';
 import { retry, type Asker } from './protocol.js';
 import { encodeAnswer, identityOf, type Applier, type Commands, type Replica } from './replica.js';
@@ -98,8 +99,11 @@ export function proposeResults(work: Work): void {
   // time out meanwhile, and `nextTurnAt` would stay in the past.
   const tip = tipOf(work);
   const clock = advanceClock(work, tip);
-  const committed = replicaOf(work).service?.agenda.calls;
-  if (committed !== undefined) advanceCalls(work, committed, clock.due, clock.dueAt === now.monotonic);
+  const committed = replicaOf(work).service?.agenda;
+  if (committed !== undefined) {
+    advanceCalls(work, committed.calls, clock.due, clock.dueAt === now.monotonic);
+    endOrders(work, committed);
+  }
 
   // 2. Raft takes no entry during a transfer, so all later cases would work in vain. The clients can go to the next leader at once.
   if (group.raft.transfer !== undefined) return refuseQueue(work, 'leadership is being transferred');
@@ -118,12 +122,15 @@ export function proposeResults(work: Work): void {
   // 5. A migration without a step waits, mostly for a commit. Commands must wait too (rule 3). This follows case 4, which alone ends it.
   if (tip.service.migratesTo !== null) return;
 
-  // 6. Commands. A slow command may have left the queue meanwhile. This case must still run, because only it ends the long turn.
+  // 6. An operator takes the time back. It precedes the commands, or a steady load would put it off for ever.
+  if (leadOf(work).resetsClock === true) return resetClock(work, tip, clock);
+
+  // 7. Commands. A slow command may have left the queue meanwhile. This case must still run, because only it ends the long turn.
   const nextOwn = ownItems(work, clock.due);
   if (hasSlowCommand || fifoPeek(queue) !== undefined || nextOwn(tip) !== undefined)
     return proposeCommands(work, tip, clock, nextOwn);
 
-  // 7. An empty entry that tells the clock. It comes last, because any other entry tells it too.
+  // 8. An empty entry that tells the clock. It comes last, because any other entry tells it too.
   if (
     tip.service.agenda.timers.rows.size > 0 &&
     now.monotonic - proposedAt >= CLOCK_EVERY * state.tuning.electionTimeoutMs
@@ -163,14 +170,39 @@ function advanceClock(work: Work, tip: Replica): Clock {
   return clock;
 }
 
+function resetClock(work: Work, tip: Replica, clock: Clock): void {
+  const now = wallOfMajority(work);
+  changeLead(work, { resetsClock: false, hasBacklog: true });
+  // The members may have changed since the order, so that too few clocks are known.
+  if (now === 0 || now >= tip.now) return;
+  proposeSteps(work, tip, { ...deciderOf(work, tip, clock).heading, now }, [{ type: 'ResetClock' }]);
+  // The next entry would take the wrong time from here again.
+  changeLead(work, { clock: { ...clock, due: { ...clock.due, now } } });
+}
+
 type NextOwn = (replica: Replica) => OwnItem | undefined;
 
-/** The leader's own commands, which no client sends: first the results of effects that this replica still awaits, then due timers. */
+/**
+ * The leader's own commands, which no client sends: the timers that an operator has named, the results of effects that this replica
+ * still awaits, and then due timers. Each replica that it gets must follow from the one before.
+ */
 function ownItems(work: Work, due: Times): NextOwn {
-  const ended = leadOf(work).calls.filter(({ phase }) => phase.type === 'Ended');
+  const { calls, ordered = [] } = leadOf(work);
+  const ended = calls.filter(({ phase }) => phase.type === 'Ended');
+  let handled = 0;
   return ({ service }) => {
     if (service === undefined) return undefined;
-    const open = ended.find(({ call }) => valueIn(service.agenda.calls, call.id) !== undefined);
+    for (const { id, type } of ordered) {
+      const row = valueIn(service.agenda.timers, id);
+      if (row === undefined) continue;
+      const timer = JSON.parse(row) as Timer;
+      return type === 'Drop' ? { id, version: timer.version } : { ...timer, now: 0 };
+    }
+    let open = ended[handled];
+    while (open !== undefined && valueIn(service.agenda.calls, open.call.id) === undefined) {
+      handled += 1;
+      open = ended[handled];
+    }
     if (open?.phase.type !== 'Ended') return dueTimer(service.agenda, due);
     // A migration may have converted the command since the call began.
     const call = JSON.parse(valueIn(service.agenda.calls, open.call.id) as string) as EffectCall;
@@ -202,6 +234,7 @@ function deciderOf(work: Work, tip: Replica, clock: Clock): Decider {
     heading,
     maxBytes,
     isHeapLimit: maxBytes < work.code.maxBytes,
+    hasOldAgenda: !hasFeature(work, 'mendedAgendas'),
     isForDebugger,
   };
 }

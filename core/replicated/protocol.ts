@@ -39,6 +39,8 @@ export interface ReadRequest {
   /** Makes it a watch: the `tag` of the last answer, or the empty text. The answer waits until it has another one, for at most `waitMs`. */
   readonly seen?: string;
   readonly waitMs?: number;
+  /** The node that is asked answers from its own state, without the leader. */
+  readonly stale?: boolean;
 }
 
 /** How an attempt of an effect has ended. The host of the leader tells it. */
@@ -58,7 +60,11 @@ export type Request =
   /** `transferTo` also asks the leader to hand over to that node. Release 0.5.0 ignores it. */
   | { readonly members: true; readonly transferTo?: number }
   | { readonly handOver: true }
+  | { readonly mend: Mend }
   | { readonly host: HostReport };
+
+/** An order of an operator (`mending.ts`). `id` is that of a call, or of a stuck timer. */
+export type Mend = { readonly type: 'Retry' | 'Drop'; readonly id: string } | { readonly type: 'ResetClock' };
 
 /** What a real host tells its machine when it changes. */
 export interface HostReport {
@@ -127,7 +133,7 @@ export function retry(reason: string, isOutcomeUnknown: boolean = false): Retry 
 const FIELDS: Readonly<Record<string, readonly string[]>> = {
   command: ['idempotencyKey', 'version'],
   commands: ['session', 'version'],
-  read: ['input', 'version', 'seen', 'waitMs'],
+  read: ['input', 'version', 'seen', 'waitMs', 'stale'],
   position: [],
 };
 
@@ -140,13 +146,25 @@ export function problemWithRequest(request: unknown): string | undefined {
   const stray = Object.keys(fields).find((name) => !known.includes(name));
   if (stray !== undefined)
     return `the request has the field "${stray.slice(0, MAX_KEY_LENGTH)}", but takes only ${known.join(', ')}`;
-  const { version = 1, idempotencyKey, read, commands, session, seen = '', waitMs = 0 } = fields;
+  const {
+    version = 1,
+    idempotencyKey,
+    read,
+    commands,
+    session,
+    seen = '',
+    waitMs = 0,
+    stale = false,
+  } = fields;
   if (!isWhole(version, 1)) return 'version must be a whole number of 1 or more';
   if (idempotencyKey !== undefined && !isName(idempotencyKey))
     return `idempotencyKey must be a string of 1 to ${MAX_KEY_LENGTH} characters`;
   if (kind === 'read' && !isName(read)) return 'read must be the name of one of `reads`';
   if (seen !== '' && !isName(seen)) return 'seen must be the tag of the last answer, or "" at first';
   if (!isWhole(waitMs, 0)) return 'waitMs must be a whole number of 0 or more';
+  if (typeof stale !== 'boolean') return 'stale must be true or false';
+  if (stale && 'seen' in fields)
+    return 'a watch never gives an older answer, so it cannot be stale: leave out one of the two';
   if (kind !== 'commands') return undefined;
   if (!Array.isArray(commands) || commands.length > MAX_BATCH)
     return `commands must be a list of at most ${MAX_BATCH}`;

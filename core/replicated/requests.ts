@@ -16,10 +16,19 @@ import { codeAfter } from './code.js';
 import { whyNoLeader } from './founding.js';
 import { withReport } from './host-facts.js';
 import type { OpenRead } from './lead.js';
-import { allHaveOurCode, endFormerLead, replicaOf, respond, usesResults, wallOfMajority } from './leading.js';
+import {
+  allHaveOurCode,
+  endFormerLead,
+  hasFeature,
+  replicaOf,
+  respond,
+  usesResults,
+  wallOfMajority,
+} from './leading.js';
 import { encodeWithin, MAX_REQUEST_BYTES } from './limits.js';
 import { expectSilence } from './long-turns.js';
 import { describeMembers, handOver, handOverTo } from './members.js';
+import { mend } from './mending.js';
 import { enqueue } from './proposing.js';
 import { refused, retry, type Answer, type Asker, type Request } from './protocol.js';
 import { serveReads } from './reads.js';
@@ -28,6 +37,7 @@ import { applyEntry } from './results.js';
 import { roomOf } from './room.js';
 import { post, type Work } from './state.js';
 import { limitMsOf } from './time-limits.js';
+import { longWaitMsOf } from './watches.js';
 
 /** In election timeouts. */
 const FORWARD_TIMEOUT = 8;
@@ -50,8 +60,13 @@ export function requestReceived(work: Work, token: number, request: Request): vo
   }
   if ('seen' in request && !usesResults(work))
     return reply(retry('a watch needs a finalized upgrade: run `wavetank upgrade finalize`'));
+  // A leader of release 0.6.0 would propose it as a command.
+  if ('mend' in request && !hasFeature(work, 'mendedAgendas'))
+    return reply(refused('invalidInput', 'this needs a finalized upgrade: run `wavetank upgrade finalize`'));
   if ('handOver' in request) return reply(handOver(work) ? retry('this node still leads') : { type: 'Done' });
-  if (leader === NO_NODE) return reply(retry(whyNoLeader(state)));
+  const isStale = 'read' in request && request.stale === true;
+  const trouble = isStale ? whyNoOwnState(work) : leader === NO_NODE ? whyNoLeader(state) : undefined;
+  if (trouble !== undefined) return reply(retry(trouble));
   // The network may repeat a forwarded command.
   const needsSession = leader !== self && 'command' in request && request.idempotencyKey === undefined;
   const { caller, ...sent }: Request & { readonly caller?: Caller } = request;
@@ -68,9 +83,19 @@ export function requestReceived(work: Work, token: number, request: Request): vo
   if (caller !== undefined && usesResults(work))
     text = `${text.slice(0, -1)},"caller":${writeValue(caller)}}`;
   const asker = { member: self, run: state.run, token };
+  if (isStale) return void work.staleReads.push({ asker, request: text });
   if (leader === self) return serve(work, asker, text, request);
-  state.forwarded = mapSet(state.forwarded, String(token), work.now.monotonic);
+  const waitMs = hasFeature(work, 'selectiveWatches') ? longWaitMsOf(request) : 0;
+  state.forwarded = mapSet(state.forwarded, String(token), work.now.monotonic + waitMs);
   post(work, leader, { type: 'Forward', asker, request: text });
+}
+
+/** Why this node cannot answer a stale read. */
+function whyNoOwnState({ state: { replica, tuning } }: Work): string | undefined {
+  if (replica === undefined) return 'this node has no data yet';
+  return replica.differsSince > 0 && !tuning.acceptsOtherState
+    ? "this node's state is not the leader's: see its log"
+    : undefined;
 }
 
 export function serve(
@@ -82,7 +107,7 @@ export function serve(
   const { state, group } = work;
   if (group.raft.role !== 'leader')
     return respond(work, asker, encodeAnswer(retry('the leader has changed')));
-  if ('read' in request || 'members' in request || 'position' in request) {
+  if ('read' in request || 'members' in request || 'position' in request || 'mend' in request) {
     state.lastRead += 1;
     state.reads = mapSet(state.reads, String(state.lastRead), { asker, request: text });
     return requestRead(group, state.lastRead);
@@ -156,13 +181,14 @@ export function answerReads(work: Work): void {
     return open;
   };
   const ready = group.readsReady.flatMap(({ tokens }) => tokens.map(take));
-  serveReads(work, ready, (request) => answerOwn(work, request));
+  serveReads(work, [...ready, ...work.staleReads.splice(0)], (request) => answerOwn(work, request));
   for (const number of group.readsRefused)
     respond(work, take(number).asker, encodeAnswer(retry('the leader has changed')));
 }
 
 /** Answers a request that needs no code of the user. */
 function answerOwn(work: Work, request: Request): Answer {
+  if ('mend' in request) return mend(work, request.mend);
   if ('transferTo' in request) handOverTo(work, request.transferTo);
   if ('members' in request) return describeMembers(work, replicaOf(work));
   return { type: 'Batch', outcomes: [], index: work.state.applied, leader: work.node };

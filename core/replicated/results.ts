@@ -66,6 +66,8 @@ export interface Decided {
 
 export type MigrationStep =
   | { readonly type: 'BeginMigration'; readonly version: number }
+  /** No migration, but an entry without commands too. Its `now` is lower than that of the entry before. */
+  | { readonly type: 'ResetClock' }
   /** The first batch of a leader replaces those of earlier ones. */
   | { readonly type: 'Stage'; readonly isFirst: boolean; readonly edits: readonly Edit[] }
   | {
@@ -244,6 +246,11 @@ export function takeMigrationStep(
   const { service, contents: before, version: from } = replica;
   const ended = { ...service, migratesTo: null, staged: EMPTY_TABLE };
   switch (step.type) {
+    case 'ResetClock':
+      return {
+        ...replica,
+        service: { ...service, agenda: { ...service.agenda, resetAt: service.agenda.asked } },
+      };
     case 'BeginMigration':
       return {
         ...replica,

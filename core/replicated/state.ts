@@ -18,7 +18,7 @@ import type { Pause } from '../raft/pause.js';
 import type { RaftOptions, RaftState } from '../raft/state.js';
 import type { RaftTurn } from '../raft/turn.js';
 import type { Heap, HostFacts } from './host-facts.js';
-import type { Lead } from './lead.js';
+import type { Lead, OpenRead } from './lead.js';
 import type { Mark, Marks } from './marks.js';
 import type { Cursor, Part } from './parts.js';
 import type { Patch } from './patch.js';
@@ -38,6 +38,8 @@ export interface Tuning extends RaftOptions {
   /** As the store's setting, with its default. */
   readonly healthyAfterMs?: number;
   readonly maxSessionBytes: number;
+  /** For the simulator: a tiny one in place of `CALL_WINDOW`. */
+  readonly callWindow?: number;
   /** The operator lets the node start and lead although its state is not the one that clients have seen. */
   readonly acceptsOtherState: boolean;
 }
@@ -141,7 +143,7 @@ export interface ReplicatedState {
   readonly proposed: Fifo<{ readonly index: number; readonly term: Term; readonly asker: Asker }>;
   readonly reads: OrderedMap<{ readonly asker: Asker; readonly request: string }>;
   readonly lastRead: number;
-  /** By token: when the request went to the leader. */
+  /** By token: when the request went to the leader. A watch adds its wait. */
   readonly forwarded: OrderedMap<number>;
   /** The index of the last upgrade that this node has proposed. */
   readonly upgradeAt: number;
@@ -192,6 +194,8 @@ export interface Work extends Applier {
   readonly changes: Change[];
   readonly outgoing: Unsent[];
   readonly effects: Effect[];
+  /** The reads of this turn that need no leader. */
+  readonly staleReads: OpenRead[];
   readonly limiter: Limiter;
   /** The service's clock runs this much faster than the node's. */
   readonly timeScale: number;

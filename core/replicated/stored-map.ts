@@ -6,11 +6,17 @@
 import { readValue, writeValue } from '../data/tagged-json.js';
 import { Scan, valueOf, type Cell } from './cells.js';
 import { isObject, isUnchanged } from './copies.js';
+import { ENTRIES_IN, keysIn, spanOf, type KeyRange } from './key-ranges.js';
 import { encodeWithin, MAX_VALUE_BYTES, NotStorable } from './limits.js';
 import { EMPTY_TABLE, valueIn, withoutRow, withRow, type Table } from './table.js';
+import type { Observe } from './touches.js';
 
 /** An entry with this key makes `structuredClone` throw, which would otherwise copy only the decoded entries. */
 const NOT_CLONED = Symbol('a Map of the state, which needs new Map(map) first,');
+
+/** A scan tells its progress after this many rows, and the entries from this size on. */
+const TOLD_ROWS = 8;
+const TOLD_BYTES = 256;
 
 /** The rows that turn an earlier table into `table`. A null removes the row. */
 export interface Closed {
@@ -36,12 +42,29 @@ export class StoredMap extends Map<unknown, unknown> {
   #scans = 0;
   /** Until then, a scan need not look into the base class. */
   #hasDecoded = false;
+  readonly #name: string;
+  #observe: Observe | undefined;
 
   constructor(table: Table, name: string) {
     super();
+    this.#name = name;
     this.#table = table;
     this.#base = name;
     super.set(NOT_CLONED, undefined);
+  }
+
+  /** Tells each later use. */
+  observeWith(observe: Observe | undefined): void {
+    this.#observe = observe;
+  }
+
+  [ENTRIES_IN](range: KeyRange): [string, unknown][] {
+    const keys = keysIn(this.#table, range);
+    const last = keys.length === range.limit ? keys.at(-1) : undefined;
+    // The keys behind the limit cannot change the result.
+    const span = spanOf(last === undefined ? range : { ...range, before: `${last}\0` });
+    this.#observe?.({ type: 'Range', name: this.#name, span });
+    return keys.map((key) => [key, this.#decoded(key)]);
   }
 
   /** For a debugger. */
@@ -90,6 +113,8 @@ export class StoredMap extends Map<unknown, unknown> {
     const known = this.#scans > 1 ? this.#loansByKey()?.get(cell.key) : undefined;
     if (known !== undefined) return known.copy;
     const copy = valueOf(cell);
+    const bytes = cell.row.value.length;
+    if (bytes >= TOLD_BYTES) this.#observe?.({ type: 'Entry', name: this.#name, bytes });
     if (!isObject(copy)) return copy;
     if (Array.isArray(this.#loans)) this.#loans.push({ cell, copy });
     else this.#loans.set(cell.key, { cell, copy });
@@ -98,25 +123,45 @@ export class StoredMap extends Map<unknown, unknown> {
 
   #scan<Item>(itemOf: (cell: Cell) => Item): MapIterator<Item> {
     this.#scans += 1;
-    return new Scan(() => this.#table, itemOf) as unknown as MapIterator<Item>;
+    let rows = 0;
+    this.#observe?.({ type: 'Scan', name: this.#name, rows });
+    const counting = (cell: Cell): Item => {
+      rows += 1;
+      if (rows % TOLD_ROWS === 0) this.#observe?.({ type: 'Scan', name: this.#name, rows });
+      return itemOf(cell);
+    };
+    return new Scan(() => this.#table, this.#observe ? counting : itemOf) as unknown as MapIterator<Item>;
   }
 
   override get size(): number {
+    this.#observe?.({ type: 'Size', name: this.#name });
     return this.#table.rows.size;
   }
 
   override has(key: unknown): boolean {
-    return isKey(key) && valueIn(this.#table, textOfKey(key)) !== undefined;
+    return isKey(key) && valueIn(this.#table, this.#lookUp(key)) !== undefined;
   }
 
   override get(key: unknown): unknown {
-    if (isKey(key) && !super.has(key)) {
-      const loan = this.#loansByKey()?.get(key);
-      if (loan !== undefined) return loan.copy;
-      const text = valueIn(this.#table, textOfKey(key));
-      this.#hasDecoded = true;
-      if (text !== undefined) super.set(key, readValue(text));
-    }
+    return isKey(key) ? this.#decoded(key, this.#lookUp(key)) : super.get(key);
+  }
+
+  /** The text of a key whose presence or value the user's code learns. */
+  #lookUp(key: unknown): string {
+    const text = textOfKey(key);
+    this.#observe?.({ type: 'Key', name: this.#name, key: text });
+    return text;
+  }
+
+  #decoded(key: unknown, textOfIt: string = textOfKey(key)): unknown {
+    if (super.has(key)) return super.get(key);
+    const loan = this.#loansByKey()?.get(key);
+    if (loan !== undefined) return loan.copy;
+    const text = valueIn(this.#table, textOfIt);
+    if (text === undefined) return undefined;
+    this.#hasDecoded = true;
+    this.#observe?.({ type: 'Entry', name: this.#name, bytes: text.length });
+    super.set(key, readValue(text));
     return super.get(key);
   }
 
@@ -139,7 +184,7 @@ export class StoredMap extends Map<unknown, unknown> {
 
   override delete(key: unknown): boolean {
     const before = this.#table;
-    if (isKey(key)) this.#table = withoutRow(before, textOfKey(key));
+    if (isKey(key)) this.#table = withoutRow(before, this.#lookUp(key));
     super.delete(key);
     if (this.#table === before) return false;
     this.#loansByKey()?.delete(key);

@@ -128,6 +128,10 @@ export const CLUSTER_VERSIONS = {
       'undoCauses',
       // Nodes probe each other, avoid unhealthy leaders, and pass messages on around a bad link.
       'nodeHealth',
+      // A watch of a replicated service runs only when what it has read changes, and its request may wait for long.
+      'selectiveWatches',
+      // A replicated service has any number of open calls. An operator can retry and drop calls and timers, and reset its time.
+      'mendedAgendas',
     ],
   },
 } as const;

@@ -68,6 +68,7 @@ const GROUPS: Readonly<Record<string, Loaders>> = {
     settings: async () => (await import('./cluster/settings.js')).settingsCommand(),
     members: async () => (await import('./cluster/members.js')).membersCommand(),
     'transfer-leader': async () => (await import('./cluster/members.js')).transferLeaderCommand(),
+    'reset-clock': async () => (await import('./cluster/reset-clock.js')).resetClockCommand(),
     ranges: async () => (await import('./cluster/ranges.js')).rangesCommand(),
     entity: async () => (await import('./cluster/entity.js')).entityCommand(),
     workflow: async () => (await import('./cluster/workflow.js')).workflowCommand(),

@@ -1,12 +1,12 @@
 /** A service registry on Raft. A host stays listed while it renews its session. Clients watch the read `hosts`. */
 
 import * as fc from 'fast-check';
-import { defineReplicated } from 'wavetank';
+import { defineReplicated, entriesIn } from 'wavetank';
 
 /** The bug: a renewal does not replace the timer of the one before. */
 const PLANTED_BUG: boolean = true;
 
-type Session = { service: string; address: string; until: number };
+type Session = { key: string; until: number };
 type Command =
   | { type: 'Renew'; id: string; service: string; address: string; ttlMs: number }
   | { type: 'Leave' | 'Expire'; id: string };
@@ -16,34 +16,40 @@ const anyService = fc.constantFrom('web', 'mail');
 /** Only a timer may send `Expire`. A schema of Zod or Valibot can check the other fields too. */
 function validate(given: unknown): { value: Command } | { issues: { message: string }[] } {
   const value = given as Command | null;
-  const isKnown = value?.type === 'Renew' || value?.type === 'Leave';
-  return isKnown ? { value } : { issues: [{ message: 'the type of a command is Renew or Leave' }] };
+  const isKnown = value?.type === 'Leave' || (value?.type === 'Renew' && !`${value.service}`.includes('/'));
+  return isKnown ? { value } : { issues: [{ message: 'send Leave, or Renew for a service without "/"' }] };
 }
 
 export const system = defineReplicated({
   name: 'registry',
-  initial: { sessions: new Map<string, Session>() },
+  // The key of an address is `service/id`, so the hosts of one service lie together.
+  initial: { sessions: new Map<string, Session>(), addresses: new Map<string, string>() },
   schema: { '~standard': { version: 1, validate } },
   /** Replies whether the session was there. */
-  apply({ sessions }, command: Command, { now, after, cancel }): boolean {
+  apply({ sessions, addresses }, command: Command, { now, after, cancel }): boolean {
+    const old = sessions.get(command.id);
     switch (command.type) {
       case 'Renew': {
         const { id, service, address, ttlMs } = command;
-        const wasThere = sessions.has(id);
-        sessions.set(id, { service, address, until: now + ttlMs });
+        const key = `${service}/${id}`;
+        if (old !== undefined && old.key !== key) addresses.delete(old.key);
+        // The same address again is no change, so a renewal wakes no watch.
+        addresses.set(key, address);
+        sessions.set(id, { key, until: now + ttlMs });
         // The timer stands still while the cluster has no leader, so an outage ends no session.
         after(ttlMs, { type: 'Expire', id }, PLANTED_BUG ? undefined : id);
-        return wasThere;
+        return old !== undefined;
       }
       case 'Leave':
       case 'Expire':
         cancel(command.id);
+        if (old !== undefined) addresses.delete(old.key);
         return sessions.delete(command.id);
     }
   },
   reads: {
-    hosts: ({ sessions }, name: string) =>
-      [...sessions.values()].filter(({ service }) => service === name).map(({ address }) => address),
+    hosts: ({ addresses }, service: string) =>
+      entriesIn(addresses, { prefix: `${service}/` }).map(([, address]) => address),
   },
 
   // The rest is for the simulator: what clients send, and what must hold.
@@ -61,6 +67,7 @@ export const system = defineReplicated({
   always: {
     'no session expires early': (_, { before, command, now }) =>
       command.type !== 'Expire' || (before.sessions.get(command.id)?.until ?? 0) <= now,
+    'each session has one address': ({ sessions, addresses }) => sessions.size === addresses.size,
   },
   eventually: { 'a session that is not renewed ends': ({ sessions }) => sessions.size === 0 },
 });

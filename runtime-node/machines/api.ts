@@ -50,6 +50,8 @@ export interface MachineRoutes {
   withCaller?(request: unknown, caller: Caller): unknown;
   /** Adds the header `Idempotency-Key`. */
   withKey?(request: unknown, header: string): unknown;
+  /** How long the request may wait on purpose, beyond `requestTimeoutMs`. */
+  waitMsOf?(request: unknown): number;
   statusOf?(answer: unknown): number;
   whyNotReady?(state: unknown): string | undefined;
   /** Whether clients should prefer another node. */
@@ -104,11 +106,14 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
       );
     }
     const timeout = new AbortController();
-    const timer = setTimeout(() => {
-      timeout.abort(
-        new BadRequest(`the machine gave no answer within ${requestTimeoutMs} ms (requestTimeoutMs)`, 503),
-      );
-    }, requestTimeoutMs);
+    const timer = setTimeout(
+      () => {
+        timeout.abort(
+          new BadRequest(`the machine gave no answer within ${requestTimeoutMs} ms (requestTimeoutMs)`, 503),
+        );
+      },
+      requestTimeoutMs + (own.waitMsOf?.(request) ?? 0),
+    );
     const startedAt = performance.now();
     try {
       const answer = await host.request(request, timeout.signal);

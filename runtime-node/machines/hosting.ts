@@ -6,7 +6,7 @@ import { writeValue } from '../../core/data/tagged-json.js';
 import { withListsByEntry } from '../../core/machine/list-layout.js';
 import type { Machine } from '../../core/machine/machine.js';
 import { nodeId } from '../../core/machine/units.js';
-import type { Code } from '../../core/replicated/code.js';
+import { withMeter, type Code } from '../../core/replicated/code.js';
 import { MAX_NODE } from '../../core/replicated/limits.js';
 import { createReplicatedMachine } from '../../core/replicated/machine.js';
 import {
@@ -18,6 +18,7 @@ import {
 import { isPartKey } from '../../core/replicated/records.js';
 import type { RosterMember } from '../../core/replicated/roster.js';
 import type { ReplicatedState, Tuning } from '../../core/replicated/state.js';
+import { longWaitMsOf } from '../../core/replicated/watches.js';
 import { APPEND_FALLBACK_MS, MIN_APPEND_FALLBACK_MS } from '../../core/raft/defaults.js';
 import type { ClusterVersion } from '../../core/versions/cluster-version.js';
 import type { Deployment } from '../../sim/system/system.js';
@@ -31,7 +32,10 @@ import { createAddressBook, LOOK_EVERY_MS, type PeerTransport } from './addresse
 import type { MachineContext, MachineRoutes } from './api.js';
 import { REPLICATED } from './cluster-name.js';
 import { askMembers, OPERATOR_ROUTES } from './operator-routes.js';
+import { mendingRoutes } from './mending-routes.js';
 import type { ProcessOptions } from './process-options.js';
+import { warningOfClocks } from './replicated-clocks.js';
+import { createCostLog } from './replicated-costs.js';
 import { createAttempts } from './replicated-effects.js';
 import { watchHealth } from '../host/node-health.js';
 import { watchOverload } from '../host/overload-watch.js';
@@ -150,13 +154,14 @@ export function replicatedHosting(
     .map(([id, address]): RosterMember => ({ node: id, address: formatAddress(address), role: 'voter' }))
     .sort((a, b) => a.node - b.node);
   const logHealth = createHealthLog(code, log);
+  const costs = createCostLog(log);
   const { supervisorOf, attach } = createSupervision(node, log);
   return {
     kind: REPLICATED,
     supervise: attach,
     machineAt: (clusterVersion) =>
       createReplicatedMachine({
-        code,
+        code: withMeter(code, costs),
         node,
         founders,
         supervisorOf,
@@ -184,11 +189,15 @@ export function replicatedHosting(
     withCaller: (request: object, caller) =>
       'command' in request || 'commands' in request ? { ...request, caller } : request,
     withKey,
-    warnings: (state: ReplicatedState) => warningsOfNode(code, state),
+    waitMsOf: longWaitMsOf,
+    warnings: (state: ReplicatedState) => [
+      ...warningsOfNode(code, state),
+      ...[warningOfClocks(state)?.text ?? []].flat(),
+    ],
     statusOf,
     whyNotReady,
     isAvoided: (state: ReplicatedState) => state.health?.isAvoided === true,
-    routes: { ...MEMBER_ROUTES, ...OPERATOR_ROUTES },
+    routes: { ...MEMBER_ROUTES, ...OPERATOR_ROUTES, ...mendingRoutes(code.name) },
     metrics: (state: ReplicatedState) => replicatedMetrics(code, state),
     follow(transport, hostOf, executor) {
       const addresses = createAddressBook({ node, peers, log }, transport);
@@ -207,6 +216,7 @@ export function replicatedHosting(
       return {
         watch(state: ReplicatedState) {
           logHealth(state);
+          costs.flush();
           addresses.watch(state);
           runAttempts(state.lead);
         },

@@ -1,6 +1,7 @@
 /** What a node of a replicated state machine tells its operator: metrics, readiness and lines of the log. */
 
 import { NO_NODE } from '../../core/machine/units.js';
+import { aheadMsOf } from '../../core/replicated/clocks.js';
 import type { Code } from '../../core/replicated/code.js';
 import { whyNoLeader } from '../../core/replicated/founding.js';
 import type { Lead } from '../../core/replicated/lead.js';
@@ -14,11 +15,13 @@ import type { ReplicatedState } from '../../core/replicated/state.js';
 import { healthFamilies, reportOfHealth, warningsOfHealth, type HealthReport } from '../host/node-health.js';
 import { gauge, type MetricFamily } from '../support/exposition.js';
 import type { Log } from '../support/log.js';
+import { clocksNow, warningOfClocks } from './replicated-clocks.js';
+import { COSTLY } from './replicated-costs.js';
 import { warningOfAgenda } from './replicated-waiting.js';
 
 const NEARLY_FULL = 0.8;
-const COSTLY_FIELDS_BYTES = 64 << 10;
 const REPEAT_MS = 60_000;
+const COMPARE_CLOCKS_EVERY_MS = 1_000;
 
 export function whyNotReady(state: ReplicatedState): string | undefined {
   if (state.raft.leader === NO_NODE) return whyNoLeader(state);
@@ -69,6 +72,11 @@ export function replicatedMetrics(code: Code, state: ReplicatedState): readonly 
       replica?.service?.agenda.calls.rows.size ?? 0,
     ),
     gauge(
+      'wavetank_replicated_time_ahead_seconds',
+      'On the leader: how far `now` is ahead of the clocks of a majority.',
+      raft.role === 'leader' ? aheadMsOf(state, raft, clocksNow()) / 1_000 : 0,
+    ),
+    gauge(
       'wavetank_replicated_differs',
       "1 if this node's state is not the leader's.",
       Math.sign(replica?.differsSince ?? 0),
@@ -90,6 +98,7 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
   let ownRefusal: Lead['ownRefusal'];
   let shape: Shape | undefined;
   let droppedEarly: number | undefined;
+  let clocks = { at: 0, event: '' };
   const report: Report = (level, event, text) => {
     if (performance.now() - (loggedAt.get(event) ?? -Infinity) < REPEAT_MS) return;
     loggedAt.set(event, performance.now());
@@ -109,6 +118,12 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
       report('warn', 'removed', 'this node was removed from the cluster: stop it, or add it again');
     if (replica === undefined) return;
     reportProblems(code, state, report);
+    if (performance.now() - clocks.at >= COMPARE_CLOCKS_EVERY_MS) {
+      // After a pause, old messages make the other clocks seem wrong for a moment. So it must be seen twice.
+      const { event = '', text = '' } = warningOfClocks(state) ?? {};
+      if (event !== '' && event === clocks.event) report('warn', event, text);
+      clocks = { at: performance.now(), event };
+    }
     if (replica.version !== said.version)
       log.info(
         { event: 'version' },
@@ -148,9 +163,11 @@ export function warningsOfNode(code: Code, state: ReplicatedState): readonly str
     );
   const waiting = state.replica && warningOfAgenda(code, state.replica);
   if (waiting !== undefined) warnings.push(waiting);
-  const failing = state.lead?.calls.find(({ error }) => error !== undefined);
-  if (failing !== undefined)
-    warnings.push(`a call of the effect "${failing.call.to}" has failed, and is tried again: see the log`);
+  const failing = state.lead?.calls.flatMap(({ call, error }) => (error === undefined ? [] : call.to));
+  for (const effect of new Set(failing))
+    warnings.push(
+      `a call of the effect "${effect}" has failed, and is tried again: see \`wavetank entity stuck\``,
+    );
   return warnings;
 }
 
@@ -176,7 +193,7 @@ function reportProblems(code: Code, state: ReplicatedState, report: Report): voi
       'state-nearly-full',
       `the state has ${bytesOfState(replica)} bytes. At ${maxBytes} (${cause}), commands that add data are refused: remove what is no longer needed`,
     );
-  if (contents.fields.length > COSTLY_FIELDS_BYTES)
+  if (contents.fields.length > COSTLY.field)
     report(
       'warn',
       'state-fields-large',

@@ -44,6 +44,8 @@ export interface MachineServerOptions extends ProcessOptions {
   readonly hasNoClientPort?: boolean;
   /** @internal */
   readonly openBackups?: ((host: AnyHost) => Promise<MachineBackups>) | undefined;
+  /** Called after each turn. @internal */
+  readonly watch?: ((state: unknown) => void) | undefined;
   /** Starts the processes for the effects of a replicated service. @internal */
   readonly startEffects?: (() => Executor & { readonly stop: () => Promise<void> }) | undefined;
   /** Settings by name: those of `HostTuning`, and for a replicated service the timeouts and limits of Raft. Others get a warning. */
@@ -168,6 +170,7 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       onFatal,
       watch(state) {
         members?.watch(state);
+        options.watch?.(state);
         afterTurn();
       },
     });

@@ -4,18 +4,37 @@ import { readValue, writeValue } from '../../core/data/tagged-json.js';
 import { present } from '../../core/machine/assert.js';
 import { codeIn } from '../../core/replicated/carried.js';
 import { problemWithRequest, refused } from '../../core/replicated/protocol.js';
+import type { ReplicatedState } from '../../core/replicated/state.js';
 import type { Replicated } from '../../sim/replicated/definition.js';
 import type { MachineNodes } from '../client/machines/machine-nodes.js';
 import { connect, type ReplicatedClient } from '../client/machines/replicated-client.js';
+import type { MachineBackups } from './api.js';
+import type { AnyHost } from './hosting.js';
+import type { ProcessOptions } from './process-options.js';
 import type { MachineServer, MachineServerOptions } from './server.js';
 import { reasonOf } from '../support/reason.js';
 import { StartRefused } from '../support/start-refused.js';
 import { printWarnings } from '../support/definition-warnings.js';
 
+/** The news that a node has gained or lost the lead. */
+export interface Leadership {
+  readonly isLeader: boolean;
+  /** The term in which the node leads, or has led. No two leaders of a cluster have the same, and a later leader has a higher one. */
+  readonly term: number;
+}
+
+/** The options of `startReplicated` that other nodes do not have. */
+interface OwnOptions {
+  readonly dataFolder: string;
+  readonly timeoutMs?: number;
+  readonly onLeadership?: ((news: Leadership) => void) | undefined;
+}
+
 const ANY_PORT = { host: '127.0.0.1', port: 0 };
 const OPTIONS = Object.keys({
   dataFolder: true,
   timeoutMs: true,
+  onLeadership: true,
   cluster: true,
   node: true,
   peers: true,
@@ -33,30 +52,30 @@ const OPTIONS = Object.keys({
   tuning: true,
   record: true,
 } satisfies Record<
-  Exclude<keyof MachineServerOptions, 'hasNoClientPort' | 'openBackups' | 'startEffects'> | 'timeoutMs',
+  | Exclude<keyof MachineServerOptions, 'hasNoClientPort' | 'openBackups' | 'startEffects' | 'watch'>
+  | keyof OwnOptions,
   true
 >);
+
+type OpenBackups = (host: AnyHost, options: ProcessOptions) => Promise<MachineBackups>;
+
 const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
 
-/**
- * Starts a node of a replicated service in this process, and gives a client of it. Closing that client stops the node.
- *
- * Without `node` and `peers`, the node is a cluster of its own. Without `clientAddress`, it serves no HTTP, which the commands of an
- * operator need. By default it logs nothing. `timeoutMs` is that of the client, whose first call waits for a leader.
- * Effects run in this process too, so one that blocks or exits takes the node with it.
- *
- * @throws StartRefused with what is wrong and what to do.
- */
-export async function startReplicated<State, Command, Reply, Reads, Input>(
+/** `store/replicated/start.ts` adds backups, and has the public function. @throws StartRefused with what is wrong and what to do. */
+export async function startOwnNode<State, Command, Reply, Reads, Input>(
   system: Replicated<State, Command, Reply, Reads, Input>,
-  options: Partial<MachineServerOptions> & { readonly dataFolder: string; readonly timeoutMs?: number },
+  options: Partial<MachineServerOptions> & OwnOptions,
+  added: { readonly options: readonly string[]; readonly openBackups?: OpenBackups | undefined },
 ): Promise<ReplicatedClient<Command | Input, Reply, Reads>> {
   const code = codeIn(system);
   if (code === undefined || typeof options?.dataFolder !== 'string')
     throw new StartRefused('startReplicated takes what defineReplicated gave, and then { dataFolder }');
-  const stray = Object.keys(options).find((name) => !OPTIONS.includes(name));
+  const known = [...OPTIONS, ...added.options];
+  const stray = Object.keys(options).find((name) => !known.includes(name));
   if (stray !== undefined)
-    throw new StartRefused(`startReplicated has no option "${stray}"; the options are ${OPTIONS.join(', ')}`);
+    throw new StartRefused(`startReplicated has no option "${stray}"; the options are ${known.join(', ')}`);
+  if (options.onLeadership !== undefined && typeof options.onLeadership !== 'function')
+    throw new StartRefused('onLeadership must be a function that takes { isLeader, term }');
   printWarnings([system]);
   const { node = 1, seeds, clientAddress } = options;
   const { peers = new Map(seeds === undefined ? [[node, options.peerAddress ?? ANY_PORT]] : []) } = options;
@@ -71,7 +90,9 @@ export async function startReplicated<State, Command, Reply, Reads, Input>(
   const { startMachineServer } = await import('./server.js');
   const { SILENT_LOG } = await import('../support/log.js');
   let fatal: string | undefined;
-  const server = await startMachineServer(system, {
+  const { openBackups } = added;
+  const tellLead = createLeadNews(options.onLeadership);
+  const whole: MachineServerOptions = {
     cluster: 'wavetank',
     log: SILENT_LOG,
     ...options,
@@ -80,15 +101,23 @@ export async function startReplicated<State, Command, Reply, Reads, Input>(
     peerAddress,
     clientAddress: clientAddress ?? ANY_PORT,
     hasNoClientPort: clientAddress === undefined,
+    openBackups: openBackups && ((host) => openBackups(host, whole)),
+    watch: (state) => tellLead(state as ReplicatedState),
     onFatal(reason) {
       fatal = reason;
+      tellLead(undefined);
       // By default the node has no log, so nothing else would say why.
       if (options.onFatal === undefined)
         process.emitWarning(`the node of "${code.name}" has stopped: ${reason}`);
       else options.onFatal(reason);
     },
-  });
-  const nodes = ownNode(server, () => fatal);
+  };
+  const server = await startMachineServer(system, whole);
+  const nodes = ownNode(
+    server,
+    () => fatal,
+    () => tellLead(undefined),
+  );
   return connect<Reads>(code.name, code.version, nodes, options.timeoutMs) as ReplicatedClient<
     Command | Input,
     Reply,
@@ -96,11 +125,35 @@ export async function startReplicated<State, Command, Reply, Reads, Input>(
   >;
 }
 
-function ownNode(server: MachineServer, whyStopped: () => string | undefined): MachineNodes {
+/** Returns a function to call after each turn, and without a state when the node stops. Gains and losses then alternate. */
+function createLeadNews(listener: OwnOptions['onLeadership']): (state: ReplicatedState | undefined) => void {
+  let led: number | undefined;
+  let hasStopped = false;
+  // After the turn, so that an error of the listener does not stop the node.
+  const tell = (isLeader: boolean, term: number): void =>
+    queueMicrotask(() => listener?.({ isLeader, term }));
+  return (state) => {
+    hasStopped ||= state === undefined;
+    // A term counts once an entry of it is committed. Before that, a crash may undo it, and the node would tell it twice.
+    const leads = !hasStopped && state?.raft.role === 'leader' && state.applied >= state.raft.termStart;
+    const term = leads ? state.raft.term : undefined;
+    if (term === led) return;
+    if (led !== undefined) tell(false, led);
+    if (term !== undefined) tell(true, term);
+    led = term;
+  };
+}
+
+function ownNode(
+  server: MachineServer,
+  whyStopped: () => string | undefined,
+  closes: () => void,
+): MachineNodes {
   const host = present(server.host, () => 'the server has no host');
   let closing: Promise<void> | undefined;
 
   async function close(): Promise<void> {
+    closes();
     // A node that has stopped by itself cannot hand over.
     await server.handOver?.().catch(() => undefined);
     await server.stop();

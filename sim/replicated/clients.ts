@@ -5,7 +5,7 @@ import type { Caller } from '../../core/machine/caller.js';
 import { runRead } from '../../core/replicated/code.js';
 import { bytesOf, type OpenState } from '../../core/replicated/contents.js';
 import type { Answer, ReadRequest, Request } from '../../core/replicated/protocol.js';
-import { tagOf } from '../../core/replicated/reads.js';
+import { tagOf } from '../../core/replicated/watches.js';
 import type { Scenario } from '../scenario/scenario.js';
 import type { ClientContext } from '../workload/workload.js';
 import { drawCaller, drawCommands, drawnReads, drawRead, SEEDS } from './draw.js';
@@ -16,7 +16,7 @@ import type { Settings } from './storms.js';
 
 /** Each command copies the fields that are no `Map`, and each batch the state. A long run shrinks the batches that would copy more than this. */
 const BATCH_BYTES = 192 << 10;
-const SALT = { read: 0, input: 1, count: 2, commands: 3, caller: 100, watch: 101 };
+const SALT = { read: 0, input: 1, count: 2, commands: 3, caller: 100, watch: 101, stale: 102 };
 
 export function createRequests(
   { settings, workload, calm }: Scenario<Settings>,
@@ -60,6 +60,7 @@ export function createRequests(
     const read = reads[below((isLong ? 12 : 4) * reads.length || 1, SALT.read)];
     if (read !== undefined) {
       const request = drawRead(definition, read, open, below(SEEDS, SALT.input));
+      if (settings.hasStaleReads === true && below(4, SALT.stale) === 0) return { ...request, stale: true };
       // A watch waits on purpose, so the laws of a lasting condition would take it for a slow answer.
       return resultsAtMs === 0 && calm.lasting === undefined && below(2, SALT.watch) === 0
         ? watching(request)

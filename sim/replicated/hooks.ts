@@ -57,7 +57,14 @@ export function beginReplicated(
     history.follow(call);
     tell(call);
   };
-  const oracle = new Oracle(code, first, settings.modelledCommands ?? Infinity, follow, runner);
+  const oracle = new Oracle(
+    code,
+    first,
+    settings.modelledCommands ?? Infinity,
+    follow,
+    runner,
+    settings.finalizedAtMs !== undefined,
+  );
   const states = new Map<number, ReplicatedState>();
   let world: World<ReplicatedState, Message, Request, Answer, Stored> | undefined;
   const next = createRequests(scenario, oracle);
@@ -91,6 +98,8 @@ export function beginReplicated(
   function see(node: number, { state, notices = [], readTimes = [] }: ReplicatedStep): void {
     const before = states.get(node);
     states.set(node, state);
+    if (state.lead?.backlog !== undefined && before?.lead?.backlog === undefined)
+      context.reach('calls wait behind the window of their effect');
     if (before?.receiving !== undefined && before.raft.snapshot !== state.raft.snapshot)
       context.reach('a follower installs a snapshot');
     if (state.replica !== before?.replica || state.applied !== before?.applied)
@@ -190,6 +199,7 @@ export function beginReplicated(
       // A cluster that has lost more than it can survive may never apply the remaining commands.
       const isComplete = judgement.verdict === 'valid' && hooks.unfinished() === 0;
       const atUs = context.nowUs();
+      if (isComplete) oracle.judgeGrowth();
       const failure = isComplete
         ? failureBy(() => history.guard(() => judgeEnding(oracle, outside, atUs)), atUs)
         : undefined;

@@ -13,7 +13,7 @@ import {
   type OpenState,
 } from '../../core/replicated/contents.js';
 import type { Answer, Outcome, ReadRequest, Refused, Request } from '../../core/replicated/protocol.js';
-import { tagOf } from '../../core/replicated/reads.js';
+import { tagOf } from '../../core/replicated/watches.js';
 import type { Applied, Replica } from '../../core/replicated/replica.js';
 import type { ReplicatedState } from '../../core/replicated/state.js';
 import type { Operation } from '../check/linearizability/history.js';
@@ -24,6 +24,8 @@ import { PropertyBroken } from '../world/state.js';
 import { ACCEPTED, AgendaCheck, ON_TIME } from './agenda-check.js';
 import { checkInvariants, viewOfEnd, viewOfState } from './check-views.js';
 import type { ReplicatedOutside, TestedCode } from './definition.js';
+import { warningsOfGrowth } from './growth.js';
+import { checkLimits, checkRefusal } from './limit-check.js';
 import { livingCopy, whatIsLost } from './living.js';
 import {
   checkNothingLost,
@@ -81,16 +83,22 @@ export class Oracle {
   #paidBytes = 0;
   #losesSomething = false;
   readonly #points: Point[] = [];
+  /** Those of the newest version. */
+  readonly #commands: AppliedCommand[] = [];
   readonly #effects = new Map<string, { readonly atUs: number; readonly done: string | undefined }>();
   readonly #summaries = new Map<number, { readonly node: number; readonly summary: string }>();
 
-  /** @param first the version with which the nodes start. */
+  /**
+   * @param first the version with which the nodes start.
+   * @param failsAtLimits false for a scenario of an earlier release, which keeps its verdict and gets a warning.
+   */
   constructor(
     private readonly newest: TestedCode,
     private readonly first: TestedCode,
     private readonly modelledCommands: number,
     private readonly onCall: (call: Applied) => void,
     private readonly runner: CheckRunner = new CheckRunner(),
+    private readonly failsAtLimits: boolean = true,
   ) {}
 
   get latest(): Point {
@@ -159,6 +167,8 @@ export class Oracle {
       viewOfState(() => (point.model === undefined ? openContents(call.after) : stateAt(point))),
     );
     if (call.type !== 'Command') return this.#checkFields(code, call);
+    if (code === this.newest) this.#commands.push(call);
+    this.#atLimit(() => checkLimits(code, call));
     const done = call.after === call.before ? undefined : call.outcome;
     if (digestOf(call.before) !== digestOf(call.after) || (call.asks?.length ?? 0) > 0) this.#count(CHANGES);
     this.agenda.follow(code, call);
@@ -171,6 +181,22 @@ export class Oracle {
       );
     this.#effects.set(id, { atUs, done });
     if (done !== undefined) this.#count(ONCE);
+  }
+
+  /** @param check gives a warning, if any. @throws PropertyBroken */
+  #atLimit(check: () => string | undefined): void {
+    try {
+      const warning = check();
+      if (warning !== undefined) this.warnings.add(warning);
+    } catch (error) {
+      if (this.failsAtLimits || !(error instanceof PropertyBroken)) throw error;
+      this.warnings.add(error.message);
+    }
+  }
+
+  /** Warns of the costs that have kept growing. */
+  judgeGrowth(): void {
+    for (const warning of warningsOfGrowth(this.newest, this.#commands)) this.warnings.add(warning);
   }
 
   #modelAfter(code: TestedCode, call: Applied): OpenState | undefined {
@@ -229,6 +255,7 @@ export class Oracle {
         LINEARIZABLE,
         `client ${client} got ${describeOutcome(outcome)} for ${shown(input)}, but ${why}`,
       );
+    if (output?.type === 'Refused') this.#atLimit(() => checkRefusal(input, output));
     if ('commands' in input && output?.type === 'Batch') {
       if (output.outcomes.length !== input.commands.length)
         throw new PropertyBroken(LINEARIZABLE, `${shown(input)} got ${shown(output)}`);
@@ -257,7 +284,8 @@ export class Oracle {
       (output?.type === 'Done' || (output?.type === 'Refused' && output.code !== 'limitReached'))
     ) {
       const got = doneOf(output);
-      if (!this.#mayRead(input, invokedAt, answeredAt, (done) => done === got)) {
+      const fromUs = input.stale === true ? 0 : invokedAt;
+      if (!this.#mayRead(input, fromUs, answeredAt, (done) => done === got, invokedAt)) {
         const last = stateAt(this.#points.findLast(({ atUs }) => atUs <= answeredAt) ?? this.latest);
         throw wrong(
           output,
@@ -277,11 +305,12 @@ export class Oracle {
     fromUs: number,
     untilUs: number,
     fits: (done: string | undefined) => boolean,
+    askedUs: number = fromUs,
   ): boolean {
     const possible = this.#points
       .filter(({ atUs }, i) => atUs <= untilUs && (this.#points[i + 1]?.atUs ?? Infinity) >= fromUs)
       .reverse();
-    const used = this.readTimes.flatMap(({ atUs, now }) => (atUs >= fromUs && atUs <= untilUs ? now : []));
+    const used = this.readTimes.flatMap(({ atUs, now }) => (atUs >= askedUs && atUs <= untilUs ? now : []));
     const fitsAt = (point: Point): boolean =>
       (used.length === 0 ? [0] : used).some((now) => {
         const result = readModel(point.code, () => stateAt(point), request, now);

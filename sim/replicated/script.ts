@@ -20,6 +20,7 @@ import type { System } from '../system/system.js';
 import { failureBy } from '../world/state.js';
 import { checkInvariants } from './check-views.js';
 import type { TestedCode } from './definition.js';
+import { checkLimits, WITHIN_LIMITS } from './limit-check.js';
 import { followCall, withoutClocks, type AppliedCommand } from './model.js';
 import { PACE_MS, READY_MS, type ScriptedCommand, type Settings } from './storms.js';
 
@@ -93,6 +94,7 @@ interface Search {
   /** False if one of the user's invariants is broken. */
   readonly needsModel: boolean;
   readonly hasTimers: boolean;
+  readonly isAtLimit: boolean;
   work: number;
 }
 
@@ -108,6 +110,7 @@ function brokenBy(search: Search, calls: readonly Applied[]): string | undefined
       if (call.type === 'Command') agenda = (call.asks ?? []).reduce(withAsk, agenda);
       search.work += 1 + ((needsModel ? bytesOf(contents) : contents.fields.length) >>> 10);
       checkInvariants(code, call);
+      if (search.isAtLimit && call.type === 'Command') checkLimits(code, call);
     };
     const fireTimers = (now: number, before: number): void => {
       for (let i = 0; i < MAX_TIMERS_IN_GAP; i += 1) {
@@ -175,6 +178,7 @@ export function scriptedStorms<S, M, Q, A, D>(
     first,
     needsModel: !invariants.includes(failure.property),
     hasTimers,
+    isAtLimit: failure.property === WITHIN_LIMITS,
     work: 0,
   };
   const fails = (calls: readonly Applied[]): boolean =>

@@ -22,6 +22,8 @@ export interface Settings {
   readonly resultsAtMs?: number;
   /** When the nodes get the newest cluster version. The scenarios of release 0.6.0 lack it, and stay at version 7. */
   readonly finalizedAtMs?: number;
+  /** Some reads are stale. The scenarios of release 0.6.0 lack it. */
+  readonly hasStaleReads?: boolean;
   /** The model follows this many commands, and then only some. Without it, it follows all. */
   readonly modelledCommands?: number;
   /** A long run: the commands of a batch are drawn together, and reads are rare. */
@@ -61,6 +63,7 @@ export function drawSettings(
     maxBatch: one('maxBatch', [1, 3]),
     resultsAtMs,
     finalizedAtMs: resultsAtMs + (mayBeginOld ? one('finalizedAtMs', [0, 0, 8_000]) : 0),
+    hasStaleReads: below('hasStaleReads', 2) === 0,
     modelledCommands: 300,
     tuning: {
       electionTimeoutMs: PACE_MS / 2,
@@ -73,6 +76,7 @@ export function drawSettings(
       appendFallbackMs: one('appendFallbackMs', [0, 20]),
       minAppendFallbackMs: one('minAppendFallbackMs', [0, 2, 2, 2]),
       healthyAfterMs: one('healthyAfterMs', [0, 2 * PACE_MS, 5 * PACE_MS, 5 * PACE_MS]),
+      ...(below('hasTinyWindows', 4) === 0 && { callWindow: one('callWindow', [1, 3]) }),
     },
   };
 }

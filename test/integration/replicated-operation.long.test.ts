@@ -176,7 +176,7 @@ it('the registry is restored from S3, and recovered from one folder, with its se
   await expect(old.client.send({ type: 'Expire', id: 'long' })).rejects.toMatchObject({
     code: 'invalidInput',
   });
-  expect(await run(['backup', 'create', ...at(old.cluster, 2)])).toEqual(said(0, '2 keys'));
+  expect(await run(['backup', 'create', ...at(old.cluster, 2)])).toEqual(said(0, '4 keys'));
   await old.kill();
 
   const commands = {

@@ -44,6 +44,8 @@ export const SLOW: readonly string[] = [
   'test/sim/store/entities/earlier-versions.test.ts',
   'test/sim/replicated/services.test.ts',
   'test/runtime-node/machines/replicated-embedded.test.ts',
+  'test/runtime-node/machines/replicated-growth.test.ts',
+  'test/sim/replicated/growth.test.ts',
   'test/runtime-node/host/stopped-code.test.ts',
   'test/runtime-node/host/watchdog.test.ts',
   'test/core/partition/holds.test.ts',

@@ -49,6 +49,7 @@ export function entityCommand(): Command {
       'after',
       `
 A dropped call gets a result with an unknown outcome. A dropped message that is on its way may still be handled.
+\`stuck\`, \`retry\` and \`drop\` also take the calls and timers of a replicated service, which appears as NAME/1.
 ${EXIT_CODES}
 
 Examples:

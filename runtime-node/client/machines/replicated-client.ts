@@ -10,15 +10,19 @@ import type { CallOptions } from '../common/call-options.js';
 import type { ClientOptions } from '../common/client-options.js';
 import { createBatches, MAX_COMMAND_BYTES } from './command-batches.js';
 import { WavetankError } from '../common/error.js';
+import { messageIn } from '../common/json-body.js';
 import { openMachineNodes, type MachineNodes } from './machine-nodes.js';
 import { askNodes, type Heard } from './machine-request.js';
 import { sleepUnlessAborted } from '../common/sleep.js';
 
 /** The input of a read, and the options. @opaque */
-export type ReadArguments<Read> = Read extends (state: never, input: infer Input) => unknown
+export type ReadArguments<Read, Options = CallOptions> = Read extends (
+  state: never,
+  input: infer Input,
+) => unknown
   ? undefined extends Input
-    ? [input?: Input, options?: CallOptions]
-    : [input: Input, options?: CallOptions]
+    ? [input?: Input, options?: Options]
+    : [input: Input, options?: Options]
   : never;
 
 /** What a read returns, or its function of the time. @opaque */
@@ -47,10 +51,13 @@ export interface ReplicatedClient<Command, Reply, Reads>
    * first reply too, also from another process.
    */
   send(command: Command, options?: CallOptions & { readonly idempotencyKey?: string }): Promise<Reply>;
-  /** Runs one of `reads`. It sees all commands that were answered before this call. */
+  /**
+   * Runs one of `reads`. It sees all commands that were answered before this call. With `{ read: 'stale' }`, the node that is asked
+   * answers from its own state. That needs no majority, and may be out of date by any amount.
+   */
   read<Name extends keyof Reads & string>(
     name: Name,
-    ...rest: ReadArguments<Reads[Name]>
+    ...rest: ReadArguments<Reads[Name], CallOptions & { readonly read?: 'linearizable' | 'stale' }>
   ): Promise<ReadAnswer<Reads[Name]>>;
   close(): Promise<void>;
 }
@@ -62,6 +69,11 @@ const DEEPEST = 90;
 
 /** A leader with too many watches answers at once. A watch then asks this often. */
 const POLL_MS = 1_000;
+const FIRST_WAIT_MS = 2_000;
+/** Without news, the wait of a watch doubles up to twice its timeout, and up to this. A node that falls silent is noticed that late. */
+const LONGEST_WAIT_MS = 20_000;
+
+const FINAL_OR_BUSY = [401, 403, 429];
 
 type Connection = Pick<ClientOptions, 'endpoints' | 'tls' | 'token' | 'timeoutMs'>;
 
@@ -119,6 +131,7 @@ export function connect<Reads>(
     body: string,
     { timeoutMs = defaultMs, signal }: CallOptions,
     isRead = false,
+    hearOwn = hear,
   ): Promise<Answer> {
     const { answer, isOutcomeUnknown } = await askNodes(nodes, {
       operation,
@@ -127,7 +140,7 @@ export function connect<Reads>(
       signal,
       mayRepeat: true,
       isRead,
-      hear,
+      hear: hearOwn,
     });
     if ('index' in answer) known = { index: answer.index, at: performance.now() };
     if (answer.type === 'Batch') void nodes.turnTo(answer.leader);
@@ -153,15 +166,16 @@ export function connect<Reads>(
   });
 
   async function* watch(read: string, input?: unknown, call: CallOptions = {}): AsyncGenerator<never, void> {
+    const limitMs = Math.min(call.timeoutMs ?? defaultMs, Number.MAX_SAFE_INTEGER);
     // Half of the time that one node gets.
-    const waitMs = Math.floor(
-      Math.min(call.timeoutMs ?? defaultMs, Number.MAX_SAFE_INTEGER) / (nodes.count + 1) / 2,
-    );
-    for (let seen = ''; ;) {
+    const firstWaitMs = Math.min(Math.floor(limitMs / (nodes.count + 1) / 2), FIRST_WAIT_MS);
+    for (let seen = '', waitMs = firstWaitMs; ;) {
       const askedAt = performance.now();
+      const timeoutMs = limitMs + (nodes.count + 1) * (waitMs - firstWaitMs);
       let answer: Answer | undefined;
       try {
-        answer = await ask(encode(operation, { read, input, version, seen, waitMs }, 'the read'), call, true);
+        const body = encode(operation, { read, input, version, seen, waitMs }, 'the read');
+        answer = await ask(body, { ...call, timeoutMs }, true, seen === '' ? hear : hearAgain);
       } catch (error) {
         if (nodes.isClosed() || call.signal?.aborted === true) return;
         if (seen === '' || !(error instanceof WavetankError) || error.code !== 'unavailable') throw error;
@@ -171,8 +185,11 @@ export function connect<Reads>(
           Math.max(0, askedAt + Math.min(waitMs, POLL_MS) - performance.now()),
           call.signal,
         );
+        waitMs =
+          answer === undefined ? firstWaitMs : Math.floor(Math.min(2 * waitMs, 2 * limitMs, LONGEST_WAIT_MS));
         continue;
       }
+      waitMs = firstWaitMs;
       if (answer.type === 'Done') seen = answer.tag ?? seen;
       yield valueOf(operation, answer);
     }
@@ -191,14 +208,19 @@ export function connect<Reads>(
         ),
       );
     },
-    read: async (read, ...[input, call]) =>
-      valueOf(
-        operation,
-        await ask(encode(operation, { read, input, version }, 'the read'), call ?? {}, true),
-      ),
+    async read(read, ...[input, call]) {
+      const request = { read, input, version, ...(isStale(operation, call?.read) && { stale: true }) };
+      return valueOf(operation, await ask(encode(operation, request, 'the read'), call ?? {}, true));
+    },
     close: nodes.close,
     [Symbol.asyncDispose]: nodes.close,
   };
+}
+
+function isStale(operation: string, mode: unknown = 'linearizable'): boolean {
+  if (mode === 'linearizable' || mode === 'stale') return mode === 'stale';
+  const reason = `the option read must be 'linearizable' or 'stale', but is ${JSON.stringify(mode)}`;
+  throw new WavetankError({ operation, code: 'invalidInput', reason });
 }
 
 function encode(operation: string, value: unknown, name: string): string {
@@ -220,6 +242,13 @@ function valueOf(operation: string, answer: Answer): never {
       isOutcomeUnknown: answer.isOutcomeUnknown === true,
     });
   return ('value' in answer ? answer.value : undefined) as never;
+}
+
+/** A node has taken this request before. So a status such as 404 is of a proxy, and passes. Only the loss of access is final. */
+function hearAgain(status: number, body: string): Heard<Answer> | undefined {
+  const heard = hear(status, body);
+  if (heard !== undefined || status < 400 || status >= 500 || FINAL_OR_BUSY.includes(status)) return heard;
+  return { reason: messageIn(body, status), isOutcomeUnknown: false };
 }
 
 function hear(_status: number, body: string): Heard<Answer> | undefined {

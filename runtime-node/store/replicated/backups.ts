@@ -13,7 +13,7 @@ import { whyNotReady } from '../../machines/replicated-health.js';
 import type { MachineBackups } from '../../machines/api.js';
 import { DEFAULT_CUT_TIMEOUT_MS, type BackupOptions } from '../backups/options.js';
 import { runTask } from '../backups/run-task.js';
-import { openBackupJobs } from '../backups/service.js';
+import { openBackupJobs, type BackupJobs } from '../backups/service.js';
 import { cancelled } from '../backups/store.js';
 import type { BackupSubject } from '../backups/take.js';
 import { BACKUP_ENDPOINTS } from '../endpoints/backups.js';
@@ -26,7 +26,7 @@ export async function openReplicatedBackups(
   name: string,
   options: ProcessOptions & { readonly backups?: BackupOptions | undefined },
   host: AnyHost,
-): Promise<MachineBackups> {
+): Promise<MachineBackups & { readonly jobs: BackupJobs | undefined }> {
   const clusterId = (): string => `${(host.state() as ReplicatedState).cluster}`;
   const subject: BackupSubject = {
     clusterId,
@@ -55,6 +55,7 @@ export async function openReplicatedBackups(
   backups?.started();
   const { 'POST /v1/restore': _, ...endpoints } = BACKUP_ENDPOINTS;
   return {
+    jobs: backups,
     routes: Object.fromEntries(
       Object.entries(endpoints).map(([path, row]) => [
         path,

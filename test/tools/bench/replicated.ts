@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { createClient, createReplicatedClient } from '../../../runtime-node/wavetank.js';
 import { createRealCluster, type RealCluster } from '../../integration/real-cluster.js';
 import { bytesIn } from './churn.js';
+import { measureRegistry } from './registry.js';
 import { system } from './replicated-map.js';
 import type { Section } from './table.js';
 
@@ -58,12 +59,16 @@ export async function benchReplicated(): Promise<Section> {
       await cluster.destroy();
     }
   }
+  await measureRegistry(cpuUsOf, ({ name, hosts, cpuUs, perSecond, cluster }) => {
+    rows.push([name, hosts, ...[cpuUs, perSecond, bytesIn(cluster.folderOf(1)) / 1e6].map(Math.round)]);
+  });
   return {
     title: `A replicated state machine: three processes, ${CALLERS} callers, ${KEYS} keys with 256 bytes`,
     columns: ['', 'after', 'CPU µs of all nodes', 'a second', 'folder MB'],
     rows,
     notes: [
       `Each row is the mean of ${WINDOW} calls, or ${LONE_WINDOW} for one caller. Commands with keys are not batched by the client.`,
+      'A renewal is one of the registry template with that many hosts, at a steady 100 a second. Its CPU includes the idle nodes and watchers.',
     ],
   };
 }
@@ -76,7 +81,7 @@ async function putAll(put: Put, from: number, until: number, callers: number): P
   await Promise.all(Array.from({ length: callers }, caller));
 }
 
-function cpuUsOf(cluster: RealCluster): number {
+export function cpuUsOf(cluster: RealCluster): number {
   return NODES.flatMap(
     (node) =>
       readFileSync(`/proc/${cluster.pidOf(node)}/stat`, 'utf8')

@@ -10,6 +10,7 @@ import { COMPARISONS } from './bugs/comparisons.js';
 import { LASTING } from './bugs/lasting.js';
 import { MIGRATIONS } from './bugs/migrations.js';
 import { REPLICATED } from './bugs/replicated.js';
+import { REPLICATED_GROWTH } from './bugs/replicated-growth.js';
 import { REPLICATED_OPERATION } from './bugs/replicated-operation.js';
 import { MACHINE_CHECKS } from './bugs/machine-checks.js';
 import { AGEING } from './bugs/packing.js';
@@ -52,6 +53,7 @@ const ALL = [
     RELEASED,
     MIGRATIONS,
     REPLICATED,
+    REPLICATED_GROWTH,
     REPLICATED_OPERATION,
     SUPERVISION,
     SETTLING_BY_TEST,

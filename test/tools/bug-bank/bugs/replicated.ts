@@ -68,7 +68,7 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-leader-clock',
       "the leader's clock alone sets the time",
-      edit('core/replicated/leading.ts', 'member === group.raft.self', 'true'),
+      edit('core/replicated/clocks.ts', 'member === self', 'true'),
     ),
     bug(
       'replicated-replay-unchecked',
@@ -318,11 +318,7 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-effect-uncommitted',
       'an effect runs before its command is committed',
-      edit(
-        'core/replicated/proposing.ts',
-        'replicaOf(work).service?.agenda.calls',
-        'tip.service?.agenda.calls',
-      ),
+      edit('core/replicated/proposing.ts', 'replicaOf(work).service?.agenda;', 'tip.service?.agenda;'),
     ),
     bug(
       'replicated-late-failure-counts',
@@ -344,17 +340,17 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-watch-sleeps',
       'a command wakes no watch',
-      edit('core/replicated/reads.ts', 'index < applied || readsTime', 'readsTime'),
+      edit('core/replicated/watches.ts', 'watch.index < applied :', 'false :'),
     ),
     bug(
       'replicated-watch-without-time',
       'the time wakes no watch',
-      edit('core/replicated/reads.ts', 'index < applied || readsTime', 'index < applied'),
+      edit('core/replicated/watches.ts', '(watch.readsTime || (', '(false || ('),
     ),
     bug(
       'replicated-watches-unbounded',
       'any number of watches wait',
-      edit('core/replicated/reads.ts', '>= MAX_WATCHES', '< 0'),
+      edit('core/replicated/watches.ts', 'watchers < MAX_WATCHES', 'watchers >= 0'),
     ),
   ],
   'test/runtime-node/machines/replicated-embedded.test.ts': [
