@@ -86,7 +86,7 @@ export function lastingOfServers(
   };
 }
 
-function drawCondition(type: LastingCondition['type'], seed: number): LastingCondition {
+function drawCondition(type: LastingTurn[0], seed: number): LastingCondition {
   const stream = streamOf(seed, 'storm', 'lasting');
   if (type === 'slow') return { type, delayMs: drawOne(stream, [150, 150, 250, 400, 1_000], 0) };
   if (type === 'slow disk') return { type, delayMs: drawOne(stream, [300, 700, 2_000], 0) };

@@ -9,7 +9,7 @@ import {
   type LastingFault,
   type LastingSettings,
 } from '../scenario/lasting.js';
-import type { Scenario } from '../scenario/scenario.js';
+import type { Scenario, WorkloadSettings } from '../scenario/scenario.js';
 import { drawOne, streamOf } from '../world/chance.js';
 import { maxDownOf, minorityOf, type Assumptions } from './assumptions.js';
 import { drawPaces } from './order-storms.js';
@@ -17,7 +17,10 @@ import { drawPaces } from './order-storms.js';
 export const LASTING_PROFILE = 'lasting';
 export const ABOUT_LASTING = 'One fault of a node or a link that does not end, while the clients work on.';
 
-export type LastingTurn = readonly [type: LastingCondition['type'], aim: LastingSettings['aim']];
+export type LastingTurn = readonly [
+  type: Exclude<LastingCondition['type'], 'spike'>,
+  aim: LastingSettings['aim'],
+];
 
 /** The conditions take turns in this order. The first ten have every fault but a slow disk, which a stuck one stands for. */
 export const LASTING_TURNS: readonly LastingTurn[] = [
@@ -45,6 +48,8 @@ export interface LastingPlan {
   readonly assumes: Assumptions;
   /** The longest `staysForPaces` of the checks that must hold under load. Undefined if there are none. */
   readonly underLoadPaces: number | undefined;
+  /** The settings of the clients that the author has fixed. */
+  readonly workload?: Partial<WorkloadSettings> | undefined;
 }
 
 /** With a check that must hold under load, one turn in this many has only load. */
@@ -64,6 +69,8 @@ export function withLasting<Settings>(
   const { assumes, underLoadPaces } = plan;
   const { seed, nodes, calm, workload } = scenario;
   const [type, aim] = conditionOfTurn(plan, nodes, turn) ?? [];
+  // A system that has asked only for a spike, or can have nothing else, gets one in each turn.
+  if (type === undefined && demandsLaws(assumes)) return withSpike(plan, scenario, paceMs) ?? scenario;
   if (type === undefined || aim === undefined || calm.heal !== 'all') return scenario;
   const condition = drawCondition(type, seed, paceMs, flapsOf(assumes));
   const adaptMs = PACES.adapt * paceMs;
@@ -86,6 +93,44 @@ export function withLasting<Settings>(
     measureMs,
     ...(hasLoad && { thinkMs }),
     slackMs: Math.ceil(paceMs / 4),
+  };
+  return { ...scenario, namesStalls: true, calm: { ...calm, lasting } };
+}
+
+/**
+ * The times of a spike, in multiples of `paceMs`. The nodes work half of the time before it, so it brings at most four times their
+ * capacity, and leaves them six paces of work. They are through with that twelve paces later, and get three times as long.
+ */
+const SPIKE = { arrivalsInPace: 10, times: 8, lasts: 2, timeout: 2, measure: 4, adapt: 36 };
+
+/** Adds a spike of load. Undefined if the system or the scenario takes none. */
+export function withSpike<Settings>(
+  { assumes, workload: fixed }: LastingPlan,
+  scenario: Scenario<Settings>,
+  paceMs: number,
+): Scenario<Settings> | undefined {
+  const { lastingFaults, linkMs } = assumes;
+  const { calm, workload } = scenario;
+  // An author who has fixed the number of clients or operations may rely on it.
+  const isAllowed =
+    lastingFaults === undefined
+      ? (fixed?.clients ?? fixed?.operationsPerClient) === undefined
+      : lastingFaults === true || (lastingFaults !== false && lastingFaults.includes('spike'));
+  if (!isAllowed || linkMs !== undefined || workload.clients === 0 || calm.heal !== 'all') return undefined;
+  const ms = (paces: number): number => Math.ceil(paces * paceMs);
+  const lasting: LastingSettings = {
+    condition: {
+      type: 'spike',
+      gapUs: ms(1_000 / SPIKE.arrivalsInPace),
+      times: SPIKE.times,
+      forMs: ms(SPIKE.lasts),
+      timeoutMs: Math.max(ms(SPIKE.timeout), workload.clientTimeoutMs),
+    },
+    aim: 'leader',
+    afterMs: ms(PACES.after),
+    adaptMs: ms(SPIKE.adapt),
+    measureMs: ms(SPIKE.measure),
+    slackMs: 0,
   };
   return { ...scenario, namesStalls: true, calm: { ...calm, lasting } };
 }
@@ -116,6 +161,7 @@ export function allowedFaults(assumes: Assumptions, nodes: number): readonly Las
   const mayLackOne = maxDownOf(assumes, nodes) > 0 && topology === undefined;
   return (lastingFaults === true ? LASTING_FAULTS : lastingFaults).filter(
     (fault) =>
+      fault !== 'spike' &&
       (mayLackOne || MILD.includes(fault)) &&
       (linkMs === undefined || !DELAYS.includes(fault)) &&
       (linksLose || !LOSSES.includes(fault)),
@@ -129,7 +175,7 @@ function flapsOf({ linksLose = true, linkMs }: Assumptions): readonly Flap[] {
 }
 
 function drawCondition(
-  type: LastingCondition['type'],
+  type: LastingTurn[0],
   seed: number,
   paceMs: number,
   flaps: readonly Flap[],

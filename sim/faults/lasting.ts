@@ -4,7 +4,7 @@
  */
 
 import { assert } from '../../core/machine/assert.js';
-import { isOfLink, type LastingCondition, type LastingSettings } from '../scenario/lasting.js';
+import { isFault, isOfLink, type LastingCondition, type LastingSettings } from '../scenario/lasting.js';
 import { draw, streamOf } from '../world/chance.js';
 import { crashNode } from '../world/crashes.js';
 import { resumeDisk } from '../world/disk-requests.js';
@@ -28,7 +28,7 @@ export function beginCondition<S, M, Q, A, D>(
     () => 'a lasting condition begins once, after the faults',
   );
   const isLeader = ({ state }: SimNode<S, M, Q, A, D>): boolean => state !== undefined && leads(state);
-  const count = condition.type === 'load' ? 0 : isOfLink(condition) ? 2 : 1;
+  const count = !isFault(condition) ? 0 : isOfLink(condition) ? 2 : 1;
   const victims = inOrderOfAim(world, aim, isLeader).slice(0, count);
   const [victim] = victims;
   const name = `lasting ${condition.type}`;
@@ -96,6 +96,7 @@ function afflict<S, M, Q, A, D>(
   };
   switch (condition.type) {
     case 'load':
+    case 'spike':
       return undefined;
     case 'down':
       return crash();

@@ -133,7 +133,7 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
     sometimes: namesIn(definition.sometimes),
     sizes: [1, 3, 5],
     isState: isPartKey,
-    rules: { ...base.rules, hasSchedules: false, orders: () => 'members' },
+    rules: { ...base.rules, hasSchedules: false, hasArrivals: false, orders: () => 'members' },
     storm: (seed) => withMemberChanges(withUpgrade(base.storm(seed))),
     sweepStorm(seed) {
       // A program may copy the system, and give it storms of its own.

@@ -1,7 +1,7 @@
 /** The lasting condition of a scenario: its type, its shape and its words. `system/lasting-phase.ts` says how it is run. */
 
 import { percent } from './fault-phrases.js';
-import { milliseconds, perMillion } from './fault-shapes.js';
+import { count, milliseconds, perMillion } from './fault-shapes.js';
 import type { RecordShape, Shape } from './shape.js';
 import type { Wording } from './wording.js';
 
@@ -15,13 +15,14 @@ export const LASTING_FAULTS = [
   'stuck disk',
   'lossy link',
   'cut link',
+  'spike',
 ] as const;
 
 /** The name of a fault that can last. */
 export type LastingFault = (typeof LASTING_FAULTS)[number];
 
 /**
- * A fault of one node or one link that does not end by itself. With `load`, nothing is faulty. The links of a `slow` node delay
+ * A fault of one node or one link that does not end by itself. With `load` and `spike`, nothing is faulty. The links of a `slow` node delay
  * messages in both directions.
  */
 export type LastingCondition =
@@ -33,7 +34,19 @@ export type LastingCondition =
       readonly by: 'cut' | 'crash' | 'pause';
       readonly downMs: number;
       readonly upMs: number;
+    }
+  | {
+      readonly type: 'spike';
+      /** The mean time between two arrivals of clients, before the spike and after it. */
+      readonly gapUs: number;
+      /** In the spike, this many times as many arrive. */
+      readonly times: number;
+      readonly forMs: number;
+      /** A client gives up after this time. */
+      readonly timeoutMs: number;
     };
+
+export type Spike = Extract<LastingCondition, { readonly type: 'spike' }>;
 
 /** A condition that begins when the system has recovered from the other faults, and lasts until the system has been judged. */
 export interface LastingSettings {
@@ -42,7 +55,7 @@ export interface LastingSettings {
   readonly aim: 'leader' | 'follower';
   /** The quiet time between the recovery and the condition. */
   readonly afterMs: number;
-  /** The time that the system gets to adapt, under load. Nothing is measured in it. */
+  /** The time that the system gets to adapt, under load. Nothing is measured in it. After a `spike`, it is the limit for the return of the earlier rate. */
   readonly adaptMs: number;
   /** The time after that in which the laws are measured. The load then ends. */
   readonly measureMs: number;
@@ -71,6 +84,12 @@ const CONDITIONS: Readonly<Record<LastingCondition['type'], RecordShape>> = {
   'stuck disk': condition('No sync finishes.'),
   'lossy link': condition('One link loses messages.', { lossChance: perMillion('Messages that are lost.') }),
   'cut link': condition('One link loses all messages.'),
+  spike: condition('Clients arrive without waiting, and for a short time more than the nodes can serve.', {
+    gapUs: count('The mean time between two arrivals outside the spike, in microseconds.', 1),
+    times: count('In the spike, this many times as many arrive.', 1, 100),
+    forMs: milliseconds('The length of the spike.', 1),
+    timeoutMs: milliseconds('When a client gives up.', 1),
+  }),
 };
 
 export const LASTING_SHAPE: Shape = {
@@ -92,6 +111,11 @@ export function isOfLink({ type }: LastingCondition): boolean {
   return type === 'lossy link' || type === 'cut link';
 }
 
+/** Whether the condition hits a node or a link, and is not only load. */
+export function isFault({ type }: LastingCondition): boolean {
+  return type !== 'load' && type !== 'spike';
+}
+
 /** The scenario up to its recovery. Its run is the same until then. */
 export function withoutLasting<Whole extends { readonly calm: { readonly lasting?: LastingSettings } }>(
   scenario: Whole,
@@ -103,13 +127,27 @@ export function withoutLasting<Whole extends { readonly calm: { readonly lasting
 /** A condition that has begun in a run. */
 export interface LastingRecord {
   readonly condition: LastingCondition;
-  /** The node that it hits, or the two ends of the link. None for `load`. */
+  /** The node that it hits, or the two ends of the link. None for `load` and `spike`. */
   readonly nodes: readonly number[];
   /** Whether the first of them was the leader when it began. */
   readonly hitsLeader: boolean;
   readonly sinceUs: number;
   /** Absent while it lasts. */
   readonly untilUs?: number;
+  /** Present once the events of a spike's run have their cost. */
+  readonly spike?: SpikeRecord;
+}
+
+/** A spike of load, and how the clients have been served around it so far. */
+export interface SpikeRecord {
+  readonly eventUs: number;
+  readonly fromUs: number;
+  readonly untilUs: number;
+  /** The lists have a count for each `stepUs` from this time on. Events have had their cost since then. */
+  readonly firstUs: number;
+  readonly stepUs: number;
+  readonly arrivals: readonly number[];
+  readonly successes: readonly number[];
 }
 
 const FLAPS = { cut: 'cut off', crash: 'down', pause: 'paused' } as const;
@@ -121,6 +159,8 @@ export function describeLasting({ condition: what, nodes, hitsLeader }: LastingR
   switch (what.type) {
     case 'load':
       return 'the clients work on, without any fault';
+    case 'spike':
+      return `a client arrives about every ${say.ms(what.gapUs / 1_000)}, and does not wait for the others`;
     case 'down':
       return `${who} is down`;
     case 'deaf':

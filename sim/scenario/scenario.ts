@@ -199,6 +199,15 @@ export interface WorkloadSettings {
   readonly burstsAtMs?: readonly number[];
   /** Exactly these operations are made, instead of drawn ones. The removal of one leaves the others where they are. */
   readonly operations?: readonly PlannedOperation[];
+  /**
+   * For a machine: in each of these times, further clients arrive at a rate, and do not wait for the answers of others. Each asks
+   * once, and gives up after `clientTimeoutMs`. Like faults, the arrivals end at `calm.atMs` at the latest.
+   */
+  readonly arrivals?: readonly {
+    readonly atMs: number;
+    readonly untilMs: number;
+    readonly perSecond: number;
+  }[];
   /** The clients draw with this seed instead of the scenario's, so that another seed leaves their requests as they are. */
   readonly seed?: number;
   /**

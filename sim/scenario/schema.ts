@@ -10,7 +10,7 @@ import { count, faultShape, microseconds, milliseconds, perMillion } from './fau
 import { changesMembers, destroyed, hasChain, isOrder, type Fault } from './fault.js';
 import { canActOn, kindOf, type HostKind } from './fault-kinds.js';
 import { highestNodeOf, INTERVENTION_SHAPES } from './intervention.js';
-import { LASTING_SHAPE } from './lasting.js';
+import { isFault, LASTING_SHAPE, type LastingSettings, type Spike } from './lasting.js';
 import { machinesOf, type Scenario } from './scenario.js';
 import { checkSchedule, scheduleShape } from './schedule-shape.js';
 import { checkShape, suggest, toJsonSchema, type Problem, type RecordShape, type Shape } from './shape.js';
@@ -34,6 +34,8 @@ export interface SystemRules {
   readonly hasSchedules?: boolean;
   /** Whether a scenario may have a lasting condition. @internal */
   readonly hasLasting?: boolean;
+  /** Whether clients may arrive at a rate. @internal */
+  readonly hasArrivals?: boolean;
   /** Whether a scenario may have the field `comparison`, which checks overlapping HTTP requests. */
   readonly compares?: boolean;
   /** The kind of each node's host; machines when absent. */
@@ -223,6 +225,15 @@ function scenarioShape(rules: SystemRules | undefined, name?: string): RecordSha
               node: count('The node that is asked first.', 1),
             }),
           },
+          arrivals: {
+            type: 'list',
+            about: 'Times in which further clients arrive at a rate, without waiting for answers.',
+            of: record('One such time.', {
+              atMs: milliseconds('When it begins.'),
+              untilMs: milliseconds('When it ends.'),
+              perSecond: count('How many clients arrive in a second.', 1, 1_000_000),
+            }),
+          },
           seed: count("The clients draw with this seed instead of the scenario's."),
           finalRequests: {
             type: 'choice',
@@ -230,7 +241,7 @@ function scenarioShape(rules: SystemRules | undefined, name?: string): RecordSha
             of: ['answers and reads', 'reads'],
           },
         },
-        ['untilCalm', 'beginMs', 'logins', 'burstsAtMs', 'operations', 'seed', 'finalRequests'],
+        ['untilCalm', 'beginMs', 'logins', 'burstsAtMs', 'operations', 'arrivals', 'seed', 'finalRequests'],
       ),
       bends: record('Buggify: points of the code where an unusual behaviour is forced.', {
         onChance: perMillion('How likely a point is on in this run.'),
@@ -366,6 +377,7 @@ function checkRules(scenario: Scenario, rules: SystemRules): readonly Problem[] 
   return [
     ...problems,
     ...checkLasting(scenario, rules),
+    ...checkArrivals(scenario, rules),
     ...checkSchedule(scenario, rules),
     ...rules.check(scenario),
   ];
@@ -373,18 +385,57 @@ function checkRules(scenario: Scenario, rules: SystemRules): readonly Problem[] 
 
 function checkLasting({ calm, nodes, schedule, expect }: Scenario, rules: SystemRules): readonly Problem[] {
   if (calm.lasting === undefined) return [];
+  const { condition } = calm.lasting;
+  const isSpike = condition.type === 'spike';
   const obstacles = [
     rules.hasLasting !== true && 'Only machines, replicated services and the store take one.',
     calm.heal !== 'all' && 'It begins when all nodes are healed. Set calm.heal to "all".',
     expect !== 'service' && 'It begins when the system has recovered. Set expect to "service".',
     schedule !== undefined && 'A scenario with a schedule takes none.',
-    nodes < 3 &&
-      calm.lasting.condition.type !== 'load' &&
-      'A faulty node is a minority only of three or more.',
+    nodes < 3 && isFault(condition) && 'A faulty node is a minority only of three or more.',
+    isSpike && rules.hasArrivals !== true && 'Only a machine with clients takes a spike.',
+    isSpike &&
+      arrivalsOf(calm.lasting, condition) > MAX_ARRIVALS &&
+      `At most ${MAX_ARRIVALS} clients may arrive. Raise gapUs, or shorten the times.`,
   ];
   return obstacles.flatMap((advice) =>
     advice === false ? [] : { path: 'calm.lasting', seen: 'present', expected: 'absent', advice },
   );
+}
+
+/** The run keeps the operation of each. */
+const MAX_ARRIVALS = 100_000;
+
+function arrivalsOf({ adaptMs, measureMs }: LastingSettings, { gapUs, times, forMs }: Spike): number {
+  return (1_000 * (3 * measureMs + times * forMs + adaptMs)) / gapUs;
+}
+
+function checkArrivals({ workload, calm, schedule }: Scenario, rules: SystemRules): readonly Problem[] {
+  const { arrivals = [] } = workload;
+  if (arrivals.length === 0) return [];
+  const path = 'workload.arrivals';
+  const all = arrivals.reduce((sum, each) => sum + ((each.untilMs - each.atMs) * each.perSecond) / 1_000, 0);
+  const obstacles = [
+    rules.hasArrivals !== true && 'Only a machine with clients takes them.',
+    schedule !== undefined && 'A scenario with a schedule takes none.',
+    all > MAX_ARRIVALS &&
+      `At most ${MAX_ARRIVALS} clients may arrive. Lower the rates, or shorten the times.`,
+  ];
+  return [
+    ...obstacles.flatMap((advice) =>
+      advice === false ? [] : { path, seen: 'present', expected: 'absent', advice },
+    ),
+    ...arrivals.flatMap(({ atMs, untilMs }, place) =>
+      atMs < Math.min(untilMs, calm.atMs)
+        ? []
+        : {
+            path: `${path}[${place}].atMs`,
+            seen: String(atMs),
+            expected: `below untilMs (${untilMs}) and calm.atMs (${calm.atMs})`,
+            advice: 'Clients arrive only until the faults end.',
+          },
+    ),
+  ];
 }
 
 const OF_PROGRAMS: readonly Disruption[] = ['slow reader', 'deploy'];

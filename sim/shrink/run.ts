@@ -99,6 +99,7 @@ function shrinkFailing<Settings, S, M, Q, A, D>(
   const isTimed =
     !hasSchedules ||
     (failure.lasting !== undefined && isStall(failure)) ||
+    (pinned.schedule === undefined && hasLoad(pinned)) ||
     (pinned.schedule === undefined && (hasOwnRules || system.assumes?.linkMs !== undefined));
   const byDefault = isTimed
     ? timedBudget(
@@ -120,6 +121,13 @@ function shrinkFailing<Settings, S, M, Q, A, D>(
     { ...options, onProgress } as ShrinkOptions<unknown>,
     budget,
   ) as Shrunk<Settings>;
+}
+
+/** A schedule has neither clients that arrive at a rate, nor events that queue. */
+function hasLoad({ host, workload, calm }: Scenario): boolean {
+  return (
+    (host.eventUs ?? 0) > 0 || workload.arrivals !== undefined || calm.lasting?.condition.type === 'spike'
+  );
 }
 
 type Result = Omit<Shrunk<unknown>, 'before' | 'runs'>;

@@ -12,6 +12,7 @@ import { fewerNodes, fewerOperations, firstOperations, smallerSettings } from '.
 import { neutralConditions } from './conditions.js';
 import { fewerDecisions, nameFates, type Fates } from './decisions.js';
 import { fewerFaults, fewerKindsOfFault, simplerFaults } from './faults.js';
+import { fewerArrivals } from './arrivals.js';
 import { onlyLasting } from './lasting.js';
 import { firstPart, lastPart, lessUnderOtherSeeds, shortStorms, type Drawn } from './parts.js';
 import { lastOperations, planFinalRequests, planOperations, type OperationsOf } from './plan.js';
@@ -187,6 +188,7 @@ function allPasses<S>({ hand, take, settle }: Search<S>, options: ShrinkOptions<
   const { paceMs, operationsOf, sizes, fates } = options;
   const { best: scenario, failure: first } = hand;
   let before = sizeOf(scenario, first);
+  if (scenario.workload.arrivals !== undefined) take(fewerArrivals());
   if (
     first.lasting !== undefined &&
     take(onlyLasting()) &&

@@ -7,7 +7,7 @@ export interface BugNotes {
   readonly explanation: string;
   /** For a protocol: where the bug was published. */
   readonly source?: string;
-  /** For a service: what the correct code does. */
+  /** For a bug that was not published: what the correct code does. */
   readonly fix?: string;
   /** The programs that a search for the bug needs besides Node. */
   readonly needs?: string;

@@ -26,7 +26,7 @@ export function describeConditions(
   say: Wording = OF_NODES,
   only?: readonly string[],
 ): readonly string[] {
-  const { variant, settings, host, bends, calm } = scenario;
+  const { variant, settings, host, workload, bends, calm } = scenario;
   const { eventUs = 0 } = host;
   const rows: Readonly<Record<string, readonly string[]>> = {
     variant: when(variant !== undefined, variant ?? ''),
@@ -39,6 +39,9 @@ export function describeConditions(
       `each takes ${ms(host.turnUs)}, and what arrives meanwhile is handled together`,
     ),
     events: when(eventUs > 0, `each keeps its ${say.noun} busy for ${ms(eventUs)}, and the others queue`),
+    arrivals: (workload.arrivals ?? []).map(
+      ({ atMs, untilMs, perSecond }) => `${perSecond} clients a second from ${atMs} to ${untilMs} ms`,
+    ),
     bends: when(
       bends.onChance > 0 && bends.fireChance > 0,
       `${percent(bends.onChance)} of the rare points in the code are on, and are taken about ${percent(bends.fireChance)} of the time` +

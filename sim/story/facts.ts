@@ -5,7 +5,7 @@
 
 import type { Operation } from '../check/linearizability/history.js';
 import type { Fault, PlannedOperation, Scenario } from '../scenario/scenario.js';
-import type { LastingRecord } from '../scenario/lasting.js';
+import type { LastingRecord, SpikeRecord } from '../scenario/lasting.js';
 import type { ScheduledStep } from '../scenario/schedule.js';
 import type { FailureMessage, Narration } from '../system/narration.js';
 import { isStall } from '../system/stall.js';
@@ -51,6 +51,8 @@ export interface RunFacts {
   readonly thrown?: { readonly node: number; readonly events: readonly AnyEvent[] } | undefined;
   /** The first trace line at which the system without its variant would have done something else. */
   readonly divergence?: number | undefined;
+  /** For a failure in a spike: how the system without its variant fares. */
+  readonly spikeWithoutVariant?: SpikeRecord | undefined;
   readonly history?: readonly Operation<unknown, unknown>[] | undefined;
   readonly narration?: Narration | undefined;
   readonly message?: FailureMessage | undefined;

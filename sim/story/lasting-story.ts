@@ -17,6 +17,8 @@ import { stepsOf } from './steps.js';
 
 const MAX_ONCE = 10;
 const MAX_LOOP = 20;
+/** The plot tells how a spike begins, and only the most frequent steps keep a node busy. */
+const MAX_LOOP_OF_SPIKE = 10;
 
 /** The steps of one node with the same types of input and output. */
 interface Kind {
@@ -24,7 +26,9 @@ interface Kind {
   readonly changesLeader: boolean;
 }
 
-export function lastingStory(timeline: Timeline, facts: RunFacts, { sinceUs }: LastingRecord): Story {
+export function lastingStory(timeline: Timeline, facts: RunFacts, lasting: LastingRecord): Story {
+  const { spike } = lasting;
+  const sinceUs = spike?.fromUs ?? lasting.sinceUs;
   const { moments, subject } = timeline;
   const endUs = timeline.trace.header.failure?.atUs ?? sinceUs;
   const middleUs = (sinceUs + endUs) / 2;
@@ -36,13 +40,13 @@ export function lastingStory(timeline: Timeline, facts: RunFacts, { sinceUs }: L
   const loop = kinds
     .filter(repeats)
     .sort((a, b) => leadersFirst(a, b) || b.moments.length - a.moments.length)
-    .slice(0, MAX_LOOP);
+    .slice(0, spike === undefined ? MAX_LOOP : MAX_LOOP_OF_SPIKE);
   const counts = new Map(loop.map((kind) => [(lateOf(kind) as Moment).line.n, kind.moments.length]));
   const once = kinds
     .filter((kind) => !repeats(kind))
     .flatMap((kind) => ((kind.moments[0]?.line.at ?? 0) < middleUs ? kind : []))
     .sort(leadersFirst)
-    .slice(0, MAX_ONCE)
+    .slice(0, spike === undefined ? MAX_ONCE : 0)
     .flatMap((kind) => kind.moments.slice(0, 1));
   const election = moments.findLast(
     (moment) => moment.line.at < sinceUs && leadershipOf(subject, moment).includes('+'),
@@ -55,7 +59,7 @@ export function lastingStory(timeline: Timeline, facts: RunFacts, { sinceUs }: L
     return count === undefined ? entry : { ...entry, parts: [...entry.parts, `(${count} times)`] };
   });
   const faults = faultStory(timeline, facts, { focusUs: sinceUs, endUs: Infinity, traffic });
-  const remark = 'these steps repeat; each is shown once, with its count since the condition began';
+  const remark = `these steps repeat; each is shown once, with its count since the ${spike === undefined ? 'condition' : 'spike'} began`;
   return {
     entries: [
       ...faults.entries,

@@ -45,8 +45,11 @@ export function trafficOf(timeline: Timeline): Traffic {
     formOfSubject(timeline.subject).lateAfterUs?.(maxDelayUs) ?? LATE_TIMES * maxDelayUs + LATE_US;
   const isLate = (sentUs: number, delayUs: number): boolean =>
     sentUs < scheduledUs ? delayUs > minDelayUs + LATE_US : delayUs > Math.min(lateUs, alwaysLateUs);
+  // Around a spike, no link loses anything. A message that no step has taken waits in a queue.
+  const queuedUs = timeline.trace.header.failure?.lasting?.spike?.firstUs ?? Infinity;
   const isLost = ({ n, receipts }: Sent): boolean =>
     receipts.length === 0 &&
+    timeOf(n) < queuedUs &&
     neverLoses !== true &&
     (endUs - timeOf(n) > lateUs || (timeOf(n) < scheduledUs && n < lastLine(timeline)));
   const lost = sent.filter(isLost);

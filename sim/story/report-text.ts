@@ -3,6 +3,7 @@
 import { HOUR_MS } from '../scenario/wording.js';
 import type { FailureReport } from './report.js';
 import { labelled, rowsText, describeMs } from './rows.js';
+import { plotLines } from './spike-plot.js';
 
 export function failureText(report: FailureReport, isVerbose: boolean = false): string {
   return reportText(report, 'broken', isVerbose);
@@ -24,6 +25,7 @@ export function reportText(report: FailureReport, heading: 'broken' | 'warning',
             : []),
         ])),
     ...conditions,
+    ...plotLines(report.plot),
     '',
     ...storyText(
       isVerbose && verbose.rows !== undefined ? { ...report, rows: verbose.rows, leftOut: [] } : report,

@@ -11,6 +11,7 @@ import { describeConditions } from './conditions.js';
 import { shortDetail } from './detail.js';
 import { stalledUnder } from './facts.js';
 import { reportFormOf } from './form.js';
+import { plotOf, type SpikePlot } from './spike-plot.js';
 import { lastingStory } from './lasting-story.js';
 import { narratedStory } from './narrated.js';
 import { many, oneLine, rowsOf, type Story, type StoryRow } from './rows.js';
@@ -31,6 +32,8 @@ export interface FailureReport {
   readonly shrinking?: Shrinking;
   /** The settings that the steps depend on and do not show. Each line begins with its label. */
   readonly conditions: readonly string[];
+  /** The successes around a spike of load. */
+  readonly plot?: SpikePlot;
   readonly rows: readonly StoryRow[];
   /** For a long run: a summary of what the rows leave out. */
   readonly leftOut: readonly string[];
@@ -72,6 +75,7 @@ export function reportOf(run: WatchedRun, failure: Failure): FailureReport {
   // A failure of a cost limit (`atMost`) is explained by its message counts, so its report lists no steps.
   const hasStory = !isLimit(failure.property);
   const { entries, leftOut } = own ?? (hasStory ? storyOf(run) : NO_STORY);
+  const spike = failure.lasting?.spike;
   const last = entries.findLast(({ atUs }) => atUs === failure.atUs);
   const conditions = (only?: readonly string[]): readonly string[] =>
     describeConditions(scenario, wordingOf(subject), only);
@@ -82,8 +86,10 @@ export function reportOf(run: WatchedRun, failure: Failure): FailureReport {
     detail: [...shortDetail(run, failure), ...(own?.detail ?? [])],
     size: sizeOf(run),
     conditions: hasStory
-      ? conditions(form.conditionsOf?.(timeline) ?? (nodes.length > 1 ? ['clocks'] : []))
+      ? conditions([...(form.conditionsOf?.(timeline) ?? (nodes.length > 1 ? ['clocks'] : [])), ...OF_LOAD])
       : [],
+    ...(spike !== undefined &&
+      spike.arrivals.length > 0 && { plot: plotOf(spike, facts.spikeWithoutVariant) }),
     rows: rowsOf(entries),
     leftOut,
     waits: waitsOf(run, failure),
@@ -113,6 +119,9 @@ export function bareReport(
   const nothing = { conditions: [], rows: [], leftOut: [], waits: [], commands: [] };
   return { seed, property, atMs, detail: lines, size: `not shown, because ${reason}`, ...nothing, verbose };
 }
+
+/** No row shows these conditions, and few runs have them. */
+const OF_LOAD = ['events', 'arrivals'];
 
 const NO_STORY: Story = { entries: [], leftOut: [] };
 

@@ -19,7 +19,8 @@ const LAST_LINES = 300;
 
 export function waitsOf(run: WatchedRun, failure: Failure): readonly string[] {
   const { stall, narration } = run.facts;
-  if (stall === undefined) return [];
+  // Around a spike, some clients always wait.
+  if (stall === undefined || failure.lasting?.spike !== undefined) return [];
   const waits =
     narration?.waits() ?? formOfSubject(run.timeline.subject).waitsOf?.(run) ?? ofNodes(run, failure);
   return atMost(waits, MAX_WAITS, 'of these').map((text) => oneLine(text));

@@ -21,6 +21,7 @@ import type { Timeline } from '../trace/timeline.js';
 import { isObject } from './changes.js';
 import { followPlainSystem, withoutVariant } from './divergence.js';
 import { stalledUnder, type TakenStep, type InjectedFault, type RunFacts } from './facts.js';
+import { spikeWithoutVariant } from './spike-plot.js';
 
 export interface WatchedRun {
   /** The timeline of the run. The scenario in its header lists the faults that the run drew from `StepRule`s, instead of those rules. */
@@ -194,6 +195,10 @@ export function watchRun<Settings, S, M, Q, A, D>(
       lostWrites,
       thrown,
       divergence: plain?.divergence(),
+      spikeWithoutVariant:
+        marksVariant && scenario.variant !== undefined && failure?.lasting?.spike !== undefined
+          ? spikeWithoutVariant(system, scenario)
+          : undefined,
       history: hooks?.history?.(),
       narration,
       message,

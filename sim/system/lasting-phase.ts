@@ -6,15 +6,25 @@
  * 3. The load ends, and the condition goes on. The healthy nodes must answer, and each `eventually` must hold again.
  * 4. The condition ends, and the run ends as every run does. So no judge of a history must allow for a faulty node.
  *
+ * A spike has its own steps (`spike.ts`) after the first, and the run ends with them.
+ *
  * Invariants hold throughout. Any other demand fails a run only if the system has promised it. Otherwise it gives a warning.
  */
 
+import { present } from '../../core/machine/assert.js';
 import type { NodeId } from '../../core/machine/units.js';
 import { beginCondition } from '../faults/lasting.js';
-import { describeLasting, type LastingRecord, type LastingSettings } from '../scenario/lasting.js';
+import {
+  describeLasting,
+  isFault,
+  type Spike,
+  type LastingRecord,
+  type LastingSettings,
+} from '../scenario/lasting.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { OF_NODES } from '../scenario/wording.js';
-import { callAt, healedNodes, nodeOf, nodesInUse, type World } from '../world/state.js';
+import { AUTHORED } from '../world/authored.js';
+import { callAt, healedNodes, nodeOf, nodesInUse, type Failure, type World } from '../world/state.js';
 import { acceptedAs, firstUnaccepted } from './accept.js';
 import type { LastingHooks, RunHooks } from './hooks.js';
 import {
@@ -29,6 +39,7 @@ import {
 } from './lasting-laws.js';
 import type { Outcome } from './outcome.js';
 import type { ToolContext } from './run-listener.js';
+import { RATE_RETURNS, runSpike, type SpikeResult } from './spike.js';
 import { stalledBy } from './stall.js';
 
 export interface PhaseSetup<S, M, Q, A, D> {
@@ -39,8 +50,15 @@ export interface PhaseSetup<S, M, Q, A, D> {
   readonly own: LastingHooks;
   readonly context: ToolContext;
   readonly leads: (state: S, group: number) => boolean;
-  /** Runs this scenario until it has measured its service. Absent in that run itself. */
-  readonly runTwin: ((twin: Scenario) => Service | undefined) | undefined;
+  /** Runs this scenario until it has its measurement. Absent in that run itself. */
+  readonly runTwin: ((twin: Scenario) => Measured) | undefined;
+}
+
+/** What a run has found out under its condition, so far. */
+export interface Measured {
+  readonly service: Service | undefined;
+  readonly spike: SpikeResult | undefined;
+  readonly failure: Failure | undefined;
 }
 
 interface Breach {
@@ -61,6 +79,8 @@ export class LastingPhase<S, M, Q, A, D> {
   limitUs: number;
   /** Set at the end of the measured time. */
   service: Service | undefined;
+  /** Set at the end of a spike, which is the end of the run. */
+  spike: SpikeResult | undefined;
   readonly #warnings = new Set<string>();
   readonly #judged = new Set<string>();
 
@@ -72,20 +92,26 @@ export class LastingPhase<S, M, Q, A, D> {
   /** Call it when the run is complete. Returns whether the run goes on with this phase. */
   takesOver(): boolean {
     if (this.stage !== 'ahead') return false;
-    const { scenario, settings, world, own } = this.setup;
+    const { scenario, settings, world, own, runTwin } = this.setup;
     const isWhole = nodesInUse(world).every(({ calm, state }) => calm && state !== undefined);
     // The phase must not use up the events of a run that has passed.
     const hasBudget = 4 * world.events < scenario.budgets.maxEvents;
     // The shrinker may have removed nodes, and one of two is no minority.
-    const hasMajority = scenario.nodes >= 3 || settings.condition.type === 'load';
+    const hasMajority = scenario.nodes >= 3 || !isFault(settings.condition);
     const mayBegin =
       isWhole && hasMajority && hasBudget && world.hasRecoveringNode?.() !== true && own.isValidSoFar();
-    this.stage = mayBegin ? 'on' : 'over';
-    if (!mayBegin) return false;
+    const isAside = settings.condition.type === 'spike' && own.demands !== 'fail' && runTwin !== undefined;
+    this.stage = mayBegin && !isAside ? 'on' : 'over';
+    if (mayBegin && isAside) this.#warnOfSpike(runTwin(scenario));
+    if (this.stage === 'over') return false;
     this.limitUs = Infinity;
     own.suspend();
     this.#after(settings.afterMs, () => this.#begin());
     return true;
+  }
+
+  get hasOutcome(): boolean {
+    return this.setup.world.lasting !== undefined || this.#warnings.size > 0;
   }
 
   outcome(): Outcome {
@@ -99,7 +125,8 @@ export class LastingPhase<S, M, Q, A, D> {
     const { settings, world, own, leads } = this.setup;
     const end = beginCondition(world, settings, (state) => leads(state, 1));
     if (end === undefined) return this.#finish();
-    const { adaptMs, measureMs, thinkMs } = settings;
+    const { condition, adaptMs, measureMs, thinkMs } = settings;
+    if (condition.type === 'spike') return this.#runSpike(condition);
     if (thinkMs !== undefined) own.clients()?.work(thinkMs, world.nowUs + (adaptMs + measureMs) * MS);
     this.#after(adaptMs, () =>
       this.#measure(() =>
@@ -109,6 +136,31 @@ export class LastingPhase<S, M, Q, A, D> {
         }),
       ),
     );
+  }
+
+  #runSpike(spike: Spike): void {
+    const { settings, world, own, runTwin } = this.setup;
+    const clients = present(own.clients(), () => 'a spike begins in a system without clients');
+    runSpike({ world, settings, spike, clients, isSuccess: own.isSuccess }, (result) => {
+      this.spike = result;
+      if (runTwin === undefined || result.type === 'Unjudged') return;
+      this.#judged.add(RATE_RETURNS);
+      if (result.type === 'Lost')
+        this.#passes([{ name: RATE_RETURNS, words: result.words, isPromised: true }]);
+    });
+  }
+
+  /**
+   * A system that has not promised to survive a spike gets it in a twin run, so nothing in it can fail this run. Its successes may
+   * end for a good reason, such as a stock that runs out. So a lost rate gives a warning only if a queue still grows.
+   */
+  #warnOfSpike({ spike, failure }: Measured): void {
+    const isLost = spike?.type === 'Lost' && spike.isQueueGrowing;
+    const broken = isLost ? stalledBy(RATE_RETURNS, '', 0) : failure;
+    // The code of the clients may expect only a few of them.
+    if (broken === undefined || broken.property === AUTHORED) return;
+    if (acceptedAs(this.setup.context.accept, broken) === undefined)
+      this.#warnings.add(warningOfSpike(broken.property));
   }
 
   #measure(then: () => void): void {
@@ -168,8 +220,10 @@ export class LastingPhase<S, M, Q, A, D> {
     const { scenario, settings, runTwin } = this.setup;
     if (settings.condition.type === 'down') return undefined;
     const lasting = { ...settings, condition: { type: 'down' } } as const;
-    return breachOfNoWorse(service, settings.slackMs, () =>
-      runTwin?.({ ...scenario, calm: { ...scenario.calm, lasting } }),
+    return breachOfNoWorse(
+      service,
+      settings.slackMs,
+      () => runTwin?.({ ...scenario, calm: { ...scenario.calm, lasting } }).service,
     );
   }
 
@@ -232,8 +286,10 @@ export class LastingPhase<S, M, Q, A, D> {
   /** Fails the run for a breach of a promise, and warns of the others. Returns whether the run goes on. */
   #passes(breaches: readonly Breach[]): boolean {
     const { world, context } = this.setup;
+    const record = this.#record();
+    const during = record.condition.type === 'spike' ? '' : `while ${describeLasting(record, OF_NODES)}, `;
     const failureOf = ({ name, words }: Breach): ReturnType<typeof stalledBy> =>
-      stalledBy(name, `while ${describeLasting(this.#record(), OF_NODES)}, ${words}`, world.nowUs);
+      stalledBy(name, during + words, world.nowUs);
     for (const breach of breaches.filter(({ isPromised }) => !isPromised))
       if (acceptedAs(context.accept, failureOf(breach)) === undefined)
         this.#warnings.add(warningOf(breach.name));
@@ -261,6 +317,10 @@ export class LastingPhase<S, M, Q, A, D> {
     if (isDone() || forMs === 0) then();
     else this.#after(stepMs, () => this.#poll(isDone, forMs - stepMs, then));
   }
+}
+
+function warningOfSpike(name: string): string {
+  return `a spike of load breaks "${name}". Add 'spike' to \`assumes.lastingFaults\` to see the run, or list only other faults to try no spike`;
 }
 
 function warningOf(name: string): string {

@@ -14,7 +14,7 @@ const ANY: SystemRules = {
 
 /** The rules for a system that `defineSystem` made. They refuse faults that could not affect it. */
 export function rulesFor<Settings>(
-  { hasLeader, versions }: StormPlan<Settings>,
+  { hasLeader, versions, workload }: StormPlan<Settings>,
   variants: readonly string[],
 ): SystemRules {
   return {
@@ -24,6 +24,7 @@ export function rulesFor<Settings>(
     variants,
     hasSchedules: true,
     hasLasting: true,
+    hasArrivals: workload !== undefined,
     // `LowDisk` cannot affect a user's machine. Older scenarios, which lack the field `draws`, may contain it. They are still
     // accepted, and the run counts the fault as refused.
     check: ({ draws, faults }) =>

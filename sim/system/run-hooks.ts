@@ -43,7 +43,7 @@ export interface RunPlan<Settings, State, Request, Answer> {
 
 const ANSWERS = 'answers after the faults';
 const NO_LASTING =
-  'no run had a lasting fault. That takes three nodes, a fault that the rest of `assumes` allows, and some seeds of the default mix or the profile `lasting`';
+  'no run had a lasting fault. That takes three nodes or a spike, a fault that the rest of `assumes` allows, and some seeds of the default mix or the profile `lasting`';
 const VALID: Judgement = { verdict: 'valid', failure: undefined };
 const ignore = (): void => undefined;
 
@@ -76,7 +76,14 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
       ? limits
       : { ...limits, failure: withAnswer(failure, clients, wrongId) };
   };
-  const history = (): readonly Operation<unknown, A>[] => clients?.history ?? [];
+  const everyOperation = (): readonly Operation<unknown, A>[] => clients?.history ?? [];
+  /** A spike leaves hundreds of operations open, which no checker could order. So the history that is judged ends before it. */
+  const history = (): readonly Operation<unknown, A>[] => {
+    const { condition, sinceUs = 0 } = world?.lasting ?? {};
+    return condition?.type === 'spike'
+      ? everyOperation().filter(({ invokedAt }) => invokedAt <= sinceUs)
+      : everyOperation();
+  };
   const answered = (): number => history().filter(({ answeredAt }) => answeredAt !== undefined).length;
   const reportProbe = whoAnswers.running.get(scenario);
   const isDue = (): boolean =>
@@ -140,7 +147,7 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
         progress = checkProgress(opened, assumes, workload, () => clients);
       const load = workload && {
         lacksProgress: () => progress?.isLacking() === true,
-        ...loadOf(workload, scenario, history),
+        ...loadOf(workload, scenario, everyOperation),
         ...(scenario.draws && { mustAnswer }),
         // The probe run of `who-answers.ts` skips the final reads. It already knows the silent nodes by then, and the reads could
         // go on until its very long time limit.
@@ -199,7 +206,7 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
       return addOutcomes(
         { warnings: [...(guard()?.warnings ?? [])], doubts: limitsSoFar().doubts },
         demandsLaws(assumes)
-          ? { doubts: { [NO_LASTING]: Number((world?.lasting?.nodes.length ?? 0) > 0) } }
+          ? { doubts: { [NO_LASTING]: Number((world?.lasting?.condition.type ?? 'load') !== 'load') } }
           : {},
         breadth.outcome(workload && (workload.judge !== undefined || workload.converged !== undefined)),
         hasJudge

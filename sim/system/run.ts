@@ -7,6 +7,7 @@
  */
 
 import { mixNumber, mixWord } from '../../core/data/digest.js';
+import type { Machine } from '../../core/machine/machine.js';
 import { endFaults } from '../faults/calm.js';
 import type { ManualRequest } from '../scenario/intervention.js';
 import { createOperator } from '../faults/operator.js';
@@ -19,16 +20,17 @@ import { scheduleFaults, scheduleLosses, inject } from '../faults/inject.js';
 import { OF_NODES, type Wording } from '../scenario/wording.js';
 import { LEFT_OUT } from '../schedule/follow.js';
 import { hashText } from '../trace/state-hash.js';
+import { thrownInWords } from '../world/authored.js';
 import { scheduleBranch, type Branch } from '../world/branch.js';
 import { nextTime } from '../world/event-queue.js';
 import { effectsOfFaults } from '../world/fault-effects.js';
-import { type Failure, type Observer, type World } from '../world/state.js';
+import { PropertyBroken, type Failure, type Observer, type World } from '../world/state.js';
 import { callAt, createWorld, runWorld, startNode } from '../world/world.js';
 import { acceptedAs, firstUnaccepted, warningsOfAccept, type FailureOptions } from './accept.js';
 import type { Costs } from './costs.js';
 import { formOf } from './form-of.js';
-import type { Service } from './lasting-laws.js';
-import { LastingPhase } from './lasting-phase.js';
+import { EXCEPTION } from './guard.js';
+import { LastingPhase, type Measured } from './lasting-phase.js';
 import type { FailureMessage } from './narration.js';
 import { addOutcomes, type Outcome } from './outcome.js';
 import { withListeners, type RunListener, type RunSetup, type ToolContext } from './run-listener.js';
@@ -232,8 +234,8 @@ export interface OpenRun<S, M, Q, A, D> {
   readonly hooks: RunHooks<S, M, Q, A, D>;
   /** Runs everything up to and including `untilUs`, but pauses after `events` events. Returns whether the run is over. */
   advance(untilUs: number, events?: number): boolean;
-  /** How well the clients were served under the lasting condition, once that is measured. @internal */
-  service(): Service | undefined;
+  /** How well the clients were served under the lasting condition. @internal */
+  measured(): Measured;
   /** Judges a run that is over. */
   report(): Report;
 }
@@ -334,7 +336,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
           runTwin:
             setup.isTwin === true
               ? undefined
-              : (twin) => serviceOfTwin(system, twin as Scenario<Settings>, setup),
+              : (twin) => measureTwin(system, twin as Scenario<Settings>, setup),
         });
   const firstLimitUs = (calm.atMs + calm.limitMs) * US_PER_MS;
   const limitUs = (): number => phase?.limitUs ?? firstLimitUs;
@@ -343,10 +345,11 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   callAt(world, minimumUs, () => undefined);
   const outOfBudget = (): boolean => world.events > budgets.maxEvents;
   const isComplete = (): boolean =>
-    phase?.stage !== 'on' &&
-    world.nowUs >= minimumUs &&
-    hooks.unfinished() === 0 &&
-    (setup.endsUnsettled === true || (hooks.settled(healed) && hooks.mayEnd?.() !== false));
+    phase?.spike !== undefined ||
+    (phase?.stage !== 'on' &&
+      world.nowUs >= minimumUs &&
+      hooks.unfinished() === 0 &&
+      (setup.endsUnsettled === true || (hooks.settled(healed) && hooks.mayEnd?.() !== false)));
   const { linger } = scenario;
   const lingerUs = linger === undefined ? 0 : Math.min(linger.untilMs * US_PER_MS, firstLimitUs);
   if (linger !== undefined) callAt(world, lingerUs, () => undefined);
@@ -402,27 +405,51 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
       reached: inOrder(new Map([...coverage.counts(), ...reached])),
       ...(hooks.checked && { checked: hooks.checked() }),
       ...(hooks.costs && { costs: hooks.costs() }),
-      ...(world.lasting && phase ? addOutcomes(hooks.outcome?.() ?? {}, phase.outcome()) : hooks.outcome?.()),
+      ...(phase?.hasOutcome === true
+        ? addOutcomes(hooks.outcome?.() ?? {}, phase.outcome())
+        : hooks.outcome?.()),
     };
     const judged = withUncalled(withoutAccepted(whole, system.accept));
     return { ...judged, failure: judged.failure && asNamedBy(scenario, judged.failure) };
   };
-  return { world, hooks, advance, report, service: () => phase?.service };
+  return {
+    world,
+    hooks,
+    advance,
+    report,
+    measured: () => ({ service: phase?.service, spike: phase?.spike, failure: world.failure }),
+  };
 }
 
 /** The twin has the same seed and faults, so it is the same run until its lasting condition begins. */
-function serviceOfTwin<Settings, S, M, Q, A, D>(
+function measureTwin<Settings, S, M, Q, A, D>(
   system: System<Settings, S, M, Q, A, D>,
   twin: Scenario<Settings>,
   { branch, machineOf }: RunSetup<S, M, Q, A, D>,
-): Service | undefined {
+): Measured {
   const run = beginRun(system, twin, {
     isTwin: true,
     branch,
     machineOf: machineOf ?? formOf(system).shrinking.uncheckedMachineOf?.(twin),
+    wrapMachine: failingAtThrow,
   });
   run.advance(Infinity);
-  return run.service();
+  return run.measured();
+}
+
+/** The machines of a twin have no guard, but their exceptions must end only the twin. */
+function failingAtThrow<S, M, Q, A, D>(machine: Machine<S, M, Q, A, D>): Machine<S, M, Q, A, D> {
+  return {
+    start: (boot) => machine.start(boot),
+    ...(machine.mayWait && { mayWait: machine.mayWait.bind(machine) }),
+    step(state, turn) {
+      try {
+        return machine.step(state, turn);
+      } catch (error) {
+        throw new PropertyBroken(EXCEPTION, thrownInWords(error));
+      }
+    },
+  };
 }
 
 /** A run passes only if it has called each check that the user wrote. */

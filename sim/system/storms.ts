@@ -6,7 +6,13 @@ import type { Scenario, WorkloadSettings } from '../scenario/scenario.js';
 import { asStorm, STORM_KINDS, withLostWrites, type StormKind } from '../faults/storm-kinds.js';
 import { drawConditions, drawFaults } from '../faults/storm.js';
 import { GENERIC_PROFILES, smooth, type GenericProfile } from '../faults/generic-profiles.js';
-import { ABOUT_LASTING, LASTING_PROFILE, LASTING_TURNS, withLasting } from '../faults/lasting-storms.js';
+import {
+  ABOUT_LASTING,
+  LASTING_PROFILE,
+  LASTING_TURNS,
+  withLasting,
+  withSpike,
+} from '../faults/lasting-storms.js';
 import { drawPaces, ORDER_STORMS, type OrderStorm, type Paces } from '../faults/order-storms.js';
 import { drawBelow, drawOne, streamOf } from '../world/chance.js';
 import { ALL_PROFILES } from './choose-profile.js';
@@ -85,6 +91,12 @@ const CHAINS = { after: 3 * MIX.length, count: 3, of: 5 };
  */
 const LASTING = { first: 20, remainders: [2, 3, 0], laterOneOf: 8 };
 
+/**
+ * A spike costs as much as several runs. Of the first seeds, only `first` ends in one: it heals all nodes, and has no other condition.
+ * In the profile `lasting`, one seed in `LASTING.first` does.
+ */
+const SPIKES = { first: 11, laterOneOf: 50 };
+
 /** The scenario of a seed in the default sweep. */
 export function sweepStormOf<Settings>(
   plan: StormPlan<Settings>,
@@ -92,8 +104,17 @@ export function sweepStormOf<Settings>(
   goals: readonly string[],
 ): Scenario<Settings> {
   const storm = chainOfSeed(plan, seed, goals) ?? defaultStorm(plan, seed);
-  const turn = isCalm(plan, seed) ? undefined : lastingTurnOf(seed);
-  return turn === undefined ? storm : withLasting(plan, storm, plan.paceMs(storm.settings), turn);
+  if (isCalm(plan, seed)) return storm;
+  const paceMs = plan.paceMs(storm.settings);
+  const turn = lastingTurnOf(seed);
+  if (turn !== undefined) return withLasting(plan, storm, paceMs, turn);
+  return (hasSpike(seed) ? withSpike(plan, storm, paceMs) : undefined) ?? storm;
+}
+
+function hasSpike(seed: number): boolean {
+  return seed >= 1 && seed <= LASTING.first
+    ? seed === SPIKES.first
+    : drawBelow(streamOf(seed, 'storm', 'has spike'), SPIKES.laterOneOf, 0) === 0;
 }
 
 function lastingTurnOf(seed: number): number | undefined {
@@ -111,7 +132,9 @@ function lastingTurnOf(seed: number): number | undefined {
 /** A scenario of the profile `lasting`: a short run without faults, and then the condition. */
 function lastingStorm<Settings>(plan: StormPlan<Settings>, seed: number, size?: number): Scenario<Settings> {
   const quiet = smooth({ ...stormOf(plan, 'short', seed, 0, size), faults: [] });
-  return withLasting(plan, quiet, plan.paceMs(quiet.settings), Math.max(0, seed - 1));
+  const paceMs = plan.paceMs(quiet.settings);
+  const spiked = seed % LASTING.first === 0 ? withSpike(plan, quiet, paceMs) : undefined;
+  return spiked ?? withLasting(plan, quiet, paceMs, Math.max(0, seed - 1));
 }
 
 /** The chain that a sweep runs in place of `defaultStorm`, if any. */

@@ -7,6 +7,7 @@ import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { PlannedOperation, WorkloadSettings } from '../scenario/scenario.js';
 import { drawBelow, streamOf } from '../world/chance.js';
 import { callAt, type World } from '../world/state.js';
+import { createArrivals } from './arrivals.js';
 import { makeFinalRequests } from './final-requests.js';
 import { furtherRounds, type FurtherRounds } from './further-rounds.js';
 import type { Client, Clients, Load } from './load.js';
@@ -27,7 +28,13 @@ export function startClients<S, M, Q, A, D, I, O>(
   settings: WorkloadSettings,
   load: Load<Q, A, I, O>,
 ): StartedClients<I, O> {
-  const { run, all, finish } = createClients(world, settings, load);
+  const { arrivals = [], clientTimeoutMs: timeoutMs } = settings;
+  const { run, all, finish } = createClients(world, settings, load, arrivals.length);
+  const arrive = createArrivals(run);
+  for (const { atMs, untilMs, perSecond } of arrivals) {
+    const untilUs = Math.min(untilMs, world.settings.calm?.atMs ?? Infinity) * MS;
+    arrive({ fromUs: atMs * MS, untilUs, gapUs: 1_000_000 / perSecond, timeoutMs }, finish);
+  }
   schedule(run, all, finish, (client, number, node, done) => {
     if (load.perform?.(client, number, done) === true) return;
     performOperation(run, { client, number, drawn: load.draw(client, number), node }, done);
@@ -62,16 +69,18 @@ export interface IdleClients<S, M, Q, A, D, I, O> {
   readonly finish: () => void;
 }
 
+/** @param waves the number of waves of arrivals. Each counts as one more client. */
 export function createClients<S, M, Q, A, D, I, O>(
   world: World<S, M, Q, A, D>,
   settings: WorkloadSettings,
   load: Load<Q, A, I, O>,
+  waves: number = 0,
 ): IdleClients<S, M, Q, A, D, I, O> {
   const { finalRequests } = settings;
   const hasFinal = finalRequests !== undefined && settings.clients > 0;
   const clients: Clients<I, O> = {
     history: [],
-    unfinished: settings.clients + (hasFinal ? 1 : 0),
+    unfinished: settings.clients + waves + (hasFinal ? 1 : 0),
     replies: new Map(),
   };
   const run = { world, settings, load, clients };

@@ -7,6 +7,7 @@ import type { Operation } from '../check/linearizability/history.js';
 import { assert } from '../../core/machine/assert.js';
 import { drawBetween } from '../world/chance.js';
 import { callAt } from '../world/state.js';
+import { createArrivals, type Arrive } from './arrivals.js';
 import { askHealed, finalRound, retireFinalReads } from './final-requests.js';
 import type { Client } from './load.js';
 import { drawNode, performOperation, type ClientRun } from './operation.js';
@@ -16,6 +17,8 @@ export interface FurtherRounds {
   readonly history: readonly Operation<unknown, unknown>[];
   /** Each client makes one operation after another, with about this pause between them. */
   work(thinkMs: number, untilUs: number): void;
+  /** Lets further clients arrive at a rate. They are not waited for, so the run must end with them. @internal */
+  readonly arrive: Arrive;
   /** Asks each healed node until it answers, or the lasting condition ends. */
   ask(): void;
   /** Makes the scenario's final requests again. */
@@ -54,6 +57,7 @@ export function furtherRounds<S, M, Q, A, D, I, O>(
       };
       for (const client of all) next(client, first);
     },
+    arrive: createArrivals(run),
     ask() {
       if (hasFinal && settings.finalRequests !== 'reads') askHealed(run, all, begin(1));
     },

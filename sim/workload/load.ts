@@ -81,4 +81,6 @@ export interface Clients<Input, Output> {
   roundFrom?: number;
   /** The highest number of an operation that a client of the workload has begun. */
   lastNumber?: number;
+  /** How many clients have arrived at a rate. @internal */
+  arrived?: number;
 }

@@ -40,6 +40,17 @@ it('the menu opens a bug with its faulty and its fixed code', async () => {
   expect(await panel(page, /^Broken: /).count()).toBe(1);
 });
 
+it('the retry storm has a plot of the successes, with the bug and without it', async () => {
+  await visit(page, `${PAGE_URL}#bug=overload/retry-storm`);
+
+  const plot = page.getByRole('group', { name: 'Successes over time' });
+  await plot.getByText('The numbers').click();
+
+  expect(await plot.locator('> svg polyline').count()).toBe(3);
+  expect(await plot.innerText()).toMatch(/successes of the fixed code.*\t10\t0\n/s);
+  await expectAccessible(page);
+});
+
 it.each([1_280, 390])(
   'a bug opens on its story and diagram within the first screen, %i wide',
   async (width) => {

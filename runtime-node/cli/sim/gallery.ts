@@ -34,7 +34,9 @@ interface GalleryFlags extends JsonFlag {
 
 export function galleryCommand(): Command {
   return new Command('gallery')
-    .description('list known bugs of services, Raft, Kafka and Redlock, or find one and show it in the page')
+    .description(
+      'list known bugs of services, overload, Raft, Kafka and Redlock, or find one and show it in the page',
+    )
     .argument('[bug]', 'such as raft/duplicate-votes')
     .option('--seeds <count>', 'give up after this many seeds', wholeNumber('--seeds', 1), 10_000)
     .option('--from <number>', 'the first seed', wholeNumber('--from', 0), 1)

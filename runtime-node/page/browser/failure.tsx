@@ -11,6 +11,7 @@ import { NodesPanel } from './cluster.js';
 import { Panel, percent, Scrolls } from './parts.js';
 import { goTo, send } from './player.js';
 import { ParticipantsPanel, SelectedPanel } from './selected.js';
+import { SpikePanel } from './spike-plot.js';
 import { Story } from './story.js';
 
 const MAX_CHARACTERS = 5_000;
@@ -54,6 +55,7 @@ export function FailurePanels({ frame, run, failure }: Failed): VNode {
             )}
           </section>
         )}
+        {report?.plot && <SpikePanel plot={report.plot} />}
         {selected && <SelectedPanel step={selected} />}
         {hasNodesBeside(frame) && <NodesPanel picture={frame.cluster} n={frame.n} />}
         {participants && participants.rows.length > 0 && <ParticipantsPanel {...participants} />}

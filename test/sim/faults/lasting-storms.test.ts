@@ -57,16 +57,24 @@ it('clients with a fixed number of operations work on only if the author asks fo
 it.each<[Assumptions, string[]]>([
   [{ lastingFaults: false }, []],
   [{ lastingFaults: ['mute', 'deaf'] }, ['deaf', 'mute']],
-  [{ maxDown: 0 }, ['slow', 'slow disk']],
-  [{ topology: 'ring' }, ['slow', 'slow disk']],
-  [{ linksLose: false }, ['crash', 'down', 'pause', 'slow', 'slow disk', 'stuck disk']],
+  [{ lastingFaults: ['spike'] }, ['spike']],
+  [{ maxDown: 0 }, ['slow', 'slow disk', 'spike']],
+  [{ topology: 'ring' }, ['slow', 'slow disk', 'spike']],
+  [{ linksLose: false }, ['crash', 'down', 'pause', 'slow', 'slow disk', 'spike', 'stuck disk']],
   [{ linksLose: false, linkMs: 10 }, ['crash', 'down']],
 ])('the conditions keep to %j', (assumes, faults) => {
   expect(faultsUnder(assumes)).toEqual(faults);
 });
 
 it('two nodes get no lasting fault, because one of them is no minority', () => {
-  expect(faultsUnder({}, { nodes: [2] })).toEqual([]);
+  expect(faultsUnder({}, { nodes: [2] })).toEqual(['spike']);
+});
+
+it('a fixed number of clients gets a spike only if the author asks for it', () => {
+  const clients = { ask: () => 1, workload: { clients: 2 } };
+
+  expect(faultsUnder({}, { clients })).not.toContain('spike');
+  expect(faultsUnder({ lastingFaults: true }, { clients })).toContain('spike');
 });
 
 it('an unknown fault is refused', () => {

@@ -41,8 +41,12 @@ describe.each(catalog.filter(({ reportFile }) => reportFile === undefined))(
       expect(saved).toBe(variant);
       expect(runSystem(system, { ...scenario, variant }).verdict).toBe('invalid');
       expect(runSystem(system, scenario).failure).toBeUndefined();
+      const { rows = [], plot } =
+        reportFailure(system, { ...scenario, variant }, { marksVariant: true }) ?? {};
+      // A retry storm has no single wrong step, so its report plots the successes of both forms of the code.
+      if (plot !== undefined)
+        return expect([plot.successes.at(-1), plot.fixed?.at(-1) !== 0]).toEqual([0, true]);
       expect(scenario.schedule).toBeDefined();
-      const { rows = [] } = reportFailure(system, { ...scenario, variant }, { marksVariant: true }) ?? {};
       expect(rows.filter(({ mark }) => mark?.includes('first matters'))).toHaveLength(1);
     });
   },
@@ -76,7 +80,7 @@ it('each bug has two forms of its code, which differ and have no switch', () => 
 });
 
 it('the command lists all bugs, and refuses an unknown one', async () => {
-  expect((await gallery()).text.match(/^\S+\/\S+/gm)).toHaveLength(20);
+  expect((await gallery()).text.match(/^\S+\/\S+/gm)).toHaveLength(21);
   expect(await gallery('raft/duplicate-vote')).toEqual({
     code: 2,
     text: expect.stringContaining('raft/duplicate-votes'),

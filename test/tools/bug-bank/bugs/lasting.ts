@@ -6,9 +6,54 @@ const bug = bugsOf('runtime');
 
 const PHASE = 'sim/system/lasting-phase.ts';
 const LAWS = 'sim/system/lasting-laws.ts';
+const SPIKE = 'sim/system/spike.ts';
 const STORMS = 'sim/faults/lasting-storms.ts';
 
 export const LASTING: Readonly<Record<string, readonly Bug[]>> = {
+  'test/sim/system/spike.test.ts': [
+    bug(
+      'events-cost-nothing',
+      'a node takes all waiting events for the cost of one',
+      edit('sim/world/turns.ts', 'node.inbox.length > 1', 'false'),
+    ),
+    bug(
+      'lost-rate-passes',
+      'the earlier rate need not return',
+      edit(SPIKE, '2 * now >= earlier', 'now >= 0'),
+    ),
+    bug(
+      'spike-judges-silence',
+      'a system without successes passes a spike',
+      edit(SPIKE, 'earlier < ENOUGH || ', ''),
+    ),
+    bug(
+      'spike-fails-released',
+      'a spike fails a system that has not promised it',
+      edit(PHASE, "own.demands !== 'fail' &&", 'false &&'),
+    ),
+    bug(
+      'sold-out-is-overload',
+      'an idle system gets the warning of overload',
+      edit(PHASE, ' && spike.isQueueGrowing', ''),
+    ),
+    bug(
+      'twin-throws',
+      'an exception in a twin ends the sweep',
+      edit('sim/system/run.ts', 'wrapMachine: failingAtThrow,', ''),
+    ),
+    bug(
+      'lost-client-returns',
+      'a client that has given up asks again',
+      edit('sim/workload/arrivals.ts', 'isAnswered && number', 'number'),
+    ),
+  ],
+  'test/runtime-node/simulator/programs/event-costs.test.ts': [
+    bug(
+      'busy-loop-seems-idle',
+      "a program's monitors hide its work",
+      edit('runtime-node/simulator/programs/node/loop/clock.ts', 'this.spentMs += ms;', ''),
+    ),
+  ],
   'test/sim/system/lasting.test.ts': [
     bug(
       'lasting-hides-failure',
