@@ -7,6 +7,7 @@ import { hasHeardFrom, placeOf } from '../raft/progress.js';
 import { isLevel, reconfigure } from '../raft/reconfigure.js';
 import { newestOf } from '../raft/state.js';
 import { transferLeadership } from '../raft/transfer.js';
+import { hasFeature } from './leading.js';
 import type { Answer } from './protocol.js';
 import type { Replica } from './replica.js';
 import { nodeOf } from './roster.js';
@@ -38,8 +39,19 @@ export function followRoster(work: Work, { roster }: Replica): void {
   // Old voters stay until all new ones can vote, so that the cluster tolerates as many failures as before.
   const kept =
     awaited.length === 0 ? [] : config.voters.filter((voter) => !ready.map(nodeOf).includes(nodeOf(voter)));
+  const voters = [...ready, ...kept];
   // Raft refuses a change that is unsafe now. The next heartbeat tries again.
-  reconfigure(group, { voters: [...ready, ...kept], learners: members });
+  if (haveAnswered(work, voters)) reconfigure(group, { voters, learners: members });
+}
+
+/**
+ * Whether a majority of these voters has taken entries in this term. Raft counts every member as alive when a term begins. So a new
+ * leader could leave the majority to a dead node, and the cluster would stop. Traces of release 0.6.0 lack this rule.
+ */
+function haveAnswered(work: Work, voters: readonly NodeId[]): boolean {
+  const { self, peers } = work.group.raft;
+  const answered = voters.filter((voter) => voter === self || (peers[placeOf(peers, voter)]?.match ?? 0) > 0);
+  return !hasFeature(work, 'nodeHealth') || 2 * answered.length > voters.length;
 }
 
 export function describeMembers(work: Work, { roster, rosterVersion }: Replica): Answer {

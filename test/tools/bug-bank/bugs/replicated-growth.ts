@@ -77,6 +77,13 @@ export const REPLICATED_GROWTH: Readonly<Record<string, readonly Bug[]>> = {
       core('proposing', 'due: { ...clock.due, now }', 'due: clock.due'),
     ),
   ],
+  'test/core/replicated/members.test.ts': [
+    bug(
+      'replicated-majority-left-to-dead-node',
+      'a new leader removes a voter although the rest needs a dead one',
+      core('members', 'if (haveAnswered(work, voters)) reconfigure', 'reconfigure'),
+    ),
+  ],
   'test/sim/replicated/growth.test.ts': [
     bug(
       'sweep-warns-of-bounded-cost',
