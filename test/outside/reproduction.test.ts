@@ -2,7 +2,7 @@
 
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { delimiter, dirname, join, parse } from 'node:path';
 import pg from 'pg';
@@ -26,8 +26,9 @@ beforeAll(async () => {
   return stop;
 });
 
-async function rowsOf(sql: string) {
-  const client = new pg.Client(process.env['DATABASE_URL']);
+async function rowsOf(sql: string, database?: string) {
+  const url = new URL(process.env['DATABASE_URL'] ?? '');
+  const client = new pg.Client(Object.assign(url, database && { pathname: database }).href);
   await client.connect();
   const { rows } = await client.query(sql);
   await client.end();
@@ -37,14 +38,14 @@ async function rowsOf(sql: string) {
 afterEach(async () => {
   expect(
     await rowsOf(
-      "select datname from pg_database where datname ~ 'reproduction' union select rolname from pg_roles where rolname = 'reader'",
+      "select datname from pg_database where datname ~ 'reproduction' union select rolname from pg_roles where rolname ~ 'reader|reproduction'",
     ),
   ).toEqual([]);
   expect(await rowsOf("select n, to_regclass('b') as b from a")).toEqual([{ n: 42, b: null }]);
 });
 
 /** The service checks a signed token, and the date. The maintainer has neither the key nor Wavetank. */
-function exported(body: string) {
+function exported(body: string, schema = '') {
   const headers = { authorization: 'ann.<private:KEY:sha256-base64url>' };
   const project = projectIn(
     folder,
@@ -60,6 +61,7 @@ function exported(body: string) {
         if (authorization !== 'ann.' + createHmac('sha256', process.env.KEY).update('ann').digest('base64url') || new Date().getFullYear() > 2021) throw 401;
         ${code} } });`);
   project.write('.env', `KEY=${SECRET}`);
+  appendFileSync(join(project.cwd, 'schema.sql'), `; ${schema}`);
   serve(body);
   const file =
     /--scenario (\S+)/.exec(project.node([MAIN, 'sim', '--seeds', '1', '--jobs', '1']).text)?.[1] ?? '';
@@ -130,6 +132,59 @@ it('a script takes a migration, cleans up after Ctrl-C, and lets the service rea
     'run it in the folder of the service',
   );
   other.close();
+});
+
+it('neither a service, its children nor its schema can change another database of the server', async () => {
+  const url = new URL(process.env['DATABASE_URL'] ?? '');
+  const other = Object.assign(url, { pathname: 'tenant' }).href;
+  await rowsOf('create database tenant');
+  await rowsOf('create table kept as select 1 as n', 'tenant');
+  const attempts = (...all: string[]) => all.map((each) => `await (async () => ${each})().catch(() => {});`).join('');
+  const { node, serve, write } = exported(
+    `${attempts("q('drop database if exists tenant')")} ${lostUpdate('')}`,
+  );
+  const dropped = node([SCRIPT]);
+  // The simulator has no such server and no psql, so these come after the export.
+  write(
+    'child.cjs',
+    `const db = new (require('pg').Client)('${other}'); db.connect().then(() => db.query('delete from kept')).catch(() => {}).finally(() => db.end())`,
+  );
+  const psql = JSON.stringify([join(dirname(POSTGRES.newest), 'psql'), [other, '-c', 'delete from kept']]);
+  serve(`const children = await import('node:child_process'); const { once } = await import('node:events');
+    ${attempts(
+      "tx(async (q) => { await q('reset session authorization; reset role'); await q('alter database tenant rename to gone') })",
+      `q(\`create extension dblink; select dblink_exec('${other}', 'delete from kept')\`)`,
+      "once(children.fork('child.cjs', { env: {} }), 'exit')",
+      "children.execFileSync(process.execPath, ['child.cjs'], { env: {} })",
+      "once(new (await import('node:worker_threads')).Worker('./child.cjs', { env: {}, execArgv: [] }), 'exit')",
+      `children.spawnSync(...${psql})`,
+      `once(children.spawn(...${psql}), 'exit')`,
+      `children.execSync(${psql}.flat().map((word) => JSON.stringify(word)).join(' '))`,
+    )} throw 500;`);
+  const written = node([SCRIPT]);
+  const ofSchema = exported(
+    lostUpdate(''),
+    `create function tidy() returns void language plpgsql as 'begin execute ''create role reader2''; end'; select tidy()`,
+  ).node([SCRIPT]);
+
+  expect(dropped).toEqual({ status: 1, text: expect.stringContaining('The bug shows') });
+  expect(written).toEqual({ status: 2, text: expect.stringMatching(/A 500.*does not start \S+psql/s) });
+  expect(ofSchema).toEqual({ status: 2, text: expect.stringContaining('needs rights beyond its database') });
+  expect(await rowsOf('table kept', 'tenant')).toEqual([{ n: 1 }]);
+});
+
+it('a script has a setting of the schema without its private value, and says what it lacks', () => {
+  const { node, cwd } = exported(
+    `if ((await q('show app.key'))[0]['app.key'] !== process.env.KEY) throw 401; ${lostUpdate('')}`,
+    `alter database postgres set app.key = '${SECRET}'`,
+  );
+
+  const shown = node([SCRIPT]);
+  rmSync(join(cwd, 'server.js'));
+
+  expect(readFileSync(join(cwd, SCRIPT), 'utf8')).not.toContain(SECRET);
+  expect(shown.status).toBe(1);
+  expect(node([SCRIPT])).toEqual({ status: 2, text: expect.stringContaining('there is no server.js') });
 });
 
 it('a finding that leaves the right rows is refused', () => {

@@ -26,6 +26,9 @@ to 60 statements. It exits with 1 if the bug shows, and with 0 after the fix. Ou
 answers. Private values get stand-ins, but the rows of your tests are in it. TypeScript needs tsx, or a Node that runs it.
 It carries the old schema, so give it a fix of the schema as an argument: node FILE.mjs MIGRATION.sql.
 
+The schema and the service log in as a temporary role that owns only that database. The script stops before it starts the
+service if the schema needs more, as for the extension dblink. The service can start no other program than Node.
+
 It covers races, broken connections, failed calls and kills that leave wrong rows or calls. It refuses findings with jobs,
 Valkey, SMTP or caches, and schemas with policies. The script cannot run a native driver, such as that of Prisma 5.
 
@@ -46,7 +49,7 @@ async function reproduce(file: string, given: ReproduceFlags, command: Command):
   const { NotCovered } = await import('../../simulator/reproduction/evidence.js');
   const text = await trySystem(flags.system, command, () => {
     try {
-      return reproductionOf(system, scenario);
+      return reproductionOf(system, scenario, flags.system ?? '');
     } catch (error) {
       if (!(error instanceof NotCovered)) throw error;
       return refuseArguments(

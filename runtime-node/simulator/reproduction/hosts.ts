@@ -1,9 +1,8 @@
 /** The hosts of a system, as a script starts or imitates them. */
 
 import { existsSync, readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { TYPESCRIPT } from '../../modules/local-imports.js';
+import { localFilesOf, sourceText, TYPESCRIPT } from '../../modules/local-imports.js';
 import { parseEnvFile } from '../../support/env-file.js';
 import { forwardsOf } from '../programs/forwarding.js';
 import { loadingSettings, realPathOf } from '../programs/loading-options.js';
@@ -25,12 +24,20 @@ export interface Surroundings {
   readonly envFrom: Readonly<Record<string, string>>;
 }
 
-/** Also returns the variables of its `.env` files and of the shell, which may be private. @throws NotCovered */
+export interface OwnProgram {
+  readonly program: RealProgram;
+  /** The variables of its `.env` files and of the shell, which may be private. */
+  readonly secrets: readonly (readonly [string, string])[];
+  /** The text of its files. */
+  readonly code: string;
+}
+
+/** @throws NotCovered */
 export function realProgramOf(
   host: string,
   { bundle: { file: entry }, options }: Program,
   { env: more, stubs, file, envFrom }: Surroundings,
-): { readonly program: RealProgram; readonly secrets: readonly (readonly [string, string])[] } {
+): OwnProgram {
   const simulated = (['files', 'stubs', 'commands'] as const).find(
     (name) => Object.keys(options[name] ?? {}).length > 0,
   );
@@ -58,16 +65,16 @@ export function realProgramOf(
       ([name, value]) => name in envFrom && secrets.some((each) => each[0] === name && each[1] === value),
     )
     .map(([name]) => name);
-  const hasTsx = createRequire(entry)
-    .resolve.paths('tsx')
-    ?.some((folder) => existsSync(join(folder, 'tsx')));
-  const imports = [...(TYPESCRIPT.test(entry) && hasTsx === true ? ['tsx'] : []), ...preload];
+  const files = localFilesOf(entry, true);
   return {
     secrets,
+    code: files.map(({ path, bytes }) => sourceText(path, bytes, true)).join('\n'),
     program: {
       host,
       cwd: relative('.', cwd) || '.',
-      args: [...imports.map((name) => `--import=${local(name)}`), local(entry), ...(options.argv ?? [])],
+      args: [...preload.map((name) => `--import=${local(name)}`), local(entry), ...(options.argv ?? [])],
+      entry: local(entry),
+      hasTypeScript: [...files.map(({ path }) => path), ...preload].some((name) => TYPESCRIPT.test(name)),
       env: Object.fromEntries(env.filter(([name]) => !inherits.includes(name))),
       inherits,
       envFiles: [...new Set(envFiles)].map((name) => relative('.', name)),
@@ -82,6 +89,8 @@ export function realProgramOf(
 }
 
 /**
+ * Their routes are no patterns yet, so that the filter finds a private value in them.
+ *
  * @param called the routes that the requests call, and how each counts.
  * @param key names the answers that the tests gave to these requests.
  * @throws NotCovered
@@ -117,11 +126,11 @@ export function outsideAnswersOf(
         ...narrower,
         ...(narrower.some(([each]) => each === route) ? [] : [[route, 'no'] as const]),
       ]),
-    ].map(([each, counts]) => ({ route: patternOf(each), counts, status, headers, body }));
+    ].map(([each, counts]) => ({ route: each, counts, status, headers, body }));
   });
 }
 
-function patternOf(text: string): string {
+export function patternOf(text: string): string {
   const { method = String.raw`\w+`, parts, isOpen } = parseRoute(text) as Route;
   const path = parts
     .map((part) => `/${part.startsWith(':') ? '[^/]+' : part.replace(/[^\w-]/g, '\\$&')}`)

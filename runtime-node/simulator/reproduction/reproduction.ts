@@ -1,9 +1,11 @@
 /** Turns a finding of the comparison into a script that needs only Node, `pg` and an ordinary Postgres. */
 
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { Environment } from '../../../sim/processes/protocol.js';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import type { AnySystem } from '../../../sim/system/system.js';
+import { localFilesOf } from '../../modules/local-imports.js';
 import type { ComparisonOptions, Target } from '../comparison/settings.js';
 import { comparisonOf } from '../comparison/system.js';
 import { databaseOf } from '../databases/database.js';
@@ -15,22 +17,26 @@ import { realPathOf } from '../programs/loading-options.js';
 import { answersOfService } from '../programs/outside/http-service.js';
 import { ANSWERS_HEADER, STUBS_HEADER } from '../programs/outside/mock-headers.js';
 import type { Program } from '../programs/program.js';
+import type { PrivateValues } from '../requests/private-values.js';
 import { evidenceOf, NotCovered, type Evidence } from './evidence.js';
-import { outsideAnswersOf, realProgramOf, type Surroundings } from './hosts.js';
+import { outsideAnswersOf, patternOf, realProgramOf, type Surroundings } from './hosts.js';
 import { schemaOf } from './schema.js';
 import type { HttpRequest, OutsideAnswer, Reproduction } from './script/data.js';
 import { withStandIns } from './secrets.js';
 import { scriptText } from './text.js';
 
 const SETTLE_MS = { usual: 300, late: 1_500, withJobs: 6_000 };
+/** The words of the data that the script or every service depends on. A variable may have one as its value by chance. */
+const OWN_WORDS =
+  'hold lost late statement answer kill error each once next returns resolves public true false test development production';
 
 /** @throws NotCovered */
-export function reproductionOf(system: AnySystem, scenario: Scenario): string {
+export function reproductionOf(system: AnySystem, scenario: Scenario, systemFile: string): string {
   const options = comparisonOf(system);
   const definition = options && definitions.get(options);
   if (options === undefined || definition === undefined) throw new NotCovered('its system has no comparison');
   const hosts = Object.entries(definition.processes);
-  const database = postgresAmong(hosts);
+  const { files, ...database } = postgresAmong(hosts);
   const evidence = evidenceOf(system, scenario);
   const { suspect, beginning, serial, compared, ignored } = evidence;
   const [recorded] = hosts.flatMap(([, each]) => clientOptionsOf(each)?.recorded ?? []);
@@ -52,19 +58,6 @@ export function reproductionOf(system: AnySystem, scenario: Scenario): string {
           outsideAnswersOf(host, each, callsTo(host, evidence, options), mocksOf(evidence, ANSWERS_HEADER)),
         ] as const,
     );
-  const { data, variables } = withStandIns(
-    {
-      about: `${suspect.property}: ${suspect.place}\n${suspect.text}`,
-      statement: suspect.trial.at?.shape ?? '',
-      requests: requestsOf(evidence, options),
-      settings: own.map(({ program: { env, stubs, args } }) => ({ env, stubs, args })),
-      answers: outside.map(([, answers]) => answers),
-      rows: beginning.tables.map(({ rows }) => rows),
-    },
-    options.recording?.privateValues ?? new Map(),
-    new Map(own.flatMap(({ secrets }) => secrets).map(([name, value], place) => [`${name}~${place}`, value])),
-    recorded === undefined ? '' : readFileSync(surroundings.file, 'utf8'),
-  );
   const inScript = (names: readonly string[]): readonly string[] =>
     beginning.tables.flatMap(({ schema, name, label }) =>
       [...new Set(names)]
@@ -72,35 +65,57 @@ export function reproductionOf(system: AnySystem, scenario: Scenario): string {
         .map((each) => `${schema}.${name}${each.slice(label.length).replaceAll('[]', '')}`),
     );
   const writes = serial.statements.filter((each) => each.writes).map(({ when }) => when);
-  return scriptText(data.about, {
-    requests: data.requests,
+  const finding: Reproduction = {
+    requests: requestsOf(evidence, options),
     action: (suspect.trial.fault ?? 'hold') as Reproduction['action'],
-    statement: data.statement,
+    statement: suspect.trial.at?.shape ?? '',
     hasIdempotencyKey: serial.requests[0]?.idempotencyKey !== undefined,
     compared: inScript(compared),
     ignored: inScript(ignored.filter((name) => !compared.includes(name))),
     settleMs:
       SETTLE_MS[writes.includes('background') ? 'withJobs' : writes.includes('late') ? 'late' : 'usual'],
     nowMs: serial.fromMs,
-    programs: own.map(({ program }, place) => ({
-      ...program,
-      ...data.settings[place],
-      env: { ...variables, ...data.settings[place]?.env },
-    })),
-    outside: Object.fromEntries(outside.map(([host], place) => [host, data.answers[place] ?? []])),
+    programs: own.map(({ program }) => program),
+    outside: Object.fromEntries(outside),
     ...database,
-    tables: beginning.tables.map(({ schema, name }, place) => ({
-      schema,
-      name,
-      rows: data.rows[place] ?? [],
-    })),
+    tables: beginning.tables.map(({ schema, name, rows }) => ({ schema, name, rows })),
     sequences: beginning.sequences,
+  };
+  const numbered = (pairs: readonly (readonly [string, string | undefined])[], kind: string): PrivateValues =>
+    new Map(pairs.map(([name, value = ''], place) => [`${name.replace(/\W/g, '_')}~${kind}${place}`, value]));
+  const isFile = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isFile() === true;
+  const ofSystem = isFile(systemFile) ? localFilesOf(resolve(systemFile), true).map(({ path }) => path) : [];
+  // All that the script holds passes this filter. Only stand-ins and the syntax of patterns are added later.
+  const { data, variables } = withStandIns(
+    { about: `${suspect.property}: ${suspect.place}\n${suspect.text}`, finding },
+    {
+      marked: options.recording?.privateValues ?? new Map(),
+      given: numbered(own.flatMap(({ secrets }) => secrets), 'given'),
+      shell: numbered(Object.entries(process.env), 'shell'),
+      published: [
+        OWN_WORDS,
+        recorded === undefined ? '' : readFileSync(surroundings.file, 'utf8'),
+        ...own.map(({ code }) => code),
+        ...database.schema.map((sql) => sql.replace(/--.*|'(?:[^']|'')*'|(\$\w*\$)[^]*?\1/g, ' ')),
+      ].join('\n'),
+      written: [...ofSystem, ...files.filter(isFile)].map((path) => readFileSync(path, 'utf8')).join('\n'),
+    },
+  );
+  return scriptText(data.about, {
+    ...data.finding,
+    programs: data.finding.programs.map((each) => ({ ...each, env: { ...variables, ...each.env } })),
+    outside: Object.fromEntries(
+      Object.entries(data.finding.outside).map(([host, answers]) => [
+        host,
+        answers.map((answer) => ({ ...answer, route: patternOf(answer.route) })),
+      ]),
+    ),
   });
 }
 
 function postgresAmong(
   hosts: readonly (readonly [string, Program])[],
-): Pick<Reproduction, 'database' | 'schema'> {
+): Pick<Reproduction, 'database' | 'schema'> & { readonly files: readonly string[] } {
   const [first, second] = hosts.filter(([, each]) => clusterOf(each) !== undefined);
   const cluster = first && clusterOf(first[1]);
   if (first === undefined || cluster === undefined || second !== undefined)
@@ -110,7 +125,11 @@ function postgresAmong(
   const extensions = cluster.extensions.map(
     (name) => `create extension if not exists ${identifier(name)} cascade`,
   );
-  return { database: first[0], schema: [...extensions, ...schemaOf(cluster.schema, cluster.database)] };
+  return {
+    database: first[0],
+    schema: [...extensions, ...schemaOf(cluster.schema, cluster.database)],
+    files: [...new Set(cluster.schema.flatMap(({ statements }) => statements.map(({ file }) => file)))],
+  };
 }
 
 function mocksOf({ beginning }: Evidence, header: string): string | undefined {

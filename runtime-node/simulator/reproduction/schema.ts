@@ -1,4 +1,7 @@
-/** The schema of a reproduction. It runs on somebody's real server, so nothing in it may reach beyond the script's database. */
+/**
+ * The schema of a reproduction. One role owns all of it and runs the service, so other roles and their rights are left out. This file
+ * protects nothing: the role does (`script/database.ts`).
+ */
 
 import { outlineOf, termsOf } from '../../../sim/protocols/sql-terms.js';
 import { oneLine } from '../../../sim/story/rows.js';
@@ -6,13 +9,18 @@ import type { Script } from '../databases/postgres/script.js';
 import { statementsOf } from '../databases/postgres/sql-script.js';
 import { NotCovered } from './evidence.js';
 
-const OF_SERVER = String.raw`(?:(?:create|alter|drop|comment on) (?:role|user|group|database|system|tablespace|subscription|owned)|grant|revoke|reassign owned)\b`;
-/** The service runs as the script's user, so owners and rights are left out. The rows of `copy` come with all others. */
+/** The rows of `copy` come with all others. */
 const LEFT_OUT = new RegExp(
-  `^(?:${OF_SERVER}|alter default privileges|alter .* owner to \\S+$|set (?:role|session authorization|transaction_timeout)|(?:create|alter) publication|copy )`,
+  [
+    String.raw`(?:create|alter|drop|comment on) (?:role|user|group|database|system|tablespace|subscription|publication|owned)\b`,
+    String.raw`(?:grant|revoke|reassign owned|alter default privileges|comment on extension|copy) `,
+    String.raw`alter .* owner to \S+$`,
+    String.raw`set (?:role|session authorization|session_replication_role|transaction_timeout)\b`,
+  ]
+    .map((each) => `^${each}`)
+    .join('|'),
 );
-/** In the body of a function or of `do`. */
-const NESTED = new RegExp(`(?:begin|then|else|loop|;|\\$) ${OF_SERVER}|^do .* execute `);
+const SETTING = /^alter (?:role \S+ in )?database \S+ set (?!"?role\b)/;
 
 /** @throws NotCovered */
 export function schemaOf(scripts: readonly Script[], database: string): readonly string[] {
@@ -20,10 +28,10 @@ export function schemaOf(scripts: readonly Script[], database: string): readonly
   return steps.flatMap(({ sql: text, givesStatements = false, tolerates }) =>
     statementsOf(text).flatMap(({ sql }) => {
       const outline = outlineOf(termsOf(sql));
-      if (/^alter database \S+ set /.test(outline))
-        return sql.replace(/^.*?\sset\s/is, 'alter database this set ');
+      if (SETTING.test(outline)) return sql.replace(/^.*?\sset\s/is, 'alter database this set ');
       if (LEFT_OUT.test(outline) || tolerates !== undefined) return [];
-      if (givesStatements || NESTED.test(outline) || /^create (?:policy|server) /.test(outline))
+      // No policy holds for the owner of a table.
+      if (givesStatements || /^create (?:policy|server) /.test(outline))
         throw new NotCovered(`its schema may need roles, or reach beyond its database: ${oneLine(sql, 80)}`);
       return sql;
     }),

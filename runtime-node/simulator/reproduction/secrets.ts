@@ -6,24 +6,44 @@
 import { randomInt } from 'node:crypto';
 import { hider, mapTexts, revealed, type PrivateValues } from '../requests/private-values.js';
 
-/** A shorter value of a variable could be in the data by chance, unless the recording has marked it. */
-const MIN_LENGTH = 12;
+/** A shorter value can be an ordinary word. */
+const DISTINCT_LENGTH = 12;
 
-/**
- * @param marked the values that the request file has marks for.
- * @param others further values of variables.
- * @param published the text of the request file.
- */
+export interface Candidates {
+  /** The values that the request file has marks for. */
+  readonly marked: PrivateValues;
+  /** The values of `.env` files, and those of the shell that the service gets. */
+  readonly given: PrivateValues;
+  /** All variables of the shell, because the system file may have put any of them anywhere. */
+  readonly shell: PrivateValues;
+  /** A value in this text is not private: the request file, the service's code, and the names in the schema. */
+  readonly published: string;
+  /** A short value in this text is not private either: the system file and the files of the schema. */
+  readonly written: string;
+}
+
+function isWrittenWord(value: string, text: string): boolean {
+  const word = new RegExp(String.raw`(?<![A-Za-z\d])${value.replace(/\W/g, '\\$&')}(?![A-Za-z\d])`);
+  return word.test(text);
+}
+
 export function withStandIns<Data>(
   data: Data,
-  marked: PrivateValues,
-  others: PrivateValues,
-  published: string,
+  { marked, given, shell, published, written }: Candidates,
 ): { readonly data: Data; readonly variables: Readonly<Record<string, string>> } {
-  const values = new Map([...marked, ...[...others].filter(([name]) => !marked.has(name))]);
-  const known = [...marked.values()].join('\n').toLowerCase();
-  const isCommon = (value: string): boolean =>
-    published.includes(value) || (value.length < MIN_LENGTH && !known.includes(value.toLowerCase()));
+  const values = new Map([...marked, ...[...given, ...shell].filter(([name]) => !marked.has(name))]);
+  const textOf = (some: Iterable<string>): string => [...some].join('\n').toLowerCase();
+  const ofMarks = textOf(marked.values());
+  // The parts of a variable such as PATH are no secrets. Those of a URL can be.
+  const urls = [...shell.values()].filter((value) => value.includes('://'));
+  const withParts = textOf([ofMarks, ...given.values(), ...urls]);
+  const whole = new Set(shell.values());
+  function isCommon(value: string): boolean {
+    const lower = value.toLowerCase();
+    if (!whole.has(value) && !withParts.includes(lower)) return true;
+    if (value.length >= DISTINCT_LENGTH) return published.includes(value);
+    return isWrittenWord(value, published) || (!ofMarks.includes(lower) && isWrittenWord(value, written));
+  }
   const byValue = new Map([...values.values()].map((value) => [value, standInFor(value)]));
   const standIns = new Map([...values].map(([name, value]) => [name, byValue.get(value) ?? '']));
   const found = new Set<string>();

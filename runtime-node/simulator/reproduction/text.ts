@@ -15,8 +15,9 @@ const USAGE = `Run it in the project's folder, on Linux or macOS. It needs Node,
   DATABASE_URL=postgres://postgres@localhost/postgres node THIS-FILE [MIGRATION.sql]
 
 Exit codes: 1 the bug shows, 0 it does not, 2 it could not be tried. MIGRATION.sql is for a fix that changes the schema.
-Each run makes and removes a database reproduction_…. The service runs with your files and rights, but the TCP connections
-of Node reach only this script. The requests, the rows and the service's command are at the end of this file.`;
+Each run makes and removes a database and a role reproduction_…. The schema and the service get only that role, which has no
+right to another database. The service runs with your files, but its TCP connections reach only this script, and it can
+start no other program than Node. The requests, the rows and the service's command are at the end of this file.`;
 
 export function scriptText(about: string, data: Reproduction): string {
   const code = PARTS.map(codeOf).join('\n');

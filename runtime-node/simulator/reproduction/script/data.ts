@@ -39,6 +39,9 @@ export interface RealProgram {
   readonly host: string;
   readonly cwd: string;
   readonly args: readonly string[];
+  /** The file among `args` that Node runs. */
+  readonly entry: string;
+  readonly hasTypeScript: boolean;
   readonly env: Readonly<Record<string, string>>;
   /** The variables whose values come from the shell or from `envFiles`. */
   readonly inherits: readonly string[];

@@ -1,10 +1,23 @@
-/** Fills and reads the script's own database. */
+/**
+ * Makes, fills and reads the script's own database. It runs on somebody's real server, so nothing may reach beyond that database.
+ * Postgres ensures that: the schema, the rows and the service log in as a temporary role that owns the database and has no other
+ * right. `set role` would not do, because a session can undo it. Of the schema, the superuser runs only `FOR_SUPERUSER`.
+ */
 
+import { randomUUID } from 'node:crypto';
 import fs from 'node:fs';
 import Module from 'node:module';
 import { resolve } from 'node:path';
 import type * as Pg from 'pg';
 import type { Reproduction, State, Table } from './data.js';
+
+/** An owner may not run these. They change a setting of the database, or add types and functions that stay inside it. */
+const FOR_SUPERUSER =
+  /^alter database this set |^create extension (if not exists )?"?(vector|postgis|earthdistance|moddatetime)"?( with schema \w+)?( cascade)?;?$/i;
+const PASSWORD = randomUUID();
+const NO_RIGHT = '42501';
+const NEEDS_SUPERUSER =
+  'set DATABASE_URL to a superuser of a Postgres for tests, such as postgres://postgres@localhost/postgres';
 
 const quote = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 const sqlNameOf = ({ schema, name }: Table): string => `${quote(schema)}.${quote(name)}`;
@@ -19,32 +32,68 @@ function loadPg(): typeof Pg {
   }
 }
 
-export async function connect(database?: string, options?: string): Promise<Pg.Client> {
+/** @param role is also the name of its database. Without it, the login is that of DATABASE_URL. */
+export async function connect(role?: string, options?: string, database = role): Promise<Pg.Client> {
   const given = process.env['DATABASE_URL'] ?? '';
-  if (!/^postgres(ql)?:/.test(given) || !URL.canParse(given))
-    throw new Error(
-      'set DATABASE_URL to a superuser of a Postgres for tests, such as postgres://postgres@localhost/postgres',
-    );
+  if (!/^postgres(ql)?:/.test(given) || !URL.canParse(given)) throw new Error(NEEDS_SUPERUSER);
   const url = new URL(given);
   if (database !== undefined) url.pathname = `/${database}`;
+  if (role !== undefined) {
+    Object.assign(url, { username: role, password: PASSWORD });
+    url.searchParams.set('user', role);
+    url.searchParams.set('password', PASSWORD);
+  }
   const client = new (loadPg().Client)({ connectionString: url.href, options });
   // Each run ends by breaking its connections.
   client.on('error', () => undefined);
-  await client.connect();
-  const { rows } = await client.query<{ name: string }>('select current_database() as name');
-  if (database !== undefined && rows[0]?.name !== database)
+  await client.connect().catch((error: unknown) => {
+    const remedy = 'The server must let a new role log in with a password. See its pg_hba.conf';
+    throw role === undefined ? error : new Error(`${String(error)}. ${remedy}`);
+  });
+  const { rows } = await client.query<Record<'name' | 'login' | 'mighty', string>>(
+    "select current_database() as name, session_user as login, current_setting('is_superuser') as mighty",
+  );
+  const { name, login, mighty } = rows[0] ?? {};
+  if (role === undefined && mighty !== 'on') throw new Error(NEEDS_SUPERUSER);
+  if (name !== (database ?? name) || login !== (role ?? login))
     throw new Error('DATABASE_URL must name its database only in its path, and no pooler');
   return client;
 }
 
-/** The script's arguments are files with more SQL. */
-export async function loadSchema({ schema }: Reproduction, database: string): Promise<void> {
-  const db = await connect(database);
-  for (const sql of schema)
-    await db.query(sql.replace(/^alter database this /, `alter database ${database} `));
-  await db.query('reset all');
-  for (const file of process.argv.slice(2)) await db.query(fs.readFileSync(file, 'utf8'));
-  await db.end();
+/**
+ * Makes the role and its database, with the schema. The script's arguments are files with more SQL.
+ * Returns a session in which no trigger fires, so that it can load rows in any order.
+ */
+export async function createDatabase(
+  { schema }: Reproduction,
+  admin: Pg.Client,
+  name: string,
+): Promise<Pg.Client> {
+  await admin.query(`create role ${name} login password '${PASSWORD}'`);
+  await admin.query(`create database ${name} owner ${name} template template0`);
+  await admin.query(`alter role ${name} set session_replication_role = replica`);
+  const first = await connect(name);
+  for (const sql of schema) await (FOR_SUPERUSER.test(sql) ? asSuperuser(sql, name) : asOwner(sql, first));
+  await first.end();
+  // A new session has the settings that the schema has made.
+  const db = await connect(name);
+  await admin.query(`alter role ${name} reset session_replication_role`);
+  for (const file of process.argv.slice(2)) await asOwner(fs.readFileSync(file, 'utf8'), db);
+  return db;
+}
+
+async function asOwner(sql: string, db: Pg.Client): Promise<void> {
+  await db.query(sql).catch((error: unknown) => {
+    const why = (error as Pg.DatabaseError).code === NO_RIGHT ? 'needs rights beyond its database' : 'fails';
+    throw new Error(`the schema ${why}, so the service was not started. «${sql.slice(0, 200)}»: ${String(error)}`);
+  });
+}
+
+async function asSuperuser(sql: string, database: string): Promise<void> {
+  const admin = await connect(undefined, undefined, database);
+  // A prepared statement cannot have a second one in its text.
+  const text = sql.replace(/^alter database this /, `alter database ${database} `);
+  await admin.query({ name: 'one', text }).finally(() => admin.end());
 }
 
 /** @param run moves the sequences, so that new ids differ between runs. */
@@ -53,7 +102,7 @@ export async function loadRows(
   db: Pg.Client,
   run: number,
 ): Promise<void> {
-  await db.query('begin; set local session_replication_role = replica');
+  await db.query('begin');
   for (const table of tables) {
     const name = sqlNameOf(table);
     if ((await db.query('select where to_regclass($1) is not null', [name])).rowCount === 0) continue;

@@ -1,5 +1,9 @@
-/** Runs inside the service. It leads all TCP connections of Node to this script, sets the date, and repeats the stubs of the tests. */
+/**
+ * Runs inside the service, and in its children and threads. It leads all TCP connections of Node to this script, sets the date, and
+ * repeats the stubs of the tests. Another program than Node could reach the real server, so it is not started.
+ */
 
+import children from 'node:child_process';
 import fs from 'node:fs';
 import Module from 'node:module';
 import net from 'node:net';
@@ -7,6 +11,7 @@ import { join } from 'node:path';
 import { resolve } from 'node:path';
 import tls from 'node:tls';
 import { pathToFileURL } from 'node:url';
+import threads from 'node:worker_threads';
 import type { RealProgram, Reproduction, Stub } from './data.js';
 
 type Call = (...args: unknown[]) => unknown;
@@ -71,6 +76,7 @@ export function prepareService({ programs }: Reproduction): void {
     server.once('listening', () => void announce());
     return call(0, '127.0.0.1', ...callbackOf(args));
   });
+  confineChildren();
   wrap(process, 'dlopen', (call, args) => {
     if (/query_engine|libpq/.test(String(args[1])))
       throw new Error('a native driver would bypass the proxy. Use one in JavaScript');
@@ -86,6 +92,38 @@ export function prepareService({ programs }: Reproduction): void {
   globalThis.Date = new Proxy(Date, {
     construct: (target, args, derived) =>
       Reflect.construct(target, args.length === 0 ? [Date.now()] : args, derived) as Date,
+  });
+}
+
+function confineChildren(): void {
+  const { NODE_OPTIONS, REPRODUCTION } = process.env;
+  const envOf = (given: object = process.env): NodeJS.ProcessEnv => ({ ...given, NODE_OPTIONS, REPRODUCTION });
+  function mustBeNode(file: unknown): void {
+    // tsx compiles with esbuild.
+    if (file === process.execPath || /^node$|\/node_modules\/.*\/bin\/esbuild$/.test(String(file))) return;
+    const text = `the script does not start ${String(file)}, because it can confine only Node`;
+    console.error(text);
+    throw new Error(text);
+  }
+  wrap(children.ChildProcess.prototype, 'spawn', (call, [options]) => {
+    const { file, envPairs } = options as { file: string; envPairs: string[] };
+    mustBeNode(file);
+    const others = envPairs.filter((pair) => !/^(NODE_OPTIONS|REPRODUCTION)=/.test(pair));
+    const own = Object.entries(envOf({})).map((pair) => pair.join('='));
+    return call({ ...(options as object), envPairs: [...others, ...own] });
+  });
+  wrap(children, 'execSync', () => mustBeNode('a shell'));
+  for (const name of ['spawnSync', 'execFileSync'])
+    wrap(children, name, (call, [file, ...rest]) => {
+      const options = (rest.find((each) => each && !Array.isArray(each)) ?? {}) as children.SpawnOptions;
+      mustBeNode(options.shell ? 'a shell' : file);
+      return call(file, rest.find(Array.isArray) ?? [], { ...options, env: envOf(options.env) });
+    });
+  threads.Worker = new Proxy(threads.Worker, {
+    construct(target, [file, options = {}]: [string, threads.WorkerOptions?], derived) {
+      const env = typeof options.env === 'symbol' ? options.env : envOf(options.env);
+      return Reflect.construct(target, [file, { ...options, env }], derived) as threads.Worker;
+    },
   });
 }
 

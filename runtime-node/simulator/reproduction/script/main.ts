@@ -5,6 +5,7 @@ import type { Reproduction } from './data.js';
 import { prepareService } from './inside.js';
 import { cleanUp, play, type Played, type Stage } from './play.js';
 import { changesOf, noiseOf } from './rows.js';
+import { checkNeeds } from './service.js';
 
 const MAX_POINTS = 60;
 const LATE_MS = 8_000;
@@ -31,6 +32,7 @@ export async function main(finding: Reproduction): Promise<void> {
 }
 
 async function showsBug(finding: Reproduction): Promise<boolean> {
+  finding.programs.forEach(checkNeeds);
   const { action } = finding;
   const orders = new Map<string, Played>();
   const noise = new Set(finding.ignored);

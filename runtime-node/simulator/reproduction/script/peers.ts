@@ -14,7 +14,7 @@ function message(type: string, body: string): Buffer {
   return bytes;
 }
 
-/** Whatever login the service gives, it gets a session in this database. */
+/** Whatever login the service gives, it gets a session of this database's own role. */
 export function createProxy(database: string, gate: Gate): net.Server {
   return net.createServer((client) => void relay(client, database, gate).catch(() => client.destroy()));
 }

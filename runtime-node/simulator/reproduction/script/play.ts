@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Gate, HttpRequest, Reproduction, State } from './data.js';
-import { connect, loadRows, loadSchema, readRows } from './database.js';
+import { connect, createDatabase, loadRows, readRows } from './database.js';
 import { createProxy, createStandIn } from './peers.js';
 import { Service } from './service.js';
 
@@ -41,7 +41,7 @@ let cleaning = Promise.resolve();
 let plays = 0;
 let isOver = false;
 
-/** Ends the service, and removes the database. */
+/** Ends the service, and removes the database and its role. */
 export function cleanUp(isLast = true): Promise<void> {
   isOver ||= isLast;
   cleaning = cleaning.then(async () => {
@@ -59,12 +59,11 @@ export async function play(finding: Reproduction, act: (stage: Stage) => Promise
   undo.push(
     () => fs.rmSync(folder, { recursive: true }),
     () => admin.end(),
+    () => admin.query(`drop role if exists ${name}`),
     () => admin.query(`drop database if exists ${name} with (force)`),
     () => service.close(),
   );
-  await admin.query(`create database ${name} template template0`);
-  await loadSchema(finding, name);
-  const db = await connect(name);
+  const db = await createDatabase(finding, admin, name);
 
   let gate: Gate = () => ({});
   const statements: string[] = [];

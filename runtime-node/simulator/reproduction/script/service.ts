@@ -4,6 +4,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import http from 'node:http';
+import Module from 'node:module';
 import { join } from 'node:path';
 import { resolve } from 'node:path';
 import { text as textOf } from 'node:stream/consumers';
@@ -13,6 +14,30 @@ import type { HttpRequest, RealProgram, Reproduction } from './data.js';
 const TIMEOUT_MS = { start: 300_000, request: 60_000 };
 const MAX_LOG_CHARS = 3_000;
 const startedAt = Date.now();
+
+const INSTALL_TSX = 'The service has TypeScript. Install tsx: npm install --save-dev tsx';
+
+function hasTsx({ cwd }: RealProgram): boolean {
+  const folders = Module.createRequire(resolve(cwd, 'package.json')).resolve.paths('tsx') ?? [];
+  return folders.some((folder) => fs.existsSync(join(folder, 'tsx')));
+}
+
+const lacksTsx = (program: RealProgram): boolean => program.hasTypeScript && !hasTsx(program);
+
+/** @throws Error that says what the program needs and lacks. */
+export function checkNeeds(program: RealProgram): void {
+  const { cwd, entry, env, inherits, envFiles } = program;
+  if (!fs.existsSync(resolve(cwd, entry)))
+    throw new Error(`there is no ${join(cwd, entry)}. Build it, and run it in the folder of the service`);
+  // Newer versions of Node run some TypeScript themselves.
+  if (lacksTsx(program) && !Reflect.get(process.features, 'typescript')) throw new Error(INSTALL_TSX);
+  const saved = envFiles.map((file) => (fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : '')).join('\n');
+  const unset = inherits.filter(
+    (name) => !(name in env || name in process.env || new RegExp(`^(export )?\\s*${name}\\s*=`, 'm').test(saved)),
+  );
+  if (unset.length > 0)
+    throw new Error(`set ${unset.join(', ')} to values for tests. The script has none, because they may be private`);
+}
 
 export class Service {
   log = '';
@@ -34,16 +59,18 @@ export class Service {
     for (const { to } of requests)
       for (let ms = 0; !fs.existsSync(join(this.folder, to)); ms += 50) {
         if (ms > TIMEOUT_MS.start || !this.#running.has(to.replace(/:.*/, '')))
-          throw new Error(`the service does not listen at ${to}.\n${this.log}`);
+          throw new Error(`the service does not listen at ${to}.\n${this.log}${programs.some(lacksTsx) ? INSTALL_TSX : ''}`);
         await sleep(50);
       }
   }
 
-  #spawn({ host, cwd, args, env, inherits, envFiles }: RealProgram): void {
+  #spawn(program: RealProgram): void {
+    const { host, cwd, args, env, inherits, envFiles, hasTypeScript } = program;
     const { folder, finding } = this;
     for (const name of fs.readdirSync(folder)) if (name.startsWith(`${host}:`)) fs.rmSync(join(folder, name));
     const files = envFiles.filter((file) => fs.existsSync(file)).map((file) => `--env-file=${resolve(file)}`);
-    const child = spawn(process.execPath, [...files, ...args], {
+    const loader = hasTypeScript && hasTsx(program) ? ['--import=tsx'] : [];
+    const child = spawn(process.execPath, [...files, ...loader, ...args], {
       cwd,
       detached: true,
       env: {
