@@ -27,6 +27,20 @@ export function* ask(trial: Trial, round = 0): Asking<Outcome> {
   return yield { trial, round };
 }
 
+/** Passes the questions on, and shows each outcome to `stops`. If that returns true, the work ends without a result. */
+export function* watched<Result>(
+  work: Asking<Result>,
+  stops: (outcome: Outcome) => boolean,
+): Asking<Result | undefined> {
+  let next = work.next();
+  while (next.done !== true) {
+    const outcome = yield next.value;
+    if (stops(outcome)) return undefined;
+    next = work.next(outcome);
+  }
+  return next.value;
+}
+
 /** Its fields have a fixed order, because outcomes are remembered by the JSON of their trials. */
 export function trialOf(
   type: Trial['type'],

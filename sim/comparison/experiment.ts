@@ -1,7 +1,8 @@
 /** Runs one experiment: all overlaps of two requests, or all faults of one request or of its job. */
 
+import { present } from '../../core/machine/assert.js';
 import type { Screened, Trial } from '../scenario/comparison.js';
-import { ask, type Asking } from './asking.js';
+import { ask, watched, type Asking } from './asking.js';
 import { judgeTrial, type Learning } from './judge-trial.js';
 import type { Outcome } from './outcome.js';
 import { listTrials } from './trial-list.js';
@@ -32,6 +33,8 @@ export interface Conclusion {
   readonly failings: readonly Failing[];
   /** Why the experiment, or a part of it, could not be run, although its request succeeded when it was first sent alone (in the tour). */
   readonly untried?: string;
+  /** The number of trials that were not judged, because they or their serial orders made an outside call that was not recorded. */
+  readonly discarded?: number;
   /** Set if a request has more statements that matter than an experiment tries. */
   readonly isCut?: true;
   /** Set if trials were left out because of a failure. They are needed if a fresh start does not confirm it. */
@@ -52,7 +55,15 @@ export function* examine(
   const failings: Failing[] = [];
   let trials = 0;
   let untried: string | undefined;
-  function* attempt(trial: Trial): Asking<void> {
+  let discarded = 0;
+  function discards(outcome: Outcome): boolean {
+    const isDiscarded = outcome.isDiscarded === true;
+    if (isDiscarded) untried ??= outcome.problem;
+    discarded += Number(isDiscarded);
+    return isDiscarded;
+  }
+  const attempt = (trial: Trial): Asking<void> => watched(judge(trial), discards);
+  function* judge(trial: Trial): Asking<void> {
     const outcome = yield* ask(trial);
     untried ??= outcome.problem;
     if (!outcome.isReached) return;
@@ -80,7 +91,14 @@ export function* examine(
     trials = 0;
     delete examiner.sideData;
   }
-  const list = yield* listTrials(experiment, examiner.noise);
+  // The list copes with an order that could not be made, so it goes on.
+  const list = present(
+    yield* watched(listTrials(experiment, examiner.noise), (outcome) => {
+      discards(outcome);
+      return false;
+    }),
+    () => 'the list of trials was stopped',
+  );
   let hasSkipped = false;
   for (const trial of list.trials) {
     const worst = failings.filter(({ verdict }) => severityOf(verdict) === SEVERITY.worst);
@@ -99,6 +117,7 @@ export function* examine(
       (a, b) => severityOf(b.verdict) - severityOf(a.verdict) || Number(isShared(a)) - Number(isShared(b)),
     ),
     ...(untried !== undefined && { untried }),
+    ...(discarded > 0 && { discarded }),
     ...(hasSkipped && { hasSkipped }),
     ...(list.isCut === true && { isCut: true }),
   };

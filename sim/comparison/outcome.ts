@@ -99,6 +99,8 @@ export interface Outcome {
   readonly sqlState?: string;
   /** Why the trial could not be made. */
   readonly problem?: string;
+  /** Set if the problem is an outside call that was not recorded. */
+  readonly isDiscarded?: true;
 }
 
 export type IdRange = readonly [first: number, last: number];

@@ -23,6 +23,9 @@ export class Observations {
   #hasMails = false;
   #hasServiceRequests = false;
 
+  /** The first outside call that was not recorded. What follows it is no evidence against the service. */
+  gap: string | undefined;
+
   /** @param clientsHost the name of the host that runs Wavetank's clients, if there is one. */
   constructor(
     readonly watcher: Watching,
@@ -66,6 +69,7 @@ export class Observations {
         this.#hasServiceRequests = true;
         return watcher.tell('requestReceived', this.#factOf(notice.request, process));
       case 'Warning':
+        if (notice.unrecorded !== undefined) this.gap ??= `${process}: ${notice.text}`;
         return this.warn(oneLine(notice.text, MAX_WARNING_CHARS));
       case 'Reached':
         return context.reach(notice.goal);

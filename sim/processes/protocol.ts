@@ -114,7 +114,12 @@ export type Notice =
   /** A call that changes or syncs a file. */
   | { readonly type: 'File'; readonly text: string }
   /** A warning for the user. The run continues. */
-  | { readonly type: 'Warning'; readonly text: string }
+  | {
+      readonly type: 'Warning';
+      readonly text: string;
+      /** An outside call that the recording has no answer for, such as `GET /plans/gold`. */
+      readonly unrecorded?: string;
+    }
   /** An event in a database session, such as a statement or its result, as text for the trace and the debugger. */
   | {
       readonly type: 'Session';
@@ -189,7 +194,7 @@ export type StoryNotice =
       readonly type: 'Ran';
       readonly forRequest: readonly string[];
       readonly forJob: readonly string[];
-      /** The files outside packages that the program has loaded or read. Empty if there is no new one. */
+      /** The real paths of the files outside packages that the program has loaded or read. Empty if there is no new one. */
       readonly files: readonly string[];
     }
   /** The origin of the next notice. */

@@ -18,6 +18,8 @@ export interface BatchSummary {
   readonly pairs: number;
   readonly overlaps: number;
   readonly faults: number;
+  /** The number of trials that do not count, because of an outside call that was not recorded. */
+  readonly discarded?: number;
   /** The requests that were not compared, each with its reason. */
   readonly untried: readonly string[];
   readonly warnings: readonly string[];
@@ -67,6 +69,8 @@ export interface ComparisonSummary {
   readonly neverSucceeded: Readonly<Record<string, string>>;
   readonly replay?: ReplaySummary;
   readonly since?: Selection;
+  /** As for a batch, in the first phase. */
+  readonly discarded?: number;
   /** The routes that were never sent, because the comparison limits the number of requests. */
   readonly notSent: readonly string[];
   /**
@@ -183,6 +187,12 @@ export function remainderOfComparison(summary: ComparisonSummary | undefined): s
     ...(left === 0 ? [] : [`${left} of ${many(all, 'experiment')}`]),
   ];
   return parts.length === 0 ? undefined : `the comparison left out ${parts.join(' and ')}`;
+}
+
+/** For the line with the verdict. */
+export function describeDiscarded(summary: ComparisonSummary): string | undefined {
+  const count = [summary, ...Object.values(summary.batches)].reduce((all, each) => all + (each.discarded ?? 0), 0);
+  return count === 0 ? undefined : `discarded ${many(count, 'trial')} with an outside call that was not recorded`;
 }
 
 /** What `--since` has left out, for the line with the verdict. */

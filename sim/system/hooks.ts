@@ -45,6 +45,8 @@ export interface RunHooks<State, Message, Request, Answer, Stored> {
   judge(): { readonly verdict: Verdict; readonly failure: Failure | undefined };
   /** Explains the failure of a run that did not complete, if there is a better explanation than a stall. */
   explainStall?(): Failure | undefined;
+  /** What the simulation has lacked and made up, if anything. A failure of the run is then `unknown`. @internal */
+  gap?(): string | undefined;
   /** The operations of the clients so far, for `atEnd` properties. */
   history?(): readonly Operation<unknown, unknown>[];
   /** For each check, by name: whether the run gave it anything to check. Called after `judge`. */

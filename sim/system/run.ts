@@ -382,6 +382,8 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
       (stalled && excuse === undefined ? failureOfStall(ended, hooks.explainStall?.(), context) : undefined);
     let verdict: Verdict = failure !== undefined ? 'invalid' : outOfBudget() ? 'unknown' : 'valid';
     if (verdict === 'valid') ({ verdict, failure } = hooks.judge());
+    const gap = verdict === 'invalid' ? hooks.gap?.() : undefined;
+    if (gap !== undefined) [verdict, failure] = ['unknown', undefined];
     const { asked, answered } = hooks.operations();
     const effects = effectsOfFaults(world.felt);
     const whole: Report = {
@@ -395,6 +397,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
       failure: failure && world.lasting ? { ...failure, lasting: world.lasting } : failure,
       excuse:
         excuse ??
+        gap ??
         (verdict === 'unknown'
           ? 'the checker of the history ran out of its budget'
           : verdict === 'valid'

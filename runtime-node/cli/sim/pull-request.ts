@@ -1,11 +1,12 @@
 /** What a sweep does for a pull request: `--since`, `--sarif`, and the annotations of GitHub Actions. */
 
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { SweepReport } from '../../../sim/sweep/report.js';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
 import type { AnySystem } from '../../../sim/system/system.js';
+import { localFilesOf } from '../../modules/local-imports.js';
 import { annotationsOf, sarifOf, workflowCommand } from '../../simulator/sweep/annotations.js';
 import { differenceFrom, repositoryRoot, type Difference } from '../../simulator/sweep/git.js';
 import type { Findings } from '../../simulator/sweep/findings.js';
@@ -16,7 +17,7 @@ import type { SimFlags } from './sim-flags.js';
 /** Refuses a bad revision or file before the sweep, which takes minutes. Returns the changes for `--since`. */
 export function preparePullRequest(
   system: AnySystem,
-  { since, sarif, report, profile }: SimFlags,
+  { since, sarif, report, profile, system: file = '' }: SimFlags,
   command: Command,
 ): Difference | undefined {
   if (since !== undefined && (sweepHooksOf(system).runPhase === undefined || profile !== ALL_PROFILES))
@@ -25,8 +26,9 @@ export function preparePullRequest(
       '--since chooses the routes of the comparison. Give httpClients `recorded` or `compare`, and leave out --profile',
     );
   try {
+    const ofSystem = since !== undefined && existsSync(file) ? localFilesOf(resolve(file), true).map(({ path }) => path) : [];
     const difference =
-      since === undefined ? undefined : differenceFrom(since, [sarif ?? [], report ?? []].flat());
+      since === undefined ? undefined : differenceFrom(since, [sarif ?? [], report ?? []].flat(), ofSystem);
     if (sarif !== undefined) {
       mkdirSync(dirname(sarif), { recursive: true });
       writeFileSync(sarif, '');

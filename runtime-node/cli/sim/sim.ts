@@ -111,11 +111,11 @@ ${profileHelp}
 --seconds, but never stops inside a run. With --shard or --report, its first phase ignores that limit, because all parts
 must derive the same experiments.
 
---since sends each request once, to see which functions it runs. It then tries the routes that run a changed function, and
-their races with all others. One seed follows, unless --seeds says more. Comments and types do not count, nor do *.md,
-*.test.* and *.spec.* unless the service reads them. After any other change, such as a migration or a new import, all routes
-run. They also do for a function with branches that is not async, because a call is seen only if it makes a promise, a timer
-or a write. Keep a full run on your main branch.
+--since sends each request once, to find the handler of each route. A function that names a changed function counts as
+changed too. It then tries the routes whose handlers have changed, and their races with all others. One seed follows, unless
+--seeds says more. Comments and types do not count, nor do packages that the service does not use. Neither do *.md, *.test.*
+and *.spec.*, unless the service reads them. After any other change, such as a migration or a new import, all routes run.
+They also do if a change reaches a middleware, a job, or a handler that no request has run. Keep a full run on your main branch.
 
 In GitHub Actions, a sweep of your system also prints its findings as annotations. With a comparison, Ctrl-C prints the
 findings so far and how to resume, once the main thread has ended its present run.

@@ -113,6 +113,7 @@ export function reasonOfMiss(visit: Visit): string {
   const expected = expectedOf(visit.step);
   const answer = (code: number, target?: string): string =>
     `${code}${target === undefined ? '' : ` to ${target}`}`;
+  if (visit.outcome.isDiscarded === true) return 'it makes an outside call that was not recorded';
   if (visit.outcome.problem !== undefined) return 'it cannot be sent';
   if (status === 0) return 'no answer';
   if (!hasRecordedAnswer(visit))

@@ -17,6 +17,7 @@ import { pauseNode, receiveRequest } from '../../../sim/world/turns.js';
 import { callAt, nodeOf } from '../../../sim/world/state.js';
 import type { Order, Result } from '../programs/http/sender.js';
 import { Questions, StateError } from './questions.js';
+import { withoutIds } from './routes.js';
 import { sleep, waitFor, type Script } from './script.js';
 import type { ComparisonOptions, Hosts, Target } from './settings.js';
 import type { Ready } from './steps.js';
@@ -61,6 +62,8 @@ export class Service {
   periodMs = 0;
   /** The last uncaught exception. */
   exception: string | undefined;
+  /** The first outside call of the present trial that the recording has no answer for. */
+  unrecorded: string | undefined;
   /** The last request of each client. */
   readonly #pending = new Map<number, Pending>();
   /** The value of `ends` when the service was last seen up and idle. While the two differ, a process may be starting. */
@@ -261,6 +264,8 @@ export class Service {
    */
   #handleNotice(node: number, host: string, notice: Notice): void {
     this.stores.hearNotice(host, notice);
+    if (notice.type === 'Warning' && notice.unrecorded !== undefined)
+      this.unrecorded ??= `${host} ${withoutIds(notice.unrecorded)}`;
     if (notice.type === 'Ended') {
       this.ends += 1;
       this.endedUs = this.world.nowUs;

@@ -46,6 +46,7 @@ export class Trials {
    */
   *make(trial: Trial, round = 0): Script<Outcome> {
     let outcome = yield* this.#attempt(trial, round === REPEATS);
+    if (outcome.isDiscarded === true) return outcome;
     // The work of a slow job would look like noise, and hide a race in its tables. Right after its turn there is time without it.
     if (
       this.#made > 0 &&
@@ -164,7 +165,18 @@ export class Trials {
     return (yield* this.pass(step)).outcome.problem;
   }
 
+  /** The answer to a call that was not recorded is made up, so its trial shows nothing about the service. */
   *#observe(trial: Trial, position: Position, calls: readonly Ready[], steering: Steering): Script<Outcome> {
+    const { service } = this;
+    service.unrecorded = undefined;
+    const outcome = yield* this.#act(trial, position, calls, steering);
+    const call = service.unrecorded as string | undefined;
+    if (call === undefined) return outcome;
+    const problem = `it calls ${call}, which was not recorded. Add that to \`answers\` of recordedService`;
+    return { ...notMade(problem), isDiscarded: true };
+  }
+
+  *#act(trial: Trial, position: Position, calls: readonly Ready[], steering: Steering): Script<Outcome> {
     const { service } = this;
     const { traffic, world } = service;
     const fromMs = this.#wallMs();

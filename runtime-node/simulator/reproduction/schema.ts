@@ -20,7 +20,8 @@ const LEFT_OUT = new RegExp(
     .map((each) => `^${each}`)
     .join('|'),
 );
-const SETTING = /^alter (?:role \S+ in )?database \S+ set (?!"?role\b)/;
+const SETTING = /^alter (?:role \S+ in )?database \S+ set /;
+const SETS_ROLE = /\sset\s+"?role\b/i;
 
 /** @throws NotCovered */
 export function schemaOf(scripts: readonly Script[], database: string): readonly string[] {
@@ -28,7 +29,7 @@ export function schemaOf(scripts: readonly Script[], database: string): readonly
   return steps.flatMap(({ sql: text, givesStatements = false, tolerates }) =>
     statementsOf(text).flatMap(({ sql }) => {
       const outline = outlineOf(termsOf(sql));
-      if (SETTING.test(outline)) return sql.replace(/^.*?\sset\s/is, 'alter database this set ');
+      if (SETTING.test(outline) && !SETS_ROLE.test(sql)) return sql.replace(/^.*?\sset\s/is, 'alter database this set ');
       if (LEFT_OUT.test(outline) || tolerates !== undefined) return [];
       // No policy holds for the owner of a table.
       if (givesStatements || /^create (?:policy|server) /.test(outline))

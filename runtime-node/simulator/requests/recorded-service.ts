@@ -14,7 +14,7 @@ import { BadFile, listed, shown } from './text.js';
 
 /**
  * An `httpService` with the answers that a request file has for this host. `options.answers` answers the other routes, and
- * replaces the recorded answer of the same route.
+ * replaces the recorded answer of the same route. A call without an answer gets 503, and its trial does not count.
  *
  * @throws TypeError with the cause, if the file is bad or has no answer of this host.
  */
@@ -49,7 +49,5 @@ export function recordedService(
     ...options,
     answers: { ...Object.fromEntries(answers), ...options.answers },
   });
-  return byRequest.length === 0
-    ? service
-    : service.with({ files: { [OWN_ANSWERS_FILE]: JSON.stringify(Object.fromEntries(byRequest)) } });
+  return service.with({ files: { [OWN_ANSWERS_FILE]: JSON.stringify(Object.fromEntries(byRequest)) } });
 }

@@ -1,6 +1,6 @@
 /** The files that differ from a git revision. */
 
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
 import { BadFile } from './bad-file.js';
@@ -15,6 +15,10 @@ export interface ChangedFile {
 export interface Difference {
   readonly revision: string;
   readonly files: readonly ChangedFile[];
+  /** The system file, and those that it imports. */
+  readonly ofSystem: readonly string[];
+  /** The present files of the repository that have this text, changed or not. */
+  readonly filesWith: (text: string) => readonly { readonly path: string; readonly text: () => string }[];
 }
 
 function git(...args: readonly string[]): string | undefined {
@@ -30,7 +34,7 @@ export function repositoryRoot(): string | undefined {
 }
 
 /** Uncommitted and untracked files count too. @param outputs the files that the sweep writes. @throws BadFile */
-export function differenceFrom(revision: string, outputs: readonly string[]): Difference {
+export function differenceFrom(revision: string, outputs: readonly string[], ofSystem: readonly string[]): Difference {
   const root = repositoryRoot();
   if (root === undefined) throw new BadFile('--since needs git, and this folder must be in a repository');
   const commit = git('rev-parse', '--verify', '--end-of-options', `${revision}^{commit}`)?.trimEnd();
@@ -55,5 +59,19 @@ export function differenceFrom(revision: string, outputs: readonly string[]): Di
         },
       };
     });
-  return { revision, files: files.filter(({ path }) => !isOutput(path)) };
+  const found = new Map<string, ReturnType<Difference['filesWith']>>();
+  const search = (text: string): ReturnType<Difference['filesWith']> => {
+    const words = ['-C', root, 'grep', '--untracked', '-lzIF', '-e', text, '--', ':!**/node_modules/**', ':!node_modules'];
+    const { status, stdout, stderr } = spawnSync('git', words, { encoding: 'utf8', maxBuffer: 1 << 28 });
+    // 1 means that no file has it. After another failure, a caller could be missed.
+    if (status !== 0 && status !== 1) throw new BadFile(`--since: git cannot search the files: ${stderr}`);
+    const paths = stdout.split('\0').slice(0, -1).map((name) => relative('.', join(root, name)));
+    return paths.map((path) => ({ path, text: () => readFileSync(path, 'utf8') }));
+  };
+  return {
+    revision,
+    files: files.filter(({ path }) => !isOutput(path)),
+    ofSystem,
+    filesWith: (text) => found.get(text) ?? found.set(text, search(text)).get(text) ?? [],
+  };
 }

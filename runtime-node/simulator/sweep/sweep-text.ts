@@ -3,6 +3,7 @@
 import {
   COMPARISON,
   comparisonLines,
+  describeDiscarded,
   describeReplay,
   describeSelection,
   remainderOfComparison,
@@ -131,6 +132,7 @@ function verdictLine(report: SweepReport): string {
     isUnexplained && whyUnknown(report),
     replay && describeReplay(replay),
     report.comparison && describeSelection(report.comparison),
+    report.comparison && describeDiscarded(report.comparison),
     remainder,
   ]
     .filter(Boolean)

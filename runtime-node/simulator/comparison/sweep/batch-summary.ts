@@ -52,8 +52,10 @@ export function summarizeBatch(
     .filter(({ level }) => level === 'warning')
     .map(({ routes, text }) => [routes, text] as const);
   const warnings = [...new Set(warned.map((each) => each.join(': ')))];
+  const discarded = results.reduce((all, result) => all + (result.discarded ?? 0), 0);
   return {
     ...sum,
+    ...(discarded > 0 && { discarded }),
     untried: [...untried],
     warnings,
     warned,

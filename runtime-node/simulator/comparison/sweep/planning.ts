@@ -10,6 +10,7 @@ import type { ComparisonOptions } from '../settings.js';
 import { untriedOfTours, warningsOfTours } from '../tour.js';
 import { unmatchedFailOn, unmatchedIdempotent } from '../unmatched.js';
 import type { Difference } from '../../sweep/git.js';
+import { inputsOf, outsideOf } from './changes/outside.js';
 import { selectRoutes } from './changes/routes.js';
 import type { Experiments } from './experiments.js';
 import type { Toured } from './touring.js';
@@ -24,14 +25,15 @@ export function planComparison(
   difference: Difference | undefined,
 ): { readonly summary: ComparisonSummary; readonly plan: Plan } {
   const { tours, visits, polls } = toured;
+  const used = tours.flatMap(({ files }) => files);
   const since =
     difference &&
-    selectRoutes(
-      difference,
+    selectRoutes(difference, {
       visits,
-      tours.flatMap(({ ofJobs }) => ofJobs),
-      tours.flatMap(({ files }) => files),
-    );
+      ofJobs: tours.flatMap(({ ofJobs }) => ofJobs),
+      used,
+      isOutside: outsideOf([...used, ...difference.ofSystem, ...inputsOf(options)]),
+    });
   const plan = planExperiments(visits, options.trials, polls, since?.changed);
   return { plan, summary: summarizePlan(toured, experiments, options, plan, since) };
 }
@@ -56,6 +58,7 @@ function summarizePlan(
     hasFailed &&
     problems.length + unsent.length === 0 &&
     options.requests.every(([name]) => name === RECORDED);
+  const discarded = visits.filter(({ outcome }) => outcome.isDiscarded === true).length;
   const sent = new Set(visits.map(({ step }) => step.route));
   const routes = [...new Set(unsent.map(({ route }) => route))].filter((route) => !sent.has(route));
   return {
@@ -64,6 +67,7 @@ function summarizePlan(
     neverSucceeded: neverSucceeded(visits),
     ...(isRecorded && { replay: summarizeReplay(visits, options) }),
     ...(since && { since }),
+    ...(discarded > 0 && { discarded }),
     notSent: leftOut,
     ...(unsent.length > 0 && { outOfTime: { requests: unsent.length, routes } }),
     planned: batches.flat().length,

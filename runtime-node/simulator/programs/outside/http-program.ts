@@ -1,5 +1,6 @@
 /** The program on the host of an `httpService`. */
 
+import { existsSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createRequire } from 'node:module';
 import { parse as parseForm } from 'node:querystring';
@@ -12,6 +13,8 @@ import { matchRoute, parseRoute, type Route } from './routes.js';
 import { createServing, MAX_BYTES, notify, ports } from './serving.js';
 
 type Answerer = (request: ServiceRequest, state: object) => unknown;
+
+const UNAVAILABLE: ServiceAnswer = { status: 503, body: { error: 'Service Unavailable' } };
 
 const require = createRequire(import.meta.url);
 const routes = (require(ANSWERS_FILE) as readonly (readonly [string, Answerer])[]).map(([key, answer]) => ({
@@ -46,6 +49,12 @@ function dispatch(incoming: IncomingMessage, bytes: Buffer, response: ServerResp
   const { method = '', url = '' } = incoming;
   const [, path = '', search = ''] = /^([^?]*)\??(.*)$/s.exec(url) ?? [];
   const found = routes.find(({ route }) => matchRoute(route, method, path) !== undefined);
+  if (found === undefined && existsSync(OWN_ANSWERS_FILE)) {
+    const unrecorded = `${method} ${path}`;
+    const text = `${unrecorded} was not recorded, and gets 503. Add it to \`answers\` of recordedService`;
+    notify({ type: 'Warning', text, unrecorded });
+    return send(response, UNAVAILABLE);
+  }
   if (found === undefined)
     return fail(
       `httpService got ${method} ${path}, but its \`answers\` have only ${routes.map(({ key }) => key).join(', ')}. Add '${method} ${path}', or '*' for all other requests.`,
@@ -54,7 +63,7 @@ function dispatch(incoming: IncomingMessage, bytes: Buffer, response: ServerResp
     Object.entries(incoming.headers).map(([name, value = '']) => [name, [value].flat().join(', ')]),
   );
   void serve({
-    refuse: () => send(response, { status: 503, body: { error: 'Service Unavailable' } }),
+    refuse: () => send(response, UNAVAILABLE),
     drop: () => incoming.socket.resetAndDestroy(),
     async carryOut() {
       const request: ServiceRequest = {

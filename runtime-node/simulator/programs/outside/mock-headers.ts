@@ -4,5 +4,5 @@
 export const ANSWERS_HEADER = 'wavetank-answers';
 /** The results of its stubs, as JSON. The comparison takes it for a login. */
 export const STUBS_HEADER = 'wavetank-user';
-/** A file on the host of a `recordedService`. */
+/** A file on the host of each `recordedService`, and of no other. */
 export const OWN_ANSWERS_FILE = '/own-answers.json';

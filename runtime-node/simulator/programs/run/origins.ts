@@ -188,7 +188,9 @@ export class Origins implements SocketListener {
     const files =
       count === this.#toldFiles
         ? []
-        : [...loader.loaded.keys(), ...readPaths].filter((path) => !NOT_OF_USER.test(path));
+        : [...loader.loaded.keys(), ...readPaths]
+            .filter((path) => !NOT_OF_USER.test(path))
+            .flatMap((path) => outside(() => loader.sources.project.realPath(path)) ?? []);
     this.#toldFiles = count;
     if (forRequest.size + forJob.size + files.length === 0) return;
     const take = (sites: Map<string, NodeJS.CallSite>): readonly string[] => {

@@ -405,7 +405,7 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'used-file-left-out',
       'a file of the service is skipped for its name',
-      edit('runtime-node/simulator/comparison/sweep/changes/routes.ts', '!isUsed', 'true'),
+      edit('runtime-node/simulator/comparison/sweep/changes/routes.ts', 'this.#usedNames.has(parse(path).name)', 'false'),
     ),
     bug(
       'early-return-unseen',
@@ -422,11 +422,21 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       ),
     ),
     bug(
+      'caller-left-out',
+      'a route that calls a changed function only after a fault is left out',
+      edit('runtime-node/simulator/comparison/sweep/changes/routes.ts', 'this.#add(file, chain);', ''),
+    ),
+    bug(
+      'middleware-is-handler',
+      'a changed middleware concerns only the routes that ran it without faults',
+      edit('runtime-node/simulator/comparison/sweep/changes/routes.ts', 'routes.every((route) =>', 'routes.every((route) => true ||'),
+    ),
+    bug(
       'job-change-left-out',
       'a changed job concerns only some routes',
       edit(
         'runtime-node/simulator/comparison/sweep/changes/routes.ts',
-        'linesIn(ofJobs).some(isInside)',
+        'linesOf(path, this.seen.ofJobs).some((line) => isOwnLine(unit, line))',
         'false',
       ),
     ),

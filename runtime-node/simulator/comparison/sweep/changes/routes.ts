@@ -1,67 +1,137 @@
-/** Chooses the routes that run changed code. A change that the tour cannot give to some routes concerns all. */
+/**
+ * Chooses the routes that can run changed code. No such route may be left out, so any doubt selects all.
+ *
+ * The tour has no fault and no overlap, and misses a call in a `catch` or after a lost race. So it only tells which handler belongs to
+ * which route. The way from a change to the handlers is taken from the code: each function that names a changed one, or hands it on,
+ * counts as changed. Every such way must end at a handler that the tour has seen.
+ */
 
 import { parse } from 'node:path';
 import type { Visit } from '../../../../../sim/comparison/plan.js';
 import type { Selection } from '../../../../../sim/sweep/comparison-summary.js';
-import { changedFunctions, isOwnLine, type Unit } from './functions.js';
 import type { ChangedFile, Difference } from '../../../sweep/git.js';
+import { changedFunctions, COMPUTED, isOwnLine, unitOfFile, usesIn, type Chain, type Unit } from './functions.js';
 
 const CODE = /\.[cm]?[jt]sx?$/;
 /** Any other file may reach the service unseen, through a build or a migration. */
 const DOC_OR_TEST = /\.md$|\.(?:test|spec)\.[cm]?[jt]sx?$/;
 
-/** @param ofJobs the lines that have run without a request. @param used the files that the service has loaded or read. */
-export function selectRoutes(
-  { revision, files }: Difference,
-  visits: readonly Visit[],
-  ofJobs: readonly string[],
-  used: readonly string[],
-): Selection {
-  // A build changes the folder and the extension.
-  const usedNames = new Set(used.map((path) => parse(path).name));
-  const changed = new Set<string>();
-  for (const file of files) {
-    const routes = routesOf(file, visits, ofJobs, usedNames.has(parse(file.path).name));
-    if (typeof routes === 'string') return { revision, unclear: routes };
-    for (const route of routes) changed.add(route);
-  }
-  return { revision, changed: [...changed].sort() };
+/** What the tour has seen. */
+export interface Seen {
+  readonly visits: readonly Visit[];
+  /** The lines that have run without a request. */
+  readonly ofJobs: readonly string[];
+  /** The files that the service has loaded or read. */
+  readonly used: readonly string[];
+  readonly isOutside: (path: string) => boolean;
 }
 
-/** The routes, or why they are unclear. */
-function routesOf(
-  { path, texts }: ChangedFile,
-  visits: readonly Visit[],
-  ofJobs: readonly string[],
-  isUsed: boolean,
-): readonly string[] | string {
-  const linesIn = (all: readonly string[] = []): readonly number[] =>
-    all.flatMap((each) => (each.startsWith(`${path}:`) ? Number(each.slice(path.length + 1)) : []));
-  const runs = visits.map(({ step, outcome }) => ({ route: step.route, lines: linesIn(outcome.ran) }));
-  if (DOC_OR_TEST.test(path) && !isUsed && runs.every(({ lines }) => lines.length === 0)) return [];
-  const both = CODE.test(path) ? texts() : undefined;
-  if (both === undefined) return `${path} is new, deleted or no code`;
-  let changes: readonly (readonly Unit[])[];
+/** The message says why all routes run. */
+class Doubt extends Error {}
+
+export function selectRoutes(difference: Difference, seen: Seen): Selection {
+  const { revision, files } = difference;
+  const search = new Search(difference, seen);
   try {
-    changes = changedFunctions(path, ...both);
+    for (const file of files) search.addFile(file);
+  } catch (error) {
+    if (error instanceof Doubt) return { revision, unclear: error.message };
+    throw error;
+  }
+  return { revision, changed: [...search.routes].sort() };
+}
+
+function parsed<Result>(path: string, work: () => Result): Result {
+  try {
+    return work();
   } catch {
-    return `${path} cannot be parsed`;
+    throw new Doubt(`${path} cannot be parsed`);
   }
-  const routes: string[] = [];
-  for (const units of changes) {
-    if (units.length === 0) return `${path} has changed outside its functions`;
-    // A callback that never waits is on no stack, so the function around it counts.
-    const seen = [...linesIn(ofJobs), ...runs.flatMap(({ lines }) => lines)];
-    const visited = units.filter((each) => seen.some((line) => isOwnLine(each, line)));
-    const [innermost] = visited;
-    if (innermost === undefined) return `no request was seen in the function at ${path}:${units[0]?.first}`;
-    const unit = visited.find(({ mayPassUnseen }) => !mayPassUnseen);
-    if (unit === undefined)
-      return `a request can pass unseen through the function at ${path}:${innermost.first}, which is not async`;
-    const isInside = (line: number): boolean => line >= unit.first && line <= unit.last;
-    if (linesIn(ofJobs).some(isInside))
-      return `the function at ${path}:${unit.first} also runs without a request`;
-    routes.push(...runs.filter(({ lines }) => lines.some(isInside)).map(({ route }) => route));
+}
+
+const linesOf = (path: string, all: readonly string[] = []): readonly number[] =>
+  all.flatMap((each) => (each.startsWith(`${path}:`) ? Number(each.slice(path.length + 1)) : []));
+
+class Search {
+  readonly routes = new Set<string>();
+  readonly #done = new Set<Unit>();
+  readonly #files = new Map<string, Unit>();
+  /** A build changes the folder and the extension. */
+  readonly #usedNames: ReadonlySet<string>;
+
+  constructor(
+    readonly difference: Difference,
+    readonly seen: Seen,
+  ) {
+    this.#usedNames = new Set(seen.used.map((path) => parse(path).name));
   }
-  return routes;
+
+  addFile({ path, texts }: ChangedFile): void {
+    if (!this.#isOfService(path)) return;
+    const both = CODE.test(path) ? texts() : undefined;
+    if (both === undefined) throw new Doubt(`${path} is new, deleted or no code`);
+    for (const chain of parsed(path, () => changedFunctions(path, ...both))) {
+      if (chain.length === 0) throw new Doubt(`${path} has changed outside its functions`);
+      this.#add(path, chain);
+    }
+  }
+
+  #isOfService(path: string): boolean {
+    const { visits, isOutside } = this.seen;
+    if (visits.some(({ outcome }) => linesOf(path, outcome.ran).length > 0)) return true;
+    return !isOutside(path) && (!DOC_OR_TEST.test(path) || this.#usedNames.has(parse(path).name));
+  }
+
+  #routesIn(path: string, unit: Unit): readonly string[] {
+    return this.seen.visits
+      .filter(({ outcome }) => linesOf(path, outcome.ran).some((line) => isOwnLine(unit, line)))
+      .map(({ step }) => step.route);
+  }
+
+  /** Counts the first function of the chain as changed. */
+  #add(path: string, [unit, ...around]: Chain): void {
+    if (unit === undefined || this.#done.has(unit)) return;
+    this.#done.add(unit);
+    const place = `the function at ${path}:${unit.first}`;
+    if (linesOf(path, this.seen.ofJobs).some((line) => isOwnLine(unit, line)))
+      throw new Doubt(`${place} also runs without a request`);
+    const routes = this.#routesIn(path, unit);
+    for (const route of routes) this.routes.add(route);
+
+    // A handler is given to the framework before any request, in one statement that names its method, such as `app.post(…)`.
+    const registers = (file: string, chain: Chain, statement: ReadonlySet<string>): boolean =>
+      routes.length > 0 &&
+      routes.every((route) => statement.has(route.replace(/ .*/, '').toLowerCase())) &&
+      chain.every((each) => this.#routesIn(file, each).length === 0);
+    const uses = unit.names.flatMap((name) => this.#usesOf(name));
+    const standsAtRoute = registers(path, around, unit.statement);
+    const registration = standsAtRoute
+      ? undefined
+      : uses.find(({ file, chain, isCall, statement }) => !isCall && registers(file, chain, statement));
+    const isHandler = standsAtRoute || registration !== undefined;
+    if (isHandler && unit.mayPassUnseen)
+      throw new Doubt(`a request can pass unseen through ${place}, which is not async`);
+    const indirect = isHandler || unit.names.length === 0 ? [] : [unit.holder ?? [], COMPUTED].flat();
+    const callers = [
+      ...uses.filter((use) => use !== registration),
+      ...indirect.flatMap((name) => this.#usesOf(name)),
+      ...(unit.isHandedOn && !standsAtRoute ? [{ file: path, chain: around }] : []),
+    ];
+    if (!isHandler && callers.length === 0) throw new Doubt(`it is not known what calls ${place}`);
+    for (const { file, chain } of callers) {
+      if (chain.length === 0) throw new Doubt(`${file} uses ${place} outside a route`);
+      this.#add(file, chain);
+    }
+  }
+
+  #usesOf(name: string): readonly (ReturnType<typeof usesIn>[number] & { readonly file: string })[] {
+    return this.difference
+      .filesWith(name === COMPUTED ? '[' : name)
+      .filter(({ path }) => CODE.test(path) && this.#isOfService(path))
+      .flatMap(({ path, text }) => {
+        const unit = this.#files.get(path) ?? parsed(path, () => unitOfFile(path, text()));
+        this.#files.set(path, unit);
+        return usesIn(unit, name).map((use) => ({ ...use, file: path }));
+      });
+  }
 }
