@@ -4,6 +4,7 @@ import { plainRequests } from '../../../simulator/comparison/recorded-load.js';
 import type { RequestFile } from '../../../simulator/requests/format.js';
 import { requestsIn, stubsOf } from '../../../simulator/requests/mocks.js';
 import { guessProject, type Choices, type Guess } from './guess.js';
+import { usesNext } from './next-build.js';
 import type { Project } from './project.js';
 import type { Variables } from './saved-variables.js';
 import { isOwnPort, isSecret, SERVERS } from './variables.js';
@@ -61,7 +62,8 @@ export function guessWithRequests(
     outside: hosts,
     knownStubs: stubsOf(requestsIn(file)),
     forward: Object.fromEntries(forward) as Guess['forward'],
-    env: Object.fromEntries(env),
+    // Next.js runs from its build, which is for production.
+    env: { ...Object.fromEntries(env), ...(!usesNext(project) && project.tested?.stage) },
     path,
     sparePaths: [...others.slice(-1), NO_ROUTE],
     // The option `user` makes a superuser. The recorded schema creates the role with the rights that it had.

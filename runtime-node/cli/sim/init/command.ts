@@ -18,12 +18,14 @@ import { fileNames, systemText, testCommand, testText } from './files.js';
 import { guessProject, type Choices } from './guess.js';
 import { BUILD_NOTE, buildNext, builtConfigOf, usesNext } from './next-build.js';
 import { exists, moveAway, replace } from './old-files.js';
+import { askForEntry, completedEntry } from './own-entry.js';
 import { manifestOf, namesIn, readProject, textIn } from './project.js';
 import { headlineOf, installCommands, reasonsOf, reportTrial, trialLines } from './report.js';
 import { filesOf, outsideHostsOf, reasonsOfRequests, testedBefore, type Requests } from './request-files.js';
 import { askOnTerminal, asksToRecord, gatherRequests, type RequestFlags } from './requests.js';
 import { RUNNERS } from './runner.js';
 import { otherDatabasesOf, WITHOUT_COMPARISON } from './services.js';
+import { keepRows } from './start-rows.js';
 import { makeTrial } from './trial/trial.js';
 import { isOwnPort } from './variables.js';
 
@@ -74,7 +76,7 @@ export function initCommand(): Command {
     .option('--host <host:port>', 'the service among the hosts of those files (default: a guess)')
     .option('--force', 'write the files again, and keep the old ones as *.old')
     .addOption(
-      new Option('--retry', 'try the system file again after your edit, and change no file').conflicts([
+      new Option('--retry', 'go on after your edit of wavetank.entry.mjs or the system file').conflicts([
         'entry',
         'port',
         'record',
@@ -104,7 +106,7 @@ export function initCommand(): Command {
     )
     .addHelpText(
       'after',
-      '\nIt runs the service in the simulator to correct its guesses. It creates a system file, a test, and the files of the recorded requests and schema. It changes no other. If the system file exists, --record and --from replace only the recorded files.\n\nExit codes: 0 created (also if that run fails), 1 the project cannot be used or has such a file, 2 bad arguments.\n\nExamples:\n  wavetank init --record\n  wavetank init --from openapi.yaml',
+      '\nIt runs the service in the simulator to correct its guesses. It creates a system file, a test, and the files of the recorded requests and schema. It changes no other. If the service does not start, it also creates wavetank.entry.mjs for you to complete. If the system file exists, --record and --from replace only the recorded files.\n\nExit codes: 0 created (also if that run fails), 1 the project cannot be used or has such a file, 2 bad arguments.\n\nExamples:\n  wavetank init --record\n  wavetank init --from openapi.yaml',
     )
     .action(async (folder: string, flags: InitFlags, command: Command) => {
       if ((flags.port ?? 0) > 65_535) refuseArguments(command, '--port wants a number from 1 to 65535');
@@ -147,7 +149,7 @@ async function addTest(folder: string, flags: InitFlags): Promise<void> {
   const wantsRequests = asksToRecord(flags) || flags.from !== undefined;
   if (existing !== undefined && wantsRequests && flags.docker !== true)
     return replaceRequests(folder, existing, flags);
-  const found = readProject(resolve(folder), flags.entry);
+  const found = readProject(resolve(folder), flags.entry ?? completedEntry(folder));
   const { tool } = found;
   const plain = guessProject(found, flags);
   const { system, test } = fileNames(plain);
@@ -180,7 +182,7 @@ async function addTest(folder: string, flags: InitFlags): Promise<void> {
       ? 'there are no requests'
       : undefined;
   const built = mayBuild ? { ...first, builtConfig: builtConfigOf(project) } : first;
-  const tried = flags.trial ? await makeTrial(project, built, requests, obstacle) : undefined;
+  const tried = flags.trial ? await makeTrial(project, built, obstacle) : undefined;
   const guess = tried?.guess ?? first;
   const run = testCommand(guess, tool);
   const files = {
@@ -205,9 +207,9 @@ async function addTest(folder: string, flags: InitFlags): Promise<void> {
     ...(hasRequests && requests === undefined ? [['requests', `those of ${REQUESTS_FILE}`] as const] : []),
     ...(hasContainer ? containerNotes(project.folder, tool) : []).map((text) => ['note', text] as const),
   ];
-  const trial = tried && reportTrial(project, tried);
+  const trial = tried && reportTrial(project, tried, askForEntry(folder, tried, read));
   const headline = whyEmpty === undefined ? trial && headlineOf(trial, system) : `Not ready: ${whyEmpty}.`;
-  const names = [...Object.keys(files), ...recordedFiles];
+  const names = [...Object.keys(files), ...recordedFiles, ...[trial?.entry ?? []].flat()];
   const lines = [
     ...(headline === undefined ? [] : [headline]),
     `Created ${names.slice(0, -1).join(', ')} and ${names.at(-1)}, with these guesses:`,
@@ -243,6 +245,7 @@ function saveRequests(folder: string, requests: Requests, startTables: readonly 
   const files = filesOf(requests, startTables);
   parseRequestFile(files[REQUESTS_FILE] ?? '', join(folder, REQUESTS_FILE));
   replace(folder, files);
+  keepRows(folder, requests);
   return Object.keys(files);
 }
 

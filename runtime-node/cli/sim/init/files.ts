@@ -6,6 +6,7 @@
 import { inspect } from 'node:util';
 import { LIKELY_BUGS } from '../../../../sim/comparison/verdict.js';
 import { REQUESTS_FILE, SCHEMA_FILE } from '../../../simulator/requests/format.js';
+import { sealed, UNEDITED } from '../../../simulator/requests/seal.js';
 import { GOES_ON } from '../new-files.js';
 import type { PackageManager } from '../package-manager.js';
 import {
@@ -106,8 +107,8 @@ export function systemText(guess: Guess, replay?: Replay): string {
     ...preloadOption(preload, file),
   ];
   const inOneLine = `{ ${options.join(', ')} }`;
-  return [
-    `// The service and its clients in the simulator. See node_modules/wavetank/sim/docs/${isRecorded ? 'two-commands' : 'http-service'}.md.`,
+  const lines = [
+    `// The service and its clients in the simulator. See node_modules/wavetank/sim/docs/${isRecorded ? 'two-commands' : 'http-service'}.md.${isRecorded ? ` ${UNEDITED}` : ''}`,
     ...(hasBuiltConfig ? [importOf(guess, '{ readFileSync }', 'node:fs')] : []),
     ...(isCommonJs ? [importOf(guess, '{ join }', 'node:path')] : []),
     ...(isRecorded ? [] : [`// ${importOf(guess, isCommonJs ? 'fc' : '* as fc', 'fast-check')}`]),
@@ -147,7 +148,8 @@ export function systemText(guess: Guess, replay?: Replay): string {
     '});',
     ...(isCommonJs ? ['', 'exports.system = define();'] : []),
     '',
-  ].join('\n');
+  ];
+  return sealed(lines.join('\n'));
 }
 
 function hostLine(

@@ -5,7 +5,7 @@
 
 import { lstatSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { sealed } from '../../../simulator/requests/seal.js';
+import { isUnedited } from '../../../simulator/requests/seal.js';
 
 export function exists(folder: string, name: string): boolean {
   return lstatSync(join(folder, name), { throwIfNoEntry: false }) !== undefined;
@@ -22,7 +22,7 @@ export function moveAway(folder: string, name: string): void {
     );
     const isSpare =
       text !== undefined &&
-      (kept.includes(text) || (/^.*sha256-[\da-f]{16}/.test(text) && sealed(text) === text));
+      (kept.includes(text) || isUnedited(text));
     if (!isSpare) renameSync(join(folder, old), join(folder, `${old}.${others.length}`));
   }
   renameSync(join(folder, name), join(folder, old));

@@ -7,11 +7,12 @@ import { packageVersion } from '../../../support/version.js';
 import { packageFolder } from '../new-files.js';
 import { MAX_REPLICAS, type Replicas } from './deployment/deployment.js';
 import { loadingOfSchema, type Guess } from './guess.js';
+import { OWN_ENTRY } from './own-entry.js';
 import type { Project } from './project.js';
 import { describeSchema } from './schema.js';
 import { describeService } from './services.js';
 import { adviceOf, outcomeOf } from './trial/advice.js';
-import { seesNoData, works, type Replay } from './trial/evidence.js';
+import { isUseless, works } from './trial/evidence.js';
 import type { Trial } from './trial/rounds.js';
 import { KINDS } from './variables.js';
 
@@ -26,6 +27,8 @@ export interface TrialReport {
   readonly corrections: readonly string[];
   readonly outcome: readonly string[];
   readonly advice: readonly string[];
+  /** The file that the user is asked to complete. */
+  readonly entry?: string;
 }
 
 export function reasonsOf({ entry }: Project, guess: Guess): readonly Reason[] {
@@ -59,7 +62,7 @@ function describeReplicas({ count, source }: Replicas): string {
   return `${many(Math.min(count, MAX_REPLICAS), 'host')}${count > MAX_REPLICAS ? ` in place of ${count}` : ''}, from ${source}`;
 }
 
-export function reportTrial(project: Project, { guess, evidence, corrections, runs }: Trial): TrialReport {
+export function reportTrial(project: Project, { guess, evidence, corrections, runs }: Trial, asksForEntry = false): TrialReport {
   if (evidence.obstacle !== undefined)
     return { result: 'not tried', runs, corrections, outcome: evidence.obstacle.split('\n'), advice: [] };
   const round = { project, guess, evidence };
@@ -69,31 +72,20 @@ export function reportTrial(project: Project, { guess, evidence, corrections, ru
     corrections,
     outcome: outcomeOf(round),
     advice: adviceOf(round),
+    ...(asksForEntry && { entry: OWN_ENTRY }),
   };
 }
 
-function isUseless(replay: Replay | undefined): boolean {
-  return (
-    replay !== undefined &&
-    (replay.problem !== undefined ||
-      replay.routes.isTooFew ||
-      seesNoData(replay) ||
-      (replay.sent > 0 && replay.succeeded === 0))
-  );
-}
-
 /** The first line of the output if the trial does not work: the cause and the edit. */
-export function headlineOf({ result, outcome, advice }: TrialReport, system: string): string | undefined {
-  const cause = (
-    result === 'fails' && advice.length > 0 ? oneLine(outcome[0] ?? '', MAX_CAUSE_CHARS) : (outcome[0] ?? '')
-  ).replace(/[.:]$/, '');
-  if (result === 'not tried') return `Not ready: ${cause}.`;
-  const edit = advice[0] ?? 'Correct `env`, `argv` or the entry file by the lines below.';
-  return result === 'fails' ? `Not ready: ${cause}. In ${system}: ${edit}` : undefined;
+export function headlineOf({ result, outcome, advice, entry }: TrialReport, system: string): string | undefined {
+  const [first = ''] = outcome;
+  const edit = entry === undefined ? advice[0] && `In ${system}: ${advice[0]}` : `Complete ${entry}.`;
+  const cause = (edit === undefined ? first : oneLine(first, MAX_CAUSE_CHARS)).replace(/[.:]$/, '');
+  return result === 'works' ? undefined : [`Not ready: ${cause}.`, edit ?? []].flat().join(' ');
 }
 
 export function trialLines(
-  { result, corrections, outcome, advice }: TrialReport,
+  { result, corrections, outcome, advice, entry }: TrialReport,
   system: string,
 ): readonly string[] {
   const indented = (lines: readonly string[]): readonly string[] => lines.map((line) => `  ${line}`);
@@ -112,6 +104,9 @@ export function trialLines(
     ...(advice.length === 0
       ? []
       : [`${result === 'works' ? 'Check' : 'Correct'} this in ${system}:`, ...indented(advice)]),
+    ...(entry === undefined
+      ? []
+      : [`Your tests may build the application in another way. Write that into ${entry}, which has an example.`]),
     ...(result === 'fails' ? ['After your edit, `wavetank init --retry` goes on from it.'] : []),
   ];
 }

@@ -81,8 +81,10 @@ export interface Surroundings {
     readonly rights: string;
     readonly memberOf: readonly string[];
   }[];
-  /** The settings of the server, the database and the role, as `name=value`. A later one takes precedence. */
+  /** The settings of the server and the database, as `name=value`. A later one takes precedence. */
   readonly settings: readonly string[];
+  /** Those of the tests' role, which no other session may get. */
+  readonly roleSettings?: readonly string[];
   /** The materialized views that have data, as names for SQL. */
   readonly materialized: readonly string[];
 }

@@ -2,15 +2,15 @@
 
 import { identifier, literal, withoutMatches } from '../../databases/postgres/sql-script.js';
 import { SCHEMA_FILE } from '../format.js';
-import { hider, type PrivateValues } from '../private-values.js';
-import { sealed, UNEDITED } from '../seal.js';
+import { hider, mapTexts, type PrivateValues } from '../private-values.js';
+import { UNEDITED } from '../seal.js';
 import { splitTableKey } from '../table-key.js';
 import { listed } from '../text.js';
 import type { RecordedDatabase } from './database.js';
-import { MIGRATIONS, type DumpEvent, type Variables } from './events.js';
+import { MIGRATIONS, type DumpEvent } from './events.js';
 import { rowOf } from './rows.js';
+import { schemaTextOf, type SchemaParts } from './schema-parts.js';
 import type { TableState } from './table-lines.js';
-import { Definitions } from './usage.js';
 
 /** The lines of a dump that differ from run to run, are only headings or hints for the planner, or hold a password. */
 const LEFT_OUT = [
@@ -42,40 +42,31 @@ export class CopiedSchema {
       .sort(([a], [b]) => (a < b ? -1 : 1));
   }
 
-  /** The tables that these queries need, and whose rows the file could get. */
-  tablesWithRows(queries: readonly string[]): readonly string[] {
-    const definitions = new Definitions(this.recorded.definitions);
-    const needed = queries.flatMap((sql) => [...definitions.usageOf(sql).tables]);
-    return this.tables(needed).flatMap(([key]) => (MIGRATIONS.test(key) ? [] : key));
-  }
-
   /** @param withheld gets the names of the private values that were taken out. */
   text(startTables: readonly string[], withheld?: Set<string>): string {
+    return schemaTextOf(this.parts(startTables, withheld), startTables);
+  }
+
+  parts(startTables: readonly string[] = [...this.recorded.tables.keys()], withheld?: Set<string>): SchemaParts {
     const { recorded, dump, isCommon } = this;
     const names = new Set([
       ...dump.roles.map(({ name }) => name),
       ...recorded.definitions.flatMap(({ schema, name }) => [schema, name]),
       ...(dump.sql.replace(/^--.*|'[^'\n]*'/gm, '').match(/\w+/g) ?? []),
     ]);
-    const hide = hider(this.privateValues, (value) => names.has(value) || isCommon(value), withheld);
-    return sealed(hide(schemaText(recorded, dump, this.tables(startTables))));
-  }
-
-  /** How a simulated database differs from that of the tests. @param outline its result of `outlineFor`. */
-  differences(outline: Variables): readonly string[] {
-    const { outline: tested = outline } = this.dump;
-    return Object.keys({ ...tested, ...outline })
-      .filter((name) => tested[name] !== outline[name])
-      .sort()
-      .map(
-        (name) =>
-          `${name}: ${tested[name] ?? 'none'} in the tests, but ${outline[name] ?? 'none'} in the simulator`,
-      );
+    const isName = (value: string): boolean => names.has(value) || isCommon(value);
+    const hide = hider(this.privateValues, isName, withheld);
+    return {
+      head: hide(headOf(recorded, dump)),
+      tail: statements(dump.materialized.map((name) => `REFRESH MATERIALIZED VIEW ${name}`)),
+      inserts: this.tables(startTables).map(([key, state]) => [key, hide(statements(insertsOf(key, state)))]),
+      ...mapTexts({ definitions: recorded.definitions, outline: dump.outline }, hider(this.privateValues, isName)),
+    };
   }
 
   notes(startTables: readonly string[]): readonly string[] {
     const withheld = new Set(
-      this.dump.settings.filter((each) => MAY_BE_SECRET.test(each)).map((each) => each.replace(/=.*/s, '')),
+      [...this.dump.settings, ...(this.dump.roleSettings ?? [])].filter((each) => MAY_BE_SECRET.test(each)).map((each) => each.replace(/=.*/s, '')),
     );
     this.text(startTables, withheld);
     return withheld.size === 0
@@ -86,11 +77,13 @@ export class CopiedSchema {
   }
 }
 
-function schemaText(recorded: RecordedDatabase, dump: DumpEvent, tables: readonly Table[]): string {
-  const { roles, owner, mayCreate, settings, materialized, major } = dump;
-  const statements = (all: readonly string[]): string => all.map((sql) => `${sql};\n`).join('');
+const statements = (all: readonly string[]): string => all.map((sql) => `${sql};\n`).join('');
+
+function headOf(recorded: RecordedDatabase, dump: DumpEvent): string {
+  const { roles, owner, mayCreate, settings, roleSettings = [], major } = dump;
   const others = roles.filter(({ name }) => name !== 'postgres');
-  const inserts = tables.flatMap(([key, state]) => insertsOf(key, state));
+  const set = (all: readonly string[], target: string): readonly string[] =>
+    all.filter((each) => !MAY_BE_SECRET.test(each)).map((each) => `ALTER ${target} ${settingSql(each)}`);
   return [
     `-- The database of the tests. \`wavetank init --record\` writes this file again. ${UNEDITED}`,
     `-- PostgreSQL database dump\n-- Dumped from database version ${major}\n`,
@@ -106,15 +99,12 @@ function schemaText(recorded: RecordedDatabase, dump: DumpEvent, tables: readonl
       ...(mayCreate ? [`GRANT CREATE ON DATABASE ${DATABASE} TO ${identifier(recorded.database.user)}`] : []),
       // Before version 15, every role could create tables there. A dump does not list a default right.
       ...(major < 15 ? ['GRANT CREATE ON SCHEMA public TO PUBLIC'] : []),
-      ...settings.filter((each) => !MAY_BE_SECRET.test(each)).map(settingSql),
+      ...set(settings, `DATABASE ${DATABASE}`),
+      ...set(roleSettings, `ROLE ${identifier(recorded.database.user)} IN DATABASE ${DATABASE}`),
     ]),
     LEFT_OUT.reduce(withoutMatches, dump.sql).trim(),
     '',
-    statements([
-      'RESET ALL',
-      ...(inserts.length === 0 ? [] : ['SET session_replication_role = replica', ...inserts]),
-      ...materialized.map((name) => `REFRESH MATERIALIZED VIEW ${name}`),
-    ]),
+    statements(['RESET ALL']),
   ].join('\n');
 }
 
@@ -122,7 +112,7 @@ function settingSql(setting: string): string {
   const [name = '', value = ''] = setting.split(/=(.*)/s);
   // The search path is stored as a list of quoted names.
   const sql = name === 'search_path' && value !== '""' ? value : literal(value);
-  return `ALTER DATABASE ${DATABASE} SET ${identifier(name)} = ${sql}`;
+  return `SET ${identifier(name)} = ${sql}`;
 }
 
 /** A carriage return is escaped, because the reader of the file and git change line ends. */

@@ -37,7 +37,7 @@ async function undo() { await q('undone'); }
 module.exports = { undo };`;
 const OTHERS = {
   'repair.ts': `import { store, renamed as other } from './app.js';
-    export async function repair() { await store(); await Object.values(table).at(0)(); }`,
+    export async function repair() { await store(other); await Object.values(table).at(0)(); }`,
   'app.test.ts': 'undo();',
   'web/page.ts': 'undo();',
 };

@@ -414,7 +414,7 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     ),
     bug(
       'setup-is-route',
-      'a change of the set-up concerns only the routes inside it',
+      'the set-up counts as a route, so that no handler is found',
       edit(
         'runtime-node/simulator/comparison/sweep/changes/functions.ts',
         'line >= each.first && line <= each.last',
@@ -436,7 +436,7 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       'a changed job concerns only some routes',
       edit(
         'runtime-node/simulator/comparison/sweep/changes/routes.ts',
-        'linesOf(path, this.seen.ofJobs).some((line) => isOwnLine(unit, line))',
+        'linesOf(path, this.seen.ofJobs).some(isInside)',
         'false',
       ),
     ),

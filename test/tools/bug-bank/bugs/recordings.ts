@@ -159,7 +159,7 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'schema-has-private-value',
       'a private value stays in the schema',
-      edit('runtime-node/simulator/requests/recording/schema-file.ts', 'hide(schemaText(', '(schemaText('),
+      edit('runtime-node/simulator/requests/recording/schema-file.ts', 'hide(headOf(', '(headOf('),
     ),
     bug(
       'old-edit-overwritten',

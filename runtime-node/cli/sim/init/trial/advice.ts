@@ -73,6 +73,7 @@ export function outcomeOf({ guess, evidence }: Round): readonly string[] {
   const logged = log.some((line) => oneLine(line).trim() === last) ? [] : log.slice(-LOG_LINES);
   return [
     ...lines,
+    ...warnings.slice(0, MAX_WARNINGS).map((text) => `warning: ${text}`),
     ...(logged.length === 0 ? [] : ['Its last log lines:', ...logged.map((line) => `  ${line}`)]),
   ].map((line) => oneLine(line, MAX_LINE_CHARS));
 }
@@ -91,18 +92,7 @@ export function adviceOf(round: Round): readonly string[] {
   const strays = strayAddresses(round)
     .slice(0, MAX_ADDRESSES)
     .map((address) => aboutAddress(round, address));
-  if (!works(evidence)) {
-    const causes = [...causesOf(round), ...strays];
-    const unset = Object.keys(evidence.variables).filter(
-      (name) => !evidence.variables[name] && round.project.code.includes(name),
-    );
-    // The hint on unset variables is left out if the simulator has refused a call, because that message already has a remedy.
-    return causes.length > 0 || unset.length === 0 || evidence.property === 'every call is simulated'
-      ? causes
-      : [
-          `Its code has read these variables, which have no value: ${listed(unset)}. Set those that it needs in \`env\`.`,
-        ];
-  }
+  if (!works(evidence)) return [...causesOf(round), ...strays];
   const unused = KINDS.flatMap((kind) => guess.services[kind] ?? []).filter(
     ({ host, env }) =>
       !evidence.connects.some((each) => each.host === host) &&
@@ -127,13 +117,11 @@ export function adviceOf(round: Round): readonly string[] {
 }
 
 function* causesOfMisses({ project, evidence }: Round): Iterable<string> {
-  const { lacked = [], loggedOut = [], notFound = 0, sent = 0 } = evidence.replay ?? {};
+  const { lacked = [], loggedOut = [] } = evidence.replay ?? {};
   if (lacked.length > 0)
     yield `The database lacks the recorded ${listed(lacked)}. Give postgres() your SQL as \`schema\`, or your migration program as \`prepare\`.`;
   else if (loggedOut.length > 0)
-    yield `The service wants a login for ${listed(loggedOut)}. ${project.tested === undefined ? 'The file has none that works' : 'The tests seem to mock the login, or to put a session into memory'}. Give httpClients \`login\`.`;
-  if (2 * notFound > sent)
-    yield "Most recorded paths are not found. If the service has a prefix, give it to httpClients, as in prefix: '/api'.";
+    yield `The service refuses the login of ${listed(loggedOut)}. If ${project.tested === undefined ? 'the file has none that works' : 'the tests mock the login'}, give httpClients \`login\`.`;
   yield* loginCauses(evidence);
 }
 
@@ -172,8 +160,6 @@ function* causesOf(round: Round): Iterable<string> {
     yield `Its sources miss a file that its build may find. Run \`${tool.name} run build\`, and then \`wavetank init --force --no-record\`.`;
   else if (/Cannot find (module|package)/i.test(complaints))
     yield `A module is missing. Run \`${tool.name} install\`, and what generates code.`;
-  if (evidence.listens.length === 0 && evidence.hasFinished === true)
-    yield `${guess.entry} ends without listening. Give program() the file that calls \`listen\`, and its arguments as \`argv\`.`;
   if (evidence.listens.length > 0 && evidence.listens.every(({ port }) => port !== guess.port.number))
     yield 'Write the port of its HTTP server in `url` and `expose`, or give it the port in `env`.';
 }

@@ -107,7 +107,7 @@ async function systemOf(
 ): Promise<ProcessSystem> {
   const { paceMs } = guess;
   const edited = guess.edited === undefined ? undefined : await loadEdited(folder, guess.edited);
-  const processes = edited === undefined ? await guessedHosts(folder, guess) : editedHosts(edited, guess);
+  const processes = edited === undefined ? await guessedHosts(folder, guess) : await editedHosts(folder, edited, guess);
   const others = OTHER_PATHS.filter((path) => path !== guess.path).map((path) => ({ path }));
   processes['clients'] = clientsWithShortTimeout({
     url: urlOf(guess),
@@ -130,18 +130,43 @@ async function systemOf(
   });
 }
 
-function editedHosts({ processes, server }: Edited, guess: Guess): Record<string, Program> {
-  const { port, recordedStubs = [] } = guess;
+async function editedHosts(
+  folder: string,
+  { processes, server }: Edited,
+  guess: Guess,
+): Promise<Record<string, Program>> {
+  const { port, forward, exclude, recordedStubs = [] } = guess;
   const { expose = [], preload = [] } = server.options;
   return {
     ...processes,
-    server: server.with({
+    ...(await serversOf(folder, guess, postgres, Object.keys(processes))),
+    server: await loaded(resolve(folder, guess.entry), {
+      ...server.options,
       env: envOf(guess),
       expose: [...expose, port.number],
+      forward,
+      exclude,
       recordedStubs,
       preload: [PROBE, ...preload],
     }),
   };
+}
+
+/** The hosts without code of the project, except for those that are `given`. */
+async function serversOf(
+  folder: string,
+  { services, outside, standIns = [] }: Guess,
+  database: () => Promise<Program>,
+  given: readonly string[] = [],
+): Promise<Record<string, Program>> {
+  const makers = { postgres: database, redis, valkey, mailServer };
+  const hosts: Record<string, Program> = {};
+  for (const service of Object.values(services))
+    if (service !== undefined && !given.includes(service.host)) hosts[service.host] = await makers[service.maker]();
+  for (const host of outside.filter((each) => !given.includes(each)))
+    hosts[host] = recordedService(resolve(folder, REQUESTS_FILE), host);
+  for (const host of standIns) hosts[host] = httpService(ANY_ANSWER);
+  return hosts;
 }
 
 /** The runs share the code of an entry file, and with it all that the loader has resolved and compiled. */
@@ -208,10 +233,5 @@ async function guessedHosts(folder: string, guess: Guess): Promise<Record<string
         ? programOf(probed, { ...own, preload: [PROBE, ...preload] })
         : await loaded(file(entry), { ...own, ...worker, preload: worker.preload.map(moduleOf) });
   }
-  const makers = { postgres: database, redis, valkey, mailServer };
-  for (const service of Object.values(guess.services))
-    if (service !== undefined) processes[service.host] = await makers[service.maker]();
-  for (const host of guess.outside) processes[host] = recordedService(file(REQUESTS_FILE), host);
-  for (const host of guess.standIns ?? []) processes[host] = httpService(ANY_ANSWER);
-  return processes;
+  return { ...processes, ...(await serversOf(folder, guess, database)) };
 }

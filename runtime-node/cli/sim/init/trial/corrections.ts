@@ -4,12 +4,11 @@ import { TYPESCRIPT } from '../../../../modules/local-imports.js';
 import { prefixed } from '../../../../simulator/comparison/prefix.js';
 import { builtFile } from '../entry.js';
 import { envOf, type Guess } from '../guess.js';
-import { fieldsOf } from '../packages.js';
 import { localPath } from '../project.js';
 import { describeSchema, MIGRATES_ITSELF, NO_SCHEMA, schemasOf, type Schema } from '../schema.js';
-import { readStart } from '../start-script.js';
-import { exampleValue, isOwnPort, isRedisLogin, isSecret, STAGE } from '../variables.js';
-import { isBetter, isOfLogin, progressOf, works, type Evidence } from './evidence.js';
+import { exampleValue, isOwnPort, isRedisLogin, isSecret } from '../variables.js';
+import { fitsEdited } from './edited.js';
+import { isBetter, progressOf, works, type Evidence } from './evidence.js';
 import {
   missedVariables,
   missesRequests,
@@ -39,31 +38,22 @@ const EXISTS = /^(42P0[467]|42701|42710|42723)$/;
  */
 const START_PACES = 4;
 const TRIED_STUBS = 3;
+const OF_LOG = /(^|_)(LOG(S|GER|GING|LEVEL)?|SILENT|QUIET)(_|$)/;
 
 /** Returns the corrections of the guess that are worth trying after a trial run, the likeliest first. */
 export function correctionsOf(round: Round): readonly Correction[] {
   // No setting of the service mends a copy of the schema that Postgres refuses.
   if (round.evidence.isOfSchema === true && round.guess.schema.type === 'recorded') return [];
-  if (round.guess.edited !== undefined)
-    return [
-      takePrefix,
-      replayLogin,
-      allowTypeScript,
-      findPort,
-      giveVariables,
-      takeStageOfTests,
-      takeSparePath,
-    ].flatMap((rule) => [...rule(round)]);
   const rules: readonly Rule[] =
     round.evidence.obstacle === undefined
       ? [
+          showLog,
           takePrefix,
           replayLogin,
           allowTypeScript,
           takeBuild,
           reachServers,
           renameHosts,
-          takeStageForLogin,
           logIn,
           useRealRedis,
           findPort,
@@ -74,14 +64,16 @@ export function correctionsOf(round: Round): readonly Correction[] {
           hideOwnVariables,
           forwardPorts,
           answerOutsideCalls,
-          takeStageOfTests,
+          leaveStageOfTests,
           takeSparePath,
           takeOwnVariables,
           dropUnused,
           allowSlowStart,
         ]
       : [dropUnused];
-  return rules.flatMap((rule) => [...rule(round)]);
+  return rules
+    .flatMap((rule) => [...rule(round)])
+    .filter(({ guess }) => guess.edited === undefined || fitsEdited(round.guess, guess));
 }
 
 /**
@@ -92,6 +84,24 @@ export function settled(guess: Guess, { statuses, makesTables }: Evidence): Gues
   const path = [guess.path, ...Object.keys(statuses)].find((each) => (statuses[each] ?? 500) < 400);
   const schema = guess.schema.type === 'none' && makesTables === true ? MIGRATES_ITSELF : guess.schema;
   return { ...guess, schema, path: path ?? guess.path };
+}
+
+/** Tests often switch the log off, which hides why the service does not start. */
+function* showLog({ guess, evidence }: Round): Iterable<Correction> {
+  if (works(evidence)) return;
+  const names = Object.keys(evidence.variables).filter((name) => evidence.variables[name] && OF_LOG.test(name));
+  const levels = names.filter((name) => name.includes('LEVEL') && !/^(info|debug|trace)$/i.test(envOf(guess)[name] ?? ''));
+  const switches = names.filter((name) => !name.includes('LEVEL') && name in (guess.recorded ?? {}));
+  if (levels.length + switches.length > 0 && switches.every((name) => guess.unset?.includes(name) !== true))
+    yield {
+      guess: {
+        ...guess,
+        env: { ...guess.env, ...Object.fromEntries(levels.map((name) => [name, 'info'])) },
+        ...(switches.length > 0 && { unset: [...(guess.unset ?? []), ...switches] }),
+      },
+      text: `switched its log on with ${[...levels, ...switches].join(', ')}, to show why it does not work`,
+      holds: (next) => !isBetter(evidence, next) && next.log.length > evidence.log.length,
+    };
 }
 
 function* takePrefix({ guess, evidence }: Round): Iterable<Correction> {
@@ -180,7 +190,10 @@ function* addStartRows({ guess, evidence }: Round): Iterable<Correction> {
     yield {
       guess: { ...guess, schema: { ...schema, startTables } },
       text: `copied the rows of ${added.join(', ')} with the schema, because it reads them beside its requests`,
-      holds: (next) => isBetter(next, evidence) || (!works(evidence) && more(next, startTables).length > 0),
+      // A start that fails at a later place has got further.
+      holds: (next) =>
+        isBetter(next, evidence) ||
+        (!works(evidence) && (more(next, startTables).length > 0 || next.failure !== evidence.failure)),
     };
 }
 
@@ -280,37 +293,21 @@ function* giveVariables(round: Round): Iterable<Correction> {
   }
 }
 
-/**
- * Proposes to set `NODE_ENV` and the like as in the tests, whose configuration may hold the secret of the recorded tokens. This
- * is not the default, because many services do not listen in test mode.
- */
-function* takeStageOfTests({ project, guess, evidence }: Round): Iterable<Correction> {
-  if (works(evidence) ? !missesRequests(evidence) : project.tested === undefined) return;
-  const scripts = fieldsOf(project.manifest['scripts']);
-  const { env } = readStart(typeof scripts['test'] === 'string' ? scripts['test'] : '', scripts);
-  const read = Object.keys(evidence.variables).filter((name) => STAGE.test(name));
-  const stage =
-    project.tested?.stage ?? Object.fromEntries(read.sort().map((name) => [name, env[name] ?? 'test']));
-  const names = Object.keys(stage);
-  if (names.some((name) => guess.env[name] !== stage[name]))
-    yield {
-      guess: { ...guess, env: { ...guess.env, ...stage } },
-      text: `set ${names.join(' and ')} as in the tests, because more recorded requests succeed then`,
-      holds: (next) => isBetter(next, evidence),
-    };
-  // The service may demand a stage, but not listen in that of the tests.
-  const isDemanded = !works(evidence) && names.some((name) => evidence.variables[name] !== true);
-  for (const other of isDemanded ? ['development', 'production'] : [])
-    yield {
-      guess: { ...guess, env: { ...guess.env, ...Object.fromEntries(names.map((name) => [name, other])) } },
-      text: `set ${names.join(' and ')} to ${other}, because it does not work without that`,
-      holds: (next) => isBetter(next, evidence),
-    };
-}
-
-/** A service that asks for another database than its tests may have one for each stage. */
-function takeStageForLogin(round: Round): Iterable<Correction> {
-  return round.evidence.sqlErrors.some(isOfLogin) ? [...takeStageOfTests(round)].slice(0, 1) : [];
+/** The first run has `NODE_ENV` and the like as in the tests. But many services do not listen then, or log nothing. */
+function* leaveStageOfTests({ project, guess, evidence }: Round): Iterable<Correction> {
+  const stage = project.tested?.stage ?? {};
+  const names = Object.keys(stage).filter((name) => guess.env[name] === stage[name]);
+  if (names.length === 0 || (works(evidence) && !missesRequests(evidence))) return;
+  const { env: ofScript } = project.entry.start;
+  const env = Object.entries(guess.env).flatMap(([name, value]) => {
+    const own = names.includes(name) ? ofScript[name] : value;
+    return own === undefined ? [] : [[name, own] as const];
+  });
+  yield {
+    guess: { ...guess, env: Object.fromEntries(env) },
+    text: `left out ${names.join(' and ')} of the tests, because it gets further without`,
+    holds: (next) => isBetter(next, evidence) || (!works(evidence) && evidence.log.length === 0 && next.log.length > 0),
+  };
 }
 
 /** A variable of the tests can keep the service from starting, or lead it to a database in its memory. */
@@ -324,7 +321,7 @@ function* takeOwnVariables({ guess, evidence }: Round): Iterable<Correction> {
   );
   for (const unset of [switches, names].filter(({ length }) => length > 0))
     yield {
-      guess: { ...guess, unset },
+      guess: { ...guess, unset: [...new Set([...(guess.unset ?? []), ...unset])] },
       text: `left out ${unset.join(', ')} of the tests, because it works better without`,
       holds: (next) => isBetter(next, evidence),
     };
@@ -333,6 +330,18 @@ function* takeOwnVariables({ guess, evidence }: Round): Iterable<Correction> {
 function* findPort({ guess, evidence }: Round): Iterable<Correction> {
   const { listens, variables, statuses } = evidence;
   const { port } = guess;
+  // The tests may call another of its servers than the one that has answered.
+  if (port.source !== 'from --port' && missesRequests(evidence) && (evidence.replay?.notFound ?? 0) > 0)
+    for (const { port: number } of listens.filter((each) => each.isChosen && each.port !== port.number))
+      yield {
+        guess: {
+          ...guess,
+          env: { ...guess.env, ...Object.fromEntries(port.variables.map((name) => [name, String(port.number)])) },
+          port: { number, source: 'from the calm run', variables: [] },
+        },
+        text: `took port ${number}, because the recorded routes are there`,
+        holds: (next) => isBetter(next, evidence),
+      };
   if (listens.length === 0 || Object.keys(statuses).length > 0) return;
   const holds = (next: Evidence): boolean =>
     Object.keys(next.statuses).length > 0 ||

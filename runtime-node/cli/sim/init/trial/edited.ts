@@ -1,4 +1,4 @@
-/** The trial of a system file that the user has edited. It runs the file's own hosts, and corrects only some of their options. */
+/** The trial of a system file that the user has edited. It runs the file's own hosts, with the corrections of their options. */
 
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -8,8 +8,10 @@ import { clientOptionsOf, type HttpClientsOptions } from '../../../../simulator/
 import type { Program } from '../../../../simulator/programs/program.js';
 import { ONE_SERVER } from '../deployment/deployment.js';
 import { literal } from '../files.js';
-import { envOf, type Guess } from '../guess.js';
+import { ANY_ANSWER, envOf, type Guess } from '../guess.js';
 import { urlOf } from '../hosts.js';
+import { localPath, type Project } from '../project.js';
+import { KINDS } from '../variables.js';
 import type { Trial } from './rounds.js';
 
 export interface Edited {
@@ -34,7 +36,7 @@ export async function loadEdited(folder: string, file: string): Promise<Edited> 
 }
 
 export function guessOfEdited(guess: Guess, { file, processes, paceMs, server, clients }: Edited): Guess {
-  const { env = {}, forward = {}, recordedStubs = [] } = server.options;
+  const { env = {}, forward = {}, exclude = [], recordedStubs = [] } = server.options;
   const { url, prefix, healthPath: path = guess.path } = clients;
   const services = Object.entries(guess.services).flatMap(([kind, service]) =>
     service && service.host in processes ? [[kind, { ...service, env: {} }] as const] : [],
@@ -44,6 +46,7 @@ export function guessOfEdited(guess: Guess, { file, processes, paceMs, server, c
     edited: file,
     env,
     forward,
+    exclude,
     recordedStubs,
     path,
     ...(guess.recorded && { recorded: {} }),
@@ -60,16 +63,36 @@ export function guessOfEdited(guess: Guess, { file, processes, paceMs, server, c
   };
 }
 
-/** The options that the trial has corrected, as lines for the file. `correctionsOf` changes no others. */
+/** The user's hosts stay, so a correction cannot remove or rename one, give Postgres other options, or remove a variable. */
+export function fitsEdited(before: Guess, after: Guess): boolean {
+  const fixed = ({ login, schema, services, unset, cwd }: Guess): unknown => [
+    [login, schema.type === 'recorded' || schema, unset, cwd],
+    KINDS.filter((kind) => before.services[kind]).map((kind) => [services[kind]?.host, services[kind]?.maker]),
+  ];
+  return isDeepStrictEqual(fixed(before), fixed(after)) && Object.keys(before.env).every((name) => name in after.env);
+}
+
+/** The options that the trial has corrected, as lines for the file. */
 export function furtherEdits(
+  project: Project,
   before: Guess,
   { guess, evidence }: Trial,
-  { notReplayed }: HttpClientsOptions,
+  { server, clients: { notReplayed } }: Edited,
 ): readonly string[] {
   const optionsOf = (each: Guess): Record<string, unknown> => ({
     ...Object.fromEntries(
       Object.entries(envOf(each)).map(([name, value]) => [`program: env.${name}`, value]),
     ),
+    ...Object.fromEntries(
+      [
+        ...Object.values(each.services).flatMap((service) => (service ? [[service.host, `await ${service.maker}()`]] : [])),
+        ...(each.standIns ?? []).map((host) => [host, `httpService(${literal(ANY_ANSWER)})`]),
+      ].map(([host, code]) => [`processes: ${literal(host)}`, code]),
+    ),
+    paceMs: each.paceMs,
+    'program: file': each.entry,
+    'program: forward': each.forward,
+    'program: exclude': each.exclude,
     'program: expose': [each.port.number],
     'program: recordedStubs': each.recordedStubs,
     'httpClients: url': urlOf(each),
@@ -78,9 +101,10 @@ export function furtherEdits(
   });
   const old: Record<string, unknown> = {
     ...optionsOf(before),
+    'program: file': localPath(project, server.bundle.file),
     'httpClients: notReplayed': notReplayed ?? {},
   };
   return Object.entries({ ...optionsOf(guess), 'httpClients: notReplayed': evidence.replay?.routes.unlisted })
     .filter(([name, value]) => value !== undefined && !isDeepStrictEqual(value, old[name]))
-    .map(([name, value]) => `${name}: ${literal(value)}`);
+    .map(([name, value]) => `${name}: ${name.startsWith('processes') ? String(value) : literal(value)}`);
 }

@@ -46,10 +46,6 @@ export interface Evidence {
   readonly lacksServer?: boolean;
   /** The cause that ended the run: an error in loading or preparing, a broken property, or exits of the service. */
   readonly failure?: string;
-  /** The failure is that this property is broken. */
-  readonly property?: string;
-  /** The failure is that the service has exited with the code 0. */
-  readonly hasFinished?: boolean;
   /** The failure is that of `schema` or `prepare`. */
   readonly isOfSchema?: boolean;
   /** By name, whether each variable had a value at its last read. */
@@ -107,6 +103,22 @@ export function works({ readyMs, failure, obstacle }: Evidence): boolean {
 /** Requests that should write succeed, but change nothing that the comparison reads. */
 export function seesNoData(replay: Replay | undefined): boolean {
   return replay?.hasWriter === true && replay.routes.replayed === 0;
+}
+
+export function isUseless(replay: Replay | undefined): boolean {
+  return (
+    replay !== undefined &&
+    (replay.problem !== undefined ||
+      replay.routes.isTooFew ||
+      seesNoData(replay) ||
+      (replay.sent > 0 && replay.succeeded === 0))
+  );
+}
+
+/** The service does not start, or does not answer as it did in its tests. The cause is neither this computer nor the schema. */
+export function needsOwnEntry(evidence: Evidence): boolean {
+  const { obstacle, isOfSchema = false, replay } = evidence;
+  return obstacle === undefined && !isOfSchema && (!works(evidence) || (isUseless(replay) && !seesNoData(replay)));
 }
 
 /** How far the service got. A correction that lowers this is taken back. */

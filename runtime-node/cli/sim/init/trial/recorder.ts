@@ -80,10 +80,7 @@ export class Recorder {
     this.#add({ warnings });
     if (this.#isTryingOthers) return;
     if (failure !== undefined)
-      this.#add({
-        failure: `"${failure.property}" is broken. ${failure.detail}`,
-        property: failure.property,
-      });
+      this.#add({ failure: `"${failure.property}" is broken. ${failure.detail}` });
     else if (verdict === 'unknown') this.#add({ obstacle: `the run has no verdict: ${excuse}` });
   }
 
@@ -247,8 +244,7 @@ export class Recorder {
       ? undefined
       : (log.findLast((line) => /error/i.test(line) && !FIELD.test(line)) ?? log.at(-1));
     this.#add({
-      hasFinished,
-      failure: `the service ends with ${how}${last === undefined ? '' : `, after "${last.trim()}"`}`,
+      failure: `the service ends with ${how}${hasFinished && this.evidence.listens.length === 0 ? ', without listening' : ''}${last === undefined ? '' : `, after "${last.trim()}"`}`,
     });
   }
 

@@ -1,12 +1,11 @@
 /** The trial runs of `wavetank init`, with their progress. They keep the recorded files in step with the guess that they try. */
 
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { REQUESTS_FILE } from '../../../../simulator/requests/format.js';
+import { differencesOf, tablesWithRows } from '../../../../simulator/requests/recording/schema-parts.js';
 import { rewriteLine } from '../../../../support/terminal.js';
 import { envOf, type Guess } from '../guess.js';
 import type { Project } from '../project.js';
-import { filesOf, type Requests } from '../request-files.js';
+import { keptRows, writeRows } from '../start-rows.js';
 import { Attempts } from './attempt.js';
 import { works, type Evidence } from './evidence.js';
 import { candidatesOf } from './prefixes.js';
@@ -15,21 +14,20 @@ import { tryGuess, type Trial } from './rounds.js';
 /** How often a terminal and a log get the progress of a run. */
 const PROGRESS_SECONDS = { terminal: 1, log: 15 };
 
-/** @param requests those that this command has just written. @param obstacle why no run can help. */
+/** @param obstacle why no run can help. */
 export async function makeTrial(
   project: Project,
   first: Guess,
-  requests: Requests | undefined,
   obstacle?: string,
 ): Promise<Trial> {
   const attempts = new Attempts(project.folder);
+  const rows = keptRows(project.folder);
   let runs = 0;
   let saved = first.schema;
 
   function save({ schema }: Guess): void {
-    if (requests === undefined || schema === saved || schema.type !== 'recorded') return;
-    for (const [name, text] of Object.entries(filesOf(requests, schema.startTables)))
-      writeFileSync(join(project.folder, name), text);
+    if (rows === undefined || schema === saved || schema.type !== 'recorded') return;
+    writeRows(project.folder, rows, schema.startTables);
     saved = schema;
   }
 
@@ -43,11 +41,11 @@ export async function makeTrial(
     );
     const { atStart = [], later = [] } = evidence.queries ?? {};
     const readBy = (queries: readonly string[]): readonly string[] =>
-      requests?.schema?.tablesWithRows(queries) ?? [];
-    const unrecorded = readBy(later).filter((key) => requests?.rowCounts?.has(key) !== true);
+      rows === undefined ? [] : tablesWithRows(rows.parts, queries);
+    const unrecorded = readBy(later).filter((key) => rows?.ofRequests.includes(key) !== true);
     const read = readBy(atStart);
     const filled = readBy(evidence.startInserts ?? []);
-    const differences = evidence.outline && requests?.schema?.differences(evidence.outline);
+    const differences = evidence.outline && rows && differencesOf(rows.parts, evidence.outline);
     return {
       ...evidence,
       ...(differences && { differences }),

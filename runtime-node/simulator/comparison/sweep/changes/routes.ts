@@ -34,6 +34,7 @@ export function selectRoutes(difference: Difference, seen: Seen): Selection {
   const search = new Search(difference, seen);
   try {
     for (const file of files) search.addFile(file);
+    search.mustEndAtHandlers();
   } catch (error) {
     if (error instanceof Doubt) return { revision, unclear: error.message };
     throw error;
@@ -54,7 +55,8 @@ const linesOf = (path: string, all: readonly string[] = []): readonly number[] =
 
 class Search {
   readonly routes = new Set<string>();
-  readonly #done = new Set<Unit>();
+  /** The functions that count as changed. */
+  readonly #ways = new Map<Unit, { place: string; isHandler: boolean; callers: readonly Unit[] }>();
   readonly #files = new Map<string, Unit>();
   /** A build changes the folder and the extension. */
   readonly #usedNames: ReadonlySet<string>;
@@ -76,33 +78,43 @@ class Search {
     }
   }
 
+  /** A function that only names itself, or that nothing names, is called in a way that the code does not show. */
+  mustEndAtHandlers(): void {
+    for (const [unit, { place }] of this.#ways) {
+      const reached = new Set([unit]);
+      for (const each of reached) for (const caller of this.#ways.get(each)?.callers ?? []) reached.add(caller);
+      if (![...reached].some((each) => this.#ways.get(each)?.isHandler))
+        throw new Doubt(`it is not known what calls ${place}`);
+    }
+  }
+
   #isOfService(path: string): boolean {
     const { visits, isOutside } = this.seen;
     if (visits.some(({ outcome }) => linesOf(path, outcome.ran).length > 0)) return true;
     return !isOutside(path) && (!DOC_OR_TEST.test(path) || this.#usedNames.has(parse(path).name));
   }
 
-  #routesIn(path: string, unit: Unit): readonly string[] {
+  #routesAt(path: string, isLine: (line: number) => boolean): readonly string[] {
     return this.seen.visits
-      .filter(({ outcome }) => linesOf(path, outcome.ran).some((line) => isOwnLine(unit, line)))
+      .filter(({ outcome }) => linesOf(path, outcome.ran).some(isLine))
       .map(({ step }) => step.route);
   }
 
   /** Counts the first function of the chain as changed. */
   #add(path: string, [unit, ...around]: Chain): void {
-    if (unit === undefined || this.#done.has(unit)) return;
-    this.#done.add(unit);
+    if (unit === undefined || this.#ways.has(unit)) return;
     const place = `the function at ${path}:${unit.first}`;
-    if (linesOf(path, this.seen.ofJobs).some((line) => isOwnLine(unit, line)))
+    const isInside = (line: number): boolean => line >= unit.first && line <= unit.last;
+    if (linesOf(path, this.seen.ofJobs).some(isInside))
       throw new Doubt(`${place} also runs without a request`);
-    const routes = this.#routesIn(path, unit);
+    const routes = this.#routesAt(path, isInside);
     for (const route of routes) this.routes.add(route);
 
     // A handler is given to the framework before any request, in one statement that names its method, such as `app.post(…)`.
     const registers = (file: string, chain: Chain, statement: ReadonlySet<string>): boolean =>
       routes.length > 0 &&
       routes.every((route) => statement.has(route.replace(/ .*/, '').toLowerCase())) &&
-      chain.every((each) => this.#routesIn(file, each).length === 0);
+      chain.every((each) => this.#routesAt(file, (line) => isOwnLine(each, line)).length === 0);
     const uses = unit.names.flatMap((name) => this.#usesOf(name));
     const standsAtRoute = registers(path, around, unit.statement);
     const registration = standsAtRoute
@@ -117,7 +129,7 @@ class Search {
       ...indirect.flatMap((name) => this.#usesOf(name)),
       ...(unit.isHandedOn && !standsAtRoute ? [{ file: path, chain: around }] : []),
     ];
-    if (!isHandler && callers.length === 0) throw new Doubt(`it is not known what calls ${place}`);
+    this.#ways.set(unit, { place, isHandler, callers: callers.flatMap(({ chain }) => chain[0] ?? []) });
     for (const { file, chain } of callers) {
       if (chain.length === 0) throw new Doubt(`${file} uses ${place} outside a route`);
       this.#add(file, chain);

@@ -114,5 +114,7 @@ export const SURROUNDINGS = `${OWN_TIMEOUTS_OFF}
       from pg_roles r where oid in (select oid from used) and rolname !~ '^pg_' order by rolname),
     'settings', array(select name || '=' || reset_val from pg_settings where ${DECISIVE} and source <> 'client' and reset_val <> boot_val)
       || array(select unnest(setconfig) from pg_db_role_setting
-      where setdatabase in (0, (select oid from here)) and setrole in (0, (select oid from me)) order by setrole, setdatabase),
+      where setdatabase in (0, (select oid from here)) and setrole = 0 order by setdatabase),
+    'roleSettings', array(select unnest(setconfig) from pg_db_role_setting
+      where setdatabase in (0, (select oid from here)) and setrole = (select oid from me) order by setdatabase),
     'materialized', array(select format('%s.%I', relnamespace::regnamespace, relname) from pg_class where relkind = 'm' and relispopulated order by oid))`;
