@@ -119,6 +119,8 @@ export type Notice =
       readonly text: string;
       /** An outside call that the recording has no answer for, such as `GET /plans/gold`. */
       readonly unrecorded?: string;
+      /** A program that a process has tried to start, and that its host does not have. */
+      readonly lacked?: string;
     }
   /** An event in a database session, such as a statement or its result, as text for the trace and the debugger. */
   | {

@@ -82,7 +82,8 @@ export function mentionsIn(terms: readonly Term[]): readonly Mention[] {
       mentions.push({ schema, name, use, isCall });
     const isOperator = key === 'from' && (before === 'distinct' || WITH_FROM.test(level.opener));
     next = writeAt(terms, place) ?? (BEFORE_TABLE.test(key) && !isOperator ? 'read' : undefined);
-    if (next !== undefined || AFTER_TABLES.test(key)) level.listed = next;
+    const isOrdinality = key === 'with' && terms[place + 1]?.key === 'ordinality';
+    if (next !== undefined || (AFTER_TABLES.test(key) && !isOrdinality)) level.listed = next;
     if (key === ',') next = level.listed;
   }
   return mentions;

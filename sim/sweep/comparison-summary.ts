@@ -191,8 +191,13 @@ export function remainderOfComparison(summary: ComparisonSummary | undefined): s
 
 /** For the line with the verdict. */
 export function describeDiscarded(summary: ComparisonSummary): string | undefined {
-  const count = [summary, ...Object.values(summary.batches)].reduce((all, each) => all + (each.discarded ?? 0), 0);
-  return count === 0 ? undefined : `discarded ${many(count, 'trial')} with an outside call that was not recorded`;
+  const count = [summary, ...Object.values(summary.batches)].reduce(
+    (all, each) => all + (each.discarded ?? 0),
+    0,
+  );
+  return count === 0
+    ? undefined
+    : `discarded ${many(count, 'trial')} with an outside call that was not recorded`;
 }
 
 /** What `--since` has left out, for the line with the verdict. */

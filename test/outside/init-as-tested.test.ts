@@ -2,7 +2,7 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import pg from 'pg';
@@ -343,6 +343,80 @@ it('a service that does not start is unknown, and the trial goes on from an edit
   );
 }, 600_000);
 
+it('a failed start shows its silenced log and asks for an entry file, and --retry does the rest', async () => {
+  const cwd = projectOf(`'/pay': async (q) => { ${RACE} }`, {
+    '.env': await walletsIn(
+      'asked',
+      `create table options as select 'ready' as name; create role owner; create role guest login noinherit in role owner;
+      grant all on wallets, options to owner; alter role guest set role = owner`,
+    ).then((line) => line.replace('//postgres:', '//guest:')),
+    'package.json':
+      '{ "scripts": { "start": "node server.js", "test": "LOG_LEVEL=silent node --env-file=.env test.js" } }',
+    'server.js': `if (process.env.LOG_LEVEL !== 'silent') console.error('no licence');`,
+    'test.js': `const app = require('./app.cjs'); const pool = app.connect(); require('./send.cjs')(app.build(pool), ['/pay']).finally(() => pool.end());`,
+  });
+
+  const first = await wavetank(cwd, 'init', '--record');
+  const unchanged = await wavetank(cwd, 'init', '--retry');
+  appendFileSync(
+    join(cwd, 'wavetank.entry.mjs'),
+    `import app from './app.cjs'; const pool = app.connect();
+    if ((await pool.query('select name from options')).rows[0].name) app.build(pool, '/api').listen(4711);`,
+  );
+  const retried = await wavetank(cwd, 'init', '--retry');
+
+  for (const report of [first, unchanged])
+    expect(report).toMatch(/^Not ready: .*without listening. Complete wavetank.entry.mjs.*no licence/s);
+  expect(first).not.toContain('Correct this');
+  expect(retried).toMatch(/rows of options.*put \/api before.*replayed 1 of 1/s);
+  expect(committed(cwd)).toMatch(/wavetank.entry.mjs.*ALTER ROLE "guest" IN DATABASE .* SET "role"/s);
+  expect(await wavetank(cwd, ...SEARCH)).toMatch(/^broken +race/m);
+}, 600_000);
+
+it.each([
+  "require('child_process').execFileSync('ffmpeg'); listen();",
+  "require('child_process').execSync('ffmpeg | head'); listen();",
+  "listen(); setTimeout(() => require('child_process').spawn('ffmpeg'), 500);",
+  "listen(); setTimeout(() => require('child_process').execSync('ffmpeg | head'), 500);",
+])(
+  'a service whose start lacks a program is unknown: %s',
+  async (code) => {
+    const cwd = projectOf(`'/pay': async () => 200`, {
+      'server.js': `const listen = () => require('./app.cjs').build({}).listen(3000); ${code}`,
+      'wavetank.requests.jsonl': '{"wavetank":"requests","version":2}\n{"method":"POST","path":"/pay"}',
+    });
+    await wavetank(cwd, 'init', '--no-trial');
+
+    const report = await wavetank(cwd, ...SEARCH);
+
+    expect(report).toMatch(/^unknown:/m);
+    expect(report).toContain('ffmpeg');
+  },
+  600_000,
+);
+
+it('a daemon that outlives a confined script can still connect', async () => {
+  const cwd = projectOf('', {
+    'package.json': '{ "scripts": { "test-e2e": "node test.js" } }',
+    'server.js': '',
+    'test.js': `require('child_process').spawn('env', ['-i', process.execPath, 'daemon.js'], { detached: true, stdio: 'ignore' }).unref();`,
+    'daemon.js': `const fs = require('fs'), net = require('net');
+      const waiting = setInterval(() => {
+        if (!fs.existsSync('go')) return;
+        clearInterval(waiting);
+        const end = (text) => (fs.writeFileSync('result', text), process.exit());
+        const server = net.createServer().listen(0, '127.0.0.1', () =>
+          net.connect(server.address().port, '127.0.0.1', () => end('reached')).on('error', ({ code }) => end(code)));
+      }, 50);`,
+  });
+
+  const report = await wavetank(cwd, 'init', '--record');
+  writeFileSync(join(cwd, 'go'), '');
+
+  expect(report).toContain('It can reach no other computer');
+  await expect.poll(() => readFileSync(join(cwd, 'result'), 'utf8')).toBe('reached');
+}, 600_000);
+
 it('a script that nobody has named reaches only loopback addresses', async () => {
   const cwd = projectOf('', {
     'package.json': '{ "scripts": { "test-e2e": "node test.js" } }',
@@ -372,7 +446,10 @@ it.each(['5.22.0', '6.19.0'])(
   async (version) => {
     const packages = needPrisma(version);
     const cwd = writeProject({
-      '.env': await walletsIn(`prisma${parseInt(version)}`),
+      '.env': await walletsIn(
+        `prisma${parseInt(version)}`,
+        "create extension citext; create type mood as enum ('ok')",
+      ),
       'node_modules/wavetank': `-> ${ROOT}`,
       'node_modules/prisma': `-> ${join(packages, 'prisma')}`,
       'package.json': JSON.stringify({ dependencies: { '@prisma/client': version } }),
@@ -382,13 +459,16 @@ it.each(['5.22.0', '6.19.0'])(
       'app.js': `const db = (exports.db = new (require('@prisma/client').PrismaClient)());
       exports.server = require('http').createServer((_, response) => db.$transaction(async ({ wallets }) => {
         const { cents } = await wallets.findFirst();
-        await wallets.update({ where: { id: 1 }, data: { cents: cents - 1 } });
+        return wallets.update({ where: { id: 1 }, data: { cents: cents - 1 } });
       }, { maxWait: 60_000, timeout: 3_600_000 }).then(() => 200, () => 500).then((status) => response.writeHead(status, { connection: 'close' }).end()));`,
       'server.js': `require('./app.js').server.listen(3000);`,
       'test.js': `const { db, server } = require('./app.js');
       server.unref().listen(0, '127.0.0.1', async () => {
         await fetch('http://127.0.0.1:' + server.address().port, { method: 'POST' });
         console.log(await db.$queryRawUnsafe('select $1 as n', 1), await db.wallets.create({ data: { id: 1, cents: 0 } }).catch(({ code }) => code));
+        const raw = (sql) => db.$queryRawUnsafe(sql).catch(({ code, message }) => code + /type '.*?'/.exec(message));
+        console.log(JSON.stringify([await raw('select pg_advisory_xact_lock(1)'), await raw('select 1 as n from pg_advisory_xact_lock(1)'),
+          await raw("select '{ok}'::mood[] as a, '{x}'::citext[] as b, '{10}'::varbit[] as c")]));
       });`,
     });
     const env = {
@@ -405,6 +485,7 @@ it.each(['5.22.0', '6.19.0'])(
     const report = await wavetank(cwd, 'init', '--test-command', 'node --env-file=.env test.js');
 
     expect(report).toMatch(/replayed 1 of 1 routes.*is swapped.*\[ \{ n: 1n \} \] P2002/s);
+    expect(report).toContain(`["P2010type 'void'",[{"n":1}],[{"a":["ok"],"b":["x"],"c":["10"]}]]`);
     expect(await wavetank(cwd, ...SEARCH)).toMatch(/^broken +race.*at app.js:3.*at app.js:4/ms);
   },
   600_000,

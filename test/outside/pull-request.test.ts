@@ -2,8 +2,9 @@
 
 import { execSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { text as textOf } from 'node:stream/consumers';
 import { expect, it, vi } from 'vitest';
 import { useFolder } from '../runtime-node/simulator/programs/support.js';
 import { MAIN, projectIn } from './project.js';
@@ -78,6 +79,36 @@ it('--since skips a document or a test only if the service does not read it', ()
     'no route differs',
     ...files.slice(1).map((file) => `left out no route, because ${file}`),
   ]);
+});
+
+it('Ctrl-C does not wait for the end of a turn', async () => {
+  const { cwd, serve } = projectIn(folder, LINES);
+  // Only a run of the comparison has that schema. Its first turn would then take years.
+  serve(
+    `serve({ 'POST /a': async () => (await q("select from pg_namespace where nspname = 'wavetank'")).length > 0 && /^(a+)+$/.test('a'.repeat(99) + 'b') });`,
+  );
+  const child = spawn(process.execPath, SIM, { cwd });
+  const output = textOf(child.stdout);
+  // The signal must have the same effect whenever it comes in the sweep.
+  child.stderr.on(
+    'data',
+    (data) => String(data).includes('comparing') && setTimeout(() => child.kill('SIGINT'), 3_000),
+  );
+
+  expect(await once(child, 'close')).toEqual([null, 'SIGINT']);
+  expect(await output).toMatch(/^interrupted: /m);
+});
+
+it('a file keeps its source lines in a folder with parentheses', () => {
+  const { cwd, node, serve, write } = projectIn(folder, LINES.slice(2));
+  mkdirSync(join(cwd, '(shop)'));
+  write(
+    '(shop)/add.js',
+    "export const add = async (q) => q('update c set n = $1', (await q('select n from c'))[0].n + 1);",
+  );
+  serve("import { add } from './(shop)/add.js'; serve({ 'POST /c': () => add(q) });");
+
+  expect(node([...SIM, '--seeds', '1']).text).toContain('writes c at (shop)/add.js:1');
 });
 
 it('Ctrl-C prints the findings so far, and a command that resumes', async () => {

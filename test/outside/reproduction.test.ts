@@ -139,7 +139,8 @@ it('neither a service, its children nor its schema can change another database o
   const other = Object.assign(url, { pathname: 'tenant' }).href;
   await rowsOf('create database tenant');
   await rowsOf('create table kept as select 1 as n', 'tenant');
-  const attempts = (...all: string[]) => all.map((each) => `await (async () => ${each})().catch(() => {});`).join('');
+  const attempts = (...all: string[]) =>
+    all.map((each) => `await (async () => ${each})().catch(() => {});`).join('');
   const { node, serve, write } = exported(
     `${attempts("q('drop database if exists tenant')")} ${lostUpdate('')}`,
   );

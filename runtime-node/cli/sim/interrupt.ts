@@ -10,14 +10,16 @@ import type { SimFlags } from './sim-flags.js';
 
 const REPORT_FILE = 'wavetank-failure-interrupted.json';
 
-export function endInterrupted(report: SweepReport, again: Again, flags: SimFlags): void {
+export function endInterrupted(report: SweepReport, again: Again, flags: SimFlags): never {
   const resume = saveForResume(report, flags);
   const verdict = report.failures.some((each) => each.verdict === 'invalid') ? 'invalid' : 'unknown';
   const text =
     flags.json === true
       ? JSON.stringify({ ...sweepJson(report, again), verdict, resume })
       : `\n${describeInterrupted(report, again)}\nresume     ${resume}`;
-  process.stdout.write(`${text}\n`, () => endBy('SIGINT'));
+  // The event loop must not run again, because a run may have been stopped in its middle.
+  process.stdout.write(`${text}\n`);
+  return endBy('SIGINT');
 }
 
 /** Returns the command, or why there is none. */

@@ -7,7 +7,7 @@ import type { SweepReport } from '../../../sim/sweep/report.js';
 import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { localFilesOf } from '../../modules/local-imports.js';
-import { annotationsOf, sarifOf, workflowCommand } from '../../simulator/sweep/annotations.js';
+import { annotationsOf, sarifOf, workflowCommands } from '../../simulator/sweep/annotations.js';
 import { differenceFrom, repositoryRoot, type Difference } from '../../simulator/sweep/git.js';
 import type { Findings } from '../../simulator/sweep/findings.js';
 import { sweepHooksOf } from '../../simulator/sweep/hooks.js';
@@ -26,7 +26,10 @@ export function preparePullRequest(
       '--since chooses the routes of the comparison. Give httpClients `recorded` or `compare`, and leave out --profile',
     );
   try {
-    const ofSystem = since !== undefined && existsSync(file) ? localFilesOf(resolve(file), true).map(({ path }) => path) : [];
+    const ofSystem =
+      since !== undefined && existsSync(file)
+        ? localFilesOf(resolve(file), true).map(({ path }) => path)
+        : [];
     const difference =
       since === undefined ? undefined : differenceFrom(since, [sarif ?? [], report ?? []].flat(), ofSystem);
     if (sarif !== undefined) {
@@ -44,6 +47,6 @@ export function annotate(report: SweepReport, findings: Findings, { system, sari
   if (system === undefined || (sarif === undefined && !isInActions)) return;
   const all = annotationsOf(report, findings, system, repositoryRoot() ?? '.');
   // The runner reads both streams, and `--json` needs the other one.
-  if (isInActions) for (const each of all) process.stderr.write(`${workflowCommand(each)}\n`);
+  if (isInActions) for (const line of workflowCommands(all)) process.stderr.write(`${line}\n`);
   if (sarif !== undefined) writeFileSync(sarif, `${JSON.stringify(sarifOf(report, all), null, 2)}\n`);
 }

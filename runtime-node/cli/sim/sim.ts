@@ -118,7 +118,7 @@ and *.spec.*, unless the service reads them. After any other change, such as a m
 They also do if a change reaches a middleware, a job, or a handler that no request has run. Keep a full run on your main branch.
 
 In GitHub Actions, a sweep of your system also prints its findings as annotations. With a comparison, Ctrl-C prints the
-findings so far and how to resume, once the main thread has ended its present run.
+findings so far and how to resume.
 
 Exit codes: 0 all holds, 1 a property failed, 2 bad arguments, 3 a verdict is unknown (a budget ran out, nothing was tested, or a
 sweep of 200 seeds or more never reached what it must).

@@ -20,6 +20,8 @@ import { describeSweep, sweepJson, type Again } from '../../simulator/sweep/swee
 import { runSweep } from '../../simulator/sweep/sweep.js';
 import { printable } from '../../support/terminal.js';
 import { refuseArguments } from '../shared/refuse.js';
+import { endBy } from '../shared/first-process.js';
+import { stopAtSigint } from './sigint.js';
 import { endInterrupted } from './interrupt.js';
 import { annotate, preparePullRequest } from './pull-request.js';
 import { runtimeFlagsOf } from './runtime-sweep.js';
@@ -95,9 +97,11 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
     const last = swept ?? (standing && withStuckRun(standing(), stuck));
     return last === undefined ? {} : lastWordsOf(last, flags, findings.again);
   };
-  const interrupt = (): void => standing && endInterrupted(standing().report, findings.again, flags);
-  // A listener delays Ctrl-C until a run ends. Other sweeps print their failures early, and are quick to repeat.
-  if (hasComparison) process.once('SIGINT', interrupt);
+  const { outside } = hasComparison ? await import('../../simulator/programs/node/process.js') : {};
+  const end = (): never =>
+    standing ? endInterrupted(standing().report, findings.again, flags) : endBy('SIGINT');
+  // Other sweeps print their failures early, and are quick to repeat. A program may be in its turn, with its guards in place.
+  const release = outside && (await stopAtSigint(() => outside(end)));
   const { report, text } = await withLastWords(say, async () => {
     const all = await runSweep(system, {
       ...options,
@@ -116,7 +120,7 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
     });
     // A signal that has come during the last run is delivered first.
     await inOwnTask(() => undefined);
-    process.off('SIGINT', interrupt);
+    release?.();
     swept = all;
     const conclude = (): string => concludeSweep(system, options, all, findings, profileOf);
     return { report: all, text: await inOwnTask(conclude) };

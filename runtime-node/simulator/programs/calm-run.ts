@@ -1,6 +1,7 @@
 /** Decides whether programs that fail in the first run of a sweep, which has no faults, are worth any seeds. */
 
 import { ANSWERS } from '../../../sim/processes/clients.js';
+import { THROWS } from '../../../sim/processes/host-failure.js';
 import { KEEPS_RUNNING } from '../../../sim/processes/lives.js';
 import type { HostStep } from '../../../sim/processes/protocol.js';
 import { NO_SERVER_ERROR } from '../../../sim/processes/request-tally.js';
@@ -18,7 +19,7 @@ export async function judgeCalmFailure(
   keepGoing: boolean,
 ): Promise<CalmFailure> {
   // A service with recorded requests has worked in its tests. So the cause is rather in how the simulator starts it.
-  if (await neverListens(system, scenario)) {
+  if (await doesNotStart(system, scenario, failure.property)) {
     const detail = `${failure.detail}\nCorrect the system file, and check it with \`wavetank init --retry\`.`;
     return {
       failure: { ...failure, verdict: 'unknown', property: 'the service does not start', detail },
@@ -33,17 +34,21 @@ export async function judgeCalmFailure(
   return { failure, endsSweep: [KEEPS_RUNNING, ANSWERS, NO_SERVER_ERROR].includes(last?.property ?? '') };
 }
 
-/** Whether the system has recorded requests, and their service accepts no connection. */
-async function neverListens(system: AnySystem, scenario: Scenario): Promise<boolean> {
+/** Whether the system has recorded requests, and their service accepts no connection, or ends after it has missed a program. */
+async function doesNotStart(system: AnySystem, scenario: Scenario, property: string): Promise<boolean> {
   const options = comparisonOf(system);
   if (options?.recording === undefined) return false;
   const accepting = new Set<number>();
+  const lacking = new Set<number>();
   const stepped = (node: number, _before: unknown, _turn: unknown, step: unknown): void => {
     const sent = (step as HostStep).effects.flatMap((effect) =>
       effect.type === 'Send' ? effect.messages : [],
     );
+    const { notices } = (step as HostStep).state;
+    if (notices.some((notice) => notice.type === 'Warning' && notice.lacked !== undefined)) lacking.add(node);
     if (sent.some(({ type }) => type === 'Accept')) accepting.add(node);
   };
   await inOwnTask(() => runListened(system, scenario, { listeners: [{ stepped }] }));
-  return !options.targets.some(({ node }) => accepting.has(node));
+  const hasEnded = property === THROWS || property === KEEPS_RUNNING;
+  return (hasEnded && lacking.size > 0) || !options.targets.some(({ node }) => accepting.has(node));
 }

@@ -90,7 +90,10 @@ export function reproductionOf(system: AnySystem, scenario: Scenario, systemFile
     { about: `${suspect.property}: ${suspect.place}\n${suspect.text}`, finding },
     {
       marked: options.recording?.privateValues ?? new Map(),
-      given: numbered(own.flatMap(({ secrets }) => secrets), 'given'),
+      given: numbered(
+        own.flatMap(({ secrets }) => secrets),
+        'given',
+      ),
       shell: numbered(Object.entries(process.env), 'shell'),
       published: [
         OWN_WORDS,

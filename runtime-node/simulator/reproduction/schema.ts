@@ -29,7 +29,8 @@ export function schemaOf(scripts: readonly Script[], database: string): readonly
   return steps.flatMap(({ sql: text, givesStatements = false, tolerates }) =>
     statementsOf(text).flatMap(({ sql }) => {
       const outline = outlineOf(termsOf(sql));
-      if (SETTING.test(outline) && !SETS_ROLE.test(sql)) return sql.replace(/^.*?\sset\s/is, 'alter database this set ');
+      if (SETTING.test(outline) && !SETS_ROLE.test(sql))
+        return sql.replace(/^.*?\sset\s/is, 'alter database this set ');
       if (LEFT_OUT.test(outline) || tolerates !== undefined) return [];
       // No policy holds for the owner of a table.
       if (givesStatements || /^create (?:policy|server) /.test(outline))

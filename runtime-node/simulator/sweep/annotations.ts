@@ -61,7 +61,20 @@ export function annotationsOf(
   return [...failures, ...warnings];
 }
 
-export function workflowCommand({ level, name, text, file, line }: Annotation): string {
+/** GitHub shows this many errors of a step, and as many warnings. */
+const MAX_SHOWN = 10;
+
+export function workflowCommands(all: readonly Annotation[]): readonly string[] {
+  const notices = (['error', 'warning'] as const).flatMap((level) => {
+    const count = all.filter((each) => each.level === level).length;
+    return count > MAX_SHOWN
+      ? `::notice title=Wavetank::GitHub shows only ${MAX_SHOWN} of the ${count} ${level}s. The log of this step has all.`
+      : [];
+  });
+  return [...all.map(workflowCommand), ...notices];
+}
+
+function workflowCommand({ level, name, text, file, line }: Annotation): string {
   const field = (value: string): string => value.replace(/[%\r\n:,]/g, encodeURIComponent);
   return `::${level} file=${field(file)},line=${line},title=${field(name)}::${text.replace(/[%\r\n]/g, encodeURIComponent)}`;
 }

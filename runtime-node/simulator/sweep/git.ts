@@ -34,7 +34,11 @@ export function repositoryRoot(): string | undefined {
 }
 
 /** Uncommitted and untracked files count too. @param outputs the files that the sweep writes. @throws BadFile */
-export function differenceFrom(revision: string, outputs: readonly string[], ofSystem: readonly string[]): Difference {
+export function differenceFrom(
+  revision: string,
+  outputs: readonly string[],
+  ofSystem: readonly string[],
+): Difference {
   const root = repositoryRoot();
   if (root === undefined) throw new BadFile('--since needs git, and this folder must be in a repository');
   const commit = git('rev-parse', '--verify', '--end-of-options', `${revision}^{commit}`)?.trimEnd();
@@ -61,11 +65,25 @@ export function differenceFrom(revision: string, outputs: readonly string[], ofS
     });
   const found = new Map<string, ReturnType<Difference['filesWith']>>();
   const search = (text: string): ReturnType<Difference['filesWith']> => {
-    const words = ['-C', root, 'grep', '--untracked', '-lzIF', '-e', text, '--', ':!**/node_modules/**', ':!node_modules'];
+    const words = [
+      '-C',
+      root,
+      'grep',
+      '--untracked',
+      '-lzIF',
+      '-e',
+      text,
+      '--',
+      ':!**/node_modules/**',
+      ':!node_modules',
+    ];
     const { status, stdout, stderr } = spawnSync('git', words, { encoding: 'utf8', maxBuffer: 1 << 28 });
     // 1 means that no file has it. After another failure, a caller could be missed.
     if (status !== 0 && status !== 1) throw new BadFile(`--since: git cannot search the files: ${stderr}`);
-    const paths = stdout.split('\0').slice(0, -1).map((name) => relative('.', join(root, name)));
+    const paths = stdout
+      .split('\0')
+      .slice(0, -1)
+      .map((name) => relative('.', join(root, name)));
     return paths.map((path) => ({ path, text: () => readFileSync(path, 'utf8') }));
   };
   return {

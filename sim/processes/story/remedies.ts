@@ -123,7 +123,8 @@ function staleRead({ tasks, task, tables, stale, at }: Evidence): ReturnType<Rul
     ];
   return [
     cause,
-    'Read and write in one transaction. Begin it in both with: select pg_advisory_xact_lock(KEY)',
+    // The function returns `void`, which Prisma cannot read as a column.
+    'Read and write in one transaction. Begin it in both with: select 1 from pg_advisory_xact_lock(KEY)',
     ...(missed.row !== undefined && written.name === missed.name && state?.type === 'Done' && state.rows === 0
       ? [`Or forbid the second row: create unique index on ${table} (…), and insert … on conflict do nothing`]
       : []),

@@ -154,20 +154,6 @@ const replayed = (succeeded: number, lacked: string[] = []) => ({
   },
 });
 
-it.each([
-  [{ ...WORKS, ...replayed(3) }, 'test'],
-  [{ failure: 'it does not listen' }, undefined],
-])(
-  'the service gets NODE_ENV of the tests if more recorded requests succeed then (%#)',
-  async (inTests, value) => {
-    const { guess } = await trial({}, ({ env }) =>
-      env['NODE_ENV'] === 'test' ? inTests : { ...WORKS, ...replayed(1), variables: { NODE_ENV: false } },
-    );
-
-    expect(guess.env['NODE_ENV']).toBe(value);
-  },
-);
-
 it('a trial fails if no recorded request succeeds, and names the tables that the database lacks', async () => {
   expect(await trial(WITH_PG, () => ({ ...USES_DB, ...replayed(0, ['users']) }))).toMatchObject({
     result: 'fails',
@@ -346,11 +332,6 @@ it.each<[string, (guess: Guess) => boolean, Partial<Evidence>]>([
     { ...WORKS, ...replayed(2), connects: [{ host: 'mail.example', port: 443 }] },
   ],
   [
-    "NODE_ENV: 'test'",
-    ({ env, login }) => env['NODE_ENV'] === 'test' || login.database === 'dev',
-    { sqlErrors: [{ code: '3D000', message: 'database "dev" does not exist' }] },
-  ],
-  [
     "of [ 'IN_MEMORY' ]) delete",
     (guess) => !('IN_MEMORY' in envOf(guess)),
     { ...WORKS, ...replayed(0), variables: { IN_MEMORY: true } },
@@ -363,6 +344,38 @@ it.each<[string, (guess: Guess) => boolean, Partial<Evidence>]>([
   );
 
   expect([done.result, done.text]).toEqual(['works', expect.stringContaining(text)]);
+});
+
+it.each([
+  [GOOD, 1, true],
+  [{ failure: 'it does not listen' }, 2, false],
+])('the stage of the tests comes first, and goes if it does harm (%#)', async (inTests, runs, stays) => {
+  const done = await recordedTrial({ stage: { NODE_ENV: 'test' } }, ({ env }) =>
+    env['NODE_ENV'] === 'test' ? inTests : GOOD,
+  );
+
+  expect([done.result, done.runs, done.text.includes('NODE_ENV')]).toEqual(['works', runs, stays]);
+});
+
+it('the requests go to the port that has their routes, and the other server keeps its own', async () => {
+  const listens = [3000, 3001].map((port) => ({ port, isChosen: true }));
+
+  const { text } = await recordedTrial({}, ({ port }) => ({
+    ...GOOD,
+    listens,
+    ...(port.number === 3000 && { replay: { ...replayed(0).replay, notFound: 2 } }),
+  }));
+
+  expect(text).toMatch(/PORT: '3000'.*url: 'http:..server:3001'/s);
+});
+
+it('a failure without evidence gets no advice', async () => {
+  const done = await trial({ 'server.js': 'process.env.MODE' }, () => ({
+    failure: 'it ends',
+    variables: { MODE: false },
+  }));
+
+  expect([done.advice, headlineOf(done, 'f')]).toEqual([[], 'Not ready: it ends.']);
 });
 
 it('no superuser stands in where the database has policies, and the first line has the cause', async () => {

@@ -13,7 +13,9 @@ it("a script's schema has no other role, and keeps the settings", () => {
     ),
   ).toEqual(["alter database this set timezone = 'UTC'", 'alter table t drop role']);
   expect(
-    schema(`ALTER ROLE a IN DATABASE shop SET "role" = 'b'; ALTER ROLE a IN DATABASE shop SET search_path = b`),
+    schema(
+      `ALTER ROLE a IN DATABASE shop SET "role" = 'b'; ALTER ROLE a IN DATABASE shop SET search_path = b`,
+    ),
   ).toEqual(['alter database this set search_path = b']);
   expect(() => schema('create policy own on t using (true)')).toThrow('may need roles');
 });

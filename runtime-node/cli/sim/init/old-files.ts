@@ -20,9 +20,7 @@ export function moveAway(folder: string, name: string): void {
     const [text, ...kept] = [old, ...others].map((each) =>
       lstatSync(join(folder, each)).isFile() ? readFileSync(join(folder, each), 'utf8') : undefined,
     );
-    const isSpare =
-      text !== undefined &&
-      (kept.includes(text) || isUnedited(text));
+    const isSpare = text !== undefined && (kept.includes(text) || isUnedited(text));
     if (!isSpare) renameSync(join(folder, old), join(folder, `${old}.${others.length}`));
   }
   renameSync(join(folder, name), join(folder, old));

@@ -20,8 +20,13 @@ export function completedEntry(folder: string): string | undefined {
 }
 
 /** Writes the file, if recorded tests work and the trial does not. Returns whether the file waits for the user. */
-export function askForEntry(folder: string, { guess, evidence }: Trial, file: RequestFile | undefined): boolean {
-  if (file?.tested === undefined || !needsOwnEntry(evidence) || completedEntry(folder) !== undefined) return false;
+export function askForEntry(
+  folder: string,
+  { guess, evidence }: Trial,
+  file: RequestFile | undefined,
+): boolean {
+  if (file?.tested === undefined || !needsOwnEntry(evidence) || completedEntry(folder) !== undefined)
+    return false;
   const writing = file.sequences.find(({ requests }) => requests.some(({ wrote }) => Boolean(wrote)));
   const text = `// Starts the service in the simulator, in place of ${guess.entry}. ${UNEDITED}
 // Build the application here as your tests do, such as ${(writing ?? file.sequences[0])?.name}. Then run \`wavetank init --retry\`.

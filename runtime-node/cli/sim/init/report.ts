@@ -62,7 +62,11 @@ function describeReplicas({ count, source }: Replicas): string {
   return `${many(Math.min(count, MAX_REPLICAS), 'host')}${count > MAX_REPLICAS ? ` in place of ${count}` : ''}, from ${source}`;
 }
 
-export function reportTrial(project: Project, { guess, evidence, corrections, runs }: Trial, asksForEntry = false): TrialReport {
+export function reportTrial(
+  project: Project,
+  { guess, evidence, corrections, runs }: Trial,
+  asksForEntry = false,
+): TrialReport {
   if (evidence.obstacle !== undefined)
     return { result: 'not tried', runs, corrections, outcome: evidence.obstacle.split('\n'), advice: [] };
   const round = { project, guess, evidence };
@@ -77,7 +81,10 @@ export function reportTrial(project: Project, { guess, evidence, corrections, ru
 }
 
 /** The first line of the output if the trial does not work: the cause and the edit. */
-export function headlineOf({ result, outcome, advice, entry }: TrialReport, system: string): string | undefined {
+export function headlineOf(
+  { result, outcome, advice, entry }: TrialReport,
+  system: string,
+): string | undefined {
   const [first = ''] = outcome;
   const edit = entry === undefined ? advice[0] && `In ${system}: ${advice[0]}` : `Complete ${entry}.`;
   const cause = (edit === undefined ? first : oneLine(first, MAX_CAUSE_CHARS)).replace(/[.:]$/, '');
@@ -106,7 +113,9 @@ export function trialLines(
       : [`${result === 'works' ? 'Check' : 'Correct'} this in ${system}:`, ...indented(advice)]),
     ...(entry === undefined
       ? []
-      : [`Your tests may build the application in another way. Write that into ${entry}, which has an example.`]),
+      : [
+          `Your tests may build the application in another way. Write that into ${entry}, which has an example.`,
+        ]),
     ...(result === 'fails' ? ['After your edit, `wavetank init --retry` goes on from it.'] : []),
   ];
 }

@@ -32,7 +32,9 @@ export async function retry(folder: string, system: string | undefined, flags: J
     read === undefined
       ? guessProject(project, {})
       : guessWithRequests(project, {}, read, isRenewed ? variablesOf(read, file) : {});
-  const first = isRenewed ? { ...guessed, isCommonJs: system.endsWith('.cjs') } : guessOfEdited(guessed, edited);
+  const first = isRenewed
+    ? { ...guessed, isCommonJs: system.endsWith('.cjs') }
+    : guessOfEdited(guessed, edited);
   const tried = await makeTrial(project, first);
   if (isRenewed) replace(folder, { [system]: systemText(tried.guess, tried.evidence.replay) });
   const trial = reportTrial(project, tried, askForEntry(folder, tried, read));

@@ -67,11 +67,12 @@ export class Reporter {
     this.#found.add(keyOf(found));
     const failure = { ...found, profile: COMPARISON };
     this.report = { ...this.report, failures: [...this.report.failures, failure] };
+    // Ctrl-C may come as soon as the finding is printed.
+    this.phase.onProgress(this.report);
     // A report runs its scenario. Inside a promise job, that would load the whole service again in another thread.
     await inOwnTask(() =>
       this.phase.onFinding({ failure, report, scenario: withoutPrivateValues(scenario, this.options) }),
     );
-    this.phase.onProgress(this.report);
     return true;
   }
 

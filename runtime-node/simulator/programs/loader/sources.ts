@@ -20,6 +20,7 @@ import type { Project } from '../project.js';
 import { debuggerMap } from '../run/inspection.js';
 import { unwatched } from '../run/watchdog.js';
 import type { Code } from './code.js';
+import { withQueryOrigins } from './query-origins.js';
 import { codedError, urlOf } from './names.js';
 import { Units, type Unit } from './unit.js';
 
@@ -175,7 +176,7 @@ export class Sources {
     if (real === undefined) throw codedError('MODULE_NOT_FOUND', `Cannot find module '${path}'`);
     this.project.reads?.push(['read', real]);
     const bytes = this.code.ownFiles?.[real] ?? readFileSync(real);
-    const text = sourceText(path, bytes, true);
+    const text = withQueryOrigins(path, sourceText(path, bytes, true));
     this.#texts.set(path, text);
     return text;
   }

@@ -34,20 +34,35 @@ export function plainStack(error: Error, frames: readonly unknown[]): string {
  */
 export function ownFramesOf(loader: Loader, sites: readonly NodeJS.CallSite[]): readonly string[] {
   const lines = sites.flatMap((site) => {
-    const [, name, line] = /((?:file:\/\/)?\/[^:()]+):(\d+):\d+\)?$/.exec(frameOf(loader, site) ?? '') ?? [];
-    const real = name === undefined ? undefined : loader.sources.project.realPath(pathOf(name));
-    return real === undefined ? [] : `${relative('.', real)}:${line}`;
+    const place = placeOf(loader, site);
+    const real = place && loader.sources.project.realPath(pathOf(place.name));
+    return real === undefined ? [] : `${relative('.', real)}:${place?.line}`;
   });
   return [...new Set(lines)];
 }
 
-function frameOf({ loaded, sources }: Loader, site: NodeJS.CallSite): string | undefined {
+function frameOf(loader: Loader, site: NodeJS.CallSite): string | undefined {
   const name = site.getFileName() ?? '';
-  const path = pathOf(name);
-  const source = loaded.get(path);
   const frame = (site as { toString(): string }).toString();
-  if (source === undefined)
-    return sources.code.shared.some((start) => path.startsWith(start)) ? frame : undefined;
+  const place = placeOf(loader, site);
+  if (place === undefined)
+    return loader.sources.code.shared.some((start) => pathOf(name).startsWith(start)) ? frame : undefined;
+  return frame
+    .replace(
+      `${name}:${site.getLineNumber() ?? 1}:${site.getColumnNumber()}`,
+      () => `${place.name}:${place.line}:${place.column}`,
+    )
+    .replace(/__wavetank\w*\./g, '');
+}
+
+/** The position in the source. Undefined for a file that the program has not loaded. */
+function placeOf(
+  { loaded, sources }: Loader,
+  site: NodeJS.CallSite,
+): { readonly name: string; readonly line: number; readonly column: number } | undefined {
+  const name = site.getFileName() ?? '';
+  const source = loaded.get(pathOf(name));
+  if (source === undefined) return undefined;
   const line = site.getLineNumber() ?? 1;
   const column = originalColumn(source.unit.insertions, line, (site.getColumnNumber() ?? 1) - 1);
   if (!maps.has(source)) {
@@ -55,13 +70,9 @@ function frameOf({ loaded, sources }: Loader, site: NodeJS.CallSite): string | u
     maps.set(source, map === undefined ? undefined : new SourceMap(JSON.parse(map) as SourceMapPayload));
   }
   const entry = maps.get(source)?.findEntry(line - 1, column);
-  const place =
-    entry !== undefined && 'originalSource' in entry
-      ? `${sources.project.simulatedPath(entry.originalSource)}:${entry.originalLine + 1}:${entry.originalColumn + 1}`
-      : `${name}:${line}:${column + 1}`;
-  return frame
-    .replace(`${name}:${line}:${site.getColumnNumber()}`, () => place)
-    .replace(/__wavetank\w*\./g, '');
+  if (entry === undefined || !('originalSource' in entry)) return { name, line, column: column + 1 };
+  const original = sources.project.simulatedPath(entry.originalSource);
+  return { name: original, line: entry.originalLine + 1, column: entry.originalColumn + 1 };
 }
 
 /** Replaces the paths of the frames in a text by real ones, relative to the real working directory. */

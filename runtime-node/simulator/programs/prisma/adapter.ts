@@ -2,7 +2,17 @@
 
 import { DatabaseError, type PoolClient, type QueryArrayResult } from '../../../libraries/pg.js';
 import { KnownError, type Connections } from './pool.js';
-import { argumentOf, columnTypeOf, parameterTypeOf, type ArgumentType } from './values.js';
+import {
+  argumentOf,
+  ASK_TYPE,
+  columnTypeOf,
+  isKnownType,
+  parameterTypeOf,
+  readAs,
+  readerOf,
+  type ArgumentType,
+  type OtherType,
+} from './values.js';
 
 interface Query {
   readonly sql: string;
@@ -33,9 +43,15 @@ export function withParameterTypes(request: string): string {
   return JSON.stringify(whole);
 }
 
+/** The message is the name of the type. */
+class UnsupportedType extends Error {}
+
+type Run = (query: Query) => Promise<QueryArrayResult>;
+
 export class Adapter {
   /** The distinct messages of `KnownError`, by their ids. */
   readonly #errors: string[] = [];
+  readonly #types = new Map<number, OtherType>();
 
   constructor(
     readonly connections: Connections,
@@ -106,16 +122,31 @@ export class Adapter {
     );
   }
 
-  #queryable(run: (query: Query) => Promise<QueryArrayResult>): object {
-    const tableOf = ({ rows, fields }: QueryArrayResult): object => ({
-      rows,
-      columnNames: fields.map(({ name }) => name),
-      columnTypes: fields.map(({ dataTypeID }) => columnTypeOf(dataTypeID)),
-    });
+  async #tableOf(run: Run, query: Query): Promise<object> {
+    const { rows, fields } = await run(query);
+    const columnTypes: number[] = [];
+    for (const [place, { dataTypeID: id }] of fields.entries()) {
+      // The native engine looks at a type only when it reads a row.
+      if (isKnownType(id) || rows.length === 0) {
+        columnTypes.push(columnTypeOf(id));
+        continue;
+      }
+      const type =
+        this.#types.get(id) ?? ((await run({ sql: ASK_TYPE, args: [id] })).rows[0] as unknown as OtherType);
+      this.#types.set(id, type);
+      const readId = readAs(type);
+      if (readId === undefined) throw new UnsupportedType(type[0]);
+      for (const row of rows) row[place] &&= readerOf(readId)(row[place] as string);
+      columnTypes.push(columnTypeOf(readId));
+    }
+    return { rows, columnNames: fields.map(({ name }) => name), columnTypes };
+  }
+
+  #queryable(run: Run): object {
     return {
       provider: 'postgres',
       adapterName: '@prisma/adapter-pg',
-      queryRaw: (query: Query) => this.#result(run(query).then(tableOf)),
+      queryRaw: (query: Query) => this.#result(this.#tableOf(run, query)),
       executeRaw: (query: Query) => this.#result(run(query).then(({ rowCount }) => rowCount ?? 0)),
     };
   }
@@ -128,6 +159,8 @@ export class Adapter {
         const { code, severity, message, detail, column, hint } = error;
         return { ok: false, error: { kind: this.errorKind, code, severity, message, detail, column, hint } };
       }
+      if (error instanceof UnsupportedType)
+        return { ok: false, error: { kind: 'UnsupportedNativeDataType', type: error.message } };
       if (!(error instanceof KnownError)) throw error;
       if (!this.#errors.includes(error.message)) this.#errors.push(error.message);
       return { ok: false, error: { kind: 'GenericJs', id: this.#errors.indexOf(error.message) } };

@@ -8,7 +8,7 @@ export interface ArgumentType {
   readonly dbType?: string;
 }
 
-/** For each type: its id in Postgres, that of its array, and Prisma's `ColumnType`. Any other type counts as text. */
+/** For each type: its id in Postgres, that of its array, and Prisma's `ColumnType`. Postgres is asked about any other. */
 const TYPES = {
   int2: [21, 1005, 0],
   int4: [23, 1007, 0],
@@ -24,6 +24,11 @@ const TYPES = {
   varchar: [1043, 1015, 7],
   name: [19, 1003, 7],
   inet: [869, 1041, 7],
+  cidr: [650, 651, 7],
+  bit: [1560, 1561, 7],
+  varbit: [1562, 1563, 7],
+  xml: [142, 143, 7],
+  byte: [18, 1002, 7],
   date: [1082, 1182, 8],
   time: [1083, 1183, 9],
   timetz: [1266, 1270, 9],
@@ -65,6 +70,21 @@ const INFERRED = 0;
 const splitArray = (types.getTypeParser as (id: number) => (text: string) => (string | null)[])(
   TYPES.text[1],
 );
+
+/** The native engine reads these as text, and enums too. It refuses all other types that are not in `TYPES`. */
+const LIKE_TEXT = /^(?:citext|ltree|lquery|ltxtquery|unknown)$/;
+
+/** Gives an `OtherType` for the id `$1`. */
+export const ASK_TYPE = `select t.typname::text, e.oid is not null, coalesce(e.typname, t.typname)::text, coalesce(e.typtype, t.typtype)::text
+  from pg_catalog.pg_type t left join pg_catalog.pg_type e on e.typarray = t.oid where t.oid = $1`;
+export type OtherType = readonly [name: string, isArray: boolean, element: string, kind: string];
+
+export const isKnownType = (id: number): boolean => NAMES.has(id);
+
+/** The id of the type as which it is read. Undefined if Prisma refuses it. */
+export function readAs([, isArray, element, kind]: OtherType): number | undefined {
+  return kind === 'e' || LIKE_TEXT.test(element) ? TYPES.text[isArray ? 1 : 0] : undefined;
+}
 
 export function columnTypeOf(id: number): number {
   const [, array, column] = TYPES[NAMES.get(id) ?? 'text'];

@@ -12,6 +12,7 @@ import { promiseHooks } from 'node:v8';
 import type { Notice, Origin, Trigger } from '../../../../sim/processes/protocol.js';
 import type { Connection, SocketListener } from '../kernel/connection.js';
 import { loaders } from '../loader/loader.js';
+import { KEEP_ORIGIN } from '../loader/query-origins.js';
 import { ownFramesOf } from '../loader/stacks.js';
 import { currentIfAny, outside, type Process } from '../node/process.js';
 
@@ -104,6 +105,7 @@ export class Origins implements SocketListener {
       const origin = this.#originOf(this.#contexts.get(promise) ?? NOWHERE);
       process.notify({ type: 'Settled', ...answer.bytes, origin });
     }) as () => void;
+    defineProperty(process.emitter, Symbol.for(KEEP_ORIGIN), { value: this.#keepOrigin.bind(this) });
     process.usesAsyncContext = true;
     process.cleanups.add(() => (hook.disable(), stop()));
   }
@@ -143,6 +145,19 @@ export class Origins implements SocketListener {
     return WITH_CAUSE.has(type) && currentIfAny() === this.#process
       ? { type: 'Cause', origin: this.#originOf(this.#now()) }
       : undefined;
+  }
+
+  #keepOrigin(callback: (...args: unknown[]) => unknown): typeof callback {
+    const context = this.#now(this.#isUntoldStart());
+    return (...args) => {
+      const before = this.#input;
+      this.#input = context;
+      try {
+        return callback(...args);
+      } finally {
+        this.#input = before;
+      }
+    };
   }
 
   #answerNow(): Answer | undefined {

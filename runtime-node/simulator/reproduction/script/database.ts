@@ -85,7 +85,9 @@ export async function createDatabase(
 async function asOwner(sql: string, db: Pg.Client): Promise<void> {
   await db.query(sql).catch((error: unknown) => {
     const why = (error as Pg.DatabaseError).code === NO_RIGHT ? 'needs rights beyond its database' : 'fails';
-    throw new Error(`the schema ${why}, so the service was not started. «${sql.slice(0, 200)}»: ${String(error)}`);
+    throw new Error(
+      `the schema ${why}, so the service was not started. «${sql.slice(0, 200)}»: ${String(error)}`,
+    );
   });
 }
 

@@ -97,7 +97,11 @@ export function prepareService({ programs }: Reproduction): void {
 
 function confineChildren(): void {
   const { NODE_OPTIONS, REPRODUCTION } = process.env;
-  const envOf = (given: object = process.env): NodeJS.ProcessEnv => ({ ...given, NODE_OPTIONS, REPRODUCTION });
+  const envOf = (given: object = process.env): NodeJS.ProcessEnv => ({
+    ...given,
+    NODE_OPTIONS,
+    REPRODUCTION,
+  });
   function mustBeNode(file: unknown): void {
     // tsx compiles with esbuild.
     if (file === process.execPath || /^node$|\/node_modules\/.*\/bin\/esbuild$/.test(String(file))) return;

@@ -33,10 +33,13 @@ export function checkNeeds(program: RealProgram): void {
   if (lacksTsx(program) && !Reflect.get(process.features, 'typescript')) throw new Error(INSTALL_TSX);
   const saved = envFiles.map((file) => (fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : '')).join('\n');
   const unset = inherits.filter(
-    (name) => !(name in env || name in process.env || new RegExp(`^(export )?\\s*${name}\\s*=`, 'm').test(saved)),
+    (name) =>
+      !(name in env || name in process.env || new RegExp(`^(export )?\\s*${name}\\s*=`, 'm').test(saved)),
   );
   if (unset.length > 0)
-    throw new Error(`set ${unset.join(', ')} to values for tests. The script has none, because they may be private`);
+    throw new Error(
+      `set ${unset.join(', ')} to values for tests. The script has none, because they may be private`,
+    );
 }
 
 export class Service {
@@ -59,7 +62,9 @@ export class Service {
     for (const { to } of requests)
       for (let ms = 0; !fs.existsSync(join(this.folder, to)); ms += 50) {
         if (ms > TIMEOUT_MS.start || !this.#running.has(to.replace(/:.*/, '')))
-          throw new Error(`the service does not listen at ${to}.\n${this.log}${programs.some(lacksTsx) ? INSTALL_TSX : ''}`);
+          throw new Error(
+            `the service does not listen at ${to}.\n${this.log}${programs.some(lacksTsx) ? INSTALL_TSX : ''}`,
+          );
         await sleep(50);
       }
   }

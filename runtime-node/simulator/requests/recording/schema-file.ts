@@ -47,7 +47,10 @@ export class CopiedSchema {
     return schemaTextOf(this.parts(startTables, withheld), startTables);
   }
 
-  parts(startTables: readonly string[] = [...this.recorded.tables.keys()], withheld?: Set<string>): SchemaParts {
+  parts(
+    startTables: readonly string[] = [...this.recorded.tables.keys()],
+    withheld?: Set<string>,
+  ): SchemaParts {
     const { recorded, dump, isCommon } = this;
     const names = new Set([
       ...dump.roles.map(({ name }) => name),
@@ -60,13 +63,18 @@ export class CopiedSchema {
       head: hide(headOf(recorded, dump)),
       tail: statements(dump.materialized.map((name) => `REFRESH MATERIALIZED VIEW ${name}`)),
       inserts: this.tables(startTables).map(([key, state]) => [key, hide(statements(insertsOf(key, state)))]),
-      ...mapTexts({ definitions: recorded.definitions, outline: dump.outline }, hider(this.privateValues, isName)),
+      ...mapTexts(
+        { definitions: recorded.definitions, outline: dump.outline },
+        hider(this.privateValues, isName),
+      ),
     };
   }
 
   notes(startTables: readonly string[]): readonly string[] {
     const withheld = new Set(
-      [...this.dump.settings, ...(this.dump.roleSettings ?? [])].filter((each) => MAY_BE_SECRET.test(each)).map((each) => each.replace(/=.*/s, '')),
+      [...this.dump.settings, ...(this.dump.roleSettings ?? [])]
+        .filter((each) => MAY_BE_SECRET.test(each))
+        .map((each) => each.replace(/=.*/s, '')),
     );
     this.text(startTables, withheld);
     return withheld.size === 0

@@ -16,8 +16,12 @@ export interface SchemaParts extends Pick<RecordedDatabase, 'definitions'> {
 
 /** @param startTables the tables that the service reads beside its requests. */
 export function schemaTextOf({ head, tail, inserts }: SchemaParts, startTables: readonly string[]): string {
-  const rows = inserts.flatMap(([key, sql]) => (MIGRATIONS.test(key) || startTables.includes(key) ? sql : []));
-  return sealed(head + (rows.length === 0 ? '' : 'SET session_replication_role = replica;\n') + rows.join('') + tail);
+  const rows = inserts.flatMap(([key, sql]) =>
+    MIGRATIONS.test(key) || startTables.includes(key) ? sql : [],
+  );
+  return sealed(
+    head + (rows.length === 0 ? '' : 'SET session_replication_role = replica;\n') + rows.join('') + tail,
+  );
 }
 
 /** The tables that these queries need, and whose rows the file could get. */

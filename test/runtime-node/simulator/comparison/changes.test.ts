@@ -1,7 +1,7 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { workflowCommand } from '../../../../runtime-node/simulator/sweep/annotations.js';
+import { workflowCommands } from '../../../../runtime-node/simulator/sweep/annotations.js';
 import { selectRoutes } from '../../../../runtime-node/simulator/comparison/sweep/changes/routes.js';
 import { outsideOf } from '../../../../runtime-node/simulator/comparison/sweep/changes/outside.js';
 import { writeProject } from '../programs/projects.js';
@@ -53,10 +53,18 @@ const VISITS = Object.entries({
 function select(path: string, word: string, more = {}) {
   const files = [{ path, texts: () => [CODE.replace(word, 'old'), CODE] as const }];
   const filesWith = () =>
-    Object.entries({ 'app.ts': CODE, ...OTHERS, ...more }).map(([path, text]) => ({ path, text: () => text }));
+    Object.entries({ 'app.ts': CODE, ...OTHERS, ...more }).map(([path, text]) => ({
+      path,
+      text: () => text,
+    }));
   const { changed, unclear } = selectRoutes(
     { revision: '', files, ofSystem: [], filesWith },
-    { visits: VISITS, ofJobs: lines(5), used: ['dist/api.spec.js'], isOutside: (each) => each.startsWith('web/') },
+    {
+      visits: VISITS,
+      ofJobs: lines(5),
+      used: ['dist/api.spec.js'],
+      isOutside: (each) => each.startsWith('web/'),
+    },
   );
   return unclear ?? changed?.map((route) => route.at(-1)).join();
 }
@@ -95,11 +103,13 @@ it('a call by a computed name can mean any function but a handler', () => {
   expect([select('app.ts', 'undone', more), select('app.ts', 'by name', more)]).toEqual(['a,b', 'c']);
 });
 
-it("a package is outside, unless the service uses a file of it or depends on it", () => {
+it('a package is outside, unless the service uses a file of it or depends on it', () => {
   const root = writeProject({
     'package.json': '{ "name": "all" }',
     'api/package.json': '{ "name": "api", "dependencies": { "lib": "*" } }',
-    ...Object.fromEntries(['web', 'lib', 'db'].map((name) => [`${name}/package.json`, `{ "name": "${name}" }`])),
+    ...Object.fromEntries(
+      ['web', 'lib', 'db'].map((name) => [`${name}/package.json`, `{ "name": "${name}" }`]),
+    ),
   });
   mkdirSync(join(root, 'node_modules'));
   symlinkSync(join(root, 'lib'), join(root, 'node_modules/lib'));
@@ -110,15 +120,26 @@ it("a package is outside, unless the service uses a file of it or depends on it"
   expect(files.filter((file) => isOutside(join(root, file)))).toEqual(['web/a.ts', 'docs/a.png']);
 });
 
+const ANNOTATION = {
+  level: 'error',
+  property: '',
+  name: 'a: b',
+  text: '5%, a: b\r\n',
+  file: 'a,b',
+  line: 2,
+} as const;
+
 it('an annotation is one line, whatever its texts are', () => {
-  expect(
-    workflowCommand({
-      level: 'error',
-      property: '',
-      name: 'a: b',
-      text: '5%, a: b\r\n',
-      file: 'a,b',
-      line: 2,
-    }),
-  ).toBe('::error file=a%2Cb,line=2,title=a%3A b::5%25, a: b%0D%0A');
+  expect(workflowCommands([ANNOTATION])).toEqual([
+    '::error file=a%2Cb,line=2,title=a%3A b::5%25, a: b%0D%0A',
+  ]);
+});
+
+it('a notice says that GitHub shows only ten errors', () => {
+  const [ten, eleven] = [10, 11].map((count) => workflowCommands(Array(count).fill(ANNOTATION)).at(-1));
+
+  expect([ten, eleven]).toEqual([
+    expect.stringMatching(/^::error/),
+    expect.stringContaining('only 10 of the 11 errors'),
+  ]);
 });

@@ -401,11 +401,42 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/simulator/reproduction/secrets.ts', 'hide(text), standIns', 'hide(text), values'),
     ),
   ],
+  'test/outside/reproduction.test.ts': [
+    bug(
+      'script-role-is-superuser',
+      'the service of a script can drop another database',
+      edit(
+        'runtime-node/simulator/reproduction/script/database.ts',
+        '${name} login password',
+        '${name} superuser login password',
+      ),
+    ),
+    bug(
+      'script-child-is-free',
+      'a child of the service reaches the real server',
+      edit('runtime-node/simulator/reproduction/script/inside.ts', '  confineChildren();', ''),
+    ),
+  ],
+  'test/outside/recording-gaps.test.ts': [
+    bug(
+      'made-up-answer-judged',
+      'a trial counts although an outside answer was made up',
+      edit(
+        'runtime-node/simulator/comparison/trials.ts',
+        'if (call === undefined) return outcome;',
+        'if (call !== null) return outcome;',
+      ),
+    ),
+  ],
   'test/runtime-node/simulator/comparison/changes.test.ts': [
     bug(
       'used-file-left-out',
       'a file of the service is skipped for its name',
-      edit('runtime-node/simulator/comparison/sweep/changes/routes.ts', 'this.#usedNames.has(parse(path).name)', 'false'),
+      edit(
+        'runtime-node/simulator/comparison/sweep/changes/routes.ts',
+        'this.#usedNames.has(parse(path).name)',
+        'false',
+      ),
     ),
     bug(
       'early-return-unseen',
@@ -429,7 +460,11 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'middleware-is-handler',
       'a changed middleware concerns only the routes that ran it without faults',
-      edit('runtime-node/simulator/comparison/sweep/changes/routes.ts', 'routes.every((route) =>', 'routes.every((route) => true ||'),
+      edit(
+        'runtime-node/simulator/comparison/sweep/changes/routes.ts',
+        'routes.every((route) =>',
+        'routes.every((route) => true ||',
+      ),
     ),
     bug(
       'job-change-left-out',

@@ -107,7 +107,8 @@ async function systemOf(
 ): Promise<ProcessSystem> {
   const { paceMs } = guess;
   const edited = guess.edited === undefined ? undefined : await loadEdited(folder, guess.edited);
-  const processes = edited === undefined ? await guessedHosts(folder, guess) : await editedHosts(folder, edited, guess);
+  const processes =
+    edited === undefined ? await guessedHosts(folder, guess) : await editedHosts(folder, edited, guess);
   const others = OTHER_PATHS.filter((path) => path !== guess.path).map((path) => ({ path }));
   processes['clients'] = clientsWithShortTimeout({
     url: urlOf(guess),
@@ -162,7 +163,8 @@ async function serversOf(
   const makers = { postgres: database, redis, valkey, mailServer };
   const hosts: Record<string, Program> = {};
   for (const service of Object.values(services))
-    if (service !== undefined && !given.includes(service.host)) hosts[service.host] = await makers[service.maker]();
+    if (service !== undefined && !given.includes(service.host))
+      hosts[service.host] = await makers[service.maker]();
   for (const host of outside.filter((each) => !given.includes(each)))
     hosts[host] = recordedService(resolve(folder, REQUESTS_FILE), host);
   for (const host of standIns) hosts[host] = httpService(ANY_ANSWER);

@@ -89,8 +89,12 @@ export function settled(guess: Guess, { statuses, makesTables }: Evidence): Gues
 /** Tests often switch the log off, which hides why the service does not start. */
 function* showLog({ guess, evidence }: Round): Iterable<Correction> {
   if (works(evidence)) return;
-  const names = Object.keys(evidence.variables).filter((name) => evidence.variables[name] && OF_LOG.test(name));
-  const levels = names.filter((name) => name.includes('LEVEL') && !/^(info|debug|trace)$/i.test(envOf(guess)[name] ?? ''));
+  const names = Object.keys(evidence.variables).filter(
+    (name) => evidence.variables[name] && OF_LOG.test(name),
+  );
+  const levels = names.filter(
+    (name) => name.includes('LEVEL') && !/^(info|debug|trace)$/i.test(envOf(guess)[name] ?? ''),
+  );
   const switches = names.filter((name) => !name.includes('LEVEL') && name in (guess.recorded ?? {}));
   if (levels.length + switches.length > 0 && switches.every((name) => guess.unset?.includes(name) !== true))
     yield {
@@ -306,7 +310,8 @@ function* leaveStageOfTests({ project, guess, evidence }: Round): Iterable<Corre
   yield {
     guess: { ...guess, env: Object.fromEntries(env) },
     text: `left out ${names.join(' and ')} of the tests, because it gets further without`,
-    holds: (next) => isBetter(next, evidence) || (!works(evidence) && evidence.log.length === 0 && next.log.length > 0),
+    holds: (next) =>
+      isBetter(next, evidence) || (!works(evidence) && evidence.log.length === 0 && next.log.length > 0),
   };
 }
 
@@ -336,7 +341,10 @@ function* findPort({ guess, evidence }: Round): Iterable<Correction> {
       yield {
         guess: {
           ...guess,
-          env: { ...guess.env, ...Object.fromEntries(port.variables.map((name) => [name, String(port.number)])) },
+          env: {
+            ...guess.env,
+            ...Object.fromEntries(port.variables.map((name) => [name, String(port.number)])),
+          },
           port: { number, source: 'from the calm run', variables: [] },
         },
         text: `took port ${number}, because the recorded routes are there`,

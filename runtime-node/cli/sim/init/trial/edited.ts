@@ -67,9 +67,15 @@ export function guessOfEdited(guess: Guess, { file, processes, paceMs, server, c
 export function fitsEdited(before: Guess, after: Guess): boolean {
   const fixed = ({ login, schema, services, unset, cwd }: Guess): unknown => [
     [login, schema.type === 'recorded' || schema, unset, cwd],
-    KINDS.filter((kind) => before.services[kind]).map((kind) => [services[kind]?.host, services[kind]?.maker]),
+    KINDS.filter((kind) => before.services[kind]).map((kind) => [
+      services[kind]?.host,
+      services[kind]?.maker,
+    ]),
   ];
-  return isDeepStrictEqual(fixed(before), fixed(after)) && Object.keys(before.env).every((name) => name in after.env);
+  return (
+    isDeepStrictEqual(fixed(before), fixed(after)) &&
+    Object.keys(before.env).every((name) => name in after.env)
+  );
 }
 
 /** The options that the trial has corrected, as lines for the file. */
@@ -85,7 +91,9 @@ export function furtherEdits(
     ),
     ...Object.fromEntries(
       [
-        ...Object.values(each.services).flatMap((service) => (service ? [[service.host, `await ${service.maker}()`]] : [])),
+        ...Object.values(each.services).flatMap((service) =>
+          service ? [[service.host, `await ${service.maker}()`]] : [],
+        ),
         ...(each.standIns ?? []).map((host) => [host, `httpService(${literal(ANY_ANSWER)})`]),
       ].map(([host, code]) => [`processes: ${literal(host)}`, code]),
     ),

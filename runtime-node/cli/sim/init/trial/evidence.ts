@@ -118,7 +118,9 @@ export function isUseless(replay: Replay | undefined): boolean {
 /** The service does not start, or does not answer as it did in its tests. The cause is neither this computer nor the schema. */
 export function needsOwnEntry(evidence: Evidence): boolean {
   const { obstacle, isOfSchema = false, replay } = evidence;
-  return obstacle === undefined && !isOfSchema && (!works(evidence) || (isUseless(replay) && !seesNoData(replay)));
+  return (
+    obstacle === undefined && !isOfSchema && (!works(evidence) || (isUseless(replay) && !seesNoData(replay)))
+  );
 }
 
 /** How far the service got. A correction that lowers this is taken back. */

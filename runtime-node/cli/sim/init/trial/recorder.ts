@@ -79,8 +79,7 @@ export class Recorder {
     const { failure, excuse, verdict, warnings = [] } = report;
     this.#add({ warnings });
     if (this.#isTryingOthers) return;
-    if (failure !== undefined)
-      this.#add({ failure: `"${failure.property}" is broken. ${failure.detail}` });
+    if (failure !== undefined) this.#add({ failure: `"${failure.property}" is broken. ${failure.detail}` });
     else if (verdict === 'unknown') this.#add({ obstacle: `the run has no verdict: ${excuse}` });
   }
 

@@ -15,11 +15,7 @@ import { tryGuess, type Trial } from './rounds.js';
 const PROGRESS_SECONDS = { terminal: 1, log: 15 };
 
 /** @param obstacle why no run can help. */
-export async function makeTrial(
-  project: Project,
-  first: Guess,
-  obstacle?: string,
-): Promise<Trial> {
+export async function makeTrial(project: Project, first: Guess, obstacle?: string): Promise<Trial> {
   const attempts = new Attempts(project.folder);
   const rows = keptRows(project.folder);
   let runs = 0;

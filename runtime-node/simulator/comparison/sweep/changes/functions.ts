@@ -86,7 +86,9 @@ export function unitOfFile(path: string, text: string): Unit {
     function visit(child: AnyNode, parents: readonly AnyNode[], outer: Set<string>): void {
       // The compiler keeps the name of each function with `__name(function, 'name')`.
       if (child.type === 'CallExpression' && nameOf(child.callee) === '__name')
-        return isFunction(child.arguments[0] as AnyNode) ? visit(child.arguments[0] as AnyNode, parents, outer) : undefined;
+        return isFunction(child.arguments[0] as AnyNode)
+          ? visit(child.arguments[0] as AnyNode, parents, outer)
+          : undefined;
       const words = STATEMENT.test(child.type) ? new Set<string>() : outer;
       const name = nameOf(child);
       const id = child.type === 'FunctionDeclaration' ? child.id?.name : undefined;
@@ -94,7 +96,8 @@ export function unitOfFile(path: string, text: string): Unit {
       if (isFunction(child)) return void inner.push(unitOf(child, parents, words));
       const isCall = isCallee(child, parents);
       if (name !== undefined && !onlyDeclares(child, parents)) uses.push({ name, isCall, statement: words });
-      if (child.type === 'MemberExpression' && child.computed && isCall) uses.push({ name: COMPUTED, isCall, statement: words });
+      if (child.type === 'MemberExpression' && child.computed && isCall)
+        uses.push({ name: COMPUTED, isCall, statement: words });
       forEachChild(child, (each) => visit(each, [child, ...parents], words));
     }
     forEachChild(node, (each) => visit(each, [node], new Set()));

@@ -61,8 +61,10 @@ export function bindingOf(
   const given = parent && givenName(parent, third);
   const own = 'id' in node ? nameOf(node.id) : undefined;
   const isMember = parent?.type === 'Property';
-  const holder = isMember && third !== undefined && third.type === 'VariableDeclarator' ? nameOf(third.id) : undefined;
-  const isKept = third?.type === 'ReturnStatement' || third?.type === 'AssignmentExpression' || holder !== undefined;
+  const holder =
+    isMember && third !== undefined && third.type === 'VariableDeclarator' ? nameOf(third.id) : undefined;
+  const isKept =
+    third?.type === 'ReturnStatement' || third?.type === 'AssignmentExpression' || holder !== undefined;
   const isDeclared = node.type === 'FunctionDeclaration' && parent?.type !== 'ExportDefaultDeclaration';
   return {
     names: [...new Set([given ?? [], own ?? []].flat())],

@@ -10,7 +10,15 @@ import { parse } from 'node:path';
 import type { Visit } from '../../../../../sim/comparison/plan.js';
 import type { Selection } from '../../../../../sim/sweep/comparison-summary.js';
 import type { ChangedFile, Difference } from '../../../sweep/git.js';
-import { changedFunctions, COMPUTED, isOwnLine, unitOfFile, usesIn, type Chain, type Unit } from './functions.js';
+import {
+  changedFunctions,
+  COMPUTED,
+  isOwnLine,
+  unitOfFile,
+  usesIn,
+  type Chain,
+  type Unit,
+} from './functions.js';
 
 const CODE = /\.[cm]?[jt]sx?$/;
 /** Any other file may reach the service unseen, through a build or a migration. */
@@ -82,7 +90,8 @@ class Search {
   mustEndAtHandlers(): void {
     for (const [unit, { place }] of this.#ways) {
       const reached = new Set([unit]);
-      for (const each of reached) for (const caller of this.#ways.get(each)?.callers ?? []) reached.add(caller);
+      for (const each of reached)
+        for (const caller of this.#ways.get(each)?.callers ?? []) reached.add(caller);
       if (![...reached].some((each) => this.#ways.get(each)?.isHandler))
         throw new Doubt(`it is not known what calls ${place}`);
     }

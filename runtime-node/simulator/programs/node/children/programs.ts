@@ -61,6 +61,7 @@ export function findProgram(process: Process, { file, cwd, env }: Omit<Call, 'ar
   if (isDenied) return 'EACCES';
   process.notify({
     type: 'Warning',
+    lacked: name,
     text: `a simulated host has no program "${name}", so starting it fails. If the service needs it, give a stand-in: program(FILE, { commands: { ${JSON.stringify(name)}: { stdout: 'TEXT' } } })`,
   });
   return 'ENOENT';

@@ -1,8 +1,12 @@
 // Runs a command whose processes can connect only to this computer. The kernel asks this process about each `connect`, so
 // the rule holds for programs in any language. It guards against mistakes, and not against a hostile program.
+//
+// A daemon may outlive the command, and without an answer each of its `connect` calls would fail. So the first process only waits
+// for the command's status. A second one answers, adopts all orphans, and ends with the last of them.
 
 #define _GNU_SOURCE
 #include <errno.h>
+#include <fcntl.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <netinet/in.h>
@@ -17,6 +21,7 @@
 #include <unistd.h>
 
 static pid_t command;
+static int status_pipe[2];
 
 static int is_local_v4(uint32_t address) { return address == INADDR_ANY || ntohl(address) >> 24 == IN_LOOPBACKNET; }
 
@@ -32,10 +37,21 @@ static int is_local(const struct seccomp_notif *call) {
   return IN6_IS_ADDR_LOOPBACK(address) || IN6_IS_ADDR_UNSPECIFIED(address);
 }
 
-static void end_with_command(int signal) {
+static void reap(int signal) {
   (void)signal;
-  int status;
-  if (waitpid(command, &status, WNOHANG) > 0) _exit(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
+  int status, saved = errno;
+  pid_t ended;
+  while ((ended = waitpid(-1, &status, WNOHANG)) > 0) {
+    unsigned char code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+    if (ended == command && write(status_pipe[1], &code, 1) < 0) continue;
+  }
+  if (ended < 0) _exit(0);
+  errno = saved;
+}
+
+static int fail(void) {
+  perror("wavetank cannot keep the command on this computer");
+  return 126;
 }
 
 int main(int count, char **words) {
@@ -48,11 +64,23 @@ int main(int count, char **words) {
   struct sock_fprog filter = {sizeof rules / sizeof *rules, rules};
   prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
   int calls = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_NEW_LISTENER, &filter);
-  signal(SIGCHLD, end_with_command);
-  if (count < 2 || calls < 0 || (command = fork()) < 0 || (command == 0 && execvp(words[1], words + 1) < 0)) {
-    perror("wavetank cannot keep the command on this computer");
-    return 126;
+  if (count < 2 || calls < 0 || pipe2(status_pipe, O_CLOEXEC) < 0) return fail();
+  pid_t answerer = fork();
+  if (answerer < 0) return fail();
+  if (answerer > 0) {
+    unsigned char code;
+    close(status_pipe[1]);
+    return read(status_pipe[0], &code, 1) == 1 ? code : 126;
   }
+  prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
+  if ((command = fork()) < 0 || (command == 0 && execvp(words[1], words + 1) < 0)) return fail();
+  // The caller waits until nobody has its output open.
+  for (int file = 0; file <= 2; file++) close(file);
+  signal(SIGINT, SIG_IGN);
+  signal(SIGHUP, SIG_IGN);
+  signal(SIGPIPE, SIG_IGN);
+  signal(SIGCHLD, reap);
+  raise(SIGCHLD);
   for (;;) {
     struct seccomp_notif call = {0};
     // This fails if the caller has ended meanwhile.

@@ -47,6 +47,7 @@ it.each([
   ['update users set id = 2', 'Lines orders users', true],
   ['with gone as (delete from only users) select 1', 'Lines orders users', true],
   ['select from open', 'stock users', false],
+  ['select from unnest($1) with ordinality as t (a, n), audit', 'audit', false],
   ['update stock s set n = 1', 'audit stock', true],
   ['select note()', 'audit', true],
   ['set search_path = backup; table users', 'backup.users users', false],
