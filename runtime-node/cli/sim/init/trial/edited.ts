@@ -114,5 +114,8 @@ export function furtherEdits(
   };
   return Object.entries({ ...optionsOf(guess), 'httpClients: notReplayed': evidence.replay?.routes.unlisted })
     .filter(([name, value]) => value !== undefined && !isDeepStrictEqual(value, old[name]))
-    .map(([name, value]) => `${name}: ${name.startsWith('processes') ? String(value) : literal(value)}`);
+    .map(
+      ([name, value]) =>
+        `${name}: ${name.startsWith('processes') && typeof value === 'string' ? value : literal(value)}`,
+    );
 }
