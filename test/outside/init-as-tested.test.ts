@@ -373,6 +373,22 @@ it('a failed start shows its silenced log and asks for an entry file, and --retr
   expect(await wavetank(cwd, ...SEARCH)).toMatch(/^broken +race/m);
 }, 600_000);
 
+it('--retry copies the rows of the start for an edited system file too', async () => {
+  const cwd = projectOf(`'/pay': async (q) => { ${RACE} }`, {
+    '.env': await walletsIn('edited', `create table options as select 'ready' as name`),
+    'server.js': `if (process.argv[2] !== 'go') throw new Error('say go'); const app = require('./app.cjs'); const pool = app.connect();
+      pool.query('select name from options').then(({ rows }) => rows[0].name && app.build(pool).listen(3000));`,
+    'test.js': `const app = require('./app.cjs'); const pool = app.connect(); require('./send.cjs')(app.build(pool), ['/pay']).finally(() => pool.end());`,
+  });
+  const system = join(cwd, 'wavetank.system.mjs');
+  await wavetank(cwd, 'init', '--test-command', 'node --env-file=.env test.js');
+  const text = readFileSync(system, 'utf8').replace('expose:', "argv: ['go'], expose:");
+  writeFileSync(system, text);
+
+  expect(await wavetank(cwd, 'init', '--retry')).toMatch(/rows of options.*replayed 1 of 1/s);
+  expect(readFileSync(system, 'utf8')).toBe(text);
+}, 600_000);
+
 it.each([
   "require('child_process').execFileSync('ffmpeg'); listen();",
   "require('child_process').execSync('ffmpeg | head'); listen();",

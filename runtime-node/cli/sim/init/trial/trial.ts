@@ -21,10 +21,12 @@ export async function makeTrial(project: Project, first: Guess, obstacle?: strin
   let runs = 0;
   let saved = first.schema;
 
-  function save({ schema }: Guess): void {
+  function save({ schema, edited }: Guess): void {
     if (rows === undefined || schema === saved || schema.type !== 'recorded') return;
     writeRows(project.folder, rows, schema.startTables);
     saved = schema;
+    // A process loads the system file, and with it the schema, only once.
+    if (edited !== undefined) attempts.close();
   }
 
   async function run(guess: Guess, isWhole = false): Promise<Evidence> {
