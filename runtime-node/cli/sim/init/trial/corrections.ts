@@ -7,9 +7,9 @@ import { envOf, type Guess } from '../guess.js';
 import { localPath } from '../project.js';
 import { describeSchema, MIGRATES_ITSELF, NO_SCHEMA, schemasOf, type Schema } from '../schema.js';
 import { exampleValue, isOwnPort, isRedisLogin, isSecret } from '../variables.js';
-import { fitsEdited } from './edited.js';
 import { isBetter, progressOf, works, type Evidence } from './evidence.js';
 import {
+  fitsEdited,
   missedVariables,
   missesRequests,
   missingTable,

@@ -11,7 +11,6 @@ import { literal } from '../files.js';
 import { ANY_ANSWER, envOf, type Guess } from '../guess.js';
 import { urlOf } from '../hosts.js';
 import { localPath, type Project } from '../project.js';
-import { KINDS } from '../variables.js';
 import type { Trial } from './rounds.js';
 
 export interface Edited {
@@ -61,21 +60,6 @@ export function guessOfEdited(guess: Guess, { file, processes, paceMs, server, c
     outside: Object.keys(processes).filter((name) => name !== 'server'),
     deployment: ONE_SERVER,
   };
-}
-
-/** The user's hosts stay, so a correction cannot remove or rename one, give Postgres other options, or remove a variable. */
-export function fitsEdited(before: Guess, after: Guess): boolean {
-  const fixed = ({ login, schema, services, unset, cwd }: Guess): unknown => [
-    [login, schema.type === 'recorded' || schema, unset, cwd],
-    KINDS.filter((kind) => before.services[kind]).map((kind) => [
-      services[kind]?.host,
-      services[kind]?.maker,
-    ]),
-  ];
-  return (
-    isDeepStrictEqual(fixed(before), fixed(after)) &&
-    Object.keys(before.env).every((name) => name in after.env)
-  );
 }
 
 /** The options that the trial has corrected, as lines for the file. */

@@ -3,6 +3,7 @@
  * and advice build on this.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import { TYPESCRIPT } from '../../../../modules/local-imports.js';
 import { envOf, type Guess } from '../guess.js';
 import type { Project } from '../project.js';
@@ -90,5 +91,20 @@ export function missedVariables({ project, guess, evidence }: Round): readonly s
     name in project.examples || name in project.own || (name.includes('_') && project.code.includes(name));
   return namesInText(complaintsOf(evidence)).filter(
     (name) => !(name in given) && !(evidence.variables[name] ?? !isVariable(name)),
+  );
+}
+
+/** The hosts of an edited system file stay, so a correction cannot remove or rename one, give Postgres other options, or remove a variable. */
+export function fitsEdited(before: Guess, after: Guess): boolean {
+  const fixed = ({ login, schema, services, unset, cwd }: Guess): unknown => [
+    [login, schema.type === 'recorded' || schema, unset, cwd],
+    KINDS.filter((kind) => before.services[kind]).map((kind) => [
+      services[kind]?.host,
+      services[kind]?.maker,
+    ]),
+  ];
+  return (
+    isDeepStrictEqual(fixed(before), fixed(after)) &&
+    Object.keys(before.env).every((name) => name in after.env)
   );
 }

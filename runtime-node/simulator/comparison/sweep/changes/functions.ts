@@ -5,10 +5,10 @@ import { resolve } from 'node:path';
 import { parse, type AnyNode, type Position } from 'acorn';
 import { compileTypes } from '../../../../modules/compile-types.js';
 import { forEachChild, isFunction } from '../../../programs/loader/scopes.js';
-import { bindingOf, isCallee, nameOf, onlyDeclares } from './names.js';
+import { bindingOf, isCallee, nameOf, onlyDeclares, type Binding } from './names.js';
 
 /** A function, or a whole file. */
-export interface Unit {
+export interface Unit extends Binding {
   readonly first: number;
   readonly last: number;
   /** Its syntax without that of its inner functions. */
@@ -16,12 +16,6 @@ export interface Unit {
   readonly inner: readonly Unit[];
   /** Set if it is not async and has a branch, so that some of its calls may make no promise. The tour does not see those. */
   readonly mayPassUnseen: boolean;
-  /** The names under which other code can call it. */
-  readonly names: readonly string[];
-  /** The variable of the object that it is a member of. */
-  readonly holder: string | undefined;
-  /** Set if the code around it hands it on, so that it can be called without a name. */
-  readonly isHandedOn: boolean;
   /** The words of the statement in which it stands, in lower case. */
   readonly statement: ReadonlySet<string>;
   /** The names in its own code, except where they are only declared, imported or exported. */

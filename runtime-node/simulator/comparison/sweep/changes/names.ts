@@ -1,7 +1,16 @@
 /** What a name in a syntax tree does. In all functions, `parents` has the nearest first. */
 
 import type { AnyNode } from 'acorn';
-import type { Unit } from './functions.js';
+
+/** How other code gets at a function. */
+export interface Binding {
+  /** The names under which other code can call it. */
+  readonly names: readonly string[];
+  /** The variable of the object that it is a member of. */
+  readonly holder: string | undefined;
+  /** Set if the code around it hands it on, so that it can be called without a name. */
+  readonly isHandedOn: boolean;
+}
 
 /** A text counts too, as in `handlers['store']`. */
 export function nameOf(node: AnyNode | null | undefined): string | undefined {
@@ -56,7 +65,7 @@ export function onlyDeclares(node: AnyNode, [parent, second, third]: readonly An
 export function bindingOf(
   node: AnyNode,
   parents: readonly AnyNode[],
-): Pick<Unit, 'names' | 'holder' | 'isHandedOn'> {
+): Binding {
   const [parent, second, third] = parents;
   const given = parent && givenName(parent, third);
   const own = 'id' in node ? nameOf(node.id) : undefined;
