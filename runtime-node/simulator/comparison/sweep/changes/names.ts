@@ -62,10 +62,7 @@ export function onlyDeclares(node: AnyNode, [parent, second, third]: readonly An
   }
 }
 
-export function bindingOf(
-  node: AnyNode,
-  parents: readonly AnyNode[],
-): Binding {
+export function bindingOf(node: AnyNode, parents: readonly AnyNode[]): Binding {
   const [parent, second, third] = parents;
   const given = parent && givenName(parent, third);
   const own = 'id' in node ? nameOf(node.id) : undefined;
