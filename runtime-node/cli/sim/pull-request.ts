@@ -15,21 +15,18 @@ import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import type { SimFlags } from './sim-flags.js';
 
 /** Refuses a bad revision or file before the sweep, which takes minutes. Returns the changes for `--since`. */
-export function preparePullRequest(
+export async function preparePullRequest(
   system: AnySystem,
   { since, sarif, report, profile, system: file = '' }: SimFlags,
   command: Command,
-): Difference | undefined {
+): Promise<Difference | undefined> {
   if (since !== undefined && (sweepHooksOf(system).runPhase === undefined || profile !== ALL_PROFILES))
     refuseArguments(
       command,
       '--since chooses the routes of the comparison. Give httpClients `recorded` or `compare`, and leave out --profile',
     );
   try {
-    const ofSystem =
-      since !== undefined && existsSync(file)
-        ? localFilesOf(resolve(file), true).map(({ path }) => path)
-        : [];
+    const ofSystem = since === undefined ? [] : await filesOf(system, file);
     const difference =
       since === undefined ? undefined : differenceFrom(since, [sarif ?? [], report ?? []].flat(), ofSystem);
     if (sarif !== undefined) {
@@ -40,6 +37,13 @@ export function preparePullRequest(
   } catch (error) {
     return refuseCaught(command, error);
   }
+}
+
+async function filesOf(system: AnySystem, file: string): Promise<readonly string[]> {
+  // Other sweeps do not load the tester.
+  const { inputsOf } = await import('../../simulator/comparison/sweep/changes/inputs.js');
+  const imported = existsSync(file) ? localFilesOf(resolve(file), true) : [];
+  return [...imported.map(({ path }) => path), ...inputsOf(system)];
 }
 
 export function annotate(report: SweepReport, findings: Findings, { system, sarif }: SimFlags): void {

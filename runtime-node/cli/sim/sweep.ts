@@ -82,7 +82,7 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
       : { onFound: printFound, onReport: (each: FailureReport) => printReport(each, flags.verbose) }),
     ...flags,
     keepGoing: flags.keepGoing ?? system.keepGoing ?? false,
-    difference: preparePullRequest(system, flags, command),
+    difference: await preparePullRequest(system, flags, command),
     quiet: isJson,
     worker: SWEEP_WORKER,
   };

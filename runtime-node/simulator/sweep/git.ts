@@ -15,7 +15,7 @@ export interface ChangedFile {
 export interface Difference {
   readonly revision: string;
   readonly files: readonly ChangedFile[];
-  /** The system file, and those that it imports. */
+  /** The system file, and those that it imports or makes its hosts from. */
   readonly ofSystem: readonly string[];
   /** The present files of the repository that have this text, changed or not. */
   readonly filesWith: (text: string) => readonly { readonly path: string; readonly text: () => string }[];

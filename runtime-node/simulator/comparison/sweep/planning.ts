@@ -10,7 +10,7 @@ import type { ComparisonOptions } from '../settings.js';
 import { untriedOfTours, warningsOfTours } from '../tour.js';
 import { unmatchedFailOn, unmatchedIdempotent } from '../unmatched.js';
 import type { Difference } from '../../sweep/git.js';
-import { inputsOf, outsideOf } from './changes/outside.js';
+import { outsideOf } from './changes/outside.js';
 import { selectRoutes } from './changes/routes.js';
 import type { Experiments } from './experiments.js';
 import type { Toured } from './touring.js';
@@ -32,7 +32,7 @@ export function planComparison(
       visits,
       ofJobs: tours.flatMap(({ ofJobs }) => ofJobs),
       used,
-      isOutside: outsideOf([...used, ...difference.ofSystem, ...inputsOf(options)]),
+      isOutside: outsideOf([...used, ...difference.ofSystem]),
     });
   const plan = planExperiments(visits, options.trials, polls, since?.changed);
   return { plan, summary: summarizePlan(toured, experiments, options, plan, since) };

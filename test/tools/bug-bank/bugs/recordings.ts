@@ -169,7 +169,7 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'old-files-pile-up',
       'each recording leaves another copy',
-      edit('runtime-node/cli/sim/init/old-files.ts', 'sealed(text) === text', 'false'),
+      edit('runtime-node/cli/sim/init/old-files.ts', 'isUnedited(text)', 'false'),
     ),
   ],
   'test/runtime-node/cli/init-trial.test.ts': [
@@ -459,7 +459,11 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'no-start-invalid',
       'a service that does not start is invalid',
-      edit('runtime-node/simulator/programs/calm-run.ts', 'await neverListens(system, scenario)', 'false'),
+      edit(
+        'runtime-node/simulator/programs/calm-run.ts',
+        'await doesNotStart(system, scenario, failure.property)',
+        'false',
+      ),
     ),
     bug(
       'script-unconfined',

@@ -4,23 +4,6 @@ import { realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { foldersFrom, installedAt, manifestIn } from '../../../../modules/manifest.js';
 import { isInPackage } from '../../../../modules/local-imports.js';
-import { clusterOf } from '../../../databases/postgres/program.js';
-import { definitions } from '../../../programs/define.js';
-import { clientOptionsOf } from '../../../programs/http/clients.js';
-import { realPathOf } from '../../../programs/loading-options.js';
-import type { ComparisonOptions } from '../../settings.js';
-
-/** The files that the hosts of a system are made from. */
-export function inputsOf(options: ComparisonOptions): readonly string[] {
-  return Object.values(definitions.get(options)?.processes ?? {}).flatMap((host) => {
-    const { schema = [], prepare = [] } = clusterOf(host) ?? {};
-    return [
-      ...[host, ...prepare].map(({ bundle }) => bundle.file),
-      ...[clientOptionsOf(host)?.recorded ?? []].flat().map(realPathOf),
-      ...schema.flatMap(({ statements }) => statements.map(({ file }) => file)),
-    ];
-  });
-}
 
 /**
  * The service is the package of the working directory, each package that has one of `files`, and the packages of the repository that
