@@ -57,3 +57,8 @@ export function reliefOf(health: Health | undefined): Relief | undefined {
   const slowestMs = Math.max(0, ...well.map(({ delays }) => delays.peakMs));
   return { targets: well.map(({ node }) => node), extraMs: 2 * slowestMs };
 }
+
+/** Whether a peer says that it has more work than it can do in time. */
+export function isPeerBusy(health: Health | undefined): boolean {
+  return health?.peers.some(({ probe, link }) => probe?.isBusy === true && link !== 'silent') === true;
+}

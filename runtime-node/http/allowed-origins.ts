@@ -2,6 +2,7 @@
 
 import type { FastifyInstance } from 'fastify';
 
+import { AVOID_HEADER } from '../support/avoid-header.js';
 import { StartRefused } from '../support/start-refused.js';
 
 const PREFLIGHT = {
@@ -31,6 +32,7 @@ export function allowOrigins(app: FastifyInstance, given: readonly string[], pat
     reply.header('vary', 'origin');
     if (origin === undefined || !origins.has(origin)) return done();
     reply.header('access-control-allow-origin', origin);
+    reply.header('access-control-expose-headers', AVOID_HEADER);
     if (method === 'OPTIONS') void reply.code(204).headers(PREFLIGHT).send();
     else done();
   });

@@ -5,6 +5,8 @@ import type { Log } from '../support/log.js';
 import { memoryLimit, wholeHeap } from '../support/memory-limit.js';
 import { saySeldom } from '../support/rate-limited-log.js';
 import { createConnections, type Connections } from './connections.js';
+import { DelayGate, type Load } from './delay-gate.js';
+import { awaitingCallers, type WhenCallersAreKnown } from './left-callers.js';
 import { connectionsWithin, descriptorLimit } from './descriptors.js';
 import { limitsWithin, withinHeap } from './heap.js';
 import type { ClientLimits } from './limits.js';
@@ -19,6 +21,8 @@ export interface PortLimits {
   readonly parsing: Parsing;
   readonly sending: Transfers;
   readonly turns: Turns;
+  readonly gate: DelayGate;
+  readonly whenCallersAreKnown: WhenCallersAreKnown;
   /** The metrics of the limits, in Prometheus's text format. */
   metrics(): string;
   close(): void;
@@ -32,6 +36,7 @@ export function openLimits(
   log: Log,
   memoryBytes?: number,
   freeHeap?: () => number,
+  load?: Load,
 ): PortLimits {
   const heapBytes = wholeHeap();
   const { limits, lowered } = withinHeap(limitsWithin(memoryLimit(memoryBytes), asked), heapBytes);
@@ -66,9 +71,19 @@ export function openLimits(
   );
   const sending = createTransfers({ maxBytes: maxSendingBytes, timeoutMs });
   const turns = createTurns({ maxRows: limits.maxBatchRowsUnderWay, maxWaiting: limits.maxBatchRowsWaiting });
+  const gate = new DelayGate({
+    ...limits,
+    ...load,
+    onOverload: ({ reason }) =>
+      seldom.about('overload', (repeats) =>
+        log.warn({ event: 'overloaded', repeats }, `this node refuses requests (${reason})`),
+      ),
+  });
 
   return {
     settings: limits,
+    gate,
+    whenCallersAreKnown: awaitingCallers(gate),
     connections,
     receiving,
     parsing,
@@ -106,6 +121,7 @@ export function openLimits(
         ),
         gauge('wavetank_batch_rows_under_way', 'Rows of batches that are worked on.', turns.underWay()),
         gauge('wavetank_batch_rows_waiting', 'Rows of batches that wait for their turn.', turns.waiting()),
+        ...gate.metrics(),
       ]),
     close() {
       receiving.close();

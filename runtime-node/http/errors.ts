@@ -4,7 +4,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 
 import type { Log } from '../support/log.js';
 import { discardRest } from './body.js';
-import { BadRequest, problemJson } from '../support/problem.js';
+import { BadRequest, Overloaded, problemJson } from '../support/problem.js';
 import { sendJson } from './send.js';
 
 export const WANTS_JSON = 'this route takes a JSON body: send the header content-type: application/json';
@@ -18,6 +18,7 @@ export function answerError(
   log: Log,
 ): FastifyReply {
   const { status, json } = problemOf(error, request, log);
+  if (error instanceof Overloaded) reply.header('retry-after', Math.ceil(error.retryAfterMs / 1_000));
   if (!request.raw.complete && status !== SLOW_CLIENT) {
     reply.removeHeader('connection');
     discardRest(request.raw);
@@ -32,6 +33,7 @@ export function problemOf(
   log: Log,
 ): { readonly status: number; readonly json: string } {
   const { status, message } = understandError(error);
+  if (error instanceof Overloaded) return { status, json: problemJson(status, message, error.retryAfterMs) };
   if (status < 500 || error instanceof BadRequest) return { status, json: problemJson(status, message) };
   const stack = error instanceof Error ? error.stack : String(error);
   log.error({ method, url, stack }, `a request failed unexpectedly: ${message}`);

@@ -23,7 +23,13 @@ export const CLIENT_LIMITS = {
     default: 2_048,
     least: 1,
     about:
-      'REST and gRPC requests that a node works on at the same time, without the rows of batches. Beyond it, clients are told to retry.',
+      'REST and gRPC requests that a node works on at the same time, without the rows of batches. Beyond it, clients are told to retry. Renewals, releases and the requests of open transactions may exceed it by a quarter.',
+  },
+  maxQueueingMs: {
+    default: 100,
+    least: 0,
+    about:
+      'A node without idle time takes only as many requests as it answers in this time, and tells the other clients to retry. 0 for no such limit.',
   },
   maxBatchRowsUnderWay: {
     // Measured with 512: single requests waited six times as long, and batches were no faster.

@@ -18,8 +18,10 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 
+import { adaptBacklog, resizeBacklog } from './backlog.js';
 import type { PortLimits } from './client-port.js';
 import { connectionName } from './connections.js';
+import { awaitingCallers } from './left-callers.js';
 import { contextOptionsOf, renewOn, type PortTls } from '../tls/port-tls.js';
 import { noteAccepted } from '../support/accepting.js';
 import { problemJson } from '../support/problem.js';
@@ -33,6 +35,7 @@ export interface SharedPort {
 }
 
 const HTTP_2_PREFACE = Buffer.from('PRI');
+const PROBE = /^(GET |HEAD)/;
 /** The type of the record with which TLS begins. */
 const TLS_HANDSHAKE = 22;
 const USE_HTTPS = refusal(
@@ -64,16 +67,33 @@ const HTTP_1 = {
 export function createSharedPort(
   tls: PortTls | undefined,
   takeHttp2: (connection: Duplex) => void,
-  { connections, settings }: PortLimits,
+  { connections, settings, gate }: PortLimits,
   prefersHttp2 = false,
 ): SharedPort {
   const silent = new Set<Socket>();
+  let listening: Server | undefined;
+  const backlog = adaptBacklog((length) => resizeBacklog(listening, length));
+  // Nobody can tell how long a new connection has waited in the kernel's queue.
+  const afterReading = awaitingCallers({ isLate: () => true });
+
+  /** Clients that retry on new connections leave most of them again. Parsing those would keep a node from ever catching up. */
+  const unlessLeft: Begin = (socket, first, begin) => {
+    // A probe may end its side of the connection, and still read the answer.
+    if (PROBE.test(first.toString('latin1', 0, 4))) return begin();
+    afterReading(() => {
+      const hasLeft = socket.readableEnded || socket.destroyed;
+      backlog.note(hasLeft);
+      if (!hasLeft) return begin();
+      gate.abandoned();
+      socket.destroy();
+    });
+  };
 
   /** Serves a connection once it sends data, unless the connection limit is reached. */
   function admit(socket: Socket, decide: Decide): void {
-    noteAccepted();
+    if (!backlog.isShort()) noteAccepted();
     if (!connections.admit(socket)) return refuse(socket, NO_CAPACITY);
-    lookAtFirst(socket, silent, (bytes) => {
+    lookAtFirst(socket, silent, unlessLeft, (bytes) => {
       const take = decide(bytes);
       if (take !== undefined) connections.spoke(socket);
       return take;
@@ -125,8 +145,10 @@ export function createSharedPort(
   }
 
   return {
-    createServer: (handler) => (tls === undefined ? createPlain(handler) : createEncrypted(tls, handler)),
+    createServer: (handler) =>
+      (listening = tls === undefined ? createPlain(handler) : createEncrypted(tls, handler)),
     close() {
+      backlog.close();
       for (const socket of silent) socket.destroy();
     },
   };
@@ -161,29 +183,37 @@ function refuseRequest(response: ServerResponse): void {
 /** Receives all bytes so far, and returns the handler for the connection; undefined if it needs more bytes. */
 type Decide = (bytes: Buffer) => ((socket: Socket) => void) | undefined;
 
+/** Calls `begin` if the connection is to be served. */
+type Begin = (socket: Socket, first: Buffer, begin: () => void) => void;
+
 /** Waits for the client's first bytes, and passes them to `decide`. */
-function lookAtFirst(socket: Socket, silent: Set<Socket>, decide: Decide): void {
+function lookAtFirst(socket: Socket, silent: Set<Socket>, begin: Begin, decide: Decide): void {
   silent.add(socket);
-  const timer = setTimeout(() => socket.destroy(), SILENCE_MS);
+  const drop = (): void => void socket.destroy();
+  const timer = setTimeout(drop, SILENCE_MS);
   const decided = (): void => {
     silent.delete(socket);
     clearTimeout(timer);
     socket.removeListener('readable', look);
+    socket.removeListener('end', drop);
     socket.removeListener('close', decided);
     socket.removeListener('error', ignore);
   };
   let seen: Buffer = Buffer.alloc(0);
+  let take: ReturnType<Decide>;
   const look = (): void => {
     const bytes = socket.read() as Buffer | null;
     if (bytes === null) return;
     seen = seen.length === 0 ? bytes : Buffer.concat([seen, bytes]);
-    const take = decide(seen);
-    if (take === undefined) return;
-    decided();
-    socket.unshift(seen);
-    take(socket);
+    if (take !== undefined || (take = decide(seen)) === undefined) return;
+    begin(socket, seen, () => {
+      decided();
+      socket.unshift(seen);
+      take?.(socket);
+    });
   };
   socket.on('readable', look);
+  socket.on('end', drop);
   socket.on('close', decided);
   socket.on('error', ignore);
 }

@@ -3,8 +3,6 @@
  * before it goes to the back of the queue. So a large batch does not delay single requests or small batches for its whole length.
  */
 
-import { NOTHING } from '../../core/machine/refusals.js';
-
 export interface Turns {
   /** The reason for refusing a batch with this many rows; undefined if it may be queued. */
   refusal(rows: number): string | undefined;
@@ -135,8 +133,7 @@ export function createTurns({ maxRows, maxWaiting }: TurnsOptions): Turns {
     refusal: (count) =>
       waiting === 0 || waiting + count <= maxWaiting
         ? undefined
-        : `overloaded: ${waiting} rows of batches wait on this node, and ${count} more are too many ` +
-          `(maxBatchRowsWaiting); ${NOTHING.executed}: retry it later`,
+        : `${waiting} rows of batches wait on this node, and ${count} more are too many (maxBatchRowsWaiting)`,
     run,
     underWay: () => rows,
     waiting: () => waiting,

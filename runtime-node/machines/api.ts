@@ -11,6 +11,7 @@ import { openLimits } from '../http/client-port.js';
 import { dataIn } from '../http/data-body.js';
 import { answerError } from '../http/errors.js';
 import { refuseForeignPages } from '../http/foreign-pages.js';
+import { dropLeftCallers } from '../http/left-callers.js';
 import type { ClientLimits } from '../http/limits.js';
 import { listenForClients, type Api } from '../http/listening.js';
 import { NO_SCHEMAS } from '../http/no-schemas.js';
@@ -25,7 +26,7 @@ import { gauge, METRICS_TYPE, renderMetrics, type MetricFamily } from '../suppor
 import { createHistogram } from '../support/histogram.js';
 import { AVOID_HEADER } from '../support/avoid-header.js';
 import type { Log } from '../support/log.js';
-import { BadRequest } from '../support/problem.js';
+import { BadRequest, Overloaded } from '../support/problem.js';
 import { processFamilies } from '../support/process-metrics.js';
 import { withRefusal } from '../transport/refusal.js';
 import type { Transport } from '../transport/transport.js';
@@ -48,6 +49,8 @@ export interface MachineBackups {
 export interface MachineRoutes {
   problemWith(request: unknown): string | undefined;
   withCaller?(request: unknown, caller: Caller): unknown;
+  /** The commands in a request; 0 for one that mostly waits. Default: 1. */
+  workIn?(request: unknown): number;
   /** Adds the header `Idempotency-Key`. */
   withKey?(request: unknown, header: string): unknown;
   /** How long the request may wait on purpose, beyond `requestTimeoutMs`. */
@@ -56,6 +59,8 @@ export interface MachineRoutes {
   whyNotReady?(state: unknown): string | undefined;
   /** Whether clients should prefer another node. */
   isAvoided?(state: unknown): boolean;
+  /** Whether another node has no idle time. */
+  isPeerBusy?(state: unknown): boolean;
   /** Why the node takes no request now. */
   whyBusy?(): string | undefined;
   metrics?(state: unknown): readonly MetricFamily[];
@@ -82,8 +87,10 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
   const { host, log, requestTimeoutMs, security, own, common, transport, adminApiKeys, about, backups } =
     options;
   const guard = adminApiKeys && createAdminGuard(adminApiKeys, log, security.audit);
-  const limits = openLimits(options.limits ?? {}, log);
-  const { settings } = limits;
+  const limits = openLimits(options.limits ?? {}, log, undefined, undefined, {
+    isPeerBusy: () => own.isPeerBusy?.(host.state()) === true,
+  });
+  const { settings, gate } = limits;
   const sharedPort = createSharedPort(security.tls, (connection) => connection.destroy(), limits);
   const app = fastify({
     logger: false,
@@ -98,13 +105,12 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
   const durations = createHistogram();
   const statuses = new Map<number, number>();
 
-  async function ask(request: unknown): Promise<unknown> {
-    if (host.waiting() >= settings.maxRequestsUnderWay) {
-      throw new BadRequest(
-        `too many requests are under way (maxRequestsUnderWay); ${NOTHING.executed}: retry it later`,
-        429,
-      );
-    }
+  dropLeftCallers(app, limits);
+
+  /** @param work that of a client's request. The operator's requests have none, and go first. */
+  async function ask(request: unknown, work?: number): Promise<unknown> {
+    const refused = gate.refusal(host.waiting(), work === undefined);
+    if (refused !== undefined) throw new Overloaded(refused, 429);
     const timeout = new AbortController();
     const timer = setTimeout(
       () => {
@@ -114,7 +120,7 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
       },
       requestTimeoutMs + (own.waitMsOf?.(request) ?? 0),
     );
-    const startedAt = performance.now();
+    const startedAt = gate.begin(work ?? 0);
     try {
       const answer = await host.request(request, timeout.signal);
       if (answer instanceof RequestFailed)
@@ -124,6 +130,7 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
       throw error instanceof HostStopped ? new BadRequest(error.message, 503) : error;
     } finally {
       clearTimeout(timer);
+      gate.end(startedAt, work ?? 0);
       durations.add(performance.now() - startedAt);
     }
   }
@@ -184,7 +191,10 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
         const caller = user && { user: user.name, ...(user.claims && { claims: user.claims }) };
         const key = String(request.headers['idempotency-key'] ?? '');
         const keyed = key === '' ? data : (own.withKey?.(data, key) ?? data);
-        const answer = await ask((caller && own.withCaller?.(keyed, caller)) ?? keyed);
+        const answer = await ask(
+          (caller && own.withCaller?.(keyed, caller)) ?? keyed,
+          own.workIn?.(data) ?? 1,
+        );
         return send(reply.code(own.statusOf?.(answer) ?? 200), writeValue(answer, 'answer'));
       },
     },

@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isPeerBusy } from '../../core/health/verdict.js';
 import { writeValue } from '../../core/data/tagged-json.js';
 import { withListsByEntry } from '../../core/machine/list-layout.js';
 import type { Machine } from '../../core/machine/machine.js';
@@ -14,6 +15,7 @@ import {
   type Answer,
   type AttemptReport,
   type HostReport,
+  type ClientRequest,
 } from '../../core/replicated/protocol.js';
 import { isPartKey } from '../../core/replicated/records.js';
 import type { RosterMember } from '../../core/replicated/roster.js';
@@ -188,6 +190,8 @@ export function replicatedHosting(
     problemWith: problemWithRequest,
     withCaller: (request: object, caller) =>
       'command' in request || 'commands' in request ? { ...request, caller } : request,
+    workIn: (request: ClientRequest) =>
+      'commands' in request ? request.commands.length : Number(!('seen' in request)),
     withKey,
     waitMsOf: longWaitMsOf,
     warnings: (state: ReplicatedState) => [
@@ -197,6 +201,7 @@ export function replicatedHosting(
     statusOf,
     whyNotReady,
     isAvoided: (state: ReplicatedState) => state.health?.isAvoided === true,
+    isPeerBusy: (state: ReplicatedState) => isPeerBusy(state.health),
     routes: { ...MEMBER_ROUTES, ...OPERATOR_ROUTES, ...mendingRoutes(code.name) },
     metrics: (state: ReplicatedState) => replicatedMetrics(code, state),
     follow(transport, hostOf, executor) {

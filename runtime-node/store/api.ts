@@ -13,8 +13,10 @@ import { fastify, type FastifyInstance, type FastifyRequest } from 'fastify';
 import type { AnyEntity, HostedEntities } from '../../core/machine/entity.js';
 import { acceptJsonBodies, declaredLength, type Bodies } from '../http/body.js';
 import { openLimits } from '../http/client-port.js';
+import type { Load } from '../http/delay-gate.js';
 import { answerError } from '../http/errors.js';
 import { refuseForeignPages } from '../http/foreign-pages.js';
+import { dropLeftCallers } from '../http/left-callers.js';
 import type { ClientLimits } from '../http/limits.js';
 import { listenForClients, type Api } from '../http/listening.js';
 import { NO_SCHEMAS } from '../http/no-schemas.js';
@@ -57,6 +59,8 @@ export interface ApiOptions {
   readonly memoryBytes?: number | undefined;
   /** What is left of a heap that fills up. Requests and reads take only a part of it. */
   readonly freeHeap?: () => number;
+  /** @internal */
+  readonly load?: Load;
   /** The entity types that the node hosts. */
   readonly entities?: readonly AnyEntity[];
   /** The entity types, and the time limit for their `authorize` functions. Default: `entities`, without a time limit. */
@@ -93,14 +97,15 @@ export async function createApi(
     adminApiKeys,
     memoryBytes,
     freeHeap,
+    load,
     allowedOrigins = [],
     hostNames = [],
     hasGrpc = true,
   }: ApiOptions = {},
 ): Promise<NodeApi> {
   const guard = adminApiKeys && createAdminGuard(adminApiKeys, log, security?.audit);
-  const limits = openLimits(asked, log, memoryBytes, freeHeap);
-  const { turns, settings } = limits;
+  const limits = openLimits(asked, log, memoryBytes, freeHeap, load);
+  const { turns, gate, settings } = limits;
   const reading = createReading(shareOf('rowsOfReads', memoryLimit(memoryBytes)), freeHeap);
   const { maxRequestsUnderWay, maxResponseBytes } = settings;
   const maxResponseRows = responseRowsWithin(memoryLimit(), asked);
@@ -111,7 +116,7 @@ export async function createApi(
     underWay: () => node.underWay() + large.waiting(),
     limits: settings,
     authorizer: createAuthorizer(hosted),
-    admission: { turns, reading, maxRequestsUnderWay, maxResponseBytes, maxResponseRows },
+    admission: { turns, reading, gate, maxRequestsUnderWay, maxResponseBytes, maxResponseRows },
   };
   const open = security?.gate === undefined ? withoutCaller(backend) : backend;
   const serve: RequestListener = (request, response) => void app.server.emit('request', request, response);
@@ -147,6 +152,7 @@ export async function createApi(
   };
   const bodies = acceptJsonBodies(app, limits);
   greetLargeBodies(app, bodies);
+  dropLeftCallers(app, limits);
   const send = createSend(limits.sending, settings.maxSendingBytes);
   app.setErrorHandler((error, request, reply) => answerError(error, request, reply, log));
 

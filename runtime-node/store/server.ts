@@ -7,6 +7,7 @@
 
 import { resolve } from 'node:path';
 
+import { isPeerBusy } from '../../core/health/verdict.js';
 import { isEffect } from '../../core/machine/effect.js';
 import type { StoredRecord } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
@@ -242,6 +243,7 @@ async function openServices(opened: Opened): Promise<Services> {
     hostNames: hostNamesOf(options),
     adminApiKeys: options.adminApiKeys,
     memoryBytes: options.memoryBytes,
+    load: { busyMs: threads?.busyMs, isPeerBusy: () => isPeerBusy(late.host?.state().membership.health) },
     ...(nodeOptions.maxHeapPercent !== 0 && { freeHeap: () => restOfHeap(late.host?.heap?.()) }),
     hasGrpc: options.platform?.hasGrpc,
     ...(options.limits === undefined ? {} : { limits: options.limits }),

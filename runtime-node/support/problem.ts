@@ -11,6 +11,19 @@ export class BadRequest extends Error {
   }
 }
 
+/** A request that an overloaded node has not executed. */
+export class Overloaded extends BadRequest {
+  readonly retryAfterMs: number;
+
+  constructor(
+    { reason, retryAfterMs }: { readonly reason: string; readonly retryAfterMs: number },
+    status: number,
+  ) {
+    super(reason, status);
+    this.retryAfterMs = retryAfterMs;
+  }
+}
+
 /** The short name of each HTTP status. */
 export const ERROR_NAMES = {
   400: 'BadRequest',
@@ -28,9 +41,10 @@ export const ERROR_NAMES = {
   503: 'NotReady',
 } as const;
 
-export function problemJson(status: number, message: string): string {
+export function problemJson(status: number, message: string, retryAfterMs?: number): string {
   return JSON.stringify({
     error: (ERROR_NAMES as Readonly<Record<number, string>>)[status] ?? 'Error',
     message,
+    retryAfterMs,
   });
 }

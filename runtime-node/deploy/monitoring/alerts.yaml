@@ -64,6 +64,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} is more than 2 minutes behind in {{ $value }} partitions.'
 
+      - alert: WavetankOverloaded
+        expr: sum by (job, instance) (rate(wavetank_requests_refused_total[5m])) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is overloaded, and refuses {{ $value | humanize }} requests a second.'
+
       - alert: WavetankRequestsFailing
         expr: >-
           sum by (job) (rate(wavetank_requests_total{code=~"mustRetry|errored|error|stopped"}[5m])) / sum by

@@ -25,7 +25,7 @@ import { commitJson, rollbackJson, runJson, sessionLockJson, startJson } from '.
 import { historyHoldsJson } from '../rest/answers/watch.js';
 import { doBatch, type BatchDone } from '../service/calls/batch.js';
 import { ask } from '../service/calls/operation.js';
-import { doBucket, doRange, doScanAll, type RowsDone } from '../service/calls/range.js';
+import { admitRead, doBucket, doRange, doScanAll, type RowsDone } from '../service/calls/range.js';
 import { callScript, callSession } from '../service/calls/session.js';
 import { callHistoryHolds } from '../service/calls/watch.js';
 import type { RequestReader } from '../service/request-reader.js';
@@ -245,13 +245,13 @@ function scan(
   readGrpc: Read<ParsedRange> = read,
 ): Endpoint {
   const handlers = data(
-    (backend, request, isWanted) => run(backend, read(request), isWanted),
+    (backend, request, isWanted) => admitRead(run, backend, read(request), isWanted),
     json,
     (done) => {
       if (done.isTooLarge === true) throw new AnswerTooLarge(done.reason);
       return message(done);
     },
-    (backend, request, isWanted) => run(backend, readGrpc(request), isWanted),
+    (backend, request, isWanted) => admitRead(run, backend, readGrpc(request), isWanted),
   );
   return { ...handlers, operation: 'Scan' };
 }
@@ -264,10 +264,10 @@ function allocation(read: Read<ParsedRequest>): Endpoint {
   const handlers = data(
     async (backend, request) => {
       const parsed = read(request);
-      return { name: nameIn(operationIn(parsed)), answered: await ask(backend, parsed) };
+      return { name: nameIn(operationIn(parsed)), ...(await ask(backend, parsed)) };
     },
-    ({ name, answered }) => allocationJson(name, answered),
-    ({ name, answered }, elapsedMs) => messages.allocationMessage(name, answered, elapsedMs),
+    (answered) => allocationJson(answered.name, answered),
+    (answered, elapsedMs) => messages.allocationMessage(answered.name, answered, elapsedMs),
   );
   return { ...handlers, operation: 'ReserveSequence' };
 }

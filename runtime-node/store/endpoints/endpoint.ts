@@ -10,7 +10,7 @@ import type { WriteAnswer } from '../grpc/messages/data.js';
 import { readMessage, type Message } from '../grpc/messages/reader.js';
 import type { JsonCall, RestContext } from '../rest/context.js';
 import { readBody } from '../rest/fields.js';
-import type { ApiBackend } from '../service/backend.js';
+import type { ApiBackend, MaybeRefused } from '../service/backend.js';
 import type { IsWanted } from '../service/calls/batch.js';
 import { ask, askThen, type Answered } from '../service/calls/operation.js';
 import type { RequestReader } from '../service/request-reader.js';
@@ -58,11 +58,15 @@ export function point(
   json: (answered: Answered) => Json,
   message?: WriteAnswer,
 ): Endpoint {
-  const run: Run<Answered> = (backend, request) => ask(backend, read(request));
+  const run: Run<Answered> = (backend, request, isWanted) => ask(backend, read(request), isWanted);
   const rest = dataRoute(
-    (backend, request) =>
+    (backend, request, isWanted) =>
       new Promise((resolve, failed) =>
-        askThen(backend, read(request), { answered: (answered) => resolve(json(answered)), failed }),
+        askThen(backend, read(request), {
+          answered: (done) => resolve(withRetryAfter(json(done), done)),
+          failed,
+          isWanted,
+        }),
       ),
   );
   if (message === undefined) return { ...DATA, operation, ...rest };
@@ -79,7 +83,7 @@ export function point(
  * Builds an endpoint for data that is not a single operation, such as a batch or a scan. @param runGrpc needed only if gRPC reads
  * the request differently.
  */
-export function data<Done>(
+export function data<Done extends object>(
   run: Run<Done>,
   json: (done: Done, elapsedMs: number) => Json,
   message: (done: Done, elapsedMs: number) => Message,
@@ -89,10 +93,17 @@ export function data<Done>(
     const startedAt = performance.now();
     // A function that awaits the result would keep `request` in the heap, with its text and its parsed JSON.
     return started(run, backend, request, isWanted).then((done) =>
-      json(done, Math.round(performance.now() - startedAt)),
+      withRetryAfter(json(done, Math.round(performance.now() - startedAt)), done),
     );
   });
   return { ...DATA, ...rest, call: unaryCall(runGrpc, message) };
+}
+
+/** Adds the last field to the JSON of a refusal, which is short and so is one text. */
+function withRetryAfter(json: Json, { retryAfterMs }: MaybeRefused): Json {
+  return retryAfterMs === undefined || typeof json !== 'string'
+    ? json
+    : `${json.slice(0, -1)},"retryAfterMs":${retryAfterMs}}`;
 }
 
 /** Turns an exception of `run` into a rejection. */
@@ -147,10 +158,16 @@ function dataRoute(run: JsonCall): Pick<Endpoint, 'rest' | 'json'> {
   return { rest, json: run };
 }
 
-function unaryCall<Done>(run: Run<Done>, message: (done: Done, elapsedMs: number) => Message): UnaryCall {
+/** The server moves `retryAfterMs` into the trailers, because Kahuna's messages have no such field. */
+function unaryCall<Done extends object>(
+  run: Run<Done>,
+  message: (done: Done, elapsedMs: number) => Message,
+): UnaryCall {
   return async (backend, request, isWanted) => {
     const startedAt = performance.now();
     const done = await run(backend, readMessage(request), isWanted);
-    return message(done, Math.round(performance.now() - startedAt));
+    const answer = message(done, Math.round(performance.now() - startedAt));
+    const { retryAfterMs }: MaybeRefused = done;
+    return retryAfterMs === undefined ? answer : { ...answer, retryAfterMs };
   };
 }

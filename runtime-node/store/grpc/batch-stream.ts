@@ -8,10 +8,11 @@
 
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import { Metadata, type MethodDefinition, type ServerDuplexStream } from '../../libraries/grpc.js';
+import type { PortLimits } from '../../http/client-port.js';
 import type { Reservation } from '../../http/parsing.js';
 import type { Log } from '../../support/log.js';
 import { AccessRefused } from '../../support/refusal.js';
-import { limitsOf, overload } from '../service/backend.js';
+import { limitsOf, requestsUnderWay } from '../service/backend.js';
 import {
   KEY_VALUE_PAYLOADS,
   refusedAnswer,
@@ -74,13 +75,13 @@ export function withItemCodec(
   };
 }
 
-/** @param maxUnderWay the number of requests in progress at which the stream stops reading. */
+/** The stream stops reading while `maxRequestsPerConnection` requests are in progress. */
 export function serveBatchStream(
   backend: DirectBackend,
   payloads: Payloads,
   stream: ServerDuplexStream<Item, Message | Buffer>,
   log: Log,
-  maxUnderWay: number,
+  { settings, gate, whenCallersAreKnown }: Pick<PortLimits, 'settings' | 'gate' | 'whenCallersAreKnown'>,
 ): BatchStream {
   /** The number of requests that have begun, and whose answers have not been sent. */
   let underWay = 0;
@@ -108,6 +109,21 @@ export function serveBatchStream(
     failed: ({ kind, requestId }: RawItem | HotItem, error: unknown) =>
       answered(kind.type, requestId, kind.payload, failure(kind.payload, {}, error)),
   };
+  /** When each request on the direct path began. Answers do not name theirs, so each takes the oldest, which keeps the mean. */
+  const directSince: number[] = [];
+  const ofWorker =
+    <Given extends readonly unknown[]>(take: (...given: Given) => void) =>
+    (...given: Given): void => {
+      gate.end(directSince.shift() ?? 0);
+      take(...given);
+    };
+  const { encoded: onEncoded, answered: onAnswered, returned, failed }: ItemReceiver = receiver;
+  const directReceiver: ItemReceiver = {
+    encoded: ofWorker(onEncoded),
+    answered: ofWorker(onAnswered),
+    returned: ofWorker(returned),
+    failed: ofWorker(failed),
+  };
 
   if (payloads === KEY_VALUE_PAYLOADS) {
     const headers = new Metadata();
@@ -130,7 +146,8 @@ export function serveBatchStream(
       const most = limitsOf(backend).maxFrameItems || Infinity;
       Items.forEach((item, i) => waiting.push(i < most ? item : surplus(item)));
     }
-    beginMore();
+    if (reservation === undefined) whenCallersAreKnown(beginIfWanted);
+    else beginMore();
   });
   stream.on('end', () => finish());
   // The caller is gone. Its requests still run, but their answers are dropped.
@@ -139,7 +156,15 @@ export function serveBatchStream(
 
   /** Limits the requests in progress, so that their answers stay bounded even if the client never reads them. */
   function mayBegin(): boolean {
-    return underWay < Math.min(maxUnderWay, Math.max(1, UNREAD_BYTES / largestAnswer));
+    return underWay < Math.min(settings.maxRequestsPerConnection, Math.max(1, UNREAD_BYTES / largestAnswer));
+  }
+
+  function beginIfWanted(): void {
+    if (isWanted()) {
+      beginMore();
+      return endWhenDone();
+    }
+    for (; next < waiting.length; next += 1) gate.abandoned();
   }
 
   /** Begins waiting requests. A client that sends faster than it reads gets backpressure. */
@@ -165,7 +190,11 @@ export function serveBatchStream(
   }
 
   function goesDirectly(item: RawItem): boolean {
-    return overload(backend) === undefined && backend.direct?.send(item, receiver) === true;
+    // The general path refuses a request, unless it goes first.
+    if (requestsUnderWay(backend) >= settings.maxRequestsUnderWay || !gate.hasRoom()) return false;
+    if (backend.direct?.send(item, directReceiver) !== true) return false;
+    directSince.push(gate.begin());
+    return true;
   }
 
   function begin(request: Waiting): void {
@@ -247,7 +276,8 @@ export function serveBatchStream(
   }
 
   function endWhenDone(): void {
-    if (!isEnding || underWay > 0 || stream.cancelled || stream.writableEnded) return;
+    if (!isEnding || underWay > 0 || next < waiting.length || stream.cancelled || stream.writableEnded)
+      return;
     // grpc-js takes the status from an `error` event.
     if (endStatus === undefined) stream.end();
     else stream.emit('error', endStatus);

@@ -26,10 +26,10 @@ export interface DirectPath {
 }
 
 export interface ItemReceiver {
-  encoded(answer: EncodedAnswer): void;
-  answered(item: RawItem, answer: Message): void;
+  readonly encoded: (answer: EncodedAnswer) => void;
+  readonly answered: (item: RawItem, answer: Message) => void;
   /** The worker has returned the item without executing it. */
-  returned(item: RawItem): void;
+  readonly returned: (item: RawItem) => void;
   /** Called if the request has failed with an internal error. */
-  failed(item: RawItem, error: Error): void;
+  readonly failed: (item: RawItem, error: Error) => void;
 }

@@ -9,13 +9,13 @@ import type { Duplex } from 'node:stream';
 
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import {
+  Metadata,
   Server,
   ServerCredentials,
   status,
   type handleBidiStreamingCall,
   type handleServerStreamingCall,
   type handleUnaryCall,
-  type Metadata,
   type ServerWritableStream,
   type UntypedServiceImplementation,
 } from '../../libraries/grpc.js';
@@ -28,7 +28,7 @@ import type { Security } from '../../security/security.js';
 import { ADMIN_KEY_HEADER } from '../../support/admin-key.js';
 import type { Log } from '../../support/log.js';
 import type { ApiBackend } from '../service/backend.js';
-import { doRange } from '../service/calls/range.js';
+import { admitRead, doRange } from '../service/calls/range.js';
 import { guardBackend } from '../service/guarded-backend.js';
 import { readGrpcRange, type ParsedRange } from '../service/requests/range.js';
 import { pageMessage } from './messages/data.js';
@@ -172,8 +172,9 @@ function handlerOf(
   path: string,
   streams: Set<BatchStream>,
   log: Log,
-  { connections, settings }: PortLimits,
+  limits: PortLimits,
 ): Handler | undefined {
+  const { connections, gate, whenCallersAreKnown } = limits;
   const backendOf: BackendOf = isChecked
     ? (call) => guardBackend(backend, callerOfCall(call))
     : () => backend;
@@ -184,7 +185,7 @@ function handlerOf(
       const serving =
         payloads === undefined
           ? serveWatchStream(backendOf(stream), stream)
-          : serveBatchStream(backendOf(stream), payloads, stream, log, settings.maxRequestsPerConnection);
+          : serveBatchStream(backendOf(stream), payloads, stream, log, limits);
       const ended = connections.began(stream.getPeer());
       streams.add(serving);
       if (isChecked) stream.once('close', whenRevoked(callerOfCall(stream), serving.finish));
@@ -199,14 +200,29 @@ function handlerOf(
   if (run === undefined) return undefined;
   const unary: handleUnaryCall<Message, Message> = (call, respond) => {
     const ended = connections.began(call.getPeer());
-    run(backendOf(call), call.request, () => !call.cancelled)
-      .then(
-        (answer) => respond(null, answer),
-        (error: unknown) => respond(statusOfError(path, error, log)),
-      )
-      .finally(ended);
+    const isWanted = (): boolean => !call.cancelled;
+    const own = backendOf(call);
+    whenCallersAreKnown(() => {
+      if (call.cancelled) {
+        gate.abandoned();
+        return ended();
+      }
+      run(own, call.request, isWanted)
+        .then(
+          (answer) => respond(null, answer, trailersOf(answer)),
+          (error: unknown) => respond(statusOfError(path, error, log)),
+        )
+        .finally(ended);
+    });
   };
   return unary;
+}
+
+function trailersOf({ retryAfterMs }: Message): Metadata | undefined {
+  if (typeof retryAfterMs !== 'number') return undefined;
+  const trailers = new Metadata();
+  trailers.set('retry-after-ms', String(retryAfterMs));
+  return trailers;
 }
 
 /** Streams a whole range, one message for each page. All pages show the moment of the first. */
@@ -234,8 +250,8 @@ async function streamPages(
   if (stream.request.Prefix === '') return void stream.end();
   if (asked.type === 'Range' && asked.range.limit === Infinity)
     asked = { type: 'Range', range: { ...asked.range, limit: STREAMED_ROWS } };
-  while (!stream.cancelled) {
-    const page = await doRange(backend, asked);
+  for (let isFirst = true; !stream.cancelled; isFirst = false) {
+    const page = await (isFirst ? admitRead(doRange, backend, asked) : doRange(backend, asked));
     const isFull = !stream.write(pageMessage(page));
     if (page.code !== KeyValueCode.got || page.next === undefined) return void stream.end();
     asked = { type: 'Range', range: page.next };

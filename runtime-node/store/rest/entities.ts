@@ -14,7 +14,7 @@ import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key
 import { dataIn } from '../../http/data-body.js';
 import { ABSENT_ENTITY, RETRY_KEY_PREFIX } from '../../protocol/entity-pages.js';
 import { isGone, revisionOf } from '../../protocol/entity-revision.js';
-import { BadRequest } from '../../support/problem.js';
+import { BadRequest, Overloaded } from '../../support/problem.js';
 import type { ApiBackend } from '../service/backend.js';
 import { ask } from '../service/calls/operation.js';
 import { parsedUnless } from '../service/requests/request.js';
@@ -158,7 +158,9 @@ async function execute(
   operation: Operation,
   requestId?: RequestId,
 ): Promise<KeyValueOutcome & { readonly reason?: string }> {
-  const { answer } = await ask(backend, parsedUnless(undefined, operation, requestId));
+  const { answer, retryAfterMs } = await ask(backend, parsedUnless(undefined, operation, requestId));
+  if (retryAfterMs !== undefined)
+    throw new Overloaded({ reason: answer.reason ?? 'overloaded', retryAfterMs }, 503);
   const status = STATUS_OF[answer.code as KeyValueCode];
   if (status !== undefined) throw new BadRequest(answer.reason ?? 'try again', status);
   return answer as KeyValueOutcome;

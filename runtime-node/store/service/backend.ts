@@ -1,7 +1,6 @@
 /** The interface between the API and the node behind it. */
 
 import { keySpaceOf } from '../../../core/keys/partition-of-key.js';
-import { NOTHING } from '../../../core/machine/refusals.js';
 import type { GroupId } from '../../../core/machine/units.js';
 import type { ClientAnswer, ClientCall, Operation } from '../../../core/operations/command.js';
 import { refusalOf } from '../../../core/operations/operation.js';
@@ -9,6 +8,7 @@ import { rangeAt } from '../../../core/placement/partition-map.js';
 import { routeOperation } from '../../../core/placement/routing.js';
 import type { TransactionAnswer, TransactionCall } from '../../../core/transactions/calls.js';
 import { HostStopped } from '../../host/host.js';
+import { DelayGate, type Overload } from '../../http/delay-gate.js';
 import { CLIENT_LIMITS, DEFAULT_CLIENT_LIMITS, type ClientLimits } from '../../http/limits.js';
 import type { Reading } from '../../http/reading.js';
 import type { Turns } from '../../http/turns.js';
@@ -21,8 +21,11 @@ import type { Authorizer } from './authorizer.js';
 import type { ClusterBackend } from './cluster-backend.js';
 
 export interface ApiBackend extends ClusterBackend {
-  /** Sends a request to the node. Rejects with `HostStopped` if the node stops before it answers. */
-  request(request: ClientCall): Promise<ClientAnswer>;
+  /**
+   * Sends a request to the node. Rejects with `HostStopped` if the node stops before it answers. A request that must wait for its turn is
+   * dropped if `isWanted` is false by then.
+   */
+  request(request: ClientCall, isWanted?: () => boolean): Promise<ClientAnswer>;
   /** Like `request`, for sessions, the operations in them, and scripts. */
   transact(call: TransactionCall): Promise<TransactionAnswer>;
   /** The number of client requests that have no answer yet. */
@@ -60,6 +63,8 @@ export function limitsOf({ limits }: ApiBackend): ClientLimits {
 export interface Admission {
   readonly turns: Turns;
   readonly reading: Reading;
+  /** @internal */
+  readonly gate?: DelayGate;
   readonly maxRequestsUnderWay: number;
   readonly maxResponseBytes: number;
   /** Absent for no limit. @internal */
@@ -94,15 +99,28 @@ export type RouteProvenance = (typeof RouteProvenance)[keyof typeof RouteProvena
  */
 export const MAX_UNDER_WAY = CLIENT_LIMITS.maxRequestsUnderWay.default;
 
-/** The reason for refusing new requests; undefined if the node accepts them. */
-export function overload(backend: ApiBackend): string | undefined {
-  const { admission } = backend;
-  const underWay = backend.underWay() - (admission?.turns.underWay() ?? 0);
-  if (underWay < (admission?.maxRequestsUnderWay ?? MAX_UNDER_WAY)) return undefined;
-  return (
-    `overloaded: ${underWay} requests are under way on this node (maxRequestsUnderWay); ` +
-    `${NOTHING.executed}: retry it later`
-  );
+/** The result of any call. */
+export interface MaybeRefused {
+  /** Only if the node is overloaded, and has executed nothing of the call. */
+  readonly retryAfterMs?: number;
+}
+
+/** For a backend without admission control. It has only the default limit on requests in progress. */
+const PLAIN_GATE = new DelayGate({ maxRequestsUnderWay: MAX_UNDER_WAY, maxQueueingMs: 0 });
+
+/** @internal */
+export function gateOf({ admission }: ApiBackend): DelayGate {
+  return admission?.gate ?? PLAIN_GATE;
+}
+
+/** The requests that count for `maxRequestsUnderWay`. */
+export function requestsUnderWay(backend: ApiBackend): number {
+  return backend.underWay() - (backend.admission?.turns.underWay() ?? 0);
+}
+
+/** Undefined if the node takes the request. @param goesFirst whether it keeps or ends earlier work. @internal */
+export function overload(backend: ApiBackend, goesFirst: boolean): Overload | undefined {
+  return gateOf(backend).refusal(requestsUnderWay(backend), goesFirst);
 }
 
 export async function requestOf(backend: ApiBackend, request: ClientCall): Promise<ClientAnswer> {

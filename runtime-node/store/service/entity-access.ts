@@ -152,10 +152,12 @@ export function entityAccess(authorizer: Authorizer, asker: Asker, request: Requ
 
   return {
     requireRevision,
-    request(call) {
+    request(call, isWanted) {
       const { operation } = call;
       if (operation.type === 'AskEntity') return send(call, operation.key);
-      return operation.type === 'Get' && isEntityKey(operation.key) ? read(call, operation) : request(call);
+      return operation.type === 'Get' && isEntityKey(operation.key)
+        ? read(call, operation)
+        : request(call, isWanted);
     },
     requireList(name, prefix) {
       const key = entityKey(name, prefix);

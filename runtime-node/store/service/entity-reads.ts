@@ -11,7 +11,7 @@ import {
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import { BadRequest } from '../../support/problem.js';
 
-export type Request = (call: ClientCall) => Promise<ClientAnswer>;
+export type Request = (call: ClientCall, isWanted?: () => boolean) => Promise<ClientAnswer>;
 
 /** Each function throws `BadRequest`, with status 503 when the client should ask again. */
 export interface EntityReads {

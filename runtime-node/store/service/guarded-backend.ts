@@ -28,7 +28,7 @@ export function guardBackend(backend: ApiBackend, caller: Caller): GuardedBacken
     caller,
     // The direct path to worker threads is off, because it skips decoding, and permissions are checked on decoded operations.
     direct: undefined,
-    request: async (call) => request(checkRequest(caller, call)),
+    request: async (call, isWanted) => request(checkRequest(caller, call), isWanted),
     async transact(call) {
       const answer = await backend.transact(checkCall(caller, call));
       if (answer.family === 'session' && answer.reason === OF_ANOTHER_USER)
@@ -48,7 +48,9 @@ export function withoutCaller(backend: ApiBackend): ApiBackend {
 }
 
 export function accessOf(backend: ApiBackend, caller: Caller | undefined): EntityAccess {
-  return entityAccess(backend.authorizer ?? NO_ENTITIES, askerOf(caller), (call) => backend.request(call));
+  return entityAccess(backend.authorizer ?? NO_ENTITIES, askerOf(caller), (call, isWanted) =>
+    backend.request(call, isWanted),
+  );
 }
 
 const NO_ENTITIES = createAuthorizer(undefined);

@@ -3,10 +3,11 @@
  * one that began before it. With the queue it waits for one large value, not for all that arrived together.
  */
 
+import { NOTHING } from '../../../core/machine/refusals.js';
 import type { ClientAnswer, ClientCall } from '../../../core/operations/command.js';
-import { valueBytesIn } from '../../../core/operations/operation.js';
+import { refusalOf, valueBytesIn } from '../../../core/operations/operation.js';
 
-type Request = (call: ClientCall) => Promise<ClientAnswer>;
+type Request = (call: ClientCall, isWanted?: () => boolean) => Promise<ClientAnswer>;
 
 export interface LargeWrites {
   readonly request: Request;
@@ -58,7 +59,7 @@ export function takingTurns(request: Request): LargeWrites {
 
   return {
     waiting: () => line.size,
-    request(call) {
+    request(call, isWanted) {
       const bytes = valueBytesIn(call.operation);
       if (bytes < LARGE_BYTES) return request(call);
       return new Promise((resolve) => {
@@ -67,7 +68,11 @@ export function takingTurns(request: Request): LargeWrites {
           begin() {
             clearTimeout(timeout);
             line.delete(waiting);
-            resolve(write(call, bytes));
+            if (isWanted?.() !== false) return resolve(write(call, bytes));
+            resolve({
+              ...refusalOf(call.operation, 'mustRetry'),
+              reason: `the client has gone; ${NOTHING.executed}`,
+            });
           },
         };
         const timeout = setTimeout(waiting.begin, LONGEST_WAIT_MS);

@@ -10,7 +10,7 @@ export interface SeenRequest {
   readonly body: Readonly<Record<string, unknown>>;
 }
 
-/** An object is JSON with status 200, and a number a status with a message. The other two close the connection, or never answer. */
+/** An object is JSON with status 200 or its `httpStatus`, and a number a status with a message. The other two close the connection, or never answer. */
 export type FakeAnswer = object | number | 'hang up' | 'silence';
 
 export interface FakeNode {
@@ -61,7 +61,8 @@ function answerWith(response: ServerResponse, answer: FakeAnswer): void {
   if (answer === 'silence') return;
   if (answer === 'hang up') response.destroy();
   else if (typeof answer === 'number') response.writeHead(answer).end('{"message":"so be it"}');
-  else response.writeHead(200).end(JSON.stringify(answer));
+  else
+    response.writeHead('httpStatus' in answer ? Number(answer.httpStatus) : 200).end(JSON.stringify(answer));
 }
 
 /** An endpoint on which nothing listens. */

@@ -11,6 +11,9 @@ export const ANY_PORT = { host: '127.0.0.1', port: 0 };
 /** The tuning for tests that count requests, or ask only once. A node answers, however long its queue or an election takes. */
 export const UNHURRIED = { requestTimeoutMs: 300_000 };
 
+/** A slow computer must not make a node refuse requests. */
+export const NEVER_OVERLOADED = { maxQueueingMs: 0 };
+
 export function loneOptions(folder: string): ServerOptions {
   return {
     cluster: 'test',
@@ -23,11 +26,16 @@ export function loneOptions(folder: string): ServerOptions {
     log: SILENT_LOG,
     onFatal: expect.unreachable,
     tuning: { electionTimeoutMs: 20, heartbeatIntervalMs: 5 },
+    limits: NEVER_OVERLOADED,
   };
 }
 
 export async function loneServer(folder: string, options: Partial<ServerOptions>): Promise<Server> {
-  const server = await startServer({ ...loneOptions(folder), ...options });
+  const server = await startServer({
+    ...loneOptions(folder),
+    ...options,
+    limits: { ...NEVER_OVERLOADED, ...options.limits },
+  });
   onTestFinished(() => server.stop());
   await expect.poll(() => server.status().notReady, { interval: 10 }).toBeUndefined();
   return server;

@@ -2,10 +2,11 @@
 
 import { KeyValueCode } from '../../../../core/operations/key-value-command.js';
 import { refusal } from '../../../../core/operations/operation.js';
+import type { Overload } from '../../../http/delay-gate.js';
 import { CLIENT_LIMITS } from '../../../http/limits.js';
 import { noRoom, type Read } from '../../../http/reading.js';
 import { createTurns, type Turns } from '../../../http/turns.js';
-import { limitsOf, type ApiBackend, type RouteHint } from '../backend.js';
+import { gateOf, limitsOf, type ApiBackend, type MaybeRefused, type RouteHint } from '../backend.js';
 import { checkRows } from '../guarded-backend.js';
 import { excessOfBatch, excessOfOperation } from '../request-limits.js';
 import { refuseAll, type ParsedBatch, type ParsedRow } from '../requests/batch.js';
@@ -13,7 +14,7 @@ import { operationIn, type ParsedRequest } from '../requests/request.js';
 import { askAnyway, type Answered } from './operation.js';
 import type { SessionedAnswer } from './session.js';
 
-export interface BatchDone {
+export interface BatchDone extends MaybeRefused {
   readonly rows: readonly RowDone[];
   /** Set if the batch is invalid, so that none of its rows was executed. */
   readonly isRefused: boolean;
@@ -46,16 +47,28 @@ export async function doBatch(
 ): Promise<BatchDone> {
   const { rows, reason } = withinLimits(backend, batch);
   checkRows(backend, rows);
-  const answered = await (backend.admission?.reading.run((read) =>
-    answersTo(backend, rows, isWanted, read),
-  ) ?? answersTo(backend, rows, isWanted));
+  const gate = gateOf(backend);
+  const refused = rows[0]?.asked.type === 'Request' ? gate.refusalByDelay() : undefined;
+  const answered =
+    refused === undefined
+      ? await gate.during(
+          backend.admission?.reading.run((read) => answersTo(backend, rows, isWanted, read)) ??
+            answersTo(backend, rows, isWanted),
+        )
+      : refuseRows(rows, refused);
+  const retryAfterMs = answered[0]?.retryAfterMs;
   const routes: RouteHint[] = [];
   const done = rows.map(({ key, durability }, index): RowDone => {
     const { answer = refusal(KeyValueCode.errored), route } = answered[index] ?? {};
     if (answer.family !== undefined) throw new Error(`a row of a batch was answered as a ${answer.family}`);
     return { key, durability, answer, routeIndex: route === undefined ? 0 : placeIn(routes, route) };
   });
-  return { rows: done, isRefused: reason !== undefined, routes };
+  return {
+    rows: done,
+    isRefused: reason !== undefined,
+    routes,
+    ...(retryAfterMs !== undefined && { retryAfterMs }),
+  };
 }
 
 /** Refuses the whole batch if it has too many rows, or if any row exceeds a limit. */
@@ -75,7 +88,7 @@ function answersTo(
   const { admission } = backend;
   const turns = admission?.turns ?? createDefaultTurns();
   const crowd = turns.refusal(rows.length);
-  if (crowd !== undefined) return Promise.resolve(rows.map(() => retryLater(crowd)));
+  if (crowd !== undefined) return Promise.resolve(refuseRows(rows, gateOf(backend).refuse('full', crowd)));
   const most = admission?.maxResponseBytes ?? CLIENT_LIMITS.maxResponseBytes.default;
   const isFull = `the answer would have more than ${most} bytes (maxResponseBytes): ask for this key again, by itself`;
   let answeredBytes = 0;
@@ -115,6 +128,11 @@ function createDefaultTurns(): Turns {
     maxRows: CLIENT_LIMITS.maxBatchRowsUnderWay.default,
     maxWaiting: CLIENT_LIMITS.maxBatchRowsWaiting.default,
   });
+}
+
+function refuseRows(rows: readonly ParsedRow[], { reason, retryAfterMs }: Overload): readonly Answered[] {
+  const refused = { ...retryLater(reason), retryAfterMs };
+  return rows.map(() => refused);
 }
 
 function retryLater(reason: string): Answered {

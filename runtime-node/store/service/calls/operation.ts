@@ -2,7 +2,17 @@
 
 import type { ClientAnswer, Operation } from '../../../../core/operations/command.js';
 import { refusalOf } from '../../../../core/operations/operation.js';
-import { answerIfStopped, limitsOf, overload, routeOf, type ApiBackend, type RouteHint } from '../backend.js';
+import { keepsOrEndsWork } from '../../../protocol/priority.js';
+import {
+  answerIfStopped,
+  gateOf,
+  limitsOf,
+  overload,
+  routeOf,
+  type ApiBackend,
+  type MaybeRefused,
+  type RouteHint,
+} from '../backend.js';
 import { excessOfOperation } from '../request-limits.js';
 import { operationIn, refused, type ParsedRequest } from '../requests/request.js';
 import { operate, type SessionedAnswer } from './session.js';
@@ -11,20 +21,28 @@ import { operate, type SessionedAnswer } from './session.js';
 export interface AnswerReceiver {
   answered(answered: Answered): void;
   failed(error: unknown): void;
+  /** Whether the caller still waits. */
+  readonly isWanted?: (() => boolean) | undefined;
 }
 
 /** Executes the request, unless the node is overloaded. */
-export function ask(backend: ApiBackend, asked: ParsedRequest): Promise<Answered> {
-  return new Promise((answered, failed) => askThen(backend, asked, { answered, failed }));
+export function ask(backend: ApiBackend, asked: ParsedRequest, isWanted?: () => boolean): Promise<Answered> {
+  return new Promise((answered, failed) => askThen(backend, asked, { answered, failed, isWanted }));
 }
 
 /** Like `ask`, but with callbacks. A refusal reaches the receiver before this returns. */
 export function askThen(backend: ApiBackend, asked: ParsedRequest, receiver: AnswerReceiver): void {
   const excess = excessOfOperation(limitsOf(backend), operationIn(asked));
   if (excess !== undefined) return execute(backend, refused(operationIn(asked), excess), receiver);
-  const reason = overload(backend);
-  if (reason === undefined || asked.type === 'Refused') return execute(backend, asked, receiver);
-  tell(receiver, { ...refusalOf(operationIn(asked), 'mustRetry'), reason });
+  if (asked.type === 'Refused') return execute(backend, asked, receiver);
+  const refusal = overload(backend, asked.type === 'InSession' || keepsOrEndsWork(operationIn(asked).type));
+  if (refusal !== undefined) {
+    const { reason, retryAfterMs } = refusal;
+    return tell(receiver, { ...refusalOf(operationIn(asked), 'mustRetry'), reason }, retryAfterMs);
+  }
+  const gate = gateOf(backend);
+  const begunAt = gate.begin();
+  execute(backend, asked, receiver, () => gate.end(begunAt));
 }
 
 /** Executes the request without checking for overload. If the node stops, it resolves with an unknown outcome. */
@@ -32,19 +50,31 @@ export function askAnyway(backend: ApiBackend, asked: ParsedRequest): Promise<An
   return new Promise((answered, failed) => execute(backend, asked, { answered, failed }));
 }
 
-function execute(backend: ApiBackend, asked: ParsedRequest, receiver: AnswerReceiver): void {
+/** @param ended called when the node has answered. */
+function execute(
+  backend: ApiBackend,
+  asked: ParsedRequest,
+  receiver: AnswerReceiver,
+  ended?: () => void,
+): void {
   if (asked.type === 'Refused')
     return tell(receiver, { ...refusalOf(asked.operation, 'invalidInput'), reason: asked.reason });
   if (asked.type === 'InSession') {
-    return void operate(backend, asked.session, asked.operation).then(
-      (answer) => tell(receiver, answer),
-      (error: unknown) => receiver.failed(error),
-    );
+    return void operate(backend, asked.session, asked.operation)
+      .finally(ended)
+      .then(
+        (answer) => tell(receiver, answer),
+        (error: unknown) => receiver.failed(error),
+      );
   }
   const { operation } = asked.request;
-  backend.request(asked.request).then(
-    (answer) => answerWithRoute(receiver, backend, operation, answer),
+  backend.request(asked.request, receiver.isWanted).then(
+    (answer) => {
+      ended?.();
+      answerWithRoute(receiver, backend, operation, answer);
+    },
     (error: unknown) => {
+      ended?.();
       const answer = answerIfStopped(operation, error);
       if (answer === undefined) receiver.failed(error);
       else answerWithRoute(receiver, backend, operation, answer);
@@ -52,9 +82,9 @@ function execute(backend: ApiBackend, asked: ParsedRequest, receiver: AnswerRece
   );
 }
 
-function tell(receiver: AnswerReceiver, answer: Answered['answer']): void {
+function tell(receiver: AnswerReceiver, answer: Answered['answer'], retryAfterMs?: number): void {
   try {
-    receiver.answered({ answer, route: undefined });
+    receiver.answered({ answer, route: undefined, ...(retryAfterMs !== undefined && { retryAfterMs }) });
   } catch (error) {
     receiver.failed(error);
   }
@@ -74,7 +104,7 @@ function answerWithRoute(
 }
 
 /** An answer, with a route hint that tells the client which node to ask next time. */
-export interface Answered {
+export interface Answered extends MaybeRefused {
   readonly answer: ClientAnswer | SessionedAnswer;
   readonly route: RouteHint | undefined;
 }

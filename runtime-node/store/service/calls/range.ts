@@ -17,14 +17,14 @@ import { ROW_OBJECT_BYTES } from '../../../http/heap.js';
 import { CLIENT_LIMITS } from '../../../http/limits.js';
 import type { Read } from '../../../http/reading.js';
 import { mapOf } from '../../ranges/service.js';
-import { limitsOf, requestOf, type ApiBackend } from '../backend.js';
+import { gateOf, limitsOf, requestOf, type ApiBackend, type MaybeRefused } from '../backend.js';
 import { EPHEMERAL, PERSISTENT } from '../requests/request.js';
 import { encodeCursor } from '../requests/cursor.js';
 import type { Range, ParsedRange } from '../requests/range.js';
 import type { IsWanted } from './batch.js';
 import { pagesOf, type KeyCode, type SessionedPage } from './session.js';
 
-export interface RowsDone {
+export interface RowsDone extends MaybeRefused {
   readonly code: KeyCode;
   /** Set if the read was refused because its rows do not fit into one answer. */
   readonly isTooLarge?: true;
@@ -214,6 +214,21 @@ export async function doRange(
       ? (operation) => requestOf(backend, { operation })
       : pagesOf(backend, range.session);
   return withSpace(backend, (space) => readRows(whileWanted(ask, isWanted), range, space));
+}
+
+/** Begins a read, unless the node is overloaded. A read in a session belongs to earlier work, and always begins. */
+export function admitRead(
+  read: typeof doRange,
+  backend: ApiBackend,
+  asked: ParsedRange,
+  isWanted?: IsWanted,
+): Promise<RowsDone> {
+  const gate = gateOf(backend);
+  const isNew = asked.type === 'Range' && asked.range.session === undefined;
+  const refused = isNew ? gate.refusalByDelay() : undefined;
+  return refused === undefined
+    ? gate.during(read(backend, asked, isWanted))
+    : Promise.resolve({ ...noRows(KeyValueCode.mustRetry), ...refused });
 }
 
 /** Returns at most 4,096 rows. A bucket without rows is reported as not existing. */

@@ -19,7 +19,7 @@ import {
   type TransactionCall,
 } from '../../../../core/transactions/calls.js';
 import { HostStopped } from '../../../host/host.js';
-import { limitsOf, overload, type ApiBackend } from '../backend.js';
+import { gateOf, limitsOf, overload, type ApiBackend, type MaybeRefused } from '../backend.js';
 import { excessOfCall } from '../request-limits.js';
 import type { InSession } from '../requests/request.js';
 import { stepOf, type ParsedCall } from '../requests/session.js';
@@ -90,7 +90,10 @@ export async function callScript(backend: ApiBackend, asked: ParsedCall): Promis
   return answer;
 }
 
-function transactWithinLimits(backend: ApiBackend, call: TransactionCall): Promise<TransactionAnswer> {
+function transactWithinLimits(
+  backend: ApiBackend,
+  call: TransactionCall,
+): Promise<TransactionAnswer & MaybeRefused> {
   const excess = excessOfCall(limitsOf(backend), call);
   if (excess !== undefined) {
     return Promise.resolve(
@@ -99,12 +102,12 @@ function transactWithinLimits(backend: ApiBackend, call: TransactionCall): Promi
         : { family: 'session', code: SessionCode.invalidInput, reason: excess },
     );
   }
-  const reason = overload(backend);
-  if (reason === undefined) return transactWith(backend, call);
+  const refused = overload(backend, call.type !== 'RunScript' && call.type !== 'StartTransaction');
+  if (refused === undefined) return gateOf(backend).during(transactWith(backend, call));
   return Promise.resolve(
     call.type === 'RunScript'
-      ? scriptRefusal(ScriptCode.mustRetry, reason)
-      : { family: 'session', code: SessionCode.mustRetry, reason },
+      ? { ...scriptRefusal(ScriptCode.mustRetry, refused.reason), ...refused }
+      : { family: 'session', code: SessionCode.mustRetry, ...refused },
   );
 }
 

@@ -11,6 +11,7 @@ import type { ApiBackend } from '../../../../runtime-node/store/service/backend.
 import { fakeBackend } from '../api/fake-backend.js';
 import type { Fields } from '../api/services/driver.js';
 import { decodeWhole, methodNamed } from '../api/services/grpc-driver.js';
+import { NEVER_OVERLOADED } from '../../support/lone-server.js';
 import { recordingLog } from '../../support/recording-log.js';
 
 export interface GrpcFake {
@@ -43,7 +44,7 @@ export async function grpcFake(
     asked.push(call);
     return answer(call);
   }, rest);
-  const api = await createApi(backend, recordingLog(), { limits });
+  const api = await createApi(backend, recordingLog(), { limits: { ...NEVER_OVERLOADED, ...limits } });
   onTestFinished(() => api.close());
   const { port } = await api.listen({ host: '127.0.0.1', port: 0 });
   const client = new Client(`127.0.0.1:${port}`, credentials.createInsecure());

@@ -39,3 +39,15 @@ it('values of a megabyte go a few at a time, without a pause', async () => {
 it('a write that hangs holds up the others for five seconds', async () => {
   expect(await beginnings([10 * MIB, 10 * MIB], 60_000)).toEqual([0, 5_000]);
 });
+
+it('a waiting write is dropped if its caller has left', async () => {
+  const written: ClientCall[] = [];
+  const { request } = takingTurns((call) => (written.push(call), Promise.resolve(refusal(KeyValueCode.set))));
+  const call = { operation: { type: 'Set', key: 'k', value: new Uint8Array(10 * MIB) } } as ClientCall;
+
+  const answers = Promise.all([request(call), request(call, () => false), request(call, () => true)]);
+  await vi.runAllTimersAsync();
+
+  expect((await answers).map(({ code }) => code)).toEqual([0, KeyValueCode.mustRetry, 0]);
+  expect(written).toHaveLength(2);
+});

@@ -94,6 +94,6 @@ it('refuses a batch when too many rows wait, but takes one of any size when none
   const first = batch(turns, 'first', 6, []);
 
   expect(turns.refusal(5)).toBeUndefined();
-  expect(turns.refusal(6)).toMatch(/^overloaded: 5 rows .*maxBatchRowsWaiting.*nothing was executed/);
+  expect(turns.refusal(6)).toMatch(/^5 rows .*maxBatchRowsWaiting/);
   await first;
 });

@@ -58,9 +58,9 @@ it('a batch that waits for its answer keeps neither its text nor its parsed JSON
   const { rest } = data(
     (_backend, reader) => {
       parsed = new WeakRef(reader);
-      return done;
+      return done.then((json) => ({ json }));
     },
-    (json) => json,
+    ({ json }) => json,
     () => ({}),
   );
   const send = vi.fn();

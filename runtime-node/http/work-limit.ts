@@ -1,0 +1,74 @@
+/**
+ * How much work a node may have under way without a standing queue. No fixed number fits, because requests and computers differ a
+ * hundredfold.
+ *
+ * A slow answer alone proves no queue: a script may sleep, or a partition may have no leader. So there is a limit only while most
+ * answers are slow and the node is busy. It then falls to the work that the node ends within `maxQueueingMs`. It falls gradually,
+ * so that a single burst is served whole.
+ */
+
+/** What a node has seen since the last interval. Work is counted in requests, or in the commands of a batch. */
+export interface Interval {
+  readonly intervalMs: number;
+  /** A thread of the node, or a peer, had no idle time. */
+  readonly isBusy: boolean;
+  /** The work that has ended, and the part of it that took longer than `maxQueueingMs`. */
+  readonly work: number;
+  readonly slow: number;
+  /** The most work that was under way. */
+  readonly peak: number;
+  readonly refused: number;
+}
+
+/** A shorter delay may be a garbage collection. */
+const SLOW_FOR_MS = 180;
+/** The first limit is at least this. */
+const BURST = 512;
+const HALVES_MS = 150;
+const DOUBLES_MS = 700;
+/** The limit ends after this time without a slow interval or a refusal. */
+const FORGOTTEN_MS = 1_000;
+/** So little work may take longer, because a node would otherwise refuse a handful of heavy requests. */
+const SMALL_LIMIT = 32;
+const LEAST_LIMIT = 4;
+/** The multiple of `maxQueueingMs` that is allowed for a small limit, and while refusals take the node's time. */
+const LENIENCE = 4;
+const RATE_HALVES_MS = 200;
+const BEST_RATE_HALVES_MS = 30_000;
+
+export class WorkLimit {
+  value: number = Infinity;
+  private workPerMs: number = 0;
+  private bestWorkPerMs: number = 0;
+  private slowMs: number = 0;
+  private calmMs: number = 0;
+
+  /** @param maxQueueingMs 0 for no limit. */
+  constructor(private readonly maxQueueingMs: number) {}
+
+  /** @returns whether the node has a standing queue. */
+  adapt({ intervalMs: ms, isBusy, work, slow, peak, refused }: Interval): boolean {
+    const { maxQueueingMs } = this;
+    if (maxQueueingMs === 0) return false;
+    this.workPerMs += (work / ms - this.workPerMs) * (1 - 0.5 ** (ms / RATE_HALVES_MS));
+    this.bestWorkPerMs = Math.max(this.workPerMs, this.bestWorkPerMs * 0.5 ** (ms / BEST_RATE_HALVES_MS));
+    const fitting = this.workPerMs * maxQueueingMs;
+    // Long iterations of the event loop leave intervals without any answer.
+    const isSlow = isBusy && (work > 0 ? 2 * slow > work : peak > 0);
+    this.slowMs = isSlow ? this.slowMs + ms : 0;
+    this.calmMs = isSlow || refused > 0 ? 0 : this.calmMs + ms;
+    if (this.calmMs >= FORGOTTEN_MS) this.value = Infinity;
+    else if (!isSlow) this.value = Math.max(fitting, this.value * 2 ** (ms / DOUBLES_MS));
+    if (this.slowMs < Math.max(SLOW_FOR_MS, maxQueueingMs)) return false;
+
+    const fallen = this.value === Infinity ? Math.max(BURST, peak) : this.value * 0.5 ** (ms / HALVES_MS);
+    // Clients that repeat each refusal at once slow the node down. A limit that followed that rate would cause more refusals.
+    const lenient = Math.max(SMALL_LIMIT, refused > work ? this.bestWorkPerMs * maxQueueingMs : 0);
+    this.value = Math.max(
+      LEAST_LIMIT,
+      Math.min(this.value, Math.max(fitting, fallen)),
+      Math.min(lenient, LENIENCE * fitting),
+    );
+    return true;
+  }
+}
