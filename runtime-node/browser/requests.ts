@@ -1,6 +1,10 @@
-/** The requests of the browser client. Each is retried at the next node until one answers. */
+/** The requests of the browser client. Each is retried at the next node until one answers, by the rules of all clients (`attempts.ts`). */
 
 import { readValue } from '../../core/data/tagged-json.js';
+import { Attempts, NO_ROOM_RETRY_MS, Pacing, type Verdict } from '../client/common/attempts.js';
+import { AVOIDED_MS, healthyNodes } from '../client/common/healthy-node.js';
+import { parseObject, retryAfterIn } from '../client/common/json-body.js';
+import { AVOID_HEADER } from '../support/avoid-header.js';
 
 export type Token = string | undefined | (() => string | undefined | Promise<string | undefined>);
 
@@ -21,6 +25,13 @@ export interface Nodes {
   send(call: Call): { readonly response: Promise<Response>; readonly leave: () => void };
 }
 
+/** Status 0 stands for no response. */
+interface Got {
+  readonly status: number;
+  readonly text: string;
+  readonly retryAfterMs?: number | undefined;
+}
+
 const CODES: Readonly<Record<number, string>> = {
   401: 'unauthenticated',
   403: 'permissionDenied',
@@ -28,16 +39,19 @@ const CODES: Readonly<Record<number, string>> = {
   410: 'historyUnavailable',
   422: 'handlerFailed',
 };
-/** The timeout of one attempt. It is longer than the time for which a node holds a subscription's request while it waits for events. */
+/** How long a silent node is awaited before the next is asked. It is longer than the time for which a node holds a subscription's request while it waits for events. */
 export const ATTEMPT_MS: number = 5_000;
 const PAUSE_MS = 200;
 
 export function connect(endpoints: readonly string[], token: Token, timeoutMs: number): Nodes {
   let place = 0;
+  const avoidedUntil: number[] = [];
+  const healthy = healthyNodes(endpoints.length, (at) => (avoidedUntil[at] ?? 0) > performance.now());
+  const pacing = new Pacing(endpoints.length);
 
   async function fetchAt(asked: number, { path, signal, post }: Call): Promise<Response> {
     const bearer = typeof token === 'function' ? await tokenOf(token, signal) : token;
-    return fetch(`${String(endpoints[asked]).replace(/\/+$/, '')}${path}`, {
+    const response = await fetch(`${String(endpoints[asked]).replace(/\/+$/, '')}${path}`, {
       ...(post && { method: 'POST', body: post.body }),
       headers: {
         ...(post && { 'content-type': 'application/json' }),
@@ -46,51 +60,104 @@ export function connect(endpoints: readonly string[], token: Token, timeoutMs: n
       },
       ...(signal && { signal }),
     });
+    if (response.headers.has(AVOID_HEADER)) avoidedUntil[asked] = performance.now() + AVOIDED_MS;
+    if (response.ok) healthy.answered(asked);
+    return response;
+  }
+
+  function leave(asked: number): void {
+    healthy.failed(asked);
+    if (place === asked) place = (place + 1) % endpoints.length;
   }
 
   const send: Nodes['send'] = (call) => {
-    const asked = place;
-    return {
-      response: fetchAt(asked, call),
-      leave: () => void (place === asked && (place = (place + 1) % endpoints.length)),
-    };
+    const asked = (place = healthy.from(place));
+    return { response: fetchAt(asked, call), leave: () => leave(asked) };
   };
 
-  async function request<Answer>(call: Call): Promise<Answer> {
-    const deadline = performance.now() + timeoutMs;
-    let reason = '';
-    let mayHaveHappened = false;
-    for (
-      let leftMs = timeoutMs;
-      leftMs > 0 && call.signal?.aborted !== true;
-      leftMs = deadline - performance.now()
-    ) {
-      const limit = AbortSignal.timeout(Math.ceil(Math.min(leftMs, ATTEMPT_MS)));
-      const { response, leave } = send({
-        ...call,
-        signal: call.signal === undefined ? limit : AbortSignal.any([call.signal, limit]),
-      });
-      const got = await response
-        .then(async (answer) => ({ status: answer.status, text: await answer.text() }))
-        .catch((error: unknown) =>
+  function begin(asked: number, call: Call, done: (got: Got) => void): (reason: string) => void {
+    const aborter = new AbortController();
+    let isOver = false;
+    const end = (got: Got): void => {
+      if (isOver) return;
+      isOver = true;
+      done(got);
+    };
+    fetchAt(asked, { ...call, signal: aborter.signal })
+      .then(async (answer) => gotOf(answer.status, await answer.text()))
+      .then(end, (error: unknown) =>
+        end(
           codeOf(error) === 'unauthenticated'
             ? { status: 401, text: (error as Error).message }
             : { status: 0, text: `${String(error)}; is --allow-origin set?` },
-        );
-      if (got.status === 200) return readValue(got.text) as Answer;
-      reason = messageIn(got.text);
-      const isRefused = got.status >= 400 && got.status < 500 && got.status !== 408;
-      // 410: the message may have been handled, with a reply that is no longer kept.
-      mayHaveHappened ||= call.post !== undefined && (!isRefused || got.status === 410);
-      if (isFinal(got.status)) throw refusal(got.status, reason, mayHaveHappened);
-      leave();
-      await pause(PAUSE_MS * Math.random());
+        ),
+      );
+    return (reason) => {
+      end({ status: 0, text: reason });
+      aborter.abort();
+    };
+  }
+
+  async function request<Answer>(call: Call): Promise<Answer> {
+    const { signal, post } = call;
+    const deadline = performance.now() + timeoutMs;
+    const attempts = new Attempts<Got>(pacing, { judge: verdictOn, goesFirst: false });
+    let reason = '';
+    let mayHaveHappened = false;
+    let retryAfterMs: number | undefined;
+    const gaveUp = (why: string): Error =>
+      Object.assign(
+        failure('unavailable', `${why} (${reason})`, mayHaveHappened),
+        retryAfterMs === undefined ? {} : { retryAfterMs },
+      );
+    for (
+      let leftMs = timeoutMs;
+      (leftMs > 0 || attempts.hasResult()) && signal?.aborted !== true;
+      leftMs = deadline - performance.now()
+    ) {
+      const asked = (place = healthy.from(place));
+      const tried = await attempts.next({
+        place: asked,
+        timeoutMs: leftMs,
+        patienceMs: ATTEMPT_MS,
+        mayRepeat: true,
+        signal,
+        send: (done) => begin(asked, call, done),
+      });
+      if (tried.type === 'Ended') {
+        const got = tried.result;
+        if (got.status === 200) return readValue(got.text) as Answer;
+        [reason, retryAfterMs] = [messageIn(got.text), got.retryAfterMs];
+        mayHaveHappened ||= post !== undefined && !isKnownRefusal(got);
+        if (isFinal(got.status)) throw refusal(got.status, reason, mayHaveHappened);
+      } else {
+        ({ reason } = tried);
+        if (tried.type === 'NoRoom') retryAfterMs ??= NO_ROOM_RETRY_MS;
+        if (tried.type === 'NoRoom') throw gaveUp('gave up early');
+        mayHaveHappened ||= post !== undefined && tried.isSent;
+      }
+      leave(asked);
+      await pause(Math.min((retryAfterMs ?? 0) + PAUSE_MS * Math.random(), deadline - performance.now()));
     }
-    if (call.signal?.aborted === true) throw failure('cancelled', 'cancelled by the caller', mayHaveHappened);
-    throw failure('unavailable', `gave up after ${timeoutMs} ms (${reason})`, mayHaveHappened);
+    if (signal?.aborted === true) throw failure('cancelled', 'cancelled by the caller', mayHaveHappened);
+    throw gaveUp(`gave up after ${timeoutMs} ms`);
   }
 
   return { request, send };
+}
+
+function gotOf(status: number, text: string): Got {
+  return { status, text, retryAfterMs: status === 503 ? retryAfterIn(parseObject(text)) : undefined };
+}
+
+function verdictOn({ status, retryAfterMs }: Got): Verdict {
+  if (retryAfterMs !== undefined) return 'overloaded';
+  return status === 200 || isFinal(status) ? 'final' : 'failed';
+}
+
+/** With 410, the message may have been handled, with a reply that is no longer kept. */
+function isKnownRefusal({ status, retryAfterMs }: Got): boolean {
+  return retryAfterMs !== undefined || (status >= 400 && status < 500 && status !== 408 && status !== 410);
 }
 
 /** Gets the token from the user's function, which may throw or never settle. */
@@ -138,5 +205,5 @@ export function pathOf(what: string, query: Record<string, string>): string {
 }
 
 export function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
+  return new Promise((resolve) => setTimeout(resolve, Math.max(0, ms)));
 }

@@ -5,11 +5,11 @@
 
 import { JOINED_PATH, MAX_JOINED_BYTES, MAX_JOINED_CALLS } from '../protocol/joined-calls.js';
 import { urlAt } from './common/base-url.js';
-import { requestOf, within, type Connections, type Timeouts } from './common/http.js';
+import { requestOf, type Connections } from './common/http.js';
 import { ENVELOPE_BYTES, sendJoined, type PendingCall, type Reply } from './joined-request.js';
 import { parseObject } from './common/json-body.js';
 
-export interface HttpCall extends Timeouts {
+export interface HttpCall {
   /** A base URL. */
   readonly endpoint: string;
   readonly path: string;
@@ -19,7 +19,8 @@ export interface HttpCall extends Timeouts {
 }
 
 export interface HttpCalls {
-  send(call: HttpCall): Promise<Reply>;
+  /** Calls `done` once, asynchronously. @returns a function that ends the call, and calls `done` at once. */
+  send(call: HttpCall, done: (reply: Reply) => void): (reason: string) => void;
   /** Fails the calls that have not been sent yet. */
   close(): void;
 }
@@ -103,24 +104,23 @@ export function createHttpCalls(connections: Connections): HttpCalls {
   }
 
   return {
-    send: (asked) =>
-      within(asked, (settle) => {
-        const call: PendingCall = {
-          path: asked.path,
-          body: asked.body,
-          giveUp: undefined,
-          done(reply) {
-            call.done = undefined;
-            underWay -= 1;
-            settle(reply);
-          },
-        };
-        if (isJoined(asked)) enqueue(asked.endpoint, call);
-        else sendAlone(asked.endpoint, call);
-        underWay += 1;
-        return (reason) =>
-          call.giveUp === undefined ? call.done?.({ type: 'Unreachable', reason }) : call.giveUp(reason);
-      }),
+    send(asked, settle) {
+      const call: PendingCall = {
+        path: asked.path,
+        body: asked.body,
+        giveUp: undefined,
+        done(reply) {
+          call.done = undefined;
+          underWay -= 1;
+          settle(reply);
+        },
+      };
+      if (isJoined(asked)) enqueue(asked.endpoint, call);
+      else sendAlone(asked.endpoint, call);
+      underWay += 1;
+      return (reason) =>
+        call.giveUp === undefined ? call.done?.({ type: 'Unreachable', reason }) : call.giveUp(reason);
+    },
     close() {
       for (const queue of queues.values())
         for (const call of queue) call.done?.({ type: 'Unreachable', reason: 'the client is closed' });

@@ -2,12 +2,14 @@
  * Sends requests over HTTP to any of several nodes. An operation goes to the leader of its partition if that is known
  * (`routes.ts`), otherwise to the node that answered last, and then to the other nodes in turn. So once one operation finds a
  * node down, later operations avoid that node. Concurrent operations share an HTTP request (`http-calls.ts`).
+ * `common/attempts.ts` decides when an attempt is sent.
  */
 
 import { randomFillSync } from 'node:crypto';
 
 import { urlAt } from './common/base-url.js';
 import { createHttpAdminPort } from './http-admin-port.js';
+import { Attempts, Pacing, type Verdict } from './common/attempts.js';
 import { healthyNodes } from './common/healthy-node.js';
 import { createHttpCalls } from './http-calls.js';
 import { createHttpWatchPort } from './http-watch-port.js';
@@ -23,8 +25,8 @@ import type {
   OperationId,
   Prepared,
 } from './port.js';
-import { hasRows, isDoneOnce, isMustRetry } from './request.js';
-import { parseObject, type Fields } from './common/json-body.js';
+import { changesSomething, goesFirst, hasRows, isDoneOnce, isMustRetry } from './request.js';
+import { parseObject, retryAfterIn, type Fields } from './common/json-body.js';
 import { routeOf } from './rest-route.js';
 import { createRoutes } from './routes.js';
 import { checkEndpoints } from './common/base-url.js';
@@ -55,7 +57,9 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
   const closing = new AbortController();
   let preferred = 0;
   const leavingUntil: number[] = [];
-  const healthy = healthyNodes(endpoints, connections);
+  const origins = endpoints.map((endpoint) => new URL(endpoint).origin);
+  const healthy = healthyNodes(origins.length, (place) => connections.isAvoided(origins[place] as string));
+  const pacing = new Pacing(endpoints.length);
   const routes =
     routed && endpoints.length > 1 ? createRoutes(endpoints, fetchMap, () => performance.now()) : undefined;
 
@@ -73,6 +77,21 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
     return places.find((place) => (leavingUntil[place] ?? 0) <= performance.now()) ?? first;
   }
 
+  function anyNode(ask: ClientRequest): number {
+    const place = pacing.withRoom(healthy.from(preferred), healthy.isWell);
+    return ask.type === 'Begin' ? staying(place) : place;
+  }
+
+  function passOver(place: number): void {
+    if (preferred === place) preferred = (place + 1) % endpoints.length;
+  }
+
+  function avoid(place: number): void {
+    healthy.failed(place);
+    routes?.avoid(place);
+    passOver(place);
+  }
+
   async function fetchMap(): Promise<Fields | undefined> {
     const url = urlAt(endpoints[preferred] as string, '/v1/cluster/routing');
     const got = await exchange({ method: 'GET', url, timeoutMs: MAP_TIMEOUT_MS, connections });
@@ -85,46 +104,67 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
     const body = text !== undefined && isDoneOnce(ask) ? withOperationId(text, id) : text;
     const extraMs = waitMsOf(ask) + (body?.length ?? 0) / SLOWEST_BYTES_PER_MS;
     let place: number | undefined = placeNamed(near);
-    // After a failed attempt, the call no longer shares an HTTP request with other calls. So it works even if a proxy rejects or
-    // delays such joined requests.
     let mayJoin = !hasRows(ask);
+    let lost = 0;
+    const attempts = new Attempts<Attempt<A>>(pacing, {
+      judge: (result) => verdictOn(ask, result),
+      goesFirst: goesFirst(ask),
+      awaitsNewest: changesSomething(ask) && !isDoneOnce(ask),
+    });
 
-    async function attempt({ timeoutMs, patienceMs, mayRepeat, signal }: AttemptLimits): Promise<Attempt<A>> {
+    async function attempt(limits: AttemptLimits): Promise<Attempt<A>> {
+      const { timeoutMs, patienceMs, mayRepeat, isPatient, signal } = limits;
       const routedTo = place === undefined ? routes?.placeOf(ask) : undefined;
-      const first = place ?? routedTo ?? healthy.from(preferred);
-      const here = place === undefined && ask.type === 'Begin' ? staying(first) : first;
+      const isBound = routedTo !== undefined || (near !== undefined && endpoints[place ?? -1] === near);
+      const here = place ?? routedTo ?? anyNode(ask);
       place = (here + 1) % endpoints.length;
       const endpoint = endpoints[here] as string;
-      const startedAt = performance.now();
-      const got = await calls.send({
-        endpoint,
-        path,
-        body,
-        mayJoin,
-        timeoutMs: mayRepeat
-          ? Math.min(timeoutMs, Math.min(patienceMs, ATTEMPT_TIMEOUT_MS) + extraMs)
-          : timeoutMs,
+      const deadline = performance.now() + timeoutMs;
+
+      function take(got: Reply): Attempt<A> {
+        // Such a call goes alone from now on. So it works even if a proxy rejects or drops joined requests.
+        if (got.type === 'Answered' ? got.status !== 200 : got.type === 'Lost' && (lost += 1) > 1)
+          mayJoin = false;
+        if (got.type === 'Answered' && got.isClosing) leavingUntil[here] = performance.now() + LEAVING_MS;
+        const result = understand(got, endpoint, (fields) => {
+          routes?.learn(fields, ask);
+          return read(fields);
+        });
+        if (result.type === 'Refused') return result;
+        if (verdictOn(ask, result) === 'final') {
+          routes?.trust(here);
+          healthy.answered(here);
+          // `preferred` is the node for operations whose leader is unknown. A success at a partition's known leader does not
+          // change it.
+          if (routedTo === undefined) preferred = here;
+          return result;
+        }
+        // An abort or a timeout of the caller is no evidence that the node is down.
+        const isGivenUp = signal?.aborted === true || performance.now() >= deadline - 1;
+        if (result.type === 'Failed' && !isGivenUp) avoid(here);
+        else passOver(here);
+        return result;
+      }
+
+      const tried = await attempts.next({
+        place: here,
+        timeoutMs,
+        patienceMs: Math.min(patienceMs, ATTEMPT_TIMEOUT_MS) + extraMs,
+        mayRepeat,
+        isPatient,
         signal,
+        send: (done) => calls.send({ endpoint, path, body, mayJoin }, (got) => done(take(got))),
       });
-      mayJoin &&= got.type === 'Answered' && got.status === 200;
-      if (got.type === 'Answered' && got.isClosing) leavingUntil[here] = performance.now() + LEAVING_MS;
-      const result = understand(got, endpoint, (fields) => {
-        routes?.learn(fields, ask);
-        return read(fields);
-      });
-      const isGood = result.type === 'Answered' && !isMustRetry(ask, result.answer);
-      // An abort or a timeout of the caller is no evidence that the node is down.
-      const isGivenUp = signal?.aborted === true || performance.now() - startedAt >= timeoutMs;
-      if (result.type === 'Failed') healthy.failed(here);
-      if (result.type === 'Failed' && !isGivenUp) routes?.avoid(here);
-      else if (isGood) routes?.trust(here);
-      // `preferred` is the node for operations whose leader is unknown. A success at a partition's known leader does not change
-      // it.
-      if (isGood) preferred = routedTo === undefined ? here : preferred;
-      else if (preferred === here && result.type !== 'Refused') preferred = place;
-      return result;
+      const isOverloaded =
+        tried.type === 'Ended' ? verdictOn(ask, tried.result) === 'overloaded' : tried.type === 'NoRoom';
+      if (isOverloaded && isBound) place = routedTo === undefined ? here : undefined;
+      if (tried.type === 'Ended') return tried.result;
+      const { reason } = tried;
+      if (tried.type === 'NoRoom') return { type: 'Failed', reason, endpoint, sent: false, hasNoRoom: true };
+      if (tried.isSilent) avoid(here);
+      return { type: 'Failed', reason, endpoint, sent: tried.isSent };
     }
-    return { attempt };
+    return { attempt, hasAnswer: () => attempts.hasResult() };
   }
 
   return {
@@ -135,6 +175,7 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
     isClosed: () => closing.signal.aborted,
     close() {
       closing.abort();
+      pacing.close();
       calls.close();
       connections.destroy();
       return Promise.resolve();
@@ -170,6 +211,12 @@ function randomHalf(): number {
   return ((random[used - 1] ?? 0) >>> 12) * 0x1_0000_0000 + (random[used - 2] ?? 0) + 1;
 }
 
+function verdictOn<A extends ClientRequest>(ask: A, result: Attempt<A>): Verdict {
+  if (result.type !== 'Answered') return result.type === 'Refused' ? 'final' : 'failed';
+  if (result.retryAfterMs !== undefined) return 'overloaded';
+  return isMustRetry(ask, result.answer) ? 'failed' : 'final';
+}
+
 function understand<A extends ClientRequest>(
   got: Reply,
   endpoint: string,
@@ -181,8 +228,11 @@ function understand<A extends ClientRequest>(
   }
   const { fields } = got;
   if (got.status === 200) {
-    if (typeof fields?.['type'] === 'number') return { type: 'Answered', answer: read(fields), endpoint };
-    return { type: 'Failed', reason: 'its answer cannot be read', endpoint, sent: true };
+    if (typeof fields?.['type'] !== 'number')
+      return { type: 'Failed', reason: 'its answer cannot be read', endpoint, sent: true };
+    const answered = { type: 'Answered', answer: read(fields), endpoint } as const;
+    const retryAfterMs = retryAfterIn(fields);
+    return retryAfterMs === undefined ? answered : { ...answered, retryAfterMs };
   }
   const message = fields?.['message'];
   const reason = typeof message === 'string' ? message : `HTTP status ${got.status}`;

@@ -211,6 +211,8 @@ export interface OperationId {
 export interface Prepared<A extends ClientRequest> {
   /** Makes one attempt. The first goes to the node that answered last, and later ones to the other nodes in turn. */
   attempt(limits: AttemptLimits): Promise<Attempt<A>>;
+  /** Whether an earlier attempt has got a final answer meanwhile. The next `attempt` returns it. @internal */
+  hasAnswer?(): boolean;
 }
 
 export interface AttemptLimits {
@@ -219,12 +221,20 @@ export interface AttemptLimits {
   /** How long to wait for a silent node, if the request can be retried on another one. */
   readonly patienceMs: number;
   readonly mayRepeat: boolean;
+  /** The caller prefers a long wait to an early refusal. @internal */
+  readonly isPatient?: boolean;
   readonly signal?: AbortSignal;
 }
 
 export type Attempt<A extends ClientRequest> =
   /** The node has answered. The answer's code says whether the request was executed, was refused, or must be retried. */
-  | { readonly type: 'Answered'; readonly answer: AnswerTo<A>; readonly endpoint: string }
+  | {
+      readonly type: 'Answered';
+      readonly answer: AnswerTo<A>;
+      readonly endpoint: string;
+      /** The node is overloaded, and has executed nothing. @internal */
+      readonly retryAfterMs?: number;
+    }
   /** No answer arrived. With `sent`, the request may still have been executed. */
   | {
       readonly type: 'Failed';
@@ -233,6 +243,8 @@ export type Attempt<A extends ClientRequest> =
       readonly sent: boolean;
       /** The next attempt would fail in the same way. */
       readonly isHopeless?: boolean;
+      /** The client has refused the call itself, because the node could not serve it in time. @internal */
+      readonly hasNoRoom?: boolean;
     }
   /** The node did not understand the request, so a retry would not help. */
   | { readonly type: 'Refused'; readonly reason: string; readonly endpoint: string };

@@ -6,6 +6,7 @@ import { HoldCode } from '../../core/operations/hold-command.js';
 import { LockCode } from '../../core/operations/lock-command.js';
 import { SequenceCode } from '../../core/operations/sequence-command.js';
 import type { LockNeed } from '../../core/operations/transaction-command.js';
+import { keepsOrEndsWork } from '../protocol/priority.js';
 import { SessionCode } from '../../core/transactions/calls.js';
 import { WavetankError } from './common/error.js';
 import type { ClientRequest, SessionRequest, Settled } from './port.js';
@@ -158,3 +159,16 @@ export function isDoneOnce({ type }: ClientRequest): boolean {
 export function hasRows(ask: ClientRequest): boolean {
   return ask.type === 'InSession' ? hasRows(ask.ask) : 'items' in ask || 'prefix' in ask;
 }
+
+/** Whether the request keeps or ends earlier work, so that it passes new work under overload. */
+export function goesFirst({ type }: ClientRequest): boolean {
+  return keepsOrEndsWork(type) || IN_SESSIONS.has(type);
+}
+
+const IN_SESSIONS: ReadonlySet<ClientRequest['type']> = new Set([
+  'InSession',
+  'LockInTransaction',
+  'UnlockInTransaction',
+  'Commit',
+  'Rollback',
+] as const);

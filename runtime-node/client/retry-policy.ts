@@ -4,6 +4,7 @@
  */
 
 import { codeOfRefusal } from '../support/refusal.js';
+import { NO_ROOM_RETRY_MS } from './common/attempts.js';
 import type { CallOptions } from './common/call-options.js';
 import { WavetankError, type WavetankErrorCode } from './common/error.js';
 import type { Attempt, ClientPort, ClientRequest, OperationId, Settled } from './port.js';
@@ -50,6 +51,8 @@ export async function persist<A extends ClientRequest>(
   let attempts = 0;
   let mayHaveHappened = false;
   let code: WavetankErrorCode = 'unavailable';
+  /** Set while the last word of the nodes is that they are overloaded. */
+  let retryAfterMs: number | undefined;
   let pauseMs = policy.firstPauseMs ?? FIRST_PAUSE_MS;
   // No pause may take more than a quarter of the timeout.
   const longestPauseMs = Math.min(policy.longestPauseMs ?? LONGEST_PAUSE_MS, timeoutMs / 4);
@@ -63,6 +66,7 @@ export async function persist<A extends ClientRequest>(
       attempts,
       isOutcomeUnknown: isWrite && mayHaveHappened,
       cause,
+      retryAfterMs,
     });
   const withTroubles = (why: string): string => {
     const details = describeTroubles(troubles);
@@ -78,12 +82,14 @@ export async function persist<A extends ClientRequest>(
       if (isAborted(signal))
         throw failed('cancelled', withTroubles('cancelled by the caller'), signal?.reason);
       const leftMs = deadline - performance.now();
-      if (leftMs <= 0) throw gaveUp(`${nobody()}gave up after ${Math.round(timeoutMs)} ms`);
+      if (leftMs <= 0 && prepared.hasAnswer?.() !== true)
+        throw gaveUp(`${nobody()}gave up after ${Math.round(timeoutMs)} ms`);
       attempts += 1;
       const got: Attempt<A> = await prepared.attempt({
         timeoutMs: leftMs,
         patienceMs: attemptTimeoutOf(leftMs, tried, port.breadth, policy.attemptMs),
         mayRepeat,
+        isPatient,
         ...signalOf(signal),
       });
       const { endpoint } = got;
@@ -100,6 +106,13 @@ export async function persist<A extends ClientRequest>(
           isOutcomeUnknown,
         });
       }
+      if (got.type === 'Failed' && got.hasNoRoom === true) {
+        [code, retryAfterMs] = ['mustRetry', retryAfterMs ?? NO_ROOM_RETRY_MS];
+        troubles.set(endpoint, got.reason);
+        if (!isPatient) throw gaveUp('gave up early');
+        deadline = performance.now() + timeoutMs;
+        break;
+      }
       if (got.type === 'Failed') {
         // If the deadline has cut this attempt short, the node's earlier problem is more informative, so it is kept.
         if (deadline - EARLY_TIMER_MS > performance.now() || !troubles.has(endpoint))
@@ -109,7 +122,8 @@ export async function persist<A extends ClientRequest>(
         if (got.sent && !mayRepeat && isWrite && !isEnded()) throw gaveUp('its answer was lost');
         continue;
       }
-      if (!isMustRetry(ask, got.answer)) {
+      ({ retryAfterMs } = got);
+      if (retryAfterMs === undefined && !isMustRetry(ask, got.answer)) {
         return {
           answer: got.answer,
           endpoint,
@@ -120,12 +134,15 @@ export async function persist<A extends ClientRequest>(
       }
       code = 'mustRetry';
       troubles.set(endpoint, got.answer.reason ?? 'it asks to try again');
-      mayHaveHappened ||= mayRepeat || isUnknownOutcome(got.answer);
+      mayHaveHappened ||= retryAfterMs === undefined && (mayRepeat || isUnknownOutcome(got.answer));
       if (mayHaveHappened && !mayRepeat && isWrite) throw gaveUp('it is not safe to repeat');
       if (isPatient) deadline = performance.now() + timeoutMs;
+      // Another node would only pass the request on to the same leader.
+      if (retryAfterMs !== undefined) break;
     }
     if (hopeless === port.breadth) throw gaveUp('no node can be reached');
-    await pause(Math.min(pauseMs, deadline - performance.now()), signal);
+    const wantedMs = Math.max(pauseMs, Math.min(retryAfterMs ?? 0, longestPauseMs));
+    await pause(Math.min(wantedMs, deadline - performance.now()), signal);
     pauseMs = Math.min(pauseMs * 2, longestPauseMs);
   }
 }

@@ -76,7 +76,7 @@ export interface SessionPort extends ClientPort {
 function leavesDoubt(got: Attempt<InSessionRequest>): boolean {
   if (got.type !== 'Answered') return got.type === 'Failed' && got.sent;
   const { answer } = got.answer;
-  if (got.answer.code === SessionCode.mustRetry) return true;
+  if (got.answer.code === SessionCode.mustRetry) return got.retryAfterMs === undefined;
   if (!('rows' in answer)) return false;
   return answer.rows.some(({ code }) => code === KeyValueCode.deleted || code === KeyValueCode.mustRetry);
 }
@@ -120,10 +120,10 @@ export function createSessionPort(port: ClientPort, options: SessionPortOptions)
         if (code !== SessionCode.mustRetry) inDoubt.delete(ask);
         const told = { ...answer, code, ...(why === undefined ? {} : { reason: why }) };
         // The cast is safe, because the inner answer has the type that belongs to the inner request.
-        return { type: 'Answered', answer: told as unknown as AnswerTo<A>, endpoint: got.endpoint };
+        return { ...got, answer: told as unknown as AnswerTo<A> };
       }
     }
-    return { attempt };
+    return { attempt, hasAnswer: () => prepared.hasAnswer?.() === true };
   }
 
   return {

@@ -6,6 +6,8 @@ import { codeIn } from '../../core/replicated/carried.js';
 import { problemWithRequest, refused } from '../../core/replicated/protocol.js';
 import type { ReplicatedState } from '../../core/replicated/state.js';
 import type { Replicated } from '../../sim/replicated/definition.js';
+import { Pacing } from '../client/common/attempts.js';
+import type { Exchange } from '../client/common/http.js';
 import type { MachineNodes } from '../client/machines/machine-nodes.js';
 import { connect, type ReplicatedClient } from '../client/machines/replicated-client.js';
 import type { MachineBackups } from './api.js';
@@ -58,8 +60,6 @@ const OPTIONS = Object.keys({
 >);
 
 type OpenBackups = (host: AnyHost, options: ProcessOptions) => Promise<MachineBackups>;
-
-const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
 
 /** `store/replicated/start.ts` adds backups, and has the public function. @throws StartRefused with what is wrong and what to do. */
 export async function startOwnNode<State, Command, Reply, Reads, Input>(
@@ -159,32 +159,39 @@ function ownNode(
     await server.stop();
   }
 
+  async function ask(body: string, signal: AbortSignal): Promise<Exchange> {
+    const reason = whyStopped();
+    if (reason !== undefined) return { type: 'Unreachable', reason };
+    try {
+      const request = readValue(body);
+      const problem = problemWithRequest(request);
+      const answer =
+        problem === undefined ? await host.request(request, signal) : refused('invalidInput', problem);
+      return { type: 'Answered', status: 200, body: writeValue(answer) };
+    } catch (error) {
+      return { type: 'Lost', reason: reasonOf(error) };
+    }
+  }
+
   return {
     count: 1,
+    pacing: new Pacing(1),
+    placeOf: () => 0,
     preferred: () => 'this node',
+    after: (endpoint) => endpoint,
     passOver: () => undefined,
     turnTo: () => Promise.resolve(false),
     isClosed: () => closing !== undefined,
     close: () => (closing ??= close()),
-    async ask(_endpoint, body, timeoutMs, signal) {
-      const reason = whyStopped();
-      if (reason !== undefined) return { type: 'Unreachable', reason };
-      const request = readValue(body);
-      const problem = problemWithRequest(request);
+    ask(_endpoint, body, done) {
       const end = new AbortController();
-      const giveUp = (): void => end.abort(new Error('it gave no answer in time'));
-      const timer = setTimeout(giveUp, Math.min(timeoutMs, LONGEST_TIMEOUT_MS));
-      signal?.addEventListener('abort', giveUp);
-      try {
-        const answer =
-          problem === undefined ? await host.request(request, end.signal) : refused('invalidInput', problem);
-        return { type: 'Answered', status: 200, body: writeValue(answer) };
-      } catch (error) {
-        return { type: 'Lost', reason: reasonOf(error) };
-      } finally {
-        clearTimeout(timer);
-        signal?.removeEventListener('abort', giveUp);
-      }
+      const endWith = (got: Exchange): void => {
+        if (end.signal.aborted) return;
+        end.abort();
+        done(got);
+      };
+      void ask(body, end.signal).then(endWith);
+      return (reason) => endWith({ type: 'Lost', reason });
     },
   };
 }

@@ -12,6 +12,7 @@ export const LONG_IN_GATE: readonly string[] = [
 
 /** The files that need too much processor time for `npm test`. */
 export const SLOW: readonly string[] = [
+  'test/runtime-node/store/simulated/overload/spike.test.ts',
   'test/core/node/commit-counts.test.ts',
   'test/core/node/cold-keys.test.ts',
   'test/core/node/deadlocks.test.ts',

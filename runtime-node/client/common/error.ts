@@ -13,7 +13,7 @@ export type WavetankErrorCode =
   | 'permissionDenied'
   /** No node could be reached, or none could answer in time. */
   | 'unavailable'
-  /** The nodes answered "try again" until the timeout. */
+  /** The nodes answered "try again" until the timeout, or they are overloaded. */
   | 'mustRetry'
   /** The node could not execute the operation; `reason` says why. */
   | 'errored'
@@ -61,6 +61,7 @@ export interface WavetankErrorDetails {
   readonly endpoint?: string;
   readonly cause?: unknown;
   readonly refusal?: CommitRefusal | undefined;
+  readonly retryAfterMs?: number | undefined;
 }
 
 /**
@@ -92,6 +93,8 @@ export class WavetankError extends Error {
   readonly endpoint?: string;
   /** Only from a commit: why it was refused, such as `conflict` or `lostLock`. */
   readonly refusal?: CommitRefusal;
+  /** Only under overload: the least time to wait before the call is repeated. */
+  declare readonly retryAfterMs?: number;
 
   constructor(details: WavetankErrorDetails) {
     const { operation, code, reason, isOutcomeUnknown = false } = details;
@@ -104,6 +107,7 @@ export class WavetankError extends Error {
     this.attempts = details.attempts ?? 0;
     if (details.endpoint !== undefined) this.endpoint = details.endpoint;
     if (details.refusal !== undefined) this.refusal = details.refusal;
+    if (details.retryAfterMs !== undefined) this.retryAfterMs = details.retryAfterMs;
   }
 
   /**
@@ -124,7 +128,7 @@ export function isWavetankError(error: unknown): error is WavetankError {
 /** Marks the error of one step as having an unknown outcome, because an earlier step of the operation may have taken effect. */
 export function afterPossibleEffect(error: unknown): unknown {
   if (!isWavetankError(error) || error.isOutcomeUnknown) return error;
-  const { operation, code, reason, attempts, endpoint, cause, refusal } = error;
-  const details = { operation, code, reason, attempts, cause, refusal, isOutcomeUnknown: true };
+  const { operation, code, reason, attempts, endpoint, cause, refusal, retryAfterMs } = error;
+  const details = { operation, code, reason, attempts, cause, refusal, retryAfterMs, isOutcomeUnknown: true };
   return new WavetankError(endpoint === undefined ? details : { ...details, endpoint });
 }

@@ -12,6 +12,7 @@ import {
 
 import { readCertificates, trustedPem } from '../../tls/pem-files.js';
 import { problemWithToken } from '../../support/token-text.js';
+import { AVOIDED_MS } from './healthy-node.js';
 import { createAnswerReader, type AnswerReader, type HttpAnswer, type TakePiece } from './http-answer.js';
 
 /** The certificates of a client for endpoints with `https:`. */
@@ -104,9 +105,6 @@ export interface Connections {
   /** Aborts all requests in progress. The pool cannot be used afterwards. */
   destroy(): void;
 }
-
-/** How long the request to prefer another node lasts. */
-const AVOIDED_MS = 5_000;
 
 interface Connection {
   readonly socket: Socket;

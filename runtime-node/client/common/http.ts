@@ -31,22 +31,28 @@ export interface ExchangeOptions {
 }
 
 export function exchange(options: ExchangeOptions): Promise<Exchange> {
-  const connections = options.connections ?? openConnections();
-  return within(options, (done) =>
-    connections.ask(options.url, requestOf(options, connections.headers), (outcome) => {
-      if (options.connections === undefined) connections.destroy();
-      if (outcome.type !== 'Answered') return done(outcome);
-      const { status, body, keepsMs } = outcome.answer;
-      done(
-        keepsMs === 0
-          ? { type: 'Answered', status, body, isClosing: true }
-          : { type: 'Answered', status, body },
-      );
-    }),
-  );
+  return within(options, (done) => beginExchange(options, done));
 }
 
-export interface Timeouts {
+/** Like `exchange`, without a timeout. @returns a function that aborts it, and calls `done` at once with the given reason. */
+export function beginExchange(
+  options: Omit<ExchangeOptions, keyof Timeouts>,
+  done: (got: Exchange) => void,
+): (reason: string) => void {
+  const connections = options.connections ?? openConnections();
+  return connections.ask(options.url, requestOf(options, connections.headers), (outcome) => {
+    if (options.connections === undefined) connections.destroy();
+    if (outcome.type !== 'Answered') return done(outcome);
+    const { status, body, keepsMs } = outcome.answer;
+    done(
+      keepsMs === 0
+        ? { type: 'Answered', status, body, isClosing: true }
+        : { type: 'Answered', status, body },
+    );
+  });
+}
+
+interface Timeouts {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -55,7 +61,7 @@ export interface Timeouts {
  * Runs an operation with a timeout and an abort signal. @param begin starts the operation, and calls `done` once, asynchronously.
  * It returns an abort function, which calls `done` at once with the given reason.
  */
-export function within<Result>(
+function within<Result>(
   { timeoutMs, signal }: Timeouts,
   begin: (done: (result: Result) => void) => (reason: string) => void,
 ): Promise<Result> {

@@ -20,3 +20,9 @@ export function messageIn(text: string, status: number): string {
   const message = parseObject(text)?.['message'];
   return typeof message === 'string' ? message : `HTTP status ${status}`;
 }
+
+/** The field by which an overloaded node says that it has executed nothing, and when to retry. */
+export function retryAfterIn(fields: Fields | undefined): number | undefined {
+  const ms = fields?.['retryAfterMs'];
+  return typeof ms === 'number' && ms >= 0 ? ms : undefined;
+}

@@ -3,15 +3,20 @@
 import { urlAt } from '../common/base-url.js';
 import type { ClientOptions } from '../common/client-options.js';
 import { checkEndpoints } from '../common/base-url.js';
+import { Pacing } from '../common/attempts.js';
 import { healthyNodes } from '../common/healthy-node.js';
-import { exchange, openConnections, type Exchange } from '../common/http.js';
-import { signalOf } from '../common/sleep.js';
+import { beginExchange, exchange, openConnections, type Exchange } from '../common/http.js';
 
 export interface MachineNodes {
   readonly count: number;
+  readonly pacing: Pacing;
+  /** The index of an endpoint in `pacing`. */
+  placeOf(endpoint: string): number;
   /** The endpoint that is asked next. */
   preferred(): string;
-  ask(endpoint: string, body: string, timeoutMs: number, signal?: AbortSignal): Promise<Exchange>;
+  /** Calls `done` once, asynchronously. @returns a function that ends the request, and calls `done` at once. */
+  ask(endpoint: string, body: string, done: (got: Exchange) => void): (reason: string) => void;
+  after(endpoint: string): string;
   /** Prefers the endpoint after this one, unless another request has moved on already. */
   passOver(endpoint: string): void;
   /** Prefers the endpoint of a node. False if none of the endpoints is that node. */
@@ -32,11 +37,16 @@ export function openMachineNodes({
   checkEndpoints(endpoints);
   const connections = openConnections({ ...tls, ...(token === undefined ? {} : { token }) });
   const distinct = [...new Set(endpoints)];
-  const healthy = healthyNodes(distinct, connections);
+  const origins = distinct.map((endpoint) => new URL(endpoint).origin);
+  const healthy = healthyNodes(origins.length, (place) => connections.isAvoided(origins[place] as string));
+  const pacing = new Pacing(distinct.length);
   const ids = new Map<string, number>();
   const lookups = new Map<string, { readonly at: number; readonly done: Promise<void> }>();
   let preferred = distinct[0] as string;
   let isClosed = false;
+
+  const after = (endpoint: string): string =>
+    distinct[(distinct.indexOf(endpoint) + 1) % distinct.length] as string;
 
   function lookUp(endpoint: string): Promise<void> {
     const last = lookups.get(endpoint);
@@ -55,22 +65,20 @@ export function openMachineNodes({
 
   return {
     count: distinct.length,
+    pacing,
+    placeOf: (endpoint) => distinct.indexOf(endpoint),
     preferred: () => (preferred = distinct[healthy.from(distinct.indexOf(preferred))] as string),
-    ask: (endpoint, body, timeoutMs, signal) =>
-      exchange({
-        method: 'POST',
-        url: urlAt(endpoint, '/v1/ask'),
-        body,
-        timeoutMs,
-        connections,
-        ...signalOf(signal),
+    ask: (endpoint, body, done) =>
+      beginExchange({ method: 'POST', url: urlAt(endpoint, '/v1/ask'), body, connections }, (got) => {
+        if (got.type === 'Answered' && got.status === 200) healthy.answered(distinct.indexOf(endpoint));
+        done(got);
       }),
+    after,
     passOver(endpoint) {
       // The node must answer a lookup before the client turns to it again.
       ids.delete(endpoint);
       healthy.failed(distinct.indexOf(endpoint));
-      if (preferred === endpoint)
-        preferred = distinct[(distinct.indexOf(endpoint) + 1) % distinct.length] as string;
+      if (preferred === endpoint) preferred = after(endpoint);
     },
     async turnTo(node) {
       const find = (): string | undefined => distinct.find((endpoint) => ids.get(endpoint) === node);
@@ -87,6 +95,7 @@ export function openMachineNodes({
     isClosed: () => isClosed,
     close() {
       isClosed = true;
+      pacing.close();
       connections.destroy();
       return Promise.resolve();
     },

@@ -1,9 +1,11 @@
 /** Sends one request to the nodes of a user's machine in turn, until an answer is final. */
 
 import { codeOfRefusal } from '../../support/refusal.js';
+import { Attempts, NO_ROOM_RETRY_MS, Pacing, type Verdict } from '../common/attempts.js';
+import type { Exchange } from '../common/http.js';
 import { WavetankError, type WavetankErrorCode } from '../common/error.js';
 import type { MachineNodes } from './machine-nodes.js';
-import { messageIn } from '../common/json-body.js';
+import { messageIn, parseObject, retryAfterIn } from '../common/json-body.js';
 import { sleepUnlessAborted } from '../common/sleep.js';
 import { describeTroubles } from '../common/troubles.js';
 
@@ -20,9 +22,19 @@ export interface MachineRequest<Answer> {
   readonly mayRepeat: boolean;
   /** The request has no effect, so its outcome is never unknown. */
   readonly isRead?: boolean;
+  /** The node may hold the request until it has news. */
+  readonly isWatch?: boolean;
   /** Undefined if the response has no answer of the machine. */
   hear(status: number, body: string): Heard<Answer> | undefined;
 }
+
+/** What an attempt has brought. */
+type Got<Answer> =
+  | Heard<Answer>
+  | { readonly reason: string; readonly retryAfterMs: number }
+  | { readonly refusal: string }
+  /** The user's `hear` has thrown. */
+  | { readonly error: unknown };
 
 const PAUSE_MS = 100;
 
@@ -34,37 +46,73 @@ export async function askNodes<Answer>(
   const { operation, body, timeoutMs, signal, mayRepeat } = request;
   const deadline = performance.now() + timeoutMs;
   const troubles = new Map<string, string>();
+  // The time of a watch says nothing about the load of its node, and it must not take the room of other requests.
+  const pacing = request.isWatch === true ? new Pacing(nodes.count) : nodes.pacing;
+  const own = new Attempts<Got<Answer>>(pacing, { judge: verdictOn, goesFirst: request.isWatch === true });
   let isOutcomeUnknown = false;
   let attempts = 0;
+  /** The next endpoint for this request alone, because its node serves the others. */
+  let detour: string | undefined;
+  let retryAfterMs: number | undefined;
   const failed = (code: WavetankErrorCode, reason: string): WavetankError =>
-    new WavetankError({ operation, code, reason, attempts, isOutcomeUnknown });
+    new WavetankError({ operation, code, reason, attempts, isOutcomeUnknown, retryAfterMs });
   for (;;) {
     if (nodes.isClosed()) throw failed('closed', 'the client is closed');
     if (signal?.aborted === true) throw failed('cancelled', 'cancelled by the caller');
     const leftMs = deadline - performance.now();
-    if (!(leftMs > 0) || (isOutcomeUnknown && !mayRepeat))
+    if ((!(leftMs > 0) && !own.hasResult()) || (isOutcomeUnknown && !mayRepeat))
       throw failed('unavailable', describeTroubles(troubles));
-    const endpoint = nodes.preferred();
+    const endpoint: string = detour ?? nodes.preferred();
     attempts += 1;
-    const got = await nodes.ask(
-      endpoint,
-      body,
-      mayRepeat ? Math.min(leftMs, timeoutMs / (nodes.count + 1)) : leftMs,
+    const tried = await own.next({
+      place: nodes.placeOf(endpoint),
+      timeoutMs: leftMs,
+      patienceMs: timeoutMs / (nodes.count + 1),
+      mayRepeat,
       signal,
-    );
-    let heard: Heard<Answer> | undefined =
-      got.type === 'Answered' ? request.hear(got.status, got.body) : undefined;
-    if (heard === undefined) {
-      const reason = got.type === 'Answered' ? messageIn(got.body, got.status) : got.reason;
-      const status = got.type === 'Answered' ? got.status : 0;
-      if (status >= 400 && status < 500 && status !== 408 && status !== 429)
-        throw failed(codeOfRefusal(reason), reason);
-      heard = { reason, isOutcomeUnknown: got.type !== 'Unreachable' && status !== 429 };
+      send: (done) => nodes.ask(endpoint, body, (got) => done(understand(got, request))),
+    });
+    if (tried.type === 'NoRoom') {
+      retryAfterMs ??= NO_ROOM_RETRY_MS;
+      throw failed('unavailable', describeTroubles(troubles.set(endpoint, tried.reason)));
     }
-    if ('answer' in heard) return { answer: heard.answer, isOutcomeUnknown };
-    troubles.set(endpoint, heard.reason);
-    isOutcomeUnknown ||= heard.isOutcomeUnknown && request.isRead !== true;
-    if (heard.next === undefined || !(await nodes.turnTo(heard.next))) nodes.passOver(endpoint);
+    detour = tried.type === 'PassedOver' && !tried.isSilent ? nodes.after(endpoint) : undefined;
+    const got: Got<Answer> =
+      tried.type === 'Ended' ? tried.result : { reason: tried.reason, isOutcomeUnknown: tried.isSent };
+    if ('answer' in got) return { answer: got.answer, isOutcomeUnknown };
+    if ('error' in got) throw got.error;
+    if ('refusal' in got) throw failed(codeOfRefusal(got.refusal), got.refusal);
+    troubles.set(endpoint, got.reason);
+    if ('retryAfterMs' in got) {
+      // Another node would only pass the request on to the same leader.
+      ({ retryAfterMs } = got);
+      const pauseMs = Math.min(retryAfterMs, timeoutMs / 4) * (0.75 + Math.random() / 2);
+      await sleepUnlessAborted(Math.min(pauseMs, deadline - performance.now()), signal);
+      continue;
+    }
+    isOutcomeUnknown ||= got.isOutcomeUnknown && request.isRead !== true;
+    if (detour === undefined && (got.next === undefined || !(await nodes.turnTo(got.next))))
+      nodes.passOver(endpoint);
     if (attempts % nodes.count === 0) await sleepUnlessAborted(PAUSE_MS, signal);
   }
+}
+
+function understand<Answer>(got: Exchange, request: MachineRequest<Answer>): Got<Answer> {
+  if (got.type !== 'Answered') return { reason: got.reason, isOutcomeUnknown: got.type === 'Lost' };
+  const { status, body } = got;
+  try {
+    const heard = request.hear(status, body);
+    if (heard !== undefined) return heard;
+  } catch (error) {
+    return { error };
+  }
+  const reason = messageIn(body, status);
+  if (status >= 400 && status < 500 && status !== 408 && status !== 429) return { refusal: reason };
+  const retryAfterMs = status === 429 ? retryAfterIn(parseObject(body)) : undefined;
+  return retryAfterMs === undefined ? { reason, isOutcomeUnknown: status !== 429 } : { reason, retryAfterMs };
+}
+
+function verdictOn(got: Got<unknown>): Verdict {
+  if ('retryAfterMs' in got) return 'overloaded';
+  return 'reason' in got ? 'failed' : 'final';
 }

@@ -130,7 +130,7 @@ export function connect<Reads>(
   async function ask(
     body: string,
     { timeoutMs = defaultMs, signal }: CallOptions,
-    isRead = false,
+    kind: 'command' | 'read' | 'watch' = 'command',
     hearOwn = hear,
   ): Promise<Answer> {
     const { answer, isOutcomeUnknown } = await askNodes(nodes, {
@@ -139,7 +139,8 @@ export function connect<Reads>(
       timeoutMs,
       signal,
       mayRepeat: true,
-      isRead,
+      isRead: kind !== 'command',
+      isWatch: kind === 'watch',
       hear: hearOwn,
     });
     if ('index' in answer) known = { index: answer.index, at: performance.now() };
@@ -156,7 +157,7 @@ export function connect<Reads>(
 
   const enqueue = createBatches(async (commands, session, call) => {
     const deadline = performance.now() + (call.timeoutMs ?? defaultMs);
-    if (performance.now() - known.at > FRESH_INDEX_MS) await ask('{"position":true}', call, true);
+    if (performance.now() - known.at > FRESH_INDEX_MS) await ask('{"position":true}', call, 'read');
     for (;;) {
       const body = `{"commands":[${commands.join()}],"session":${JSON.stringify({ ...session, since: known.index })},"version":${version}}`;
       const answer = await ask(body, { ...call, timeoutMs: deadline - performance.now() });
@@ -175,7 +176,7 @@ export function connect<Reads>(
       let answer: Answer | undefined;
       try {
         const body = encode(operation, { read, input, version, seen, waitMs }, 'the read');
-        answer = await ask(body, { ...call, timeoutMs }, true, seen === '' ? hear : hearAgain);
+        answer = await ask(body, { ...call, timeoutMs }, 'watch', seen === '' ? hear : hearAgain);
       } catch (error) {
         if (nodes.isClosed() || call.signal?.aborted === true) return;
         if (seen === '' || !(error instanceof WavetankError) || error.code !== 'unavailable') throw error;
@@ -210,7 +211,7 @@ export function connect<Reads>(
     },
     async read(read, ...[input, call]) {
       const request = { read, input, version, ...(isStale(operation, call?.read) && { stale: true }) };
-      return valueOf(operation, await ask(encode(operation, request, 'the read'), call ?? {}, true));
+      return valueOf(operation, await ask(encode(operation, request, 'the read'), call ?? {}, 'read'));
     },
     close: nodes.close,
     [Symbol.asyncDispose]: nodes.close,

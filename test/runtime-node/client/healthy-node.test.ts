@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 
+import { healthyNodes } from '../../../runtime-node/client/common/healthy-node.js';
 import { openMachineNodes } from '../../../runtime-node/client/machines/machine-nodes.js';
 import { AVOID_HEADER } from '../../../runtime-node/support/avoid-header.js';
 import { fakeNode, type FakeNode } from '../support/fake-node.js';
@@ -32,9 +33,19 @@ it('the client of a service leaves such a node too', async () => {
   const endpoints = [(await avoidedNode()).endpoint, (await fakeNode(SET)).endpoint];
   const nodes = openMachineNodes({ endpoints });
 
-  await nodes.ask(nodes.preferred(), '{}', 60_000);
+  await new Promise((done) => nodes.ask(nodes.preferred(), '{}', done));
   const next = nodes.preferred();
   await nodes.close();
 
   expect(next).toBe(endpoints[1]);
+});
+
+it('a node that was only slow does not keep a client at an avoided one', () => {
+  const healthy = healthyNodes(2, (place) => place === 0);
+
+  healthy.failed(1);
+  const afterSilence = healthy.from(0);
+  healthy.answered(1);
+
+  expect([afterSilence, healthy.from(0)]).toEqual([0, 1]);
 });

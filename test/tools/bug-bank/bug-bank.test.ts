@@ -18,6 +18,7 @@ import { MEMORY_BY_TEST } from './bugs/memory.js';
 import { APPEND_QUORUM } from './bugs/append-quorum.js';
 import { HEALTH } from './bugs/health.js';
 import { ONE_ROUND_BY_TEST } from './bugs/one-round.js';
+import { OVERLOAD } from './bugs/overload.js';
 import { SETTLING_BY_TEST } from './bugs/settling.js';
 import { PROJECT_FILES } from './bugs/project-files.js';
 import { READERS } from './bugs/readers.js';
@@ -47,6 +48,7 @@ const ALL = [
     MACHINE_CHECKS,
     MEMORY_BY_TEST,
     ONE_ROUND_BY_TEST,
+    OVERLOAD,
     PROJECT_FILES,
     READERS,
     RECORDINGS,

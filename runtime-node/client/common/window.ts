@@ -1,0 +1,242 @@
+/**
+ * Limits the attempts that a client has under way at one node. Further calls wait here, where they cost the node nothing and
+ * certainly have no effect.
+ *
+ * - There is no limit until the node shows that it has too much. The limit then falls, and grows again with time.
+ * - The call with the earliest deadline goes first, so no call starves.
+ * - A new call is refused at once if the calls before it need more time than it has. That is judged only by a queue that has stood
+ *   for a while. So the calls of one burst all get their chance.
+ * - A waiting call is refused shortly before its deadline. If it were sent then, its outcome would be unknown.
+ */
+
+/** What the end of an attempt says about its node. `late`: no answer came until the deadline. */
+export type Sign = 'served' | 'overloaded' | 'late' | 'none';
+
+/** `silent`: the node has not answered for the call's patience, so another one should be asked. */
+export type Entry = 'entered' | 'refused' | 'silent' | 'cancelled';
+
+export interface WaitingCall {
+  /** By the monotonic clock. */
+  readonly deadline: number;
+  /** That of the whole call. */
+  readonly timeoutMs: number;
+  readonly patienceMs: number;
+  /** Only such a call is refused at once. */
+  readonly isNew: boolean;
+  readonly signal?: AbortSignal | undefined;
+}
+
+interface Waiting extends WaitingCall {
+  readonly since: number;
+  /** Undefined once the wait is over. */
+  end: ((entry: Entry) => void) | undefined;
+}
+
+const LEAST_LIMIT = 2;
+/** A shorter wait says more about the call's timeout than about the node. */
+const LATE_FROM_MS = 200;
+const OVERTAKEN_BY_MS = 100;
+const DECREASE = 0.7;
+/** For a node that does not even refuse in time. */
+const STEEP_DECREASE = 0.5;
+/**
+ * The limit grows slowly at first, and then ever faster, so that a past overload is soon forgotten. Small limits grow by a larger
+ * share, which evens out the limits of several clients.
+ */
+const GROWTH = 3;
+const GROWTH_UNIT_MS = 1_000;
+/** In those units. */
+const FORGOTTEN_AGE = 4;
+const LOOK_EVERY_MS = 20;
+/** A call is sent only with time for this many round trips, or with half of its timeout. */
+const ROUND_TRIPS = 2.5;
+const LEAST_RESERVE_MS = 100;
+const ROUND_TRIP_SAMPLES = 16;
+/** The age from which a queue's rate is believed. A longer gap between answers is a stall, and does not count for the rate. */
+const STANDING_MS = 250;
+const RATE_MEMORY_MS = 1_000;
+const ARRIVALS_MEMORY_MS = 40;
+/**
+ * While refusals go on, the allowed wait shrinks by this much in each millisecond, down to a share of the call's time. A sudden cut
+ * would refuse all calls until the queue had drained.
+ */
+const SHRINKING = 0.25;
+const LEAST_SHARE = 0.25;
+const REFUSALS_END_MS = 1_000;
+
+export class Window {
+  /** When the node last served or refused a call, by the monotonic clock. */
+  heardAt: number = -Infinity;
+  /** When the youngest call began that the node has served. */
+  private youngestServed: number = -Infinity;
+  private underWay: number = 0;
+  private usedSince: number = 0;
+  /** The limit after the last decrease, which was at `loweredAt`. It grows from `troubledAt` on. */
+  private base: number = Infinity;
+  private loweredAt: number = -Infinity;
+  private troubledAt: number = -Infinity;
+  private roundTripMs: number = 0;
+  /** In the order of the deadlines, from `head` on. */
+  private queue: Waiting[] = [];
+  private head: number = 0;
+  private queuedSince: number = 0;
+  private readonly rate: { served: number; ms: number } = { served: 0, ms: 0 };
+  private readonly refusals: { since: number; last: number } = { since: 0, last: -Infinity };
+  private readonly arrivals: { count: number; at: number } = { count: 0, at: 0 };
+  private timer: ReturnType<typeof setTimeout> | undefined;
+
+  hasRoom(now: number): boolean {
+    return this.queue.length === 0 && this.underWay < this.limitAt(now);
+  }
+
+  /** Whether attempts have been under way for this long, and the node has answered none. */
+  isSilent(now: number, forMs: number): boolean {
+    return this.underWay > 0 && now - Math.max(this.heardAt, this.usedSince) >= forMs;
+  }
+
+  /** Whether the node has served an attempt that began clearly later than this. */
+  hasOvertaken(startedAt: number): boolean {
+    return this.youngestServed > startedAt + OVERTAKEN_BY_MS;
+  }
+
+  /** Tells that an attempt has no answer yet. If others have overtaken it, the delay is no queue. */
+  delayed(startedAt: number, now: number): void {
+    if (now - startedAt >= LATE_FROM_MS && !this.hasOvertaken(startedAt))
+      this.lower(startedAt, now, STEEP_DECREASE);
+  }
+
+  /** Whether the node has lately had too much. */
+  isOverloaded(now: number): boolean {
+    return now - this.troubledAt < 2 * GROWTH_UNIT_MS;
+  }
+
+  /** The time that a call with this timeout must have left when it is sent to an overloaded node. */
+  reserveOf(timeoutMs: number): number {
+    return Math.min(timeoutMs / 2, Math.max(LEAST_RESERVE_MS, ROUND_TRIPS * this.roundTripMs));
+  }
+
+  /** Counts an attempt, whether or not there is room. */
+  enter(now: number): void {
+    if (this.underWay === 0) this.usedSince = now;
+    this.underWay += 1;
+  }
+
+  /** With `entered`, the attempt is counted. */
+  wait(call: WaitingCall): Promise<Entry> {
+    const since = performance.now();
+    const place = this.placeOf(call.deadline);
+    if (call.isNew && this.isHopeless(place - this.head, call.deadline - since, since))
+      return Promise.resolve('refused');
+    return new Promise((resolve) => {
+      const cancelled = (): void => waiting.end?.('cancelled');
+      const waiting: Waiting = {
+        ...call,
+        since,
+        end(entry) {
+          waiting.end = undefined;
+          call.signal?.removeEventListener('abort', cancelled);
+          resolve(entry);
+        },
+      };
+      call.signal?.addEventListener('abort', cancelled);
+      if (this.queue.length === 0) this.queuedSince = since;
+      this.queue.splice(place, 0, waiting);
+      this.lookSoon();
+    });
+  }
+
+  leave(startedAt: number, sign: Sign): void {
+    const now = performance.now();
+    if (sign === 'served') this.served(startedAt, now);
+    if (sign === 'served' || sign === 'overloaded') this.heardAt = now;
+    if (sign === 'late') this.delayed(startedAt, now);
+    if (sign === 'overloaded') {
+      this.lower(startedAt, now, DECREASE);
+      // At most the other attempts have found room.
+      this.base = Math.max(LEAST_LIMIT, Math.min(this.base, this.underWay - 1));
+    }
+    this.underWay -= 1;
+    if (this.queue.length > 0) this.advance(now);
+  }
+
+  close(): void {
+    clearTimeout(this.timer);
+    this.timer = undefined;
+    for (const { end } of this.queue) end?.('cancelled');
+    [this.queue, this.head] = [[], 0];
+  }
+
+  private lower(startedAt: number, now: number, factor: number): void {
+    // An attempt that began before the last decrease says nothing about the new limit, so it only stops the growth.
+    if (startedAt >= this.loweredAt) {
+      this.base = Math.max(LEAST_LIMIT, factor * Math.min(this.limitAt(now), this.underWay));
+      this.loweredAt = now;
+    }
+    this.troubledAt = now;
+    this.roundTripMs += Math.max(0, now - startedAt - this.roundTripMs) / ROUND_TRIP_SAMPLES;
+  }
+
+  private limitAt(now: number): number {
+    const age = (now - this.troubledAt) / GROWTH_UNIT_MS;
+    if (age > FORGOTTEN_AGE) return Infinity;
+    return this.base + GROWTH * Math.sqrt(this.base) * (2 ** (age + age * age) - 1);
+  }
+
+  private served(startedAt: number, now: number): void {
+    const tookMs = now - startedAt;
+    this.youngestServed = Math.max(this.youngestServed, startedAt);
+    this.roundTripMs += (tookMs - this.roundTripMs) / ROUND_TRIP_SAMPLES;
+    if (this.queue.length === 0) return;
+    const ms = Math.min(STANDING_MS, now - Math.max(this.heardAt, this.queuedSince));
+    const kept = Math.exp(-ms / RATE_MEMORY_MS);
+    this.rate.served = this.rate.served * kept + 1;
+    this.rate.ms = this.rate.ms * kept + ms;
+  }
+
+  private placeOf(deadline: number): number {
+    let [low, high] = [this.head, this.queue.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.queue[middle] as Waiting).deadline <= deadline) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  private isHopeless(ahead: number, leftMs: number, now: number): boolean {
+    const { rate, refusals, arrivals } = this;
+    const lately = arrivals.count * Math.exp((arrivals.at - now) / ARRIVALS_MEMORY_MS);
+    [arrivals.count, arrivals.at] = [lately + 1, now];
+    if (ahead === 0 || now - this.queuedSince < STANDING_MS || rate.ms < STANDING_MS / 2) return false;
+    // A queue that is fed more slowly than it is served drains by itself.
+    if (lately / ARRIVALS_MEMORY_MS < rate.served / rate.ms) return false;
+    if (now - refusals.last > REFUSALS_END_MS) refusals.since = now;
+    const shrunkMs = leftMs - this.reserveOf(leftMs) - SHRINKING * (now - refusals.since);
+    if ((ahead * rate.ms) / rate.served <= Math.max(LEAST_SHARE * leftMs, shrunkMs)) return false;
+    refusals.last = now;
+    return true;
+  }
+
+  private advance(now: number): void {
+    for (let first = this.queue[this.head]; first !== undefined; first = this.queue[(this.head += 1)]) {
+      const { end, since, deadline, timeoutMs, patienceMs } = first;
+      if (end === undefined) continue;
+      if (now - Math.max(since, this.heardAt) > patienceMs) end('silent');
+      else if (deadline - now < this.reserveOf(timeoutMs)) end('refused');
+      else if (this.underWay >= this.limitAt(now)) break;
+      else {
+        this.enter(now);
+        end('entered');
+      }
+    }
+    if (2 * this.head >= this.queue.length) [this.queue, this.head] = [this.queue.slice(this.head), 0];
+  }
+
+  private lookSoon(): void {
+    this.timer ??= setTimeout(() => {
+      this.timer = undefined;
+      this.advance(performance.now());
+      if (this.queue.length > 0) this.lookSoon();
+    }, LOOK_EVERY_MS);
+  }
+}

@@ -1,0 +1,125 @@
+/** Mistakes of clients and nodes under overload. No sweep reaches them, so each is listed under its test. */
+
+import { bugsOf, edit, type Bug } from './bug.js';
+
+const bug = bugsOf('runtime');
+
+export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
+  'test/runtime-node/client/attempts.test.ts': [
+    bug(
+      'late-answer-dropped',
+      'the answer of an attempt that was passed over is thrown away',
+      edit(
+        'runtime-node/client/common/attempts.ts',
+        'if (isAwaited || rules.awaitsNewest !== true) this.deliver();',
+        'if (isAwaited) this.deliver();',
+      ),
+    ),
+    bug(
+      'newest-attempt-not-awaited',
+      'a call ends while its second attempt can still take effect',
+      edit('runtime-node/client/common/attempts.ts', 'isAwaited || rules.awaitsNewest !== true', 'true'),
+    ),
+    bug(
+      'second-attempts-unbounded',
+      'second attempts have no budget',
+      edit('runtime-node/client/common/attempts.ts', '    this.secondAttempts -= 1;\n', ''),
+    ),
+    bug(
+      'cancelled-call-sent',
+      'a call that was cancelled while it waited is sent',
+      edit('runtime-node/client/common/attempts.ts', ' && signal?.aborted !== true', ''),
+    ),
+    bug(
+      'sent-at-the-deadline',
+      'a refused call is sent again just before its deadline',
+      edit(
+        'runtime-node/client/common/attempts.ts',
+        'window.isOverloaded(now) && plan.timeoutMs < window.reserveOf(timeoutMs)',
+        'false',
+      ),
+    ),
+    bug(
+      'newest-call-first',
+      'the newest call goes first, and old ones starve',
+      edit('runtime-node/client/common/window.ts', '.deadline <= deadline)', '.deadline > deadline)'),
+    ),
+    bug(
+      'never-refused-early',
+      'a hopeless call waits for its timeout',
+      edit('runtime-node/client/common/window.ts', 'call.isNew && ', 'false && '),
+    ),
+    bug(
+      'lateness-ignored',
+      'a node that refuses nothing gets all calls',
+      edit('runtime-node/client/common/window.ts', 'now - startedAt >= LATE_FROM_MS', 'false'),
+    ),
+    bug(
+      'queue-stays-at-frozen-node',
+      'waiting calls stay with a frozen node',
+      edit(
+        'runtime-node/client/common/window.ts',
+        'now - Math.max(since, this.heardAt) > patienceMs',
+        'false',
+      ),
+    ),
+  ],
+  'test/runtime-node/client/healthy-node.test.ts': [
+    bug(
+      'slow-node-counts-as-failed',
+      'a node that was once slow keeps a client at an avoided one',
+      edit('runtime-node/client/common/healthy-node.ts', 'void (failedUntil[place] = 0)', 'void place'),
+    ),
+  ],
+  'test/runtime-node/store/limits/delay-gate.test.ts': [
+    bug(
+      'sleep-counts-as-queue',
+      'an idle node refuses requests because others sleep',
+      edit('runtime-node/http/work-limit.ts', 'isBusy && (work', '(work'),
+    ),
+    bug(
+      'burst-refused',
+      'the first limit cuts a burst short',
+      edit('runtime-node/http/work-limit.ts', 'Math.max(BURST, peak)', '0'),
+    ),
+    bug(
+      'stuck-requests-count',
+      'stuck requests fill the limit for good',
+      edit('runtime-node/http/delay-gate.ts', 'number >= interval - counted', 'true'),
+    ),
+    bug(
+      'busy-peer-ignored',
+      'a follower forwards any load to its leader',
+      edit('runtime-node/http/delay-gate.ts', 'this.options.isPeerBusy?.() === true', 'false'),
+    ),
+  ],
+  'test/runtime-node/store/limits/overload.test.ts': [
+    bug(
+      'refusal-is-unknown',
+      'a refused write has an unknown outcome',
+      edit('runtime-node/client/retry-policy.ts', 'retryAfterMs === undefined && (mayRepeat', '(mayRepeat'),
+    ),
+    bug(
+      'renewal-refused',
+      'an overloaded node refuses renewals',
+      edit('runtime-node/protocol/priority.ts', "  'ExtendLock',\n", ''),
+    ),
+    bug(
+      'left-caller-served',
+      'a request is begun after its connection was closed',
+      edit('runtime-node/http/left-callers.ts', 'unbegun === 0 && !gate.isLate()', 'true'),
+    ),
+    bug(
+      'ended-connection-kept',
+      'a connection that ends before its first byte stays open',
+      edit('runtime-node/http/shared-port.ts', "  socket.on('end', drop);\n", ''),
+    ),
+  ],
+  'test/runtime-node/store/limits/large-writes.test.ts': [
+    bug(
+      'left-large-write-begun',
+      'a large write is begun after its caller has left',
+      edit('runtime-node/store/service/large-writes.ts', 'isWanted?.() !== false', 'true'),
+    ),
+  ],
+};
