@@ -3,7 +3,7 @@
  *
  *     npm run bench                    everything
  *     npm run bench -- simulation      one part: simulation, sweep, processes, service, databases, database-bugs, shares, shrunk-sizes, shrunk-store, storms, guidance, step, snapshot, restart, counts, instructions, cluster, services, transactions,
- *                                      entities, applications, workflows, replicated, etcd, ageing, retention, many-keys, many-locks, queue, revisions, watches, command, page, recorder, overload, groups, isolation, histories, explore, scripts,
+ *                                      entities, applications, workflows, replicated, etcd, ageing, retention, many-keys, many-locks, queue, revisions, watches, command, page, recorder, overload, spike, groups, isolation, histories, explore, scripts,
  *                                      partition-map, pauses, large-values, churn, hot-spot, hot-spot-nemesis, logs, channel, channel-move or threads (which is
  *                                      threads-frames, threads-stream, threads-rest, threads-latency, threads-cores and threads-cluster)
  *     npm run bench -- --json          one JSON object
@@ -40,6 +40,7 @@ import { benchInstructions } from './instructions.js';
 import { benchIsolation } from './isolation.js';
 import { benchExplore } from './explore.js';
 import { benchOverload } from './overload.js';
+import { benchSpike } from './spike.js';
 import { benchPage } from './page.js';
 import { benchPartitionMap } from './partition-map.js';
 import { benchPauses } from './pauses.js';
@@ -112,6 +113,7 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   command: benchCommand,
   page: benchPage,
   overload: benchOverload,
+  spike: benchSpike,
   groups: benchGroups,
   isolation: benchIsolation,
   histories: benchHistories,

@@ -21,6 +21,8 @@ export interface Clients {
   readonly done: Readonly<Record<string, number>>;
   /** The failed rounds, by the limit that the error names, or else by its code. */
   readonly refused: Readonly<Record<string, number>>;
+  /** The rounds that failed with an unknown outcome, by workload. They are not in `refused`. */
+  readonly unknown: Readonly<Record<string, number>>;
   /** Errors that no overload explains. */
   readonly problems: ReadonlySet<string>;
   stop(): Promise<void>;
@@ -39,6 +41,7 @@ export function startClients(endpoints: readonly string[], seed: number, ledger:
   );
   const done = Object.fromEntries(Object.keys(WORKLOADS).map((name) => [name, 0]));
   const refused: Record<string, number> = {};
+  const unknown: Record<string, number> = {};
   const problems = new Set<string>();
   const running = new Map<string, Promise<void>>();
   let flooding: readonly string[] = [];
@@ -49,6 +52,8 @@ export function startClients(endpoints: readonly string[], seed: number, ledger:
   function note(name: string, error: unknown): void {
     const isRefusal = isWavetankError(error) ? error.code !== 'unexpected' : error instanceof Refused;
     if (!isRefusal) return void problems.add(`${name}: ${String(error).slice(0, 300)}`);
+    if (isWavetankError(error) && error.isOutcomeUnknown)
+      return void (unknown[name] = (unknown[name] ?? 0) + 1);
     const kind = /\((max\w+)\)/.exec(String(error))?.[1] ?? (isWavetankError(error) ? error.code : name);
     refused[kind] = (refused[kind] ?? 0) + 1;
   }
@@ -116,6 +121,7 @@ export function startClients(endpoints: readonly string[], seed: number, ledger:
     },
     done,
     refused,
+    unknown,
     problems,
     async stop() {
       employ([]);

@@ -31,7 +31,7 @@ export interface OverloadOptions {
   readonly tell?: (line: string) => void;
 }
 
-export interface OverloadResult extends Pick<Clients, 'done' | 'refused'> {
+export interface OverloadResult extends Pick<Clients, 'done' | 'refused' | 'unknown'> {
   readonly faults: readonly string[];
   /** The acknowledged facts that were checked. */
   readonly acknowledged: number;
@@ -129,8 +129,8 @@ export async function testOverload(options: OverloadOptions): Promise<OverloadRe
     writeFileSync(join(keepIn, 'nodes.log'), logs);
     problems.push(`the logs of the nodes are in ${keepIn}`);
   }
-  const { done, refused } = clients;
-  return { done, refused, faults, acknowledged: ledger.size(), peakHeapMb, problems };
+  const { done, refused, unknown } = clients;
+  return { done, refused, unknown, faults, acknowledged: ledger.size(), peakHeapMb, problems };
 }
 
 /** Phases in which each workload floods once. */

@@ -67,10 +67,12 @@ interface Bounds {
 }
 
 export interface Result {
-  /** The result code. An answer that asks for a retry may have only this field and `reason`. @alone */
+  /** The result code. An answer that asks for a retry may have only this field, `reason` and `retryAfterMs`. @alone */
   type: number;
   /** Explains a refusal. */
   reason?: string | null;
+  /** Only from an overloaded node, which has executed nothing of the request: the least time to wait before a retry. */
+  retryAfterMs?: number;
 }
 
 interface Served extends Result {
