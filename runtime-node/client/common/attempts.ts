@@ -16,6 +16,8 @@ export interface CallRules<Result> {
   judge(result: Result): Verdict;
   /** The call needs no room: it keeps or ends earlier work, or it only waits for news. */
   readonly goesFirst: boolean;
+  /** The commands in a batch. Default: 1. */
+  readonly work?: number | undefined;
   /**
    * A second attempt would take effect again if it were executed after the call has ended. The call then waits for its newest
    * attempt, within that attempt's patience.
@@ -71,19 +73,19 @@ export class Pacing {
   readonly windows: readonly Window[];
   secondAttempts: number = FIRST_SECOND_ATTEMPTS;
   isClosed: boolean = false;
+  private turn: number = 0;
 
   constructor(nodes: number) {
     this.windows = Array.from({ length: nodes }, () => new Window());
   }
 
-  /** `first`, or if that node has no room, the next one that has room and is acceptable. */
+  /** `first`, or if that node has no room, an acceptable one that has. If none has, they take turns. */
   withRoom(first: number, isAcceptable: (place: number) => boolean): number {
     const now = performance.now();
-    for (let step = 0; step < this.windows.length; step += 1) {
-      const place = (first + step) % this.windows.length;
-      if (this.windows[place]?.hasRoom(now) === true && (step === 0 || isAcceptable(place))) return place;
-    }
-    return first;
+    const hasRoom = (place: number): boolean => this.windows[place]?.hasRoom(now) === true;
+    if (hasRoom(first)) return first;
+    const places = [...this.windows.keys()].filter((place) => place === first || isAcceptable(place));
+    return places.find(hasRoom) ?? (places[(this.turn += 1) % places.length] as number);
   }
 
   payForSecondAttempt(): boolean {
@@ -129,6 +131,7 @@ export class Attempts<Result> {
     const now = performance.now();
     const deadline = now + plan.timeoutMs;
     const isNew = this.timeoutMs === undefined && plan.isPatient !== true;
+    const { work = 1 } = this.rules;
     const timeoutMs = (this.timeoutMs ??= plan.timeoutMs);
     return new Promise((resolve) => {
       this.waiter = resolve;
@@ -144,14 +147,14 @@ export class Attempts<Result> {
           return this.tell({ type: 'PassedOver', reason, isSent: false, isSilent: false });
       }
       if (hasRoom) {
-        window.enter(now);
+        window.enter(now, work);
         return this.send(plan, window, now);
       }
       if (isTooLate) return this.tell({ type: 'NoRoom', reason: NO_ROOM });
-      void window.wait({ deadline, timeoutMs, patienceMs, isNew, signal }).then((entry) => {
+      void window.wait({ work, deadline, timeoutMs, patienceMs, isNew, signal }).then((entry) => {
         if (entry === 'entered' && !this.pacing.isClosed && signal?.aborted !== true)
           return this.send(plan, window, now);
-        if (entry === 'entered') window.leave(now, 'none');
+        if (entry === 'entered') window.leave(now, work, 'none');
         if (entry === 'refused') return this.tell({ type: 'NoRoom', reason: NO_ROOM });
         const reason = entry === 'silent' ? noAnswer(patienceMs) : CANCELLED;
         this.tell({ type: 'PassedOver', reason, isSent: false, isSilent: entry === 'silent' });
@@ -199,7 +202,7 @@ export class Attempts<Result> {
       clearTimeout(timer);
       signal?.removeEventListener('abort', cancelled);
       const verdict = rules.judge(result);
-      window.leave(startedAt, signOf(verdict, isLate));
+      window.leave(startedAt, rules.work ?? 1, signOf(verdict, isLate));
       const at = this.open.indexOf(own);
       // The call has ended without this attempt.
       if (at < 0) return;

@@ -18,6 +18,8 @@ export type Entry = 'entered' | 'refused' | 'silent' | 'cancelled';
 export interface WaitingCall {
   /** By the monotonic clock. */
   readonly deadline: number;
+  /** The commands in a batch, and otherwise 1. All counts of a window are in this unit. */
+  readonly work: number;
   /** That of the whole call. */
   readonly timeoutMs: number;
   readonly patienceMs: number;
@@ -32,7 +34,7 @@ interface Waiting extends WaitingCall {
   end: ((entry: Entry) => void) | undefined;
 }
 
-const LEAST_LIMIT = 2;
+const LEAST_ATTEMPTS = 2;
 /** A shorter wait says more about the call's timeout than about the node. */
 const LATE_FROM_MS = 200;
 const OVERTAKEN_BY_MS = 100;
@@ -51,7 +53,8 @@ const LOOK_EVERY_MS = 20;
 /** A call is sent only with time for this many round trips, or with half of its timeout. */
 const ROUND_TRIPS = 2.5;
 const LEAST_RESERVE_MS = 100;
-const ROUND_TRIP_SAMPLES = 16;
+/** A mean is that of about this many attempts. */
+const SAMPLES = 16;
 /** The age from which a queue's rate is believed. A longer gap between answers is a stall, and does not count for the rate. */
 const STANDING_MS = 250;
 const RATE_MEMORY_MS = 1_000;
@@ -70,6 +73,7 @@ export class Window {
   /** When the youngest call began that the node has served. */
   private youngestServed: number = -Infinity;
   private underWay: number = 0;
+  private usualWork: number = 1;
   private usedSince: number = 0;
   /** The limit after the last decrease, which was at `loweredAt`. It grows from `troubledAt` on. */
   private base: number = Infinity;
@@ -79,6 +83,7 @@ export class Window {
   /** In the order of the deadlines, from `head` on. */
   private queue: Waiting[] = [];
   private head: number = 0;
+  private readonly queued: { calls: number; work: number } = { calls: 0, work: 0 };
   private queuedSince: number = 0;
   private readonly rate: { served: number; ms: number } = { served: 0, ms: 0 };
   private readonly refusals: { since: number; last: number } = { since: 0, last: -Infinity };
@@ -116,17 +121,20 @@ export class Window {
   }
 
   /** Counts an attempt, whether or not there is room. */
-  enter(now: number): void {
+  enter(now: number, work: number): void {
     if (this.underWay === 0) this.usedSince = now;
-    this.underWay += 1;
+    this.underWay += work;
+    this.usualWork += (work - this.usualWork) / SAMPLES;
   }
 
   /** With `entered`, the attempt is counted. */
   wait(call: WaitingCall): Promise<Entry> {
     const since = performance.now();
     const place = this.placeOf(call.deadline);
-    if (call.isNew && this.isHopeless(place - this.head, call.deadline - since, since))
-      return Promise.resolve('refused');
+    if (call.isNew && this.isHopeless(call, place - this.head, since)) return Promise.resolve('refused');
+    const { queued } = this;
+    queued.calls += 1;
+    queued.work += call.work;
     return new Promise((resolve) => {
       const cancelled = (): void => waiting.end?.('cancelled');
       const waiting: Waiting = {
@@ -134,6 +142,8 @@ export class Window {
         since,
         end(entry) {
           waiting.end = undefined;
+          queued.calls -= 1;
+          queued.work -= call.work;
           call.signal?.removeEventListener('abort', cancelled);
           resolve(entry);
         },
@@ -145,17 +155,17 @@ export class Window {
     });
   }
 
-  leave(startedAt: number, sign: Sign): void {
+  leave(startedAt: number, work: number, sign: Sign): void {
     const now = performance.now();
-    if (sign === 'served') this.served(startedAt, now);
+    if (sign === 'served') this.served(startedAt, now, work);
     if (sign === 'served' || sign === 'overloaded') this.heardAt = now;
     if (sign === 'late') this.delayed(startedAt, now);
     if (sign === 'overloaded') {
       this.lower(startedAt, now, DECREASE);
       // At most the other attempts have found room.
-      this.base = Math.max(LEAST_LIMIT, Math.min(this.base, this.underWay - 1));
+      this.base = Math.max(LEAST_ATTEMPTS * this.usualWork, Math.min(this.base, this.underWay - work));
     }
-    this.underWay -= 1;
+    this.underWay -= work;
     if (this.queue.length > 0) this.advance(now);
   }
 
@@ -169,27 +179,30 @@ export class Window {
   private lower(startedAt: number, now: number, factor: number): void {
     // An attempt that began before the last decrease says nothing about the new limit, so it only stops the growth.
     if (startedAt >= this.loweredAt) {
-      this.base = Math.max(LEAST_LIMIT, factor * Math.min(this.limitAt(now), this.underWay));
+      this.base = Math.max(
+        LEAST_ATTEMPTS * this.usualWork,
+        factor * Math.min(this.limitAt(now), this.underWay),
+      );
       this.loweredAt = now;
     }
     this.troubledAt = now;
-    this.roundTripMs += Math.max(0, now - startedAt - this.roundTripMs) / ROUND_TRIP_SAMPLES;
+    this.roundTripMs += Math.max(0, now - startedAt - this.roundTripMs) / SAMPLES;
   }
 
   private limitAt(now: number): number {
     const age = (now - this.troubledAt) / GROWTH_UNIT_MS;
     if (age > FORGOTTEN_AGE) return Infinity;
-    return this.base + GROWTH * Math.sqrt(this.base) * (2 ** (age + age * age) - 1);
+    return this.base + GROWTH * Math.sqrt(this.base * this.usualWork) * (2 ** (age + age * age) - 1);
   }
 
-  private served(startedAt: number, now: number): void {
+  private served(startedAt: number, now: number, work: number): void {
     const tookMs = now - startedAt;
     this.youngestServed = Math.max(this.youngestServed, startedAt);
-    this.roundTripMs += (tookMs - this.roundTripMs) / ROUND_TRIP_SAMPLES;
+    this.roundTripMs += (tookMs - this.roundTripMs) / SAMPLES;
     if (this.queue.length === 0) return;
     const ms = Math.min(STANDING_MS, now - Math.max(this.heardAt, this.queuedSince));
     const kept = Math.exp(-ms / RATE_MEMORY_MS);
-    this.rate.served = this.rate.served * kept + 1;
+    this.rate.served = this.rate.served * kept + work;
     this.rate.ms = this.rate.ms * kept + ms;
   }
 
@@ -203,29 +216,37 @@ export class Window {
     return low;
   }
 
-  private isHopeless(ahead: number, leftMs: number, now: number): boolean {
-    const { rate, refusals, arrivals } = this;
+  private isHopeless({ work, deadline }: WaitingCall, ahead: number, now: number): boolean {
+    const leftMs = deadline - now;
+    const { rate, refusals, arrivals, queued } = this;
     const lately = arrivals.count * Math.exp((arrivals.at - now) / ARRIVALS_MEMORY_MS);
-    [arrivals.count, arrivals.at] = [lately + 1, now];
-    if (ahead === 0 || now - this.queuedSince < STANDING_MS || rate.ms < STANDING_MS / 2) return false;
+    [arrivals.count, arrivals.at] = [lately + work, now];
+    if (
+      ahead === 0 ||
+      queued.calls === 0 ||
+      now - this.queuedSince < STANDING_MS ||
+      rate.ms < STANDING_MS / 2
+    )
+      return false;
     // A queue that is fed more slowly than it is served drains by itself.
     if (lately / ARRIVALS_MEMORY_MS < rate.served / rate.ms) return false;
+    const waitMs = (Math.min(1, ahead / queued.calls) * queued.work * rate.ms) / rate.served;
     if (now - refusals.last > REFUSALS_END_MS) refusals.since = now;
     const shrunkMs = leftMs - this.reserveOf(leftMs) - SHRINKING * (now - refusals.since);
-    if ((ahead * rate.ms) / rate.served <= Math.max(LEAST_SHARE * leftMs, shrunkMs)) return false;
+    if (waitMs <= Math.max(LEAST_SHARE * leftMs, shrunkMs)) return false;
     refusals.last = now;
     return true;
   }
 
   private advance(now: number): void {
     for (let first = this.queue[this.head]; first !== undefined; first = this.queue[(this.head += 1)]) {
-      const { end, since, deadline, timeoutMs, patienceMs } = first;
+      const { end, work, since, deadline, timeoutMs, patienceMs } = first;
       if (end === undefined) continue;
       if (now - Math.max(since, this.heardAt) > patienceMs) end('silent');
       else if (deadline - now < this.reserveOf(timeoutMs)) end('refused');
       else if (this.underWay >= this.limitAt(now)) break;
       else {
-        this.enter(now);
+        this.enter(now, work);
         end('entered');
       }
     }

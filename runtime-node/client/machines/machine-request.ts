@@ -24,6 +24,8 @@ export interface MachineRequest<Answer> {
   readonly isRead?: boolean;
   /** The node may hold the request until it has news. */
   readonly isWatch?: boolean;
+  /** The commands in a batch. */
+  readonly work?: number | undefined;
   /** Undefined if the response has no answer of the machine. */
   hear(status: number, body: string): Heard<Answer> | undefined;
 }
@@ -48,7 +50,11 @@ export async function askNodes<Answer>(
   const troubles = new Map<string, string>();
   // The time of a watch says nothing about the load of its node, and it must not take the room of other requests.
   const pacing = request.isWatch === true ? new Pacing(nodes.count) : nodes.pacing;
-  const own = new Attempts<Got<Answer>>(pacing, { judge: verdictOn, goesFirst: request.isWatch === true });
+  const own = new Attempts<Got<Answer>>(pacing, {
+    judge: verdictOn,
+    goesFirst: request.isWatch === true,
+    work: request.work,
+  });
   let isOutcomeUnknown = false;
   let attempts = 0;
   /** The next endpoint for this request alone, because its node serves the others. */

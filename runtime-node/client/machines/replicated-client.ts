@@ -129,7 +129,7 @@ export function connect<Reads>(
 
   async function ask(
     body: string,
-    { timeoutMs = defaultMs, signal }: CallOptions,
+    { timeoutMs = defaultMs, signal, work }: CallOptions & { readonly work?: number },
     kind: 'command' | 'read' | 'watch' = 'command',
     hearOwn = hear,
   ): Promise<Answer> {
@@ -139,6 +139,7 @@ export function connect<Reads>(
       timeoutMs,
       signal,
       mayRepeat: true,
+      work,
       isRead: kind !== 'command',
       isWatch: kind === 'watch',
       hear: hearOwn,
@@ -160,7 +161,11 @@ export function connect<Reads>(
     if (performance.now() - known.at > FRESH_INDEX_MS) await ask('{"position":true}', call, 'read');
     for (;;) {
       const body = `{"commands":[${commands.join()}],"session":${JSON.stringify({ ...session, since: known.index })},"version":${version}}`;
-      const answer = await ask(body, { ...call, timeoutMs: deadline - performance.now() });
+      const answer = await ask(body, {
+        ...call,
+        timeoutMs: deadline - performance.now(),
+        work: commands.length,
+      });
       if (answer.type !== 'Forgotten')
         return answer.type === 'Batch' ? answer.outcomes : commands.map(() => answer as Outcome);
     }

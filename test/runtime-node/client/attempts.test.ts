@@ -204,6 +204,24 @@ describe('an overloaded node', () => {
     expect(share(later.slice(50), 'served')).toBe(1);
   });
 
+  it('shares the calls that any node can take with the others', async () => {
+    const { offer, pacing } = clientOf(busyNode(), busyNode());
+    const spike = await offer(30, 1_000, 1_000);
+    const [, other] = pacing.windows;
+    const four = (isAcceptable: boolean) => [0, 0, 0, 0].map(() => pacing.withRoom(0, () => isAcceptable));
+    expect([four(true), four(false)]).toEqual([
+      [1, 1, 1, 1],
+      [0, 0, 0, 0],
+    ]);
+
+    // The other node has no room either.
+    for (let i = 0; i < 9; i += 1) other?.enter(performance.now(), 1);
+    other?.leave(performance.now(), 1, 'overloaded');
+
+    expect(four(true).sort()).toEqual([0, 0, 1, 1]);
+    await ended(spike);
+  });
+
   it('gets a renewal before the calls that wait', async () => {
     const busy = busyNode();
     const { call, offer } = clientOf(busy);
@@ -220,7 +238,7 @@ describe('an overloaded node', () => {
     const refusing = node(() => [15, 'overloaded']);
 
     expect(await ended([clientOf(refusing).call(1_000)])).toMatchObject([{ type: 'refused' }]);
-    expect(refusing.aborted).toBe(0);
+    expect(refusing.arrived.at(-1)).toBeLessThanOrEqual(900);
   });
 
   it('gets fewer calls even if it refuses nothing', async () => {

@@ -68,7 +68,7 @@ it('a renewal passes an overload, and the overload is forgotten afterwards', asy
 });
 
 it('a burst is served whole, although it arrives over some time', async () => {
-  expect(served(await nodeOf(2).offer(10, 400))).toHaveLength(400);
+  expect(served(await nodeOf(4).offer(5, 650))).toHaveLength(325);
 });
 
 it('requests that only sleep are no queue', async () => {
