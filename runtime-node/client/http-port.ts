@@ -108,6 +108,7 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
     let lost = 0;
     const attempts = new Attempts<Attempt<A>>(pacing, {
       judge: (result) => verdictOn(ask, result),
+      wasHarmless: (result) => result.type === 'Failed' && !result.sent,
       goesFirst: goesFirst(ask),
       awaitsNewest: changesSomething(ask) && !isDoneOnce(ask),
     });
@@ -120,6 +121,7 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
       place = (here + 1) % endpoints.length;
       const endpoint = endpoints[here] as string;
       const deadline = performance.now() + timeoutMs;
+      let isPassedOver = false;
 
       function take(got: Reply): Attempt<A> {
         // Such a call goes alone from now on. So it works even if a proxy rejects or drops joined requests.
@@ -132,8 +134,10 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
         });
         if (result.type === 'Refused') return result;
         if (verdictOn(ask, result) === 'final') {
-          routes?.trust(here);
           healthy.answered(here);
+          // A late answer must not bring the other calls back to a slow node.
+          if (isPassedOver) return result;
+          routes?.trust(here);
           // `preferred` is the node for operations whose leader is unknown. A success at a partition's known leader does not
           // change it.
           if (routedTo === undefined) preferred = here;
@@ -161,10 +165,11 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
       if (tried.type === 'Ended') return tried.result;
       const { reason } = tried;
       if (tried.type === 'NoRoom') return { type: 'Failed', reason, endpoint, sent: false, hasNoRoom: true };
+      isPassedOver = true;
       if (tried.isSilent) avoid(here);
       return { type: 'Failed', reason, endpoint, sent: tried.isSent };
     }
-    return { attempt, hasAnswer: () => attempts.hasResult() };
+    return { attempt, hasAnswer: () => attempts.hasResult(), giveUp: () => attempts.giveUp() };
   }
 
   return {

@@ -213,6 +213,8 @@ export interface Prepared<A extends ClientRequest> {
   attempt(limits: AttemptLimits): Promise<Attempt<A>>;
   /** Whether an earlier attempt has got a final answer meanwhile. The next `attempt` returns it. @internal */
   hasAnswer?(): boolean;
+  /** Ends the attempts that are still open, and tells whether any attempt may have been executed. @internal */
+  giveUp?(): boolean;
 }
 
 export interface AttemptLimits {

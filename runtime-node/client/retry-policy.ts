@@ -58,13 +58,15 @@ export async function persist<A extends ClientRequest>(
   const longestPauseMs = Math.min(policy.longestPauseMs ?? LONGEST_PAUSE_MS, timeoutMs / 4);
 
   const isEnded = (): boolean => port.isClosed() || isAborted(signal);
+  /** An attempt that was passed over counts as sent. Its end may show that it was not. */
+  const isInDoubt = (): boolean => (mayHaveHappened &&= prepared.giveUp?.() ?? true);
   const failed = (why: WavetankErrorCode, reason: string, cause?: unknown): WavetankError =>
     new WavetankError({
       operation,
       code: why,
       reason,
       attempts,
-      isOutcomeUnknown: isWrite && mayHaveHappened,
+      isOutcomeUnknown: isInDoubt() && isWrite,
       cause,
       retryAfterMs,
     });
@@ -72,7 +74,7 @@ export async function persist<A extends ClientRequest>(
     const details = describeTroubles(troubles);
     return details === '' ? why : `${why} (${details})`;
   };
-  const nobody = (): string => (code === 'unavailable' && !mayHaveHappened ? 'no node can be reached: ' : '');
+  const nobody = (): string => (code === 'unavailable' && !isInDoubt() ? 'no node can be reached: ' : '');
   const gaveUp = (why: string): WavetankError => failed(code, withTroubles(why));
 
   for (;;) {

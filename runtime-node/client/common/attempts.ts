@@ -14,6 +14,8 @@ export type Verdict = 'final' | 'overloaded' | 'failed';
 
 export interface CallRules<Result> {
   judge(result: Result): Verdict;
+  /** Whether an attempt that has `failed` certainly had no effect, for example because it never got a connection. */
+  wasHarmless?(result: Result): boolean;
   /** The call needs no room: it keeps or ends earlier work, or it only waits for news. */
   readonly goesFirst: boolean;
   /** The commands in a batch. Default: 1. */
@@ -112,6 +114,8 @@ export class Attempts<Result> {
   /** A final result that nobody has taken yet. */
   private kept: { readonly result: Result } | undefined;
   private waiter: ((tried: Tried<Result>) => void) | undefined;
+  /** An attempt has ended that may have been executed. */
+  private isInDoubt: boolean = false;
   /** That of the first attempt. */
   private timeoutMs: number | undefined;
 
@@ -123,6 +127,12 @@ export class Attempts<Result> {
   /** Whether `next` has a final result at once. */
   hasResult(): boolean {
     return this.kept !== undefined;
+  }
+
+  /** Ends the open attempts. @returns whether any attempt may have been executed. */
+  giveUp(): boolean {
+    for (const open of [...this.open]) open.endWithin(0);
+    return this.isInDoubt;
   }
 
   /** Makes the next attempt, unless an earlier one has ended the call meanwhile. */
@@ -203,11 +213,14 @@ export class Attempts<Result> {
       signal?.removeEventListener('abort', cancelled);
       const verdict = rules.judge(result);
       window.leave(startedAt, rules.work ?? 1, signOf(verdict, isLate));
+      const isHarmless =
+        verdict === 'overloaded' || (verdict === 'failed' && rules.wasHarmless?.(result) === true);
+      const isAwaited = this.waiter === waiter;
+      this.isInDoubt ||= !isHarmless;
       const at = this.open.indexOf(own);
       // The call has ended without this attempt.
       if (at < 0) return;
       this.open.splice(at, 1);
-      const isAwaited = this.waiter === waiter;
       if (verdict === 'final') {
         pacing.secondAttempts = Math.min(MAX_SECOND_ATTEMPTS, pacing.secondAttempts + SECOND_ATTEMPT_SHARE);
         this.kept ??= { result };

@@ -52,6 +52,7 @@ export async function askNodes<Answer>(
   const pacing = request.isWatch === true ? new Pacing(nodes.count) : nodes.pacing;
   const own = new Attempts<Got<Answer>>(pacing, {
     judge: verdictOn,
+    wasHarmless: (got) => 'isOutcomeUnknown' in got && !got.isOutcomeUnknown,
     goesFirst: request.isWatch === true,
     work: request.work,
   });
@@ -60,8 +61,16 @@ export async function askNodes<Answer>(
   /** The next endpoint for this request alone, because its node serves the others. */
   let detour: string | undefined;
   let retryAfterMs: number | undefined;
+  // An attempt that was passed over counts as sent. Its end may show that it was not.
   const failed = (code: WavetankErrorCode, reason: string): WavetankError =>
-    new WavetankError({ operation, code, reason, attempts, isOutcomeUnknown, retryAfterMs });
+    new WavetankError({
+      operation,
+      code,
+      reason,
+      attempts,
+      isOutcomeUnknown: own.giveUp() && isOutcomeUnknown,
+      retryAfterMs,
+    });
   for (;;) {
     if (nodes.isClosed()) throw failed('closed', 'the client is closed');
     if (signal?.aborted === true) throw failed('cancelled', 'cancelled by the caller');

@@ -149,6 +149,19 @@ describe('a slow attempt', () => {
     await ended(calls);
   });
 
+  it.each([
+    ['never got a connection', true, false],
+    ['was sent', false, true],
+  ])('that %s decides whether the outcome is known', async (_, wasHarmless, isInDoubt) => {
+    const { send } = node(() => undefined);
+    const rules = { judge: (verdict: Verdict) => verdict, wasHarmless: () => wasHarmless, goesFirst: false };
+    const attempts = new Attempts(new Pacing(1), rules);
+    const tried = attempts.next({ place: 0, timeoutMs: 1_000, patienceMs: 250, mayRepeat: true, send });
+    await timers.advance(250);
+
+    expect([await tried, attempts.giveUp()]).toMatchObject([{ isSent: true }, isInDoubt]);
+  });
+
   it('keeps a bounded number of attempts open', async () => {
     const frozen = node(() => undefined);
     const attempts = new Attempts<Verdict>(Object.assign(new Pacing(1), { secondAttempts: 100 }), {

@@ -161,7 +161,7 @@ export const HEALTH: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'client-prefers-unreachable',
       'a client leaves an avoided node for one that fails',
-      edit('runtime-node/client/http-port.ts', 'healthy.failed(here)', 'void here'),
+      edit('runtime-node/client/http-port.ts', 'healthy.failed(place)', 'void place'),
     ),
   ],
   'test/sim/store/trace/detours.test.ts': [

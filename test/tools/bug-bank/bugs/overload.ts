@@ -40,6 +40,15 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
       ),
     ),
     bug(
+      'open-attempt-counts-as-refused',
+      'a call with an open attempt is reported as not executed',
+      edit(
+        'runtime-node/client/common/attempts.ts',
+        'for (const open of [...this.open]) open.endWithin(0);',
+        '',
+      ),
+    ),
+    bug(
       'newest-call-first',
       'the newest call goes first, and old ones starve',
       edit('runtime-node/client/common/window.ts', '.deadline <= deadline)', '.deadline > deadline)'),

@@ -11,8 +11,8 @@ export const RUNTIME: readonly Bug[] = [
     'the client repeats a write under a new operation id',
     edit(
       'runtime-node/client/http-port.ts',
-      '        body,\n        mayJoin,',
-      'body: body === text ? body : withOperationId(text), mayJoin,',
+      'path, body, mayJoin }',
+      'path, body: text === undefined || body === text ? body : withOperationId(text), mayJoin }',
     ),
   ),
   bug(
@@ -36,7 +36,7 @@ export const RUNTIME: readonly Bug[] = [
   bug(
     'client-repeats-unknown-batch',
     'the client repeats a batch whose writes may have taken effect',
-    edit('runtime-node/client/retry-policy.ts', 'mayRepeat || isUnknownOutcome(got.answer);', 'mayRepeat;'),
+    edit('runtime-node/client/retry-policy.ts', 'mayRepeat || isUnknownOutcome(got.answer)', 'mayRepeat'),
   ),
   bug(
     'unknown-command-retried',
