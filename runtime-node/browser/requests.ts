@@ -108,7 +108,7 @@ export function connect(endpoints: readonly string[], token: Token, timeoutMs: n
     const gaveUp = (why: string): Error =>
       Object.assign(
         failure('unavailable', `${why} (${reason})`, mayHaveHappened),
-        retryAfterMs === undefined ? {} : { retryAfterMs },
+        retryAfterMs === undefined || mayHaveHappened ? {} : { retryAfterMs },
       );
     for (
       let leftMs = timeoutMs;

@@ -25,6 +25,7 @@ const SLOW_FOR_MS = 180;
 /** The first limit is at least this. */
 const BURST = 512;
 const HALVES_MS = 150;
+/** While the node is busy. With idle time, the limit grows as fast as it falls. */
 const DOUBLES_MS = 700;
 /** The limit ends after this time without a slow interval or a refusal. */
 const FORGOTTEN_MS = 1_000;
@@ -58,7 +59,8 @@ export class WorkLimit {
     this.slowMs = isSlow ? this.slowMs + ms : 0;
     this.calmMs = isSlow || refused > 0 ? 0 : this.calmMs + ms;
     if (this.calmMs >= FORGOTTEN_MS) this.value = Infinity;
-    else if (!isSlow) this.value = Math.max(fitting, this.value * 2 ** (ms / DOUBLES_MS));
+    else if (!isSlow)
+      this.value = Math.max(fitting, this.value * 2 ** (ms / (isBusy ? DOUBLES_MS : HALVES_MS)));
     if (this.slowMs < Math.max(SLOW_FOR_MS, maxQueueingMs)) return false;
 
     const fallen = this.value === Infinity ? Math.max(BURST, peak) : this.value * 0.5 ** (ms / HALVES_MS);

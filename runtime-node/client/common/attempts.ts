@@ -7,7 +7,7 @@
  * - An attempt waits for room at its node (`window.ts`).
  */
 
-import { Window, type Sign } from './window.js';
+import { isTooLate, Window, type Sign } from './window.js';
 
 /** `final` ends the call. `overloaded`: the node has refused it unexecuted, and says when to retry. */
 export type Verdict = 'final' | 'overloaded' | 'failed';
@@ -147,8 +147,8 @@ export class Attempts<Result> {
       this.waiter = resolve;
       if (this.kept !== undefined) return this.deliver();
       const { patienceMs, signal } = plan;
-      const isTooLate = window.isOverloaded(now) && plan.timeoutMs < window.reserveOf(timeoutMs);
-      const hasRoom = this.rules.goesFirst || (window.hasRoom(now) && !isTooLate);
+      const isHopeless = window.isOverloaded(now) && isTooLate(plan.timeoutMs, timeoutMs);
+      const hasRoom = this.rules.goesFirst || (window.hasRoom(now) && !isHopeless);
       // An open attempt is a better hope than a place in a queue, or than a node that has trouble too.
       if (this.open.length > 0) {
         const isSilent = window.isSilent(now, Math.min(patienceMs, SILENT_TOO_MS));
@@ -160,7 +160,7 @@ export class Attempts<Result> {
         window.enter(now, work);
         return this.send(plan, window, now);
       }
-      if (isTooLate) return this.tell({ type: 'NoRoom', reason: NO_ROOM });
+      if (isHopeless) return this.tell({ type: 'NoRoom', reason: NO_ROOM });
       void window.wait({ work, deadline, timeoutMs, patienceMs, isNew, signal }).then((entry) => {
         if (entry === 'entered' && !this.pacing.isClosed && signal?.aborted !== true)
           return this.send(plan, window, now);

@@ -93,7 +93,7 @@ export class WavetankError extends Error {
   readonly endpoint?: string;
   /** Only from a commit: why it was refused, such as `conflict` or `lostLock`. */
   readonly refusal?: CommitRefusal;
-  /** Only under overload: the least time to wait before the call is repeated. */
+  /** Only if the call was refused under overload, and had no effect: the least time to wait before it is repeated. */
   declare readonly retryAfterMs?: number;
 
   constructor(details: WavetankErrorDetails) {
@@ -107,7 +107,8 @@ export class WavetankError extends Error {
     this.attempts = details.attempts ?? 0;
     if (details.endpoint !== undefined) this.endpoint = details.endpoint;
     if (details.refusal !== undefined) this.refusal = details.refusal;
-    if (details.retryAfterMs !== undefined) this.retryAfterMs = details.retryAfterMs;
+    const isRefused = !isOutcomeUnknown && (code === 'mustRetry' || code === 'unavailable');
+    if (isRefused && details.retryAfterMs !== undefined) this.retryAfterMs = details.retryAfterMs;
   }
 
   /**
@@ -128,7 +129,7 @@ export function isWavetankError(error: unknown): error is WavetankError {
 /** Marks the error of one step as having an unknown outcome, because an earlier step of the operation may have taken effect. */
 export function afterPossibleEffect(error: unknown): unknown {
   if (!isWavetankError(error) || error.isOutcomeUnknown) return error;
-  const { operation, code, reason, attempts, endpoint, cause, refusal, retryAfterMs } = error;
-  const details = { operation, code, reason, attempts, cause, refusal, retryAfterMs, isOutcomeUnknown: true };
+  const { operation, code, reason, attempts, endpoint, cause, refusal } = error;
+  const details = { operation, code, reason, attempts, cause, refusal, isOutcomeUnknown: true };
   return new WavetankError(endpoint === undefined ? details : { ...details, endpoint });
 }

@@ -6,7 +6,8 @@
  * - The call with the earliest deadline goes first, so no call starves.
  * - A new call is refused at once if the calls before it need more time than it has. That is judged only by a queue that has stood
  *   for a while. So the calls of one burst all get their chance.
- * - A waiting call is refused shortly before its deadline. If it were sent then, its outcome would be unknown.
+ * - A waiting call is refused shortly before its deadline. If it were sent then, its outcome would be unknown. It is refused earlier
+ *   only in favour of a call that has enough time.
  */
 
 /** What the end of an attempt says about its node. `late`: no answer came until the deadline. */
@@ -50,9 +51,11 @@ const GROWTH_UNIT_MS = 1_000;
 /** In those units. */
 const FORGOTTEN_AGE = 4;
 const LOOK_EVERY_MS = 20;
-/** A call is sent only with time for this many round trips, or with half of its timeout. */
+/** Enough time is that of this many round trips, or half of the call's timeout. */
 const ROUND_TRIPS = 2.5;
 const LEAST_RESERVE_MS = 100;
+/** As a share of the timeout. */
+const BURST_SPREAD = 0.1;
 /** A mean is that of about this many attempts. */
 const SAMPLES = 16;
 /** The age from which a queue's rate is believed. A longer gap between answers is a stall, and does not count for the rate. */
@@ -66,6 +69,11 @@ const ARRIVALS_MEMORY_MS = 40;
 const SHRINKING = 0.25;
 const LEAST_SHARE = 0.25;
 const REFUSALS_END_MS = 1_000;
+
+/** Whether an overloaded node has no chance to answer in the time that is left. */
+export function isTooLate(leftMs: number, timeoutMs: number): boolean {
+  return leftMs < Math.min(timeoutMs / 2, LEAST_RESERVE_MS);
+}
 
 export class Window {
   /** When the node last served or refused a call, by the monotonic clock. */
@@ -113,11 +121,6 @@ export class Window {
   /** Whether the node has lately had too much. */
   isOverloaded(now: number): boolean {
     return now - this.troubledAt < 2 * GROWTH_UNIT_MS;
-  }
-
-  /** The time that a call with this timeout must have left when it is sent to an overloaded node. */
-  reserveOf(timeoutMs: number): number {
-    return Math.min(timeoutMs / 2, Math.max(LEAST_RESERVE_MS, ROUND_TRIPS * this.roundTripMs));
   }
 
   /** Counts an attempt, whether or not there is room. */
@@ -216,6 +219,14 @@ export class Window {
     return low;
   }
 
+  private reserveOf(timeoutMs: number): number {
+    return Math.min(timeoutMs / 2, Math.max(LEAST_RESERVE_MS, ROUND_TRIPS * this.roundTripMs));
+  }
+
+  private hasEnoughTime({ deadline, timeoutMs }: WaitingCall, now: number): boolean {
+    return deadline - now >= this.reserveOf(timeoutMs);
+  }
+
   private isHopeless({ work, deadline }: WaitingCall, ahead: number, now: number): boolean {
     const leftMs = deadline - now;
     const { rate, refusals, arrivals, queued } = this;
@@ -239,11 +250,15 @@ export class Window {
   }
 
   private advance(now: number): void {
+    const last = this.queue.at(-1);
+    // The calls of one burst have nearly the same deadline.
+    const hasBetter = last !== undefined && this.hasEnoughTime(last, now + BURST_SPREAD * last.timeoutMs);
     for (let first = this.queue[this.head]; first !== undefined; first = this.queue[(this.head += 1)]) {
       const { end, work, since, deadline, timeoutMs, patienceMs } = first;
       if (end === undefined) continue;
       if (now - Math.max(since, this.heardAt) > patienceMs) end('silent');
-      else if (deadline - now < this.reserveOf(timeoutMs)) end('refused');
+      else if (isTooLate(deadline - now, timeoutMs) || (hasBetter && !this.hasEnoughTime(first, now)))
+        end('refused');
       else if (this.underWay >= this.limitAt(now)) break;
       else {
         this.enter(now, work);

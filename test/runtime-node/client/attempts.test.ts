@@ -55,7 +55,12 @@ function clientOf(...nodes: Model[]) {
   const pacing = new Pacing(nodes.length);
   async function call(
     timeoutMs: number,
-    { goesFirst = false, awaitsNewest = false, signal = undefined as AbortSignal | undefined } = {},
+    {
+      goesFirst = false,
+      mayRepeat = true,
+      awaitsNewest = false,
+      signal = undefined as AbortSignal | undefined,
+    } = {},
   ): Promise<Ending> {
     const begunAt = performance.now();
     const attempts = new Attempts<Verdict>(pacing, { judge: (verdict) => verdict, goesFirst, awaitsNewest });
@@ -64,7 +69,7 @@ function clientOf(...nodes: Model[]) {
     let isUnknown = false;
     for (let place = 0; (leftMs() > 0 || attempts.hasResult()) && signal?.aborted !== true;) {
       const { send } = nodes[place] as Model;
-      const plan = { place, timeoutMs: leftMs(), patienceMs: timeoutMs / 4, mayRepeat: true, signal, send };
+      const plan = { place, timeoutMs: leftMs(), patienceMs: timeoutMs / 4, mayRepeat, signal, send };
       const tried = await attempts.next(plan);
       if (tried.type === 'NoRoom') break;
       if (tried.type === 'Ended' && tried.result === 'final') return end('served');
@@ -187,6 +192,21 @@ describe('an overloaded node', () => {
 
     expect(share(endings, 'served')).toBe(1);
     expect(busy.arrived.length).toBeLessThan(2.2 * 3_000);
+  });
+
+  it('serves a burst of slow calls whole, although they need most of their timeout', async () => {
+    let running = 0;
+    const limited = node(() => {
+      if (running === 100) return [1, 'overloaded'];
+      running += 1;
+      setTimeout(() => (running -= 1), 2_000);
+      return [2_000, 'final'];
+    });
+    const { call } = clientOf(limited);
+
+    expect(
+      share(await ended(Array.from({ length: 330 }, () => call(10_000, { mayRepeat: false }))), 'served'),
+    ).toBe(1);
   });
 
   it('starves none of many callers that wait for their answers', async () => {

@@ -124,6 +124,7 @@ describe('a client', () => {
     });
     const field = await fakeNode({ ...MUST_RETRY, retryAfterMs: 50 });
     const lostFirst = await fakeNode('hang up', { ...MUST_RETRY, retryAfterMs: 50 });
+    const cancel = new AbortController();
     const isUnknown = async ({ endpoint }: typeof words) =>
       (await failureOf(clientOf([endpoint]).keys.set('k', 'v', { timeoutMs: 400 }))).isOutcomeUnknown;
 
@@ -133,6 +134,9 @@ describe('a client', () => {
       true,
     ]);
     expect(field.asked.length).toBeLessThan(8);
+    const cancelled = clientOf([field.endpoint]).keys.set('k', 'v', { signal: cancel.signal });
+    setTimeout(() => cancel.abort(), 100);
+    expect(await failureOf(cancelled)).not.toHaveProperty('retryAfterMs');
   });
 
   it('in a browser, and that of a service, know such a refusal too', async () => {

@@ -33,11 +33,7 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'sent-at-the-deadline',
       'a refused call is sent again just before its deadline',
-      edit(
-        'runtime-node/client/common/attempts.ts',
-        'window.isOverloaded(now) && plan.timeoutMs < window.reserveOf(timeoutMs)',
-        'false',
-      ),
+      edit('runtime-node/client/common/attempts.ts', 'isTooLate(plan.timeoutMs, timeoutMs)', 'false'),
     ),
     bug(
       'open-attempt-counts-as-refused',
@@ -52,6 +48,11 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
       'newest-call-first',
       'the newest call goes first, and old ones starve',
       edit('runtime-node/client/common/window.ts', '.deadline <= deadline)', '.deadline > deadline)'),
+    ),
+    bug(
+      'slow-burst-cut-short',
+      'a burst of slow calls is refused at half of its timeout',
+      edit('runtime-node/client/common/window.ts', 'hasBetter && ', ''),
     ),
     bug(
       'never-refused-early',
