@@ -12,7 +12,10 @@ export function resetClockCommand(): Command {
       'after',
       `
 Correct the clocks first. \`now\` then goes back once. Dates that your code has stored stay as they are.
-${EXIT_CODES}`,
+${EXIT_CODES}
+
+Example:
+  wavetank reset-clock --endpoints http://127.0.0.1:2070`,
     );
   return withAskOptions(command).action(async (flags: AskFlags) =>
     tell(

@@ -220,7 +220,7 @@ const MISTAKES: readonly (readonly [
     LEADER,
     '- (mapGet(watches, key)?.waiting.length ?? 0)',
     '',
-    'core/replicated/reads.ts',
+    'core/replicated/watches.ts',
   ],
   ['a wait of the comparison ends twice', SCRIPT, 'if (this.#check !== check) return;', ''],
   ['before its last request has an answer', SCRIPT, 'if (isMet()) return;', 'return;'],
