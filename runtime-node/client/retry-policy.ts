@@ -110,7 +110,8 @@ export async function persist<A extends ClientRequest>(
       }
       if (got.type === 'Failed' && got.hasNoRoom === true) {
         [code, retryAfterMs] = ['mustRetry', retryAfterMs ?? NO_ROOM_RETRY_MS];
-        troubles.set(endpoint, got.reason);
+        // The node's own refusal names its limit.
+        if (!troubles.has(endpoint)) troubles.set(endpoint, got.reason);
         if (!isPatient) throw gaveUp('gave up early');
         deadline = performance.now() + timeoutMs;
         break;

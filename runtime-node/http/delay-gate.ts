@@ -136,7 +136,7 @@ export class DelayGate {
     const { ended } = this;
     ended.work += work;
     ended.ms += work * (now - begunAt);
-    if (now - begunAt > this.options.maxQueueingMs) ended.slow += work;
+    if (now - begunAt > this.limit.targetMs) ended.slow += work;
   }
 
   /** Counts the work until it ends. */

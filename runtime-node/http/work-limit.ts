@@ -12,7 +12,7 @@ export interface Interval {
   readonly intervalMs: number;
   /** A thread of the node, or a peer, had no idle time. */
   readonly isBusy: boolean;
-  /** The work that has ended, and the part of it that took longer than `maxQueueingMs`. */
+  /** The work that has ended, and the part of it that took longer than `targetMs`. */
   readonly work: number;
   readonly slow: number;
   /** The most work that was under way. */
@@ -22,6 +22,8 @@ export interface Interval {
 
 /** A shorter delay may be a garbage collection. */
 const SLOW_FOR_MS = 180;
+/** The multiple of `maxQueueingMs` that is allowed until the first refusal. */
+const TOLERANCE = 3;
 /** The first limit is at least this. */
 const BURST = 512;
 const HALVES_MS = 150;
@@ -43,17 +45,25 @@ export class WorkLimit {
   private bestWorkPerMs: number = 0;
   private slowMs: number = 0;
   private calmMs: number = 0;
+  /** The limit has refused something since it began. */
+  private hasRefused: boolean = false;
 
   /** @param maxQueueingMs 0 for no limit. */
   constructor(private readonly maxQueueingMs: number) {}
 
+  /** A request that takes longer is slow. A fixed number of callers may cause a moderate delay for good, and that is no overload. */
+  get targetMs(): number {
+    return this.hasRefused ? this.maxQueueingMs : TOLERANCE * this.maxQueueingMs;
+  }
+
   /** @returns whether the node has a standing queue. */
   adapt({ intervalMs: ms, isBusy, work, slow, peak, refused }: Interval): boolean {
-    const { maxQueueingMs } = this;
-    if (maxQueueingMs === 0) return false;
+    this.hasRefused = this.value < Infinity && (this.hasRefused || refused > 0);
+    const { targetMs } = this;
+    if (targetMs === 0) return false;
     this.workPerMs += (work / ms - this.workPerMs) * (1 - 0.5 ** (ms / RATE_HALVES_MS));
     this.bestWorkPerMs = Math.max(this.workPerMs, this.bestWorkPerMs * 0.5 ** (ms / BEST_RATE_HALVES_MS));
-    const fitting = this.workPerMs * maxQueueingMs;
+    const fitting = this.workPerMs * targetMs;
     // Long iterations of the event loop leave intervals without any answer.
     const isSlow = isBusy && (work > 0 ? 2 * slow > work : peak > 0);
     this.slowMs = isSlow ? this.slowMs + ms : 0;
@@ -61,15 +71,15 @@ export class WorkLimit {
     if (this.calmMs >= FORGOTTEN_MS) this.value = Infinity;
     else if (!isSlow)
       this.value = Math.max(fitting, this.value * 2 ** (ms / (isBusy ? DOUBLES_MS : HALVES_MS)));
-    if (this.slowMs < Math.max(SLOW_FOR_MS, maxQueueingMs)) return false;
+    if (this.slowMs < Math.max(SLOW_FOR_MS, this.maxQueueingMs)) return false;
 
     const fallen = this.value === Infinity ? Math.max(BURST, peak) : this.value * 0.5 ** (ms / HALVES_MS);
     // Clients that repeat each refusal at once slow the node down. A limit that followed that rate would cause more refusals.
-    const lenient = Math.max(SMALL_LIMIT, refused > work ? this.bestWorkPerMs * maxQueueingMs : 0);
+    const lenient = Math.max(SMALL_LIMIT, refused > work ? this.bestWorkPerMs * targetMs : 0);
     this.value = Math.max(
       LEAST_LIMIT,
       Math.min(this.value, Math.max(fitting, fallen)),
-      Math.min(lenient, LENIENCE * fitting),
+      Math.min(lenient, LENIENCE * this.workPerMs * this.maxQueueingMs),
     );
     return true;
   }

@@ -89,7 +89,8 @@ export async function askNodes<Answer>(
     });
     if (tried.type === 'NoRoom') {
       retryAfterMs ??= NO_ROOM_RETRY_MS;
-      throw failed('unavailable', describeTroubles(troubles.set(endpoint, tried.reason)));
+      if (!troubles.has(endpoint)) troubles.set(endpoint, tried.reason);
+      throw failed('unavailable', describeTroubles(troubles));
     }
     detour = tried.type === 'PassedOver' && !tried.isSilent ? nodes.after(endpoint) : undefined;
     const got: Got<Answer> =

@@ -71,6 +71,13 @@ it('a burst is served whole, although it arrives over some time', async () => {
   expect(served(await nodeOf(4).offer(5, 650))).toHaveLength(325);
 });
 
+it('a delay that does not grow beyond three times the setting refuses nothing', async () => {
+  const { offer } = nodeOf(1);
+  await offer(200, 10);
+
+  expect(served(await offer(10, 5_000))).toHaveLength(5_000);
+});
+
 it('requests that only sleep are no queue', async () => {
   expect(served(await nodeOf(0.1).offer(20, 5_000, 800))).toHaveLength(10_000);
 });

@@ -93,6 +93,11 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/http/work-limit.ts', 'Math.max(BURST, peak)', '0'),
     ),
     bug(
+      'steady-delay-refused',
+      'a fixed number of callers gets refusals',
+      edit('runtime-node/http/work-limit.ts', 'const TOLERANCE = 3;', 'const TOLERANCE = 1;'),
+    ),
+    bug(
       'stuck-requests-count',
       'stuck requests fill the limit for good',
       edit('runtime-node/http/delay-gate.ts', 'number >= interval - counted', 'true'),
