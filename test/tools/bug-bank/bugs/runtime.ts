@@ -20,7 +20,7 @@ export const RUNTIME: readonly Bug[] = [
     'the client says that a write without an answer had no effect',
     edit(
       'runtime-node/client/retry-policy.ts',
-      'isOutcomeUnknown: isWrite && mayHaveHappened,',
+      'isOutcomeUnknown: isInDoubt() && isWrite,',
       'isOutcomeUnknown: false,',
     ),
   ),
