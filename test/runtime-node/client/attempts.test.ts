@@ -251,7 +251,7 @@ describe('an overloaded node', () => {
     for (let i = 0; i < 9; i += 1) other?.enter(performance.now(), 1);
     other?.leave(performance.now(), 1, 'overloaded');
 
-    expect(four(true).sort()).toEqual([0, 0, 1, 1]);
+    expect(four(true).sort((a, b) => a - b)).toEqual([0, 0, 1, 1]);
     await ended(spike);
   });
 
