@@ -79,6 +79,7 @@ export function openLimits(
         log.warn({ event: 'overloaded', repeats }, `this node refuses requests (${reason})`),
       ),
   });
+  const stopKeepingTime = gate.keepTime();
 
   return {
     settings: limits,
@@ -126,6 +127,7 @@ export function openLimits(
     close() {
       receiving.close();
       sending.close();
+      stopKeepingTime();
     },
   };
 }

@@ -36,7 +36,7 @@ const BUSY_FROM = 0.85;
 /** Work that keeps or ends something may exceed `maxRequestsUnderWay` by this share. */
 const RESERVE = 0.25;
 const LONGEST_RETRY_MS = 1_000;
-/** How long the node counts as late after it was overloaded, or has seen no request for two intervals. */
+/** How long the node counts as late after it was overloaded, or has not run for two intervals. */
 const LATE_MS = 500;
 
 export class DelayGate {
@@ -56,6 +56,7 @@ export class DelayGate {
   };
   private delayMs: number = 0;
   private lateUntil: number = 0;
+  private busyUntil: number = 0;
   private readonly refused: Record<'queueing' | 'full' | 'abandoned', number> = {
     queueing: 0,
     full: 0,
@@ -151,7 +152,18 @@ export class DelayGate {
   isLate(): boolean {
     const now = performance.now();
     this.advance(now);
-    return now < this.lateUntil;
+    return now < this.lateUntil && this.options.maxQueueingMs > 0;
+  }
+
+  /** Like `isLate`, for a new connection. Nobody can tell how long it has waited in the kernel's queue of a busy node. */
+  acceptsLate(): boolean {
+    return this.isLate() || (performance.now() < this.busyUntil && this.options.maxQueueingMs > 0);
+  }
+
+  /** Lets the gate tell a pause of the node from a time without requests. @returns a function that ends this. */
+  keepTime(): () => void {
+    const timer = setInterval(() => this.advance(performance.now()), INTERVAL_MS).unref();
+    return () => clearInterval(timer);
   }
 
   metrics(): readonly MetricFamily[] {
@@ -195,6 +207,7 @@ export class DelayGate {
     this.measured = { at: now, busyMs };
     this.ended = { work: 0, slow: 0, ms: 0, peak: this.work, refused: 0 };
     if (!isBusy || ended.work > 0) this.delayMs = isBusy ? ended.ms / ended.work : 0;
+    if (isBusy) this.busyUntil = now + LATE_MS;
     if (this.limit.adapt({ ...ended, intervalMs: ms, isBusy })) this.lateUntil = now + LATE_MS;
   }
 }

@@ -73,8 +73,7 @@ export function createSharedPort(
   const silent = new Set<Socket>();
   let listening: Server | undefined;
   const backlog = adaptBacklog((length) => resizeBacklog(listening, length));
-  // Nobody can tell how long a new connection has waited in the kernel's queue.
-  const afterReading = awaitingCallers({ isLate: () => true });
+  const afterReading = awaitingCallers({ isLate: () => gate.acceptsLate() });
 
   /** Clients that retry on new connections leave most of them again. Parsing those would keep a node from ever catching up. */
   const unlessLeft: Begin = (socket, first, begin) => {

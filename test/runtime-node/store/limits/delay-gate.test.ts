@@ -1,6 +1,6 @@
 /** Admission by the queueing delay, against a node that is modelled in fake time. */
 
-import { beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it, vi } from 'vitest';
 
 import { DelayGate, type DelayGateOptions } from '../../../../runtime-node/http/delay-gate.js';
 import { useVirtualTimers, type VirtualTimers } from '../../support/virtual-timers.js';
@@ -119,4 +119,28 @@ it('the node is late after a pause and under overload, but not under a steady lo
     await lateAfter(offer(5, 1_000)),
     await lateAfter(offer(30, 1_000)),
   ]).toEqual([false, true, false, true]);
+});
+
+it('an idle node is not late, so it serves a caller that does not wait for its answer', async () => {
+  const { gate } = nodeOf(1);
+  await timers.advance(1_000);
+  const ticks: (() => void)[] = [];
+  vi.stubGlobal('setInterval', (tick: () => void) => (ticks.push(tick), { unref: () => undefined }));
+  gate.keepTime();
+
+  for (let ms = 0; ms < 3_000; ms += 100) {
+    await timers.advance(100);
+    for (const tick of ticks) tick();
+  }
+
+  expect([gate.isLate(), gate.acceptsLate()]).toEqual([false, false]);
+});
+
+it('a busy node accepts connections late, unless `maxQueueingMs` is 0', async () => {
+  const [usual, off] = [nodeOf(1), nodeOf(1, { maxQueueingMs: 0 })];
+
+  await usual.offer(9, 1_000);
+  expect([usual.gate.isLate(), usual.gate.acceptsLate()]).toEqual([false, true]);
+  await off.offer(30, 1_000);
+  expect([off.gate.isLate(), off.gate.acceptsLate()]).toEqual([false, false]);
 });

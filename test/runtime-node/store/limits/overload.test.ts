@@ -21,7 +21,7 @@ import { temporaryFolder } from '../../support/temporary-folder.js';
 import { useTurnClock } from '../../support/turn-clock.js';
 import { codecs, grpcFake } from '../grpc/grpc-fake.js';
 
-function spyOnGate(name: 'hasRoom' | 'isLate', value: boolean) {
+function spyOnGate(name: 'hasRoom' | 'isLate' | 'acceptsLate', value: boolean) {
   const spy = vi.spyOn(DelayGate.prototype, name).mockReturnValue(value);
   onTestFinished(() => spy.mockRestore());
 }
@@ -199,6 +199,16 @@ describe('a late node does not begin a request whose caller has left', () => {
 
     await expect.poll(abandoned).toBe('2');
     expect(keys()).toEqual(['first']);
+  });
+
+  it('only while it is late', async () => {
+    const { open, keys } = await lateNode();
+    spyOnGate('isLate', false);
+    spyOnGate('acceptsLate', false);
+
+    (await open()).end(setOf('unawaited'));
+
+    await expect.poll(keys).toEqual(['unawaited']);
   });
 
   it('in a gRPC call or on a stream', async () => {
