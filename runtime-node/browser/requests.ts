@@ -1,7 +1,7 @@
 /** The requests of the browser client. Each is retried at the next node until one answers, by the rules of all clients (`attempts.ts`). */
 
 import { readValue } from '../../core/data/tagged-json.js';
-import { Attempts, NO_ROOM_RETRY_MS, Pacing, type Verdict } from '../client/common/attempts.js';
+import { Attempts, isOver, NO_ROOM_RETRY_MS, Pacing, type Verdict } from '../client/common/attempts.js';
 import { AVOIDED_MS, healthyNodes } from '../client/common/healthy-node.js';
 import { parseObject, retryAfterIn } from '../client/common/json-body.js';
 import { AVOID_HEADER } from '../support/avoid-header.js';
@@ -111,9 +111,9 @@ export function connect(endpoints: readonly string[], token: Token, timeoutMs: n
         retryAfterMs === undefined || mayHaveHappened ? {} : { retryAfterMs },
       );
     for (
-      let leftMs = timeoutMs;
-      (leftMs > 0 || attempts.hasResult()) && signal?.aborted !== true;
-      leftMs = deadline - performance.now()
+      let [leftMs, made] = [timeoutMs, 0];
+      (!isOver(leftMs, made) || attempts.hasResult()) && signal?.aborted !== true;
+      [leftMs, made] = [deadline - performance.now(), made + 1]
     ) {
       const asked = (place = healthy.from(place));
       const tried = await attempts.next({

@@ -1,10 +1,11 @@
 /**
- * Sends the calls of a client. A call is sent at once if no other is in progress. Otherwise it waits for the end of this turn of
- * the event loop, and all waiting calls for one node are joined into one HTTP request (`joined-request.ts`).
+ * Sends the calls of a client. A call is sent at once if no other is in progress. Otherwise it waits a moment
+ * (`common/gathering.ts`), and all waiting calls for one node are joined into one HTTP request (`joined-request.ts`).
  */
 
 import { JOINED_PATH, MAX_JOINED_BYTES, MAX_JOINED_CALLS } from '../protocol/joined-calls.js';
 import { urlAt } from './common/base-url.js';
+import { Gathering } from './common/gathering.js';
 import { requestOf, type Connections } from './common/http.js';
 import { ENVELOPE_BYTES, sendJoined, type PendingCall, type Reply } from './joined-request.js';
 import { parseObject } from './common/json-body.js';
@@ -33,9 +34,16 @@ const MAX_BODY_CHARACTERS = 8 << 10;
  */
 const ALONE_MS = 60_000;
 
+/** The calls that wait to be sent together to one endpoint. */
+interface Queue {
+  calls: PendingCall[];
+  readonly gathering: Gathering;
+  /** They tell `gathering` of each request. */
+  readonly connections: Connections;
+}
+
 export function createHttpCalls(connections: Connections): HttpCalls {
-  /** The calls that wait to be sent together, by endpoint. */
-  let queues = new Map<string, PendingCall[]>();
+  const queues = new Map<string, Queue>();
   const aloneUntil = new Map<string, number>();
   /** A cache of parsed URLs, by endpoint and path. It stays small, because there are few of both. */
   const urls = new Map<string, URL>();
@@ -47,54 +55,70 @@ export function createHttpCalls(connections: Connections): HttpCalls {
     return url;
   }
 
+  function queueOf(endpoint: string): Queue {
+    let queue = queues.get(endpoint);
+    if (queue !== undefined) return queue;
+    const gathering = new Gathering();
+    const ask: Connections['ask'] = (url, request, done, streaming) => {
+      gathering.begin();
+      const ended: typeof done = (outcome) => {
+        gathering.end();
+        done(outcome);
+      };
+      return connections.ask(url, request, ended, streaming);
+    };
+    queues.set(endpoint, (queue = { calls: [], gathering, connections: { ...connections, ask } }));
+    return queue;
+  }
+
   function sendAlone(endpoint: string, call: PendingCall): void {
     const { path, body } = call;
     const url = urlOf(endpoint, path);
     const request =
       body === undefined ? ({ method: 'GET', url } as const) : ({ method: 'POST', url, body } as const);
-    call.giveUp = connections.ask(url, requestOf(request, connections.headers), (outcome) => {
-      if (outcome.type !== 'Answered') return call.done?.(outcome);
-      const { status, body: text, keepsMs } = outcome.answer;
-      call.done?.({ type: 'Answered', status, fields: parseObject(text), isClosing: keepsMs === 0 });
-    });
+    call.giveUp = queueOf(endpoint).connections.ask(
+      url,
+      requestOf(request, connections.headers),
+      (outcome) => {
+        if (outcome.type !== 'Answered') return call.done?.(outcome);
+        const { status, body: text, keepsMs } = outcome.answer;
+        call.done?.({ type: 'Answered', status, fields: parseObject(text), isClosing: keepsMs === 0 });
+      },
+    );
   }
 
   function sendTogether(endpoint: string, calls: readonly PendingCall[]): void {
     const [first] = calls;
     if (first === undefined) return;
     if (calls.length === 1) return sendAlone(endpoint, first);
-    sendJoined(connections, urlOf(endpoint, JOINED_PATH), calls, {
+    sendJoined(queueOf(endpoint).connections, urlOf(endpoint, JOINED_PATH), calls, {
       sendAlone: (call) => sendAlone(endpoint, call),
       notUnderstood: () => aloneUntil.set(endpoint, performance.now() + ALONE_MS),
     });
   }
 
-  function flush(): void {
-    const due = queues;
-    queues = new Map();
-    for (const [endpoint, queue] of due) {
-      let calls: PendingCall[] = [];
-      let bytes = ENVELOPE_BYTES;
-      for (const call of queue) {
-        if (call.done === undefined) continue;
-        const own = ENVELOPE_BYTES + call.path.length + Buffer.byteLength(call.body ?? '');
-        if (calls.length === MAX_JOINED_CALLS || bytes + own > MAX_JOINED_BYTES) {
-          sendTogether(endpoint, calls);
-          calls = [];
-          bytes = ENVELOPE_BYTES;
-        }
-        calls.push(call);
-        bytes += own;
+  function flush(endpoint: string, queue: Queue): void {
+    const due = queue.calls;
+    queue.calls = [];
+    let calls: PendingCall[] = [];
+    let bytes = ENVELOPE_BYTES;
+    for (const call of due) {
+      if (call.done === undefined) continue;
+      const own = ENVELOPE_BYTES + call.path.length + Buffer.byteLength(call.body ?? '');
+      if (calls.length === MAX_JOINED_CALLS || bytes + own > MAX_JOINED_BYTES) {
+        sendTogether(endpoint, calls);
+        calls = [];
+        bytes = ENVELOPE_BYTES;
       }
-      sendTogether(endpoint, calls);
+      calls.push(call);
+      bytes += own;
     }
+    sendTogether(endpoint, calls);
   }
 
   function enqueue(endpoint: string, call: PendingCall): void {
-    if (queues.size === 0) setImmediate(flush);
-    const queue = queues.get(endpoint);
-    if (queue === undefined) queues.set(endpoint, [call]);
-    else queue.push(call);
+    const queue = queueOf(endpoint);
+    if (queue.calls.push(call) === 1) queue.gathering.whenDue(() => flush(endpoint, queue));
   }
 
   function isJoined({ endpoint, body, mayJoin }: HttpCall): boolean {
@@ -123,7 +147,7 @@ export function createHttpCalls(connections: Connections): HttpCalls {
     },
     close() {
       for (const queue of queues.values())
-        for (const call of queue) call.done?.({ type: 'Unreachable', reason: 'the client is closed' });
+        for (const call of queue.calls) call.done?.({ type: 'Unreachable', reason: 'the client is closed' });
     },
   };
 }

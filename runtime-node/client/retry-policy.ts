@@ -4,7 +4,7 @@
  */
 
 import { codeOfRefusal } from '../support/refusal.js';
-import { NO_ROOM_RETRY_MS } from './common/attempts.js';
+import { EARLY_TIMER_MS, isOver, NO_ROOM_RETRY_MS } from './common/attempts.js';
 import type { CallOptions } from './common/call-options.js';
 import { WavetankError, type WavetankErrorCode } from './common/error.js';
 import type { Attempt, ClientPort, ClientRequest, OperationId, Settled } from './port.js';
@@ -84,7 +84,7 @@ export async function persist<A extends ClientRequest>(
       if (isAborted(signal))
         throw failed('cancelled', withTroubles('cancelled by the caller'), signal?.reason);
       const leftMs = deadline - performance.now();
-      if (leftMs <= 0 && prepared.hasAnswer?.() !== true)
+      if (isOver(leftMs, attempts) && prepared.hasAnswer?.() !== true)
         throw gaveUp(`${nobody()}gave up after ${Math.round(timeoutMs)} ms`);
       attempts += 1;
       const got: Attempt<A> = await prepared.attempt({
@@ -167,6 +167,3 @@ function isAborted(signal: AbortSignal | undefined): boolean {
 async function pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
   await sleepUnlessAborted(ms * (0.75 + Math.random() / 2), signal);
 }
-
-/** Timers count whole milliseconds, so one may fire a little before its deadline. */
-const EARLY_TIMER_MS = 5;

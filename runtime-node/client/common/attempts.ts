@@ -58,6 +58,14 @@ export type Tried<Result> =
 /** When a call that this client has refused itself is worth repeating. */
 export const NO_ROOM_RETRY_MS: number = 100;
 
+/** Timers count whole milliseconds, so one may fire a little before its deadline. */
+export const EARLY_TIMER_MS: number = 5;
+
+/** Whether a call has no time for a further attempt. One that begins at the deadline would only cost a connection. */
+export function isOver(leftMs: number, attempts: number): boolean {
+  return !(leftMs > (attempts === 0 ? 0 : EARLY_TIMER_MS));
+}
+
 const NO_ROOM = 'overloaded: this client has more calls for the node than it can serve in time';
 const CANCELLED = 'cancelled by the caller';
 /** Each final answer pays for this share of a second attempt. */

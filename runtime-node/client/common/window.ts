@@ -80,6 +80,7 @@ export class Window {
   heardAt: number = -Infinity;
   /** When the youngest call began that the node has served. */
   private youngestServed: number = -Infinity;
+  private servedAt: number = -Infinity;
   private underWay: number = 0;
   private usualWork: number = 1;
   private usedSince: number = 0;
@@ -169,6 +170,8 @@ export class Window {
       this.base = Math.max(LEAST_ATTEMPTS * this.usualWork, Math.min(this.base, this.underWay - work));
     }
     this.underWay -= work;
+    // A count that drifts would close the window for good, or open it.
+    if (this.underWay < 0) throw new Error('an attempt has left the window twice');
     if (this.queue.length > 0) this.advance(now);
   }
 
@@ -202,8 +205,9 @@ export class Window {
     const tookMs = now - startedAt;
     this.youngestServed = Math.max(this.youngestServed, startedAt);
     this.roundTripMs += (tookMs - this.roundTripMs) / SAMPLES;
+    const ms = Math.min(STANDING_MS, now - Math.max(this.servedAt, this.queuedSince));
+    this.servedAt = now;
     if (this.queue.length === 0) return;
-    const ms = Math.min(STANDING_MS, now - Math.max(this.heardAt, this.queuedSince));
     const kept = Math.exp(-ms / RATE_MEMORY_MS);
     this.rate.served = this.rate.served * kept + work;
     this.rate.ms = this.rate.ms * kept + ms;
@@ -240,9 +244,10 @@ export class Window {
     )
       return false;
     // A queue that is fed more slowly than it is served drains by itself.
-    if (lately / ARRIVALS_MEMORY_MS < rate.served / rate.ms) return false;
+    if ((lately + work / 2) / ARRIVALS_MEMORY_MS < rate.served / rate.ms) return false;
     const waitMs = (Math.min(1, ahead / queued.calls) * queued.work * rate.ms) / rate.served;
-    if (now - refusals.last > REFUSALS_END_MS) refusals.since = now;
+    if (refusals.last < this.queuedSince || now - refusals.last > Math.max(REFUSALS_END_MS, leftMs / 2))
+      refusals.since = now;
     const shrunkMs = leftMs - this.reserveOf(leftMs) - SHRINKING * (now - refusals.since);
     if (waitMs <= Math.max(LEAST_SHARE * leftMs, shrunkMs)) return false;
     refusals.last = now;

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { MAX_BATCH, MAX_REQUEST_BYTES } from '../../../core/replicated/limits.js';
 import type { Outcome } from '../../../core/replicated/protocol.js';
 import type { CallOptions } from '../common/call-options.js';
+import { Gathering } from '../common/gathering.js';
 
 /** Sends the encoded commands until they have their outcomes. */
 export type SendBatch = (
@@ -23,19 +24,22 @@ interface Batch {
 export const MAX_COMMAND_BYTES: number = MAX_REQUEST_BYTES - 1_024;
 const MAX_IDLE_SESSIONS = 1_024;
 
-/** Commands of one turn of the event loop share a batch, if they have the same options. */
+/** Commands that wait together share a batch, if they have the same options. */
 export function createBatches(send: SendBatch): (command: string, options: CallOptions) => Promise<Outcome> {
   const idle: { readonly id: string; number: number }[] = [];
+  const gathering = new Gathering();
   let open: Batch | undefined;
 
   async function sendSoon(commands: readonly string[], options: CallOptions): Promise<readonly Outcome[]> {
-    await new Promise(setImmediate);
+    await new Promise<void>((leave) => gathering.whenDue(leave));
     if (open?.commands === commands) open = undefined;
     const session = idle.pop() ?? { id: randomUUID(), number: 0 };
     session.number += 1;
+    gathering.begin();
     try {
       return await send(commands, session, options);
     } finally {
+      gathering.end();
       if (idle.length < MAX_IDLE_SESSIONS) idle.push(session);
     }
   }

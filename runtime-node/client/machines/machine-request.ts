@@ -1,7 +1,7 @@
 /** Sends one request to the nodes of a user's machine in turn, until an answer is final. */
 
 import { codeOfRefusal } from '../../support/refusal.js';
-import { Attempts, NO_ROOM_RETRY_MS, Pacing, type Verdict } from '../common/attempts.js';
+import { Attempts, isOver, NO_ROOM_RETRY_MS, Pacing, type Verdict } from '../common/attempts.js';
 import type { Exchange } from '../common/http.js';
 import { WavetankError, type WavetankErrorCode } from '../common/error.js';
 import type { MachineNodes } from './machine-nodes.js';
@@ -75,7 +75,7 @@ export async function askNodes<Answer>(
     if (nodes.isClosed()) throw failed('closed', 'the client is closed');
     if (signal?.aborted === true) throw failed('cancelled', 'cancelled by the caller');
     const leftMs = deadline - performance.now();
-    if ((!(leftMs > 0) && !own.hasResult()) || (isOutcomeUnknown && !mayRepeat))
+    if ((isOver(leftMs, attempts) && !own.hasResult()) || (isOutcomeUnknown && !mayRepeat))
       throw failed('unavailable', describeTroubles(troubles));
     const endpoint: string = detour ?? nodes.preferred();
     attempts += 1;

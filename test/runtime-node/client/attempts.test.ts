@@ -3,7 +3,7 @@
 import { setMaxListeners } from 'node:events';
 import { beforeEach, describe, expect, it } from 'vitest';
 
-import { Attempts, Pacing, type Verdict } from '../../../runtime-node/client/common/attempts.js';
+import { Attempts, isOver, Pacing, type Verdict } from '../../../runtime-node/client/common/attempts.js';
 import { useVirtualTimers, type VirtualTimers } from '../support/virtual-timers.js';
 
 let timers: VirtualTimers;
@@ -183,6 +183,10 @@ describe('a slow attempt', () => {
   });
 });
 
+it('a call makes no further attempt when its timer has fired a little early', () => {
+  expect([isOver(1, 0), isOver(1, 1), isOver(50, 1), isOver(NaN, 0)]).toEqual([false, true, false, true]);
+});
+
 describe('an overloaded node', () => {
   it('serves a burst whole if it fits into its timeout, and sees few needless attempts', async () => {
     const busy = busyNode();
@@ -222,7 +226,7 @@ describe('an overloaded node', () => {
 
   it('keeps its rate, while the client refuses the rest at once; afterwards all succeeds', async () => {
     const busy = busyNode();
-    const { offer } = clientOf(busy);
+    const { offer, pacing } = clientOf(busy);
 
     const spike = await offer(30, 4_000, 1_000);
     const after = await offer(5, 1_000, 1_000);
@@ -235,6 +239,7 @@ describe('an overloaded node', () => {
     expect(busy.arrived.length).toBeLessThan(0.5 * during.length);
     expect(during.findLast(({ type }) => type === 'served')?.ms).toBeLessThan(500);
     expect(share(later.slice(50), 'served')).toBe(1);
+    expect(pacing.windows).toMatchObject([{ underWay: 0, queued: { calls: 0, work: 0 } }]);
   });
 
   it('shares the calls that any node can take with the others', async () => {

@@ -74,6 +74,18 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
       ),
     ),
   ],
+  'test/runtime-node/client/gathering.test.ts': [
+    bug(
+      'request-for-each-call',
+      'a slow node gets a request and a connection for each call',
+      edit('runtime-node/client/common/gathering.ts', 'this.underWay < FEW_REQUESTS', 'true'),
+    ),
+    bug(
+      'stuck-requests-delay-all',
+      'stuck requests delay each call of another caller',
+      edit('runtime-node/client/common/gathering.ts', ' || this.hasEnded', ''),
+    ),
+  ],
   'test/runtime-node/client/healthy-node.test.ts': [
     bug(
       'slow-node-counts-as-failed',
@@ -101,6 +113,15 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
       'stuck-requests-count',
       'stuck requests fill the limit for good',
       edit('runtime-node/http/delay-gate.ts', 'number >= interval - counted', 'true'),
+    ),
+    bug(
+      'idle-node-is-late',
+      'an idle node drops a request whose caller does not wait',
+      edit(
+        'runtime-node/http/delay-gate.ts',
+        '() => this.advance(performance.now()), INTERVAL_MS',
+        '() => 0',
+      ),
     ),
     bug(
       'busy-peer-ignored',

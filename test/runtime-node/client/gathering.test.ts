@@ -1,0 +1,78 @@
+import { beforeEach, expect, it } from 'vitest';
+
+import { createBatches } from '../../../runtime-node/client/machines/command-batches.js';
+import type { Connections } from '../../../runtime-node/client/common/http-connections.js';
+import { createHttpCalls } from '../../../runtime-node/client/http-calls.js';
+import { useVirtualTimers, type VirtualTimers } from '../support/virtual-timers.js';
+
+let timers: VirtualTimers;
+beforeEach(() => void (timers = useVirtualTimers()));
+
+/** @param request sends one request, and calls back when it has ended. */
+type Client = (request: (ended: () => void) => void) => () => Promise<unknown>;
+
+const ofStore: Client = (request) => {
+  const ask: Connections['ask'] = (_url, _text, done) => {
+    request(() => done({ type: 'Lost', reason: 'a model' }));
+    return () => undefined;
+  };
+  const calls = createHttpCalls({ headers: {}, ask, isAvoided: () => false, destroy: () => undefined });
+  return () =>
+    new Promise((done) => calls.send({ endpoint: 'http://a', path: '/p', body: '{}', mayJoin: true }, done));
+};
+
+const ofService: Client = (request) => {
+  const send = createBatches(() => new Promise((done) => request(() => done([]))));
+  return () => send('1', {});
+};
+
+const CLIENTS = [
+  ['the store', ofStore],
+  ['a replicated service', ofService],
+] as const;
+
+/** Begins a call in every second millisecond, for two seconds. */
+async function offer(client: Client, answerMs: number) {
+  const seen = { requests: 0, underWay: 0, most: 0, ended: 0 };
+  const call = client((ended) => {
+    seen.requests += 1;
+    seen.most = Math.max(seen.most, (seen.underWay += 1));
+    setTimeout(() => ((seen.underWay -= 1), ended()), answerMs);
+  });
+  for (let i = 0; i < 1_000; i += 1) {
+    void call().then(() => (seen.ended += 1));
+    await timers.advance(2);
+  }
+  await timers.finish();
+  return seen;
+}
+
+it.each(CLIENTS)('the client of %s sends each call at once to a quick node', async (_, client) => {
+  expect(await offer(client, 5)).toMatchObject({ requests: 1_000, ended: 1_000 });
+});
+
+it.each(CLIENTS)('the client of %s needs few connections to a slow node', async (_, client) => {
+  const { most, ended } = await offer(client, 400);
+
+  expect(ended).toBe(1_000);
+  expect(most).toBeLessThan(40);
+});
+
+it.each(CLIENTS)('stuck requests to %s cost a caller one short wait', async (_, client) => {
+  let isStuck = true;
+  const call = client((ended) => void (isStuck || setTimeout(ended, 1)));
+  for (let i = 0; i < 100; i += 1) {
+    void call();
+    await timers.advance(60);
+  }
+  isStuck = false;
+  const begunAt = performance.now();
+  const tookMs = (async () => {
+    for (let i = 0; i < 20; i += 1) await call();
+    return performance.now() - begunAt;
+  })();
+
+  await timers.finish();
+
+  expect(await tookMs).toBeLessThan(150);
+});
