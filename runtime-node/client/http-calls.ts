@@ -17,6 +17,8 @@ export interface HttpCall {
   /** JSON text; undefined for a GET. */
   readonly body: string | undefined;
   readonly mayJoin: boolean;
+  /** The call waits only for a small share of this for others to join it. */
+  readonly timeoutMs: number;
 }
 
 export interface HttpCalls {
@@ -33,6 +35,7 @@ const MAX_BODY_CHARACTERS = 8 << 10;
  * because the node may have been upgraded.
  */
 const ALONE_MS = 60_000;
+const WAITING_SHARE = 0.2;
 
 /** The calls that wait to be sent together to one endpoint. */
 interface Queue {
@@ -93,6 +96,7 @@ export function createHttpCalls(connections: Connections): HttpCalls {
     if (calls.length === 1) return sendAlone(endpoint, first);
     sendJoined(queueOf(endpoint).connections, urlOf(endpoint, JOINED_PATH), calls, {
       sendAlone: (call) => sendAlone(endpoint, call),
+      sendAgain: (call) => enqueue(endpoint, call),
       notUnderstood: () => aloneUntil.set(endpoint, performance.now() + ALONE_MS),
     });
   }
@@ -118,7 +122,12 @@ export function createHttpCalls(connections: Connections): HttpCalls {
 
   function enqueue(endpoint: string, call: PendingCall): void {
     const queue = queueOf(endpoint);
-    if (queue.calls.push(call) === 1) queue.gathering.whenDue(() => flush(endpoint, queue));
+    call.giveUp = undefined;
+    if (queue.calls.push(call) > 1) return;
+    queue.gathering.whenDue(
+      () => flush(endpoint, queue),
+      !connections.hasIdle(urlOf(endpoint, JOINED_PATH).origin),
+    );
   }
 
   function isJoined({ endpoint, body, mayJoin }: HttpCall): boolean {
@@ -142,6 +151,7 @@ export function createHttpCalls(connections: Connections): HttpCalls {
       if (isJoined(asked)) enqueue(asked.endpoint, call);
       else sendAlone(asked.endpoint, call);
       underWay += 1;
+      queueOf(asked.endpoint).gathering.leaveWithin(WAITING_SHARE * asked.timeoutMs);
       return (reason) =>
         call.giveUp === undefined ? call.done?.({ type: 'Unreachable', reason }) : call.giveUp(reason);
     },

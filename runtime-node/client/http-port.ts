@@ -157,7 +157,7 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
         mayRepeat,
         isPatient,
         signal,
-        send: (done) => calls.send({ endpoint, path, body, mayJoin }, (got) => done(take(got))),
+        send: (done) => calls.send({ endpoint, path, body, mayJoin, timeoutMs }, (got) => done(take(got))),
       });
       const isOverloaded =
         tried.type === 'Ended' ? verdictOn(ask, tried.result) === 'overloaded' : tried.type === 'NoRoom';

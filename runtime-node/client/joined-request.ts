@@ -33,6 +33,8 @@ export interface PendingCall {
 
 export interface Fallback {
   sendAlone(call: PendingCall): void;
+  /** Lets the call join another request. */
+  sendAgain(call: PendingCall): void;
   /** Called if the node, or a proxy in front of it, does not accept joined calls. */
   notUnderstood(): void;
 }
@@ -78,10 +80,10 @@ export function sendJoined(
     release(index)?.done?.({ type: isSent ? 'Lost' : 'Unreachable', reason });
     if (isSent && left > 0) return;
     // Either no call is left, or the request is still unsent and must not include the abandoned call. So it is aborted, and the
-    // remaining calls are sent singly.
+    // remaining calls join another one.
     const others = releaseAll();
     abort(reason);
-    for (const call of others) fallback.sendAlone(call);
+    for (const call of others) fallback.sendAgain(call);
   }
 
   function take(piece: Buffer, { keepsMs }: { readonly keepsMs: number }): void {

@@ -100,6 +100,8 @@ export interface Connections {
     done: (outcome: Outcome) => void,
     streaming?: Streaming,
   ): (reason: string) => void;
+  /** Whether a request to this origin would probably need no new connection. */
+  hasIdle(origin: string): boolean;
   /** Whether the node at this origin has lately asked its clients to prefer another one. */
   isAvoided(origin: string): boolean;
   /** Aborts all requests in progress. The pool cannot be used afterwards. */
@@ -236,6 +238,7 @@ export function openConnections(options: ConnectionOptions = {}): Connections {
         connection.socket.destroy();
       };
     },
+    hasIdle: (origin) => (idle.get(origin)?.length ?? 0) > 0,
     isAvoided: (origin) => avoidedUntil.size > 0 && (avoidedUntil.get(origin) ?? 0) > performance.now(),
     destroy() {
       for (const connection of all) {

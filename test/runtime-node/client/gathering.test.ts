@@ -1,4 +1,4 @@
-import { beforeEach, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 
 import { createBatches } from '../../../runtime-node/client/machines/command-batches.js';
 import type { Connections } from '../../../runtime-node/client/common/http-connections.js';
@@ -11,14 +11,19 @@ beforeEach(() => void (timers = useVirtualTimers()));
 /** @param request sends one request, and calls back when it has ended. */
 type Client = (request: (ended: () => void) => void) => () => Promise<unknown>;
 
+function callsOver(ask: Connections['ask'], hasIdle: boolean) {
+  const unused = { headers: {}, isAvoided: () => false, destroy: () => undefined };
+  const calls = createHttpCalls({ ...unused, ask, hasIdle: () => hasIdle });
+  return (timeoutMs: number, done: (reply: unknown) => void = () => undefined) =>
+    calls.send({ endpoint: 'http://a', path: '/p', body: '{}', mayJoin: true, timeoutMs }, done);
+}
+
 const ofStore: Client = (request) => {
-  const ask: Connections['ask'] = (_url, _text, done) => {
+  const send = callsOver((_url, _text, done) => {
     request(() => done({ type: 'Lost', reason: 'a model' }));
     return () => undefined;
-  };
-  const calls = createHttpCalls({ headers: {}, ask, isAvoided: () => false, destroy: () => undefined });
-  return () =>
-    new Promise((done) => calls.send({ endpoint: 'http://a', path: '/p', body: '{}', mayJoin: true }, done));
+  }, true);
+  return () => new Promise((done) => send(10_000, done));
 };
 
 const ofService: Client = (request) => {
@@ -75,4 +80,44 @@ it.each(CLIENTS)('stuck requests to %s cost a caller one short wait', async (_, 
   await timers.finish();
 
   expect(await tookMs).toBeLessThan(150);
+});
+
+describe('a node that accepts no connection', () => {
+  async function unaccepted() {
+    const sentAt: number[] = [];
+    const send = callsOver(() => (sentAt.push(performance.now()), () => undefined), false);
+    for (let i = 0; i < 500; i += 1) {
+      send(10_000);
+      await timers.advance(10);
+    }
+    await timers.finish();
+    return { sentAt, send };
+  }
+
+  it('gets few further ones', async () => {
+    expect((await unaccepted()).sentAt.length).toBeLessThan(60);
+  });
+
+  it('gets a call with a short timeout in time', async () => {
+    const { sentAt, send } = await unaccepted();
+    const begunAt = performance.now();
+
+    send(10_000);
+    send(50);
+    await timers.finish();
+
+    expect(sentAt.at(-1)).toBe(begunAt + 10);
+  });
+
+  it('gets the rest of a request together, after one of its calls has given up', async () => {
+    const { sentAt, send } = await unaccepted();
+    const [giveUp] = Array.from({ length: 100 }, () => send(10_000));
+    await timers.finish();
+    const before = sentAt.length;
+
+    giveUp?.('too late');
+    await timers.finish();
+
+    expect(sentAt).toHaveLength(before + 1);
+  });
 });

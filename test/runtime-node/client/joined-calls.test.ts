@@ -244,6 +244,7 @@ it('the reader of joined answers ends each call once, however the bytes are cut 
     const connections: Connections = {
       headers: {},
       destroy: () => undefined,
+      hasIdle: () => true,
       isAvoided: () => false,
       ask(_url, _request, done, streaming) {
         asked = [done, streaming];
@@ -253,6 +254,7 @@ it('the reader of joined answers ends each call once, however the bytes are cut 
 
     sendJoined(connections, new URL('http://127.0.0.1/v1/calls'), calls, {
       sendAlone: (call) => replies[calls.indexOf(call)]?.push('alone'),
+      sendAgain: () => expect.unreachable(),
       notUnderstood: () => undefined,
     });
     for (let at = 0; at < bytes.length;)

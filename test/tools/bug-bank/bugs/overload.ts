@@ -78,7 +78,12 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'request-for-each-call',
       'a slow node gets a request and a connection for each call',
-      edit('runtime-node/client/common/gathering.ts', 'this.underWay < FEW_REQUESTS', 'true'),
+      edit('runtime-node/client/common/gathering.ts', 'underWay < FEW_REQUESTS', 'true'),
+    ),
+    bug(
+      'unsent-calls-go-singly',
+      'each call of a request that was never sent opens a connection',
+      edit('runtime-node/client/joined-request.ts', 'fallback.sendAgain(call)', 'fallback.sendAlone(call)'),
     ),
     bug(
       'stuck-requests-delay-all',
