@@ -71,15 +71,14 @@ it.each(CLIENTS)('stuck requests to %s cost a caller one short wait', async (_, 
     await timers.advance(60);
   }
   isStuck = false;
-  const begunAt = performance.now();
-  const tookMs = (async () => {
-    for (let i = 0; i < 20; i += 1) await call();
-    return performance.now() - begunAt;
+  let ended = 0;
+  void (async () => {
+    for (; ended < 20; ended += 1) await call();
   })();
 
-  await timers.finish();
+  for (let ms = 0; ms < 150; ms += 1) await timers.advance(1);
 
-  expect(await tookMs).toBeLessThan(150);
+  expect(ended).toBe(20);
 });
 
 describe('a node that accepts no connection', () => {
