@@ -120,6 +120,7 @@ export type {
 } from './workload/ready/set.js';
 export type { TransactionOperation, TransactionsOptions } from './workload/ready/transactions.js';
 export type { Generate, UniqueIdsOptions } from './workload/ready/unique-ids.js';
+export type { OperatorOperation } from './workload/ready/operator.js';
 export type { ClientOptions, Judgement as WorkloadJudgement } from './workload/workload.js';
 export type { Codec } from './world/encoding.js';
 export type { MessageInfo } from './world/network.js';

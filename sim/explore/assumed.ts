@@ -1,7 +1,8 @@
 /** How the assumptions of a system limit its exploration. Only `systemModel` sets these. */
 
 import { keepsOrder } from '../faults/assumed-links.js';
-import { maxDownOf, type Assumptions } from '../faults/assumptions.js';
+import { limitsOnDown, maxDownOf, type Assumptions } from '../faults/assumptions.js';
+import { groupsOf, isWithin } from '../faults/node-groups.js';
 import type { MachineSpec } from './machine-spec.js';
 
 export interface Assumed {
@@ -11,8 +12,8 @@ export interface Assumed {
   readonly neverLoses?: boolean;
   /** Each message takes exactly this long, and timers and syncs are never late. This needs one exact clock. */
   readonly linkMs?: number;
-  /** The most nodes that crash on one path; each of them may crash again. Absent: all. */
-  readonly maxCrashedNodes?: number;
+  /** Whether all of these nodes may crash on one path; each of them may crash again. Absent: all may. */
+  readonly mayCrash?: (nodes: readonly number[]) => boolean;
   /**
    * How the wall clocks behave. With this, `commonClock` only means that the monotonic clocks move together. Each begins at 0
    * when its node starts.
@@ -36,7 +37,7 @@ export function assumedBy(
   nodes: number,
   hasJudge: boolean,
 ): Assumed & { readonly commonClock: boolean; readonly reduction?: boolean } {
-  const maxDown = maxDownOf(assumes, nodes);
+  const groups = groupsOf(assumes, nodes);
   const { linkMs, linksLose = true } = assumes;
   const isExact = hasJudge || linkMs !== undefined;
   return {
@@ -48,7 +49,9 @@ export function assumedBy(
     ...(!linksLose && keepsOrder(assumes) && { reduction: false }),
     // In simulation, a node counts as down until `paceMs` after its restart. An explored path may let no time pass, so here every
     // node that has ever crashed counts.
-    ...(maxDown < nodes && { maxCrashedNodes: maxDown }),
+    ...(limitsOnDown(assumes, nodes).length > 0 && {
+      mayCrash: (crashed) => isWithin(groups, crashed, (size) => maxDownOf(assumes, size)),
+    }),
     // A judge compares the times of the history with those in the answers, so it needs one exact clock.
     commonClock: isExact || assumes.clockJumps !== 'any',
     ...(!isExact && assumes.clockJumps !== 'any' && { wallClocks: wallClocksOf(assumes) }),

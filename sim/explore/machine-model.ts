@@ -45,13 +45,7 @@ export function machineModel<State, Message, Request, Answer, Stored, History = 
   type Action = MachineAction<Message, Request>;
 
   const { bounds, projection } = spec;
-  const {
-    linksKeepOrder = false,
-    neverLoses = false,
-    linkMs,
-    maxCrashedNodes = Infinity,
-    wallClocks,
-  } = spec as Assumed;
+  const { linksKeepOrder = false, neverLoses = false, linkMs, mayCrash, wallClocks } = spec as Assumed;
   const requests = spec.requests ?? [];
   if (spec.symmetry === true && projection === undefined) {
     throw new Error('symmetry needs a projection: only that knows where a state names nodes');
@@ -90,8 +84,7 @@ export function machineModel<State, Message, Request, Answer, Stored, History = 
         enabled.push({ type: 'Duplicate', flight, from, to, message });
     });
     if (full) return enabled;
-    const mayOthersCrash =
-      maxCrashedNodes === Infinity || world.nodes.filter(hasCrashed).length < maxCrashedNodes;
+    const crashed = mayCrash === undefined ? [] : world.nodes.filter(hasCrashed).map(({ node }) => node);
     for (const place of world.nodes) {
       const { node, state, now, timerAt, pending, run } = place;
       if (state === undefined) {
@@ -106,7 +99,7 @@ export function machineModel<State, Message, Request, Answer, Stored, History = 
       }
       if (left(world, PASS) && spec.passTo?.(state, now) !== undefined)
         enabled.push({ type: 'PassTime', node });
-      if (left(world, CRASH) && (mayOthersCrash || run > 1)) {
+      if (left(world, CRASH) && (run > 1 || mayCrash?.([...crashed, node]) !== false)) {
         for (let surviving = 0; surviving <= pending.length; surviving += 1) {
           enabled.push({ type: 'Crash', node, surviving });
         }

@@ -1,6 +1,6 @@
 /** Reports which properties and faults an exploration of a system has covered, and which it has left out. */
 
-import { maxDownOf, type Assumptions } from '../faults/assumptions.js';
+import { limitsOnDown, type Assumptions } from '../faults/assumptions.js';
 import type { Property } from '../system/property.js';
 import type { Tally } from './history-judge.js';
 import type { Bounds } from './machine-spec.js';
@@ -20,7 +20,7 @@ export function faultsRuledOut(
   { duplicates = 0, losses = 0, crashes = 0 }: Bounds,
   nodes: number,
 ): Checks['notChecked'] {
-  const maxDown = maxDownOf(assumes, nodes);
+  const maxDown = Math.min(...limitsOnDown(assumes, nodes));
   const reliable = assumes.linksLose === false && 'linksLose: false';
   const single =
     (assumes.linksKeepOrder === true && 'linksKeepOrder') ||
@@ -33,8 +33,13 @@ export function faultsRuledOut(
     ...(reliable !== false && losses > 0
       ? [{ name: 'lost messages', why: `the system assumes \`${reliable}\`` }]
       : []),
-    ...(maxDown < Math.min(crashes, nodes)
-      ? [{ name: `crashes of more than ${maxDown} of the nodes`, why: 'the system assumes `maxDown`' }]
+    ...(maxDown < crashes
+      ? [
+          {
+            name: `crashes of more than ${maxDown} of the nodes${assumes.groups ? ' of a group' : ''}`,
+            why: 'the system assumes `maxDown`',
+          },
+        ]
       : []),
   ];
 }

@@ -6,6 +6,7 @@
  */
 
 import { nodeId, type NodeId } from '../../core/machine/units.js';
+import { groupsOf, type Groups } from '../faults/node-groups.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { formOf } from '../system/form-of.js';
 import { subjectOf } from '../system/plain-subject.js';
@@ -95,8 +96,10 @@ export function systemModel<Settings, State, Message, Request, Answer, Stored>(
     },
     properties: [
       ...properties.flatMap((property) =>
-        modelled<State, Message, Stored, ClientHistory<Answer>>(property, (node, state) =>
-          subject.describeState(node, state),
+        modelled<State, Message, Stored, ClientHistory<Answer>>(
+          property,
+          assumes.groups && groupsOf(assumes, nodes),
+          (node, state) => subject.describeState(node, state),
         ),
       ),
       {
@@ -161,6 +164,7 @@ function requestsWithin<Settings, S, M, Q, A, D>(
 
 function modelled<State, Message, Stored, History>(
   property: Property<State, Stored>,
+  groups: Groups | undefined,
   describeState: (node: number, state: State) => readonly string[],
 ): readonly ModelProperty<World<State, Message, Stored, History>>[] {
   const { type, name } = property;
@@ -170,7 +174,7 @@ function modelled<State, Message, Stored, History>(
   const verdictIn = (world: World<State, Message, Stored, History>): boolean | string => {
     let verdict: boolean | string = false;
     const failure = failureBy(() => {
-      verdict = runner.call(check, viewOfCluster(clusterOf(world)));
+      verdict = runner.call(check, viewOfCluster({ ...clusterOf(world), ...(groups && { groups }) }));
     }, 0);
     return failure?.detail ?? verdict;
   };

@@ -7,7 +7,8 @@ import { LASTING_FAULTS, type LastingFault } from '../scenario/lasting.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { checkShape, describeProblem, type Shape } from '../scenario/shape.js';
 import { keepToLinks } from './assumed-links.js';
-import { drawNodes } from './storm.js';
+import { groupsOf, isWithin, minorityOf, takeWithin, type Groups } from './node-groups.js';
+import { inDrawnOrder } from './storm.js';
 import { TOPOLOGIES, type Topology } from './topology.js';
 
 /** The faults that a system is built to survive. Generated and shrunk scenarios never exceed them. */
@@ -18,6 +19,11 @@ export interface Assumptions {
   readonly clockJumps?: 'none' | 'wall' | 'any';
   /** The maximum error of a wall clock. Default: any amount. With a bound, no clock jumps. */
   readonly maxClockErrorMs?: number;
+  /**
+   * The nodes of each group that needs a majority of its own, such as `[[1, 2, 3], [4, 5, 6]]` for two shards, or a function of the
+   * number of nodes. `maxDown`, each majority and minority below, and `leads` then apply to each group. Default: one group of all nodes.
+   */
+  readonly groups?: readonly (readonly number[])[] | ((nodes: number) => readonly (readonly number[])[]);
   /**
    * The maximum number of nodes that are down at once. A node counts as down until `paceMs` after its restart, and while it has
    * not `recovered`. Default: all.
@@ -64,6 +70,7 @@ const FIELDS: Readonly<Record<keyof Assumptions, Shape>> = {
     least: 0,
     most: Number.MAX_SAFE_INTEGER,
   },
+  groups: ANYTHING,
   maxDown: ANYTHING,
   majorityAnswers: { type: 'truth', about: 'It says whether a majority must answer.' },
   majorityProgresses: { type: 'truth', about: 'It says whether a majority must make progress.' },
@@ -130,12 +137,21 @@ export function problemWithAssumptions(assumes: Assumptions): string | undefined
   return undefined;
 }
 
-export function minorityOf(nodes: number): number {
-  return (nodes - 1) >>> 1;
+/** How many nodes may be down in a group of this size. */
+export function maxDownOf({ maxDown }: Assumptions, size: number): number {
+  return maxDown === 'minority' ? minorityOf(size) : Math.min(maxDown ?? size, size);
 }
 
-export function maxDownOf({ maxDown }: Assumptions, nodes: number): number {
-  return maxDown === 'minority' ? minorityOf(nodes) : Math.min(maxDown ?? nodes, nodes);
+/** The limits of the groups that may not be down as a whole. */
+export function limitsOnDown(assumes: Assumptions, nodes: number): readonly number[] {
+  return groupsOf(assumes, nodes)
+    .filter(({ length }) => maxDownOf(assumes, length) < length)
+    .map(({ length }) => maxDownOf(assumes, length));
+}
+
+/** How many nodes of a group of this size may lose their disks. */
+export function maxLostDisks(size: number): number {
+  return Math.max(1, minorityOf(size));
 }
 
 /** Removes from a scenario the faults that the system rules out. `limitDown` suppresses further crashes during the run. */
@@ -152,7 +168,7 @@ export function keepTo<Settings>(
   const mostPpm = Math.floor(
     Math.min(clockDriftPercent * 10_000, (halfMs * 1_000_000) / (calm.atMs + calm.limitMs)),
   );
-  const maxDown = maxDownOf(assumes, nodes);
+  const limitsDown = limitsOnDown(assumes, nodes).length > 0;
   const kept = (fault: Fault): readonly Fault[] => {
     if (fault.type === 'ClockFreeze') return jumps === 'any' ? [fault] : [];
     if (fault.type === 'ClockJump')
@@ -161,7 +177,7 @@ export function keepTo<Settings>(
       return mostPpm === 0 || halfMs < Infinity
         ? []
         : [{ ...fault, driftPpm: Math.sign(fault.driftPpm) * mostPpm }];
-    if (fault.type === 'Blackout') return maxDown < nodes ? [] : [fault];
+    if (fault.type === 'Blackout') return limitsDown ? [] : [fault];
     if (fault.type !== 'Squall' || !linksKeepOrder) return [fault];
     const { stepRule } = fault;
     if (stepRule === undefined) return [{ ...fault, duplicateChance: 0 }];
@@ -177,7 +193,7 @@ export function keepTo<Settings>(
     },
     network: linksKeepOrder ? { ...network, inOrder: true, duplicateChance: 0 } : network,
     faults: scenario.faults.flatMap(kept),
-    ...(maxDown < nodes && calm.heal === 'quorum' && leavingMinorityFree(scenario, maxDown, paceMs)),
+    ...(limitsDown && calm.heal === 'quorum' && leavingMinorityFree(scenario, assumes, paceMs)),
   });
 }
 
@@ -193,24 +209,30 @@ const RECOVERY_PACES = 3;
  */
 function leavingMinorityFree(
   { nodes, calm }: Scenario,
-  maxDown: number,
+  assumes: Assumptions,
   paceMs: number,
 ): Partial<Pick<Scenario, 'calm' | 'minimumMs'>> {
-  if (maxDown < minorityOf(nodes)) return { calm: { ...calm, heal: 'all' } };
+  if (groupsOf(assumes, nodes).some(({ length }) => maxDownOf(assumes, length) < minorityOf(length)))
+    return { calm: { ...calm, heal: 'all' } };
   const atMs = calm.atMs + RECOVERY_PACES * paceMs;
   return { calm: { ...calm, atMs }, minimumMs: atMs };
 }
 
-/** Adds restarts with an empty or older disk, if the system allows them. They always hit the same minority of nodes. */
+/** Adds restarts with an empty or older disk, if the system allows them. They always hit the same minority of each group. */
 export function withDiskSwaps<Settings>(
-  { disks = 'kept' }: Assumptions,
+  assumes: Assumptions,
   scenario: Scenario<Settings>,
   paceMs: number,
 ): Scenario<Settings> {
   const { seed, nodes, calm } = scenario;
+  const { disks = 'kept' } = assumes;
   if (disks === 'kept') return scenario;
   const stream = streamOf(seed, 'fault', 'disk swaps');
-  const affected = drawNodes(stream, 0, nodes, Math.max(1, minorityOf(nodes)));
+  const affected = takeWithin(
+    groupsOf(assumes, nodes),
+    inDrawnOrder(stream, 0, nodes),
+    maxLostDisks,
+  ).toSorted((a, b) => a - b);
   const kinds = [
     ...(disks === 'older' ? [] : (['empty'] as const)),
     ...(disks === 'empty' ? [] : (['older copy'] as const)),
@@ -230,12 +252,12 @@ export function withDiskSwaps<Settings>(
 }
 
 /**
- * Whether at most a minority of the nodes, or a single node, has its disk swapped or destroyed. Shrinking can violate this when
+ * Whether at most a minority of each group, or a single node, has its disk swapped or destroyed. Shrinking can violate this when
  * it removes nodes.
  */
-export function losesMinority({ nodes, faults }: Scenario): boolean {
+export function losesMinority({ nodes, faults }: Scenario, assumes: Assumptions = {}): boolean {
   const affected = faults.flatMap((fault) => (fault.type === 'SwapDisk' ? [fault.node] : []));
-  return new Set([...affected, ...destroyed(faults)]).size <= Math.max(1, minorityOf(nodes));
+  return isWithin(groupsOf(assumes, nodes), [...affected, ...destroyed(faults)], maxLostDisks);
 }
 
 /**
@@ -250,8 +272,8 @@ export function limitDown<S, M, Q, A, D>(
   paceMs: number,
   recovered?: (state: S) => boolean,
 ): ((node: number) => void) | undefined {
-  const maxDown = maxDownOf(assumes, world.nodes.length);
-  if (maxDown === world.nodes.length) return undefined;
+  if (limitsOnDown(assumes, world.nodes.length).length === 0) return undefined;
+  const groups: Groups = groupsOf(assumes, world.nodes.length);
   /** For each node that a fault has stopped: the time until which it counts as down. */
   const downUntilUs = new Map<number, number>();
   const { calm } = world.settings;
@@ -266,7 +288,8 @@ export function limitDown<S, M, Q, A, D>(
     const others = [...downUntilUs].filter(
       ([other, untilUs]) => other !== node && (untilUs > world.nowUs || isRecovering(other)),
     );
-    if (others.length >= maxDown || world.nowUs > lastUs) return false;
+    const down = [node, ...others.map(([other]) => other)];
+    if (!isWithin(groups, down, (size) => maxDownOf(assumes, size)) || world.nowUs > lastUs) return false;
     if (how !== 'only asks') downUntilUs.set(node, Infinity);
     return true;
   };

@@ -16,16 +16,17 @@ import { setClock } from '../world/node-clocks.js';
 import { pauseNode, reportSpace, startNode, wakeNode } from '../world/turns.js';
 import { nodesInUse, type SimNode, type World } from '../world/state.js';
 import type { CalmSettings, Scenario } from '../scenario/scenario.js';
+import { hasMajorities, type Groups } from './node-groups.js';
 
 /**
  * Begins the fault-free phase. Returns the healed nodes, in ascending order.
  *
- * @param electorates the sets of nodes that each need a healed majority. The default is the set of all nodes.
+ * @param electorates the sets of nodes that each need a healed majority. The default is the system's groups.
  */
 export function endFaults<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
   { heal, limitMs }: CalmSettings,
-  electorates: readonly (readonly number[])[] = [world.nodes.map(({ id }) => id)],
+  electorates: Groups = world.groups ?? [world.nodes.map(({ id }) => id)],
 ): readonly NodeId[] {
   world.calm = true;
   const healed =
@@ -54,13 +55,14 @@ function sound<S, M, Q, A, D>(world: World<S, M, Q, A, D>): readonly SimNode<S, 
  */
 function drawQuorum<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
-  electorates: readonly (readonly number[])[],
+  electorates: Groups,
 ): readonly SimNode<S, M, Q, A, D>[] {
   const stream = streamOf(world.settings.seed, 'calm');
   const rank = (node: SimNode<S, M, Q, A, D>): number => draw(stream, node.id);
   const isEnough = (nodes: readonly SimNode<S, M, Q, A, D>[]): boolean =>
-    electorates.every(
-      (electorate) => 2 * nodes.filter(({ id }) => electorate.includes(id)).length > electorate.length,
+    hasMajorities(
+      electorates,
+      nodes.map(({ id }) => id),
     );
   let healed: readonly SimNode<S, M, Q, A, D>[] = sound(world);
   for (const node of healed.toSorted((a, b) => rank(b) - rank(a) || b.id - a.id)) {

@@ -13,8 +13,8 @@ import { readStepKey } from '../scenario/step-key.js';
 import { drawBelow, drawChance, streamOf, type Stream } from '../world/chance.js';
 import { countEffect } from '../world/fault-effects.js';
 import { callAt, type World } from '../world/state.js';
-import { minorityOf } from './assumptions.js';
 import { HeldMessages, type Route } from './held-messages.js';
+import { isWithin, minorityOf, takeWithin, type Groups } from './node-groups.js';
 
 type Effects = readonly HostEffect<unknown, unknown, unknown>[];
 
@@ -69,6 +69,7 @@ class Chain<S, M, Q, A, D> {
   readonly #stream: Stream;
   readonly #held: HeldMessages;
   readonly #nodes: readonly number[];
+  readonly #groups: Groups;
   /** By node: the other node from which it heard last. */
   readonly #peers = new Map<number, number>();
   /** By kind of step: whether it can get faults in this run. */
@@ -90,8 +91,12 @@ class Chain<S, M, Q, A, D> {
     this.#held = new HeldMessages(network);
     this.#nodes = Array.from({ length: nodes }, (_, i) => i + 1);
     this.#lastFaultUs = world.nowUs;
-    while (this.cutOff.length < minorityOf(nodes))
-      this.cutOff = [...this.cutOff, this.#one(this.#nodes.filter((node) => !this.cutOff.includes(node)))];
+    this.#groups = world.groups ?? [this.#nodes];
+    const candidates = (): readonly number[] =>
+      this.#nodes.filter(
+        (node) => !this.cutOff.includes(node) && isWithin(this.#groups, [...this.cutOff, node], minorityOf),
+      );
+    while (candidates().length > 0) this.cutOff = [...this.cutOff, this.#one(candidates())];
   }
 
   see(
@@ -174,7 +179,9 @@ class Chain<S, M, Q, A, D> {
   /** Two nodes have no minority, so their link is cut and healed in turn. */
   #cutOffWith(node: number): readonly number[] {
     if (this.#nodes.length <= 2) return this.#nodes.length === 2 && this.cutOff.length === 0 ? [node] : [];
-    return this.cutOff.includes(node) ? this.cutOff : [...this.cutOff.slice(1), node];
+    if (this.cutOff.includes(node)) return this.cutOff;
+    // In each group of the node, the earliest one comes back.
+    return takeWithin(this.#groups, [node, ...this.cutOff.toReversed()], minorityOf).toReversed();
   }
 
   /** Blocks one type of message that the step sends, from this node or from all. */

@@ -3,13 +3,14 @@
 import type { Fault } from '../scenario/fault.js';
 import { withoutLasting } from '../scenario/lasting.js';
 import type { Scenario } from '../scenario/scenario.js';
+import { groupsOf, minorityOf, takeWithin, type Groups } from './node-groups.js';
 import type { FaultKind } from './storm.js';
 
 export interface GenericProfile {
   readonly about: string;
   /** The kinds of fault that are drawn. By default they are those of the seed's default scenario. */
   readonly kinds?: readonly FaultKind[];
-  readonly change?: <Settings>(storm: Scenario<Settings>) => Scenario<Settings>;
+  readonly change?: <Settings>(storm: Scenario<Settings>, groups?: Groups) => Scenario<Settings>;
 }
 
 export const GENERIC_PROFILES = {
@@ -77,14 +78,18 @@ export function smooth<Settings>(scenario: Scenario<Settings>): Scenario<Setting
   };
 }
 
-/** The largest minority of nodes, those with the highest numbers, lose their disks at times spread over the fault phase. */
-function loseDisks<Settings>(storm: Scenario<Settings>): Scenario<Settings> {
-  const minority = (storm.nodes - 1) >>> 1;
+/** The largest minority of each group, the nodes with the highest numbers, lose their disks at times spread over the fault phase. */
+function loseDisks<Settings>(
+  storm: Scenario<Settings>,
+  groups: Groups = groupsOf({}, storm.nodes),
+): Scenario<Settings> {
+  const highestFirst = Array.from({ length: storm.nodes }, (_, i) => storm.nodes - i);
+  const minority = takeWithin(groups, highestFirst, minorityOf);
   const others = storm.faults.filter(({ type }) => type !== 'BitRot' && type !== 'LoseDisk');
-  const losses = Array.from({ length: minority }, (_, i): Fault => ({
+  const losses = minority.map((node, i): Fault => ({
     type: (storm.seed + i) % 2 === 0 ? 'LoseDisk' : 'BitRot',
-    atMs: Math.floor((storm.calm.atMs * (i + 1)) / (minority + 1)),
-    node: storm.nodes - i,
+    atMs: Math.floor((storm.calm.atMs * (i + 1)) / (minority.length + 1)),
+    node,
   }));
   return {
     ...storm,

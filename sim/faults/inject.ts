@@ -17,6 +17,7 @@ import { resumeDisk } from '../world/disk-requests.js';
 import { setClock } from '../world/node-clocks.js';
 import { pauseNode, receiveRequest, reportSpace, startNode, startSpare } from '../world/turns.js';
 import { callAt, nodeOf, type SimNode, type World } from '../world/state.js';
+import { isInGroup } from './node-groups.js';
 import type { Operator } from './operator.js';
 
 /** Says whether a node in this state leads a group, so that faults can target leaders. */
@@ -489,5 +490,8 @@ function resolve<S, M, Q, A, D>(
   leads: LeaderOf<S>,
 ): NodeId | undefined {
   if ('node' in target) return nodeId(target.node);
-  return world.nodes.find((node) => node.state !== undefined && leads(node.state, target.leaderOf))?.id;
+  const group = target.leaderOf;
+  return world.nodes.find(
+    ({ id, state }) => isInGroup(world.groups, group, id) && state !== undefined && leads(state, group),
+  )?.id;
 }

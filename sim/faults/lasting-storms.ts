@@ -11,7 +11,8 @@ import {
 } from '../scenario/lasting.js';
 import type { Scenario, WorkloadSettings } from '../scenario/scenario.js';
 import { drawOne, streamOf } from '../world/chance.js';
-import { maxDownOf, minorityOf, type Assumptions } from './assumptions.js';
+import type { Assumptions } from './assumptions.js';
+import { dispensableNodes, groupsOf } from './node-groups.js';
 import { drawPaces } from './order-storms.js';
 
 export const LASTING_PROFILE = 'lasting';
@@ -156,9 +157,9 @@ const MILD: readonly LastingFault[] = ['slow', 'slow disk'];
 
 export function allowedFaults(assumes: Assumptions, nodes: number): readonly LastingFault[] {
   const { lastingFaults = true, linkMs, linksLose = true, topology } = assumes;
-  if (lastingFaults === false || minorityOf(nodes) === 0) return [];
+  if (lastingFaults === false || dispensableNodes(groupsOf(assumes, nodes)).length === 0) return [];
   // In a topology, the other nodes may need the faulty one to reach each other.
-  const mayLackOne = maxDownOf(assumes, nodes) > 0 && topology === undefined;
+  const mayLackOne = assumes.maxDown !== 0 && topology === undefined;
   return (lastingFaults === true ? LASTING_FAULTS : lastingFaults).filter(
     (fault) =>
       fault !== 'spike' &&

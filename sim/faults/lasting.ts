@@ -1,11 +1,12 @@
 /**
- * Begins and ends a lasting condition in a world whose other faults have ended. It hits one node or one link, so in a cluster of
- * three or more nodes a majority can always reach each other.
+ * Begins and ends a lasting condition in a world whose other faults have ended. It hits one node or one link, so in a group of
+ * three or more nodes a majority can always reach each other. Of several groups it hits a drawn one, and never a node that a smaller
+ * group needs.
  */
 
 import { assert } from '../../core/machine/assert.js';
 import { isFault, isOfLink, type LastingCondition, type LastingSettings } from '../scenario/lasting.js';
-import { draw, streamOf } from '../world/chance.js';
+import { draw, drawOne, streamOf } from '../world/chance.js';
 import { crashNode } from '../world/crashes.js';
 import { resumeDisk } from '../world/disk-requests.js';
 import { countEffect, INJECTED } from '../world/fault-effects.js';
@@ -13,6 +14,7 @@ import { linkOf, type LinkDefect } from '../world/network.js';
 import { setClock } from '../world/node-clocks.js';
 import { pauseNode, startNode, wakeNode } from '../world/turns.js';
 import { callAt, nodesInUse, type SimNode, type World } from '../world/state.js';
+import { dispensableNodes, isInGroup } from './node-groups.js';
 
 const MS = 1_000;
 const ALL = 1_000_000;
@@ -21,15 +23,17 @@ const ALL = 1_000_000;
 export function beginCondition<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
   { condition, aim }: LastingSettings,
-  leads: (state: S) => boolean,
+  leads: (state: S, group: number) => boolean,
 ): (() => void) | undefined {
   assert(
     world.calm && world.lasting === undefined,
     () => 'a lasting condition begins once, after the faults',
   );
-  const isLeader = ({ state }: SimNode<S, M, Q, A, D>): boolean => state !== undefined && leads(state);
+  const { group, candidates } = drawGroup(world);
+  const isLeader = ({ state }: SimNode<S, M, Q, A, D>): boolean => state !== undefined && leads(state, group);
   const count = !isFault(condition) ? 0 : isOfLink(condition) ? 2 : 1;
-  const victims = inOrderOfAim(world, aim, isLeader).slice(0, count);
+  const victims = inOrderOfAim(world, candidates, aim, isLeader).slice(0, count);
+  if (victims.length < count) return undefined;
   const [victim] = victims;
   const name = `lasting ${condition.type}`;
   const stops = condition.type === 'down' || (condition.type === 'flapping' && condition.by === 'crash');
@@ -55,14 +59,33 @@ export function beginCondition<S, M, Q, A, D>(
   };
 }
 
+/** The group that the condition hits, and those of its nodes that it may hit. */
+function drawGroup<S, M, Q, A, D>(
+  world: World<S, M, Q, A, D>,
+): { readonly group: number; readonly candidates: readonly SimNode<S, M, Q, A, D>[] } {
+  const { groups } = world;
+  if (groups === undefined) return { group: 1, candidates: nodesInUse(world) };
+  const dispensable = dispensableNodes(groups);
+  const possible = groups.flatMap((nodes, i) =>
+    nodes.some((node) => dispensable.includes(node)) ? [i + 1] : [],
+  );
+  const group =
+    possible.length === 0 ? 1 : drawOne(streamOf(world.settings.seed, 'lasting group'), possible, 0);
+  return {
+    group,
+    candidates: world.nodes.filter(({ id }) => dispensable.includes(id) && isInGroup(groups, group, id)),
+  };
+}
+
 /** The nodes in a drawn order, with the leader first or last. */
 function inOrderOfAim<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
+  candidates: readonly SimNode<S, M, Q, A, D>[],
   aim: LastingSettings['aim'],
   isLeader: (node: SimNode<S, M, Q, A, D>) => boolean,
 ): readonly SimNode<S, M, Q, A, D>[] {
   const stream = streamOf(world.settings.seed, 'lasting victim');
-  const nodes = nodesInUse(world).toSorted((a, b) => draw(stream, a.id) - draw(stream, b.id) || a.id - b.id);
+  const nodes = candidates.toSorted((a, b) => draw(stream, a.id) - draw(stream, b.id) || a.id - b.id);
   const leaders = nodes.filter(isLeader);
   const followers = nodes.filter((node) => !leaders.includes(node));
   return aim === 'leader'

@@ -411,13 +411,16 @@ function drawSide(stream: Stream, nth: number, nodes: number): readonly number[]
 
 /** Draws `count` distinct nodes, and returns them in ascending order. */
 export function drawNodes(stream: Stream, nth: number, nodes: number, count: number): readonly number[] {
-  const order = Array.from({ length: nodes }, (_, i) => i + 1);
-  return order
+  return inDrawnOrder(stream, nth, nodes)
+    .slice(0, count)
+    .sort((a, b) => a - b);
+}
+
+export function inDrawnOrder(stream: Stream, nth: number, nodes: number): number[] {
+  return Array.from({ length: nodes }, (_, i) => i + 1)
     .map((node) => ({ node, rank: draw(stream, nth * 16 + node, 10) }))
     .sort((a, b) => a.rank - b.rank || a.node - b.node)
-    .slice(0, count)
-    .map(({ node }) => node)
-    .sort((a, b) => a - b);
+    .map(({ node }) => node);
 }
 
 function drawPairs(stream: Stream, nth: number, nodes: number): readonly (readonly [number, number])[] {

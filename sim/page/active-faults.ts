@@ -1,5 +1,6 @@
 /** The faults that are active at a moment, and the links that they cut. */
 
+import { isInGroup } from '../faults/node-groups.js';
 import type { Fault, Target } from '../scenario/scenario.js';
 import { kindOf } from '../scenario/fault-kinds.js';
 import { describeLasting, isOfLink, type LastingRecord } from '../scenario/lasting.js';
@@ -72,9 +73,14 @@ function faultsOf({ trace }: Timeline): readonly Fault[] {
 function targetNode(timeline: Timeline, target: Target, atMs: number): number | undefined {
   if ('node' in target) return target.node;
   const n = countWhile(timeline.trace.lines, ({ at }) => at < atMs * 1_000);
+  const groups = timeline.subject.nodesOfGroups?.(timeline.trace.header.scenario.nodes);
   return timeline.nodes.find((node) => {
     const state = stateAt(timeline, node, n);
-    return state !== undefined && timeline.subject.leads(state, target.leaderOf);
+    return (
+      isInGroup(groups, target.leaderOf, node) &&
+      state !== undefined &&
+      timeline.subject.leads(state, target.leaderOf)
+    );
   });
 }
 

@@ -131,7 +131,10 @@ export function beginReplicated(
       bytesOf: sizeOfData,
       atMost: {},
       // A node that has left the cluster gives no answers.
-      whoAnswers: { ask: () => ((scenario.spares ?? 0) > 0 ? 'one' : 'all'), running: new WeakMap() },
+      whoAnswers: {
+        ask: () => ({ who: (scenario.spares ?? 0) > 0 ? 'one' : 'all', silent: [] }),
+        running: new WeakMap(),
+      },
       guard: () => undefined,
     },
     scenario,

@@ -23,7 +23,7 @@ export { describeProblem, type Problem } from './shape.js';
 export interface SystemRules {
   readonly settings: Shape;
   /** The number of groups that can have a leader, numbered from 1. Called only with settings of the right shape. */
-  groups(settings: unknown): number;
+  groups(settings: unknown, nodes?: number): number;
   /** The number of versions of the machine, numbered from 0. */
   readonly versions: number;
   /** The orders that operators may give the system: membership changes, or only leadership transfers. None when absent. */
@@ -354,7 +354,7 @@ function checkRules(scenario: Scenario, rules: SystemRules): readonly Problem[] 
     const advice = variants.length === 0 ? 'It has none: leave the field out.' : suggest(variant, variants);
     refuse('variant', JSON.stringify(variant), 'a variant of the system', advice);
   }
-  const groups = rules.groups(scenario.settings);
+  const groups = rules.groups(scenario.settings, scenario.nodes);
   const orders = rules.orders?.(scenario.settings);
   if (spares > 0 && orders !== 'members') {
     refuse('spares', spares, '0 here', 'The members of this system, with these settings, cannot be changed.');

@@ -3,7 +3,8 @@
  * about links, and `World.mayStop` enforces `maxDown`.
  */
 
-import { minorityOf, type Assumptions } from '../faults/assumptions.js';
+import { maxLostDisks, type Assumptions } from '../faults/assumptions.js';
+import { groupsOf, isWithin } from '../faults/node-groups.js';
 import type { ClockChange, ScheduledStep } from '../scenario/schedule.js';
 
 /** Whether the assumptions allow this step. @param swapped the nodes that have got another disk so far. */
@@ -15,7 +16,7 @@ export function allowsStep(
 ): boolean {
   if (step.type === 'Clock') return allowsClockChange(assumes, step);
   if (step.type !== 'SwapDisk') return true;
-  const isMinority = swapped.has(step.node) || swapped.size < Math.max(1, minorityOf(nodes));
+  const isMinority = isWithin(groupsOf(assumes, nodes), [...swapped, step.node], maxLostDisks);
   return isMinority && assumes.disks?.includes(step.undone === undefined ? 'empty' : 'older') === true;
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { maxDownOf, type Assumptions } from '../faults/assumptions.js';
+import { groupsOf } from '../faults/node-groups.js';
 import type { Scenario } from '../scenario/scenario.js';
 import type { Outcome } from './outcome.js';
 
@@ -50,7 +51,9 @@ export class MachineBreadth {
     return {
       doubts: {
         [ONE_NODE]: Number(nodes > 1),
-        [NO_CRASH]: Number(maxDownOf(this.assumes, nodes) > 0),
+        [NO_CRASH]: Number(
+          groupsOf(this.assumes, nodes).some(({ length }) => maxDownOf(this.assumes, length) > 0),
+        ),
         ...(this.#hasTimer && { [SLOW_TIMERS]: Number(this.#hasQuickTimer) }),
         ...(isJudged !== undefined && { [NO_PROPERTY]: Number(isJudged) }),
       },

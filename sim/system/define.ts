@@ -7,9 +7,11 @@ import { withListsByEntry } from '../../core/machine/list-layout.js';
 import type { Machine } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import { losesMinority, problemWithAssumptions, type Assumptions } from '../faults/assumptions.js';
+import { groupsOf } from '../faults/node-groups.js';
 import { neighboursOf } from '../faults/topology.js';
 import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import { plainSubject, type Description } from './plain-subject.js';
+import type { SystemSubject } from '../trace/subject.js';
 import { asWorkload, type ClientsOf } from '../workload/custom.js';
 import type { Workload } from '../workload/workload.js';
 import { AUTHORED, callAuthored, inWords } from '../world/authored.js';
@@ -89,8 +91,11 @@ export interface Definition<
   readonly clients?: ClientsOf<Settings, Request, Answer>;
   /** Instead of `clients`: a ready workload with its checker, one of `workloads`. */
   readonly workload?: Workload<NoInfer<Settings>, Request, Answer, Input>;
-  /** Whether a node leads group 1, for faults that aim at leaders; absent where nobody leads. */
-  leads?(state: State): boolean;
+  /**
+   * Whether a node leads, for faults that aim at leaders; absent where nobody leads. With `assumes.groups`, it is asked for each group
+   * of the node, and gets that group's number from 1.
+   */
+  leads?(state: State, group?: number): boolean;
   /** Whether a restarted node takes full part in the protocol again. Until it does, it counts as down for `assumes.maxDown`. */
   recovered?(state: State): boolean;
   readonly parcels?: MessageInfo;
@@ -131,7 +136,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     definition.clients !== undefined && definition.workload !== undefined
       ? 'it has both `clients` and `workload`. Keep one; a workload takes the options of clients too.'
       : (problemWithAssumptions(assumes) ??
-        problemWithTopology(definition) ??
+        problemWithSizes(definition) ??
         problemWithRecovered(definition) ??
         problemWithProgress(assumes, definition.clients ?? definition.workload) ??
         problemWithLimits(definition.atMost, definition.clients ?? definition.workload));
@@ -204,7 +209,10 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     paceMs: plan.paceMs,
     rules: rulesFor(plan, Object.keys(variants ?? {})),
     messageType: typeOf,
-    leads: (state, group) => group === 1 && callAuthored('leads', () => definition.leads?.(state)) === true,
+    leads: (state, group) =>
+      assumes.groups === undefined
+        ? group === 1 && callAuthored('leads', () => definition.leads?.(state)) === true
+        : callAuthored('leads', () => definition.leads?.(state, group)) === true,
     ...withSweepStorm(
       (seed) => defaultStorm(plan, seed),
       (seed, goals) => sweepStormOf(plan, seed, goals),
@@ -235,7 +243,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     },
     uncheckedMachineOf,
     withoutPurityChecks: (scenario) => ({ ...scenario, [NO_PURITY_CHECKS]: true }),
-    allows: losesMinority,
+    allows: (scenario) => losesMinority(scenario, assumes),
     begin: (scenario, context) =>
       createRunHooks(
         {
@@ -255,7 +263,10 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
         context,
       ),
   };
-  const subject = plainSubject(plain, definition);
+  const subject: SystemSubject = {
+    ...plainSubject(plain, definition),
+    ...(assumes.groups && { nodesOfGroups: (nodes: number) => groupsOf(assumes, nodes) }),
+  };
   const system = {
     ...plain,
     machineCode: versions,
@@ -306,17 +317,20 @@ function propertiesOf<State, Stored, Input, Answer>(
   };
 }
 
-function problemWithTopology({
+/** Tries the topology and the groups with each size. */
+function problemWithSizes({
   nodes,
   assumes,
 }: {
   readonly nodes: readonly number[];
   readonly assumes?: Assumptions;
 }): string | undefined {
-  if (typeof assumes?.topology !== 'function') return undefined;
+  if (typeof assumes?.topology !== 'function' && assumes?.groups === undefined) return undefined;
   try {
-    for (const size of nodes)
+    for (const size of nodes) {
+      groupsOf(assumes, size);
       for (let node = 1; node <= size; node += 1) neighboursOf(assumes.topology, node, size);
+    }
     return undefined;
   } catch (error) {
     return error instanceof Error ? error.message : inWords(error);

@@ -14,6 +14,7 @@
 import { present } from '../../core/machine/assert.js';
 import type { NodeId } from '../../core/machine/units.js';
 import { beginCondition } from '../faults/lasting.js';
+import { hasMajorities, isInGroup } from '../faults/node-groups.js';
 import {
   describeLasting,
   isFault,
@@ -123,7 +124,7 @@ export class LastingPhase<S, M, Q, A, D> {
 
   #begin(): void {
     const { settings, world, own, leads } = this.setup;
-    const end = beginCondition(world, settings, (state) => leads(state, 1));
+    const end = beginCondition(world, settings, leads);
     if (end === undefined) return this.#finish();
     const { condition, adaptMs, measureMs, thinkMs } = settings;
     if (condition.type === 'spike') return this.#runSpike(condition);
@@ -172,7 +173,9 @@ export class LastingPhase<S, M, Q, A, D> {
     const leaders = new LeaderChanges();
     const seeLeaders = (node: NodeId): void => {
       const { state } = nodeOf(world, node);
-      for (const group of own.groups) leaders.see(node, group, state !== undefined && leads(state, group));
+      for (const group of own.groups)
+        if (isInGroup(world.groups, group, node))
+          leaders.see(node, group, state !== undefined && leads(state, group));
     };
     ids.forEach(seeLeaders);
     leaders.isCounting = true;
@@ -232,7 +235,9 @@ export class LastingPhase<S, M, Q, A, D> {
     if (settings.condition.type === 'load') return then();
     const isPromised = own.demands === 'fail';
     const healed = healedNodes(world).map(({ id }) => id);
-    const promisesAnswers = isPromised || (own.promisesAnswers() && 2 * healed.length > scenario.nodes);
+    const hasMajority =
+      world.groups === undefined ? 2 * healed.length > scenario.nodes : hasMajorities(world.groups, healed);
+    const promisesAnswers = isPromised || (own.promisesAnswers() && hasMajority);
     const wantsAnswers = promisesAnswers || own.demands === 'warn';
     if (!wantsAnswers && own.awaits !== true) return then();
     let hasAsked = !wantsAnswers;

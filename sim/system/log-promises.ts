@@ -114,10 +114,11 @@ class Disks<State, Entry> {
 
   /** Names the disks for which `has` holds. Undefined if they are a majority. */
   minorityWith(has: (view: View<Entry>) => boolean): string | undefined {
-    const { up = [], size = 0 } = this.#cluster ?? {};
+    const { up = [], size = 0, groups } = this.#cluster ?? {};
+    const nodes = groups?.[0] ?? Array.from({ length: size }, (_, i) => i + 1);
     const holders: number[] = [];
-    let members = size;
-    for (let node = 1; node <= size; node += 1) {
+    let members = nodes.length;
+    for (const node of nodes) {
       // A crash may have kept any of the writes that were under way. In `explore`, nothing is known of a node that is down.
       const views = (this.#byNode.get(node)?.states ?? [])
         .slice(0, up.some(({ id }) => id === node) ? 1 : undefined)

@@ -393,6 +393,7 @@ function clusterOf<S, M, Q, A, D>(
     up: world.nodes.filter(({ state }) => state !== undefined).map((node) => memberOf(node, writes[node.id])),
     size: world.nodes.length,
     healed: healed.map(({ id }) => id),
+    ...(world.groups && { groups: world.groups }),
     faults,
     slow: slowAmong(faults),
     sent: sent.count,

@@ -23,6 +23,8 @@ export interface Cluster<State, Stored> extends Added<{
   readonly size: number;
   /** During the fault phase, all nodes. After it, only the nodes whose faults have ended, which may be a bare majority. A lasting fault takes its nodes off this list. */
   readonly healed: readonly NodeId[];
+  /** The nodes of each group, if the system names groups. @internal */
+  readonly groups?: readonly (readonly number[])[] | undefined;
 }
 
 /** An active fault, as a property sees it. */

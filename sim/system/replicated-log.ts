@@ -45,7 +45,7 @@ export interface ReplicatedLog<State, Entry> extends LogDescription<State, Entry
 
 /**
  * The invariants of a replicated log, for the `properties` of a system. It adds the goals `a node leads` and `an entry is committed`,
- * so that a sweep shows when the invariants had nothing to check.
+ * so that a sweep shows when the invariants had nothing to check. With `assumes.groups`, each group has a log of its own.
  *
  * @throws TypeError when the description has an unknown part, or is enough for no invariant.
  */
@@ -62,7 +62,7 @@ export function replicatedLog<State, Entry, Stored = unknown>(
     'a committed entry is on a majority of disks': () => commitsOnMajority(description),
   };
   const invariants = chosenBy(description).map((name): Property<State, Stored> => {
-    const begin = begins[name];
+    const begin = (): Predicate<State, Stored> => inEachGroup(begins[name]);
     return { type: 'always', name, begin, holds: (cluster) => begin()(cluster) };
   });
   const goal = (name: string, isReached: (view: View<Entry>) => boolean): Property<State, Stored> => ({
@@ -78,6 +78,20 @@ export function replicatedLog<State, Entry, Stored = unknown>(
       ? []
       : [goal('an entry is committed', (view) => view.committed > 0)]),
   ];
+}
+
+/** Each group has a log of its own. Its predicate sees a cluster that has only this group. */
+function inEachGroup<State, Stored>(begin: () => Predicate<State, Stored>): Predicate<State, Stored> {
+  const predicates: Predicate<State, Stored>[] = [];
+  return (cluster) => {
+    if (cluster.groups === undefined) return (predicates[0] ??= begin())(cluster);
+    for (const [place, group] of cluster.groups.entries()) {
+      const up = cluster.up.filter(({ id }) => group.includes(id));
+      const result = (predicates[place] ??= begin())({ ...cluster, up, groups: [group] });
+      if (result !== true) return result;
+    }
+    return true;
+  };
 }
 
 function chosenBy<State, Entry>({

@@ -1,5 +1,6 @@
 /** How the scenarios of a system are checked. */
 
+import { groupsOf } from '../faults/node-groups.js';
 import type { SystemRules, Systems } from '../scenario/schema.js';
 import type { StormPlan } from './storms.js';
 import type { System } from './system.js';
@@ -14,12 +15,12 @@ const ANY: SystemRules = {
 
 /** The rules for a system that `defineSystem` made. They refuse faults that could not affect it. */
 export function rulesFor<Settings>(
-  { hasLeader, versions, workload }: StormPlan<Settings>,
+  { hasLeader, versions, workload, assumes, sizes }: StormPlan<Settings>,
   variants: readonly string[],
 ): SystemRules {
   return {
     ...ANY,
-    groups: () => (hasLeader ? 1 : 0),
+    groups: (_settings, nodes = Math.max(...sizes)) => (hasLeader ? groupsOf(assumes, nodes).length : 0),
     versions,
     variants,
     hasSchedules: true,

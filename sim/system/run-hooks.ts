@@ -4,6 +4,7 @@ import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { Operation } from '../check/linearizability/history.js';
 import { limitDown, type Assumptions } from '../faults/assumptions.js';
 import { demandsLaws } from '../faults/lasting-storms.js';
+import { groupsOf, type Groups } from '../faults/node-groups.js';
 import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import { scheduleClients } from '../schedule/clients.js';
 import { followSchedule } from '../schedule/follow.js';
@@ -60,7 +61,8 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
   let judged: Judgement | undefined;
   let progress: ProgressCheck | undefined;
   let isSilent = false;
-  let due: WhoAnswers | undefined;
+  let due: WhoAnswers['who'] | undefined;
+  let probed: WhoAnswers | undefined;
   const breadth = new MachineBreadth(scenario, assumes, paceMs);
   const meter = createCostMeter(plan, scenario.nodes, () => clients);
   // The costs of the shrinker's many candidates are not measured, because nobody needs them.
@@ -89,7 +91,12 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
   const isDue = (): boolean =>
     reportProbe === undefined &&
     (assumes.majorityAnswers === true || world?.nodes.every(({ calm }) => calm) === true);
-  const mustAnswer = (): WhoAnswers => (due ??= isDue() ? whoAnswers.ask(scenario) : 'none');
+  const probe = (): WhoAnswers => (probed ??= whoAnswers.ask(scenario));
+  const mustAnswer = (): WhoAnswers['who'] => (due ??= isDue() ? probe().who : 'none');
+  const groups = groupsOf(assumes, scenario.nodes);
+  /** A group may serve only other nodes, as a controller does. It then owes the clients nothing. */
+  const servesClients = (group: Groups[number]): boolean =>
+    group.some((node) => !probe().silent.includes(node));
   const judgeHistory = (): Judgement => {
     (context as ToolContext).inspector?.see({ name: 'clients.judge', parameters: ['history'] }, ownJudge, [
       history(),
@@ -116,7 +123,7 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
       promisesAnswers: () =>
         assumes.majorityAnswers === true ||
         (assumes.majorityProgresses === true && world?.lasting?.condition.type === 'down'),
-      groups: plan.hasLeader ? [1] : [],
+      groups: plan.hasLeader ? groups.map((_, i) => i + 1) : [],
       clients: () => further,
       isSuccess: (operation) => workload?.isProgress === undefined || isProgress(workload, operation),
       describeWaiting: describe,
@@ -144,9 +151,10 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
       const { variables } = context as ToolContext;
       if (variables !== undefined) guard()?.watchVariables(variables);
       if (workload !== undefined && assumes.majorityProgresses === true && reportProbe === undefined)
-        progress = checkProgress(opened, assumes, workload, () => clients);
+        progress = checkProgress(opened, assumes, workload, () => clients, servesClients);
       const load = workload && {
-        lacksProgress: () => progress?.isLacking() === true,
+        lacksProgress: (node: NodeId) => progress?.isLacking(node) === true,
+        ...(assumes.groups && { answeringGroups: () => groups.filter(servesClients) }),
         ...loadOf(workload, scenario, everyOperation),
         ...(scenario.draws && { mustAnswer }),
         // The probe run of `who-answers.ts` skips the final reads. It already knows the silent nodes by then, and the reads could
@@ -289,13 +297,14 @@ export function loadOf<Settings, Q, A>(
 /** The `number`th operation of a client. Its random draws do not depend on earlier operations. */
 export function drawOperation<Settings, Q, A>(
   workload: Workload<Settings, Q, A>,
-  { settings, nodes }: Scenario<Settings>,
+  { settings, nodes, workload: { clients, operationsPerClient } }: Scenario<Settings>,
   client: Pick<Client, 'number' | 'stream'>,
   number: number,
   earlier: readonly Operation<unknown, A>[],
 ): unknown {
   const below = (n: number, salt: number): number => drawBelow(client.stream, n, number, 16 + salt);
+  const isExtra = number > operationsPerClient || (clients > 0 && client.number > clients);
   return callAuthored('clients.ask', () =>
-    workload.next({ client: client.number, number, below, settings, nodes, earlier }),
+    workload.next({ client: client.number, number, below, settings, nodes, earlier, isExtra }),
   );
 }

@@ -9,6 +9,7 @@
 import { mixNumber, mixWord } from '../../core/data/digest.js';
 import type { Machine } from '../../core/machine/machine.js';
 import { endFaults } from '../faults/calm.js';
+import { groupsOf } from '../faults/node-groups.js';
 import type { ManualRequest } from '../scenario/intervention.js';
 import { createOperator } from '../faults/operator.js';
 import type { Decision, Fault, PlannedOperation, Scenario } from '../scenario/scenario.js';
@@ -287,6 +288,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   world.network.typeOf = system.messageType;
   world.reportSpace = hooks.reportSpace;
   world.passFault = hooks.passFault;
+  if (system.assumes?.groups !== undefined) world.groups = groupsOf(system.assumes, scenario.nodes);
   world.hosts = system.rules?.hosts ?? [];
   // A program pays for its events on its own clock, where it can measure them.
   if (world.hosts.length > 0) for (const node of world.nodes) node.eventUs = 0;

@@ -13,6 +13,7 @@ import {
   withLasting,
   withSpike,
 } from '../faults/lasting-storms.js';
+import { groupsOf } from '../faults/node-groups.js';
 import { drawPaces, ORDER_STORMS, type OrderStorm, type Paces } from '../faults/order-storms.js';
 import { drawBelow, drawOne, streamOf } from '../world/chance.js';
 import { ALL_PROFILES } from './choose-profile.js';
@@ -260,10 +261,11 @@ function stormOf<Settings>(
     Math.max(leastMs, drawnMs),
     order?.think,
   );
+  const groups = groupsOf(plan.assumes, nodes);
   const shape = {
     seed,
     nodes,
-    groups: plan.hasLeader ? 1 : 0,
+    groups: plan.hasLeader ? groups.length : 0,
     versions: plan.versions,
     paceMs,
     gapUnitMs: Math.max(paceMs, Math.ceil(leastMs / 90)),
@@ -314,7 +316,7 @@ function stormOf<Settings>(
     ...base,
     faults: drawFaults(shape, atMs, kinds).faults.filter((fault) => mayBeDrawn(fault, nodes)),
   };
-  return assumed(change(kinds === undefined ? withDiskSwaps(assumes, dense, paceMs) : dense));
+  return assumed(change(kinds === undefined ? withDiskSwaps(assumes, dense, paceMs) : dense, groups));
 }
 
 /**

@@ -8,7 +8,11 @@ import type { Scenario } from '../scenario/scenario.js';
 import { beginRun, withoutFaults } from './run.js';
 import type { System } from './system.js';
 
-export type WhoAnswers = 'all' | 'one' | 'none';
+export interface WhoAnswers {
+  readonly who: 'all' | 'one' | 'none';
+  /** The nodes that give no answer. */
+  readonly silent: readonly number[];
+}
 
 /**
  * Finds out which nodes answer clients. `ask` runs a short scenario without faults. During that run, `running` maps the short
@@ -28,7 +32,7 @@ export function createAnswerProbe<Settings, S, M, Q, A, D>(
 ): AnswerProbe<Settings> {
   const running: AnswerProbe<Settings>['running'] = new WeakMap();
   /** The last result is cached, because shrinking runs many scenarios that need the same probe. */
-  let last: { readonly text: string; readonly who: WhoAnswers } | undefined;
+  let last: { readonly text: string; readonly found: WhoAnswers } | undefined;
   return {
     running,
     ask(scenario) {
@@ -46,15 +50,15 @@ export function createAnswerProbe<Settings, S, M, Q, A, D>(
         linger: { events: 0, untilMs: 0 },
       };
       const text = scenario.schedule && JSON.stringify(quiet);
-      if (last !== undefined && last.text === text) return last.who;
+      if (last !== undefined && last.text === text) return last.found;
       let silent: readonly number[] = [];
       running.set(quiet, (nodes) => (silent = nodes));
       const run = beginRun(system, quiet, { endsUnsettled: true });
       run.advance(Infinity);
       run.report();
       const who = silent.length === 0 ? 'all' : silent.length < scenario.nodes ? 'one' : 'none';
-      if (text !== undefined) last = { text, who };
-      return who;
+      if (text !== undefined) last = { text, found: { who, silent } };
+      return { who, silent };
     },
   };
 }

@@ -87,6 +87,8 @@ export interface TraceSubject {
    * without groups gives [1].
    */
   groupsOf(state: unknown): readonly number[];
+  /** The nodes of each group, if only those can lead it. @internal */
+  readonly nodesOfGroups?: (nodes: number) => readonly (readonly number[])[];
   /** Whether the node leads this group. Diagrams show that in colour. */
   leads(state: unknown, group: number): boolean;
   /** Expands an abbreviated path into a state, such as `raft.term` to `groups[1].raft.term`. */

@@ -93,11 +93,16 @@ function askAll<S, M, Q, A, D, I, O>(
   const wanted = load.finalReads === undefined ? ANSWERS_WITHOUT_READS : 1;
   const nodes = healed.map((node) => ({ node, answers: 0, failures: 0 }));
   type Asked = (typeof nodes)[number];
-  const isOpen = ({ answers, failures }: Asked): boolean => {
+  const isInSilentGroup = (node: NodeId): boolean =>
+    (load.answeringGroups?.() ?? [healed]).some(
+      (group) =>
+        group.includes(node) && nodes.every((other) => other.answers === 0 || !group.includes(other.node)),
+    );
+  const isOpen = ({ node, answers, failures }: Asked): boolean => {
     if (answers >= wanted || world.lasting !== lasting) return false;
     if (failures < POLITE_TRIES) return true;
     const due = load.mustAnswer?.() ?? 'all';
-    return answers === 0 && (due === 'all' || (due === 'one' && nodes.every((other) => other.answers === 0)));
+    return answers === 0 && (due === 'all' || (due === 'one' && isInSilentGroup(node)));
   };
   run.clients.silent = healed;
   // The first round keeps the numbers that saved scenarios rely on.
@@ -131,7 +136,7 @@ function askAll<S, M, Q, A, D, I, O>(
   });
 }
 
-/** Asks the healed nodes in turn until an answer shows progress. If none does, the run stalls. */
+/** Asks the healed nodes in turn until an answer shows progress in each group. If none does, the run stalls. */
 function askForProgress<S, M, Q, A, D, I, O>(
   run: ClientRun<S, M, Q, A, D, I, O>,
   client: Client,
@@ -143,7 +148,8 @@ function askForProgress<S, M, Q, A, D, I, O>(
   const pauseUs = Math.ceil((settings.clientTimeoutMs * MS) / PROGRESS_TRIES);
   const next = (number: number, turn: number, tries: number): void => {
     const node = healed[turn % healed.length];
-    if (node === undefined || load.lacksProgress?.() !== true) return done();
+    if (node === undefined || !healed.some((each) => load.lacksProgress?.(each) === true)) return done();
+    if (load.lacksProgress?.(node) !== true) return next(number, turn + 1, 1);
     const finalTimeoutMs = settings.clientTimeoutMs * (1 + Math.floor(turn / healed.length));
     for (const listener of world.listeners)
       listener.operationBegun?.({ client: client.number, number, atUs: world.nowUs, node }, true);

@@ -42,8 +42,10 @@ export interface Load<Request, Answer, Input, Output> {
   readonly redirect?: (answer: Answer) => NodeId | undefined;
   /** Which of the healed nodes must answer after the faults; `all` when absent. Asked only when a node is slow to answer. */
   readonly mustAnswer?: () => 'all' | 'one' | 'none';
-  /** While this is true, the final requests go on, even if all nodes have answered. */
-  readonly lacksProgress?: () => boolean;
+  /** If one node's answer is enough: the sets of nodes that must each give one. By default there is one set, of all nodes. */
+  readonly answeringGroups?: () => readonly (readonly number[])[];
+  /** While this is true for a healed node, it gets further final requests, even if it has answered. */
+  readonly lacksProgress?: (node: NodeId) => boolean;
   /** The reads that every healed node gets at the very end. */
   readonly finalReads?: () => readonly Drawn<Input>[];
   /** While this is false, the final reads are made again. */

@@ -31,6 +31,8 @@ export interface ClientContext<Settings, Input, Answer> {
   readonly nodes: number;
   /** The earlier operations of this client, oldest first. One that timed out has no `output`. */
   readonly earlier: readonly Operation<Input, Answer>[];
+  /** Whether this is a final request, a part of the load under a lasting condition, or an arrival at a rate. @internal */
+  readonly isExtra?: boolean;
 }
 
 /** How clients send their requests. */

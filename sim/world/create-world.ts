@@ -81,6 +81,7 @@ export function createWorld<State, Message, Request, Answer, Stored>(
     onStep: undefined,
     listeners: NOTHING,
     branchUs: undefined,
+    groups: undefined,
     mayStop: undefined,
     hasRecoveringNode: undefined,
     underWay: [],

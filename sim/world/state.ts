@@ -76,6 +76,8 @@ export interface World<State, Message, Request, Answer, Stored> {
   listeners: readonly WorldListener<Answer>[];
   /** The time from which a `Branch` changes the random choices. A scenario's schedule is followed only until then. */
   branchUs?: number | undefined;
+  /** The nodes of each group, if the system names groups. @internal */
+  groups?: readonly (readonly number[])[] | undefined;
   /** Asked before a fault stops a node. If it returns false, the fault is suppressed. */
   mayStop?: ((node: NodeId, how?: 'only asks') => boolean) | undefined;
   /** Whether a node has yet to recover from a crash. If so, no other node is left faulty when the faults end. */

@@ -4,6 +4,7 @@ import { broadcast } from './broadcast.js';
 import { counter } from './counter.js';
 import { lock } from './lock.js';
 import { log } from './log.js';
+import { withOperator } from './operator.js';
 import { keyValue, register } from './register.js';
 import { set } from './set.js';
 import { transactions } from './transactions.js';
@@ -13,4 +14,15 @@ import { uniqueIds } from './unique-ids.js';
  * Clients with their checkers, for `workload` of `defineSystem`. You map their operations to your `requests`, and your
  * answers to their `results`.
  */
-export const workloads = { register, keyValue, set, counter, log, lock, uniqueIds, broadcast, transactions };
+export const workloads = {
+  register,
+  keyValue,
+  set,
+  counter,
+  log,
+  lock,
+  uniqueIds,
+  broadcast,
+  transactions,
+  withOperator,
+};

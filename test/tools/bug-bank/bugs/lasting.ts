@@ -68,7 +68,7 @@ export const LASTING: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'cut-link-has-one-victim',
       'answers are due although a cut link leaves no healthy majority',
-      edit(PHASE, ' && 2 * healed.length > scenario.nodes', ''),
+      edit(PHASE, 'own.promisesAnswers() && hasMajority', 'own.promisesAnswers()'),
     ),
     bug(
       'lasting-misses-leader',
@@ -120,7 +120,7 @@ export const LASTING: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'lasting-beyond-max-down',
       'a node stays away although none may be down',
-      edit(STORMS, 'maxDownOf(assumes, nodes) > 0 && ', ''),
+      edit(STORMS, 'assumes.maxDown !== 0 && ', ''),
     ),
   ],
   'test/sim/story/lasting-story.test.ts': [
