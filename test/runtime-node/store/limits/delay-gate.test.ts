@@ -68,7 +68,7 @@ it('a renewal passes an overload, and the overload is forgotten afterwards', asy
 });
 
 it('a burst is served whole, although it arrives over some time', async () => {
-  expect(served(await nodeOf(4).offer(5, 650))).toHaveLength(325);
+  expect(served(await nodeOf(4).offer(5, 900))).toHaveLength(450);
 });
 
 it('a delay that does not grow beyond three times the setting refuses nothing', async () => {
