@@ -9,6 +9,9 @@ import type { Exercise } from './exercise.js';
 /** The files of an exercise's folder that a student gets. Its reference solution and wrong solutions stay with the teacher. */
 export const HANDED_OUT = { task: 'task.md', exercise: 'exercise.ts', skeleton: 'skeleton.ts' } as const;
 
+/** A folder beside those of the exercises, for the code that they share. A student gets the files of it that an exercise imports. */
+export const GIVEN = 'given';
+
 /** The folders by the names of their exercises, the easiest first. A folder's name begins with its place in the course. */
 export function shippedExercises(): ReadonlyMap<string, string> {
   const root = dirname(createRequire(import.meta.url).resolve('wavetank/package.json'));

@@ -174,7 +174,7 @@ it("a student's project gets no solution, and its test tells the story until the
   expect(types).toEqual({ status: 0, output: '' });
   expect(unsolved).toEqual({ status: 1, output: expect.stringMatching(/ids are unique.*\nhint /s) });
   expect(solved.status, solved.output).toBe(0);
-  for (const exercise of readdirSync(join(ROOT, exercises)))
+  for (const exercise of readdirSync(join(ROOT, exercises)).filter((name) => name !== 'given'))
     expect(readdirSync(join(installed, exercises, exercise)).sort()).toEqual([
       'exercise.ts',
       'skeleton.ts',

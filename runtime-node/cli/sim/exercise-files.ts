@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { exerciseFileOf, HANDED_OUT } from '../../exercises/folder.js';
+import { exerciseFileOf, GIVEN, HANDED_OUT } from '../../exercises/folder.js';
 import { localFilesOf } from '../../modules/local-imports.js';
 import { commonFiles, json, ownManifest } from './new-files.js';
 
@@ -18,16 +18,24 @@ export function exerciseFiles(exercise: string): Readonly<Record<string, string>
   if (basename(file) !== HANDED_OUT.exercise || !names.every((name) => existsSync(join(folder, name))))
     throw new Error(`--exercise needs a folder with the files ${names.join(', ')}, and ${exercise} is none`);
   const code = [file, join(folder, HANDED_OUT.skeleton)].map((path) => realpathSync(path));
-  const other = code.flatMap((path) => localFilesOf(path)).find(({ path }) => !code.includes(path));
+  const imported = code
+    .flatMap((path) => localFilesOf(path).map((each) => each.path))
+    .filter((path) => !code.includes(path));
+  const given = join(realpathSync(folder), '..', GIVEN);
+  const other = imported.find((path) => dirname(path) !== given);
   if (other !== undefined)
     throw new Error(
-      `the exercise imports ${other.path}, but a student gets only ${names.join(', ')}. Move that code into one of them`,
+      `the exercise imports ${other}, but a student gets only ${names.join(', ')} and files of ${given}. Move that code into one of them`,
     );
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
+  // In the project, the shared folder lies beside the files, and not above them.
+  const moved = (name: string): string =>
+    read(name).replace(new RegExp(`(?<=['"])\\.\\./(?=${GIVEN}/)`, 'g'), './');
   return {
     'README.md': `${read(HANDED_OUT.task).trimEnd()}\n${HOW_TO_WORK}`,
-    'exercise.ts': read(HANDED_OUT.exercise),
-    'solution.ts': read(HANDED_OUT.skeleton),
+    'exercise.ts': moved(HANDED_OUT.exercise),
+    'solution.ts': moved(HANDED_OUT.skeleton),
+    ...Object.fromEntries(imported.map((path) => [`${GIVEN}/${basename(path)}`, readFileSync(path, 'utf8')])),
     'solution.test.ts': TEST,
     ...commonFiles(),
   };

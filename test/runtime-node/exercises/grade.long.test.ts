@@ -2,10 +2,12 @@
 
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { afterAll, expect, it, vi } from 'vitest';
 import { exerciseFiles } from '../../../runtime-node/cli/sim/exercise-files.js';
+import { shippedExercises } from '../../../runtime-node/exercises/folder.js';
 import { gradeWithin, PROCESS_LIMITS, type ProcessLimits } from '../../../runtime-node/exercises/grade.js';
+import { localFilesOf } from '../../../runtime-node/modules/local-imports.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'wavetank-grade-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -97,4 +99,28 @@ it("a teacher's folder is refused if its skeleton imports the reference", () => 
   save('skeleton.ts', "export { machine } from './reference.js';");
 
   expect(() => exerciseFiles(folder)).toThrow(/imports .*reference\.ts/);
+});
+
+it.each([...shippedExercises().keys()])(
+  'the project of %s has each file that it imports, and no other code',
+  (name) => {
+    const files = exerciseFiles(name);
+    const project = join(folder, name);
+    for (const [file, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(project, file)), { recursive: true });
+      writeFileSync(join(project, file), text);
+    }
+
+    const reached = ['solution.ts', 'solution.test.ts'].flatMap((file) => localFilesOf(join(project, file)));
+
+    expect(new Set(reached.map(({ path }) => relative(project, path)))).toEqual(
+      new Set(Object.keys(files).filter((file) => file.endsWith('.ts'))),
+    );
+    expect(Object.values(files).join('')).not.toContain("'../given/");
+  },
+);
+
+it('our Raft is handed out only after the exercise that it solves', () => {
+  expect(exerciseFiles('compaction')).not.toHaveProperty(['given/raft.ts']);
+  expect(exerciseFiles('key-value')).toHaveProperty(['given/raft.ts']);
 });

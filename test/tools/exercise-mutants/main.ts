@@ -18,12 +18,16 @@ if (folder === undefined)
 const built = resolve('dist/examples/exercises', basename(folder));
 const exercise = await loadExercise(`${built}/exercise.js`);
 const reference = `${built}/reference.js`;
-/** The reference of `raft` only wraps the gallery's node. */
-const mutated = name === 'raft' ? resolve('dist/examples/gallery/raft/node.js') : reference;
+/** These references only wrap another file. */
+const WRAPPED: Readonly<Record<string, string>> = {
+  raft: 'dist/examples/gallery/raft/node.js',
+  compaction: 'dist/examples/exercises/given/raft.js',
+};
+const mutated = resolve(WRAPPED[name] ?? reference);
 const harmless = new Set(Object.values(HARMLESS[name] ?? {}).flat());
 
 async function solutionOf(code: string, ending: string): Promise<object> {
-  const wrapper = readFileSync(reference, 'utf8').replace('/node.js', `/node.js${ending}`);
+  const wrapper = readFileSync(reference, 'utf8').replace(`/${basename(mutated)}`, `$&${ending}`);
   writeFileSync(reference + ending, wrapper);
   writeFileSync(mutated + ending, code);
   try {

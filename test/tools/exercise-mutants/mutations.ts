@@ -85,6 +85,9 @@ function reset(node: AnyNode, textOf: TextOf): readonly Edit[] {
 
 function shift(node: AnyNode, textOf: TextOf): readonly Edit[] {
   if (node.type !== 'BinaryExpression' || /^(?:'|undefined$|null$)/.test(textOf(node.right))) return [];
-  const [left, right] = [textOf(node.left), textOf(node.right)];
+  // The text of a node lacks its parentheses.
+  const [left, right] = [node.left, node.right].map((side) =>
+    side.type === 'LogicalExpression' ? `(${textOf(side)})` : textOf(side),
+  );
   return (SHIFTS[node.operator] ?? []).map((operator) => [node, `${left} ${operator} ${right}`]);
 }

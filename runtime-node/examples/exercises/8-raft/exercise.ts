@@ -2,6 +2,7 @@
 
 import { defineExercise, workloads } from 'wavetank';
 import { replicatedLog, type Definition, type Fault, type Property, type Scenario } from 'wavetank/sim';
+import { asks, contested, fast, freeze, leadingTwice, until } from '../given/scenarios.js';
 
 export type Request = { readonly type: 'read' } | { readonly type: 'write'; readonly value: number };
 export type Answer =
@@ -182,28 +183,6 @@ function checking(...checks: readonly Checks[]) {
   });
 }
 
-/** The drawn scenario, with its faults or others until `atMs`. All nodes that still exist are healed then. */
-function until(atMs: number, drawn: Scenario, faults: readonly Fault[] = drawn.faults): Scenario {
-  return {
-    ...drawn,
-    faults: faults
-      .filter((fault) => fault.atMs < atMs)
-      .map((fault) => ('untilMs' in fault ? { ...fault, untilMs: Math.min(atMs, fault.untilMs) } : fault)),
-    calm: { atMs, heal: 'all', limitMs: 30_000 },
-    minimumMs: atMs,
-    linger: { events: 0, untilMs: 0 },
-  };
-}
-
-/** Messages take up to 10 ms and writes up to 5 ms, unless `network` says otherwise. */
-function fast(drawn: Scenario, network: Partial<Scenario['network']> = {}): Scenario {
-  return {
-    ...drawn,
-    network: { ...drawn.network, minDelayUs: 1_000, maxDelayUs: 10_000, inOrder: false, ...network },
-    disk: { ...drawn.disk, minSyncUs: 500, maxSyncUs: 5_000 },
-  };
-}
-
 /** A minority of the nodes is gone for good. The seed says which. */
 function loseMinority({ seed, nodes }: Scenario): readonly Fault[] {
   return Array.from({ length: nodes >> 1 }, (_, i) => ({
@@ -222,45 +201,6 @@ function disordered(drawn: Scenario): Scenario {
   return { ...scenario, workload: { ...drawn.workload, thinkMs: 60, beginMs: 700 } };
 }
 
-/** The leader is cut off again and again. Timers fire together, so candidates compete, and a voter restarts between their requests. */
-function contested(drawn: Scenario): Scenario {
-  const cuts = Array.from({ length: 10 }, (_, i): Fault => ({
-    type: 'Isolate',
-    target: { leaderOf: 1 },
-    atMs: 1_000 * i + 500,
-    untilMs: 1_000 * (i + 1),
-  }));
-  const stepRule = {
-    disruptions: ['crash'],
-    aim: 'races',
-    kindChance: 1_000_000,
-    strikeChance: 1_000_000,
-    maxLaterSteps: 0,
-    paceMs: 100,
-    minMs: 1,
-    maxMs: 2,
-  } as const;
-  const quiet = { lossChance: 0, duplicateChance: 0, corruptChance: 0, maxDelayUs: 0 };
-  const crashes: Fault = { type: 'Squall', atMs: 0, untilMs: 10_000, ...quiet, stepRule };
-  const scenario = until(10_000, fast(drawn, { maxDelayUs: 50_000 }), [crashes, ...cuts]);
-  return { ...scenario, host: { ...drawn.host, timerTickMs: 250 } };
-}
-
-/** The timers of these nodes stand still, so that another one wins the election. */
-function freeze(nodes: readonly number[], atMs: number, untilMs: number): readonly Fault[] {
-  return nodes.map((node) => ({ type: 'ClockFreeze', target: { node }, atMs, untilMs }));
-}
-
-/** Further clients ask a node, one in each millisecond. */
-function asks(node: number, atMs: number, count = 1): NonNullable<Scenario['interventions']> {
-  return Array.from({ length: count }, (_, i) => ({
-    type: 'Ask',
-    atUs: 1_000 * (atMs + i),
-    node,
-    id: atMs + i + node,
-  }));
-}
-
 /** Nodes 1 and 2 each lead while cut off, and get more entries than one message may hold. Then node 1 leads again, and repairs both other logs. */
 function longLogs(drawn: Scenario): Scenario {
   const faults: readonly Fault[] = [
@@ -274,41 +214,6 @@ function longLogs(drawn: Scenario): Scenario {
     ...until(4_000, fast(drawn, { maxDelayUs: 3_000 }), faults),
     interventions,
     workload: { ...drawn.workload, beginMs: 3_000 },
-  };
-}
-
-/** Node 1 leads a minority, loses those entries, and leads again. */
-function leadingTwice(drawn: Scenario): Scenario {
-  // It hears of the new term only from node 2, whose log has been cut by then.
-  const refusal: readonly Fault[] = [
-    { type: 'Isolate', target: { node: 1 }, atMs: 2_590, untilMs: 2_900 },
-    { type: 'Bridge', side: [1], bridge: 2, atMs: 2_890, untilMs: 3_150 },
-  ];
-  const faults: readonly Fault[] = [
-    ...freeze([2, 3, 4, 5], 0, 900),
-    { type: 'Split', side: [1, 2], atMs: 1_000, untilMs: 2_600 },
-    // In even seeds, the acknowledgements of its first term reach it in the second.
-    {
-      type: 'SlowLink',
-      from: 2,
-      to: 1,
-      delayMs: drawn.seed % 2 === 0 ? 3_000 : 1,
-      atMs: 1_000,
-      untilMs: 2_600,
-    },
-    ...(drawn.seed % 4 === 3 ? refusal : []),
-    ...freeze([2, 3, 4, 5], 3_200, 4_100),
-    { type: 'Split', side: [1, 3], atMs: 4_400, untilMs: 5_500 },
-  ];
-  const interventions = [
-    ...asks(1, 1_050, 8),
-    ...[3, 4, 5].flatMap((node) => asks(node, 2_300)),
-    ...asks(1, 4_450),
-  ];
-  return {
-    ...until(5_500, fast(drawn), faults),
-    interventions,
-    workload: { ...drawn.workload, beginMs: 4_500 },
   };
 }
 

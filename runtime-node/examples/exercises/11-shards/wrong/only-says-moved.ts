@@ -1,0 +1,18 @@
+/** A group answers a move, and keeps the shard. */
+
+import type { Layout } from '../exercise.js';
+import { service as correctService } from '../reference.js';
+
+export { holdings, server } from '../reference.js';
+
+export function service(layout: Layout): ReturnType<typeof correctService> {
+  const correct = correctService(layout);
+  return {
+    ...correct,
+    apply(data, command) {
+      return command.type === 'move' ? { type: 'Done' } : correct.apply(data, command);
+    },
+  };
+}
+
+export const fails = { stage: 'moves', property: 'a shard is where it was moved' };
