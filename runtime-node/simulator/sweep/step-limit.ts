@@ -1,8 +1,9 @@
 /**
  * Fails a step of a user's machine that does not return.
  *
- * Setting a time limit costs more than most steps do. So a run puts many steps under one limit (`System.timeLimit`). Once that
- * limit has been hit, each step gets its own limit, in this run and in all later ones, such as the run that records the trace.
+ * Setting a time limit costs more than most steps do. So a run puts many steps under one limit (`System.timeLimit`). If that
+ * limit is hit, the run begins again with a limit for each step. The cause may have been a pause of the computer, so the next run
+ * shares limits again. Once a single step has hit its limit, all later runs limit each step, such as the run that records the trace.
  */
 
 import inspector from 'node:inspector';
@@ -34,16 +35,21 @@ export function withExploredStepLimit(system: AnySystem, limitMs = LIMIT_MS): An
 }
 
 function limitedSystem(system: AnySystem, limitMs: number, isExplored: boolean): AnySystem {
-  const { sweeping, shrinking } = formOf(system);
+  const { sweeping, shrinking, surround } = formOf(system);
   // No limit under a debugger, where a step may be paused for any time.
   if (!sweeping.timesSteps || inspector.url() !== undefined) return system;
   const limit = timeLimitOf(limitMs);
   const completes = (work: () => void): boolean => restoringOutside(() => limit(work));
-  let limitsEachStep = isExplored;
+  let hasEndlessStep = isExplored;
+  /** A slice of this run was interrupted. */
+  let isSuspect = false;
+  /** A machine that is always slow would have each run interrupted. So each interruption in a row doubles the runs that follow it. */
+  const slow = { runsLeft: 0, next: 0 };
 
   function limited<Result>(node: number, what: () => string, take: () => Result): Result {
     let result: Result | undefined;
     if (completes(() => void (result = take()))) return result as Result;
+    hasEndlessStep = true;
     throw new PropertyBroken(
       STEPS_END,
       `node ${node} of "${system.name}", ${what()}: it has not returned after ${limitMs} real ms. Look for an endless loop`,
@@ -54,7 +60,7 @@ function limitedSystem(system: AnySystem, limitMs: number, isExplored: boolean):
     (machinesOf: AnySystem['machineOf']): AnySystem['machineOf'] =>
     (scenario) => {
       const machineOf = machinesOf(scenario);
-      if (!limitsEachStep) return machineOf;
+      if (!hasEndlessStep && !isSuspect) return machineOf;
       return (node, version) => {
         const machine = machineOf(node, version);
         let steps = 0;
@@ -82,8 +88,20 @@ function limitedSystem(system: AnySystem, limitMs: number, isExplored: boolean):
     ...system,
     machineOf: limiting((scenario) => system.machineOf(scenario)),
     ...(shrinking.uncheckedMachineOf && { uncheckedMachineOf: limiting(shrinking.uncheckedMachineOf) }),
+    surround(run) {
+      const before = isSuspect;
+      const isSlow = !before && slow.runsLeft > 0;
+      if (isSlow) [isSuspect, slow.runsLeft] = [true, slow.runsLeft - 1];
+      try {
+        return surround(run);
+      } finally {
+        if (!isSuspect) slow.next = 0;
+        else if (!before && !isSlow) [slow.runsLeft, slow.next] = [slow.next, 2 * slow.next + 1];
+        isSuspect = before;
+      }
+    },
     timeLimit(slice) {
-      if (limitsEachStep) {
+      if (hasEndlessStep || isSuspect) {
         slice();
         return true;
       }
@@ -94,8 +112,8 @@ function limitedSystem(system: AnySystem, limitMs: number, isExplored: boolean):
         calls += 1;
         slice();
       });
-      limitsEachStep = calls > 1;
-      return !limitsEachStep;
+      isSuspect = calls > 1;
+      return !isSuspect;
     },
   };
 }

@@ -56,3 +56,21 @@ it('changes no run whose steps return', () => {
 
   expect(runSystem(withStepLimit(plain), plain.storm(1))).toEqual(runSystem(plain, plain.storm(1)));
 });
+
+it('limits each step only in the run that a pause has interrupted, and for longer if each run is interrupted', () => {
+  const plain = counter(-1);
+  const scenario = plain.storm(1);
+  const machines = plain.machineOf(scenario);
+  const system = withStepLimit({ ...plain, machineOf: () => machines }, 20);
+  const limitsSteps = (isPaused: boolean) =>
+    system.surround?.(() => {
+      let calls = 0;
+      const pause = () =>
+        void (calls++ === 0 && Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0));
+      if (isPaused) system.timeLimit?.(pause);
+      return system.machineOf(scenario) !== machines;
+    });
+
+  expect([true, false, false].map(limitsSteps)).toEqual([true, false, false]);
+  expect([true, true, false, false].map(limitsSteps)).toEqual([true, true, true, false]);
+});
