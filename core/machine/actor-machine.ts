@@ -164,7 +164,7 @@ function machineOf(member: Member): Machine<AnyState, Addressable, unknown, unkn
         call: (actor, own, context) => actor.start?.(own, context),
       }));
       const output = deliver(member, state, { now, entropy, events: [] }, starts);
-      return close(member, state, output, false, conversion);
+      return close(member, state, state, output, conversion);
     },
     step: (state, turn) => step(member, state, turn),
   };
@@ -191,9 +191,8 @@ function step(member: Member, before: AnyState, turn: AnyTurn): Step<AnyState, A
       timers = timers.filter(({ at }) => at > turn.now.monotonic);
     }
   }
-  const state = { ...before, timers, durableWrite };
-  const output = deliver(member, state, turn, mail);
-  const closed = close(member, state, output, timers !== before.timers);
+  const output = deliver(member, before, turn, mail);
+  const closed = close(member, before, { timers, durableWrite }, output);
   return turn.isTraced === true ? { ...closed, messages: output.messages } : closed;
 }
 
@@ -328,11 +327,12 @@ function refuse(context: object, option: string): void {
   });
 }
 
+/** @param left the timers that the events have left, and the write that they have confirmed. */
 function close(
   member: Member,
   state: AnyState,
+  left: Pick<AnyState, 'timers' | 'durableWrite'>,
   output: Output,
-  hasTimerFired: boolean,
   conversion: readonly StorageChange<unknown>[] = [],
 ): Step<AnyState, AnyEffect> {
   const actors = { ...state.actors };
@@ -353,25 +353,23 @@ function close(
   const lastWrite = state.lastWrite + (changes.length > 0 ? 1 : 0);
   if (changes.length > 0) effects.push({ type: 'Persist', write: writeNumber(lastWrite), changes });
   const waiting = [...state.held, ...output.leaving.durable.map((effect) => ({ write: lastWrite, effect }))];
-  const held = waiting.filter(({ write }) => write > state.durableWrite);
+  const held = waiting.filter(({ write }) => write > left.durableWrite);
   for (const { effect } of waiting.slice(0, waiting.length - held.length)) effects.push(effect);
   for (const effect of output.leaving.now) effects.push(effect);
   const timers =
-    output.timers.length === 0
-      ? state.timers
-      : [...state.timers, ...output.timers].sort((a, b) => a.at - b.at);
+    output.timers.length === 0 ? left.timers : [...left.timers, ...output.timers].sort((a, b) => a.at - b.at);
   const { namedTimers } = output;
-  const next = {
-    ...state,
-    actors,
-    timers,
-    lastWrite,
-    held,
-    ...(lists && { lists }),
-    ...(namedTimers === undefined ? {} : { namedTimers }),
-  };
+  // V8 copies an object quickly only if the literal has nothing but the spread.
+  const next: { -readonly [Field in keyof AnyState]: AnyState[Field] } = { ...state };
+  next.actors = actors;
+  next.timers = timers;
+  next.lastWrite = lastWrite;
+  next.durableWrite = left.durableWrite;
+  next.held = held;
+  if (lists !== undefined) next.lists = lists;
+  if (namedTimers !== undefined) next.namedTimers = namedTimers;
   const first = earliestOf(next);
-  if (first !== undefined && (hasTimerFired || first !== earliestOf(state)))
+  if (first !== undefined && (left.timers !== state.timers || first !== earliestOf(state)))
     effects.push({ type: 'SetTimer', at: monotonicMs(first.at) });
   return { state: next, effects };
 }

@@ -171,6 +171,12 @@ export type InternalLimitName = keyof InternalLimits;
 export const DEFAULT_LIMITS: InternalLimits = LIMITS;
 export const INTERNAL_LIMIT_NAMES = Object.keys(LIMITS) as readonly InternalLimitName[];
 
+/** Steps ask for the limits many times. */
+const COMPLETED = new WeakMap<object, InternalLimits>();
+
 export function limitsOf({ limits }: { readonly limits?: Partial<InternalLimits> }): InternalLimits {
-  return limits === undefined ? DEFAULT_LIMITS : { ...DEFAULT_LIMITS, ...limits };
+  if (limits === undefined) return DEFAULT_LIMITS;
+  let all = COMPLETED.get(limits);
+  if (all === undefined) COMPLETED.set(limits, (all = { ...DEFAULT_LIMITS, ...limits }));
+  return all;
 }
