@@ -130,6 +130,7 @@ export function failureOf<Settings, S, M, Q, A, D>(
     const { failure, events } = runListened(system, scenario, {
       listeners: counter === undefined ? [] : [counter],
       mayRestart: true,
+      skipsCounts: true,
     });
     budget?.spend(events + extra);
     return failure === undefined ? undefined : { ...failure, events };

@@ -3,7 +3,7 @@
 import { mixNumber, mixWord } from '../../core/data/digest.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { fingerprint } from '../system/fingerprint.js';
-import { runSystem, type Report } from '../system/run.js';
+import { runListened, runSystem, type Report } from '../system/run.js';
 import type { System } from '../system/system.js';
 import { hashValue } from '../trace/state-hash.js';
 import type { Observer } from '../world/state.js';
@@ -35,7 +35,7 @@ export function divergenceOf<Settings, S, M, Q, A, D>(
   scenario: Scenario<Settings>,
   first: Report,
 ): string | undefined {
-  const second = runSystem(system, scenario);
+  const second = runListened(system, scenario, { skipsCounts: true });
   if (second.hash === first.hash && second.events === first.events && second.verdict === first.verdict) {
     return undefined;
   }

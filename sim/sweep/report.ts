@@ -406,6 +406,13 @@ export function goalsOf({ sometimes, rareGoals = [] }: AnySystem): Pick<SweepRep
   return { sometimes, ...(rareGoals.length > 0 && { rareGoals }) };
 }
 
+/** The first seed that must look for the rare goals, which is costly. @param seeds undefined for a sweep that ends by its time. */
+export function firstSeedForRareGoals({ rareGoals = [] }: AnySystem, from: number, seeds?: number): number {
+  if (rareGoals.length === 0 || (seeds ?? Infinity) < MANY_SEEDS) return Infinity;
+  // Most sweeps that end by their time are far shorter.
+  return seeds === undefined ? from + MANY_SEEDS / 20 : from;
+}
+
 function isGoal({ sometimes, rareGoals = [] }: SweepReport, name: string): boolean {
   return sometimes.includes(name) || rareGoals.includes(name);
 }

@@ -1,4 +1,4 @@
-/** Counts the messages and bytes of one run while it goes on, and computes its costs so far. */
+/** Computes the costs of one run so far. A run that will probably not ask for them counts its messages only on demand. */
 
 import type { HostEffect } from '../../core/machine/machine.js';
 import type { Clients } from '../workload/load.js';
@@ -18,23 +18,33 @@ export interface CostMeter {
   measured(): Measured;
 }
 
+/** So many sends are kept uncounted at most. */
+const MAX_UNCOUNTED = 16_384;
+
 export function createCostMeter(
   { typeOf, bytesOf, workload }: MeterPlan,
   nodes: number,
   clientsOf: () => Clients<unknown, unknown> | undefined,
+  isLazy: boolean = false,
 ): CostMeter {
   const counter = new MessageCounter();
   /** Cached, because an `atEnd` asks for the costs after every step. */
   let last: { readonly progress: string; readonly measured: Measured } | undefined;
+  const uncounted: (readonly unknown[])[] = [];
+  const count = (): void => {
+    for (const messages of uncounted.splice(0))
+      for (const message of messages) counter.add(typeOf(message), bytesOf(message));
+  };
   return {
     see(node, effects) {
       if (clientsOf()?.finalFrom !== undefined) return;
       for (const effect of effects) {
         if (effect.type !== 'Send' || effect.to === node) continue;
-        for (const message of effect.messages) counter.add(typeOf(message), bytesOf(message));
+        if (uncounted.push(effect.messages) >= (isLazy ? MAX_UNCOUNTED : 1)) count();
       }
     },
     measured() {
+      count();
       const { history = [], replies, finalFrom } = clientsOf() ?? {};
       const progress = `${counter.messages} ${history.length} ${replies?.size}`;
       if (last?.progress === progress) return last.measured;

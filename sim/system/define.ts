@@ -16,7 +16,7 @@ import { asWorkload, type ClientsOf } from '../workload/custom.js';
 import type { Workload } from '../workload/workload.js';
 import { AUTHORED, callAuthored, inWords } from '../world/authored.js';
 import { streamOf } from '../world/chance.js';
-import { carrierOf, type Carrier, type Codec } from '../world/encoding.js';
+import { carrierOf, keepsPlainData, type Carrier, type Codec } from '../world/encoding.js';
 import type { MessageInfo } from '../world/network.js';
 import { PropertyBroken, type MachineOf } from '../world/state.js';
 import { failureOptionsOf, type FailureOptions } from './accept.js';
@@ -24,7 +24,7 @@ import { problemWithLimits, type CostLimits } from './cost-limits.js';
 import { sizeOfData } from './costs.js';
 import { mistakesInDefinition, problemWithList, strayFieldsOf } from './definition-checks.js';
 import { warningsOfNames, withMistakes } from './definition-mistakes.js';
-import { createGuard, type Guard } from './guard.js';
+import { createGuard, NO_COPIES, type Guard } from './guard.js';
 import { guardOutside } from './impurity.js';
 import { problemWithProgress } from './progress.js';
 import {
@@ -237,6 +237,10 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
         nodes: machinesOf(scenario),
         neighboursOf: topology && ((node) => neighboursOf(topology, node, scenario.nodes)),
         checksPurity: !(NO_PURITY_CHECKS in scenario),
+        shares: {
+          Send: NO_COPIES in scenario && keepsPlainData(definition.messageCodec),
+          Persist: NO_COPIES in scenario && keepsPlainData(definition.storedCodec),
+        },
       });
       guards.set(scenario, guard);
       return (node, version) => guard.watch(node, () => uncheckedMachineOf(scenario)(node, version));

@@ -17,7 +17,7 @@ import type { Boot, HostEffect, HostEvent, Machine, Step, Turn } from '../../cor
 import { fingerprint } from './fingerprint.js';
 import { inWords, thrownInWords } from '../world/authored.js';
 import type { Carrier } from '../world/encoding.js';
-import { NotPlainData } from '../world/plain-data.js';
+import { isAsItsCopy, NotPlainData } from '../world/plain-data.js';
 import { placeInStack } from '../world/place.js';
 import { PropertyBroken } from '../world/state.js';
 import { wrongStep } from './effect-check.js';
@@ -42,6 +42,9 @@ const LATER_ONE_OF = 256;
 /** The number of steps of a run that are taken again at its end. */
 const REPEATED_AT_END = 24;
 
+/** Marks a scenario whose run need not copy messages and records. It is a symbol, so that no saved scenario has it. */
+export const NO_COPIES: unique symbol = Symbol('no copies');
+
 export interface GuardSettings {
   readonly system: string;
   readonly nodes: number;
@@ -51,6 +54,8 @@ export interface GuardSettings {
   readonly stored: Carrier;
   /** Whether steps are checked for purity. If false, only the state after a start is frozen, and no step is repeated. */
   readonly checksPurity: boolean;
+  /** The effects whose plain data is passed on as it is, and neither copied nor frozen. */
+  readonly shares: Readonly<Record<'Send' | 'Persist', boolean>>;
 }
 
 export interface Guard {
@@ -104,6 +109,14 @@ function watchMachine<S, M, Q, A, D>(
   let steps = 0;
   let calls = 0;
 
+  const { shares } = settings;
+  const isShared = (effect: HostEffect<M, A, D>): boolean =>
+    effect.type === 'Send'
+      ? shares.Send && isAsItsCopy(effect.messages)
+      : effect.type !== 'Persist' ||
+        (shares.Persist &&
+          effect.changes.every((change) => change.type !== 'Put' || isAsItsCopy(change.value)));
+
   /** @param take makes the call. It may be repeated on another machine, with copies of the arguments. */
   function guarded<Given extends readonly unknown[]>(
     what: (given: Given) => string,
@@ -129,6 +142,7 @@ function watchMachine<S, M, Q, A, D>(
       repeat();
       if (repeats.length < REPEATED_AT_END) repeats.push(repeat);
     }
+    if (taken.effects.every(isShared)) return taken;
     return { ...taken, effects: taken.effects.map((effect) => carry(settings, effect, where)) };
   }
 

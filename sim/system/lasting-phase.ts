@@ -84,6 +84,7 @@ export class LastingPhase<S, M, Q, A, D> {
   spike: SpikeResult | undefined;
   readonly #warnings = new Set<string>();
   readonly #judged = new Set<string>();
+  #awaitsSpike = false;
 
   constructor(readonly setup: PhaseSetup<S, M, Q, A, D>) {
     const { atMs, limitMs } = setup.scenario.calm;
@@ -103,7 +104,7 @@ export class LastingPhase<S, M, Q, A, D> {
       isWhole && hasMajority && hasBudget && world.hasRecoveringNode?.() !== true && own.isValidSoFar();
     const isAside = settings.condition.type === 'spike' && own.demands !== 'fail' && runTwin !== undefined;
     this.stage = mayBegin && !isAside ? 'on' : 'over';
-    if (mayBegin && isAside) this.#warnOfSpike(runTwin(scenario));
+    this.#awaitsSpike = mayBegin && isAside;
     if (this.stage === 'over') return false;
     this.limitUs = Infinity;
     own.suspend();
@@ -111,11 +112,12 @@ export class LastingPhase<S, M, Q, A, D> {
     return true;
   }
 
-  get hasOutcome(): boolean {
-    return this.setup.world.lasting !== undefined || this.#warnings.size > 0;
-  }
-
-  outcome(): Outcome {
+  /** Undefined if the phase has nothing to say. It may make a whole twin run, so no time limit of a few steps may surround it. */
+  outcome(): Outcome | undefined {
+    const { scenario, world, runTwin } = this.setup;
+    if (this.#awaitsSpike && runTwin !== undefined) this.#warnOfSpike(runTwin(scenario));
+    this.#awaitsSpike = false;
+    if (world.lasting === undefined && this.#warnings.size === 0) return undefined;
     return {
       warnings: [...this.#warnings],
       judged: Object.fromEntries([...this.#judged].map((name) => [name, 1])),

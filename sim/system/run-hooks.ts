@@ -18,7 +18,7 @@ import { AUTHORED, callAuthored, inWords } from '../world/authored.js';
 import { drawBelow } from '../world/chance.js';
 import { failureBy, PropertyBroken, type Failure, type World } from '../world/state.js';
 import { MachineBreadth } from './breadth.js';
-import { judgeLimits, type CostLimits, type LimitJudgement } from './cost-limits.js';
+import { judgeLimits, limitsIn, type CostLimits, type LimitJudgement } from './cost-limits.js';
 import { createCostMeter } from './cost-meter.js';
 import type { Guard } from './guard.js';
 import { addOutcomes } from './outcome.js';
@@ -64,15 +64,21 @@ export function createRunHooks<Settings, S, M, Q, A, D>(
   let due: WhoAnswers['who'] | undefined;
   let probed: WhoAnswers | undefined;
   const breadth = new MachineBreadth(scenario, assumes, paceMs);
-  const meter = createCostMeter(plan, scenario.nodes, () => clients);
+  const meter = createCostMeter(plan, scenario.nodes, () => clients, (context as ToolContext).skipsCounts);
   // The costs of the shrinker's many candidates are not measured, because nobody needs them.
   const isMetered = (context as ToolContext).trial === undefined;
+  const hasLimits = limitsIn(atMost).length > 0;
   let isCounting = isMetered;
   let limits: LimitJudgement | undefined;
   const limitsSoFar = (): LimitJudgement =>
     limits ?? judgeLimits(atMost, scenario, undefined, context.nowUs());
   const judgeCosts = (): Judgement => {
-    limits = judgeLimits(atMost, scenario, isMetered ? meter.measured() : undefined, context.nowUs());
+    limits = judgeLimits(
+      atMost,
+      scenario,
+      isMetered && hasLimits ? meter.measured() : undefined,
+      context.nowUs(),
+    );
     const { failure, wrongId } = limits;
     return failure === undefined || wrongId === undefined
       ? limits

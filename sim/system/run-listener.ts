@@ -40,6 +40,8 @@ export interface RunSetup<S, M, Q, A, D> {
   readonly endsUnsettled?: boolean;
   /** The run only measures its service under the lasting condition, for another run to compare with. It then ends. */
   readonly isTwin?: boolean;
+  /** The report needs the goals that were reached, but no other coverage, and no costs. */
+  readonly skipsCounts?: boolean | undefined;
   readonly branch?: Branch | undefined;
   readonly narration?: NarrationListener;
   readonly trial?: Trial;
@@ -49,6 +51,7 @@ export interface RunSetup<S, M, Q, A, D> {
 /** The context that `System.begin` gets. Only our own systems use these members. */
 export interface ToolContext extends RunContext {
   readonly accept?: FailureOptions['accept'];
+  readonly skipsCounts?: boolean | undefined;
   readonly listener?: NarrationListener | undefined;
   readonly trial?: Trial | undefined;
   readonly variables?: ModuleVariables | undefined;

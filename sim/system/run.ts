@@ -37,7 +37,7 @@ import { addOutcomes, type Outcome } from './outcome.js';
 import { withListeners, type RunListener, type RunSetup, type ToolContext } from './run-listener.js';
 import { asNamedBy, LIVENESS, stalledBy } from './stall.js';
 import { createStepCoverage } from './step-coverage.js';
-import type { System, RunHooks, Verdict } from './system.js';
+import type { AnySystem, System, RunHooks, Verdict } from './system.js';
 
 /** The result of one simulated run. */
 export interface Report extends Outcome {
@@ -134,7 +134,9 @@ export function runListened<Settings, State, Message, Request, Answer, Stored>(
 ): Report {
   const run = (): Report => {
     const report = runOnce(system, scenario, setup);
-    return isVacuous(report) ? withVacuity(report, runOnce(system, withoutFaults(scenario), {})) : report;
+    return isVacuous(report)
+      ? withVacuity(report, runOnce(system, withoutFaults(scenario), { skipsCounts: true }))
+      : report;
   };
   return formOf(system).surround(run);
 }
@@ -194,14 +196,23 @@ function runOnce<Settings, State, Message, Request, Answer, Stored>(
   scenario: Scenario<Settings>,
   setup: RunSetup<State, Message, Request, Answer, Stored>,
 ): Report {
-  const { timeLimit } = formOf(system).running;
-  if (timeLimit !== undefined && (setup.mayRestart ?? setup.listeners === undefined)) {
-    const sliced = beginRun(system, scenario, setup);
-    if (advanceInSlices(sliced, timeLimit)) return sliced.report();
+  const mayRestart = setup.mayRestart ?? setup.listeners === undefined;
+  const timeLimit = mayRestart ? formOf(system).running.timeLimit : undefined;
+  return runToEnd(() => beginRun(system, scenario, setup), timeLimit).report();
+}
+
+/** With a time limit, a run that is interrupted begins again. */
+function runToEnd<S, M, Q, A, D>(
+  begin: () => OpenRun<S, M, Q, A, D>,
+  timeLimit: ((work: () => void) => boolean) | undefined,
+): OpenRun<S, M, Q, A, D> {
+  if (timeLimit !== undefined) {
+    const sliced = begin();
+    if (advanceInSlices(sliced, timeLimit)) return sliced;
   }
-  const run = beginRun(system, scenario, setup);
+  const run = begin();
   run.advance(Infinity);
-  return run.report();
+  return run;
 }
 
 const EVENTS_PER_SLICE = 200;
@@ -248,6 +259,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   setup: RunSetup<State, Message, Request, Answer, Stored> = {},
 ): OpenRun<State, Message, Request, Answer, Stored> {
   const { wrapMachine, branch } = setup;
+  const skipsCounts = setup.skipsCounts === true && !mayNeedCounts(system);
   const { listenerOf, variables, isState } = formOf(system).running;
   // The system's listener comes last, so that the others have recorded a step at which it ends the run.
   const own = listenerOf?.(scenario) as RunListener<State, Message, Request, Answer, Stored> | undefined;
@@ -259,6 +271,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   const coverage = createStepCoverage();
   const context: ToolContext = {
     accept: system.accept,
+    skipsCounts,
     listener: setup.narration,
     trial: setup.trial,
     inspector: setup.inspector,
@@ -266,7 +279,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
     nowUs,
     reach(feature) {
       note(feature);
-      for (const fault of world.underWay) note(`${feature} · ${fault}`);
+      if (!skipsCounts) for (const fault of world.underWay) note(`${feature} · ${fault}`);
     },
   };
   const hooks = system.begin(scenario, context);
@@ -308,11 +321,13 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
     (fault) => inject(world, fault, leads, operator),
     (fault) => listeners.forEach((listener) => listener.faultDrawn?.(fault)),
   );
-  if (stepFaults !== undefined || messageType !== undefined) {
+  const countsKinds = messageType !== undefined && !skipsCounts;
+  if (stepFaults !== undefined || countsKinds) {
     const kindsOf = createStepKinds(typeOf);
     world.onStep = (node, before, events, step) => {
+      if (!countsKinds && world.calm) return undefined;
       const kinds = kindsOf(before, events, step);
-      if (messageType !== undefined) coverage.add(node, kinds, world.underWay);
+      if (countsKinds) coverage.add(node, kinds, world.underWay);
       return stepFaults?.(node, kinds, events, step.effects);
     };
   }
@@ -388,6 +403,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
     if (gap !== undefined) [verdict, failure] = ['unknown', undefined];
     const { asked, answered } = hooks.operations();
     const effects = effectsOfFaults(world.felt);
+    const ofPhase = phase?.outcome();
     const whole: Report = {
       verdict,
       seed: scenario.seed,
@@ -409,10 +425,8 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
       ...(effects.size > 0 && { effects: inOrder(effects) }),
       reached: inOrder(new Map([...coverage.counts(), ...reached])),
       ...(hooks.checked && { checked: hooks.checked() }),
-      ...(hooks.costs && { costs: hooks.costs() }),
-      ...(phase?.hasOutcome === true
-        ? addOutcomes(hooks.outcome?.() ?? {}, phase.outcome())
-        : hooks.outcome?.()),
+      ...(hooks.costs && !skipsCounts && { costs: hooks.costs() }),
+      ...(ofPhase === undefined ? hooks.outcome?.() : addOutcomes(hooks.outcome?.() ?? {}, ofPhase)),
     };
     const judged = withUncalled(withoutAccepted(whole, system.accept));
     return { ...judged, failure: judged.failure && asNamedBy(scenario, judged.failure) };
@@ -426,20 +440,35 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   };
 }
 
+/** A system that is written by hand can have a kind of step as a goal, or a point of coverage under a fault. */
+function mayNeedCounts({
+  sometimes,
+  properties = [],
+  messageType,
+}: Pick<AnySystem, 'sometimes' | 'messageType'> & {
+  readonly properties?: readonly { readonly name: string }[];
+}): boolean {
+  return sometimes.some(
+    (goal) =>
+      goal.includes(' · ') || (messageType !== undefined && !properties.some(({ name }) => name === goal)),
+  );
+}
+
 /** The twin has the same seed and faults, so it is the same run until its lasting condition begins. */
 function measureTwin<Settings, S, M, Q, A, D>(
   system: System<Settings, S, M, Q, A, D>,
   twin: Scenario<Settings>,
   { branch, machineOf }: RunSetup<S, M, Q, A, D>,
 ): Measured {
-  const run = beginRun(system, twin, {
-    isTwin: true,
-    branch,
-    machineOf: machineOf ?? formOf(system).shrinking.uncheckedMachineOf?.(twin),
-    wrapMachine: failingAtThrow,
-  });
-  run.advance(Infinity);
-  return run.measured();
+  const begin = (): OpenRun<S, M, Q, A, D> =>
+    beginRun(system, twin, {
+      isTwin: true,
+      skipsCounts: true,
+      branch,
+      machineOf: machineOf ?? formOf(system).shrinking.uncheckedMachineOf?.(twin),
+      wrapMachine: failingAtThrow,
+    });
+  return runToEnd(begin, formOf(system).running.timeLimit).measured();
 }
 
 /** The machines of a twin have no guard, but their exceptions must end only the twin. */

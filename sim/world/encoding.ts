@@ -29,6 +29,11 @@ export function carrierOf<Value>(codec: Codec<Value> | undefined): Carrier {
   };
 }
 
+/** Whether plain data arrives unchanged. A user's own codec may change it. */
+export function keepsPlainData(codec: unknown): boolean {
+  return codec === undefined || codec === dataCodec();
+}
+
 const NOT_SIMPLE = Symbol('not simple');
 const DEEPEST = 32;
 

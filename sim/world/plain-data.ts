@@ -11,6 +11,7 @@ export class NotPlainData extends Error {
 }
 
 const DEEPEST = 500;
+const SHALLOW = 32;
 
 /**
  * A frozen copy of plain data. As in JSON, a field that is undefined is left out.
@@ -23,6 +24,22 @@ export function copyPlainData(value: unknown, name: string): unknown {
   if (copy !== NONE) return copy;
   const { path, problem } = findProblem(value, name, 0) ?? { path: name, problem: 'not plain data' };
   throw new NotPlainData(`${path} is ${problem}`);
+}
+
+/** Whether a copy would differ from the value only in being a frozen copy. Bytes do not count, because nothing can freeze them. */
+export function isAsItsCopy(value: unknown, depth: number = 0): boolean {
+  if (typeof value === 'string' || typeof value === 'boolean' || value === null) return true;
+  if (typeof value === 'number') return Number.isFinite(value);
+  if (typeof value !== 'object' || depth > SHALLOW) return false;
+  if (Array.isArray(value)) {
+    for (let i = 0; i < value.length; i += 1) if (!isAsItsCopy(value[i], depth + 1)) return false;
+    return Object.getPrototypeOf(value) === Array.prototype;
+  }
+  if (Object.getPrototypeOf(value) !== Object.prototype) return false;
+  for (const name in value)
+    if (name === '__proto__' || !isAsItsCopy((value as Record<string, unknown>)[name], depth + 1))
+      return false;
+  return true;
 }
 
 /**

@@ -105,6 +105,7 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
   const { report, text } = await withLastWords(say, async () => {
     const all = await runSweep(system, {
       ...options,
+      coverage: flags.coverage === true || isJson,
       onFinding: findings.add,
       ...(files && {
         onWarning: files.saveWarnings(

@@ -22,6 +22,8 @@ export interface SweepOptions extends Partial<Tried> {
   readonly resume?: boolean;
   readonly recheck?: number;
   readonly guided?: boolean;
+  /** The caller shows the coverage. A guided sweep and one with a `report` count it anyway. */
+  readonly coverage?: boolean | undefined;
   /** Default: the system's `keepGoing`. */
   readonly keepGoing?: boolean | undefined;
   /** Set if a single seed is repeated. The system's own phase before the seeds is then skipped. */

@@ -10,6 +10,7 @@ import { groupNameOf } from '../../../sim/sweep/groups.js';
 import {
   beginSweep,
   createTally,
+  firstSeedForRareGoals,
   goalsOf,
   isOfCalmRun,
   seedsDone,
@@ -92,12 +93,14 @@ function poolOf(
   { profile, from }: SweepReport,
   size: number,
 ): Pool {
+  const showsCoverage = options.coverage === true || options.guided === true || options.report !== undefined;
   const settings = {
     systemFile: options.system,
     profile,
     threads: options.threads,
     variant: options.variant,
     from,
+    countsFrom: showsCoverage ? -Infinity : firstSeedForRareGoals(system, from, options.seeds),
     recheckPercent: options.recheck ?? RECHECK_PERCENT,
     looksBehindThrows: options.keepGoing === true,
   };

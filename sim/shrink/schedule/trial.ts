@@ -68,7 +68,11 @@ export function createTrials(system: AnySystem, budget: Budget, endMs: number): 
       const trial: Trial = { choose, keepsTimes: matching === 'strict', taken: [], messages: new Map() };
       const run = createMemoRun(candidate.memo, base.nodes);
       try {
-        const { world, hooks, advance } = beginRun(system, scenario, { wrapMachine: run.wrap, trial });
+        const { world, hooks, advance } = beginRun(system, scenario, {
+          wrapMachine: run.wrap,
+          trial,
+          skipsCounts: true,
+        });
         advance(endMs * 1_000 - 2);
         const { asked, answered } = hooks.operations();
         return {
@@ -94,7 +98,10 @@ export function createTrials(system: AnySystem, budget: Budget, endMs: number): 
       const { atMs } = scenario.calm;
       const run = createMemoRun(taken.memo, scenario.nodes);
       try {
-        const { world, advance, report } = beginRun(system, scenario, { wrapMachine: run.wrap });
+        const { world, advance, report } = beginRun(system, scenario, {
+          wrapMachine: run.wrap,
+          skipsCounts: true,
+        });
         const isOver = advance((atMs + limitMs) * 1_000);
         return { isOver, tookMs: world.nowUs / 1_000 - atMs, failure: isOver ? report().failure : undefined };
       } catch {

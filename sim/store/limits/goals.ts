@@ -8,6 +8,7 @@
 import type { NodeId } from '../../../core/machine/units.js';
 import type { NodeMachine } from '../../../core/node/host.js';
 import { isSameData } from '../../system/log-views.js';
+import type { ToolContext } from '../../system/run-listener.js';
 import type { RunContext } from '../../system/system.js';
 import type { NodeHooks } from '../final-checks.js';
 import type { KeyValueScenario } from '../settings.js';
@@ -33,7 +34,7 @@ export function withLimitGoals(
   machineOf: MachineOf,
 ): NodeHooks {
   let unreached = scenario.settings.tinyLimits ?? [];
-  if (unreached.length === 0) return hooks;
+  if (unreached.length === 0 || (context as ToolContext).skipsCounts === true) return hooks;
   /** For each limit that was reached: how many operations were answered by then. */
   const answeredBefore = new Map<LimitName, number>();
   let steps = 0;

@@ -19,6 +19,7 @@ import { MEMORY_BY_TEST } from './bugs/memory.js';
 import { APPEND_QUORUM } from './bugs/append-quorum.js';
 import { HEALTH } from './bugs/health.js';
 import { ONE_ROUND_BY_TEST } from './bugs/one-round.js';
+import { LEAN_SEEDS } from './bugs/lean-seeds.js';
 import { OVERLOAD } from './bugs/overload.js';
 import { SETTLING_BY_TEST } from './bugs/settling.js';
 import { PROJECT_FILES } from './bugs/project-files.js';
@@ -50,6 +51,7 @@ const ALL = [
     MACHINE_CHECKS,
     MEMORY_BY_TEST,
     ONE_ROUND_BY_TEST,
+    LEAN_SEEDS,
     OVERLOAD,
     PROJECT_FILES,
     READERS,
