@@ -139,6 +139,7 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
       'refusal-is-unknown',
       'a refused write has an unknown outcome',
       edit('runtime-node/client/retry-policy.ts', 'retryAfterMs === undefined && (mayRepeat', '(mayRepeat'),
+      edit('runtime-node/client/common/attempts.ts', "verdict === 'overloaded' || (verdict", '(verdict'),
     ),
     bug(
       'renewal-refused',
