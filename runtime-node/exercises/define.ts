@@ -42,6 +42,7 @@ export function defineExercise<Settings, Request, Answer, Input = Request>(
       name: stage.name,
       points: stage.points,
       seeds: stage.seeds ?? DEFAULTS.seeds,
+      ...(stage.fixedSeeds !== undefined && { fixedSeeds: stage.fixedSeeds }),
       answeredPercent: stage.answeredPercent ?? DEFAULTS.answeredPercent,
       hints: stage.hints,
     })),

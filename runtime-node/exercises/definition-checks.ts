@@ -27,6 +27,7 @@ const NAME: Rule = [
     typeof value === 'string' && value.length <= MAX_NAME && !value.includes('\n') && slugOf(value) !== '',
 ];
 const COUNT: Rule = ['a whole number above 0', isCount];
+const COUNT_OR_0: Rule = ['a whole number of 0 or more', (value) => value === 0 || isCount(value)];
 const FUNCTION: Rule = ['a function', (value) => typeof value === 'function'];
 const OBJECT: Rule = ['an object', isObject];
 const NAMES: Rule = ['a list of names', listOf(isText)];
@@ -52,6 +53,7 @@ const CONDITIONS: Readonly<Record<string, Rule>> = {
   profiles: NAMES,
   scenario: FUNCTION,
   seeds: COUNT,
+  fixedSeeds: COUNT_OR_0,
   maxEvents: COUNT,
   answeredPercent: [
     'a number from 0 to 100',
@@ -68,7 +70,7 @@ const EXERCISE: Readonly<Record<string, Rule>> = {
 };
 const STAGE: Readonly<Record<string, Rule>> = {
   name: NAME,
-  points: ['a whole number of 0 or more', (value) => value === 0 || isCount(value)],
+  points: COUNT_OR_0,
   hint: ['a text, or an object with a text for each property', (value) => isText(value) || areTexts(value)],
   ...CONDITIONS,
 };

@@ -27,6 +27,11 @@ export interface StageConditions<Settings, Request, Answer, Input> extends Stage
   readonly scenario?: (drawn: Scenario<Settings>) => Scenario<Settings>;
   /** The number of runs. Default 32. */
   readonly seeds?: number;
+  /**
+   * The seeds from 1 to this number, or to `seeds`, also run with any other first seed. So a mistake that they find always costs the points.
+   * Default 0.
+   */
+  readonly fixedSeeds?: number;
   /** A run that needs more events fails the stage. Default 200,000. */
   readonly maxEvents?: number;
   /** The minimum percentage of the operations that must get a final answer, over all runs and for each `type` of operation. Default 25. */
@@ -91,6 +96,7 @@ export interface ExerciseStage {
   readonly name: string;
   readonly points: number;
   readonly seeds: number;
+  readonly fixedSeeds?: number;
   readonly answeredPercent: number;
   /** The hints, by the name of a broken property. `*` stands for all others. */
   readonly hints: Readonly<Record<string, string>>;

@@ -14,6 +14,7 @@ import type { Finding } from '../simulator/sweep/failure-files.js';
 import { quoted } from '../support/quoted.js';
 import { slugOf } from './definition-checks.js';
 import { MESSAGES_END } from './endless-messages.js';
+import type { GraderJob } from './grader-words.js';
 import { reasonText, storyOf } from './result.js';
 import type { FailedStage } from './stage.js';
 import { studentReport } from './student-report.js';
@@ -22,6 +23,9 @@ interface Files {
   readonly exercise: string;
   readonly solution: string;
 }
+
+/** If the files will not stay, the story has only the command that grades the stage again. */
+type Told = Files & Partial<Pick<GraderJob, 'isTemporary' | 'from'>>;
 
 const LEFTOVER_HINT =
   'A second run of this seed fails in another way. Look for a variable outside the state: all nodes and all runs share it.';
@@ -47,10 +51,13 @@ export const system = exercise.systemOf(${JSON.stringify(stage)}, solution);
 }
 
 /** Shrinks the failing run, and writes its scenario and its trace. The next failure of the stage replaces them. */
-export function explainStage(stage: string, system: AnySystem, failed: FailedStage, files: Files): string {
+export function explainStage(stage: string, system: AnySystem, failed: FailedStage, files: Told): string {
   const { failure, finding } = failed;
+  const again = `npx wavetank grade --stage ${slugOf(stage)} --from ${files.from ?? 1}`;
   try {
     const file = writeStageFile(stage, files);
+    if (finding === undefined && files.isTemporary === true)
+      return storyOf(stage, failure, [reasonText(failure), ...labelled('again', [again])].join('\n'));
     if (finding === undefined) {
       const record = `npx wavetank sim --system ${quoted(file)} --seed ${failure.seed} --trace run.jsonl`;
       const look = failure.seed === undefined ? [] : [record, 'npx wavetank view run.jsonl'];
@@ -69,7 +76,10 @@ export function explainStage(stage: string, system: AnySystem, failed: FailedSta
     // The rerun has broken another property, because the solution kept state from the first run. Its report would describe the
     // wrong mistake, so only a hint is given.
     if (report.property !== failure.property) return storyOf(stage, { ...failure, hint: LEFTOVER_HINT });
-    const commands = report.commands.filter(({ label }) => shrinks || label !== 'shrink');
+    const commands =
+      files.isTemporary === true
+        ? [{ label: 'again', command: again }]
+        : report.commands.filter(({ label }) => shrinks || label !== 'shrink');
     const text = failureText({ ...(run ? studentReport(report, run) : report), commands });
     return storyOf(stage, failure, text.replace(/\n{3,}/g, '\n\n'));
   } catch (error) {

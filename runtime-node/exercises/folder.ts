@@ -12,10 +12,14 @@ export const HANDED_OUT = { task: 'task.md', exercise: 'exercise.ts', skeleton: 
 /** A folder beside those of the exercises, for the code that they share. A student gets the files of it that an exercise imports. */
 export const GIVEN = 'given';
 
+/** The folder of this package. */
+export function packageRoot(): string {
+  return dirname(createRequire(import.meta.url).resolve('wavetank/package.json'));
+}
+
 /** The folders by the names of their exercises, the easiest first. A folder's name begins with its place in the course. */
 export function shippedExercises(): ReadonlyMap<string, string> {
-  const root = dirname(createRequire(import.meta.url).resolve('wavetank/package.json'));
-  const all = join(root, 'runtime-node/examples/exercises');
+  const all = join(packageRoot(), 'runtime-node/examples/exercises');
   return new Map(
     readdirSync(all)
       .filter((folder) => /^\d+-/.test(folder))

@@ -4,16 +4,15 @@
  */
 
 import { fork } from 'node:child_process';
-import { statSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { suggest } from '../../sim/scenario/shape.js';
 import { inWords } from '../../sim/world/authored.js';
 import { asOwnFault, ownFaultIn } from '../support/own-fault.js';
 import { printable } from '../support/terminal.js';
-import { packageVersion } from '../support/version.js';
 import type { ExerciseStage } from './exercise.js';
 import { exerciseFileOf, HANDED_OUT } from './folder.js';
 import { LOADS, RUNS, type GraderJob, type GraderWord } from './grader-words.js';
-import { storyOf, type Grade, type StageFailure } from './result.js';
+import { gradeOf, storyOf, type Grade, type StageFailure } from './result.js';
 
 /** The options of `grade`. They are the flags of `wavetank grade`. */
 export interface GradeOptions {
@@ -34,6 +33,8 @@ export interface ProcessLimits {
   readonly loadMs: number;
   readonly stageMs: number;
   readonly heapMiB: number;
+  /** All memory of the process, with its buffers. Only Linux has this limit. */
+  readonly residentMiB: number;
   /** The number of characters that a solution may print. */
   readonly printed: number;
 }
@@ -42,12 +43,16 @@ export const PROCESS_LIMITS: ProcessLimits = {
   loadMs: 20_000,
   stageMs: 300_000,
   heapMiB: 1_024,
+  residentMiB: 2_048,
   printed: 100_000,
 };
 export const IN_TIME = 'grading ends in time';
 
 const OPTIONS = ['exercise', 'stage', 'from', 'explain', 'signal'];
 const MAX_FROM = 2 ** 48;
+const MEMORY_POLL_MS = 100;
+/** How long the output of an ended process may take to arrive. */
+const LAST_OUTPUT_MS = 2_000;
 
 /**
  * Runs a solution in the stages of an exercise. A failed stage is a part of the result, and no error.
@@ -66,60 +71,77 @@ interface Progress {
   story?: string;
 }
 
+/** A temporary project with one submission of a class. */
+interface Submitted {
+  /** The working directory of the solution. */
+  readonly project: string;
+  /** Gets what the solution prints. */
+  readonly write: (text: string) => void;
+}
+
 export async function gradeWithin(
   limits: ProcessLimits,
   solution: string,
   options: GradeOptions,
+  submitted?: Submitted,
 ): Promise<Grade> {
   const { stage, from = 1, explain = false, signal } = options;
   const stray = Object.keys(options).find((name) => !OPTIONS.includes(name));
   if (stray !== undefined) throw new TypeError(`grade has no option "${stray}". ${suggest(stray, OPTIONS)}`);
-  if (!Number.isInteger(from) || from < 0 || from > MAX_FROM)
-    throw new TypeError(
-      `the first seed is ${inWords(from)}, but must be a whole number from 0 to ${MAX_FROM}`,
-    );
+  checkFrom(from);
   const exercise = exerciseFileOf(options.exercise ?? HANDED_OUT.exercise);
   if (statSync(solution, { throwIfNoEntry: false })?.isFile() !== true)
     throw new Error(`there is no file ${solution}. Name the file of the solution`);
 
   const progress: Progress = { failures: [] };
   const { failures } = progress;
-  const print = boundedPrinter(limits.printed);
+  const print = boundedPrinter(
+    limits.printed,
+    submitted?.write ?? ((text) => void process.stderr.write(text)),
+  );
   while (progress.exercise === undefined || failures.length < progress.exercise.stages.length) {
     const explains = explain && failures.every((failure) => failure === undefined);
-    const job = { exercise, solution, stage, from, done: failures.length, explains };
-    await runGrader(job, progress, { limits, print, signal });
+    const job = {
+      exercise,
+      solution,
+      stage,
+      from,
+      done: failures.length,
+      explains,
+      isTemporary: submitted !== undefined,
+    };
+    await runGrader(job, progress, { limits, print, signal, cwd: submitted?.project });
   }
 
-  const stages = progress.exercise.stages.map(({ name, points, seeds }, place) => {
-    const failure = failures[place];
-    return { name, points: failure ? 0 : points, maxPoints: points, seeds, ...(failure && { failure }) };
-  });
-  const first = stages.find(({ failure }) => failure !== undefined);
+  const result = gradeOf(progress.exercise, from, failures);
+  const first = result.stages.find(({ failure }) => failure !== undefined);
   return {
-    wavetank: 'grade',
-    version: packageVersion(),
-    exercise: progress.exercise.name,
-    from,
-    points: stages.reduce((sum, { points }) => sum + points, 0),
-    maxPoints: stages.reduce((sum, { maxPoints }) => sum + maxPoints, 0),
-    stages,
+    ...result,
     ...(explain &&
       first?.failure && { story: printable(progress.story ?? storyOf(first.name, first.failure)) }),
   };
+}
+
+/** @throws TypeError unless this is a possible first seed. */
+export function checkFrom(from: number): void {
+  if (!Number.isInteger(from) || from < 0 || from > MAX_FROM)
+    throw new TypeError(
+      `the first seed is ${inWords(from)}, but must be a whole number from 0 to ${MAX_FROM}`,
+    );
 }
 
 interface Surroundings {
   readonly limits: ProcessLimits;
   readonly print: (text: string) => void;
   readonly signal: AbortSignal | undefined;
+  readonly cwd: string | undefined;
 }
 
 /** Adds at least one stage to the progress, or rejects. A process that ends early fails the stage that it was running. */
 function runGrader(
   job: GraderJob,
   progress: Progress,
-  { limits, print, signal }: Surroundings,
+  { limits, print, signal, cwd }: Surroundings,
 ): Promise<void> {
   const { failures } = progress;
   const child = fork(new URL('./grader.js', import.meta.url), [JSON.stringify(job)], {
@@ -127,8 +149,21 @@ function runGrader(
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
     killSignal: 'SIGKILL',
     signal,
+    cwd,
   });
   for (const stream of [child.stdout, child.stderr]) stream?.setEncoding('utf8').on('data', print);
+  const memoryWatch = setInterval(() => {
+    if (residentMiBOf(child.pid) > limits.residentMiB) child.kill('SIGKILL');
+  }, MEMORY_POLL_MS).unref();
+  child.on('exit', () => {
+    clearInterval(memoryWatch);
+    clearTimeout(timer);
+    // A process that the solution has started may keep the output open for ever.
+    timer = setTimeout(
+      () => [child.stdout, child.stderr].forEach((stream) => stream?.destroy()),
+      LAST_OUTPUT_MS,
+    );
+  });
 
   let phase: 'exercise' | 'solution' | 'stage' | 'story' = 'exercise';
   let awaitsStory = job.explains;
@@ -139,6 +174,7 @@ function runGrader(
   const enter = (next: typeof phase): void => {
     phase = next;
     const ms = next === 'solution' ? limits.loadMs : limits.stageMs;
+    if (child.exitCode !== null || child.signalCode !== null) return;
     clearTimeout(timer);
     timer = setTimeout(() => {
       passedMs = ms;
@@ -170,6 +206,7 @@ function runGrader(
 
   return new Promise((resolve, reject) => {
     child.on('error', (cause) => {
+      clearInterval(memoryWatch);
       clearTimeout(timer);
       reject(cause);
     });
@@ -197,16 +234,22 @@ function runGrader(
   });
 }
 
-/** Sends a solution's output to stderr, up to `most` characters. */
-function boundedPrinter(most: number): (text: string) => void {
+/** 0 where the system does not tell. */
+function residentMiBOf(pid: number | undefined): number {
+  try {
+    return Number(/^VmRSS:\s*(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1_024;
+  } catch {
+    return 0;
+  }
+}
+
+/** Passes a solution's output on, up to `most` characters. */
+function boundedPrinter(most: number, write: (text: string) => void): (text: string) => void {
   let left = most;
   return (text) => {
     if (left < 0) return;
-    process.stderr.write(printable(text.slice(0, left)));
+    write(printable(text.slice(0, left)));
     left -= text.length;
-    if (left < 0)
-      process.stderr.write(
-        `\nnote: the solution printed more than ${most} characters. The rest is left out.\n`,
-      );
+    if (left < 0) write(`\nnote: the solution printed more than ${most} characters. The rest is left out.\n`);
   };
 }

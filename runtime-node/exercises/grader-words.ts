@@ -14,6 +14,8 @@ export interface GraderJob {
   /** The number of stages that an earlier process has graded. */
   readonly done: number;
   readonly explains: boolean;
+  /** Whether the project is removed afterwards, so that a story must name none of its files. */
+  readonly isTemporary: boolean;
 }
 
 /**

@@ -14,6 +14,8 @@ import { limitedSystem, runStage, type FailedStage } from './stage.js';
 
 const job = JSON.parse(process.argv[2] ?? '') as GraderJob;
 const send = process.send?.bind(process);
+// A solution has no use for the channel, and what it sent would count as a result.
+delete process.send;
 
 /** Sends a message and waits until it has left, because the next step of the solution may end the process. */
 function say(word: GraderWord): Promise<void> {
@@ -43,7 +45,7 @@ async function gradeStages(exercise: Exercise, stages: readonly ExerciseStage[])
   await say({ type: 'loaded' });
   let explains = job.explains;
   for (const { stage, system } of systems) {
-    if (job.explains) offerStage(stage.name);
+    if (job.explains && !job.isTemporary) offerStage(stage.name);
     let failed: FailedStage | undefined;
     try {
       failed = runStage(system, stage, job.from, warnOnce);

@@ -1,6 +1,9 @@
 /** A grade as data, and as text. */
 
 import { labelled } from '../../sim/story/rows.js';
+import { packageVersion } from '../support/version.js';
+import type { Exercise } from './exercise.js';
+import { fixedSeedsOf } from './seeds.js';
 
 /** The result of `grade`, which `wavetank grade --json` prints. */
 export interface Grade {
@@ -36,6 +39,29 @@ export interface StageFailure {
   /** Absent if no single run shows the failure. */
   readonly seed?: number;
   readonly hint?: string;
+}
+
+/** @param failures one for each stage; undefined for a stage that is passed. */
+export function gradeOf(
+  exercise: Pick<Exercise, 'name' | 'stages'>,
+  from: number,
+  failures: readonly (StageFailure | undefined)[],
+): Grade {
+  const stages = exercise.stages.map((stage, place): StageGrade => {
+    const { name, points } = stage;
+    const failure = failures[place];
+    const seeds = stage.seeds + fixedSeedsOf(stage, from).length;
+    return { name, points: failure ? 0 : points, maxPoints: points, seeds, ...(failure && { failure }) };
+  });
+  return {
+    wavetank: 'grade',
+    version: packageVersion(),
+    exercise: exercise.name,
+    from,
+    points: stages.reduce((sum, { points }) => sum + points, 0),
+    maxPoints: stages.reduce((sum, { maxPoints }) => sum + maxPoints, 0),
+    stages,
+  };
 }
 
 export function rowsOf({ exercise, stages, points, maxPoints }: Grade): string {

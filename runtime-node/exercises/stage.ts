@@ -20,6 +20,7 @@ import { packageVersion } from '../support/version.js';
 import type { Exercise, ExerciseStage } from './exercise.js';
 import { GENERAL_HINTS, hintFor } from './hints.js';
 import type { StageFailure } from './result.js';
+import { fixedSeedsOf } from './seeds.js';
 
 export const ANSWERED = 'clients get answers';
 export const FEW_EVENTS = 'a run stays within its events';
@@ -50,17 +51,6 @@ export function runStage(
   from: number,
   warn?: (text: string) => void,
 ): FailedStage | undefined {
-  const tally = createTally(
-    beginSweep({
-      version: packageVersion(),
-      system: system.name,
-      profile: ALL_PROFILES,
-      from,
-      count: stage.seeds,
-      shard: { index: 1, of: 1 },
-      sometimes: system.sometimes,
-    }),
-  );
   const answers = new AnswerCounts();
   const failed = (failure: StageFailure): FailedStage => {
     const isSilent = answers.areAllMissing() && !(failure.property in GENERAL_HINTS);
@@ -68,13 +58,13 @@ export function runStage(
     const hint = parts.filter(Boolean).join('\n');
     return { failure: { ...failure, ...(hint !== '' && { hint }) } };
   };
-  for (let seed = from; seed < from + stage.seeds; seed += 1) {
+  const runSeed = (seed: number, first: number, tally: Tally): FailedStage | undefined => {
     const scenario = scenarioOfSeed(system, seed);
     let history = (): History => [];
     const listener: AnyRunListener = {
       begun: (_world, hooks) => void (history = () => hooks.history?.() ?? []),
     };
-    const result = runSampled(system, scenario, { from, recheckPercent: RECHECK_PERCENT }, () => ({
+    const result = runSampled(system, scenario, { from: first, recheckPercent: RECHECK_PERCENT }, () => ({
       listeners: [listener],
       mayRestart: true,
     }));
@@ -82,7 +72,7 @@ export function runStage(
     for (const text of report.warnings ?? []) warn?.(text);
     const failure = tally.add(result);
     answers.add(history(), seed);
-    if (failure === undefined) continue;
+    if (failure === undefined) return undefined;
     const { property, detail, verdict } = failure;
     if (verdict === 'invalid')
       return { ...failed({ property, detail, seed }), finding: { failure, report, scenario } };
@@ -96,13 +86,41 @@ export function runStage(
         'Look for messages that cause each other without end, and for very short timers.',
       seed,
     });
+  };
+  const tally = tallyOf(system, stage, from);
+  for (let seed = from; seed < from + stage.seeds; seed += 1) {
+    const broken = runSeed(seed, from, tally);
+    if (broken !== undefined) return broken;
   }
   const unanswered = answers.below(stage.answeredPercent);
   if (unanswered !== undefined) return failed({ property: ANSWERED, ...unanswered });
   const sweep = tally.report(0);
   const idle = [...neverChecked(sweep), ...neverReached(sweep)];
-  if (idle.length === 0) return undefined;
-  return failed({ property: EXERCISED, detail: `No run got as far as: ${idle.join(', ')}.` });
+  if (idle.length > 0)
+    return failed({ property: EXERCISED, detail: `No run got as far as: ${idle.join(', ')}.` });
+  // The fixed seeds come last, and count for no share. So they change a grade only if one of them fails.
+  const ofFixed = tallyOf(system, stage, 1);
+  for (const seed of fixedSeedsOf(stage, from)) {
+    const broken = runSeed(seed, 1, ofFixed);
+    if (broken !== undefined) return broken;
+  }
+  return undefined;
+}
+
+type Tally = ReturnType<typeof createTally>;
+
+function tallyOf({ name, sometimes }: AnySystem, { seeds }: ExerciseStage, from: number): Tally {
+  return createTally(
+    beginSweep({
+      version: packageVersion(),
+      system: name,
+      profile: ALL_PROFILES,
+      from,
+      count: seeds,
+      shard: { index: 1, of: 1 },
+      sometimes,
+    }),
+  );
 }
 
 /** Counts each type of operation alone. Otherwise a solution could answer the reads, ignore the writes, and never be wrong. */

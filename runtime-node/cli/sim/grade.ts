@@ -1,41 +1,64 @@
-/** `wavetank grade`: the points of a solution in each stage of an exercise, and the story of its first failure. */
+/**
+ * `wavetank grade`: the points of a solution in each stage of an exercise, and the story of its first failure. For a
+ * folder of submissions, it writes a table of marks and a report for each student.
+ */
 
+import { statSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
 import { Command } from 'commander';
+import { gradeClass, MARKS_FILE } from '../../exercises/grade-class.js';
 import { grade } from '../../exercises/grade.js';
+import { firstFailureOf, type Mark } from '../../exercises/marks-table.js';
 import { rowsOf } from '../../exercises/result.js';
+import { nameText } from '../../support/terminal.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { printResult, withJsonOption, type JsonFlag } from '../shared/json-option.js';
-import { refuseCaught } from '../shared/refuse.js';
+import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 
 interface GradeFlags extends JsonFlag {
   readonly exercise?: string;
   readonly stage?: string;
   readonly from?: number;
+  readonly out?: string;
+  readonly jobs?: number;
 }
 
 export function gradeCommand(): Command {
   return withJsonOption(new Command('grade'))
-    .description('grade the solution of an exercise, stage by stage')
-    .argument('[solution]', 'the .ts, .js or .mjs file of the solution', 'solution.ts')
+    .description('grade the solution of an exercise, or a folder of submissions')
+    .argument(
+      '[solution]',
+      'the .ts, .js or .mjs file of the solution, or a folder with a folder for each student',
+      'solution.ts',
+    )
     .option(
       '--exercise <exercise>',
       "the name of a shipped exercise, or the file or folder of a teacher's (default: exercise.ts)",
     )
     .option('--stage <name>', 'grade only this stage')
     .option('--from <seed>', 'the first seed of each stage (default: 1)', wholeNumber('--from', 0))
+    .option('--out <folder>', 'for a folder: where the table and the reports go (default: marks)')
+    .option(
+      '--jobs <count>',
+      'for a folder: submissions at once (default: one for each core)',
+      wholeNumber('--jobs', 1),
+    )
     .addHelpText(
       'after',
       `
 Grading is no sandbox: the solution runs with your rights. Grade the code of others in a container.
-With --json, no failure is shrunk and no file is written.
+With --json and one solution, no failure is shrunk and no file is written.
 
 Exit codes: 0 all stages passed, 1 a stage failed, 2 bad arguments or a bad exercise.
+For a folder: 0 each submission has its marks, 1 one could not be graded.
 
 Examples:
   wavetank grade
   wavetank grade --stage partitions
-  wavetank grade submission.ts --exercise broadcast --from 730001 --json`,
+  wavetank grade submission.ts --exercise broadcast --from 730001 --json
+  wavetank grade submissions --exercise broadcast --from 730001`,
     )
     .action(gradeSolution);
 }
@@ -49,9 +72,36 @@ async function gradeSolution(solution: string, flags: GradeFlags, command: Comma
       stop.abort();
       process.exit(ExitCode.interrupted);
     });
+  if (statSync(solution, { throwIfNoEntry: false })?.isDirectory() === true)
+    return gradeFolder(solution, flags, stop.signal).catch((error: unknown) => {
+      stop.abort();
+      refuseCaught(command, error);
+    });
+  if ((flags.out ?? flags.jobs) !== undefined)
+    refuseArguments(command, `--out and --jobs are for a folder of submissions, and ${solution} is none`);
   const result = await grade(solution, { exercise, stage, from, explain: !json, signal: stop.signal }).catch(
     (error: unknown) => refuseCaught(command, error),
   );
   printResult(flags, result, [rowsOf(result), result.story ?? []].flat().join('\n\n'));
   if (result.stages.some(({ failure }) => failure !== undefined)) process.exitCode = ExitCode.no;
+}
+
+async function gradeFolder(folder: string, flags: GradeFlags, signal: AbortSignal): Promise<void> {
+  const { exercise, stage, from, out = 'marks', jobs = availableParallelism(), json = false } = flags;
+  const onMark = (mark: Mark): void => void (json || process.stdout.write(`${lineOf(mark)}\n`));
+  const marks = await gradeClass(folder, { exercise, stage, from, out, jobs, signal, onMark });
+  const table = join(out, MARKS_FILE);
+  printResult(
+    flags,
+    { wavetank: 'marks', table, marks },
+    `\nThe marks are in ${table}, and the reports are beside it.`,
+  );
+  if (marks.some(({ error }) => error !== undefined)) process.exitCode = ExitCode.no;
+}
+
+function lineOf(mark: Mark): string {
+  const { points, maxPoints = '' } = mark.grade ?? {};
+  const result =
+    points === undefined ? '' : `${String(points).padStart(String(maxPoints).length)} of ${maxPoints}  `;
+  return `${result}${nameText(mark.student).padEnd(20)}  ${firstFailureOf(mark) ?? ''}`.trimEnd();
 }

@@ -34,12 +34,20 @@ describe.each([...shippedExercises()])('the exercise %s', async (name, folder) =
     expect(failureOf(await importFile(built('skeleton.ts')), stage)).toHaveProperty('hint');
   });
 
-  it.each(readdirSync(join(folder, 'wrong')))('fails wrong/%s in its stage', async (file) => {
-    const solution = await importFile(built(`wrong/${file}`));
-    const { stage, property } = solution['fails'] as { readonly stage: string; readonly property: string };
+  it.each(readdirSync(join(folder, 'wrong')))(
+    'fails wrong/%s in its stage, with any first seed',
+    async (file) => {
+      const solution = await importFile(built(`wrong/${file}`));
+      const { stage, property } = solution['fails'] as { readonly stage: string; readonly property: string };
 
-    expect(failureOf(solution, stage)?.property).toBe(property);
-  });
+      const failure = failureOf(solution, stage);
+
+      expect(failure?.property).toBe(property);
+      expect(failure?.seed, 'raise `fixedSeeds` of the stage').toBeLessThanOrEqual(
+        findStage(exercise, stage).fixedSeeds ?? 0,
+      );
+    },
+  );
 });
 
 it('a Raft whose status has no vote keeps its points', async () => {

@@ -3,6 +3,7 @@ import { createMachine } from '../../../core/machine/actor-machine.js';
 import type { Actor } from '../../../core/machine/actor.js';
 import { defineExercise } from '../../../runtime-node/exercises/define.js';
 import { hintFor } from '../../../runtime-node/exercises/hints.js';
+import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { atEnd, eventually } from '../../../sim/system/properties.js';
 import { limitedSystem, runStage } from '../../../runtime-node/exercises/stage.js';
 import { workloads } from '../../../sim/workload/ready/index.js';
@@ -44,6 +45,16 @@ function failureOf(changes: Partial<Peer>, conditions: object = {}, from = 1) {
 describe('a stage', () => {
   it('passes a correct solution', () => {
     expect(failureOf({})).toBeUndefined();
+  });
+
+  it('runs its fixed seeds with any first seed', () => {
+    const properties = () => [atEnd('seed 2 is lucky', (_cluster, history) => history.length > 4)];
+    const scenario = (drawn: Scenario): Scenario =>
+      drawn.seed === 2 ? { ...drawn, workload: { ...drawn.workload, operationsPerClient: 1 } } : drawn;
+    const failedSeed = (fixedSeeds: number, from: number) =>
+      failureOf({}, { properties, scenario, fixedSeeds }, from)?.seed;
+
+    expect([failedSeed(1, 50), failedSeed(2, 50), failedSeed(2, 0)]).toEqual([undefined, 2, 2]);
   });
 
   it('fails a solution that answers nothing', () => {

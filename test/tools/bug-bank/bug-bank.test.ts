@@ -7,6 +7,7 @@ import { NODE_HEALTH } from './bugs/node-health.js';
 import { ASSERTIONS } from './bugs/assertions.js';
 import { CHAINS } from './bugs/chains.js';
 import { COMPARISONS } from './bugs/comparisons.js';
+import { GRADING } from './bugs/grading.js';
 import { GROUPS } from './bugs/groups.js';
 import { LASTING } from './bugs/lasting.js';
 import { MIGRATIONS } from './bugs/migrations.js';
@@ -46,6 +47,7 @@ const ALL = [
     CHAINS,
     HEALTH,
     COMPARISONS,
+    GRADING,
     GROUPS,
     LASTING,
     MACHINE_CHECKS,

@@ -14,6 +14,7 @@ export const exercise = defineExercise({
   name: 'unique-ids',
   nodes: [3, 5],
   paceMs: 200,
+  fixedSeeds: 2,
   seeds: 24,
   workload: workloads.uniqueIds<Request, Answer>({
     requests: { generate: () => ({ type: 'generate' }) },

@@ -148,6 +148,7 @@ export const exercise = defineExercise({
   exports: ['service', 'server'],
   nodes: [3],
   paceMs: 600,
+  fixedSeeds: 3,
   profiles: ['calm'],
   assumes: {},
   workload: oneKey,

@@ -311,6 +311,7 @@ export const exercise = defineExercise({
   exports: ['service', 'server', 'holdings'],
   nodes: [6],
   paceMs: 600,
+  fixedSeeds: 3,
   profiles: ['calm'],
   assumes: { groups },
   workload: clients({ keys: 1, operators: 1, oneOf: 1 }),

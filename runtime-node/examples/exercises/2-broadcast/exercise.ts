@@ -55,6 +55,7 @@ export const exercise = defineExercise({
   name: 'broadcast',
   nodes: [4, 6],
   paceMs: 200,
+  fixedSeeds: 2,
   seeds: 16,
   maxEvents: 100_000,
   workload: clients(3, 12, 300),

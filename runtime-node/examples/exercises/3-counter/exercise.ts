@@ -21,6 +21,7 @@ export const exercise = defineExercise({
   name: 'counter',
   nodes: [3, 5],
   paceMs: 200,
+  fixedSeeds: 2,
   seeds: 16,
   maxEvents: 100_000,
   answeredPercent: 80,

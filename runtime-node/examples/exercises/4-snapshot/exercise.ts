@@ -259,6 +259,7 @@ export const exercise = defineExercise({
   name: 'snapshot',
   nodes: [3, 4],
   paceMs: 200,
+  fixedSeeds: 4,
   seeds: 24,
   answeredPercent: 95,
   stages: [

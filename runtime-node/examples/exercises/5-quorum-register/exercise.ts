@@ -121,6 +121,7 @@ export const exercise = defineExercise({
   name: 'quorum-register',
   nodes: [3, 5],
   paceMs: 200,
+  fixedSeeds: 8,
   profiles: ['calm'],
   workload,
   properties: ({ atEnd }) => [
@@ -154,6 +155,7 @@ export const exercise = defineExercise({
     {
       name: 'many clients',
       points: 2,
+      fixedSeeds: 32,
       assumes: { linksLose: false, maxDown: 0 },
       scenario: lateTypes,
       hint:
@@ -193,6 +195,7 @@ export const exercise = defineExercise({
     {
       name: 'quick restarts',
       points: 1,
+      fixedSeeds: 16,
       nodes: [3],
       scenario: quickRestarts,
       hint: 'Look for an answer that was sent before a restart and arrives after it. Does the node use a number or a name for the second time?',

@@ -187,6 +187,7 @@ export const exercise = defineExercise({
   name: 'primary-backup',
   nodes: [4],
   paceMs: SUSPECT_AFTER_MS,
+  fixedSeeds: 2,
   profiles: ['calm'],
   seeds: 16,
   workload: listClients(false),

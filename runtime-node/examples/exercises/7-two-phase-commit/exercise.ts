@@ -184,6 +184,7 @@ export const exercise = defineExercise({
   name: 'two-phase-commit',
   nodes: [3, 4],
   paceMs: 500,
+  fixedSeeds: 4,
   profiles: ['calm'],
   seeds: 24,
   clients: {

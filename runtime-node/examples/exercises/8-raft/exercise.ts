@@ -246,6 +246,7 @@ export const exercise = defineExercise({
   exports: ['machine', 'status'],
   nodes: [3, 5],
   paceMs: PACE_MS,
+  fixedSeeds: 8,
   profiles: ['calm'],
   assumes: { maxDown: 0 },
   seeds: 48,

@@ -274,6 +274,7 @@ export const exercise = defineExercise({
   exports: ['raft', 'status'],
   nodes: [3],
   paceMs: 600,
+  fixedSeeds: 3,
   profiles: ['calm'],
   assumes: {},
   workload,

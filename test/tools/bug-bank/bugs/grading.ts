@@ -1,0 +1,38 @@
+/** Mistakes in the grading of exercises. Each is listed under the test that finds it. */
+
+import { bugsOf, edit, type Bug } from './bug.js';
+
+const bug = bugsOf('runtime');
+
+const TABLE = 'runtime-node/exercises/marks-table.ts';
+const SUBMISSIONS = 'runtime-node/exercises/submissions.ts';
+
+export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
+  'test/runtime-node/exercises/stage.test.ts': [
+    bug(
+      'fixed-seeds-skipped',
+      'the fixed seeds do not run with a later first seed',
+      edit('runtime-node/exercises/seeds.ts', 'seed < from || ', ''),
+    ),
+  ],
+  'test/runtime-node/exercises/marks-table.test.ts': [
+    bug('name-is-formula', "a student's name can be a formula", edit(TABLE, '/^\\p{L}/u.test(text) && ', '')),
+    bug(
+      'name-is-date',
+      "a student's name can be a date",
+      edit(TABLE, '!LIKE_A_VALUE.test(text)', "!LIKE_A_VALUE.test('')"),
+    ),
+  ],
+  'test/runtime-node/exercises/submissions.test.ts': [
+    bug(
+      'own-exercise-copied',
+      "a student's exercise gets into the project",
+      edit(SUBMISSIONS, '!EXERCISE.test(name)', "!EXERCISE.test('')"),
+    ),
+    bug(
+      'links-followed',
+      'a link in a submission is followed',
+      edit(SUBMISSIONS, 'lstatSync(path)', '(lstatSync && statSync)(path)'),
+    ),
+  ],
+};
