@@ -153,6 +153,27 @@ export const HARMLESS: Readonly<Record<string, Readonly<Record<string, readonly 
       'guard in timeout: contents === null → false',
     ],
   },
+  'replicated-log': {
+    [SLOWER]: ['guard in receive: Math.max(lengths[from] ?? 0, message.length) → (message.length)'],
+    [SAME]: [
+      'shift in settle: context.peers.length === 0 → context.peers.length <= 0',
+      'shift in submit: context.node === SEQUENCER → context.node <= SEQUENCER',
+    ],
+    [NO_PROMISE]: ['sync in submit: context.sendToNode(SEQUENCER, message)'],
+  },
+  transactions: {
+    [SLOWER]: ['guard in start: node !== SEQUENCER → true'],
+    [SAME]: [
+      'shift in start: node !== SEQUENCER → node > SEQUENCER',
+      'shift in request: context.node === SEQUENCER → context.node <= SEQUENCER',
+      'guard in receive: message.entries.length > 0 → true',
+      'shift in receive: message.entries.length > 0 → message.entries.length >= 0',
+    ],
+    [GROWS]: [
+      'guard in request: entry.appends.length > 0 → true',
+      'shift in request: entry.appends.length > 0 → entry.appends.length >= 0',
+    ],
+  },
   raft: {
     [SLOWER]: [
       'guard in heartbeat: state.heartbeats > IDLE_HEARTBEATS && termAt(state, state.log.length)  → true',

@@ -61,7 +61,10 @@ function guard(node: AnyNode, textOf: TextOf): readonly Edit[] {
     return [node.left, node.right].map((side) => [side, String(node.operator === '&&')]);
   if (node.type !== 'CallExpression') return [];
   const callee = textOf(node.callee);
-  if (/^Math\.(?:min|max)$/.test(callee)) return node.arguments.map((each) => [node, `(${textOf(each)})`]);
+  if (/^Math\.(?:min|max)$/.test(callee))
+    return node.arguments.flatMap((each): Edit[] =>
+      each.type === 'SpreadElement' ? [] : [[node, `(${textOf(each)})`]],
+    );
   return callee.endsWith('.filter') ? node.arguments.map((each) => [each, '() => true']) : [];
 }
 
