@@ -61,7 +61,7 @@ function checkRange(range: KeyRange): void {
         `the range of entriesIn has "${field}", but takes only prefix, from, before and limit`,
       );
     if (value === undefined) continue;
-    if (field === 'limit' && !(Number.isSafeInteger(value) && (value as number) >= 0))
+    if (field === 'limit' && value !== Infinity && !(Number.isSafeInteger(value) && (value as number) >= 0))
       throw new TypeError('the limit of entriesIn must be a whole number of 0 or more');
     if (field !== 'limit' && typeof value !== 'string')
       throw new TypeError(
