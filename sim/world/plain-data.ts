@@ -36,7 +36,7 @@ export function isAsItsCopy(value: unknown, depth: number = 0): boolean {
     return Object.getPrototypeOf(value) === Array.prototype;
   }
   if (Object.getPrototypeOf(value) !== Object.prototype) return false;
-  for (const name in value)
+  for (const name of Object.keys(value))
     if (name === '__proto__' || !isAsItsCopy((value as Record<string, unknown>)[name], depth + 1))
       return false;
   return true;

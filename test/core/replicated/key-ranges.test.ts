@@ -16,7 +16,12 @@ const unit = fc.constantFrom(...'a/ !"\\\n\0\uffff'.split(''), '\ud83d', '\ude00
 const text = (maxLength: number) => fc.string({ unit, maxLength });
 
 it('a stored Map and an ordinary one give the keys of a range in the order of `<`', () => {
-  const bounds = { prefix: text(2), from: text(3), before: text(3), limit: fc.oneof(fc.nat(50), fc.constant(Infinity)) };
+  const bounds = {
+    prefix: text(2),
+    from: text(3),
+    before: text(3),
+    limit: fc.oneof(fc.nat(50), fc.constant(Infinity)),
+  };
   const keys = fc.tuple(text(2), fc.array(text(3), { maxLength: 400, size: 'max' }), fc.array(text(3)));
 
   fc.assert(
