@@ -134,3 +134,24 @@ it('Ctrl-C prints the findings so far, and a command that resumes', async () => 
   expect(first).toMatch(/^interrupted: .*race: POST \/c.*--scenario.*--report \S+ --resume$/ms);
   expect(second).toMatch(/^interrupted: 2 failures so far/m);
 });
+
+it('Ctrl-C in the middle of a write still prints how to resume', async () => {
+  const { cwd, serve, write } = projectIn(folder, LINES.slice(2));
+  serve(service(''));
+  write(
+    'signal.cjs',
+    `process.stdout._write = (chunk, encoding, done) => {
+      require('node:fs').writeSync(1, chunk);
+      if (!String(chunk).includes('race: POST /c')) return done();
+      process.kill(process.pid, 'SIGINT');
+      for (;;);
+    };`,
+  );
+
+  const args = ['--require', './signal.cjs', ...SIM, '--seeds', '100000'];
+  const child = spawn(process.execPath, args, { cwd, stdio: ['ignore', 'pipe', 'ignore'] });
+  const output = textOf(child.stdout);
+
+  expect(await once(child, 'close')).toEqual([null, 'SIGINT']);
+  expect(await output).toMatch(/^interrupted: 1 failure so far.*^resume /ms);
+});

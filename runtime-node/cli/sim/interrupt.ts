@@ -1,10 +1,12 @@
 /** Ctrl-C in a sweep: prints the findings so far, and how to resume. An unfinished sweep has no verdict. */
 
+import { writeSync } from 'node:fs';
 import type { SweepReport } from '../../../sim/sweep/report.js';
 import { saveSweep } from '../../simulator/sweep/report-file.js';
 import { describeInterrupted, sweepJson, type Again } from '../../simulator/sweep/sweep-text.js';
 import { quoted } from '../../support/quoted.js';
 import { reasonOf } from '../../support/reason.js';
+import { printable } from '../../support/terminal.js';
 import { endBy } from '../shared/first-process.js';
 import type { SimFlags } from './sim-flags.js';
 
@@ -18,8 +20,21 @@ export function endInterrupted(report: SweepReport, again: Again, flags: SimFlag
       ? JSON.stringify({ ...sweepJson(report, again), verdict, resume })
       : `\n${describeInterrupted(report, again)}\nresume     ${resume}`;
   // The event loop must not run again, because a run may have been stopped in its middle.
-  process.stdout.write(`${text}\n`);
+  printAtOnce(printable(`${text}\n`));
   return endBy('SIGINT');
+}
+
+/** The signal may have stopped a write of `process.stdout`. That stream would then hold all further text until the write ends. */
+function printAtOnce(text: string): void {
+  let bytes = Buffer.from(text);
+  while (bytes.length > 0) {
+    try {
+      bytes = bytes.subarray(writeSync(process.stdout.fd, bytes));
+    } catch (error) {
+      const isPipeFull = (error as NodeJS.ErrnoException).code === 'EAGAIN';
+      if (!isPipeFull) return;
+    }
+  }
 }
 
 /** Returns the command, or why there is none. */

@@ -204,6 +204,17 @@ export const RECORDINGS: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/cli/sim/init/trial/prefixes.ts', '!byRoute.has(step.route) &&', 'false &&'),
     ),
   ],
+  'test/outside/pull-request.test.ts': [
+    bug(
+      'summary-behind-stopped-write',
+      'Ctrl-C in the middle of a write prints no summary',
+      edit(
+        'runtime-node/cli/sim/interrupt.ts',
+        '  printAtOnce(printable(',
+        '  process.stdout.write(printable(',
+      ),
+    ),
+  ],
   'test/outside/recording.test.ts': [
     bug(
       'session-end-unseen',
