@@ -130,21 +130,33 @@ export function openContext(
   const send = (effect: unknown, input: unknown): void => post(effect, input);
   // A program of release 0.5.0 may store, clone or compare its context. So it is a plain object that lists only `now`.
   const context = { now };
-  for (const [name, value] of Object.entries({ after, at, cancel, send, call }))
-    hide(context, name, () => value);
-  hide(context, 'caller', getCaller);
+  Object.defineProperty(context, ADDED, { value: { after, at, cancel, send, call, getCaller } });
+  for (const [name, accessor] of ACCESSORS) Object.defineProperty(context, name, accessor);
   return { context, asked };
 }
 
-/** Adds a field that is not listed. If the user's code assigns to its name, that makes an ordinary field. */
-function hide(context: object, name: string, get: () => unknown): void {
-  Object.defineProperty(context, name, {
+const ADDED = Symbol('added fields');
+const FUNCTIONS = ['after', 'at', 'cancel', 'send', 'call'] as const;
+type AddedFields = Readonly<Record<(typeof FUNCTIONS)[number] | 'getCaller', () => unknown>>;
+
+/** All contexts share these. With accessors of its own, V8 would keep each context until the next full collection. */
+const ACCESSORS = [
+  ...FUNCTIONS.map((name) => hidden(name, (added) => added[name])),
+  hidden('caller', (added) => added.getCaller()),
+];
+
+/** A field that is not listed. If the user's code assigns to its name, that makes an ordinary field. */
+function hidden(name: string, read: (added: AddedFields) => unknown): readonly [string, PropertyDescriptor] {
+  const accessor = {
     configurable: true,
-    get,
-    set(this: object, value: unknown) {
+    get(this: { readonly [ADDED]: AddedFields }): unknown {
+      return read(this[ADDED]);
+    },
+    set(this: object, value: unknown): void {
       Object.defineProperty(this, name, { value, configurable: true, enumerable: true, writable: true });
     },
-  });
+  };
+  return [name, accessor];
 }
 
 function encode(value: unknown, name: string): string {

@@ -73,8 +73,8 @@ export const MIGRATIONS: Readonly<Record<string, readonly Bug[]>> = {
       'a stored context has functions',
       edit(
         'core/replicated/context.ts',
-        '    configurable: true,\n    get,',
-        '    configurable: true,\n    enumerable: true,\n    get,',
+        '    configurable: true,\n    get(',
+        '    configurable: true,\n    enumerable: true,\n    get(',
       ),
     ),
   ],
