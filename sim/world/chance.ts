@@ -16,10 +16,20 @@ export interface Stream {
   readonly high: number;
 }
 
+/** Shrinking makes thousands of short runs with one seed, and each needs the same streams. */
+const recentStreams = new Map<string, Stream>();
+export const MAX_RECENT_STREAMS = 1_024;
+
 /** The stream for `purpose` (what is decided) and `identity` (about whom) in the run with this seed. */
 export function streamOf(seed: number, purpose: string, identity: string | number = ''): Stream {
-  const generator = alea(`${seed}/${purpose}/${identity}`);
-  return { low: generator.int32(), high: generator.int32() };
+  const key = `${seed}/${purpose}/${identity}`;
+  const known = recentStreams.get(key);
+  if (known !== undefined) return known;
+  const generator = alea(key);
+  const stream = { low: generator.int32(), high: generator.int32() };
+  if (recentStreams.size >= MAX_RECENT_STREAMS) recentStreams.clear();
+  recentStreams.set(key, stream);
+  return stream;
 }
 
 /** 32 random bits, as an unsigned integer. */

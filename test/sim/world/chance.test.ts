@@ -1,6 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { draw, drawBelow, drawBetween, drawChance, drawOne, streamOf } from '../../../sim/world/chance.js';
+import {
+  draw,
+  drawBelow,
+  drawBetween,
+  drawChance,
+  drawOne,
+  MAX_RECENT_STREAMS,
+  streamOf,
+} from '../../../sim/world/chance.js';
 
 const counters = fc.array(fc.nat(), { minLength: 1, maxLength: 20 });
 
@@ -175,4 +183,14 @@ describe('a choice', () => {
 
     expect([...chosen].sort()).toEqual(['a', 'b', 'c']);
   });
+});
+
+it('a stream is kept for reuse until many others have followed, and then has the same bits', () => {
+  const first = streamOf(1, 'kept');
+  expect(streamOf(1, 'kept')).toBe(first);
+
+  for (let i = 0; i < MAX_RECENT_STREAMS; i += 1) streamOf(1, 'other', i);
+
+  expect(streamOf(1, 'kept')).not.toBe(first);
+  expect(streamOf(1, 'kept')).toEqual(first);
 });
