@@ -47,8 +47,8 @@ await build({
     chunkFileNames: 'part-[name].cjs',
     dynamicImportInCjs: false,
     comments: { legal: true, annotation: false, jsdoc: false },
-    // Short local names save a quarter of the size. Lines and the names of functions stay, so stack traces are readable.
-    minify: { compress: false, mangle: { keepNames: true }, codegen: { removeWhitespace: false } },
+    // This second copy must be small. The names of functions stay, so stack traces are readable.
+    minify: { compress: false, mangle: { keepNames: true }, codegen: { removeWhitespace: true } },
     // In Jest's context each access to a global is a call into Node.
     intro:
       'var { Array, DataView, Int32Array, JSON, Map, Math, Number, Object, Reflect, Set, String, Symbol, Uint8Array } = globalThis;',

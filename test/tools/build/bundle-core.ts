@@ -115,6 +115,12 @@ await build({
     codeSplitting: { groups },
     minifyInternalExports: false,
     comments: false,
+    // Short local names save a quarter of the size. Lines and the names of functions stay, so stack traces are readable.
+    minify: {
+      compress: false,
+      mangle: { keepNames: true, toplevel: false },
+      codegen: { removeWhitespace: false },
+    },
     sourcemap: true,
     sourcemapExcludeSources: true,
     // Unlike a `const`, a `var` needs no check that it is initialized.

@@ -45,8 +45,8 @@ async function bundle(file: string): Promise<readonly string[]> {
       file: join(ROOT, 'dist', FOLDER, file.replace(/ts$/, 'js')),
       codeSplitting: false,
       comments: false,
-      // Local names are shortened. Lines and the names of functions stay, so stack traces are readable.
-      minify: { compress: false, mangle: { keepNames: true }, codegen: { removeWhitespace: false } },
+      // The names of functions stay, so stack traces are readable.
+      minify: { compress: false, mangle: { keepNames: true }, codegen: { removeWhitespace: true } },
     },
   });
   return output[0].moduleIds;
