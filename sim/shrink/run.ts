@@ -179,7 +179,7 @@ function asShortSchedule(
       shrinkSchedule(tried, from.scenario, from.failure, budget, (best, pass, isTaken) => {
         if (isTaken && best.taken.events !== steps.at(-1)?.size.events)
           steps.push({ run: budget.runs, what: pass, size: sizeOfSteps(best) });
-        onProgress?.({ runs: budget.runs, pass, size: sizeOfSteps(best) });
+        onProgress?.({ runs: budget.runs, pass, size: sizeOfSteps(best), best: () => savedScenario(best) });
       }),
     );
     if (failing === undefined) continue;

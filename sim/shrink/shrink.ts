@@ -68,6 +68,8 @@ export interface ShrinkProgress {
   /** The name of the current pass. */
   readonly pass: string;
   readonly size: Size;
+  /** Builds the smallest failing scenario so far. The shrinker has not yet confirmed it with a whole run. */
+  readonly best?: () => Scenario;
 }
 
 /** One change that was kept. */
@@ -160,7 +162,8 @@ export function shrinkBy<S>(
         taken += 1;
         steps.push({ run: runs, what, size: sizeOf(candidate, found) });
       } else refused.add(text);
-      onProgress?.({ runs, pass: pass.name, size: sizeOf(isTaken ? candidate : hand.best, hand.failure) });
+      const best = isTaken ? candidate : hand.best;
+      onProgress?.({ runs, pass: pass.name, size: sizeOf(best, hand.failure), best: () => best });
       next = tries.next(isTaken);
     }
     return taken > 0;

@@ -7,7 +7,7 @@ import type { RunListener } from '../system/run-listener.js';
 import { runListened, runSystem } from '../system/run.js';
 import type { System } from '../system/system.js';
 import type { Budget } from './budget.js';
-import { isSameFailure, shrinkBy, type Shrunk, type ShrinkOptions } from './shrink.js';
+import { isSameFailure, shrinkBy, type Shrunk, type ShrinkOptions, type ShrinkProgress } from './shrink.js';
 import { sizeOf } from './size.js';
 import type { Found } from './steps.js';
 
@@ -51,14 +51,16 @@ function shrinkQuickly<Settings, S, M, Q, A, D>(
   budget: Budget,
 ): Shrunk<Settings> | undefined {
   const { limitMs } = scenario.calm;
-  const withLimit = (of: Scenario<Settings>, ms: number): Scenario<Settings> => ({
+  const withLimit = <S>(of: Scenario<S>, ms: number): Scenario<S> => ({
     ...of,
     calm: { ...of.calm, limitMs: ms },
   });
   const short = withLimit(scenario, Math.ceil(limitMs / PART_OF_CALM));
   const first = failureOf(system, short);
   if (first?.property !== failure.property) return undefined;
-  const shrunk = shrinkWith(system, short, first, options, budget);
+  const onProgress = ({ best, ...progress }: ShrinkProgress): void =>
+    options.onProgress?.({ ...progress, ...(best && { best: () => withLimit(best(), limitMs) }) });
+  const shrunk = shrinkWith(system, short, first, { ...options, onProgress }, budget);
   return { ...shrunk, scenario: withLimit(shrunk.scenario, limitMs) };
 }
 

@@ -13,7 +13,7 @@ import { inOwnTask } from '../../support/own-task.js';
 import { BadFile } from '../../simulator/sweep/bad-file.js';
 import { concludeSweep } from '../../simulator/sweep/conclusion.js';
 import { tuneV8ForSweep } from '../../simulator/sweep/engine.js';
-import { printFound, printReport, printStory } from '../../simulator/sweep/early-text.js';
+import { printEarlyReport, printFound, printReport, printStory } from '../../simulator/sweep/early-text.js';
 import { createFindings } from '../../simulator/sweep/findings.js';
 import { SIM_EXIT_CODES } from '../../simulator/sweep/report-text.js';
 import { describeSweep, sweepJson, type Again } from '../../simulator/sweep/sweep-text.js';
@@ -79,7 +79,13 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
   const options = {
     ...(isJson
       ? { shrinkSeconds: 0 }
-      : { onFound: printFound, onReport: (each: FailureReport) => printReport(each, flags.verbose) }),
+      : {
+          onFound: printFound,
+          onReport: (each: FailureReport) => printReport(each, flags.verbose),
+          onEarlyReport: process.stderr.isTTY
+            ? (each: FailureReport) => printEarlyReport(each, flags.verbose)
+            : undefined,
+        }),
     ...flags,
     keepGoing: flags.keepGoing ?? system.keepGoing ?? false,
     difference: await preparePullRequest(system, flags, command),

@@ -26,6 +26,14 @@ export function printReport(report: FailureReport, isVerbose = false): void {
   printStory(reportText(report, 'broken', isVerbose));
 }
 
+/** Only for a terminal. A log needs just the final report. */
+export function printEarlyReport(report: FailureReport, isVerbose = false): void {
+  rewriteLine(process.stderr, '');
+  process.stderr.write(
+    `${reportText(report, 'broken', isVerbose)}\n\nThis is the smallest run so far. Shrinking goes on, and Ctrl-C keeps these files.\n\n`,
+  );
+}
+
 export function printStory(text: string): void {
   if (process.stderr.isTTY) rewriteLine(process.stderr, '');
   process.stdout.write(`${text}\n\n`);

@@ -5,7 +5,7 @@ import { inspect } from 'node:util';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { ownShrinker, type ShrunkRun } from '../../../sim/shrink/hooks.js';
 import { shrinkRun, shrinkWatched } from '../../../sim/shrink/run.js';
-import type { Shrunk } from '../../../sim/shrink/shrink.js';
+import type { ShrinkProgress, Shrunk } from '../../../sim/shrink/shrink.js';
 import { bareReport, reportOf, type FailureReport, type ReportCommand } from '../../../sim/story/report.js';
 import { many } from '../../../sim/story/rows.js';
 import { watchRun, type WatchedRun } from '../../../sim/story/watch.js';
@@ -17,6 +17,7 @@ import type { Shrinking } from '../../../sim/system/forms.js';
 import { pinFaults } from '../../../sim/system/pin.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { quoted } from '../../support/quoted.js';
+import { createEarlyStory } from './early-story.js';
 import { writeScenario, writeTrace, type Finding, type WrittenTrace } from './failure-files.js';
 import { sweepHooksOf } from './hooks.js';
 import { cautionAboutGit } from './private-data.js';
@@ -33,6 +34,8 @@ export interface ExplainOptions extends Tried {
   readonly marksVariant?: boolean;
   /** Gets a failure whose report takes a while, and the command that repeats it. */
   readonly onFound?: ((failure: SweepFailure, again: string) => void) | undefined;
+  /** Gets the report of the smallest run so far, if shrinking takes long. The final report replaces its files. */
+  readonly onEarlyReport?: ((report: FailureReport) => void) | undefined;
   /** Shows no progress. */
   readonly quiet?: boolean;
 }
@@ -81,8 +84,18 @@ export function explainFailure(
     command: againByFile(`${file}.json`, failure, options),
   });
   if (shrinks) options.onFound?.(failure, again(name).command);
-  const shrunk = shrinks ? shrinkFor(options, system, whole.run ?? scenario, name) : undefined;
-  const told = shrunk === undefined ? name : `${name}-small`;
+  const small = `${name}-small`;
+  const tellEarly = (best: Scenario): boolean => {
+    const run = watchRun(system, best, { isRecorded: true, marksVariant: options.marksVariant });
+    if (run.timeline.trace.header.failure === null) return false;
+    const early = write(best, small, run);
+    const report = reportRun(failure, early.scenario, system, early);
+    options.onEarlyReport?.({ ...report, commands: [again(small), ...report.commands] });
+    return true;
+  };
+  const listener = options.onEarlyReport && whole.run && createEarlyStory(tellEarly);
+  const shrunk = shrinks ? shrinkFor(options, system, whole.run ?? scenario, name, listener) : undefined;
+  const told = shrunk === undefined ? name : small;
   const trace = shrunk === undefined ? whole : write(shrunk.scenario, told, shrunk.run);
   const report = reportRun(failure, trace.scenario, system, trace);
   const commands = [
@@ -178,11 +191,15 @@ export function shrinkFor(
   system: AnySystem,
   from: Scenario | WatchedRun,
   name: string,
+  listener?: (progress: ShrinkProgress) => void,
 ): ShrunkRun | undefined {
   const progress = createShrinkProgress(name, quiet);
   const deadline = performance.now() + seconds * 1_000;
   const options = {
-    onProgress: progress.show,
+    onProgress(now: ShrinkProgress) {
+      listener?.(now);
+      progress.show(now);
+    },
     ...(shrinkRuns !== undefined && { maxRuns: shrinkRuns }),
     ...(seconds < Infinity && { shouldStop: () => performance.now() > deadline }),
   };

@@ -43,7 +43,10 @@ function limitedSystem(system: AnySystem, limitMs: number, isExplored: boolean):
   let hasEndlessStep = isExplored;
   /** A slice of this run was interrupted. */
   let isSuspect = false;
-  /** A machine that is always slow would have each run interrupted. So each interruption in a row doubles the runs that follow it. */
+  /**
+   * A machine that is always slow would have each run interrupted. So after two interruptions in a row, the next run limits each
+   * step from its start. After three, the next 3 runs do so, then 7, and so on.
+   */
   const slow = { runsLeft: 0, next: 0 };
 
   function limited<Result>(node: number, what: () => string, take: () => Result): Result {

@@ -32,6 +32,18 @@ export const LEAN_SEEDS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/system/run.ts', ' && !mayNeedCounts(system)', ''),
     ),
   ],
+  'test/runtime-node/simulator/sweep/early-story.test.ts': [
+    bug(
+      'early-story-repeats',
+      'each smaller run prints a story',
+      edit('runtime-node/simulator/sweep/early-story.ts', 'tell(best()) ? 0 :', 'tell(best()) ? 1 :'),
+    ),
+    bug(
+      'early-story-missing',
+      'a schedule has no early story',
+      edit('sim/shrink/run.ts', ', best: () => savedScenario(best)', ''),
+    ),
+  ],
   'test/runtime-node/simulator/sweep/step-limit.test.ts': [
     bug(
       'pause-slows-all-seeds',
