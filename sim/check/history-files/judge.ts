@@ -13,7 +13,7 @@ import {
   type Verdict,
 } from '../linearizability/check.js';
 import type { Model } from '../linearizability/model.js';
-import { casRegisterModel, registerModel } from '../linearizability/register-model.js';
+import { casRegisterModel, registerModel, registerWords } from '../linearizability/register-model.js';
 import { explainCounterexample } from '../linearizability/report.js';
 import { drawCounterexample } from '../linearizability/svg.js';
 import { textModelFor } from '../linearizability/text-model.js';
@@ -80,6 +80,11 @@ export interface JudgedKey {
   readonly steps: number;
 }
 
+/** A register of a history file holds the text of a value, which has its own quotes if it needs any. */
+const AS_WRITTEN = registerWords((value) => value ?? 'null');
+const REGISTER: typeof registerModel = { ...registerModel, ...AS_WRITTEN };
+const CAS_REGISTER: typeof casRegisterModel = { ...casRegisterModel, ...AS_WRITTEN };
+
 /**
  * Reads a history file and checks it, as `wavetank check` does.
  *
@@ -91,12 +96,11 @@ export function judgeHistory(text: string, options: JudgeOptions): Judgement {
   const { model, initial } = options;
   switch (model) {
     case 'register': {
-      const specification = initial === undefined ? registerModel : beginningWith(registerModel, initial);
+      const specification = initial === undefined ? REGISTER : beginningWith(REGISTER, initial);
       return judged(recording, format, options, specification, toRegisterOperations(recording));
     }
     case 'cas-register': {
-      const specification =
-        initial === undefined ? casRegisterModel : beginningWith(casRegisterModel, initial);
+      const specification = initial === undefined ? CAS_REGISTER : beginningWith(CAS_REGISTER, initial);
       return judged(
         recording,
         format,

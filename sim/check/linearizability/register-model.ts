@@ -27,9 +27,7 @@ export const casRegisterModel: Model<RegisterState, CasRegisterInput, CasRegiste
   initial: { value: null },
   step,
   stateKey: ({ value }) => (value === null ? '' : `"${value}`),
-  describe: (input, output) => `${describeInput(input)} -> ${describeOutput(output)}`,
-  describeState: ({ value }) => quote(value),
-  explain: (state, input) => `here it must answer: ${describeOutput(answer(state, input))}`,
+  ...registerWords(quote),
   readOnly: (input, output) => input.type === 'read' || output?.type === 'failed',
   hints,
 };
@@ -39,12 +37,23 @@ export const registerModel: Model<RegisterState, RegisterInput, RegisterOutput> 
   initial: casRegisterModel.initial,
   step,
   stateKey: (state) => casRegisterModel.stateKey(state),
-  describe: (input, output) => casRegisterModel.describe(input, output),
-  describeState: (state) => casRegisterModel.describeState(state),
-  explain: (state, input) => `here it must answer: ${describeOutput(answer(state, input))}`,
+  ...registerWords(quote),
   readOnly: (input) => input.type === 'read',
   hints,
 };
+
+type ShowValue = (value: string | null) => string;
+
+/** The members of a register's model that write its reports. */
+export function registerWords(
+  show: ShowValue,
+): Pick<Model<RegisterState, CasRegisterInput, CasRegisterOutput>, 'describe' | 'describeState' | 'explain'> {
+  return {
+    describe: (input, output) => `${describeInput(input, show)} -> ${describeOutput(output, show)}`,
+    describeState: ({ value }) => show(value),
+    explain: (state, input) => `here it must answer: ${describeOutput(answer(state, input), show)}`,
+  };
+}
 
 function step(
   state: RegisterState,
@@ -99,18 +108,18 @@ function hints(
   };
 }
 
-function describeInput(input: CasRegisterInput): string {
+function describeInput(input: CasRegisterInput, show: ShowValue): string {
   switch (input.type) {
     case 'read':
       return 'read';
     case 'write':
-      return `write ${quote(input.value)}`;
+      return `write ${show(input.value)}`;
     case 'compareAndSet':
-      return `compare ${quote(input.from)} and set ${quote(input.to)}`;
+      return `compare ${show(input.from)} and set ${show(input.to)}`;
   }
 }
 
-function describeOutput(output: CasRegisterOutput | undefined): string {
+function describeOutput(output: CasRegisterOutput | undefined, show: ShowValue): string {
   if (output === undefined) return 'no answer';
-  return output.type === 'read' ? `read ${quote(output.value)}` : output.type;
+  return output.type === 'read' ? `read ${show(output.value)}` : output.type;
 }

@@ -56,7 +56,7 @@ describe('wavetank check', () => {
     const { exitCode, output } = check([file('bad.log', INVALID), '--model', 'register', '--svg', picture]);
 
     expect(exitCode).toBe(1);
-    expect(output).toContain('read -> read "2": here it must answer: read "1"');
+    expect(output).toContain('read -> read 2: here it must answer: read 1');
     expect(output).toContain(`Drawn in ${picture}.`);
     expect(readFileSync(picture, 'utf8')).toMatch(/^<svg [^]*<\/svg>\n$/);
   });

@@ -112,8 +112,23 @@ describe('a history in EDN', () => {
     for (const judged of [lines, vector, tagged]) {
       expect(judged).toMatchObject({ format: 'edn', verdict: 'invalid', answered: 2, ignored: 1 });
     }
-    expect(lines.explanation).toContain('process 1 #1: read -> read null: here it must answer: read "1"');
+    expect(lines.explanation).toContain('process 1 #1: read -> read null: here it must answer: read 1');
   });
+
+  it.each(['register', 'cas-register'] as const)(
+    'has its values in the report of a %s as written',
+    (model) => {
+      const { explanation } = judge(
+        model,
+        `{:type :invoke, :f :write, :value "Berlin", :process 0} {:type :ok, :f :write, :value "Berlin", :process 0}
+       {:type :invoke, :f :read, :process 1} {:type :ok, :f :read, :value 7, :process 1}`,
+      );
+
+      expect(explanation).toContain('write "Berlin" -> written');
+      expect(explanation).toContain('the state is: "Berlin".');
+      expect(explanation).toContain('read -> read 7: here it must answer: read "Berlin".');
+    },
+  );
 
   it('has a key in front of each value in an independent test, with a tag or without', () => {
     const history = (tuple: (key: number, value: string) => string): string =>
