@@ -59,16 +59,19 @@ function understandError(error: unknown): { readonly status: number; readonly me
  * Answers 404 for an unknown path, and names the right method if only the method is wrong.
  *
  * @param methods maps each existing path to its HTTP method.
+ * @param hint says what the caller of an unknown path has probably overlooked.
  */
 export function answerNotFound(
   request: FastifyRequest,
   reply: FastifyReply,
   methods: Readonly<Record<string, string>>,
+  hint?: string,
 ): FastifyReply {
   const path = request.url.replace(/\?.*$/, '');
   const method = methods[path === '/' ? path : path.replace(/\/$/, '')];
   if (method === undefined) {
-    return sendJson(reply.code(404), problemJson(404, `there is no route ${path}`));
+    const missing = `there is no route ${path}`;
+    return sendJson(reply.code(404), problemJson(404, hint === undefined ? missing : `${missing}: ${hint}`));
   }
   const message = `${path} takes ${method}, not ${request.method}`;
   return sendJson(reply.code(405).header('allow', method), problemJson(405, message));

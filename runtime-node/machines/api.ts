@@ -83,6 +83,9 @@ export interface MachineApiOptions {
   readonly log: Log;
 }
 
+const NOT_THE_STORE =
+  'this node runs a replicated service or your own machine, and not the store. Send its requests to POST /v1/ask';
+
 export async function createMachineApi(options: MachineApiOptions): Promise<Api> {
   const { host, log, requestTimeoutMs, security, own, common, transport, adminApiKeys, about, backups } =
     options;
@@ -215,7 +218,7 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
       },
     },
   };
-  addRoutes(app, routes, { security, callerOf, ask, about, state: () => host.state() }, guard);
+  addRoutes(app, routes, { security, callerOf, ask, about, state: () => host.state() }, guard, NOT_THE_STORE);
   await app.ready();
   return {
     listen: (address) => listenForClients(app, address),

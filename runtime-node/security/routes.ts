@@ -32,12 +32,17 @@ export function needsWithAdminKey(access: Rule): Protection {
   return { access, adminKey: true };
 }
 
-/** Registers the routes of a table. Requests for other routes get status 404 or 405. */
+/**
+ * Registers the routes of a table. Requests for other routes get status 404 or 405.
+ *
+ * @param notFoundHint is added to the message for an unknown path.
+ */
 export function addRoutes<Context>(
   app: FastifyInstance,
   routes: RouteTable<Route<Context>>,
   context: Context,
   guard?: AdminGuard,
+  notFoundHint?: string,
 ): void {
   const methods: Record<string, string> = {};
   for (const [name, { access, adminKey, rest, options }] of Object.entries(routes)) {
@@ -52,7 +57,7 @@ export function addRoutes<Context>(
       handler: rest(context),
     });
   }
-  app.setNotFoundHandler((request, reply) => answerNotFound(request, reply, methods));
+  app.setNotFoundHandler((request, reply) => answerNotFound(request, reply, methods, notFoundHint));
 }
 
 /** The hook runs before the body is read. */

@@ -151,6 +151,16 @@ it('a client without the definition has its types, and its version decides wheth
   await expect(client.send(Symbol())).rejects.toMatchObject({ code: 'invalidInput' });
 });
 
+it("a service tells a caller of the store's routes what it is, and where it takes requests", async () => {
+  const system = defineReplicated({ name: 'idle', initial: {}, apply: () => undefined });
+  const [endpoint] = await serve(system, 1);
+
+  const answer = await post(`${endpoint}/v1/kv/try-get`, '{}');
+
+  expect(answer.status).toBe(404);
+  expect(await answer.text()).toMatch(/no route \/v1\/kv\/try-get: .* service .* not the store.* \/v1\/ask/);
+});
+
 it.each([undefined, 0, 1.5, '1'])('a client without the definition refuses the version %o', (version) => {
   expect(() =>
     createReplicatedClient({ endpoints: [`http://${host}:1`], version: version as number }),
