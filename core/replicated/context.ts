@@ -30,7 +30,7 @@ export interface CommandContext<Command = unknown> extends Added<{
 }> {
   /** Milliseconds since 1970, as the clocks of a majority had reached them. Only `wavetank reset-clock` takes it back. */
   readonly now: number;
-  /** The sender of the command. Undefined for timers and results, without an access file, and until an upgrade from 0.5.0 is finalized. */
+  /** The sender of the command. Undefined for timers and results, and without an access file. */
   readonly caller?: Caller | undefined;
 }
 

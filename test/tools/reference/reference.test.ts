@@ -17,6 +17,13 @@ describe('the generated reference', () => {
     );
   });
 
+  it.each(Object.keys(PAGES).filter((name) => name.startsWith('typescript/')))(
+    'has one comment above each declaration in %s',
+    (name) => {
+      expect(readFileSync(join(REFERENCE_FOLDER, name), 'utf8').match(/\*\/\n *\/\*\*.*/g)).toBeNull();
+    },
+  );
+
   it('has no page without a generator', () => {
     const files = readdirSync(REFERENCE_FOLDER, { recursive: true, encoding: 'utf8' });
 

@@ -71,10 +71,14 @@ export function declarationsOf({ declarations = [] }: ts.Symbol): readonly ts.No
 const WITH_COMMENTS = ts.createPrinter({ newLine: ts.NewLineKind.LineFeed });
 const WITHOUT_COMMENTS = ts.createPrinter({ removeComments: true });
 
+/** The printer also gives a file's opening comment to its first declaration, above that declaration's own. */
+const FILE_COMMENT = /^\/\*\*(?:(?!\*\/)[^])*\*\/\n(?=\/\*\*)/;
+
 /** The text of a declaration, without `export`, `declare` and the paths of other files. */
 export function printed(node: ts.Node, withComments: boolean): string {
   return (withComments ? WITH_COMMENTS : WITHOUT_COMMENTS)
     .printNode(ts.EmitHint.Unspecified, node, node.getSourceFile())
+    .replace(FILE_COMMENT, '')
     .replace(/^(export )?(declare )?/gm, '')
     .replace(/import\(["'][^"']*["']\)\./g, '');
 }
