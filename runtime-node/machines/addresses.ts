@@ -16,7 +16,7 @@ export interface AddressBook {
   watch(state: Pick<ReplicatedState, 'replica'>): void;
   /** Call it every `LOOK_EVERY_MS`. */
   look(): void;
-  /** The members that have an address only in `--peers`, as after a restore. */
+  /** The members that have an address only in `--peers`, as after a restore or a first start on port 0. */
   unlisted(): readonly RosterMember[];
 }
 
@@ -30,11 +30,16 @@ export interface PeerTransport {
 export const LOOK_EVERY_MS: number = 1_000;
 const LOOKS_PER_ADDRESS = 4;
 
+/** The address of a member for the roster. Port 0 is another port at each start, so the roster waits for a start with a fixed one. */
+export function rosterAddress(address: Address): string {
+  return address.port === 0 ? NO_ADDRESS : formatAddress(address);
+}
+
 export function createAddressBook(
   { node: self, peers, log }: Pick<ProcessOptions, 'node' | 'peers' | 'log'>,
   transport: PeerTransport,
 ): AddressBook {
-  const flags = new Map([...peers].map(([node, address]) => [node, formatAddress(address)]));
+  const flags = new Map([...peers].map(([node, address]) => [node, rosterAddress(address)]));
   let roster: readonly RosterMember[] = [...flags].map(([node, address]) => ({
     node,
     address,
@@ -107,8 +112,8 @@ export function createAddressBook(
     },
     unlisted: () =>
       roster.flatMap((member) => {
-        const address = flags.get(member.node);
-        return member.address === NO_ADDRESS && member.role !== 'leaving' && address !== undefined
+        const address = flags.get(member.node) ?? NO_ADDRESS;
+        return member.address === NO_ADDRESS && member.role !== 'leaving' && address !== NO_ADDRESS
           ? { ...member, address }
           : [];
       }),

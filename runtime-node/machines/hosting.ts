@@ -30,7 +30,7 @@ import type { Host } from '../host/host.js';
 import { formatAddress } from '../support/address.js';
 import { heapLimit } from '../support/memory-limit.js';
 import { StartRefused } from '../support/start-refused.js';
-import { createAddressBook, LOOK_EVERY_MS, type PeerTransport } from './addresses.js';
+import { createAddressBook, LOOK_EVERY_MS, rosterAddress, type PeerTransport } from './addresses.js';
 import type { MachineContext, MachineRoutes } from './api.js';
 import { REPLICATED } from './cluster-name.js';
 import { askMembers, OPERATOR_ROUTES } from './operator-routes.js';
@@ -153,7 +153,7 @@ export function replicatedHosting(
       `the nodes of a replicated state machine have ids from 1 to ${MAX_NODE}: change --id and --peers`,
     );
   const founders = [...peers]
-    .map(([id, address]): RosterMember => ({ node: id, address: formatAddress(address), role: 'voter' }))
+    .map(([id, address]): RosterMember => ({ node: id, address: rosterAddress(address), role: 'voter' }))
     .sort((a, b) => a.node - b.node);
   const logHealth = createHealthLog(code, log);
   const costs = createCostLog(log);

@@ -346,7 +346,7 @@ function answerCode({ outcome, refusal }: ChangeAnswer): number {
 export function render(answer: MembersAnswer): string {
   const rows = answer.members.map((member) => [
     `${member.nodeId}`,
-    member.endpoint,
+    member.endpoint === '' ? 'none yet' : member.endpoint,
     roleOf(member, answer),
     `${member.priority}`,
     `${member.leads}`,

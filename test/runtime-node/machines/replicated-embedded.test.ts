@@ -10,6 +10,7 @@ import {
   defineReplicated,
   startReplicated,
 } from '../../../runtime-node/wavetank.js';
+import type { MembersAnswer } from '../../../runtime-node/support/member-answers.js';
 import { defined } from '../../support/defined.js';
 import { freePorts } from '../../support/free-ports.js';
 import { accessJson, tokenOf } from '../security/secure-node.js';
@@ -122,6 +123,30 @@ it('over HTTP, `apply` gets the caller of the access file, and neither a watch n
   for (const note of ['a', 'a', 'b'])
     await post({ command: { type: 'Add', note } }, { 'idempotency-key': 'k' });
   expect(await node.read('sum')).toBe(3);
+});
+
+it('a node that began without an address is listed with the one that it gets later', async () => {
+  const host = '127.0.0.1';
+  const [clientPort = 0, peerPort = 0] = await freePorts(2);
+  const options = { ...(await optionsOfTest()), clientAddress: { host, port: clientPort } };
+  async function listed(): Promise<readonly string[] | undefined> {
+    const answer = await fetch(`http://${host}:${clientPort}/v1/cluster/members`, {
+      headers: { connection: 'close' },
+    });
+    const { members } = (await answer.json()) as Partial<MembersAnswer>;
+    return members?.map(({ endpoint }) => endpoint);
+  }
+
+  {
+    await using alone = await startReplicated(serviceWith(), options);
+    await alone.send({ type: 'Add' });
+    await expect.poll(listed).toEqual(['']);
+  }
+  const peers = new Map([[1, { host, port: peerPort }]]);
+  await using founder = await startReplicated(serviceWith(), { ...options, node: 1, peers });
+
+  await expect.poll(listed).toEqual([`${host}:${peerPort}`]);
+  expect(await founder.read('sum')).toBe(1);
 });
 
 it.each<[object, string]>([
