@@ -21,13 +21,6 @@ export const REPLICATED_OPERATION: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/replicated/older-copy.ts', 'isBehind(marks.own, known)', 'known.reached < 0'),
     ),
   ],
-  'test/runtime-node/machines/replicated-embedded.test.ts': [
-    bug(
-      'replicated-roster-keeps-port-0',
-      'a node that began on any free port stays listed with port 0',
-      edit('runtime-node/machines/addresses.ts', 'address.port === 0 ?', 'address.port < 0 ?'),
-    ),
-  ],
   'test/core/replicated/older-copy.test.ts': [
     bug(
       'replicated-older-copy-heard',

@@ -355,6 +355,11 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/machines/replicated-embedded.test.ts': [
     bug(
+      'replicated-roster-keeps-port-0',
+      'a node that began on any free port stays listed with port 0',
+      edit('runtime-node/machines/addresses.ts', 'address.port === 0 ?', 'address.port < 0 ?'),
+    ),
+    bug(
       'replicated-header-ignored',
       'a command with the same Idempotency-Key runs twice',
       edit('runtime-node/machines/api.ts', "key === ''", 'true'),
