@@ -285,6 +285,17 @@ export class PropertyBroken extends Error {
   ) {
     super(detail);
   }
+
+  /** The command and the system file can have their own copies of Wavetank, as with a project in a subfolder. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    if (super[Symbol.hasInstance](value)) return true;
+    return (
+      this === PropertyBroken &&
+      value instanceof Error &&
+      value.name === 'PropertyBroken' &&
+      'property' in value
+    );
+  }
 }
 
 /** A shared empty list. Nothing may ever be pushed to it. */
