@@ -18,7 +18,7 @@ import { firstPart, lastPart, lessUnderOtherSeeds, shortStorms, type Drawn } fro
 import { lastOperations, planFinalRequests, planOperations, type OperationsOf } from './plan.js';
 import { earlierSeeds, otherSeeds } from './seeds.js';
 import { sizeOf, type Size } from './size.js';
-import { fewerTimers, isShort, shortStorm, smallerStorm } from './small-storms.js';
+import { fewerTimers, isShort, listedStorm, shortStorm, smallerStorm } from './small-storms.js';
 import { isStall } from '../system/stall.js';
 import type { Found, Hand, Pass } from './steps.js';
 import { cutEnd, pullTogether } from './times.js';
@@ -155,7 +155,10 @@ export function shrinkBy<S>(
         text !== JSON.stringify(hand.best) &&
         (!isAllowed || options.allows?.(candidate) !== false);
       const found = isNew ? fails(candidate) : undefined;
-      const isTaken = found !== undefined && isSameFailure(hand.failure, found) && !isLonger(found);
+      const isTaken =
+        found !== undefined &&
+        isSameFailure(hand.failure, found) &&
+        (pass.mayAddEvents === true || !isLonger(found));
       if (isNew) runs += 1;
       if (isTaken) {
         hand.failure = found;
@@ -205,8 +208,9 @@ function allPasses<S>({ hand, take, settle }: Search<S>, options: ShrinkOptions<
   }
   if (paceMs !== undefined && operationsOf !== undefined && scenario.draws !== undefined) {
     // A replicated state machine offers a scenario that it has shrunk itself, or else a storm on one node.
-    const isReplaced = options.smallStorms !== undefined && take(smallerStorm(options.smallStorms(scenario)));
-    if (isReplaced && hand.best.workload.operations !== undefined) return before;
+    const storms = (): Iterable<Scenario<S>> => options.smallStorms?.(scenario) ?? [];
+    if (take(listedStorm(storms()))) return before;
+    const isReplaced = take(smallerStorm(storms()));
     const hasClients = scenario.workload.clients > 0;
     if (hasClients) take(planOperations(operationsOf));
     if (!isReplaced) before = sizeOf(hand.best, first);

@@ -17,6 +17,18 @@ export function isShort({ failure }: Hand<unknown>): boolean {
   return (failure?.events ?? 0) <= SHORT_EVENTS;
 }
 
+/**
+ * Tries the first scenario if it lists its operations, because the system has then shrunk it itself. It may need more events than
+ * the run that it comes from, in which one step can apply many commands.
+ */
+export function listedStorm<S>([first]: Iterable<Scenario<S>>): Pass<S> {
+  return {
+    name: WHAT,
+    mayAddEvents: true,
+    steps: (hand) => firstWithin(hand, first?.workload.operations === undefined ? [] : [first], Infinity),
+  };
+}
+
 /** Finds the first scenario that fails with fewer events than the best one. */
 export function smallerStorm<S>(storms: Iterable<Scenario<S>>): Pass<S> {
   return {

@@ -33,6 +33,8 @@ export interface Hand<Settings> {
 /** One kind of change, which is repeated until no candidate is accepted. */
 export interface Pass<Settings> {
   readonly name: string;
+  /** A candidate is kept also if its run has more events. */
+  readonly mayAddEvents?: true;
   steps(hand: Hand<Settings>): Steps<Settings>;
 }
 

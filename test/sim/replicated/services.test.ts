@@ -132,6 +132,21 @@ it('a failure that needs a timer between two commands shrinks to these', () => {
   expect(shrinkRun(door, { ...long, settings })?.scenario.settings).toHaveProperty('script.length', 2);
 });
 
+it('a short run with batches of commands shrinks to the commands that matter', () => {
+  const tally = defineReplicated({
+    name: 'tally',
+    initial: { ones: 0 },
+    apply: (state, digit: number) => (state.ones += digit === 1 ? 1 : 0),
+    commands: fc.nat(3),
+    always: { 'there are few ones': ({ ones }) => ones < 8 },
+  });
+
+  const shrunk = defined(shrinkRun(tally, scenarioOfSeed(tally, 2)));
+
+  expect(shrunk.scenario.settings).toHaveProperty('script.length', 8);
+  expect(shrunk.size.events).toBeGreaterThan(defined(shrunk.before.events));
+});
+
 it('a failure that needs a result shrinks to one command on one node', () => {
   const system = defineReplicated({ ...base, always: { unpaid: ({ paid }) => paid === 0 } });
 

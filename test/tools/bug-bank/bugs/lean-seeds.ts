@@ -32,6 +32,20 @@ export const LEAN_SEEDS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/system/run.ts', ' && !mayNeedCounts(system)', ''),
     ),
   ],
+  'test/sim/replicated/services.test.ts': [
+    bug(
+      'script-needs-fewer-events',
+      'a short run with many commands is not shrunk',
+      edit('sim/shrink/small-storms.ts', '    mayAddEvents: true,\n', ''),
+    ),
+  ],
+  'test/sim/world/state.test.ts': [
+    bug(
+      'foreign-failure-thrown',
+      'a failure from another copy of the package ends the command',
+      edit('sim/world/state.ts', 'this === PropertyBroken &&', 'false &&'),
+    ),
+  ],
   'test/runtime-node/simulator/sweep/early-story.test.ts': [
     bug(
       'early-story-repeats',
