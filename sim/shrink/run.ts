@@ -162,7 +162,7 @@ function shrinkMachine(
 function asShortSchedule(
   system: AnySystem,
   from: Result,
-  { onProgress }: ShrinkOptions<unknown>,
+  { onProgress, onBest }: ShrinkOptions<unknown>,
   budget: Budget,
 ): Result | undefined {
   const { shrinking, surround } = formOf(system);
@@ -179,7 +179,9 @@ function asShortSchedule(
       shrinkSchedule(tried, from.scenario, from.failure, budget, (best, pass, isTaken) => {
         if (isTaken && best.taken.events !== steps.at(-1)?.size.events)
           steps.push({ run: budget.runs, what: pass, size: sizeOfSteps(best) });
-        onProgress?.({ runs: budget.runs, pass, size: sizeOfSteps(best), best: () => savedScenario(best) });
+        const size = sizeOfSteps(best);
+        onBest?.(size, () => savedScenario(best));
+        onProgress?.({ runs: budget.runs, pass, size });
       }),
     );
     if (failing === undefined) continue;

@@ -39,6 +39,8 @@ export interface ShrinkOptions<S> {
   readonly shouldStop?: () => boolean;
   /** Called after every run. */
   readonly onProgress?: (progress: ShrinkProgress) => void;
+  /** Called after every run. `best` builds the smallest failing scenario so far, which no whole run has confirmed yet. */
+  readonly onBest?: (size: Size, best: () => Scenario) => void;
   /** Returns variants with smaller system-specific settings, the most promising first. */
   readonly smaller?: (scenario: Scenario<S>) => Iterable<Scenario<S>>;
   /** See `System.smallStorms`. */
@@ -68,8 +70,6 @@ export interface ShrinkProgress {
   /** The name of the current pass. */
   readonly pass: string;
   readonly size: Size;
-  /** Builds the smallest failing scenario so far. The shrinker has not yet confirmed it with a whole run. */
-  readonly best?: () => Scenario;
 }
 
 /** One change that was kept. */
@@ -131,7 +131,7 @@ export function shrinkBy<S>(
   options: ShrinkOptions<S>,
   strategy: (search: Search<S>, options: ShrinkOptions<S>) => Size | void = allPasses,
 ): Shrunk<S> {
-  const { maxRuns = 5_000, onProgress } = options;
+  const { maxRuns = 5_000, onProgress, onBest } = options;
   const hand: Hand<S> & { failure: Found } = { best: scenario, failure: first };
   const refused = new Set<string>();
   const steps: ShrinkStep[] = [];
@@ -166,7 +166,9 @@ export function shrinkBy<S>(
         steps.push({ run: runs, what, size: sizeOf(candidate, found) });
       } else refused.add(text);
       const best = isTaken ? candidate : hand.best;
-      onProgress?.({ runs, pass: pass.name, size: sizeOf(best, hand.failure), best: () => best });
+      const size = sizeOf(best, hand.failure);
+      onBest?.(size, () => best);
+      onProgress?.({ runs, pass: pass.name, size });
       next = tries.next(isTaken);
     }
     return taken > 0;

@@ -7,8 +7,8 @@ import type { RunListener } from '../system/run-listener.js';
 import { runListened, runSystem } from '../system/run.js';
 import type { System } from '../system/system.js';
 import type { Budget } from './budget.js';
-import { isSameFailure, shrinkBy, type Shrunk, type ShrinkOptions, type ShrinkProgress } from './shrink.js';
-import { sizeOf } from './size.js';
+import { isSameFailure, shrinkBy, type Shrunk, type ShrinkOptions } from './shrink.js';
+import { sizeOf, type Size } from './size.js';
 import type { Found } from './steps.js';
 
 export function shrinkTimed<Settings, S, M, Q, A, D>(
@@ -58,9 +58,9 @@ function shrinkQuickly<Settings, S, M, Q, A, D>(
   const short = withLimit(scenario, Math.ceil(limitMs / PART_OF_CALM));
   const first = failureOf(system, short);
   if (first?.property !== failure.property) return undefined;
-  const onProgress = ({ best, ...progress }: ShrinkProgress): void =>
-    options.onProgress?.({ ...progress, ...(best && { best: () => withLimit(best(), limitMs) }) });
-  const shrunk = shrinkWith(system, short, first, { ...options, onProgress }, budget);
+  const onBest = (size: Size, best: () => Scenario): void =>
+    options.onBest?.(size, () => withLimit(best(), limitMs));
+  const shrunk = shrinkWith(system, short, first, { ...options, onBest }, budget);
   return { ...shrunk, scenario: withLimit(shrunk.scenario, limitMs) };
 }
 

@@ -2,7 +2,7 @@
 
 import { performance } from 'node:perf_hooks';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
-import type { ShrinkProgress } from '../../../sim/shrink/shrink.js';
+import type { Size } from '../../../sim/shrink/size.js';
 
 /** A run of this size has a story that one can read. */
 const READABLE_EVENTS = 200;
@@ -12,19 +12,19 @@ const WAIT_MS = { readable: 3_000, any: 30_000 };
 const MAX_TRIES = 3;
 
 /**
- * Returns a listener for the progress of shrinking.
+ * Returns the shrinker's `onBest`.
  *
  * @param tell returns false if the scenario does not fail in a whole run. A smaller one is then tried.
  */
 export function createEarlyStory(
   tell: (scenario: Scenario) => boolean,
   nowMs: () => number = () => performance.now(),
-): (progress: ShrinkProgress) => void {
+): (size: Size, best: () => Scenario) => void {
   const startedAt = nowMs();
   let triesLeft = MAX_TRIES;
   let triedEvents = Infinity;
-  return ({ size: { events = Infinity }, best }) => {
-    if (triesLeft === 0 || best === undefined || events >= triedEvents) return;
+  return ({ events = Infinity }, best) => {
+    if (triesLeft === 0 || events >= triedEvents) return;
     if (nowMs() - startedAt < (events <= READABLE_EVENTS ? WAIT_MS.readable : WAIT_MS.any)) return;
     triedEvents = events;
     triesLeft = tell(best()) ? 0 : triesLeft - 1;

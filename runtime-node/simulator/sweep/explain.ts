@@ -5,7 +5,7 @@ import { inspect } from 'node:util';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { ownShrinker, type ShrunkRun } from '../../../sim/shrink/hooks.js';
 import { shrinkRun, shrinkWatched } from '../../../sim/shrink/run.js';
-import type { ShrinkProgress, Shrunk } from '../../../sim/shrink/shrink.js';
+import type { ShrinkOptions, Shrunk } from '../../../sim/shrink/shrink.js';
 import { bareReport, reportOf, type FailureReport, type ReportCommand } from '../../../sim/story/report.js';
 import { many } from '../../../sim/story/rows.js';
 import { watchRun, type WatchedRun } from '../../../sim/story/watch.js';
@@ -93,8 +93,8 @@ export function explainFailure(
     options.onEarlyReport?.({ ...report, commands: [again(small), ...report.commands] });
     return true;
   };
-  const listener = options.onEarlyReport && whole.run && createEarlyStory(tellEarly);
-  const shrunk = shrinks ? shrinkFor(options, system, whole.run ?? scenario, name, listener) : undefined;
+  const onBest = options.onEarlyReport && whole.run && createEarlyStory(tellEarly);
+  const shrunk = shrinks ? shrinkFor(options, system, whole.run ?? scenario, name, onBest) : undefined;
   const told = shrunk === undefined ? name : small;
   const trace = shrunk === undefined ? whole : write(shrunk.scenario, told, shrunk.run);
   const report = reportRun(failure, trace.scenario, system, trace);
@@ -191,15 +191,13 @@ export function shrinkFor(
   system: AnySystem,
   from: Scenario | WatchedRun,
   name: string,
-  listener?: (progress: ShrinkProgress) => void,
+  onBest?: ShrinkOptions<unknown>['onBest'],
 ): ShrunkRun | undefined {
   const progress = createShrinkProgress(name, quiet);
   const deadline = performance.now() + seconds * 1_000;
   const options = {
-    onProgress(now: ShrinkProgress) {
-      listener?.(now);
-      progress.show(now);
-    },
+    onProgress: progress.show,
+    ...(onBest && { onBest }),
     ...(shrinkRuns !== undefined && { maxRuns: shrinkRuns }),
     ...(seconds < Infinity && { shouldStop: () => performance.now() > deadline }),
   };

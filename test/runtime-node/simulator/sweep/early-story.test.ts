@@ -7,7 +7,7 @@ import { explainFailure } from '../../../../runtime-node/simulator/sweep/explain
 import type { Finding } from '../../../../runtime-node/simulator/sweep/failure-files.js';
 import { runSweep } from '../../../../runtime-node/simulator/sweep/sweep.js';
 import type { Scenario } from '../../../../sim/scenario/scenario.js';
-import type { ShrinkProgress } from '../../../../sim/shrink/shrink.js';
+import type { Size } from '../../../../sim/shrink/size.js';
 import { createMachine, type Actor } from '../../../../core/index.js';
 import { defineSystem, runSystem, workloads } from '../../../../sim/index.js';
 import type { AnySystem } from '../../../../sim/system/system.js';
@@ -23,7 +23,7 @@ function tried(course: readonly (readonly [number, number])[], fails = true): nu
   const hear = createEarlyStory(tell, () => nowMs);
   for (const [atMs, events] of course) {
     nowMs = atMs;
-    hear({ size: { events }, best: () => ({ seed: events }) } as unknown as ShrinkProgress);
+    hear({ events } as Size, () => ({ seed: events }) as Scenario);
   }
   return sizes;
 }

@@ -55,7 +55,7 @@ export const LEAN_SEEDS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'early-story-missing',
       'a schedule has no early story',
-      edit('sim/shrink/run.ts', ', best: () => savedScenario(best)', ''),
+      edit('sim/shrink/run.ts', 'onBest?.(size, () => savedScenario(best));', ''),
     ),
   ],
   'test/runtime-node/simulator/sweep/step-limit.test.ts': [
