@@ -5,6 +5,7 @@ import { openSession, type StoreViews } from '../../sim/page/open-session.js';
 import { reasonOf } from '../../sim/page/problems.js';
 import type { Command, Frame, Position, View } from '../../sim/page/protocol.js';
 import type { Session } from '../../sim/page/session.js';
+import type { SourceReader } from '../../sim/page/source.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { decodeText } from '../support/decode-text.js';
 
@@ -28,11 +29,12 @@ const WORK_MS = 120;
 export function createDriver(
   own?: AnySystem,
   gallery?: readonly GalleryBug[],
+  reader?: SourceReader,
 ): (question: PageRequest, store: () => StoreViews) => Reply {
   let session: Session | undefined;
   let progress: string | undefined;
   const answer = ({ command, view, isIdle }: PageRequest, store: () => StoreViews): Reply => {
-    if (command?.type === 'Open') session = openSession(command, decodeText, store, own, gallery);
+    if (command?.type === 'Open') session = openSession(command, decodeText, store, own, gallery, reader);
     if (session === undefined) throw new Error('Nothing is open. Load the page again.');
     if (command?.type === 'Save') return { saved: `${JSON.stringify(session.scenario(), null, 2)}\n` };
     const moveTo = command?.type === 'Open' ? session.start : command && session.handle(command);

@@ -3,6 +3,7 @@
 import { basename } from 'node:path';
 import { openSession, type StoreViews } from '../../sim/page/open-session.js';
 import type { GivenFile } from '../../sim/page/protocol.js';
+import type { SourceReader } from '../../sim/page/source.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { readPage } from '../http/page-file.js';
 import { warningsOfExport } from '../simulator/sweep/private-data.js';
@@ -10,15 +11,26 @@ import { decodeText } from '../support/decode-text.js';
 
 const ROOT = '<div id="app"></div>';
 
-/** @throws Error with the cause and the remedy. */
+/**
+ * @param reader without it, the page has no source.
+ * @throws Error with the cause and the remedy.
+ */
 export function exportedPage(
   given: readonly GivenFile[],
   system: AnySystem | undefined,
   store: () => StoreViews,
   warn?: (text: string) => void,
+  reader?: SourceReader,
 ): string {
   const files = given.map(({ name, bytes }) => ({ name: basename(name), bytes }));
-  const session = openSession({ type: 'Open', source: { type: 'Files', files } }, decodeText, store, system);
+  const session = openSession(
+    { type: 'Open', source: { type: 'Files', files } },
+    decodeText,
+    store,
+    system,
+    [],
+    reader,
+  );
   const json = session.exported?.();
   if (json === undefined) throw new Error('this file holds no run to export');
   const scenario = session.scenario();

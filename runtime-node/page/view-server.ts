@@ -8,6 +8,7 @@ import { basename } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { readValue } from '../../core/data/tagged-json.js';
 import type { GivenFile } from '../../sim/page/protocol.js';
+import type { SourceReader } from '../../sim/page/source.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { createDriver, type PageRequest } from './driver.js';
 import { MAX_FILE_BYTES } from './limits.js';
@@ -20,7 +21,11 @@ const MAX_SESSIONS = 8;
 
 type Answer = readonly [status: number, type: string, body: string | Uint8Array];
 
-export function createViewServer(files: readonly GivenFile[], system: AnySystem | undefined): Server {
+export function createViewServer(
+  files: readonly GivenFile[],
+  system: AnySystem | undefined,
+  reader?: SourceReader,
+): Server {
   const page = readPage(system === undefined ? 'view' : 'system');
   const drivers = new Map<string, ReturnType<typeof createDriver>>();
 
@@ -39,7 +44,7 @@ export function createViewServer(files: readonly GivenFile[], system: AnySystem 
     if (!(Number(request.headers['content-length']) <= 1.5 * MAX_FILE_BYTES))
       return [413, 'text/plain', 'The request is too large, or has no length.'];
     const question = readValue(await text(request)) as PageRequest;
-    const driver = drivers.get(path) ?? createDriver(system);
+    const driver = drivers.get(path) ?? createDriver(system, [], reader);
     drivers.delete(path);
     drivers.set(path, driver);
     for (const old of [...drivers.keys()].slice(0, -MAX_SESSIONS)) drivers.delete(old);

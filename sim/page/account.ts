@@ -4,12 +4,13 @@
  */
 
 import { isObject } from '../story/changes.js';
+import type { RequestStory } from '../story/request.js';
 import { oneLine } from '../story/rows.js';
 import type { WatchedRun } from '../story/watch.js';
 import type { NarratedStep } from '../system/narration.js';
 import { briefData, unfold } from '../system/plain-subject.js';
 import { diffStates } from '../trace/state-diff.js';
-import type { PageReport, PageRow, Position, SelectedStep } from './protocol.js';
+import type { Excerpt, FailureSource, PageReport, PageRow, Position, SelectedStep } from './protocol.js';
 import { positionOf } from './row-position.js';
 
 export const MAX_FIELDS = 24;
@@ -23,9 +24,19 @@ export interface Account {
   readonly timeScale: number;
   /** Empty unless the system narrates its steps. */
   readonly steps: readonly UserStep[];
+  /** The run that the report was made from. An exported account has none. */
+  readonly run?: WatchedRun;
 }
 
-export interface UserStep extends Pick<NarratedStep, 'line' | 'atUs' | 'atMs' | 'who'> {
+/** What a session finds only for the moment that is shown (`evidence.ts`). */
+export interface Evidence {
+  failureSource(): FailureSource | undefined;
+  /** Undefined if the page has no source. Empty for a step in which no line of the user's is known to run. */
+  sourcesAt(at: Required<Position>, request?: string): readonly Excerpt[] | undefined;
+  requestAt(at: Required<Position>, request?: string): RequestStory | undefined;
+}
+
+export interface UserStep extends Pick<NarratedStep, 'line' | 'atUs' | 'atMs' | 'who' | 'again'> {
   readonly step: number;
   readonly hasState: boolean;
   /** Decodes states, so it is called only for the steps that are shown. */
@@ -37,10 +48,11 @@ export interface StepContent {
   readonly fields: SelectedStep['fields'];
 }
 
-export function accountOf(report: PageReport, { facts, timeline }: WatchedRun): Account {
+export function accountOf(report: PageReport, run: WatchedRun): Account {
+  const { facts, timeline } = run;
   const { timeScale = 1, steps: narrated = [] } = facts.narration ?? {};
   const steps = narrated.flatMap((each): UserStep | [] => {
-    const { step, line, atUs, atMs, who, states } = each;
+    const { step, line, atUs, atMs, who, states, again } = each;
     if (step === undefined) return [];
     return {
       step,
@@ -49,13 +61,20 @@ export function accountOf(report: PageReport, { facts, timeline }: WatchedRun): 
       atMs,
       who: oneLine(who),
       hasState: states !== undefined,
+      again,
       content: () => contentOf(each),
     };
   });
-  const times = new Map<number | undefined, number>(steps.map(({ step, atUs }) => [step, atUs]));
-  const rows = report.rows.map((row) => (times.has(row.step) ? { ...row, atUs: times.get(row.step) } : row));
+  const rows = report.rows.map((row) => {
+    // The commands that one line applies have the same number.
+    const alike = steps.filter(({ step }) => step === row.step);
+    const own =
+      alike.findLast((each) => alike.length === 1 || each.content().parts[0] === row.parts[0]) ??
+      alike.at(-1);
+    return own === undefined ? row : { ...row, atUs: own.atUs, taken: steps.indexOf(own) + 1 };
+  });
   const start = startOf(rows, timeline.trace.lines.length, facts.divergence);
-  return { report: { ...report, rows }, start, timeScale, steps };
+  return { report: { ...report, rows }, start, timeScale, steps, run };
 }
 
 /** The step at which a planted bug first matters, or else the first marked step, or else the story's last. */

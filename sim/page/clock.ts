@@ -5,10 +5,10 @@
 
 import { describeMs } from '../story/rows.js';
 import type { Account, UserStep } from './account.js';
-import type { Position, Words } from './protocol.js';
+import type { Position, RowChoice, Words } from './protocol.js';
 import { countWhile, type RunRecord } from './run.js';
 
-type Moment = Required<Position>;
+type Moment = Required<Position> & Pick<RowChoice, 'taken'>;
 
 export function timeAt({ failure }: RunRecord, account: Account | undefined, at: Moment): string {
   if (account === undefined) return describeMs(at.atUs / 1_000);
@@ -33,6 +33,9 @@ export function lineNoun(account: Account | undefined): Words['line'] {
   return account?.steps.some(({ step, line }) => step !== line) === true ? 'line' : 'step';
 }
 
-export function stepsTaken(steps: readonly UserStep[], { n, atUs }: Moment): number {
+/** Of several steps at one moment, the chosen one counts as the last. */
+export function stepsTaken(steps: readonly UserStep[], { n, atUs, taken = 0 }: Moment): number {
+  const chosen = steps[taken - 1];
+  if (chosen?.line === n && chosen.atUs === atUs) return taken;
   return countWhile(steps, (step) => step.line <= n && step.atUs <= atUs);
 }

@@ -10,9 +10,10 @@ import type { Sent } from '../trace/causes.js';
 import { DRAWN_ENTRIES, type Drawing } from '../trace/drawing.js';
 import { showBrief } from '../trace/show.js';
 import type { TraceSubject } from '../trace/subject.js';
-import { lastOfNode, type Timeline } from '../trace/timeline.js';
+import { lastOfNode, stateBefore, type Timeline } from '../trace/timeline.js';
 import { cutsAt, lastingCuts } from './active-faults.js';
 import { clip, partsOf } from './details.js';
+import { differingParts } from './differing-parts.js';
 import { reasonOf } from './problems.js';
 import type { ClusterPicture, Flight, NodePicture, Position } from './protocol.js';
 import { countWhile, type RunRecord } from './run.js';
@@ -36,11 +37,44 @@ export function clusterPicture(record: RunRecord, at: Required<Position>, group:
       cuts: [],
     };
   }
+  const pictures = nodes.map((node) => nodePicture(timeline, node, at, group));
   return {
-    nodes: nodes.map((node) => nodePicture(timeline, node, at, group)),
+    nodes: record.failure === undefined ? pictures : withDifferingParts(timeline, at.n, pictures),
     flights: [...clientFlights(record, at), ...peerFlights(record, at)].slice(0, MAX_FLIGHTS),
     cuts: [...cutsAt(timeline, at.atUs), ...lastingCuts(record, at.atUs)],
   };
+}
+
+/** A fact that the author has drawn in another way than the field of its name stays as it is. */
+function withDifferingParts(
+  timeline: Timeline,
+  n: number,
+  pictures: readonly NodePicture[],
+): readonly NodePicture[] {
+  const { subject } = timeline;
+  const drawn = pictures.filter(({ role }) => role !== 'off' && role !== 'error');
+  const states = drawn.map(({ node }) => new Map(fieldsOf(subject, stateBefore(timeline, node, n + 1))));
+  const isField = (name: string): boolean =>
+    drawn.every(
+      ({ facts }, i) => facts[name] === showBrief(states[i]?.get(name), subject.unfold, MAX_FIELD_CHARS),
+    );
+  const parts = Object.keys(drawn[0]?.facts ?? {})
+    .filter(isField)
+    .flatMap((of) =>
+      differingParts(
+        of,
+        states.map((state) => state.get(of)),
+        subject.unfold,
+      ).map(([path, texts]) => ({ of, path: clip(path), texts })),
+    );
+  return pictures.map((picture) => {
+    const place = drawn.indexOf(picture);
+    if (place < 0) return picture;
+    return {
+      ...picture,
+      parts: parts.map(({ of, path, texts }) => ({ of, path, text: texts[place] ?? '' })),
+    };
+  });
 }
 
 /** A node that is down is drawn as it was before its crash. */

@@ -13,7 +13,10 @@ type Path = readonly string[];
 /** Only the latest of such steps are marked. */
 export const MAX_LAST_CHANGES = 12;
 
-/** By step: the names of the fields. Empty if the failure is not that of a property, such as a wrong answer. */
+/**
+ * By step: the names of the fields. Empty if the failure is not that of a property, such as a wrong answer. It is also empty for
+ * a stall, in which the last changes are routine work.
+ */
 export function lastChangesOf(
   run: WatchedRun,
   properties: readonly Property<unknown, unknown>[],
@@ -52,31 +55,28 @@ function pathsRead(
       header: { failure },
     },
   } = timeline;
-  const named = properties.filter(({ name }) => name === failure?.property);
-  const ofStall = properties.filter(({ type }) => type === 'eventually' && facts.stall === 'nodes');
-  for (const { holds, withHistory = holds } of named.length > 0 ? named : ofStall) {
-    const read = new Map<string, Path>();
-    const up = nodes.flatMap((node) => {
-      const state = stateAt(timeline, node, lastLine(timeline));
-      if (state === undefined) return [];
-      const depth = actorsOf(state) === undefined ? 1 : 3;
-      return {
-        id: nodeId(node),
-        state: noting(state, [], depth, (path) => read.set(path.join(), path)),
-        stored: () => [],
-      };
-    });
-    const healed = nodes.filter((node) => !facts.unhealed.includes(node)).map(nodeId);
-    const cluster = { up, healed, size: nodes.length, nowMs: Math.floor((failure?.atUs ?? 0) / 1_000) };
-    try {
-      if (withHistory(cluster, (facts.history ?? []) as readonly never[]) === true && named.length === 0)
-        continue;
-    } catch {
-      // The property needs the disks or the costs, which are not known here. Its reads so far still count.
-    }
-    return [...read.values()];
+  const broken = properties.find(({ name }) => name === failure?.property);
+  if (broken === undefined || facts.stall !== undefined) return [];
+  const { holds, withHistory = holds } = broken;
+  const read = new Map<string, Path>();
+  const up = nodes.flatMap((node) => {
+    const state = stateAt(timeline, node, lastLine(timeline));
+    if (state === undefined) return [];
+    const depth = actorsOf(state) === undefined ? 1 : 3;
+    return {
+      id: nodeId(node),
+      state: noting(state, [], depth, (path) => read.set(path.join(), path)),
+      stored: () => [],
+    };
+  });
+  const healed = nodes.filter((node) => !facts.unhealed.includes(node)).map(nodeId);
+  const cluster = { up, healed, size: nodes.length, nowMs: Math.floor((failure?.atUs ?? 0) / 1_000) };
+  try {
+    withHistory(cluster, (facts.history ?? []) as readonly never[]);
+  } catch {
+    // The property needs the disks or the costs, which are not known here. Its reads so far still count.
   }
-  return [];
+  return [...read.values()];
 }
 
 function noting(value: unknown, path: Path, depth: number, note: (path: Path) => void): unknown {

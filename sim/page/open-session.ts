@@ -29,6 +29,7 @@ import { recordedSession } from './recorded-session.js';
 import { placeIn, runFrame } from './run-frame.js';
 import type { Session } from './session.js';
 import { simulatedRun } from './simulated-run.js';
+import type { SourceReader } from './source.js';
 import { accountOfRecord } from './story.js';
 
 /** What the viewer needs the store's code for (`store-views.ts`). */
@@ -45,6 +46,7 @@ const SHORT_RUN_LINES = 5_000;
  *
  * @param store is called only for a source that needs it, and before anything is changed.
  * @param own a system of the user.
+ * @param reader reads the source of that system.
  * @throws Error that says what is wrong with the file or the link.
  */
 export function openSession(
@@ -53,8 +55,11 @@ export function openSession(
   store: () => StoreViews,
   own?: AnySystem,
   gallery: readonly GalleryBug[] = [],
+  reader?: SourceReader,
 ): Session {
   if (source.type === 'Live') return liveSession();
+  const readerFor = ({ run }: Opened): SourceReader | undefined =>
+    run.record.timeline.trace.header.scenario.system === own?.name ? reader : undefined;
   if (source.type === 'Exported') {
     const opened = store().openExported(source.text);
     return runSession(
@@ -80,7 +85,7 @@ export function openSession(
       actions === undefined
         ? (startOfStory(opened, notes !== undefined) ?? (isOver && failure === undefined ? { atUs: 0 } : {}))
         : {};
-    return runSession(branches, start, undefined, notes);
+    return runSession(branches, start, undefined, readerFor(opened), notes);
   }
   const lesson = source.type === 'Lesson' ? store().openLesson(source.id, store().system) : undefined;
   const system = (lesson === undefined ? own : undefined) ?? store().system;
@@ -96,7 +101,12 @@ export function openSession(
   );
   if (actions !== undefined) replace(branches, actions);
   const isByHand = isHandAction(branches.shown.actions.at(-1));
-  return runSession(branches, () => (isByHand ? {} : { atUs: lesson?.startUs ?? 0 }), lesson);
+  return runSession(
+    branches,
+    () => (isByHand ? {} : { atUs: lesson?.startUs ?? 0 }),
+    lesson,
+    readerFor(branches.opened),
+  );
 }
 
 /** Where the story of a failure opens. It is searched for only in a short run, because a long run would delay the viewer. */
@@ -112,6 +122,7 @@ function runSession(
   branches: Branches,
   start: () => Position,
   lesson: OpenLesson | undefined,
+  reader?: SourceReader,
   bug?: BugNotes,
 ): Session {
   const system = branches.opened.origin?.system;
@@ -173,12 +184,12 @@ function runSession(
       const at = placeIn(shown.run.record, view.position);
       shown.seenUs = Math.max(shown.seenUs, at.atUs);
       return {
-        ...runFrame(branches, view, lesson?.frame(shown.run.record, at.n), bug !== undefined),
+        ...runFrame(branches, view, lesson?.frame(shown.run.record, at.n), bug !== undefined, reader),
         ...(bug && { bug }),
         ...(measured && { costs: { sizes: measured.sizes ?? [], plot: costs?.plot() } }),
       };
     },
-    exported: () => exportRun({ ...branches.opened, run: branches.shown.run }),
+    exported: () => exportRun({ ...branches.opened, run: branches.shown.run }, undefined, reader),
     scenario: () => branches.shown.run.record.timeline.trace.header.scenario,
   };
 }

@@ -8,6 +8,7 @@ import type { ManualRequest } from '../scenario/intervention.js';
 import type { Wording } from '../scenario/wording.js';
 import type { BugNotes } from '../story/bug-notes.js';
 import type { FailureReport } from '../story/report.js';
+import type { RequestStory } from '../story/request.js';
 import type { StoryRow } from '../story/rows.js';
 import type { Drawing } from '../trace/drawing.js';
 import type { PathStep } from '../trace/show.js';
@@ -57,6 +58,13 @@ export interface View {
   /** The node whose state is listed. The next field selects a part of that state. */
   readonly node: number;
   readonly path: readonly PathStep[];
+  readonly choice?: RowChoice | undefined;
+}
+
+/** Tells the row that the user has clicked from other rows of the same moment. */
+export interface RowChoice {
+  readonly request?: string | undefined;
+  readonly taken?: number | undefined;
 }
 
 export interface Frame {
@@ -118,6 +126,10 @@ export interface RunFrame {
   /** Present with a failure. */
   readonly selected?: SelectedStep | undefined;
   readonly participants?: Participants | undefined;
+  readonly request?: RequestStory | undefined;
+  /** The source of the selected step. Undefined if the page has no source. */
+  readonly sources?: readonly Excerpt[] | undefined;
+  readonly failureSource?: FailureSource | undefined;
   /** The times of the failure, its operations and its probability on the story's clock, by their microseconds. */
   readonly times: Readonly<Record<number, string>>;
   readonly probability: Probability | undefined;
@@ -147,10 +159,10 @@ export interface PageReport extends FailureReport {
 export interface PageRow extends StoryRow {
   /** The simulator's time, for a step that may lie between two lines of the trace. */
   readonly atUs?: number | undefined;
+  /** For a step of the user's code: the number of such steps up to and including it. */
+  readonly taken?: number | undefined;
   /** The fields that the broken property reads, and that no later step of this node changes. */
   readonly lastChange?: string;
-  /** The earlier steps of the same timer, for which this row stands too. */
-  readonly folded?: readonly number[];
 }
 
 /** Those who have acted last in a story that is not about nodes. */
@@ -164,11 +176,26 @@ export interface SelectedStep {
   readonly title: string;
   /** As in its row. */
   readonly atUs?: number;
+  readonly taken?: number;
   readonly input: string;
   readonly outputs: readonly string[];
   readonly changes: readonly string[];
   /** The state after the step. A program has none. */
   readonly fields: readonly { readonly name: string; readonly text: string; readonly isChanged: boolean }[];
+}
+
+/** A part of a source file of the user, around its main line. */
+export interface Excerpt {
+  readonly file: string;
+  readonly line: number;
+  readonly lines: readonly { readonly n: number; readonly text: string; readonly hasRun: boolean }[];
+  /** Why there are no lines, or that the file has changed. */
+  readonly note?: string;
+}
+
+export interface FailureSource {
+  readonly type: 'check' | 'thrown';
+  readonly excerpt: Excerpt;
 }
 
 export interface HandFrame {
@@ -236,6 +263,8 @@ export interface NodePicture extends Required<Drawing> {
   /** The names of the `facts` whose values the shown event has changed. */
   readonly changed?: readonly string[];
   readonly timers?: readonly RunningTimer[];
+  /** With a failure: the parts of long fields in which the nodes differ. They stand for the fact that is named by `of`. */
+  readonly parts?: readonly { readonly of: string; readonly path: string; readonly text: string }[];
 }
 
 export interface RunningTimer {

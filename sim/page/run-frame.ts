@@ -12,12 +12,14 @@ import { describePlace, lineNoun, timeAt } from './clock.js';
 import { clusterPicture } from './cluster-picture.js';
 import { changesBetween, clip, stateDetails, stepDetails } from './details.js';
 import { diagramAround } from './diagram.js';
+import { evidenceOf } from './evidence.js';
 import type { Origin } from './open-file.js';
 import { participantsAt } from './participants.js';
 import type { Comparison, Controls, Frame, LessonFrame, Mark, Position, View } from './protocol.js';
 import { countWhile, locate, type RunRecord } from './run.js';
 import { scheduledStepAt } from './scheduled-step.js';
 import { selectedStep } from './selected-step.js';
+import type { SourceReader } from './source.js';
 import { accountOfRecord } from './story.js';
 import { wordsOf } from './words.js';
 
@@ -35,6 +37,7 @@ export function runFrame(
   view: View,
   lesson: LessonFrame | undefined,
   isOfGallery: boolean,
+  reader: SourceReader | undefined,
 ): Picture {
   const {
     shown,
@@ -51,12 +54,17 @@ export function runFrame(
   const called = countWhile(calls, (call) => call.n <= n);
   const cluster = clusterPicture(record, at, group);
   const account = shown.run.account ?? accountOfRecord(record, origin?.system, isOfGallery);
+  const evidence = shown.run.evidence ?? evidenceOf(record, account, reader);
+  const request =
+    view.choice?.request ??
+    account?.report.rows.find(({ step, mark }) => step === n && mark !== undefined)?.request;
+  const chosen = { ...at, taken: view.choice?.taken };
   const form = formOfSubject(timeline.subject);
   const say = wordingOf(timeline.subject, account?.timeScale);
   return {
     title,
     ...at,
-    place: describePlace(record, account, at),
+    place: describePlace(record, account, chosen),
     words: wordsOf(say, timeline.nodes, lineNoun(account)),
     endUs,
     isOver,
@@ -70,8 +78,11 @@ export function runFrame(
       verdict,
       failure,
       report: account?.report,
-      selected: failure && selectedStep(timeline, account, at, cluster.nodes),
-      participants: account && participantsAt(form, account, at),
+      selected: failure && selectedStep(timeline, account, chosen, cluster.nodes),
+      participants: account && participantsAt(form, account, chosen),
+      request: evidence?.requestAt(chosen, request),
+      sources: evidence?.sourcesAt(chosen, request),
+      failureSource: evidence?.failureSource(),
       times: Object.fromEntries(
         namedTimes(shown).map((atUs) => [atUs, timeAt(record, account, { n: Infinity, atUs })]),
       ),

@@ -13,7 +13,7 @@ import type { Trace } from '../trace/replay.js';
 import type { Moment, SystemSubject, TraceSubject } from '../trace/subject.js';
 import { stateAt, type Timeline } from '../trace/timeline.js';
 import type { Failure, Observer } from '../world/state.js';
-import type { Account } from './account.js';
+import type { Account, Evidence } from './account.js';
 import type { Action } from './actions.js';
 import type { CallRow, HandFrame, Mark, Position } from './protocol.js';
 
@@ -24,6 +24,7 @@ export interface Run {
   readonly record: RunRecord;
   /** The stored account of an exported run, which cannot be repeated to produce one. */
   readonly account?: Account | undefined;
+  readonly evidence?: Evidence | undefined;
   /** Present while the run waits for the user's next step. `actions` maps the key of each button to its action. */
   readonly hand?: HandFrame & { readonly actions: ReadonlyMap<string, Action> };
   /** Does a small part of the work that is needed to show a position. Returns false if none was left. */

@@ -46,10 +46,11 @@ export function stepOfTexts(texts: readonly string[]): Untitled | undefined {
 
 /** One line can hold several steps of the user's code. The last one has the state after that line. */
 function userStep({ steps }: Account, at: Required<Position>): SelectedStep | undefined {
-  const step = steps[stepsTaken(steps, at) - 1];
+  const taken = stepsTaken(steps, at);
+  const step = steps[taken - 1];
   if (step?.line !== at.n) return undefined;
   const { parts, fields } = step.content();
-  return { ...inWords(parts), title: `Step ${step.step}, on ${step.who}`, atUs: step.atUs, fields };
+  return { ...inWords(parts), title: `Step ${step.step}, on ${step.who}`, atUs: step.atUs, taken, fields };
 }
 
 function inWords(texts: readonly string[]): Untitled {

@@ -101,7 +101,7 @@ function runAgain(
   marksVariant: boolean,
 ): WatchedRun | undefined {
   try {
-    return watchRun(system, header.scenario, { marksVariant });
+    return watchRun(system, header.scenario, { marksVariant, findsCheck: true });
   } catch (error) {
     if (lines.some((line) => 'server' in line)) return undefined;
     throw error;

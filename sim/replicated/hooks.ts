@@ -1,6 +1,7 @@
 /** One run of a replicated state machine: its clients, its checks, and its steps for a failure report. */
 
 import { bytesOfAgenda, dueTimer, type Times } from '../../core/replicated/agenda.js';
+import { codeAt, runMigration } from '../../core/replicated/code.js';
 import { whyNoLeader } from '../../core/replicated/founding.js';
 import { NO_NODE } from '../../core/machine/units.js';
 import { openContents } from '../../core/replicated/contents.js';
@@ -29,7 +30,7 @@ import type { TestedCode } from './definition.js';
 import { drawnReads } from './draw.js';
 import { judgeEnding } from './ending.js';
 import { createHistory, versionsOfRun } from './history.js';
-import { MIGRATES } from './model.js';
+import { MIGRATES, thrownBy } from './model.js';
 import { AGREE, CHANGES, LINEARIZABLE, ONCE, Oracle, WATCHES } from './oracle.js';
 import { createOrders } from './orders.js';
 import { createOutside } from './outside.js';
@@ -48,7 +49,7 @@ export function beginReplicated(
   const { settings } = scenario;
   const [first = code] = versionsOfRun(code, settings);
   const history = createHistory(code, first, () => context.nowUs());
-  const tell = narrator(settings, context);
+  const tell = narrator(code, settings, context);
   /** The goals that have held. They count only at the end of the run. */
   const reached: string[] = [];
   const { accept, inspector } = context;
@@ -240,19 +241,32 @@ export function beginReplicated(
 }
 
 /** A report shows the calls of the user's code, and not the steps of Raft beneath them. */
-function narrator({ timeScale, script }: Settings, context: ToolContext): (call: Applied | string) => void {
+function narrator(
+  code: TestedCode,
+  { timeScale, script }: Settings,
+  context: ToolContext,
+): (call: Applied | string, again?: () => unknown) => void {
   const { listener } = context;
   const steps: NarratedStep[] = [];
   let originMs: number | undefined;
   listener?.hear({ timeScale, steps, waits: () => [] });
-  return (call) => {
+  return (call, again) => {
     if (listener === undefined) return;
     const [atUs, line] = [context.nowUs(), listener.line()];
     // The times of faults count from the start of the run. A script has times of its own.
     const runMs = script === undefined ? Math.round((atUs * timeScale) / 1_000) : 0;
     if (typeof call === 'string') {
       const atMs = Math.max(steps.at(-1)?.atMs ?? 0, runMs);
-      steps.push({ atUs, atMs, line, step: line, sentIn: undefined, who: 'outside', parts: () => [call] });
+      steps.push({
+        atUs,
+        atMs,
+        line,
+        step: line,
+        sentIn: undefined,
+        who: 'outside',
+        parts: () => [call],
+        again,
+      });
       return;
     }
     steps.push({
@@ -265,6 +279,10 @@ function narrator({ timeScale, script }: Settings, context: ToolContext): (call:
       who: 'cluster',
       parts: () => describeCall(call),
       states: () => ({ before: openContents(call.before), after: openContents(call.after) }),
+      again() {
+        const own = codeAt(code, call.version);
+        return call.type === 'Command' ? thrownBy(own, call) : runMigration(own, call.before, call.from);
+      },
     });
   };
 }

@@ -16,7 +16,7 @@ export interface OutsideHost {
   /** In the time of the user's code. */
   later(ms: number, call: () => void): void;
   reach(feature: string): void;
-  tell(step: string): void;
+  tell(step: string, again?: () => unknown): void;
 }
 
 export interface Outside extends ReplicatedOutside {
@@ -42,7 +42,7 @@ export function createOutside(code: TestedCode, host: OutsideHost): Outside {
     properties: { pure: PURE, succeeds: AUTHORED },
     isCalm: () => isOver || host.isCalm(),
     reach: (feature) => host.reach(feature),
-    changed: (step) => host.tell(step),
+    changed: (step, again) => host.tell(step, again),
     later(ms, call) {
       if (isOver) return call();
       underWay.add(call);

@@ -31,7 +31,7 @@ export interface TakenStep {
 export interface RunFacts {
   /** The injected faults, in time order. */
   readonly injected: readonly InjectedFault[];
-  /** For shrinking: the events of the run, and the operations that its clients began before their final requests. */
+  /** For shrinking: the events of the run, and the operations that its clients began before their final requests. Absent for a replay. */
   readonly events?: number;
   readonly operations?: readonly PlannedOperation[];
   /** For a scenario with a schedule (an explicit list of steps instead of faults): the steps that were taken. */
@@ -56,6 +56,8 @@ export interface RunFacts {
   readonly history?: readonly Operation<unknown, unknown>[] | undefined;
   readonly narration?: Narration | undefined;
   readonly message?: FailureMessage | undefined;
+  /** The user's function that checks the broken property. */
+  readonly check?: object | undefined;
 }
 
 /** The condition under which the system has failed to serve. Undefined for any other failure. */

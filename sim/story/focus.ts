@@ -10,7 +10,7 @@ export interface Focus {
   readonly n: number;
   /**
    * The role of trace line `n` in the failure, such as `the wrong answer`, which the report prints under its row. Absent if `n`
-   * is simply the last line.
+   * is simply the last line, and for a stall: where that shows first is known, but not which step has caused it.
    */
   readonly what?: string;
   /** The numbers of further trace lines that the report must show. */
@@ -30,14 +30,7 @@ export function focusOf(timeline: Timeline, { stall, unlevelSince, unhealed, thr
         ? wrongAnswer(timeline, failure)
         : undefined;
   if (found !== undefined) return found;
-  if (unlevelSince !== undefined && unlevelSince <= last)
-    return {
-      n: unlevelSince,
-      what: 'what must hold in the end never holds again after this step',
-      also: [],
-      until: last,
-    };
-  return { n: last, also: [], until: last };
+  return { n: Math.min(unlevelSince ?? last, last), also: [], until: last };
 }
 
 function wrongAnswer(timeline: Timeline, { answer, operations = [], atUs }: Failure): Focus | undefined {
@@ -54,6 +47,8 @@ function wrongAnswer(timeline: Timeline, { answer, operations = [], atUs }: Fail
   );
   if (found === undefined) return undefined;
   const { n } = found.line;
+  // The story goes on to the last operation that the check's text cites.
+  const citedUs = Math.max(0, ...operations.map(({ invokedAt }) => invokedAt));
   const also = found.effects.flatMap((effect) =>
     effect.type === 'Reply' ? (requestOf(findCauses(timeline), n, effect.token) ?? []) : [],
   );
@@ -61,7 +56,7 @@ function wrongAnswer(timeline: Timeline, { answer, operations = [], atUs }: Fail
     n,
     what: answer === undefined ? 'the last answer before the failure' : 'the wrong answer',
     also,
-    until: n,
+    until: Math.max(n, moments.findIndex(({ line }) => line.at >= citedUs) + 1),
   };
 }
 
@@ -87,8 +82,7 @@ function silentNode(timeline: Timeline, unhealed: readonly number[]): Focus | un
     .sort((a, b) => b.late.length - a.late.length || b.open.length - a.open.length);
   const request = silent?.late[0] ?? silent?.open[0];
   if (silent === undefined || request === undefined) return undefined;
-  const what = 'this request is never answered';
-  return { n: request.line.n, what, also: [silent.start], until: lastLine(timeline) };
+  return { n: request.line.n, also: [silent.start], until: lastLine(timeline) };
 }
 
 export function unanswered(run: readonly Moment[]): readonly Moment[] {

@@ -3,8 +3,10 @@
 import { formOfSubject } from '../system/form-of.js';
 import type { Form } from '../system/forms.js';
 import type { Timeline } from '../trace/timeline.js';
+import type { SourceLine } from '../world/place.js';
 import type { Failure } from '../world/state.js';
 import type { RunFacts } from './facts.js';
+import type { RequestStory } from './request.js';
 import type { Entry, Story } from './rows.js';
 import type { WatchedRun } from './watch.js';
 
@@ -17,6 +19,12 @@ export interface ReportForm extends Form {
   waitsOf?(run: WatchedRun): readonly string[];
   /** What the page must know of the run to explain its rows. */
   readonly legendOf?: (run: WatchedRun) => { readonly hasStatements: boolean };
+  /** The user's source lines for line `n`. By default the page takes the step again, and watches it. */
+  readonly linesAt?: (run: WatchedRun, n: number, request?: string) => readonly SourceLine[];
+  /** For a broken check that is no function: the name under which the user has defined it. */
+  readonly checkNameOf?: (run: WatchedRun, property: string) => string | undefined;
+  /** The request to which line `n` belongs. Of several, it is the one with the label `request`, or else the first. */
+  readonly requestAt?: (run: WatchedRun, n: number, request?: string) => RequestStory | undefined;
 }
 
 export interface OwnStory extends Story {

@@ -44,15 +44,18 @@ export function narratedStory(timeline: Timeline, facts: RunFacts, { steps }: Na
   );
   const endUs = facts.stall === undefined ? (last?.atUs ?? 0) : Infinity;
   const faults = faultStory(timeline, facts, { focusUs: last?.atUs ?? 0, endUs });
-  const entries = told.map(({ atUs, atMs, line, step, sentIn, who, parts }): Entry => ({
-    ...(step !== undefined && { step, line }),
-    ...(sentIn !== undefined && { sentIn: [sentIn] }),
-    atUs,
-    atMs,
-    place: line,
-    who,
-    parts: parts(),
-  }));
+  const entries = told
+    .map((step) => ({ ...step, parts: step.parts() }))
+    .map(({ atUs, atMs, line, step, sentIn, who, parts }): Entry => ({
+      ...(step !== undefined && { step, line }),
+      ...(sentIn !== undefined && { sentIn: [sentIn] }),
+      atUs,
+      atMs,
+      place: line,
+      who,
+      parts,
+      traits: { shapes: parts },
+    }));
   return {
     entries: [...faults.entries, ...entries],
     leftOut: [...faults.leftOut, ...counted(steps.length - told.length, 'step', 'further from the failure')],

@@ -28,7 +28,9 @@ export function reportText(report: FailureReport, heading: 'broken' | 'warning',
     ...plotLines(report.plot),
     '',
     ...storyText(
-      isVerbose && verbose.rows !== undefined ? { ...report, rows: verbose.rows, leftOut: [] } : report,
+      isVerbose && verbose.rows !== undefined
+        ? { ...report, rows: verbose.rows, leftOut: verbose.leftOut ?? [] }
+        : report,
     ),
     ...labelled('states', isVerbose ? verbose.states : []),
     ...commands.flatMap(({ label, command }) => labelled(label, [command])),

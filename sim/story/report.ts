@@ -10,6 +10,7 @@ import type { Failure } from '../world/state.js';
 import { describeConditions } from './conditions.js';
 import { shortDetail } from './detail.js';
 import { stalledUnder } from './facts.js';
+import { foldLoops } from './folding.js';
 import { reportFormOf } from './form.js';
 import { plotOf, type SpikePlot } from './spike-plot.js';
 import { lastingStory } from './lasting-story.js';
@@ -43,9 +44,11 @@ export interface FailureReport {
   readonly hint?: readonly string[];
   /** The commands that repeat the run and that show it. */
   readonly commands: readonly ReportCommand[];
-  /** For `--verbose`: the whole text of the check, all settings, the last states, and all rows of programs. */
+  /** For `--verbose`: the whole text of the check, all settings, the last states, and the rows that are folded or, for programs, left out. */
   readonly verbose: Readonly<Record<'detail' | 'conditions' | 'states', readonly string[]>> & {
     readonly rows?: readonly StoryRow[];
+    /** What even those rows leave out. */
+    readonly leftOut?: readonly string[];
   };
 }
 
@@ -74,7 +77,9 @@ export function reportOf(run: WatchedRun, failure: Failure): FailureReport {
   const own = form.storyOf?.(run, failure);
   // A failure of a cost limit (`atMost`) is explained by its message counts, so its report lists no steps.
   const hasStory = !isLimit(failure.property);
-  const { entries, leftOut } = own ?? (hasStory ? storyOf(run) : NO_STORY);
+  const { entries, leftOut, all = entries } = own ?? (hasStory ? storyOf(run) : NO_STORY);
+  const detail = [...shortDetail(run, failure), ...(own?.detail ?? [])];
+  const rows = rowsOf(foldLoops(entries, detail.join('\n')));
   const spike = failure.lasting?.spike;
   const last = entries.findLast(({ atUs }) => atUs === failure.atUs);
   const conditions = (only?: readonly string[]): readonly string[] =>
@@ -83,14 +88,14 @@ export function reportOf(run: WatchedRun, failure: Failure): FailureReport {
     seed: scenario.seed,
     property: failure.property,
     atMs: last?.atMs ?? (failure.atUs * (facts.narration?.timeScale ?? 1)) / 1_000,
-    detail: [...shortDetail(run, failure), ...(own?.detail ?? [])],
+    detail,
     size: sizeOf(run),
     conditions: hasStory
       ? conditions([...(form.conditionsOf?.(timeline) ?? (nodes.length > 1 ? ['clocks'] : [])), ...OF_LOAD])
       : [],
     ...(spike !== undefined &&
       spike.arrivals.length > 0 && { plot: plotOf(spike, facts.spikeWithoutVariant) }),
-    rows: rowsOf(entries),
+    rows,
     leftOut,
     waits: waitsOf(run, failure),
     ...(own !== undefined && own.hint.length > 0 && { hint: own.hint.map((line) => oneLine(line)) }),
@@ -98,7 +103,8 @@ export function reportOf(run: WatchedRun, failure: Failure): FailureReport {
     verbose: {
       detail: failure.detail.split('\n'),
       conditions: conditions(),
-      ...(own !== undefined && { rows: rowsOf(own.all) }),
+      ...((own !== undefined || all.length > rows.length) && { rows: rowsOf(all) }),
+      ...(own === undefined && all.length > rows.length && { leftOut }),
       states: subject.describeCluster?.(nodes, (node) => stateAt(timeline, node, lastLine(timeline))) ?? [],
     },
   };

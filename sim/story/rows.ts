@@ -26,6 +26,8 @@ export interface StoryRow {
   readonly source?: string;
   /** For programs: how a fault has affected the step. */
   readonly fault?: string;
+  /** The later steps that are like this one, and have no rows of their own. */
+  readonly folded?: readonly number[];
 }
 
 /** A row with its place in the run. */
@@ -57,6 +59,8 @@ export interface Traits {
 export interface Story {
   readonly entries: readonly Entry[];
   readonly leftOut: readonly string[];
+  /** The rows for `--verbose`, if they are more. */
+  readonly all?: readonly Entry[];
 }
 
 export const FAULT = 'FAULT';
@@ -69,6 +73,7 @@ export const MAX_STEPS = 130;
 export const CHOSEN_STEPS = 40;
 
 const WIDTH = 120;
+const MAX_NAMED_STEPS = 4;
 const [MAX_PART_CHARS, MAX_PARTS, MAX_WHO_CHARS] = [320, 30, 40];
 
 export function entryAt(atUs: number, place: number, who: string, parts: readonly string[]): Entry {
@@ -117,6 +122,12 @@ export function describeMs(ms: number): string {
   return inUnits(Math.ceil(ms));
 }
 
+export function describeFolded(steps: readonly number[]): string {
+  return steps.length <= MAX_NAMED_STEPS
+    ? `likewise ${steps.length === 1 ? 'step' : 'steps'} ${steps.join(', ')}`
+    : `likewise ${steps.length} more steps, from ${steps[0]} to ${steps.at(-1)}`;
+}
+
 export function rowsText(
   rows: readonly StoryRow[],
   time: (ms: number) => string = describeMs,
@@ -129,12 +140,12 @@ export function rowsText(
   ]);
   const width = (column: number): number => Math.max(...cells.map((row) => row[column]?.length ?? 0));
   const [steps, times, requests, names] = [width(0), width(1), width(2), width(3)];
-  return rows.flatMap(({ parts, source, fault, mark }, i) => {
+  return rows.flatMap(({ parts, source, fault, mark, folded }, i) => {
     const [step = '', at = '', request = '', who = ''] = cells[i] ?? [];
     const label = requests === 0 ? '' : `${request.padEnd(requests)}  `;
     const head = `  ${step.padStart(steps)}  ${at.padStart(times)}  ${label}${who.padEnd(names)}  `;
     const indent = ' '.repeat(head.length + 2);
-    const lines = wrap(head, parts, indent);
+    const lines = wrap(head, folded === undefined ? parts : [...parts, describeFolded(folded)], indent);
     return [
       ...(source === undefined ? lines : lines.with(-1, `${lines.at(-1)}; at ${source}`)),
       ...(fault === undefined ? [] : [`${indent}^ ${FAULT}: ${fault}`]),

@@ -44,7 +44,7 @@ export function stepEntries(
     return {
       step: n,
       traits: {
-        ...(detail === 'no fates' && traitsOfRepeat(timeline.subject, step, parts.length)),
+        ...traitsOfRepeat(timeline.subject, step, parts.length),
         senders: step.moment.events.flatMap((event) => (event.type === 'MessageReceived' ? event.from : [])),
       },
       sentIn:

@@ -8,9 +8,10 @@ import { DIVERGES } from './divergence.js';
 import type { RunFacts } from './facts.js';
 import { faultStory, isCutAt } from './fault-entries.js';
 import { focusOf, type Focus } from './focus.js';
+import { idleRepeats, knownKinds, withFolded, type Folds } from './folding.js';
 import { describeHidden } from './hidden-fields.js';
 import { trafficOf, type Traffic } from './messages.js';
-import { CHOSEN_STEPS, counted, MAX_STEPS, type Story } from './rows.js';
+import { CHOSEN_STEPS, counted, MAX_STEPS, type Entry, type Story } from './rows.js';
 import { stepEntries, thrownEntries } from './step-words.js';
 import { linesOfStep, stepsOf, type StoryStep } from './steps.js';
 import { kindOf, weighSteps } from './weights.js';
@@ -27,17 +28,26 @@ export function machineStory(timeline: Timeline, facts: RunFacts): Story {
   const timeOf = (n: number): number => momentAt(timeline, n).line.at;
   const endUs = facts.stall === undefined ? timeOf(focus.until) : Infinity;
   const faults = faultStory(timeline, facts, { focusUs: timeOf(focus.n), endUs, traffic });
-  const entries = stepEntries(timeline, traffic, facts, steps).flatMap((entry) => {
-    const has = (n: number | undefined): boolean =>
-      n !== undefined && (n === entry.step || n === entry.syncStep);
-    const mark = [has(facts.divergence) ? DIVERGES : [], has(focus.n) ? (focus.what ?? []) : []]
-      .flat()
-      .join('; ');
-    if (mark !== '') return { ...entry, mark };
-    return entry.atUs === 0 && entry.parts.join() === 'starts' && !has(focus.n) ? [] : entry;
-  });
+  const rowsWith = (shown: readonly StoryStep[], folds: Folds): readonly Entry[] => {
+    const entries = stepEntries(timeline, traffic, facts, shown).flatMap((entry) => {
+      const has = (n: number | undefined): boolean =>
+        n !== undefined && (n === entry.step || n === entry.syncStep);
+      const mark = [has(facts.divergence) ? DIVERGES : [], has(focus.n) ? (focus.what ?? []) : []]
+        .flat()
+        .join('; ');
+      if (entry.atUs === 0 && entry.parts.join() === 'starts' && mark === '' && !has(focus.n)) return [];
+      const folded = [...folds].flatMap(([step, into]) => (into === entry.step ? step : []));
+      return withFolded(mark === '' ? entry : { ...entry, mark }, folded);
+    });
+    return [...faults.entries, ...entries, ...thrownEntries(timeline, facts)];
+  };
+  const folds = foldsOf(timeline, traffic, facts, steps, [focus.n, ...focus.also, facts.divergence ?? 0]);
   return {
-    entries: [...faults.entries, ...entries, ...thrownEntries(timeline, facts)],
+    entries: rowsWith(
+      steps.filter(({ moment }) => !folds.has(moment.line.n)),
+      folds,
+    ),
+    ...(folds.size > 0 && { all: rowsWith(steps, new Map()) }),
     leftOut: [
       ...faults.leftOut,
       ...counted(
@@ -49,6 +59,23 @@ export function machineStory(timeline: Timeline, facts: RunFacts): Story {
       ...describeHidden(timeline),
     ],
   };
+}
+
+/** @param lines those that must keep their rows. */
+function foldsOf(
+  timeline: Timeline,
+  traffic: Traffic,
+  facts: RunFacts,
+  chosen: readonly StoryStep[],
+  lines: readonly number[],
+): Folds {
+  const steps = chosen.toSorted((a, b) => a.moment.line.n - b.moment.line.n);
+  const needed = steps.flatMap((step) =>
+    linesOfStep(step).some((n) => lines.includes(n)) ? step.moment.line.n : [],
+  );
+  return facts.stall !== undefined && steps.length > CHOSEN_STEPS
+    ? knownKinds(timeline, steps, needed)
+    : idleRepeats(steps, stepEntries(timeline, traffic, facts, steps, 'no fates'), needed);
 }
 
 /** All steps up to trace line `last`; undefined if they are too many to show. */

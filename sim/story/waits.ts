@@ -33,7 +33,13 @@ function ofNodes({ timeline, facts }: WatchedRun, { atUs }: Failure): readonly s
   const last = lastLine(timeline);
   const steps = stepsOf(timeline, Math.max(1, last - LAST_LINES), last, 'no bookkeeping');
   const repeats = repeatsIn(timeline, stepEntries(timeline, trafficOf(timeline), facts, steps, 'no fates'));
-  return timeline.nodes.flatMap((node) => ofNode(timeline, node, repeats, atUs));
+  const since = facts.unlevelSince ?? Infinity;
+  return [
+    ...(since > last
+      ? []
+      : [`what must hold in the end has been false since step ${since}; the cause may be another step`]),
+    ...timeline.nodes.flatMap((node) => ofNode(timeline, node, repeats, atUs)),
+  ];
 }
 
 function ofNode(

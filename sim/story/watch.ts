@@ -6,6 +6,7 @@ import type { Persist } from '../../core/machine/machine.js';
 import { withoutLasting } from '../scenario/lasting.js';
 import { machinesOf, type Fault, type PlannedOperation, type Scenario } from '../scenario/scenario.js';
 import { formOf, formOfSubject } from '../system/form-of.js';
+import type { Inspector } from '../system/inspector.js';
 import type { FailureMessage, Narration } from '../system/narration.js';
 import { withDrawnFaults } from '../system/pin.js';
 import { subjectOf } from '../system/plain-subject.js';
@@ -36,6 +37,8 @@ export interface WatchOptions {
   readonly isRecorded?: boolean;
   /** Finds the first step in which the scenario's variant matters. */
   readonly marksVariant?: boolean | undefined;
+  /** Notes the function of the broken check, for the page. That slows each check down. @internal */
+  readonly findsCheck?: boolean;
 }
 
 type Hooks = ReturnType<AnySystem['begin']>;
@@ -44,7 +47,7 @@ type AnyWorld = Parameters<Hooks['startClients']>[0];
 export function watchRun<Settings, S, M, Q, A, D>(
   given: System<Settings, S, M, Q, A, D>,
   scenario: Scenario<Settings>,
-  { isRecorded = false, marksVariant = false }: WatchOptions = {},
+  { isRecorded = false, marksVariant = false, findsCheck = false }: WatchOptions = {},
 ): WatchedRun {
   const system = given as unknown as AnySystem;
   const subject = subjectOf(system, scenario);
@@ -132,9 +135,16 @@ export function watchRun<Settings, S, M, Q, A, D>(
   // Only the state machines that a user wrote are expected to throw. This wrapper records the step, and `guard.ts` turns the
   // exception into a failure.
   const mayThrow = machineOf === undefined && formOf(system).shrinking.uncheckedMachineOf !== undefined;
+  const checks = new Map<string | undefined, object>();
+  const inspector: Inspector = {
+    see: ({ property }, code) => void checks.set(property, code as object),
+    broke: (property, code) => void checks.set(property, code),
+    outcome: () => ({}),
+  };
   const { failure = null, events } = runListened(system, scenario, {
     listeners: [listener],
     machineOf,
+    inspector: findsCheck ? inspector : undefined,
     wrapMachine: mayThrow ? notingThrows((thrown) => (seen.thrown = thrown)) : undefined,
     narration: {
       line: () => lines.length,
@@ -202,6 +212,7 @@ export function watchRun<Settings, S, M, Q, A, D>(
       history: hooks?.history?.(),
       narration,
       message,
+      check: failure === null ? undefined : checks.get(failure.property),
     },
     ...(marksVariant && { plain: () => (plainRun ??= watchRun(given, withoutVariant(scenario))) }),
   };

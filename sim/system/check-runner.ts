@@ -55,7 +55,7 @@ export class CheckRunner {
     const { kind, name, holds, title = `the property "${name}"`, what = `the property "${name}"` } = check;
     const given = view.given(check);
     this.context.inspector?.see(
-      { name: title, parameters: view.parameters, hasPremises: view.hasPremises === true },
+      { name: title, property: name, parameters: view.parameters, hasPremises: view.hasPremises === true },
       holds,
       view.inspected?.(check) ?? given,
     );

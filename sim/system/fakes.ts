@@ -41,8 +41,8 @@ export interface FakeSurroundings {
   /** Calls `call` after `ms` milliseconds of the entities' time. */
   later(ms: number, call: () => void): void;
   reach(feature: string): void;
-  /** Called when a fake has handled a request. */
-  changed(step: string): void;
+  /** Called when a fake has handled a request. @param again as in `NarratedStep`. */
+  changed(step: string, again: () => unknown): void;
   /** Present if the run's steps are recorded for a report. */
   readonly narrator?: FakeNarrator | undefined;
 }
@@ -51,7 +51,13 @@ export interface FakeNarrator {
   /** @param fault what goes wrong with the attempt. */
   attempted(attempt: FakeAttempt, number: number, fault: string): void;
   /** @param outcome the encoded result, or what the fake threw. */
-  received(attempt: FakeAttempt, before: unknown, after: unknown, outcome: Uint8Array | string): void;
+  received(
+    attempt: FakeAttempt,
+    before: unknown,
+    after: unknown,
+    outcome: Uint8Array | string,
+    again: () => unknown,
+  ): void;
 }
 
 export interface Fakes {
@@ -94,15 +100,19 @@ export function createFakes(effects: readonly Effect[], around: FakeSurroundings
     const { input, key } = attempt;
     const before = states.get(name);
     const draft = drafts.createDraft(before as object);
+    const call = (state: object): unknown => {
+      const given = decodeOrThrow(dataCodec(), input, 'the input');
+      return withoutOutside(() => fake.receive(state, given, key));
+    };
+    const again = (): unknown => call(thawedCopy(before) as object);
     let result: unknown;
     try {
-      const given = decodeOrThrow(dataCodec(), input, 'the input');
-      result = withoutOutside(() => fake.receive(draft, given, key));
+      result = call(draft);
     } catch (error) {
       if (error instanceof ImpureCall)
         throw new PropertyBroken(around.properties.pure, `the fake of "${name}": ${error.message}`);
       const failure = failureOf(error);
-      around.narrator?.received(attempt, before, before, failure.reason);
+      around.narrator?.received(attempt, before, before, failure.reason, again);
       return failure;
     }
     if (isPromise(result))
@@ -110,9 +120,10 @@ export function createFakes(effects: readonly Effect[], around: FakeSurroundings
     const outcome = stored(result);
     const shown = outcome instanceof Uint8Array ? outcome : outcome.reason;
     states.set(name, drafts.finishDraft(draft));
-    around.narrator?.received(attempt, before, states.get(name), shown);
+    around.narrator?.received(attempt, before, states.get(name), shown, again);
     around.changed(
       `${name} gets ${utf8Text(input)} with the key …${key.slice(-KEY_SHOWN)} -> ${typeof shown === 'string' ? shown : utf8Text(shown)}`,
+      again,
     );
     return outcome;
   }

@@ -30,6 +30,8 @@ export interface NarratedStep {
   parts(): readonly string[];
   /** The state of `who` around the step, for the page. */
   readonly states?: (() => { readonly before: unknown; readonly after: unknown }) | undefined;
+  /** Calls the user's code of this step once more, on copies, so that the page can find its lines. */
+  readonly again?: (() => unknown) | undefined;
 }
 
 /** Receives the narration. Only a run that is made for a report has a listener, so a sweep keeps no steps. */

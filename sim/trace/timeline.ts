@@ -8,6 +8,7 @@
 import { present } from '../../core/machine/assert.js';
 import type { InternalMessage } from '../../core/machine/machine.js';
 import { machinesOf, type Scenario } from '../scenario/scenario.js';
+import type { AnyMachine } from './any-machine.js';
 import { walkTrace, type Parting, type Trace } from './replay.js';
 import type { Moment, TraceSubject } from './subject.js';
 
@@ -68,23 +69,24 @@ export function momentAt(timeline: Timeline, n: number): Moment {
  * The messages between the actors of a machine in trace line `n`. A trace does not store them, so the step is taken again.
  * Undefined for a line that is no turn, and for a machine that does not report such messages.
  */
-export function internalMessages(
-  { trace, subject, linesOf, moments }: Timeline,
-  n: number,
-): readonly InternalMessage[] | undefined {
+export function internalMessages(timeline: Timeline, n: number): readonly InternalMessage[] | undefined {
+  const { subject, moments } = timeline;
   const moment = moments[n - 1];
   if (moment?.before === undefined || !('turn' in moment.line)) return undefined;
   const { line, before } = moment;
-  const starts = (linesOf.get(line.node) ?? []).filter(
-    (at) => at < n && 'start' in (moments[at - 1] as Moment).line,
-  );
-  const start = moments[(starts.at(-1) ?? 0) - 1]?.line;
-  const version = start !== undefined && 'start' in start ? (start.start.version ?? 0) : 0;
-  const again = (): readonly InternalMessage[] | undefined => {
-    const machine = subject.machineOf(trace.header, line.node, version);
-    return machine.step(before, { ...subject.turnOf(line), isTraced: true }).messages;
-  };
+  const again = (): readonly InternalMessage[] | undefined =>
+    machineAt(timeline, n).step(before, { ...subject.turnOf(line), isTraced: true }).messages;
   return subject.surround === undefined ? again() : subject.surround(again);
+}
+
+/** A new machine of the node and the version that took the step of line `n`. */
+export function machineAt(timeline: Timeline, n: number): AnyMachine {
+  const { node } = momentAt(timeline, n).line;
+  const start = (timeline.linesOf.get(node) ?? [])
+    .map((each) => momentAt(timeline, each).line)
+    .findLast((line) => line.n <= n && 'start' in line);
+  const version = start !== undefined && 'start' in start ? (start.start.version ?? 0) : 0;
+  return timeline.subject.machineOf(timeline.trace.header, node, version);
 }
 
 /** The last line of a node at or before line `n`; undefined when it had none yet. */

@@ -4,10 +4,23 @@ const FRAME = /^\s+at (?:async )?(?:.*? \()?(.+?):(\d+)(?::\d+)?\)?(?: \{)?$/gm;
 const FOREIGN = /^node:|(^|[\\/])node_modules[\\/]|<anonymous>/;
 const ABSOLUTE = /^(file:|[\\/]|[a-z]:\\)/i;
 
+export interface SourceLine {
+  /** A path or a URL. It may come from a trace, so whoever reads the file must not trust it. */
+  readonly file: string;
+  readonly line: number;
+}
+
+/** The frames of a stack trace that are in the user's code, the innermost first. */
+export function framesIn(text: string): readonly SourceLine[] {
+  return [...text.matchAll(FRAME)].flatMap(([, file = '', line]) =>
+    FOREIGN.test(file) ? [] : { file, line: Number(line) },
+  );
+}
+
 /** `FILE:LINE` of the first frame in the user's code. An absolute path differs between computers, so only its last part stays. */
 export function placeInStack(text: string): string | undefined {
-  for (const [, file = '', line] of text.matchAll(FRAME))
-    if (!FOREIGN.test(file))
-      return `${ABSOLUTE.test(file) ? file.replace(/^.*[\\/]|\?.*$/g, '') : file}:${line}`;
-  return undefined;
+  const [frame] = framesIn(text);
+  if (frame === undefined) return undefined;
+  const { file, line } = frame;
+  return `${ABSOLUTE.test(file) ? file.replace(/^.*[\\/]|\?.*$/g, '') : file}:${line}`;
 }

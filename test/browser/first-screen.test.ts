@@ -59,7 +59,7 @@ const FAILURES: Record<string, { system?: string; scenario: () => unknown; state
   machine: {
     system: 'gallery/raft/system.ts',
     scenario: () => saved(new URL('gallery/raft/failures/duplicate-votes.json', EXAMPLES)),
-    state: /votedFor.*The nodes after step/s,
+    state: /The nodes after step.*role\tvote.*The same on all:\s+term 2.*votedFor/s,
   },
   replicated: {
     system: 'replicated-queue.ts',
@@ -74,7 +74,7 @@ const FAILURES: Record<string, { system?: string; scenario: () => unknown; state
   programs: {
     system: 'gallery/services/keep-alive-race/system.ts',
     scenario: () => saved(new URL('gallery/services/failures/keep-alive-race.json', EXAMPLES)),
-    state: /The hosts after step.*shop\tup/s,
+    state: /Request r2 of shop.*sends GET \/items\/1 to stock/s,
   },
 };
 
@@ -97,7 +97,7 @@ it.each(Object.entries(FAILURES))(
 
     const story = await onScreen('.story');
     await onScreen('.story [aria-current]');
-    for (const part of ['.selected', '.nodes, .participants'])
+    for (const part of [form === 'store' ? '.selected' : '.source', '.request, .nodes, .participants'])
       expect((await onScreen(part)).left).toBeGreaterThan(story.right);
     expect(await textOf('.beside')).toMatch(state);
     expect(await textOf('.failure h2')).toBe(`Broken: ${property}`);

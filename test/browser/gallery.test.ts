@@ -6,7 +6,7 @@ import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vite
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { expectAccessible } from './accessible.js';
 import { click, launch, PAGE_URL, panel, settled, visit } from './driving.js';
-import { COMMAND, EXAMPLES, served } from './serving.js';
+import { COMMAND, EXAMPLES, projectWithExamples, served } from './serving.js';
 
 let browser: Browser;
 let page: Page;
@@ -138,9 +138,9 @@ it('Figure 8 opens at its marked step, with the logs beside the story in the fir
   expect(await page.evaluate("document.querySelector('.story').scrollTop")).toBe(0);
 });
 
-it("the first screen of a student's failure has the selected step, its event, the state and the hint", async () => {
-  const cwd = await temporaryFolder();
-  const solution = fileURLToPath(new URL('exercises/8-raft/wrong/duplicate-votes.ts', EXAMPLES));
+it("the first screen of a student's failure has the selected step, its source, the state and the hint", async () => {
+  const cwd = await projectWithExamples();
+  const solution = 'exercises/8-raft/wrong/duplicate-votes.ts';
   spawnSync(
     process.execPath,
     [COMMAND, 'grade', solution, '--exercise', 'raft', '--stage', 'rival-candidates'],
@@ -165,12 +165,15 @@ it("the first screen of a student's failure has the selected step, its event, th
   await visit(page, url);
 
   expect(await textOnScreen('.story [aria-current]')).toMatch(/gets Vote.*last change of role/s);
-  expect(await textOnScreen('.selected')).toMatch(/Vote.*role: "candidate" → "leader".*votedFor/s);
+  expect(await textOnScreen('.source')).toContain("state.role = 'leader'");
+  expect(await page.locator('.selected').innerText()).toMatch(
+    /Vote.*role: "candidate" → "leader".*votedFor/s,
+  );
   expect(await textOnScreen('.advice')).toContain('Was a vote counted twice');
-  expect(await textOnScreen('.nodes')).toMatch(/votedFor.*votes/s);
+  expect(await textOnScreen('.nodes table')).toMatch(/votedFor.*votes/s);
   await expectAccessible(page);
   await click(page, 'Step back');
-  expect(await textOnScreen('.nodes')).toContain('candidate');
+  expect(await textOnScreen('.nodes table')).toContain('candidate');
   expect(await page.locator('.ring .timer').first().textContent()).toMatch(/^election /);
 });
 

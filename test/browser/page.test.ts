@@ -300,14 +300,12 @@ describe('wavetank view', () => {
     expect(await group('Nodes').locator('th, td').allInnerTexts()).toEqual([
       'node',
       'role',
-      MARKUP,
       '1',
       'down',
-      '0',
       '2',
       'idle',
-      '0',
     ]);
+    expect(await page.locator('.same').innerText()).toContain(`${MARKUP} 0`);
   });
 
   it('gives only its files, and only to its own page', async () => {

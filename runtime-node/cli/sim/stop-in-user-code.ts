@@ -1,8 +1,9 @@
 /** Makes an attached debugger stop at the next statement that runs in a file of the user. */
 
-import { Session, type Debugger } from 'node:inspector';
+import { Session } from 'node:inspector';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { locationsFrom } from '../../support/code-locations.js';
 import { packageFolder } from './new-files.js';
 
 /** Returns a function that undoes it, and says whether the debugger has stopped. A session within the process answers at once. */
@@ -33,18 +34,4 @@ export function stopInUserCode(): () => boolean {
     session.disconnect();
     return hasStopped;
   };
-}
-
-/** V8 lists a limited number of locations at a time. */
-function locationsFrom(session: Session, start: Debugger.Location): readonly Debugger.Location[] {
-  const found: Debugger.Location[] = [];
-  session.post(
-    'Debugger.getPossibleBreakpoints',
-    { start },
-    (error, listed) => void (error ?? found.push(...listed.locations)),
-  );
-  const last = found.at(-1);
-  return last === undefined || last.lineNumber < start.lineNumber
-    ? []
-    : [...found, ...locationsFrom(session, { scriptId: start.scriptId, lineNumber: last.lineNumber + 1 })];
 }

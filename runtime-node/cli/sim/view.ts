@@ -3,10 +3,15 @@
 import { writeFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import type { GivenFile } from '../../../sim/page/protocol.js';
+import type { SourceReader } from '../../../sim/page/source.js';
 import { isRecording } from '../../../sim/recording/format.js';
+import { RUNTIME_SYSTEM } from '../../modules/trace-source.js';
 import { exportedPage } from '../../page/exported-page.js';
+import { createSourceReader, type Viewed } from '../../page/source-reader.js';
 import { withStoreOnDemand } from '../../page/store-on-demand.js';
 import { createViewServer } from '../../page/view-server.js';
+import { headerIn } from '../../simulator/sweep/scenario-file.js';
+import { decodeText } from '../../support/decode-text.js';
 import { listen } from '../../support/listen.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
@@ -23,6 +28,7 @@ interface ViewFlags {
   readonly variant?: string;
   readonly port?: number;
   readonly export?: string;
+  readonly withSource?: boolean;
 }
 
 export function viewCommand(): Command {
@@ -37,6 +43,7 @@ export function viewCommand(): Command {
         'port',
       ),
     )
+    .option('--with-source', 'with --export: add the parts of your source that the story shows')
     .addHelpText(
       'after',
       `
@@ -67,6 +74,11 @@ async function view(paths: readonly string[], flags: ViewFlags, command: Command
       command,
       '--export needs a run to read and an HTML file to write, as in `wavetank view wavetank-failure-42.jsonl --export failure.html`',
     );
+  if (flags.withSource === true && flags.export === undefined)
+    refuseArguments(
+      command,
+      '--with-source needs --export FILE. Without it, the page shows your source anyway',
+    );
   const files = await orRefuse(() => readViewFiles(paths, (note) => process.stderr.write(`note: ${note}\n`)));
   const isRecorded = files.some(({ bytes }) => isRecording(bytes));
   const code = isRecorded
@@ -79,12 +91,39 @@ async function view(paths: readonly string[], flags: ViewFlags, command: Command
           isRecorded ? loadRecordedSystem(code) : loadSystem(code, undefined, undefined, flags.variant),
         );
   const { export: file } = flags;
-  if (file === undefined) return servePage(files, system, flags.port, command);
+  const wantsSource =
+    code !== undefined && code !== RUNTIME_SYSTEM && (file === undefined || flags.withSource === true);
+  const isNamedByUser = flags.system !== undefined;
+  const reader = wantsSource
+    ? await orRefuse(() => createSourceReader({ systemFile: code, isNamedByUser, trace: traceIn(files) }))
+    : undefined;
+  const why = wantsSource
+    ? `${code} is outside the project of this folder. Name it with --system FILE`
+    : 'the run is not of a system of your own';
+  if (reader === undefined && flags.withSource === true)
+    refuseArguments(command, `--with-source finds no source, because ${why}`);
+  if (reader === undefined && wantsSource)
+    process.stderr.write(`note: the page shows no source, because ${why}\n`);
+  if (file === undefined) return servePage(files, system, flags.port, command, '', reader);
   const warn = (text: string): void => void process.stderr.write(`warning: ${text}\n`);
   await orRefuse(async () =>
-    writeFileSync(file, await withStoreOnDemand((store) => exportedPage(files, system, store, warn))),
+    writeFileSync(file, await withStoreOnDemand((store) => exportedPage(files, system, store, warn, reader))),
   );
-  process.stdout.write(`Wrote ${file}. It opens in a browser, and needs no network and none of your code.\n`);
+  const source = reader === undefined ? '' : ' It holds parts of your source.';
+  process.stdout.write(
+    `Wrote ${file}. It opens in a browser, and needs no network and none of your code.${source}\n`,
+  );
+}
+
+/** A file that is no trace, or is damaged, gives undefined. The page reports a damaged one. */
+function traceIn([first]: readonly GivenFile[]): Viewed['trace'] {
+  if (first === undefined || isRecording(first.bytes)) return undefined;
+  try {
+    const header = headerIn(decodeText(first.bytes));
+    return header && { file: first.name, source: header.source ?? undefined };
+  } catch {
+    return undefined;
+  }
 }
 
 /** Serves the page until a signal stops the process, and prints its address. */
@@ -94,10 +133,16 @@ export async function servePage(
   wantedPort: number | undefined,
   command: Command,
   fragment: string = '',
+  reader?: SourceReader,
 ): Promise<void> {
   try {
     const address = { host: '127.0.0.1', port: wantedPort ?? 0 };
-    const { host, port } = await listen(createViewServer(files, system), address, 'the page', '--port');
+    const { host, port } = await listen(
+      createViewServer(files, system, reader),
+      address,
+      'the page',
+      '--port',
+    );
     stopOnSignals(() => Promise.resolve());
     process.stdout.write(`Open http://${host}:${port}/${fragment} in a browser. Ctrl-C stops the server.\n`);
   } catch (error) {

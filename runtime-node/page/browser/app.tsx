@@ -61,9 +61,9 @@ function Panels({ frame, view }: { readonly frame: Frame; readonly view: View })
       ) : (
         bug && <BugPanel bug={bug} />
       )}
-      {notes.map((note) => (
-        <p class="faint note">{note}</p>
-      ))}
+      {/* Without a report, the notes say why, and the failure's panel has them. */}
+      {(run?.failure === undefined || run.report !== undefined) &&
+        notes.map((note) => <p class="faint note">{note}</p>)}
       {(bug === undefined || cluster.nodes.length > 0) && <Columns frame={frame} view={view} />}
     </>
   );

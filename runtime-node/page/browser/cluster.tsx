@@ -26,38 +26,104 @@ const RING = 128;
 const TERM_COLOURS = 6;
 /** With more nodes, only the links of the selected one are drawn. */
 const MAX_MESHED = 9;
+/** Wider columns do not fit beside a story. */
+const MAX_TABLE_CHARS = 60;
 
 export function Cluster(props: ClusterProps & { readonly hasTable?: boolean }): VNode {
   return (
     <div class="cluster">
       <Ring {...props} />
-      {props.hasTable !== false && <NodeTable picture={props.picture} />}
+      {props.hasTable !== false && (
+        <NodeTable nodes={props.picture.nodes} names={namesOfFacts(props.picture.nodes)} />
+      )}
     </div>
   );
 }
 
-/** The table beside a story. */
+/** The table beside a story. It has the fields in which the nodes differ, and the other fields follow below it. */
 export function NodesPanel({ picture, n }: { readonly picture: ClusterPicture; readonly n: number }): VNode {
   const { members, line } = words();
+  const nodes = picture.nodes.map(withParts);
+  const started = nodes.filter(({ facts }) => Object.keys(facts).length > 0);
+  const [first, second] = started;
+  const isSame = (name: string): boolean =>
+    second !== undefined && started.every(({ facts }) => facts[name] === first?.facts[name]);
+  const same = namesOfFacts(nodes).filter(isSame);
+  const names = namesOfFacts(nodes).filter((name) => !isSame(name));
+  const width = names
+    .map((name) => Math.max(name.length, ...started.map(({ facts }) => String(facts[name]).length)))
+    .reduce((sum, chars) => sum + chars, 0);
   return (
     <Panel title={`The ${members} ${n === 0 ? 'before their start' : `after ${line} ${n}`}`} kind="nodes">
-      <NodeTable picture={picture} />
+      <NodeTable
+        nodes={nodes}
+        names={names}
+        isTurned={width > MAX_TABLE_CHARS && names.length > nodes.length}
+      />
+      {first && same.length > 0 && (
+        <p class="same">
+          <span class="faint">The same on all:</span>
+          {same.map((name) => (
+            <span>
+              <span class="faint">{name}</span>{' '}
+              <Fact node={started.find(({ changed }) => changed?.includes(name)) ?? first} name={name} />
+            </span>
+          ))}
+        </p>
+      )}
     </Panel>
   );
 }
 
-function NodeTable({ picture: { nodes } }: { readonly picture: ClusterPicture }): VNode {
-  const names = [...new Set(nodes.flatMap((node) => Object.keys(node.facts)))];
-  const cell = ({ facts, changed = [] }: NodePicture, name: string): VNode => {
-    const text = Object.hasOwn(facts, name) ? String(facts[name]) : '';
-    return changed.includes(name) ? <mark title={text}>{text}</mark> : <span title={text}>{text}</span>;
-  };
+/** Replaces each long fact by its parts that differ. */
+function withParts({ parts = [], changed = [], ...node }: NodePicture): NodePicture {
+  const facts = Object.entries(node.facts).flatMap(([name, text]) => {
+    const own = parts.filter(({ of }) => of === name);
+    return own.length === 0 ? [[name, text] as const] : own.map((part) => [part.path, part.text] as const);
+  });
+  return { ...node, changed, facts: Object.fromEntries(facts) };
+}
+
+function namesOfFacts(nodes: readonly NodePicture[]): readonly string[] {
+  return [...new Set(nodes.flatMap((node) => Object.keys(node.facts)))];
+}
+
+function Fact({
+  node: { facts, changed = [] },
+  name,
+}: {
+  readonly node: NodePicture;
+  readonly name: string;
+}): VNode {
+  const text = Object.hasOwn(facts, name) ? String(facts[name]) : '';
+  return changed.includes(name) ? <mark>{text}</mark> : <span>{text}</span>;
+}
+
+/** @param isTurned gives each node a column, and each field a row. */
+function NodeTable({
+  nodes,
+  names,
+  isTurned = false,
+}: {
+  readonly nodes: readonly NodePicture[];
+  readonly names: readonly string[];
+  readonly isTurned?: boolean;
+}): VNode {
+  const head = [words().noun, words().hasRoles ? 'role' : 'status', ...names];
+  const rows = nodes.map((node) => [
+    labelOf(node.node),
+    node.role,
+    ...names.map((name) => <Fact node={node} name={name} />),
+  ]);
+  const turned = head
+    .slice(1)
+    .map((name, place) => [<span class="faint">{name}</span>, ...rows.map((cells) => cells[place + 1])]);
   return (
-    <div>
+    <div class={isTurned ? 'turned' : undefined}>
       <Table
         title={capitalized(words().members)}
-        head={[words().noun, words().hasRoles ? 'role' : 'status', ...names]}
-        rows={nodes.map((node) => [labelOf(node.node), node.role, ...names.map((name) => cell(node, name))])}
+        head={isTurned ? [words().noun, ...nodes.map(({ node }) => labelOf(node))] : head}
+        rows={isTurned ? turned : rows}
       />
       {nodes.some(({ log }) => log.length > 0) && <Logs nodes={nodes} />}
     </div>

@@ -5,12 +5,15 @@ import { useState } from 'preact/hooks';
 import type { Frame, PageReport, Probability, RunFrame } from '../../../sim/page/protocol.js';
 import { positionOf } from '../../../sim/page/row-position.js';
 import { allRowsOf } from '../../../sim/story/all-rows.js';
+import type { StoryRow } from '../../../sim/story/rows.js';
 import type { Failure } from '../../../sim/world/state.js';
 import { BugPanel } from './bug.js';
 import { NodesPanel } from './cluster.js';
-import { Panel, percent, Scrolls } from './parts.js';
-import { goTo, send } from './player.js';
+import { Panel, percent } from './parts.js';
+import { goTo, goToRow, send } from './player.js';
+import { RequestPanel } from './request.js';
 import { ParticipantsPanel, SelectedPanel } from './selected.js';
+import { SourceOfFailure, SourcePanel } from './source.js';
 import { SpikePanel } from './spike-plot.js';
 import { Story } from './story.js';
 
@@ -22,19 +25,22 @@ interface Failed {
   readonly failure: Failure;
 }
 
-/** Whether the table of the nodes is beside a story. Entities take its place. */
+/** Whether the table of the nodes is beside a story. Entities take its place, and so do the actions of programs. */
 export function hasNodesBeside({ run, cluster }: Frame): boolean {
   return (
-    (run?.hand ?? run?.failure) !== undefined &&
-    cluster.nodes.length > 0 &&
-    run?.participants?.type !== 'entities'
+    (run?.hand ?? run?.failure) !== undefined && cluster.nodes.length > 0 && run?.participants === undefined
   );
 }
 
 export function FailurePanels({ frame, run, failure }: Failed): VNode {
-  const { probability, report, selected, participants, times } = run;
+  const { probability, report, selected, participants, request, sources, times } = run;
   const { operations = [] } = failure;
-  const { waits = [], advice, hint: [cause, remedy] = [] } = report ?? {};
+  const { waits = [] } = report ?? {};
+  const step = selected && <SelectedPanel step={selected} />;
+  // A step of a node repeats its row and the table. The source takes its place then, unless it has the user's own state.
+  const isStepFirst =
+    request === undefined &&
+    ((sources ?? []).length === 0 || (selected?.atUs !== undefined && hasNodesBeside(frame)));
   return (
     <div class="opening">
       <BrokenPanel frame={frame} run={run} failure={failure} />
@@ -42,58 +48,103 @@ export function FailurePanels({ frame, run, failure }: Failed): VNode {
         <StoryPanel key={`${frame.title} ${run.branch}`} frame={frame} report={report} />
       )}
       <div class="stack beside" role="group" aria-label="About the failure" tabIndex={0}>
-        {(advice ?? cause) !== undefined && (
-          <section class="panel advice" aria-label="Hint">
-            {advice === undefined ? (
-              <>
-                <b>Usual cause.</b> {cause} <b>Remedy.</b> {remedy}
-              </>
-            ) : (
-              <>
-                <b>Hint.</b> {advice}
-              </>
-            )}
-          </section>
-        )}
         {report?.plot && <SpikePanel plot={report.plot} />}
-        {selected && <SelectedPanel step={selected} />}
-        {hasNodesBeside(frame) && <NodesPanel picture={frame.cluster} n={frame.n} />}
-        {participants && participants.rows.length > 0 && <ParticipantsPanel {...participants} />}
-        {probability && (
-          <Curve probability={probability} endUs={failure.atUs} atUs={frame.atUs} times={times} />
-        )}
-        {frame.bug && <BugPanel bug={frame.bug} />}
+        {sources && <SourcePanel excerpts={sources} />}
         {waits.length > 0 && (
-          <Panel title="What waits for what">
+          <Panel title="What waits for what" kind="waits">
             {waits.map((wait) => (
               <p>{wait}</p>
             ))}
           </Panel>
         )}
+        {isStepFirst && step}
+        {request && <RequestPanel {...request} />}
+        {hasNodesBeside(frame) && <NodesPanel picture={frame.cluster} n={frame.n} />}
+        {participants && participants.rows.length > 0 && <ParticipantsPanel {...participants} />}
+        {!isStepFirst && step}
+        {probability && (
+          <Curve probability={probability} endUs={failure.atUs} atUs={frame.atUs} times={times} />
+        )}
+        {frame.bug && <BugPanel bug={frame.bug} />}
         {operations.length > 0 && <History operations={operations} times={times} />}
       </div>
     </div>
   );
 }
 
-function BrokenPanel({ run: { report, probability, controls, times }, failure }: Failed): VNode {
+/** It shows all of the check's text, because the rest of the page is read against it. */
+function BrokenPanel({
+  frame,
+  run: { report, probability, controls, times, failureSource },
+  failure,
+}: Failed): VNode {
   const { size, conditions = [], detail = [failure.detail.slice(0, MAX_CHARACTERS)] } = report ?? {};
-  const text = detail.join('\n');
+  const { advice, hint: [cause, ...remedies] = [] } = report ?? {};
+  const whole = report?.verbose.detail ?? [];
+  const [showsWhole, setShowsWhole] = useState(false);
+  const text = (showsWhole ? whole : detail).join('\n');
+  const hint = (advice ?? cause) !== undefined && (
+    <section class="advice" aria-label="Hint">
+      <Advice label="Cause" lines={[cause ?? []].flat()} rows={report && allRowsOf(report)} />
+      <Advice label="Remedy" lines={remedies} />
+      <Advice label="Hint" lines={[advice ?? []].flat()} />
+    </section>
+  );
   return (
     <Panel title={`Broken: ${failure.property.slice(0, MAX_CHARACTERS)}`} kind="failure">
       <div class="row">
+        {whole.length > detail.length && (
+          <button aria-pressed={showsWhole} onClick={() => setShowsWhole(!showsWhole)}>
+            Show the whole text
+          </button>
+        )}
         <button onClick={() => goTo({})}>Go to the failure</button>
         {controls && probability === undefined && (
           <button onClick={() => void send({ type: 'Estimate' })}>Estimate its probability over time</button>
         )}
       </div>
-      {text !== '' && (
-        <Scrolls title="What the check says">
-          <pre>{text}</pre>
-        </Scrolls>
-      )}
-      <div class="faint">{[`At ${times[failure.atUs]}`, size ?? [], conditions].flat().join(' · ')}</div>
+      <div class="finding">
+        <div>
+          {text !== '' && <pre>{text}</pre>}
+          <div class="faint">{[`At ${times[failure.atUs]}`, size ?? [], conditions].flat().join(' · ')}</div>
+          {report === undefined && frame.notes.map((note) => <p class="note changed">{note}</p>)}
+          {failureSource && hint}
+        </div>
+        {failureSource ? <SourceOfFailure {...failureSource} /> : hint}
+      </div>
     </Panel>
+  );
+}
+
+/** A source line that the text cites leads to the first row that has it, and so to its source. */
+function Advice({
+  label,
+  lines,
+  rows = [],
+}: {
+  readonly label: string;
+  readonly lines: readonly string[];
+  readonly rows?: readonly StoryRow[] | undefined;
+}): VNode {
+  const linked = (word: string): VNode | string => {
+    const row = rows.find(({ source }) => source?.split(' ').includes(word));
+    return row === undefined ? (
+      word
+    ) : (
+      <button class="link" onClick={() => goToRow(row)}>
+        {word}
+      </button>
+    );
+  };
+  return (
+    <>
+      {lines.map((line, place) => (
+        <>
+          <b>{place === 0 && label}</b>
+          <span>{line.split(/(\S+:\d+)/).map(linked)}</span>
+        </>
+      ))}
+    </>
   );
 }
 
@@ -107,13 +158,13 @@ function StoryPanel({
   const { rows, leftOut, hasStatements } = report;
   const all = allRowsOf(report);
   const [showsAll, setShowsAll] = useState(false);
-  const marked = rows.filter(({ mark, step }) => mark !== undefined && step !== undefined).map(positionOf);
-  const next = marked.find((position) => (position.n ?? 0) > n) ?? marked[0];
+  const marked = rows.filter(({ mark, step }) => mark !== undefined && step !== undefined);
+  const next = marked.find((row) => (positionOf(row).n ?? 0) > n) ?? marked[0];
   return (
     <Panel title="The story" kind="told">
       <div class="row">
         {next && (
-          <button onClick={() => goTo(next)}>Go to the {marked.length > 1 && 'next '}marked step</button>
+          <button onClick={() => goToRow(next)}>Go to the {marked.length > 1 && 'next '}marked step</button>
         )}
         {all.length > rows.length && (
           <button aria-pressed={showsAll} onClick={() => setShowsAll(!showsAll)}>
@@ -121,7 +172,12 @@ function StoryPanel({
           </button>
         )}
       </div>
-      <Story rows={showsAll ? all : rows} n={n} atUs={run?.selected?.atUs} />
+      <Story
+        rows={showsAll ? all : rows}
+        n={n}
+        atUs={run?.selected?.atUs}
+        choice={{ request: run?.request?.label, taken: run?.selected?.taken }}
+      />
       <div class="faint">
         {hasStatements === true &&
           '#1 is a session of the database. A | marks a statement inside a transaction, and => its result. '}

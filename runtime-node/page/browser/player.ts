@@ -1,7 +1,8 @@
 /** The state of the page, and the loop that asks the session for frames: after each input, while it plays, and while the session has work. */
 
 import type { Intent } from '../../../sim/page/actions.js';
-import type { Frame, Position, View } from '../../../sim/page/protocol.js';
+import type { Frame, PageRow, Position, RowChoice, View } from '../../../sim/page/protocol.js';
+import { positionOf } from '../../../sim/page/row-position.js';
 import type { PageRequest, Reply } from '../driver.js';
 import { askSession } from './connection.js';
 
@@ -58,9 +59,13 @@ export function look(change: Partial<View>): void {
   void run();
 }
 
-export function goTo(position: Position): void {
+export function goTo(position: Position, choice?: RowChoice): void {
   player = { ...player, isPlaying: false };
-  look({ position });
+  look({ position, choice });
+}
+
+export function goToRow(row: PageRow): void {
+  goTo(positionOf(row), { request: row.request, taken: row.taken });
 }
 
 /** Jumps to the end of the run. For a real cluster, which has no end, the page follows the newest status report. */

@@ -2,11 +2,10 @@
 
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { PageRow } from '../../../sim/page/protocol.js';
-import { positionOf } from '../../../sim/page/row-position.js';
-import { FAULT, describeMs } from '../../../sim/story/rows.js';
+import type { PageRow, RowChoice } from '../../../sim/page/protocol.js';
+import { FAULT, describeFolded, describeMs } from '../../../sim/story/rows.js';
 import { percent } from './parts.js';
-import { goTo } from './player.js';
+import { goToRow } from './player.js';
 
 /** The distance from the top of a row to the middle of its first line. */
 const DOT_Y = 12;
@@ -20,9 +19,10 @@ interface StoryProps {
   readonly n: number;
   /** Tells apart the steps of one line. */
   readonly atUs?: number | undefined;
+  readonly choice?: RowChoice;
 }
 
-export function Story({ rows, n, atUs }: StoryProps): VNode {
+export function Story({ rows, n, atUs, choice = {} }: StoryProps): VNode {
   const box = useRef<HTMLDivElement>(null);
   const list = useRef<HTMLOListElement>(null);
   const isOpen = useRef(false);
@@ -32,8 +32,12 @@ export function Story({ rows, n, atUs }: StoryProps): VNode {
   const tracks = [...new Set(trackOfRow)].filter((who) => who !== '' && who !== FAULT).sort();
   const placeOf = (line: number): number =>
     rows.findIndex(({ step, syncStep }) => step === line || syncStep === line);
-  const isSelected = ({ step, line = step, syncStep, folded = [], atUs: rowUs = atUs }: PageRow): boolean =>
-    (line === n && rowUs === atUs) || syncStep === n || folded.includes(n);
+  const isOfStep = ({ step, line = step, syncStep, folded = [], atUs: rowUs = atUs }: PageRow): boolean =>
+    (line === n && rowUs === atUs) || syncStep === n || (line === step && folded.includes(n));
+  const isChosen = ({ request, taken }: PageRow): boolean =>
+    (request ?? taken) !== undefined && request === choice.request && taken === choice.taken;
+  const hasChosen = rows.some((row) => isOfStep(row) && isChosen(row));
+  const isSelected = (row: PageRow): boolean => isOfStep(row) && (!hasChosen || isChosen(row));
   const selected = rows.findIndex(isSelected);
   // If the selected step has no row, a line shows where it would be.
   const passed = selected < 0 ? rows.findLastIndex(({ step = Infinity, line = step }) => line < n) : -1;
@@ -127,7 +131,7 @@ function Row({
       <span class="faint">{describeMs(atMs)}</span>
       <span>
         <b class={colour}>{request === undefined ? who : `${request} ${who}`}</b> {what}
-        {folded && <em class="tag">{`${folded.length + 1} times since step ${folded[0]}`}</em>}
+        {folded && <em class="tag">{describeFolded(folded)}</em>}
         <span class="faint">
           {[...results, ...(source === undefined ? [] : [`at ${source}`])]
             .map((result) => `; ${result}`)
@@ -148,7 +152,7 @@ function Row({
       {step === undefined ? (
         <div>{cells}</div>
       ) : (
-        <button aria-current={isSelected ? 'step' : undefined} onClick={() => goTo(positionOf(row))}>
+        <button aria-current={isSelected ? 'step' : undefined} onClick={() => goToRow(row)}>
           {cells}
         </button>
       )}

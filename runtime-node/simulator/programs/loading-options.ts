@@ -8,7 +8,8 @@ import type { HostFaultKind } from '../../../sim/processes/protocol.js';
 import { resolveModule } from '../../modules/resolve-module.js';
 import { stubText } from './loader/stubs.js';
 import type { Command } from './node/children/table.js';
-import { placeOf, projectFolderOf } from './project.js';
+import { projectFolderOf } from '../../modules/project-root.js';
+import { placeOf } from './project.js';
 import type { HostSettings } from './run/host.js';
 
 /** How a program is started, and what may happen to its host. */

@@ -5,11 +5,11 @@
  * The root of the project, which has the lock file, is `/app`. A package that is linked from elsewhere is `/linked/NAME`.
  */
 
-import { existsSync } from 'node:fs';
-import { dirname, join, posix, sep } from 'node:path';
+import { join, posix, sep } from 'node:path';
 import picomatch from 'picomatch';
 import type { RealRead } from '../../../sim/processes/protocol.js';
-import { foldersFrom, manifestIn } from '../../modules/manifest.js';
+import { manifestIn } from '../../modules/manifest.js';
+import { projectFolderOf, rootAbove } from '../../modules/project-root.js';
 
 /** Plain data, with real paths. */
 export interface ProjectPlace {
@@ -22,25 +22,11 @@ export interface ProjectPlace {
 
 const ROOT = '/app';
 const LINKED = '/linked';
-const ROOT_MARKS = ['package-lock.json', 'pnpm-lock.yaml', 'yarn.lock', 'bun.lock', 'bun.lockb', '.git'];
 /** These paths are always hidden, because they change between two runs of the same code. */
 const ALWAYS_EXCLUDED = /\/(\.git|\.wavetank|wavetank-failure-[^/]*)(\/|$)/;
-const PACKAGES = `${sep}node_modules${sep}`;
-
-/**
- * The folder of the project that has the file or has installed it. A `package.json` with only `type` does not count, because
- * build folders have those.
- */
-export function projectFolderOf(file: string): string {
-  if (file.includes(PACKAGES)) return file.slice(0, file.indexOf(PACKAGES)) || sep;
-  const isProject = (folder: string): boolean =>
-    Object.keys(manifestIn(folder) ?? { type: '' }).join() !== 'type';
-  return foldersFrom(dirname(file)).find(isProject) ?? dirname(file);
-}
 
 export function placeOf(folder: string, exclude: readonly string[]): ProjectPlace {
-  const isRoot = (each: string): boolean => ROOT_MARKS.some((mark) => existsSync(join(each, mark)));
-  return { root: foldersFrom(folder).find(isRoot) ?? folder, folder, exclude };
+  return { root: rootAbove(folder), folder, exclude };
 }
 
 /** The part of `path` below `folder`, with "/" before each component; undefined if the path is not in the folder. */

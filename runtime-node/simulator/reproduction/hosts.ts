@@ -11,7 +11,7 @@ import { answersOfService } from '../programs/outside/http-service.js';
 import { OWN_ANSWERS_FILE } from '../programs/outside/mock-headers.js';
 import { parseRoute, type Route } from '../programs/outside/routes.js';
 import type { Program } from '../programs/program.js';
-import { projectFolderOf } from '../programs/project.js';
+import { projectFolderOf } from '../../modules/project-root.js';
 import { FROM_SHELL, type StubResult } from '../requests/format.js';
 import { NotCovered } from './evidence.js';
 import type { OutsideAnswer, RealProgram } from './script/data.js';

@@ -7,7 +7,9 @@ import { BARE, briefEffect, briefEvent, briefMessage } from '../../trace/brief-w
 import type { Moment } from '../../trace/subject.js';
 import { drawingOf } from '../cluster-picture.js';
 import { clip, summaryOf } from '../details.js';
+import { evidenceOf, keyOfStep, momentsOfStory } from '../evidence.js';
 import type { Opened } from '../open-file.js';
+import type { SourceReader } from '../source.js';
 import { accountOfRecord } from '../story.js';
 import {
   MAX_EXPORTED_BYTES,
@@ -20,8 +22,15 @@ import { createPool } from './value-pool.js';
 
 const SMALLER = 'Make the run smaller with "wavetank shrink".';
 
-/** @throws Error with the cause and the remedy. */
-export function exportRun({ title, run, origin }: Opened, maxBytes: number = MAX_EXPORTED_BYTES): string {
+/**
+ * @param reader given only if the user has asked for the source in the file.
+ * @throws Error with the cause and the remedy.
+ */
+export function exportRun(
+  { title, run, origin }: Opened,
+  maxBytes: number = MAX_EXPORTED_BYTES,
+  reader?: SourceReader,
+): string {
   const { record } = run;
   const { trace, subject, nodes, moments } = record.timeline;
   const refuse = (limit: string): never => {
@@ -91,8 +100,21 @@ export function exportRun({ title, run, origin }: Opened, maxBytes: number = MAX
   const { notes, verdict, failure, endUs } = record;
   const known = accountOfRecord(record, origin?.system, false);
   const account = known && {
-    ...known,
-    steps: known.steps.map((step) => ({ ...step, content: pool.add(step.content()) })),
+    report: known.report,
+    start: known.start,
+    timeScale: known.timeScale,
+    steps: known.steps.map(({ again: _, ...step }) => ({ ...step, content: pool.add(step.content()) })),
+  };
+  const found = evidenceOf(record, known, reader);
+  const story = momentsOfStory(record, known);
+  const evidence = found && {
+    failureSource: found.failureSource(),
+    rows: story.map((at) => ({
+      key: keyOfStep(known ?? {}, at),
+      label: at.request,
+      sources: pool.add(found.sourcesAt(at, at.request)),
+      request: pool.add(found.requestAt(at, at.request)),
+    })),
   };
   const form = formOfSubject(subject).name;
   const names = nodes.map((node) => wordingOf(subject).label(node));
@@ -102,6 +124,7 @@ export function exportRun({ title, run, origin }: Opened, maxBytes: number = MAX
     verdict,
     failure,
     account,
+    evidence,
     form,
     names,
     endUs,

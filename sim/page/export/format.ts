@@ -9,6 +9,7 @@ import type { Trace } from '../../trace/replay.js';
 import type { Moment } from '../../trace/subject.js';
 import type { Failure } from '../../world/state.js';
 import type { Account, UserStep } from '../account.js';
+import type { FailureSource } from '../protocol.js';
 import type { PoolEntry, Pooled } from './value-pool.js';
 
 export const MAX_EXPORTED_EVENTS = 20_000;
@@ -20,6 +21,7 @@ export interface ExportedRun {
   readonly verdict: string | undefined;
   readonly failure: Failure | undefined;
   readonly account: ExportedAccount | undefined;
+  readonly evidence: ExportedEvidence | undefined;
   /** The name of the form. */
   readonly form: string;
   /** The label of each node, in the wording of the form. */
@@ -32,8 +34,20 @@ export interface ExportedRun {
   readonly pool: readonly PoolEntry[];
 }
 
-export interface ExportedAccount extends Omit<Account, 'steps'> {
-  readonly steps: readonly (Omit<UserStep, 'content'> & { readonly content: Pooled })[];
+export interface ExportedAccount extends Omit<Account, 'steps' | 'run'> {
+  readonly steps: readonly (Omit<UserStep, 'content' | 'again'> & { readonly content: Pooled })[];
+}
+
+/** The evidence for the rows of the story. It has source only if the user has asked for that. */
+export interface ExportedEvidence {
+  readonly failureSource: FailureSource | undefined;
+  readonly rows: readonly {
+    /** As `keyOfStep` gives it. */
+    readonly key: string;
+    readonly label: string | undefined;
+    readonly sources: Pooled;
+    readonly request: Pooled;
+  }[];
 }
 
 /** A message is stored as its index in `messages`, and an answer as its text. Requests and records appear only as text in the trace. */

@@ -2,6 +2,7 @@
 
 import { REPLICATED_FORM } from '../../replicated/form.js';
 import { ENTITIES_FORM } from '../../store/entities/form.js';
+import type { RequestStory } from '../../story/request.js';
 import { PLAIN_FORM } from '../../system/form-of.js';
 import { HOSTS_FORM } from '../../system/hosts-form.js';
 import { MACHINE_FORM } from '../../system/machine-form.js';
@@ -11,8 +12,10 @@ import type { TraceLine } from '../../trace/record.js';
 import type { Brief } from '../../trace/show.js';
 import type { SystemSubject } from '../../trace/subject.js';
 import { stateAt } from '../../trace/timeline.js';
-import type { StepContent } from '../account.js';
+import type { Evidence, StepContent } from '../account.js';
+import { keyOfStep } from '../evidence.js';
 import type { Opened } from '../open-file.js';
+import type { Excerpt, Position } from '../protocol.js';
 import { createRecord } from '../run.js';
 import type { ExportedRun, Looks } from './format.js';
 import { readPool } from './value-pool.js';
@@ -25,6 +28,7 @@ export function openExported(text: string): Opened {
   const {
     title,
     account,
+    evidence: stored,
     form,
     names,
     nodes,
@@ -82,9 +86,29 @@ export function openExported(text: string): Opened {
     ...step,
     content: () => valueOf(step.content) as StepContent,
   }));
+  const valueAt = (
+    part: 'sources' | 'request',
+    at: Required<Position>,
+    request: string | undefined,
+  ): unknown => {
+    const rows = stored?.rows.filter(({ key }) => key === keyOfStep({ steps }, at)) ?? [];
+    const row = rows.find(({ label }) => label === request) ?? rows[0];
+    return row && valueOf(row[part]);
+  };
+  const evidence: Evidence | undefined = stored && {
+    failureSource: () => stored.failureSource,
+    sourcesAt: (at, request) => valueAt('sources', at, request) as readonly Excerpt[] | undefined,
+    requestAt: (at, request) => valueAt('request', at, request) as RequestStory | undefined,
+  };
   return {
     title,
-    run: { record, account: account && { ...account, steps }, approach: () => false, work: () => undefined },
+    run: {
+      record,
+      evidence,
+      account: account && { ...account, steps },
+      approach: () => false,
+      work: () => undefined,
+    },
   };
 }
 

@@ -62,12 +62,14 @@ export interface HandlerRules {
 /**
  * @param isDisturbed whether the simulated operator has done something that may break the application, such as terminating a
  * workflow. Then handlers may fail, and invariants need not hold.
+ * @param tell gets a call that runs the handler of the checked record again.
  */
 export function createHandlerRules(
   { versions, speedUp, options, hosted }: HandlerSettings,
   { codesOf, codeOf, about }: Histories,
   isDisturbed: () => boolean,
   runner: CheckRunner,
+  tell: (again: () => unknown) => void,
 ): HandlerRules {
   const mayFail = (): boolean => options.mayFail === true || isDisturbed();
 
@@ -118,6 +120,7 @@ export function createHandlerRules(
     );
     const results = (): readonly EntityRecord[] =>
       codes.map((entity) => handleChecked(entity, before, input));
+    tell(results);
     const expected = results();
     rethrowAssertion(thrown);
     const used = codes.find((_, i) => isSameResult(expected[i] as EntityRecord, record));
@@ -179,10 +182,14 @@ export function createHandlerRules(
     let thrown: unknown;
     const input = { id, message, envelope, wallMs: now, ids: '', hasRows: true };
     const isEndless = readStoredError(error) === 'endless';
-    for (const types of isEndless ? [] : versions) {
-      const entity = entityNamed(types, name) as Entity;
-      handleChecked(entity, before, { ...input, types, onThrown: (what) => void (thrown = what) });
-    }
+    const handle = (): void => {
+      for (const types of isEndless ? [] : versions) {
+        const entity = entityNamed(types, name) as Entity;
+        handleChecked(entity, before, { ...input, types, onThrown: (what) => void (thrown = what) });
+      }
+    };
+    tell(handle);
+    handle();
     rethrowAssertion(thrown);
     throw new PropertyBroken(
       isEndless ? TERMINATES : SUCCEEDS,

@@ -24,6 +24,8 @@ import type { HostAction } from './operator.js';
 
 export interface Narrator extends FakeNarrator {
   handled(key: string, before: EntityRecord, record: EntityRecord): void;
+  /** Gives the step that was just `handled` its `again`. */
+  repeatsBy(again: () => unknown): void;
   refused(key: string, message: Uint8Array, caller: string | undefined): void;
   operated(type: HostAction, key: string): void;
 }
@@ -37,6 +39,7 @@ const ACTION_WORDS: Readonly<Record<HostAction, (run: string) => string>> = {
   'transfer leadership': (run) => `moves the partition of ${run} to another leader`,
 };
 
+const SHOWN_OF_RUN = ['input', 'status', 'output'];
 const [MAX_CHANGES, MAX_OUTPUTS, MAX_VALUE_CHARS] = [10, 6, 160];
 
 /** Creates the recorder of steps; returns undefined if this run is not recorded for a report. */
@@ -63,7 +66,7 @@ export function createNarrator(
     now: number | undefined,
     parts: () => readonly string[],
     sentIn?: number,
-    states?: NarratedStep['states'],
+    more?: Pick<NarratedStep, 'states' | 'again'>,
   ): void => {
     const atUs = context.nowUs();
     steps.push({
@@ -74,7 +77,7 @@ export function createNarrator(
       sentIn,
       who,
       parts,
-      states,
+      ...more,
     });
   };
 
@@ -85,8 +88,14 @@ export function createNarrator(
       : showEncoded(code, bytes, MAX_VALUE_CHARS, briefData);
   }
 
-  const stateIn = (key: string, record: EntityRecord): unknown =>
-    record.state === null ? undefined : stateOf(histories.codeOf(key, record), record);
+  /** The rest of a workflow's state repeats its steps. */
+  function stateIn(key: string, record: EntityRecord): unknown {
+    if (record.state === null) return undefined;
+    const code = histories.codeOf(key, record);
+    const state = stateOf(code, record);
+    if (!code.isWorkflow) return state;
+    return Object.fromEntries(Object.entries(state as Run).filter(([name]) => SHOWN_OF_RUN.includes(name)));
+  }
 
   const originOf = (key: string, { from, id, kind }: Envelope): number | undefined =>
     origins.get(from === '' ? `${key} ${id} effect` : `${from} ${id} ${kind}`);
@@ -169,6 +178,7 @@ export function createNarrator(
     who: string,
     { effect, input, key }: FakeAttempt,
     parts: (what: string) => readonly string[],
+    more?: Pick<NarratedStep, 'states' | 'again'>,
   ): void {
     const call = calls.get(key) ?? {
       name: `key ${calls.size + 1}`,
@@ -179,7 +189,7 @@ export function createNarrator(
       parts(`${showPlain(input)} with ${call.name} (step ${call.origin})`).map((part) =>
         part.replaceAll(key, call.name),
       );
-    add(who, undefined, describe, call.origin);
+    add(who, undefined, describe, call.origin, more);
   }
 
   function waits(): readonly string[] {
@@ -219,9 +229,10 @@ export function createNarrator(
         record.now,
         () => [describeInput(key, before, record), ...describeResults(key, before, record)],
         envelope && originOf(key, envelope),
-        () => ({ before: stateIn(key, before), after: stateIn(key, record) }),
+        { states: () => ({ before: stateIn(key, before), after: stateIn(key, record) }) },
       );
     },
+    repeatsBy: (again) => void steps.push({ ...(steps.pop() as NarratedStep), again }),
     refused(key, message, caller) {
       add(describeEntityKey(key), undefined, () => [
         show(key, message) + showCaller(caller),
@@ -231,12 +242,17 @@ export function createNarrator(
     operated: (type, key) => add('operator', undefined, () => [ACTION_WORDS[type](describeEntityKey(key))]),
     attempted: (attempt, number, fault) =>
       addAttempt(FAULT, attempt, (what) => [`attempt ${number} of ${attempt.effect} ${what} ${fault}`]),
-    received(attempt, before, after, outcome) {
-      addAttempt(attempt.effect, attempt, (what) => [
-        what,
-        ...describeChanges(before, after),
-        typeof outcome === 'string' ? `fails: ${outcome}` : `answers ${showPlain(outcome)}`,
-      ]);
+    received(attempt, before, after, outcome, again) {
+      addAttempt(
+        attempt.effect,
+        attempt,
+        (what) => [
+          what,
+          ...describeChanges(before, after),
+          typeof outcome === 'string' ? `fails: ${outcome}` : `answers ${showPlain(outcome)}`,
+        ],
+        { states: () => ({ before, after }), again },
+      );
     },
   };
 }

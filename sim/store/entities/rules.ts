@@ -110,7 +110,9 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
     perform: settings.perform,
   });
   const isDisturbed = (): boolean => operator.isDisturbed();
-  const handlers = createHandlerRules(settings, histories, isDisturbed, runner);
+  const handlers = createHandlerRules(settings, histories, isDisturbed, runner, (again) =>
+    narrator?.repeatsBy(again),
+  );
   const callers = createCallers(versions, settings.seed);
   const access = createCallerRules(callers, histories, settings.options, (feature) => context.reach(feature));
   let timers = createTimerRules(settings, () => context.nowUs());

@@ -33,7 +33,7 @@ describe.each(['cluster', 'no-cluster'])('a failure of entities with the profile
     const steps = opened.at({}).run.report?.rows.filter(({ step }) => step !== undefined) ?? [];
     const rows = [...new Map(steps.map((row) => [row.line, row])).values()];
     expect(rows.length).toBeGreaterThan(1);
-    return { ...opened, rows };
+    return { ...opened, rows, steps };
   }
 
   it("has the number and the time of a row in the player, and the entity's state beside it", () => {
@@ -52,6 +52,21 @@ describe.each(['cluster', 'no-cluster'])('a failure of entities with the profile
     expect(selected?.fields.filter(({ isChanged }) => isChanged)).toMatchObject([
       { name: 'count', text: '4' },
     ]);
+  });
+
+  it('selects the chosen row, also if its line has later steps', () => {
+    const { session, steps } = open();
+
+    for (const row of steps) {
+      const { run } = session.picture({
+        position: positionOf(row),
+        choice: row,
+        group: 1,
+        node: 1,
+        path: [],
+      });
+      expect(run?.selected?.title).toBe(`Step ${row.step}, on ${row.who}`);
+    }
   });
 
   it('keeps its clock, words and states in an export', () => {

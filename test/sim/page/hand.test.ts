@@ -240,7 +240,7 @@ describe('the picture and the story', () => {
   it('repeated timers fold, and only the last change of what the property reads is marked', () => {
     const { at, ask, node, press, own } = byHand(inOrder);
 
-    for (let i = 0; i < 3; i += 1) press(own(2, 'Fire timer'));
+    for (let i = 0; i < 4; i += 1) press(own(2, 'Fire timer'));
     for (let i = 0; i < 2; i += 1) ask(1);
     for (let i = 0; i < 2; i += 1) press(node(2).messages[0]?.deliver);
 
@@ -253,7 +253,7 @@ describe('the picture and the story', () => {
       { step: n, lastChange: 'got' },
     ]);
     expect(selected?.fields).toEqual([
-      { name: 'beats', text: '3', isChanged: false },
+      { name: 'beats', text: '4', isChanged: false },
       { name: 'got', text: '[1002, 1001]', isChanged: true },
     ]);
   });

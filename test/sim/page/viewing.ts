@@ -4,10 +4,18 @@ import { formatTrace, recordRun, type AnySystem, type KeyValueScenario } from '.
 import type { Intent } from '../../../sim/page/actions.js';
 import { openSession } from '../../../sim/page/open-session.js';
 import type { Frame, Position, RunFrame, Source } from '../../../sim/page/protocol.js';
+import type { SourceReader } from '../../../sim/page/source.js';
 
 /** A session that does all its work before it gives a frame. */
-export function view(source: Source, own?: AnySystem, actions?: unknown) {
-  const session = openSession({ type: 'Open', source, actions }, decodeText, () => STORE_VIEWS, own);
+export function view(source: Source, own?: AnySystem, actions?: unknown, reader?: SourceReader) {
+  const session = openSession(
+    { type: 'Open', source, actions },
+    decodeText,
+    () => STORE_VIEWS,
+    own,
+    [],
+    reader,
+  );
   const at = (position: Position, node = 1) => {
     while (session.approach(position) || session.work() !== undefined);
     return session.picture({ position, group: 1, node, path: [] }) as Frame & { run: RunFrame };

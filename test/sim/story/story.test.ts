@@ -57,16 +57,17 @@ describe('where a story leads', () => {
     expect(storyOf(system, quiet(system, [100, 200])).focus).toMatch(/202 ms node 2 gets Copy/);
   });
 
-  it('to the step after which the nodes never agree again', () => {
+  it('to the step after which the nodes never agree again, without blaming it', () => {
     const system = systemOf(copier(0), {
       properties: ({ eventually }: Makers<State, never>) => [eventually('level', isLevel)],
     });
 
-    const { focus, run, report } = storyOf(system, quiet(system, [100, 200, 300], { faults: [isolation] }));
+    const { run, report } = storyOf(system, quiet(system, [100, 200, 300], { faults: [isolation] }));
 
-    expect(focus).toMatch(
-      /201 ms node 1 .* to 2, 3 \(never arrives\) \^ what must hold in the end never holds again/,
-    );
+    const since = report.rows.find(({ atMs, who }) => atMs === 201 && who === 'node 1');
+    expect(since?.parts.join()).toContain('to 2, 3 (never arrives)');
+    expect(report.waits[0]).toContain(`has been false since step ${since?.step};`);
+    expect(run).not.toContain(' ^ ');
     expect(run).toContain('log: [1001] → [1001, 1003]');
     expect(run).toMatch(/1300 ms +the calm begins/);
     expect(report.detail.join()).toContain('"level" does not hold');
@@ -83,13 +84,14 @@ describe('where a story leads', () => {
     const scenario = quiet(system, [100], { faults: [crash] });
     const workload = { ...scenario.workload, clients: 3, finalRequests: 'answers and reads' } as const;
 
-    const { focus, run, text } = storyOf(system, {
+    const { run, text } = storyOf(system, {
       ...scenario,
       workload,
       calm: { ...scenario.calm, limitMs: 20_000 },
     });
 
-    expect(focus).toMatch(/node 2 is asked \d+ \^ this request is never answered/);
+    expect(run).toMatch(/node 2 is asked \d+$/m);
+    expect(run).not.toContain(' ^ ');
     expect(run).toMatch(/60 ms node 2 restarts .*isLate: false → true/);
     expect(text).toMatch(/node 2 has not answered \d+ \(step \d+\)/);
     expect(text).toMatch(/node 1 has been idle for \d+ ms, since step \d+, and has no timer/);
@@ -197,7 +199,8 @@ describe('what a story tells', () => {
     const { rows } = storyWith().report;
     const asked = rows.find(({ parts }) => parts[0] === 'is asked 1001')?.step ?? 0;
 
-    expect(rows.map(({ step }) => step)).toEqual(Array.from({ length: 52 }, (_, i) => i + 4));
+    const steps = rows.flatMap(({ step = 0, folded = [] }) => [step, ...folded]);
+    expect(steps.sort((a, b) => a - b)).toEqual(Array.from({ length: 52 }, (_, i) => i + 4));
     expect(
       rows.filter(({ sentIn }) => sentIn?.includes(asked)).map(({ who, parts }) => `${who} ${parts[0]}`),
     ).toEqual([2, 3].map((node) => `node ${node} gets Copy {value: 1001} from 1 (step ${asked})`));
@@ -282,7 +285,7 @@ it('a long run has a short story, which keeps an early step that undoes somethin
 
   const { report, run, text } = storyOf(system, quiet(system, askedMs));
 
-  expect(report.rows).toHaveLength(40);
+  expect(report.verbose.rows).toHaveLength(40);
   expect(run).toContain('log: loses [18] 1019');
   expect(run).toContain('answers -1');
   expect(run).not.toContain('beats');
