@@ -63,3 +63,12 @@ it('a Raft whose status has no vote keeps its points', async () => {
 
   expect(runStage(limitedSystem(exercise, stage, { ...reference, status }), stage, 1)).toBeUndefined();
 });
+
+it('answers that are lost after the faults do not look like a stall', async () => {
+  const exercise = await loadExercise('dist/examples/exercises/11-shards/exercise.js');
+  const reference = await importFile('dist/examples/exercises/11-shards/reference.js');
+  const stage = findStage(exercise, 'lost answers');
+
+  // In this seed, final requests would lose so many answers that their timeouts use up the time to recover.
+  expect(runStage(limitedSystem(exercise, stage, reference), stage, 11)).toBeUndefined();
+});

@@ -135,6 +135,9 @@ export function ledByNode1(
 /**
  * Each message takes 2 ms, but every third one of this kind between the clients and a node takes `delayMs`, or is lost. An impatient
  * client then repeats its request.
+ *
+ * Decisions count messages, so they go on after the faults have ended. The final requests assume a network that loses nothing: they
+ * double their timeout after each failure, and a few losses use up the time to recover. So these runs end with the final reads only.
  */
 export function everyThird(scenario: Scenario, kind: 'Ask' | 'Answer', delayMs: number | 'lost'): Scenario {
   const { seed, nodes, network } = scenario;
@@ -145,7 +148,7 @@ export function everyThird(scenario: Scenario, kind: 'Ask' | 'Answer', delayMs: 
     return { kind, nth, arriveUs, ...(kind === 'Ask' ? { from: 0, to: node } : { from: node, to: 0 }) };
   });
   const changed = { ...scenario, network: { ...network, decisions: { delayUs: 2_000, list } } };
-  return withClients(changed, { thinkMs: 10, clientTimeoutMs: 50, giveUpChance: 0 });
+  return withClients(changed, { thinkMs: 10, clientTimeoutMs: 50, giveUpChance: 0, finalRequests: 'reads' });
 }
 
 /** Shortens the time to recover, because clients that repeat their requests make a stalled run slow. */
