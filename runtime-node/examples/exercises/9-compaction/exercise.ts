@@ -26,6 +26,7 @@ import {
   commitsStay,
   dataFollowsLog,
   indexesInOrder,
+  leaderStays,
   logContinuesSnapshot,
   shortLogs,
 } from '../given/snapshot-checks.js';
@@ -55,20 +56,32 @@ const workload = workloads.register<Request, Done | Refusal>({
   workload: { clients: 3, operationsPerClient: 40, untilCalm: true, thinkMs: 200, clientTimeoutMs: 500 },
 });
 
-function system(solution: RaftModule): Pick<Given, 'machine' | 'properties' | 'leads' | 'describe'> {
+interface Variation {
+  /** The limit of each node, from node 1. Default `LIMIT`. */
+  readonly limits?: readonly number[];
+  /** Whether no fault of the stage is a reason for an election. */
+  readonly keepsLeader?: boolean;
+}
+
+function system(
+  solution: RaftModule,
+  { limits = [], keepsLeader = false }: Variation = {},
+): Pick<Given, 'machine' | 'properties' | 'leads' | 'describe'> {
+  const limitOf = (node: number): number => limits[node - 1] ?? LIMIT;
   const status: RaftModule['status'] = (state) => solution.status(state);
   return {
     machine: ({ node, nodes }) =>
-      createMachine({ node, nodes, actors: { raft: solution.raft(service, LIMIT) } }) as ReturnType<
+      createMachine({ node, nodes, actors: { raft: solution.raft(service, limitOf(node)) } }) as ReturnType<
         Given['machine']
       >,
     leads: (state) => status(state).isLeader,
     properties: ({ eventually, atEnd, sometimes }) => [
       indexesInOrder(status),
       commitsStay(status),
-      shortLogs(status, LIMIT),
-      logContinuesSnapshot(status),
+      shortLogs(status, limitOf),
       dataFollowsLog(status, service),
+      logContinuesSnapshot(status),
+      ...(keepsLeader ? [leaderStays(status)] : []),
       ...replicatedLog<unknown, Entry>({
         term: (state) => status(state).term,
         leads: (state) => status(state).isLeader,
@@ -187,6 +200,52 @@ function unheardFollower(drawn: Scenario): Scenario {
   return { ...withClients(ledByNode1(drawn, 3_000, [slow, ...gaps]), { thinkMs: 300 }), interventions };
 }
 
+/** The leader does not hear that node 3 has its snapshot. Then node 2 is gone for good, so no newer snapshot can follow. */
+function lostAcknowledgements(drawn: Scenario): Scenario {
+  const faults: readonly Fault[] = [
+    { type: 'Mute', target: { node: 3 }, atMs: 900, untilMs: 1_500 },
+    { type: 'LoseDisk', node: 2, atMs: 1_600 },
+  ];
+  const interventions = spacedAsks(1, 920, 2 * LIMIT);
+  return { ...withClients(ledByNode1(drawn, 3_000, faults), { beginMs: 2_400 }), interventions };
+}
+
+/** Requests of further clients, so far apart that each is committed alone. */
+function spacedAsks(node: number, atMs: number, count: number): ReturnType<typeof asks> {
+  return Array.from({ length: count }, (_, i) => asks(node, atMs + 40 * i)).flat();
+}
+
+/** With equal limits, the snapshots of all nodes mostly end at the same entries. */
+const UNEQUAL_LIMITS = [2 * LIMIT, LIMIT, 1];
+
+/**
+ * Snapshots that end in term 1 are made and sent in a later term. This needs `UNEQUAL_LIMITS`.
+ *
+ * 1. Node 1 leads, and node 2 takes a snapshot. The number of entries differs by seed, so that it is a recent one in some seeds.
+ * 2. Node 3 misses two commits.
+ * 3. Node 1 is cut off, gets further entries, and restarts without a snapshot.
+ * 4. Node 2 leads. Node 3 learns of the two commits, and compacts.
+ * 5. Node 3 is cut off, and node 2 gets entries that it cannot commit.
+ * 6. Node 1 gets the snapshot of node 2. Its log continues that snapshot, but with other entries than the leader's.
+ */
+function oldTerm(drawn: Scenario): Scenario {
+  const faults: readonly Fault[] = [
+    { type: 'Isolate', target: { node: 3 }, atMs: 1_350, untilMs: 1_600 },
+    { type: 'Isolate', target: { node: 1 }, atMs: 1_600, untilMs: 3_000 },
+    { type: 'Crash', target: { node: 1 }, atMs: 1_700, untilMs: 1_800 },
+    { type: 'Isolate', target: { node: 3 }, atMs: 2_800, untilMs: 3_500 },
+    ...freeze([3], 1_350, 3_500),
+    ...freeze([1], 1_850, 3_500),
+  ];
+  const interventions = [
+    ...spacedAsks(1, 820, LIMIT + ((drawn.seed - 1) % (LIMIT + 1))),
+    ...spacedAsks(1, 1_370, 2),
+    ...asks(1, 1_620, 6),
+    ...asks(2, 2_900, 2),
+  ];
+  return { ...withClients(ledByNode1(drawn, 4_000, faults), { beginMs: 3_500 }), interventions };
+}
+
 /** Node 1 is cut off, and gets more entries than the others commit meanwhile. Their snapshot then ends inside its log. */
 function deposedLeader(drawn: Scenario): Scenario {
   const cut: Fault = { type: 'Isolate', target: { node: 1 }, atMs: 900, untilMs: 2_800 };
@@ -204,12 +263,7 @@ function emptyLog(drawn: Scenario): Scenario {
     { type: 'Isolate', target: { node: 1 }, atMs: 1_500, untilMs: 3_000 },
     ...freeze([2], 1_500, 2_300),
   ];
-  const interventions = [
-    ...asks(1, 820, 2),
-    ...Array.from({ length: LIMIT + 1 + (drawn.seed % (LIMIT + 1)) }, (_, i) =>
-      asks(1, 1_000 + 40 * i),
-    ).flat(),
-  ];
+  const interventions = [...asks(1, 820, 2), ...spacedAsks(1, 1_000, LIMIT + 1 + (drawn.seed % (LIMIT + 1)))];
   return { ...withClients(ledByNode1(drawn, 3_000, faults), { beginMs: 2_500 }), interventions };
 }
 
@@ -250,11 +304,13 @@ const HINTS = {
   'the state stays small':
     'Remove the entries that a snapshot covers, and all that the node keeps for each of them.',
   'the data is the result of the entries':
-    'The index, the term and the data of a snapshot belong to the same entry. Is the data set after a restart, and after a snapshot from the leader? Is each entry applied once? Is the snapshot in durableFields, and does each entry have its `request`?',
+    'The index, the term and the data of a snapshot belong to the same entry, whose term may be older than the current one. Is the data set after a restart, and after a snapshot from the leader? Is each entry applied once? Is the snapshot in durableFields, and does each entry have its `request`?',
   'a new snapshot keeps the entries that continue it, and no others':
     'Compare the last term of the snapshot with the entry at that index. If they agree, the leader may have counted the later entries for a commit. If not, they belong to another history (figure 13 of the paper).',
   'the commit index never goes back':
     'A snapshot may arrive late or twice. What should a node do with one that ends at or before its commit index?',
+  'the leader stays':
+    'The leader sends a snapshot again until it hears an answer. What does a follower do with one that it does not need? It must still answer, and reset its election timer.',
   'a node keeps its term and its vote': VOTES,
   'a leader has votes on a majority of disks': VOTES,
   'one leader in a term': VOTES,
@@ -266,7 +322,7 @@ const HINTS = {
     'Which acknowledgements did the leader count? Was each for this entry and this term, and sent after the write? Which index does a follower acknowledge for a snapshot?',
   'a client gets the answer to its own request': OWN_ANSWER,
   linearizability: OWN_ANSWER,
-  '*': 'A follower may need entries that the leader has dropped. Does the leader then send its snapshot, send it again if it is lost, and go on with the entries after it?',
+  '*': 'A follower may need entries that the leader has dropped. Does the leader then send its snapshot, send it again if it is lost, and go on with the entries after it? Does the follower answer each snapshot, also one that it does not need?',
 };
 
 export const exercise = defineExercise({
@@ -283,11 +339,26 @@ export const exercise = defineExercise({
   hints: HINTS,
   stages: [
     { name: 'short logs', points: 2, seeds: 1, answeredPercent: 90, scenario: steady },
-    { name: 'a follower returns', points: 3, seeds: 2, scenario: returningFollower },
-    { name: 'restarts', points: 3, seeds: 3, scenario: restarts },
+    { name: 'a follower returns', points: 2, seeds: 2, scenario: returningFollower },
+    { name: 'restarts', points: 2, seeds: 3, scenario: restarts },
     { name: 'late snapshots', points: 2, seeds: 4, scenario: lateSnapshots },
     { name: 'an unheard follower', points: 1, seeds: 2, scenario: unheardFollower },
+    {
+      name: 'a repeated snapshot',
+      points: 1,
+      seeds: 2,
+      system: (solution: RaftModule) => system(solution, { keepsLeader: true }),
+      scenario: lostAcknowledgements,
+    },
     { name: 'a deposed leader', points: 1, seeds: 2, scenario: deposedLeader },
+    {
+      name: 'an old term',
+      points: 1,
+      seeds: 5,
+      fixedSeeds: 5,
+      system: (solution: RaftModule) => system(solution, { limits: UNEQUAL_LIMITS }),
+      scenario: oldTerm,
+    },
     { name: 'an empty log', points: 1, seeds: 5, scenario: emptyLog },
     {
       name: 'a fault that lasts',

@@ -119,6 +119,7 @@ export function raft(service: Service, _limit: number): Actor<State, Message, un
 
 export function status({ actors }: { actors: { raft: State } }): Status {
   const { term, votedFor, role, log, commit, data } = actors.raft;
+  // Move the snapshot into the state. Its first `data` is `service.initial`.
   const snapshot = { index: 0, term: 0, data: undefined };
   return { term, votedFor, isLeader: role === 'leader', snapshot, log, commit, data };
 }

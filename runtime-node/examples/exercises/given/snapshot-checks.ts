@@ -61,11 +61,12 @@ export function commitsStay(status: StatusOf): Check {
   });
 }
 
-export function shortLogs(status: StatusOf, limit: number): Check {
+export function shortLogs(status: StatusOf, limitOf: (node: number) => number): Check {
   return ofEachStep('a log stays short', status, () => (node, { snapshot, commit }) => {
     const count = commit - snapshot.index;
+    const limit = limitOf(node);
     if (count <= limit) return undefined;
-    return `Node ${node} keeps ${count} committed entries (${snapshot.index + 1} to ${commit}), but the limit is ${limit}`;
+    return `Node ${node} keeps ${count} committed entries (${snapshot.index + 1} to ${commit}), but its limit is ${limit}`;
   });
 }
 
@@ -126,6 +127,18 @@ export function logContinuesSnapshot(status: StatusOf): Check {
       for (const [i, entry] of log === before?.log ? [] : log.entries())
         previousTerms.set(`${index + i + 1}/${entry.term}`, termAt(now, index + i));
       return undefined;
+    };
+  });
+}
+
+/** For runs in which each follower hears the first leader all the time. */
+export function leaderStays(status: StatusOf): Check {
+  return ofEachStep('the leader stays', status, () => {
+    let first: { readonly node: number; readonly term: number } | undefined;
+    return (node, { term, isLeader }) => {
+      if (isLeader) first ??= { node, term };
+      if (first === undefined || term <= first.term) return undefined;
+      return `Node ${node} begins term ${term}, although it got all messages of node ${first.node}, the leader of term ${first.term}`;
     };
   });
 }
