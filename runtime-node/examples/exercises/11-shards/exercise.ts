@@ -94,18 +94,20 @@ function clients({ keys, operators, oneOf }: { keys: number; operators: number; 
 
 const withoutMoves = clients({ keys: 6, operators: 0, oneOf: 1 });
 
-/** Client 1 moves shard 1 to group 2, and then uses it. The other clients use only the shards that stay. */
-const oneMove: Clients = {
-  ...withoutMoves,
-  next(context) {
-    const { client, number, nodes } = context;
-    if (client === 1 && number === 1)
-      return { type: 'operator', request: { type: 'move', shard: 1, group: 2, client, number } };
-    const key = `k${Math.min(client, SHARDS.length)}`;
-    if (number % 2 === 1) return { type: 'read', key };
-    return { type: 'write', key, id: `${client}:${number}`, nodes, value: 1_000 * client + number };
-  },
-};
+/** Client 1 moves shard 1 to these groups in turn, and then uses it. The other clients use only the shards that stay. */
+function movingTo(...route: readonly number[]): Clients {
+  return {
+    ...withoutMoves,
+    next({ client, number, nodes }) {
+      const group = client === 1 ? route[number - 1] : undefined;
+      if (group !== undefined)
+        return { type: 'operator', request: { type: 'move', shard: 1, group, client, number } };
+      const key = `k${Math.min(client, SHARDS.length)}`;
+      if (number % 2 === 1) return { type: 'read', key };
+      return { type: 'write', key, id: `${client}:${number}`, nodes, value: 1_000 * client + number };
+    },
+  };
+}
 
 /** Remembers the newest committed data of each group, also while its nodes are down. */
 function ofGroups(
@@ -231,7 +233,7 @@ function checking(own: Checks = () => []) {
   });
 }
 
-/** Both groups have leaders when the clients begin. */
+/** All groups have leaders when the clients begin. */
 function calmStart(
   drawn: Scenario,
   untilMs: number,
@@ -264,6 +266,29 @@ const othersGoOn: Checks = ({ atEnd }) => [
 function groupsApart(drawn: Scenario): Scenario {
   const scenario = calmStart(drawn, APART.untilMs, [{ type: 'Split', side: [1, 2, 3], ...APART }]);
   return withClients(scenario, { thinkMs: 150, giveUpChance: 0 });
+}
+
+/** The first request to each node of group 1 is late. So a copy of the first move reaches its leader when the shard is back. */
+function lateMove(drawn: Scenario): Scenario {
+  const list = [1, 2, 3].map((to) => ({ kind: 'Ask', from: 0, to, nth: 1, arriveUs: [2_000_000] }));
+  const scenario = calmStart(drawn, 4_000, [], { decisions: { delayUs: 2_000, list } });
+  return withClients(scenario, { clients: 1, thinkMs: 100, clientTimeoutMs: 100, giveUpChance: 0 });
+}
+
+/** The messages from group 2 to group 1 are late, and group 1 is down when they arrive. Meanwhile the shard goes on to group 3. */
+function lostConfirmations(drawn: Scenario): Scenario {
+  const faults = [1, 2, 3].flatMap((node): readonly Fault[] => [
+    ...[4, 5, 6].map((from): Fault => ({
+      type: 'SlowLink',
+      from,
+      to: node,
+      delayMs: 1_400,
+      atMs: 700,
+      untilMs: 2_050,
+    })),
+    { type: 'Crash', target: { node }, atMs: 2_000, untilMs: 3_500 },
+  ]);
+  return withClients(calmStart(drawn, 3_500, faults), { clients: 1, giveUpChance: 0 });
 }
 
 /** Some links between the groups are so slow that a message of one move arrives during a later move. */
@@ -327,7 +352,7 @@ export const exercise = defineExercise({
     'the state stays small':
       'Keep only the last update of each client, and drop a shard when its move has ended.',
     linearizability:
-      'Follow the shard from group to group. Did a group apply a request after the move that came before it in its log? Did the sessions travel with the values, so that the next group knows a repeated request?',
+      'Follow the shard from group to group. Did a group apply a request after the move that came before it in its log? Did the sessions travel with the values, so that the next group knows a repeated request? Did a second copy of a transfer replace newer values? Did a server answer a read from `context.raft().data`, which may be old?',
     'shards that stay are served':
       'Give each shard a state of its own. A group that waits for one shard must go on with the others.',
     '*': STUCK,
@@ -346,7 +371,7 @@ export const exercise = defineExercise({
     },
     {
       name: 'moves',
-      points: 4,
+      points: 3,
       seeds: 2,
       workload: clients({ keys: 4, operators: 1, oneOf: 2 }),
       scenario: (drawn) => calmStart(drawn, 3_000),
@@ -366,14 +391,52 @@ export const exercise = defineExercise({
       workload: clients({ keys: 1, operators: 1, oneOf: 4 }),
       scenario: (drawn) => withClients(everyThird(calmStart(drawn, 3_000), 'Ask', 200), { clients: 2 }),
     },
-    { name: 'slow commits', points: 1, seeds: 3, scenario: slowCommits },
+    {
+      name: 'a late move',
+      points: 1,
+      seeds: 2,
+      workload: movingTo(2, 1),
+      scenario: lateMove,
+      hint: {
+        'a shard is where it was moved':
+          'A copy of the first move arrives after the second one. Does a move go through the sessions of its shard, as a write does?',
+      },
+    },
+    {
+      name: 'slow commits',
+      points: 1,
+      seeds: 3,
+      scenario: slowCommits,
+      hint: {
+        linearizability:
+          'A transfer can be in the log twice, with requests between the copies. Does `apply` install it again, and so undo them? Also, `apply` must decide whether the group serves a shard, because a move may be in the log before the request.',
+      },
+    },
     { name: 'late transfers', points: 2, seeds: 3, scenario: lateTransfers },
-    { name: 'crashes', points: 2, seeds: 4, scenario: crashes },
+    {
+      name: 'crashes',
+      points: 2,
+      seeds: 4,
+      fixedSeeds: 4,
+      scenario: crashes,
+      hint: {
+        linearizability:
+          'Did a server answer a read from `context.raft().data`? That data may be old, above all on a new leader, so send reads through the log. Are the values and the sessions all in the data, which survives a crash, and do both travel with the shard?',
+      },
+    },
+    {
+      name: 'lost confirmations',
+      points: 1,
+      seeds: 2,
+      nodes: [9],
+      workload: movingTo(2, 3),
+      scenario: lostConfirmations,
+    },
     {
       name: 'a stuck move',
       points: 2,
       seeds: 1,
-      workload: oneMove,
+      workload: movingTo(2),
       system: checking(othersGoOn),
       scenario: groupsApart,
     },
@@ -388,7 +451,7 @@ export const exercise = defineExercise({
     },
     {
       name: 'storms',
-      points: 3,
+      points: 2,
       seeds: 6,
       nodes: [6, 9],
       profiles: ['shifting', 'steps', 'rounds'],

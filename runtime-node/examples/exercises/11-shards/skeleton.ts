@@ -16,7 +16,7 @@ export function service({ owners }: Layout): ReplicatedService<Data, Command, An
   return {
     initial: { owners },
     apply(_data, _command) {
-      // Begin with your `apply` of the exercise `key-value`, for one shard.
+      // Begin with the values and the sessions of one shard.
       return { type: 'Done', value: null, isSet: false };
     },
   };
