@@ -75,8 +75,12 @@ npx wavetank grade --from 1000    # other seeds, as your teacher may use
 npm test                          # the types, and each stage as a test
 \`\`\`
 
-Change only \`solution.ts\`. \`exercise.ts\` has the stages and their checks. Each seed is one simulated run with its own faults, and a
-stage gives its points if all of its runs pass. The same solution and seeds always get the same grade. \`grade\` does not check types.
+Write your code in \`solution.ts\`. If it imports further files of yours, hand them in too. Do not change the other files that you got.
+\`exercise.ts\` has the stages and their checks.
+
+Each seed is one simulated run with its own faults, and a stage gives its points if all of its runs pass. A stage may have fixed seeds,
+which run with every \`--from\`. So \`--from 1000\` can run more seeds than the default. The same solution and seeds always get the
+same grade. \`grade\` does not check types.
 
 After a failure, \`grade\` shrinks the run, and prints its steps. A number such as \`#3\` names an operation of a client, both in the
 timeline at the top and in the step that gets it. Below the steps are two commands and a hint:

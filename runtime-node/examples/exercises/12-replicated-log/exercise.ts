@@ -103,6 +103,8 @@ function loseNode(drawn: Scenario): Scenario {
 
 /** The workload excuses a lost value if a node stays down, and this exercise does not. */
 function survivorsHaveAll(healed: readonly number[], history: History): true | string {
+  // Other checks name the cause if no append is answered.
+  if (!history.some(({ input, output }) => input.type === 'append' && output !== undefined)) return true;
   for (const node of healed) {
     const last = history.findLast(
       ({ client, output }) => client === `final ${node}` && output !== undefined,
