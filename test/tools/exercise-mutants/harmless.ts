@@ -113,7 +113,6 @@ export const HARMLESS: Readonly<Record<string, Readonly<Record<string, readonly 
       'guard in commitUpTo: state.commit - state.snapshot.index > limit → true',
       'shift in commitUpTo: state.commit - state.snapshot.index > limit → state.commit - state.snapshot.index >= limit',
       "reset in follow: state.role = 'follower'",
-      'reset in follow: state.leader = context.from',
       'reset in campaign: state.leader = 0',
       'reset in onRequestVote: resetElectionTimer(context)',
       "guard in onVote: state.role !== 'candidate' → false",
@@ -128,7 +127,6 @@ export const HARMLESS: Readonly<Record<string, Readonly<Record<string, readonly 
   'key-value': {
     [SAME]: [
       'shift in apply: number === last.number → number <= last.number',
-      'shift in apply: number === last.number → number >= last.number',
       'shift in request: (log[commit - snapshot.index - 1] ?? snapshot).term === term → (log[commit - snapshot.index - 1] ?? snapshot).term >= term',
       "sync in request: context.sendToNode(peer, { type: 'Confirm', id, term })",
       "sync in receive: context.sendToNode(context.from, { type: 'Confirmed', id })",
@@ -140,7 +138,6 @@ export const HARMLESS: Readonly<Record<string, Readonly<Record<string, readonly 
     [SAME]: [
       'shift in isNews: message.version === version → message.version >= version',
       'shift in serve: number === last.number → number <= last.number',
-      'shift in serve: number === last.number → number >= last.number',
       "sync in timeout: context.sendToNode(node, { type: 'Transfer', shard: Number(shard), ver",
       "sync in receive: context.sendToNode(context.from, { type: 'Installed', shard, version }",
     ],
