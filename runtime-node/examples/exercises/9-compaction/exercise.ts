@@ -59,7 +59,7 @@ const workload = workloads.register<Request, Done | Refusal>({
 interface Variation {
   /** The limit of each node, from node 1. Default `LIMIT`. */
   readonly limits?: readonly number[];
-  /** Whether no fault of the stage is a reason for an election. */
+  /** Whether node 1 must stay the leader, because all its messages arrive. */
   readonly keepsLeader?: boolean;
 }
 
@@ -81,7 +81,7 @@ function system(
       shortLogs(status, limitOf),
       dataFollowsLog(status, service),
       logContinuesSnapshot(status),
-      ...(keepsLeader ? [leaderStays(status)] : []),
+      ...(keepsLeader ? [leaderStays(status, 1)] : []),
       ...replicatedLog<unknown, Entry>({
         term: (state) => status(state).term,
         leads: (state) => status(state).isLeader,

@@ -131,14 +131,18 @@ export function logContinuesSnapshot(status: StatusOf): Check {
   });
 }
 
-/** For runs in which each follower hears the first leader all the time. */
-export function leaderStays(status: StatusOf): Check {
+/**
+ * For runs in which no fault hits the messages of this leader. The check begins when a follower has a snapshot in the leader's term.
+ * Otherwise a failing run would shrink to an ordinary election at the start.
+ */
+export function leaderStays(status: StatusOf, leader: number): Check {
   return ofEachStep('the leader stays', status, () => {
-    let first: { readonly node: number; readonly term: number } | undefined;
-    return (node, { term, isLeader }) => {
-      if (isLeader) first ??= { node, term };
-      if (first === undefined || term <= first.term) return undefined;
-      return `Node ${node} begins term ${term}, although it got all messages of node ${first.node}, the leader of term ${first.term}`;
+    let ledTerm: number | undefined;
+    return (node, { term, isLeader, votedFor }, before) => {
+      if (node === leader) ledTerm = isLeader ? term : undefined;
+      if (before === undefined || before.term !== ledTerm || before.snapshot.index === 0) return undefined;
+      if (term === ledTerm || votedFor !== node) return undefined;
+      return `Node ${node} begins an election, although it got all messages of node ${leader}, the leader of term ${ledTerm}`;
     };
   });
 }
