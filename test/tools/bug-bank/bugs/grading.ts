@@ -15,6 +15,13 @@ export const GRADING: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/exercises/seeds.ts', 'seed < from || ', ''),
     ),
   ],
+  'test/runtime-node/exercises/shipped.long.test.ts': [
+    bug(
+      'final-requests-lose-answers',
+      'a correct solution fails liveness, because answers to the final requests are lost',
+      edit('runtime-node/examples/exercises/given/scenarios.ts', ", finalRequests: 'reads'", ''),
+    ),
+  ],
   'test/runtime-node/exercises/marks-table.test.ts': [
     bug('name-is-formula', "a student's name can be a formula", edit(TABLE, '/^\\p{L}/u.test(text) && ', '')),
     bug(
