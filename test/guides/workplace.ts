@@ -42,11 +42,11 @@ export interface Printed {
 }
 
 export interface Workplace {
-  /** Runs a line of a shell. */
+  /** Runs a line of a shell. A line that is only `cd FOLDER` applies to all later commands, files and programs. */
   run(command: string): Promise<Printed>;
   /** Starts a long-running command. Returns when it has printed the text, or has ended. */
   start(command: string, until: RegExp): Promise<Printed>;
-  /** Writes a file into the folder. */
+  /** Writes a file into the current folder. */
   save(name: string, text: string): void;
   /** Runs a TypeScript program, with top-level `await`. If it uses fast-check, that draws from the seed. */
   runProgram(source: string, seed: number): Promise<Printed>;
@@ -96,11 +96,12 @@ export async function openWorkplace({
   };
   const running = new Set<ChildProcess>();
   let programs = 0;
+  let current = folder;
 
   function launch(program: string, args: readonly string[]): Launched {
     // The child gets its own process group, so that everything a shell started ends with it.
     const child = spawn(program, args, {
-      cwd: folder,
+      cwd: current,
       env: environment,
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -124,7 +125,12 @@ export async function openWorkplace({
   }
 
   return {
-    run: (command) => ended(launch('sh', ['-c', here(command)])),
+    async run(command) {
+      const printed = await ended(launch('sh', ['-c', here(command)]));
+      const entered = /^cd ([\w./-]+)$/.exec(command)?.[1];
+      if (entered !== undefined && printed.code === 0) current = join(current, entered);
+      return printed;
+    },
     async start(command, until) {
       const { done, output } = launch('sh', ['-c', `exec ${here(command)}`]);
       let ended: Printed | undefined;
@@ -135,10 +141,10 @@ export async function openWorkplace({
       }
       return ended ?? { code: 0, output: shown(output()) };
     },
-    save: (name, text) => writeFileSync(join(folder, name), here(text)),
+    save: (name, text) => writeFileSync(join(current, name), here(text)),
     runProgram(source, seed) {
       programs += 1;
-      const file = join(folder, `program-${programs}.mjs`);
+      const file = join(current, `program-${programs}.mjs`);
       const compilerOptions = { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2022 };
       const seeding = source.includes('fast-check')
         ? `(await import('fast-check')).configureGlobal({ seed: ${seed} });`
