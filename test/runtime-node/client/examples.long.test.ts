@@ -17,7 +17,7 @@ interface Example {
 }
 
 const ROOT = join(import.meta.dirname, '../../..');
-const FOLDERS = ['runtime-node/client', 'runtime-node/store/embedded'];
+const FOLDERS = ['runtime-node/client', 'runtime-node/client/common', 'runtime-node/store/embedded'];
 const GUIDES = ['runtime-node/docs/client.md', 'runtime-node/docs/transactions.md'];
 
 function examplesOf(): readonly Example[] {
