@@ -64,10 +64,10 @@ it('an install has at most 110 packages', () => {
 it('each bundled library has its licence in the package, and runs on Node 20', () => {
   const licenses = read('dist/runtime-node/libraries/LICENSES.txt');
   const bundles = BUILT.filter((file) => /libraries\/[^/]+\.js$/.test(file));
-  const regions = bundles.flatMap((file) => [
-    ...read(file).matchAll(/^\/\/(?:#region)? (.*node_modules\/((?:@[^/]+\/)?[^/]+))/gm),
+  const named = bundles.flatMap((file) => [
+    ...read(file).matchAll(/^\/\/ (.*node_modules\/(.+))/gm),
   ]);
-  const bundled = new Map(regions.map(([, path = '', name]) => [path, name]));
+  const bundled = new Map(named.map(([, path = '', name]) => [path, name]));
 
   expect([...bundled.values()]).toContain('@aws-sdk/credential-provider-sso');
   for (const [path, name] of bundled) {

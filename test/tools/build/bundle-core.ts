@@ -118,7 +118,7 @@ await build({
     // Short local names save a quarter of the size. Lines and the names of functions stay, so stack traces are readable.
     minify: {
       compress: false,
-      mangle: { keepNames: true, toplevel: false },
+      mangle: { keepNames: true },
       codegen: { removeWhitespace: false },
     },
     sourcemap: true,

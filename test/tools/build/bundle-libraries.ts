@@ -5,10 +5,10 @@
  */
 
 import { readdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { build, type Plugin } from 'rolldown';
 import { asciiOnly } from './ascii-only.js';
-import { BETWEEN_LICENSES, licensesOf } from './licenses.js';
+import { BETWEEN_LICENSES, licensesOf, packagesOf } from './licenses.js';
 
 const ROOT = join(import.meta.dirname, '../../../..');
 const FOLDER = 'runtime-node/libraries';
@@ -45,6 +45,10 @@ async function bundle(file: string): Promise<readonly string[]> {
       file: join(ROOT, 'dist', FOLDER, file.replace(/ts$/, 'js')),
       codeSplitting: false,
       comments: false,
+      postBanner: ({ moduleIds }) =>
+        packagesOf(moduleIds)
+          .map((folder) => `// ${relative(ROOT, folder).replaceAll('\\', '/')}`)
+          .join('\n'),
       // The names of functions stay, so stack traces are readable.
       minify: { compress: false, mangle: { keepNames: true }, codegen: { removeWhitespace: true } },
     },

@@ -22,14 +22,18 @@ interface Library {
  * @throws Error if a library's licence has no text.
  */
 export function licensesOf(modules: readonly string[]): readonly string[] {
-  const folders = new Set(modules.flatMap((id) => PACKAGE.exec(id.replaceAll('\\', '/'))?.[0] ?? []));
-  const libraries = [...folders].sort().map(libraryIn);
+  const libraries = packagesOf(modules).map(libraryIn);
   const titles = new Map<string, readonly string[]>();
   for (const library of libraries) {
     const text = library.text === '' ? textOfSibling(library, libraries) : library.text;
     titles.set(text, [...(titles.get(text) ?? []), library.title]);
   }
   return [...titles].map(([text, all]) => `This package contains code of ${all.join(', ')}:\n\n${text}`);
+}
+
+/** The folders of the packages that have these files. */
+export function packagesOf(modules: readonly string[]): readonly string[] {
+  return [...new Set(modules.flatMap((id) => PACKAGE.exec(id.replaceAll('\\', '/'))?.[0] ?? []))].sort();
 }
 
 function libraryIn(folder: string): Library {
