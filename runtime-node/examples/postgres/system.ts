@@ -10,7 +10,7 @@ export const system = defineProcesses({
   processes: {
     db: await postgres({
       prepare: await program(new URL('./migrate.ts', import.meta.url)),
-      // Use those of your production. Without this one, a client that vanishes keeps its locks for two hours.
+      // Copy your production settings. Without this timeout, a client that vanishes keeps its locks for two hours.
       settings: { idle_in_transaction_session_timeout: '5s' },
       always: {
         'no update is lost': `select balance = (select coalesce(sum(amount), 0) from deposits where account = accounts.id)

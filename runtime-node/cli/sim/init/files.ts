@@ -267,7 +267,7 @@ function postgresLines(guess: Guess, host: string, file: (path: string) => strin
           prepare(entry, "stubs: { 'net.Server.listen': () => process.exit(0) }"),
         ]
       : []),
-    '      // `settings` should be those of your production. Without this one, the locks of a lost client stay for hours.',
+    '      // Copy your production settings. Without this timeout, the locks of a lost client stay for hours.',
     '      settings: { tcp_keepalives_idle: 60 },',
     "      // always: { 'no debt': 'select balance >= 0, * from accounts' },",
     '    }),',

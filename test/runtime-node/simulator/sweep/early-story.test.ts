@@ -11,6 +11,7 @@ import type { Size } from '../../../../sim/shrink/size.js';
 import { createMachine, type Actor } from '../../../../core/index.js';
 import { defineSystem, runSystem, workloads } from '../../../../sim/index.js';
 import type { AnySystem } from '../../../../sim/system/system.js';
+import { defined } from '../../../support/defined.js';
 import { temporaryFolder } from '../../support/temporary-folder.js';
 
 afterEach(() => void vi.restoreAllMocks());
@@ -69,14 +70,14 @@ it('the early report has files that fail, and does not change the final one', as
   const name = join(await temporaryFolder(), 'failure');
   const saved = () => JSON.parse(readFileSync(`${name}-small.json`, 'utf8')) as Scenario;
   const options = { quiet: true, profile: 'all' };
-  const plain = explainFailure(finding!, system, options, name);
+  const plain = explainFailure(defined(finding), system, options, name);
   const final = saved();
   let nowMs = 0;
   vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 3_000));
   const early: Scenario[] = [];
 
   const told = explainFailure(
-    finding!,
+    defined(finding),
     system,
     { ...options, onEarlyReport: () => early.push(saved()) },
     name,

@@ -391,7 +391,7 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-lone-storm-not-shrunk',
       'a storm on one node counts as shrunk',
-      edit('sim/shrink/shrink.ts', ' && hand.best.workload.operations !== undefined', ''),
+      edit('sim/shrink/small-storms.ts', 'first?.workload.operations === undefined', 'first === undefined'),
     ),
     bug(
       'replicated-model-forgets-class',
