@@ -91,8 +91,21 @@ export function mistakesInDefinition(definition: Given, properties: readonly unk
     problemWithHide(definition.describe?.hide) ??
     problemWithFailureOptions(definition);
   return problem === undefined
-    ? reviewFields(strayFieldsOf(definition), { places: PLACES })
+    ? reviewFields(
+        strayFieldsOf(definition).filter((field) => !isListed(field.value, properties)),
+        { places: PLACES },
+      )
     : { refusal: `defineSystem of "${definition.name}": ${problem}`, uncalled: [] };
+}
+
+/** Whether `properties` returns all checks of a field, as in `Object.entries(this.checks).map(…)`. */
+function isListed(value: unknown, properties: readonly unknown[]): boolean {
+  const listed = properties.flatMap((each) =>
+    each === false ? [] : [each, (each as Property<never, never>).holds],
+  );
+  const items: readonly unknown[] =
+    typeof value === 'object' && value !== null ? Object.values(value) : [value];
+  return items.length > 0 && items.every((item) => listed.includes(item));
 }
 
 function problemWithHide(hide: unknown = []): string | undefined {

@@ -392,6 +392,15 @@ it.each(['machine', 'replicated', 'entities'] as const)(
   },
 );
 
+it('a machine may keep its checks in a field of its own, if `properties` returns them all', async () => {
+  const { fine } = FORMS.machine;
+  const resultWith = async (checks: Fields) =>
+    (await sweepOf(() => machine({ always: { fine }, checks }))).result;
+
+  expect(await resultWith({ 'it is fine': fine })).toBe('valid');
+  expect(await resultWith({ 'it is fine': fine, 'no debt': no })).toBe('unknown');
+});
+
 it('a test of programs fails if a check is never called', async () => {
   const system = defineProcesses({ name: 'count', processes: { counter }, ...{ atend: { no } } });
 
