@@ -25,6 +25,8 @@ export interface Agenda {
   readonly asked: number;
   /** The last version to which all commands were converted (`converting.ts`). Absent before cluster version 8. */
   readonly convertedTo?: number;
+  /** The last version, up to `convertedTo`, that had a `migrateCommand`. */
+  readonly convertedBy?: number;
   /** `asked` when an operator last took the time back. The dates of earlier timers may be wrong. */
   readonly resetAt?: number;
 }
@@ -167,6 +169,14 @@ export function versionOfCommand(
   { version, unconverted }: Pick<Waiting, 'version' | 'unconverted'>,
 ): number {
   return unconverted?.version ?? Math.max(version, convertedTo);
+}
+
+/** The version that the next `migrateCommand` is told. A version without one has left the command as it was, and does not count. */
+export function lastWriterOf(
+  { convertedBy = 0 }: Agenda,
+  { version, unconverted }: Pick<Waiting, 'version' | 'unconverted'>,
+): number {
+  return unconverted?.version ?? Math.max(version, convertedBy);
 }
 
 /** The timers or the calls of a table, in the order in which they were asked for. */

@@ -81,7 +81,9 @@ export function admitCommand(
     // An entry of release 0.5.0 must give the result that it gave there, where only the newest version converted.
     if (leader === undefined && next !== code) continue;
     const { migrateCommand } = next;
-    if (migrateCommand !== undefined) current = migrateCommand(current, from);
+    // A later `migrateCommand` may convert for this version too, so it must learn that the command is older.
+    if (migrateCommand === undefined) continue;
+    current = migrateCommand(current, from);
     from = next.version;
   }
   if (code.schema === undefined || isOwn) return current;

@@ -7,7 +7,7 @@
 
 import { readValue } from '../data/tagged-json.js';
 import { textOf } from '../machine/error-text.js';
-import { itemsOf, versionOfCommand, type Agenda, type Waiting } from './agenda.js';
+import { itemsOf, lastWriterOf, versionOfCommand, type Agenda, type Waiting } from './agenda.js';
 import { versionsAfter, type Code } from './code.js';
 import { isPlainObject } from './contents.js';
 import { encodeWithin, MAX_REPLY_BYTES } from './limits.js';
@@ -27,7 +27,7 @@ export function convertAgenda(code: Code, agenda: Agenda, from: number): readonl
   try {
     for (const table of [agenda.timers, agenda.calls])
       for (const item of itemsOf(table)) {
-        const next = convertItem(code, item, versionOfCommand(agenda, item), from);
+        const next = convertItem(code, agenda, item, from);
         if (next !== item) edits.push([TABLE[item.type], item.id, JSON.stringify(next)]);
       }
   } catch (error) {
@@ -65,20 +65,27 @@ export function whyNotConvertible(
     : `a command of version ${unconverted.version} needs \`migrateCommand\` of version ${missing}: put that back into the definition, or into its \`previous\``;
 }
 
+/** The newest version of the definition that has a `migrateCommand`. */
+export function lastConverterOf(code: Code): number | undefined {
+  return convertersAfter(code, 0).at(-1);
+}
+
 function convertersAfter(code: Code, version: number): readonly number[] {
   return versionsAfter(code, version).flatMap((each) => (each.migrateCommand ? each.version : []));
 }
 
 /** Gives the same item if its row stays. @throws NotConverted */
-function convertItem(code: Code, item: Waiting, first: number, from: number): Waiting {
+function convertItem(code: Code, agenda: Agenda, item: Waiting, from: number): Waiting {
+  const first = versionOfCommand(agenda, item);
   let { command } = item;
   let version = first;
+  let writer = lastWriterOf(agenda, item);
   if (command === undefined) return item;
   const isComplete = !mayLackVersions(code, first) && whyNotConvertible(code, item) === undefined;
   for (const next of isComplete ? versionsAfter(code, first) : []) {
     let converted: string | undefined;
     try {
-      converted = convertCommand(next, item.type, command, version);
+      converted = convertCommand(next, item.type, command, writer);
     } catch (thrown) {
       // The cluster already runs an earlier version, so only the new one can still be refused.
       if (next.version > from)
@@ -89,12 +96,17 @@ function convertItem(code: Code, item: Waiting, first: number, from: number): Wa
     if (converted === undefined) break;
     command = converted;
     version = next.version;
+    if (next.migrateCommand !== undefined) writer = version;
   }
   const { unconverted, ...plain } = item;
   if (version >= code.version)
     return command === item.command && unconverted === undefined ? item : { ...plain, command };
   const needs = new Set([...(unconverted?.needs ?? []), ...convertersAfter(code, version)]);
-  return { ...plain, command, unconverted: { version, needs: [...needs].filter((each) => each > version) } };
+  return {
+    ...plain,
+    command,
+    unconverted: { version: writer, needs: [...needs].filter((each) => each > version) },
+  };
 }
 
 /** Undefined if the command can be converted only when it runs. It throws what `migrateCommand` throws. */

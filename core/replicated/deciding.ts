@@ -9,7 +9,7 @@ import { readValue, writeValue } from '../data/tagged-json.js';
 import { textOf } from '../machine/error-text.js';
 import { pauseAfter } from '../machine/retries.js';
 import type { Enter } from '../machine/supervision.js';
-import { newTimer, versionOfCommand, withAsk, withoutItem, type EffectCall, type Timer } from './agenda.js';
+import { lastWriterOf, newTimer, withAsk, withoutItem, type EffectCall, type Timer } from './agenda.js';
 import { runCommand, type Call, type Code, type Ran } from './code.js';
 import type { Contents } from './contents.js';
 import { whyNotConvertible } from './converting.js';
@@ -169,7 +169,7 @@ export function itemOfResult({ id, version, unconverted, command }: EffectCall, 
 /** No client could repeat this command. So a refused one becomes a timer, and is tried until room or corrected code lets it pass. */
 export function decideOwn(decider: Decider, draft: Draft, item: OwnItem): Draft {
   const { id, unconverted, command, name, failures = 0, firstId = id, now: least = 0 } = item;
-  const version = versionOfCommand(draft.replica.service.agenda, item);
+  const version = lastWriterOf(draft.replica.service.agenda, item);
   const now = Math.max(draft.replica.now, least);
   const service = { ...draft.replica.service, agenda: withoutItem(draft.replica.service.agenda, id) };
   const before = { ...draft.replica, now, service };

@@ -12,7 +12,7 @@
 import { isInVersion } from '../versions/cluster-version.js';
 import { bytesOfAgenda } from './agenda.js';
 import { codeAfter, runMigration, type Code } from './code.js';
-import { convertAgenda } from './converting.js';
+import { convertAgenda, lastConverterOf } from './converting.js';
 import { allHaveOurCode, leadOf } from './leading.js';
 import type { Refused } from './protocol.js';
 import type { Replica, Service } from './replica.js';
@@ -51,13 +51,12 @@ export function nextMigrationSteps(work: Work, tip: Replica): readonly Migration
   if (result === undefined) return [];
   if (typeof result === 'string') return [{ type: 'AbortMigration', failure: { version, reason: result } }];
   const { edits, convertsAgenda, ...patch } = result;
+  const convertedBy = convertsAgenda && lastConverterOf(next);
+  const conversion = { ...(convertsAgenda && { convertsAgenda }), ...(convertedBy && { convertedBy }) };
   const stage = stageOf(edits, staged, state.tuning.partBytes);
   return staged + stage.edits.length < edits.length
     ? [stage]
-    : [
-        stage,
-        { type: 'Switch', version, shape: shapeOf(next), patch, ...(convertsAgenda && { convertsAgenda }) },
-      ];
+    : [stage, { type: 'Switch', version, shape: shapeOf(next), patch, ...conversion }];
 }
 
 function mayConvert({ host }: Work['state']): boolean {

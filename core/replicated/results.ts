@@ -77,6 +77,8 @@ export type MigrationStep =
       readonly patch: Omit<Patch, 'edits'>;
       /** The batches also have the converted timers and calls. The version may then be the present one. */
       readonly convertsAgenda?: true;
+      /** See `Agenda`. */
+      readonly convertedBy?: number;
     }
   | { readonly type: 'AbortMigration'; readonly failure: Replica['failedUpgrade'] };
 
@@ -186,10 +188,10 @@ function withStaged(contents: Contents, staged: Table): Contents {
   );
 }
 
-function convertedAgenda({ agenda, staged }: Service, version: number): Agenda {
+function convertedAgenda({ agenda, staged }: Service, version: number, convertedBy?: number): Agenda {
   return rowsOf(staged).reduce<Agenda>(
     (soFar, { value }) => withConverted(soFar, JSON.parse(value) as Edit[]),
-    { ...agenda, convertedTo: version },
+    { ...agenda, convertedTo: version, ...(convertedBy && { convertedBy }) },
   );
 }
 
@@ -266,7 +268,8 @@ export function takeMigrationStep(
       const { version, shape } = step;
       // A node without this code could not lead, so it must not count as a healthy member.
       const next = codeAt(code, version);
-      const agenda = step.convertsAgenda === true ? convertedAgenda(service, version) : service.agenda;
+      const agenda =
+        step.convertsAgenda === true ? convertedAgenda(service, version, step.convertedBy) : service.agenda;
       if (version === from) return { ...replica, failedUpgrade: null, service: { ...ended, agenda } };
       if (isForDebugger) runMigration(next, before, from);
       const contents = withStaged(patched(before, { ...step.patch, edits: [] }), service.staged);

@@ -74,6 +74,7 @@ export interface ReplicatedDefinition<State, Command, Reply, Reads, Input = neve
   /**
    * Converts a command of `previous`: that of a timer or an open call when the state is migrated, and that of an older client when
    * it arrives. By default it stays as it is. An older command first goes through the `migrateCommand` of each version in `previous`.
+   * `version` is the last one that has converted the command, or else the one that has made it.
    */
   migrateCommand?(old: unknown, version: number): NoInfer<Command | Input>;
   /** For the simulator: the commands that clients send. A function gets a recent state, for commands that refer to something in it. */

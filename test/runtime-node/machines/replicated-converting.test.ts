@@ -121,6 +121,37 @@ describe('a timer', () => {
     expect(booked(cluster)).toMatchObject([{ from: [1, 5] }, { from: [5] }]);
   });
 
+  it.each([
+    [[3], [1]],
+    [[4], [1]],
+    [
+      [2, 4],
+      [1, 2],
+    ],
+    [
+      [3, 4],
+      [1, 3],
+    ],
+  ])('that the versions %j convert is given to them as of %j', (converters, from) => {
+    const note = (old: Command, version: number) => ({ ...old, from: [...(old.from ?? []), version] });
+    const after = (previous: AnySystem, version: number) =>
+      versionOf(version, converters.includes(version) ? note : undefined, previous);
+    const all = after(after(after(first, 2), 3), 4);
+    const inSteps = [after(first, 2), after(versionOf(2), 3), after(versionOf(3), 4), versionOf(4)];
+
+    for (const [clusterVersion, systems] of [
+      [8, inSteps],
+      [8, [all]],
+      [7, [all]],
+    ] as const) {
+      const cluster = open(clusterVersion);
+      cluster.set('timer');
+      cluster.deploy(...systems);
+
+      expect(booked(cluster)).toMatchObject([{ from }]);
+    }
+  });
+
   it('is converted once if the leader stops between the batches, and a follower gets a snapshot', () => {
     const cluster = open();
     for (let i = 0; i < 8; i += 1) cluster.set('timer');

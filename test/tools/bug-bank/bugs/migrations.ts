@@ -22,6 +22,25 @@ export const MIGRATIONS: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/replicated/agenda.ts', 'Math.max(version, convertedTo)', 'version'),
     ),
     bug(
+      'idle-version-counts-for-timer',
+      'a `migrateCommand` is told a version that has not converted the timer',
+      edit('core/replicated/converting.ts', 'item.type, command, writer)', 'item.type, command, version)'),
+    ),
+    bug(
+      'idle-version-counts-for-command',
+      'a `migrateCommand` is told a version that has not converted the command',
+      edit(
+        'core/replicated/code.ts',
+        'undefined) continue;\n    current',
+        'undefined) { from = next.version; continue; }\n    current',
+      ),
+    ),
+    bug(
+      'converter-forgotten',
+      'the agenda does not keep the last version that has converted it',
+      edit('core/replicated/agenda.ts', 'Math.max(version, convertedBy)', 'version'),
+    ),
+    bug(
       'converted-rows-dropped',
       'a migration drops the converted calls',
       edit('core/replicated/converting.ts', 'table === TABLE.Call', 'false'),
