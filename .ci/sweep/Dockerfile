@@ -1,6 +1,6 @@
 # An image that runs shards of a sweep. Build it in the project's folder:
 #   docker build -f .ci/sweep/Dockerfile -t wavetank-sweep:0.7.0 .
-FROM node:24-slim
+FROM node:26-slim
 WORKDIR /wavetank
 COPY . .
 RUN npm ci --no-fund --no-audit
