@@ -64,9 +64,7 @@ it('an install has at most 110 packages', () => {
 it('each bundled library has its licence in the package, and runs on Node 20', () => {
   const licenses = read('dist/runtime-node/libraries/LICENSES.txt');
   const bundles = BUILT.filter((file) => /libraries\/[^/]+\.js$/.test(file));
-  const named = bundles.flatMap((file) => [
-    ...read(file).matchAll(/^\/\/ (.*node_modules\/(.+))/gm),
-  ]);
+  const named = bundles.flatMap((file) => [...read(file).matchAll(/^\/\/ (.*node_modules\/(.+))/gm)]);
   const bundled = new Map(named.map(([, path = '', name]) => [path, name]));
 
   expect([...bundled.values()]).toContain('@aws-sdk/credential-provider-sso');
