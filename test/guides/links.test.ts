@@ -78,7 +78,7 @@ describe('the manual', () => {
   it('has the same medians next to etcd in the README as on the page on performance', () => {
     const page = readFileSync(join(ROOT, 'runtime-node/docs/performance.md'), 'utf8');
     const [, ...cells] = /1,500 puts a second: median *\|(.*)\|(.*)\|(.*)\|/.exec(page) ?? [];
-    const [etcd, together, spread] = cells.map((cell) => Math.round(parseFloat(cell)));
+    const [etcd, together, spread] = cells.map((cell) => parseFloat(cell));
 
     const readme = readFileSync(join(ROOT, 'README.md'), 'utf8').replaceAll('\n', ' ');
 
