@@ -18,8 +18,8 @@ export function isShort({ failure }: Hand<unknown>): boolean {
 }
 
 /**
- * Tries the first scenario if it lists its operations, because the system has then shrunk it itself. It may need more events than
- * the run that it comes from, in which one step can apply many commands.
+ * Tries the first scenario if it lists its operations. Such a scenario has been shrunk by the system. It may have more events than
+ * the original run, because one step of that run can apply many commands.
  */
 export function listedStorm<S>([first]: Iterable<Scenario<S>>): Pass<S> {
   return {

@@ -10,7 +10,7 @@ export interface Focus {
   readonly n: number;
   /**
    * The role of trace line `n` in the failure, such as `the wrong answer`, which the report prints under its row. Absent if `n`
-   * is simply the last line, and for a stall: where that shows first is known, but not which step has caused it.
+   * is simply the last line. It is also absent for a stall, because the step that has caused a stall is not known.
    */
   readonly what?: string;
   /** The numbers of further trace lines that the report must show. */
