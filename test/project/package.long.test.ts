@@ -135,6 +135,7 @@ it(
       const sweep = `--from ${recordedOf('lock-worker').first} --seeds 10 --jobs 1 --shrink-seconds 0 --json`;
       const [failure] = JSON.parse(sim(...sweep.split(' ')).output).failures;
       const file = `wavetank-failure-${failure.seed}.json`;
+      // The default budget ends at three faults. With this one, the shrinker finishes.
       const shrunk = node(
         lock,
         join(installed, MAIN),
@@ -143,13 +144,13 @@ it(
         '--system',
         'system.ts',
         '--max-runs',
-        '40',
+        '1000',
         '--json',
       );
       writeFileSync(join(lock, 'counter.ts'), fenced);
 
       expect(failure.property).toBe('no update is lost');
-      expect(JSON.parse(shrunk.output).scenario.faults).toHaveLength(1);
+      expect(JSON.parse(shrunk.output)).toMatchObject({ unfinished: false, scenario: { faults: [{}] } });
       expect(sim('--scenario', file).status).toBe(0);
     } finally {
       rmSync(lock, { recursive: true });
