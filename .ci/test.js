@@ -1,4 +1,4 @@
-// Runs the standard tier of the tests of a built project, with the linters and the format check beside them. Those have a low priority, so they use the time in
+// Runs the standard tier of the tests of a built project, with the linter and the format check beside them. Those have a low priority, so they use the time in
 // which tests wait. Their output comes last. Arguments go to vitest.
 
 import { spawn } from 'node:child_process';

@@ -12,6 +12,7 @@ import { OF_THIS_RELEASE } from './release.js';
 import type { Target } from './target.js';
 
 /** The global `AbortSignal` type if the user's program declares one. The core is compiled without it. */
+// eslint-disable-next-line no-restricted-globals -- this names only a type
 type Signal = typeof globalThis extends { AbortSignal: { prototype: infer Known } } ? Known : unknown;
 
 /** The argument of `defineEffect`. */

@@ -1,34 +1,43 @@
+/** Each snippet is a file of a small project with our configuration, because the rules depend on the folder. */
+
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { ESLint } from 'eslint';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 
-/** The snippets are linted in the place of these files, because the rules depend on the folder. */
-const PLACES = {
-  core: 'core/operations/validate.ts',
-  sim: 'sim/world/clock.ts',
-  runtime: 'runtime-node/support/address.ts',
-} as const;
+const snippets = new Map<string, string>();
+let diagnostics: readonly { readonly filename: string; readonly code?: string }[];
 
-let eslint: ESLint;
+/** Adds a snippet to the project. The result gives the rules that it breaks, once the linter has run. */
+function linted(folder: string, snippet: string): () => string {
+  const file = `${folder}/snippet-${snippets.size}.ts`;
+  snippets.set(file, snippet);
+  return () =>
+    diagnostics.flatMap(({ filename, code }) => (filename === file ? (code ?? 'syntax') : [])).join();
+}
 
 beforeAll(() => {
-  eslint = new ESLint({ cwd: ROOT, overrideConfigFile: '.eslint.config.js', warnIgnored: false });
+  const cwd = mkdtempSync(join(tmpdir(), 'wavetank-lint-'));
+  for (const file of ['.oxlintrc.json', '.ci/pure-syntax.js']) cpSync(join(ROOT, file), join(cwd, file));
+  for (const [file, snippet] of snippets) {
+    mkdirSync(join(cwd, file, '..'), { recursive: true });
+    writeFileSync(join(cwd, file), `${snippet}\n`);
+  }
+  const oxlint = join(ROOT, 'node_modules/oxlint/bin/oxlint');
+  const env = { ...process.env, PATH: `${join(ROOT, 'node_modules/.bin')}:${process.env['PATH']}` };
+  const { status, stdout, stderr } = spawnSync(
+    process.execPath,
+    [oxlint, '--type-aware', '--format', 'json'],
+    { cwd, env, encoding: 'utf8' },
+  );
+  rmSync(cwd, { recursive: true });
+  expect(status, stderr).toBe(1);
+  ({ diagnostics } = JSON.parse(stdout));
 });
-
-/** The rules that a snippet breaks. */
-async function complaints(place: keyof typeof PLACES, snippet: string): Promise<readonly string[]> {
-  const [result] = await eslint.lintText(`${snippet}\n`, { filePath: PLACES[place] });
-  const messages = result?.messages ?? [];
-  // A snippet that cannot be parsed would be "refused" for the wrong reason.
-  expect(messages.filter(({ fatal }) => fatal === true)).toEqual([]);
-  return messages.map(({ ruleId, message }) => `${ruleId}: ${message}`);
-}
 
 const IMPURE: readonly string[] = [
   'export const now = Date.now();',
@@ -62,81 +71,77 @@ const IMPURE: readonly string[] = [
   "console.log('a');",
   'export const bytes = Buffer.alloc(1);',
   'export const environment = process.env;',
+  "export const loaded = import('immer');",
   "import { readFileSync } from 'node:fs'; export const read = readFileSync;",
 ];
 
-describe.each(['core', 'sim'] as const)('in %s the linter refuses', (project) => {
-  it.each(IMPURE)('%s', async (snippet) => {
-    const found = await complaints(project, snippet);
+const importOf = (module: string): string => `import * as other from '${module}'; export const it = other;`;
 
-    expect(found.filter((complaint) => complaint.startsWith('no-restricted-')).length).toBeGreaterThan(0);
-  });
-});
-
-describe('in core the linter refuses an import of', () => {
-  it.each(['../../sim/index.js', '../../runtime-node/store/server.js', '../../test/core/support/pure.js'])(
+describe.each(['core', 'sim'])('in %s the linter refuses', (project) => {
+  it.each(IMPURE.map((snippet) => [snippet, linted(`${project}/world`, snippet)] as const))(
     '%s',
-    async (module) => {
-      const found = await complaints('core', `import * as other from '${module}'; export const it = other;`);
-
-      expect(found.some((complaint) => complaint.startsWith('no-restricted-imports'))).toBe(true);
+    (_, rules) => {
+      expect(rules()).toContain('no-restricted-');
     },
   );
 });
 
-describe('everywhere the linter refuses', () => {
-  it.each([
-    ['a default export', 'export default 1;', 'no-restricted-exports'],
-    ['any', 'export const a: any = 1;', 'no-explicit-any'],
-    ['a loose comparison', "export const a = (b: unknown): boolean => b == '1';", 'eqeqeq'],
-    ['an unused name', 'const a = 1; export {};', 'no-unused-vars'],
-    ['a non-null assertion', 'export const a = [1][0]!;', 'no-non-null-assertion'],
-    ['a forgotten promise', 'export function f(): void { Promise.resolve(1); }', 'no-floating-promises'],
-    ['a promise as a condition', 'export const a = Promise.resolve(1) ? 1 : 2;', 'no-misused-promises'],
-    ['a callback that nobody awaits', '[1].forEach(async () => 1);', 'no-misused-promises'],
-    ['numbers that are sorted as text', 'export const a = [10, 9].sort();', 'require-array-sort-compare'],
-    [
-      'a duplicate case',
-      'export function f(a: number): void { switch (a) { case 1: break; case 1: break; } }',
-      'no-duplicate-case',
-    ],
-    ['waiting for a number', 'export const a = await 1;', 'await-thenable'],
-    [
-      'a switch that forgets a member',
-      "export function f(a: 'x' | 'y'): number { switch (a) { case 'x': return 1; } return 0; }",
-      'switch-exhaustiveness-check',
-    ],
-  ])('%s', async (_name, snippet, rule) => {
-    const folder = await temporaryFolder();
-    const [file, config] = [join(folder, 'snippet.ts'), join(folder, '.oxlintrc.json')];
-    writeFileSync(file, snippet);
-    copyFileSync(join(ROOT, '.oxlintrc.json'), config);
+describe.each([
+  ['core/operations', '../../sim/index.js'],
+  ['core/operations', '../../runtime-node/store/server.js'],
+  ['core/operations', '../../test/core/support/pure.js'],
+  ['core/actors/locks', '../gateway/state.js'],
+  ['core/actors/locks', 'node:fs'],
+])('in %s the linter refuses an import of', (folder, module) => {
+  const rules = linted(folder, importOf(module));
 
-    const { status, stdout } = spawnSync(
-      process.execPath,
-      ['node_modules/oxlint/bin/oxlint', '--type-aware', '--config', config, file],
-      { cwd: ROOT, encoding: 'utf8' },
-    );
-
-    expect(stdout).toContain(rule);
-    expect(status).toBe(1);
-  });
+  it(module, () => expect(rules()).toContain('no-restricted-imports'));
 });
 
-describe('the linter leaves alone', () => {
-  it.each(['core', 'sim'] as const)('pure code in %s', async (project) => {
-    const snippet = `
-      export function largest(numbers: readonly number[]): number {
-        const sorted = [...numbers].sort((a, b) => a - b);
-        return Math.max(0, Math.floor(sorted[sorted.length - 1] ?? 0));
-      }`;
+describe.each([
+  ['a default export', 'export default 1;', 'no-restricted-exports'],
+  ['any', 'export const a: any = 1;', 'no-explicit-any'],
+  ['a loose comparison', "export const a = (b: unknown): boolean => b == '1';", 'eqeqeq'],
+  ['an unused name', 'const a = 1; export {};', 'no-unused-vars'],
+  ['a non-null assertion', 'export const a = [1][0]!;', 'no-non-null-assertion'],
+  ['a forgotten promise', 'export function f(): void { Promise.resolve(1); }', 'no-floating-promises'],
+  ['a promise as a condition', 'export const a = Promise.resolve(1) ? 1 : 2;', 'no-misused-promises'],
+  ['a callback that nobody awaits', '[1].forEach(async () => 1);', 'no-misused-promises'],
+  ['numbers that are sorted as text', 'export const a = [10, 9].sort();', 'require-array-sort-compare'],
+  [
+    'a duplicate case',
+    'export function f(a: number): void { switch (a) { case 1: break; case 1: break; } }',
+    'no-duplicate-case',
+  ],
+  ['waiting for a number', 'export const a = await 1;', 'await-thenable'],
+  [
+    'a switch that forgets a member',
+    "export function f(a: 'x' | 'y'): number { switch (a) { case 'x': return 1; } return 0; }",
+    'switch-exhaustiveness-check',
+  ],
+])('everywhere the linter refuses', (name, snippet, rule) => {
+  const rules = linted('runtime-node/support', snippet);
 
-    expect(await complaints(project, snippet)).toEqual([]);
-  });
+  it(name, () => expect(rules()).toContain(rule));
+});
 
-  it('clocks and promises in the runtime', async () => {
-    const snippet = 'export async function now(): Promise<number> { return Promise.resolve(Date.now()); }';
+const PURE = `
+  export function largest(numbers: readonly number[]): number {
+    const sorted = [...numbers].sort((a, b) => a - b);
+    return Math.max(0, Math.floor(sorted[sorted.length - 1] ?? 0));
+  }`;
 
-    expect(await complaints('runtime', snippet)).toEqual([]);
-  });
+describe.each([
+  ['pure code', 'core/operations', PURE],
+  ['pure code', 'sim/world', PURE],
+  ['an import of Raft', 'core/actors/locks', importOf('../../raft/state.js')],
+  [
+    'clocks and promises',
+    'runtime-node/support',
+    'export async function now(): Promise<number> { return Promise.resolve(Date.now()); }',
+  ],
+])('the linter leaves alone', (name, folder, snippet) => {
+  const rules = linted(folder, snippet);
+
+  it(`${name} in ${folder}`, () => expect(rules()).toBe(''));
 });
