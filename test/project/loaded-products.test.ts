@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -63,29 +63,30 @@ function openProject() {
   const run = async (...args: readonly string[]) => {
     const { child, output } = start(...args);
     const [code] = (await once(child, 'close')) as [number];
-    // The examples have a bug for the reader to find.
     expect([0, 1, 3], output()).toContain(code);
   };
-  return { start, run, loaded };
+  const shrunk = () =>
+    readdirSync(project.folder)
+      .sort()
+      .find((name) => name.endsWith('-small.json')) ?? 'none';
+  return { start, run, loaded, shrunk };
 }
 
+/** The examples have a bug for the reader to find. The later commands take its shrunk run, which is short. */
 describe.each(['machine.ts', 'service.ts'])('for %s', (file) => {
   it('the simulator loads neither the store nor the tester', async () => {
-    const { run, loaded } = openProject();
-    const commands = [
-      ['sim', '--system', file, '--seeds', '2', '--jobs', '2'],
-      ['sim', '--system', file, '--seed', '1', '--trace', 'run.jsonl'],
-      ['replay', 'run.jsonl', '--to', '50'],
-      ['view', 'run.jsonl', '--export', 'run.html'],
-      ['explore', '--system', file, '--max-states', '50'],
-    ];
-
-    for (const command of commands) {
+    const { run, loaded, shrunk } = openProject();
+    const expectOnlyFramework = async (...command: readonly string[]) => {
       await run(...command);
-
       expect(loaded('framework')).toContain('sim/world/state.ts');
       expect(loaded('store', 'tester'), command.join(' ')).toEqual([]);
-    }
+    };
+
+    await expectOnlyFramework('sim', '--system', file, '--seeds', '2', '--jobs', '2');
+    await expectOnlyFramework('sim', '--system', file, '--scenario', shrunk(), '--trace', 'run.jsonl');
+    await expectOnlyFramework('replay', 'run.jsonl');
+    await expectOnlyFramework('view', 'run.jsonl', '--export', 'run.html');
+    await expectOnlyFramework('explore', '--system', file, '--max-states', '50');
   });
 });
 

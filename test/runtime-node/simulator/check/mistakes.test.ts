@@ -120,12 +120,23 @@ type FormName = keyof typeof FORMS;
 
 type Result = 'valid' | 'invalid' | 'unknown' | 'refused';
 
+/** A replicated service gets one node and few commands, because no mistake needs more. */
+function withShortRuns(system: AnySystem): AnySystem {
+  const storm = (seed: number) => {
+    const scenario = system.storm(seed);
+    if (!('maxBatch' in Object(scenario.settings))) return scenario;
+    const workload = { ...scenario.workload, clients: 1, operationsPerClient: 5 };
+    return { ...scenario, nodes: 1, workload, calm: { ...scenario.calm, atMs: 2_000 }, minimumMs: 2_000 };
+  };
+  return { ...system, storm };
+}
+
 /** What a user gets for a sweep of one seed: its verdict, and all that is printed. */
 async function sweepOf(define: () => unknown): Promise<{ result: Result; text: string }> {
   try {
     const system = define() as AnySystem;
     const profile = system.entities === undefined ? 'calm' : 'no-cluster';
-    const report = await runSweep(chooseProfile(system, profile), {
+    const report = await runSweep(withShortRuns(chooseProfile(system, profile)), {
       from: 1,
       seeds: 1,
       profile,

@@ -10,7 +10,9 @@ it('a failing run that is too long to record leaves its scenario, and the comman
   const folder = mkdtempSync(join(tmpdir(), 'wavetank-explain-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const name = join(folder, 'failure');
-  const scenario = scenarioOf('calm', 1);
+  const calm = scenarioOf('calm', 1);
+  const workload = { ...calm.workload, clients: 1, operationsPerClient: 1 };
+  const scenario = { ...calm, nodes: 1, workload, calm: { ...calm.calm, atMs: 100 }, minimumMs: 0 };
   const failure = { seed: 1, verdict: 'invalid', property: 'liveness', detail: 'it waits', atMs: 1 } as const;
   const report = { ...run(scenario), events: MAX_RECORDED_EVENTS + 1 };
 
