@@ -13,6 +13,7 @@ import type { Range } from '../../../sim/trace/export/range.js';
 import { toShiViz } from '../../../sim/trace/export/shiviz.js';
 import { toSpaceTime } from '../../../sim/trace/export/space-time.js';
 import { NO_STATES, tellMoment } from '../../../sim/trace/line-text.js';
+import { tellMissingPath } from '../../../sim/trace/missing-path.js';
 import {
   describeStateAt,
   hasStates,
@@ -75,8 +76,10 @@ export function breakView(
   const exitCode = hitNode === undefined ? VIEW_CODES.never : VIEW_CODES.ok;
   if (options.json) return jsonView({ condition: condition.text, struck: hitNode ?? null }, exitCode);
   const limit = hasStates(timeline, to) ? '' : `; states are unknown after line ${timeline.parted?.n}`;
-  if (hitNode === undefined)
-    return view([`never      ${condition.text} (lines ${from} to ${to}${limit})`], exitCode);
+  if (hitNode === undefined) {
+    const warnings = condition.paths?.flatMap((path) => tellMissingPath(timeline, path)) ?? [];
+    return view([`never      ${condition.text} (lines ${from} to ${to}${limit})`, ...warnings], exitCode);
+  }
   const rows: string[] = [];
   for (let n = Math.max(1, hitNode - SHOWN_LINES); n <= hitNode; n += 1) {
     rows.push(...tellMoment(timeline, momentAt(timeline, n)));

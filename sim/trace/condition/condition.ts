@@ -20,6 +20,7 @@
  * false, that of `!=` too. The fields are those of the trace's subject.
  */
 
+import type { NodePath } from '../missing-path.js';
 import { hashPart } from '../state-hash.js';
 import { parsePath, valueAt, type PathStep } from '../show.js';
 import { isSize, type StateField, type TraceSubject } from '../subject.js';
@@ -34,6 +35,8 @@ export interface Condition {
    */
   readonly momentary: boolean;
   readonly holds: (timeline: Timeline, n: number) => boolean;
+  /** The paths that the condition reads. */
+  readonly paths?: readonly NodePath[];
 }
 
 /** Whether a breakpoint with this condition stops at line `n`. */
@@ -64,6 +67,7 @@ interface Reader {
   at: number;
   momentary: boolean;
   readsState: boolean;
+  readonly paths: NodePath[];
 }
 
 /** The maximum length of a condition in characters, so that no text can exhaust the parser's stack. */
@@ -84,6 +88,7 @@ export function parseCondition(source: string, subject: TraceSubject): Condition
     at: 0,
     momentary: false,
     readsState: false,
+    paths: [],
   };
   if (peek(reader).type === 'End') {
     throw new ConditionError(1, 'a condition is missing, such as role(1) == leader');
@@ -92,7 +97,7 @@ export function parseCondition(source: string, subject: TraceSubject): Condition
   const holds: Test = (timeline, n) => (!reader.readsState || hasStates(timeline, n)) && test(timeline, n);
   const rest = peek(reader);
   if (rest.type !== 'End') throw expected(rest, '"and", "or" or the end');
-  return { text: source.trim(), momentary: reader.momentary, holds };
+  return { text: source.trim(), momentary: reader.momentary, holds, paths: reader.paths };
 }
 
 function peek(reader: Reader, ahead = 0): Token {
@@ -215,7 +220,7 @@ function readChanged(reader: Reader): Test {
   require(reader, '(');
   const node = readNumber(reader, 'the number of a node');
   require(reader, ',');
-  const read = readFieldOrPath(reader);
+  const read = readFieldOrPath(reader, node);
   require(reader, ')');
   reader.momentary = true;
   const { subject } = reader;
@@ -312,7 +317,7 @@ function readCall(reader: Reader, name: Token): Omit<Term, 'at'> {
   if (name.text === 'state') {
     const node = readNumber(reader, 'the number of a node');
     require(reader, ',');
-    const read = readPath(reader);
+    const read = readPath(reader, node);
     require(reader, ')');
     return { read: (timeline, n) => asValue(read(stateAt(timeline, node, n))) };
   }
@@ -360,16 +365,16 @@ function fieldNamed(reader: Reader, token: Token, others: readonly string[]): St
 }
 
 /** Parses a field's name or a path, and returns a function that reads it from a state. */
-function readFieldOrPath(reader: Reader): (state: unknown) => unknown {
+function readFieldOrPath(reader: Reader, node: number): (state: unknown) => unknown {
   const token = peek(reader);
   const field = reader.subject.fields.find(({ name }) => token.type === 'Word' && name === token.text);
   if (field === undefined || isSize(field) || ['.', '['].includes(peek(reader, 1).text))
-    return readPath(reader);
+    return readPath(reader, node);
   take(reader);
   return (state) => field.read(state, 1);
 }
 
-function readPath(reader: Reader): (state: unknown) => unknown {
+function readPath(reader: Reader, node: number): (state: unknown) => unknown {
   const first = take(reader);
   if (first.type !== 'Word') throw expected(first, 'a path into the state, such as raft.vote');
   let { end } = first;
@@ -389,6 +394,7 @@ function readPath(reader: Reader): (state: unknown) => unknown {
       `"${text}" is no path, such as raft.vote or groups[1].raft.log.lastIndex`,
     );
   }
+  reader.paths.push({ node, path: text });
   const { subject } = reader;
   return (state) => valueAt(state, path, (value) => subject.unfold(value));
 }

@@ -2,6 +2,7 @@
 
 import { findCauses, inFlight } from '../causes.js';
 import { happenedBefore, vectorClocks } from '../happened-before.js';
+import { tellMissingPath } from '../missing-path.js';
 import { parsePath, show, valueAt } from '../show.js';
 import { diffNodes, diffStates, tellDiff } from '../state-diff.js';
 import { hashPart } from '../state-hash.js';
@@ -59,7 +60,10 @@ function showState(session: Session, args: readonly string[]): Answer {
   if (steps === undefined)
     return refuses(session, `"${path}" is no path, such as raft.log or groups[1].raft.vote`);
   const unfold = subject.unfold.bind(subject);
-  return shows(session, [`${path}: ${show(valueAt(state, steps, unfold), unfold, 2_000)}`]);
+  return shows(session, [
+    `${path}: ${show(valueAt(state, steps, unfold), unfold, 2_000)}`,
+    ...tellMissingPath(timeline, { node, path }),
+  ]);
 }
 
 function showDiff(session: Session, args: readonly string[]): Answer {
@@ -143,13 +147,8 @@ function whyPath(session: Session, node: number, path: string): Answer {
   const unfold = subject.unfold.bind(subject);
   const read = (state: unknown): string => String(hashPart(subject, valueAt(state, steps, unfold)));
   const change = lastChange(timeline, node, at, [{ what: path, read }]);
-  if (change === undefined) {
-    const hasValue = timeline.moments.some(
-      ({ line, after }) => line.node === node && valueAt(after, steps, unfold) !== undefined,
-    );
-    const hint = `  no replayed state of this node has a value at ${path}; check the path with: state ${node}`;
-    return showNoChange(session, node, path, hasValue ? [] : [hint]);
-  }
+  if (change === undefined)
+    return showNoChange(session, node, path, tellMissingPath(timeline, { node, path }));
   const was = valueAt(stateBefore(timeline, node, change.n), steps, unfold);
   const is = valueAt(stateAt(timeline, node, change.n), steps, unfold);
   const [before, after] = [show(was, unfold, 200), show(is, unfold, 200)];

@@ -4,6 +4,7 @@ import { parseCondition, strikes } from '../condition/condition.js';
 import { ConditionError } from '../condition/lexer.js';
 import { diffNodes, tellDiff } from '../state-diff.js';
 import { tellMoment } from '../line-text.js';
+import { tellMissingPath } from '../missing-path.js';
 import { lastLine, momentAt, stateBefore } from '../timeline.js';
 import {
   noSuchNode,
@@ -136,7 +137,8 @@ function setBreak(session: Session, args: readonly string[], rest: string): Answ
   try {
     const condition = parseCondition(rest, session.timeline.subject);
     const breaks = [...session.breaks, condition];
-    return shows({ ...session, breaks }, [`breakpoint ${breaks.length}: ${condition.text}`]);
+    const warnings = condition.paths?.flatMap((path) => tellMissingPath(session.timeline, path)) ?? [];
+    return shows({ ...session, breaks }, [`breakpoint ${breaks.length}: ${condition.text}`, ...warnings]);
   } catch (error) {
     if (!(error instanceof ConditionError)) throw error;
     return { ...refuses(session, rest), lines: tellConditionError(rest, error) };

@@ -2,13 +2,14 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { checkView } from '../../../runtime-node/cli/sim/replay-views.js';
+import { breakView, checkView } from '../../../runtime-node/cli/sim/replay-views.js';
 import {
   buildTimeline,
   chooseProfile,
   debugCommand,
   formatTrace,
   openSession,
+  parseCondition,
   parseTrace,
   recordSystem,
   subjectOf,
@@ -52,21 +53,39 @@ describe.each(['map', 'list', 'nested.list'])('the last change of %s', (path) =>
   });
 });
 
-describe('why, for a path that has not changed', () => {
-  it.each(['totl', 'nested.lst', 'list[9]'])('says that no state has a value at %s', (path) => {
-    expect(debugCommand(end, `why node 1 ${path}`).lines).toEqual([
-      `node 1: no change of ${path} up to line ${end.at}`,
-      `  no replayed state of this node has a value at ${path}; check the path with: state 1`,
-    ]);
+describe.each([
+  ['nested.lst', '"lst" there is: list'],
+  ['nested.lst.deeper', '"lst" there is: list'],
+  ['list[9]', '"9" there is: 0, 1, 2, 3, 4, 5, 6, 7, 8'],
+  ['map[9]', '"9" there is: 0, 1, 2, 3, 4, 5, 6, 7, 8'],
+])('the path %s, which no state has,', (path, choice) => {
+  const warning = `  no replayed state of node 1 has a value at ${path}; in place of ${choice}`;
+
+  it.each([
+    `why node 1 ${path}`,
+    `state 1 ${path}`,
+    `break changed(1, ${path})`,
+    `break state(1, ${path}) > 0`,
+  ])('gets a warning from %s', (command) => {
+    expect(debugCommand(end, command).lines.slice(1)).toEqual([warning]);
   });
 
-  it('does not doubt a path that gets its value later', () => {
-    const { session } = debugCommand(end, 'goto 1');
+  it('gets a warning from replay --break', () => {
+    const condition = parseCondition(`changed(1, ${path})`, end.timeline.subject);
 
-    expect(debugCommand(session, 'why node 1 list[0]').lines).toEqual([
-      'node 1: no change of list[0] up to line 1',
-    ]);
+    const view = breakView(end.timeline, condition, { from: 1, to: end.at }, { json: false, states: false });
+
+    expect(JSON.stringify(view)).toContain(JSON.stringify(warning).slice(1, -1));
   });
+});
+
+it('a path that gets its value later gets no warning', () => {
+  const { session } = debugCommand(end, 'goto 1');
+
+  expect(debugCommand(session, 'why node 1 list[0]').lines).toEqual([
+    'node 1: no change of list[0] up to line 1',
+  ]);
+  expect(debugCommand(session, 'break changed(1, list[0])').lines).toHaveLength(1);
 });
 
 it("diff shows the user's state first", () => {

@@ -45,7 +45,16 @@ export const MACHINE_CHECKS: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'misspelled-path-unchanged',
       '`why` takes a misspelled path for a value that never changes',
-      edit('sim/trace/debugger/looks.ts', 'hasValue ? [] : [hint]', '[]'),
+      edit(
+        'sim/trace/debugger/looks.ts',
+        'node, path, tellMissingPath(timeline, { node, path }))',
+        'node, path)',
+      ),
+    ),
+    bug(
+      'misspelled-path-never-stops',
+      'a breakpoint on a misspelled path gets no warning',
+      edit('sim/trace/condition/condition.ts', 'reader.paths.push({ node, path: text });', 'void node;'),
     ),
   ],
   'test/runtime-node/simulator/programs/determinism.test.ts': [
