@@ -30,7 +30,7 @@ import { placeIn, runFrame } from './run-frame.js';
 import type { Session } from './session.js';
 import { simulatedRun } from './simulated-run.js';
 import type { SourceReader } from './source.js';
-import { accountOfRecord } from './story.js';
+import { accountOfRun } from './story.js';
 
 /** What the viewer needs the store's code for (`store-views.ts`). */
 export interface StoreViews extends StoreFiles {
@@ -115,7 +115,7 @@ function startOfStory({ run, origin }: Opened, isOfGallery: boolean): Position |
   const isShortFailure = failure !== undefined && timeline.trace.lines.length <= SHORT_RUN_LINES;
   if (origin?.scenario.schedule === undefined && !isShortFailure) return undefined;
   while (run.approach({}));
-  return accountOfRecord(run.record, origin?.system, isOfGallery)?.start;
+  return accountOfRun(run, origin?.system, isOfGallery)?.start;
 }
 
 function runSession(

@@ -20,7 +20,7 @@ import { countWhile, locate, type RunRecord } from './run.js';
 import { scheduledStepAt } from './scheduled-step.js';
 import { selectedStep } from './selected-step.js';
 import type { SourceReader } from './source.js';
-import { accountOfRecord } from './story.js';
+import { accountOfRun } from './story.js';
 import { wordsOf } from './words.js';
 
 const MAX_CALLS = 6;
@@ -53,7 +53,7 @@ export function runFrame(
   const group = groups.includes(view.group) ? view.group : 1;
   const called = countWhile(calls, (call) => call.n <= n);
   const cluster = clusterPicture(record, at, group);
-  const account = shown.run.account ?? accountOfRecord(record, origin?.system, isOfGallery);
+  const account = shown.run.account ?? accountOfRun(shown.run, origin?.system, isOfGallery);
   const evidence = shown.run.evidence ?? evidenceOf(record, account, reader);
   const request =
     view.choice?.request ??

@@ -18,7 +18,7 @@ import type { Trace } from '../trace/replay.js';
 import type { Failure } from '../world/state.js';
 import { accountOf, type Account } from './account.js';
 import { machineReport } from './machine-report.js';
-import type { RunRecord } from './run.js';
+import type { Run, RunRecord } from './run.js';
 
 /** A run with more events than this is not simulated again to make a richer report, because the session cannot respond meanwhile. */
 const MAX_REPEATED = 30_000;
@@ -30,16 +30,20 @@ const accounts = new WeakMap<RunRecord, Account>();
  *
  * @param system undefined for a run that the simulator cannot repeat.
  */
-export function accountOfRecord(
-  record: RunRecord,
+export function accountOfRun(
+  run: Run,
   system: AnySystem | undefined,
   marksVariant: boolean,
 ): Account | undefined {
-  const { failure, timeline } = record;
-  if (failure === undefined || timeline.moments.length < timeline.trace.lines.length) return undefined;
-  const account = accounts.get(record) ?? tell(record, failure, system, marksVariant);
-  accounts.set(record, account);
+  const { record } = run;
+  if (record.failure === undefined || !hasAllStates(record)) return undefined;
+  const account = accounts.get(record) ?? tell(run, record.failure, system, marksVariant);
+  if (account !== undefined) accounts.set(record, account);
   return account;
+}
+
+function hasAllStates({ timeline }: RunRecord): boolean {
+  return timeline.moments.length >= timeline.trace.lines.length;
 }
 
 /** Report rows for the last steps of an unfinished run. No message is marked as lost, because it may still arrive. */
@@ -63,11 +67,12 @@ export function rowsSoFar({ timeline }: RunRecord, taken: readonly TakenStep[]):
  * entities. If that run differs from the record, the report is made from the record alone.
  */
 function tell(
-  { timeline }: RunRecord,
+  shown: Run,
   failure: Failure,
   system: AnySystem | undefined,
   marksVariant: boolean,
-): Account {
+): Account | undefined {
+  const { timeline } = shown.record;
   const { header, lines } = timeline.trace;
   const told = (run: WatchedRun): Account => {
     const report = {
@@ -86,6 +91,9 @@ function tell(
       trace.lines.length === lines.length &&
       trace.lines.every(({ at, node }, i) => at === lines[i]?.at && node === lines[i].node);
     if (isSame) return told(again);
+    // The code may have changed. States that it has replayed fit no story, so the replay must first be compared with the record.
+    while (shown.work() !== undefined);
+    if (!hasAllStates(shown.record)) return undefined;
   }
   const trace = { lines, header: { ...header, failure } };
   return told({ timeline: { ...timeline, trace }, facts: factsOfScenario(header.scenario) });

@@ -160,6 +160,17 @@ it('the page says that a file has changed, also if the replay then differs', asy
   expect(await seen('.failure .changed')).toContain('The replay differs from the record');
 });
 
+it('the trace of a service still opens after the fix', async () => {
+  const { fail, edit, open } = await project();
+  fail('gallery/services/lost-update/system.ts', '--scenario', 'gallery/services/failures/lost-update.json');
+  edit('gallery/services/lost-update/server.ts', "? '' :", "? ' for update' :");
+
+  await open();
+
+  await page.locator('.failure .changed').waitFor();
+  expect(await seen('.failure .changed')).toContain('The replay differs from the record');
+});
+
 it("a trace shows its whole text, and of the files that it names only the project's", async () => {
   const { cwd, fail, edit, open } = await project();
   fail('job-queue.ts', '--scenario', saved('job-queue'));

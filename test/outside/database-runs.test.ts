@@ -10,7 +10,7 @@ import {
   type PostgresOptions,
 } from '../../runtime-node/processes/index.js';
 import { inOwnTask } from '../../runtime-node/support/own-task.js';
-import { accountOfRecord } from '../../sim/page/story.js';
+import { accountOfRun } from '../../sim/page/story.js';
 import type { Fault, SessionFaultKind } from '../../sim/scenario/fault.js';
 import { reportOf } from '../../sim/story/report.js';
 import { watchRun } from '../../sim/story/watch.js';
@@ -403,9 +403,9 @@ it('tells the sessions with their parameters, results, waits and source lines, a
   const report = reportOf(run, failure as Failure);
   const timeline = await inOwnTask(() => buildTimeline(run.timeline.trace, subjectOf(without)));
 
-  expect(accountOfRecord({ failure, timeline } as never, without as never, false)?.report.rows).toEqual(
-    report.rows,
-  );
+  expect(
+    accountOfRun({ record: { failure, timeline } } as never, without as never, false)?.report.rows,
+  ).toEqual(report.rows);
   const rows = report.rows
     .filter(({ who }) => who.includes('#'))
     .map(({ who, parts, source = '', mark = '' }) =>

@@ -10,7 +10,7 @@ import {
   type PostgresOptions,
 } from '../../runtime-node/processes/index.js';
 import { inOwnTask } from '../../runtime-node/support/own-task.js';
-import { accountOfRecord } from '../../sim/page/story.js';
+import { accountOfRun } from '../../sim/page/story.js';
 import { reportOf } from '../../sim/story/report.js';
 import { watchRun } from '../../sim/story/watch.js';
 import { chooseProfile } from '../../sim/system/choose-profile.js';
@@ -171,7 +171,8 @@ describe('TLS', () => {
       expect.stringMatching(/^insert into t values \(1\).*\.ts:2/),
     );
     expect(
-      accountOfRecord({ failure, timeline: replayed } as never, without as never, false)?.report.rows,
+      accountOfRun({ record: { failure, timeline: replayed } } as never, without as never, false)?.report
+        .rows,
     ).toEqual(rows);
   });
 

@@ -10,7 +10,7 @@ import { clip, summaryOf } from '../details.js';
 import { evidenceOf, keyOfStep, momentsOfStory } from '../evidence.js';
 import type { Opened } from '../open-file.js';
 import type { SourceReader } from '../source.js';
-import { accountOfRecord } from '../story.js';
+import { accountOfRun } from '../story.js';
 import {
   MAX_EXPORTED_BYTES,
   MAX_EXPORTED_EVENTS,
@@ -98,7 +98,7 @@ export function exportRun(
   });
 
   const { notes, verdict, failure, endUs } = record;
-  const known = accountOfRecord(record, origin?.system, false);
+  const known = accountOfRun(run, origin?.system, false);
   const account = known && {
     report: known.report,
     start: known.start,

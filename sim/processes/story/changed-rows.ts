@@ -12,6 +12,7 @@ import type { HostRequest, HostStep, Inspected } from '../protocol.js';
 export const MAX_TABLE_ROWS = 5_000;
 export const MAX_CHANGED_ROWS = 10;
 const MAX_VALUE_CHARS = 200;
+const CHARS_BEFORE_CHANGE = 40;
 
 type Row = readonly (string | null)[];
 
@@ -60,8 +61,8 @@ export function compareTables(
 
 function changeOf(name: string, old: Table, { columns, key, rows }: Table): TableChange {
   const keyOf = (row: Row): string => JSON.stringify(key.map((column) => row[columns.indexOf(column)]));
-  const shown = (row: Row): readonly string[] =>
-    row.map((value) => oneLine(value ?? 'null', MAX_VALUE_CHARS));
+  const shown = (row: Row, other: Row = row): readonly string[] =>
+    row.map((value, place) => showValue(value ?? 'null', other[place] ?? 'null'));
   const removed = new Set(without(old.rows, rows));
   const fresh = without(rows, old.rows);
   const canPair = key.length > 0 || (removed.size === 1 && fresh.length === 1);
@@ -69,7 +70,7 @@ function changeOf(name: string, old: Table, { columns, key, rows }: Table): Tabl
   const added = fresh.map((row) => {
     const was = byKey.get(keyOf(row));
     if (was !== undefined) removed.delete(was);
-    return { ...(was && { before: shown(was) }), after: shown(row) };
+    return { ...(was && { before: shown(was, row) }), after: shown(row, was) };
   });
   const all = [...[...removed].map((row) => ({ before: shown(row) })), ...added];
   return {
@@ -78,6 +79,15 @@ function changeOf(name: string, old: Table, { columns, key, rows }: Table): Tabl
     rows: all.slice(0, MAX_CHANGED_ROWS),
     more: Math.max(0, all.length - MAX_CHANGED_ROWS),
   };
+}
+
+/** A long value is shown from shortly before its first difference from `other`, so that a change is never cut off. */
+function showValue(value: string, other: string): string {
+  let same = 0;
+  while (same < value.length && value[same] === other[same]) same += 1;
+  const isLate =
+    value !== other && same > MAX_VALUE_CHARS / 2 && Math.max(value.length, other.length) > MAX_VALUE_CHARS;
+  return oneLine(isLate ? `…${value.slice(same - CHARS_BEFORE_CHANGE)}` : value, MAX_VALUE_CHARS);
 }
 
 /** Equal rows count each. */

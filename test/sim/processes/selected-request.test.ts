@@ -38,6 +38,15 @@ describe('the rows that a commit changes', () => {
     expect(compare(numbered(2), numbered(2).reverse())).toEqual({ tables: [], notes: [] });
   });
 
+  it('show a change far inside a long value', () => {
+    const long = (state: string) => [['0', `${'a'.repeat(500)}${state}${'z'.repeat(500)}`]];
+
+    const [row] = compare(long('draft'), long('published')).tables[0]?.rows ?? [];
+
+    expect(row?.before?.[1]).toMatch(/^…a+draftz+…$/);
+    expect(row?.after?.[1]).toMatch(/^…a+publishedz+…$/);
+  });
+
   it('are bounded, and a table that is too large is named', () => {
     expect(compare([], numbered(MAX_CHANGED_ROWS + 3)).tables).toMatchObject([{ more: 3 }]);
     expect(compare([], numbered(MAX_TABLE_ROWS + 1))).toEqual({

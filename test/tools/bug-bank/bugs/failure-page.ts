@@ -71,6 +71,11 @@ export const FAILURE_PAGE: Readonly<Record<string, readonly Bug[]>> = {
       'the page shows another request than that of the chosen row',
       edit('sim/processes/story/selected.ts', 'chosen.length > 0 ? chosen : all', 'all'),
     ),
+    bug(
+      'late-change-cut-off',
+      'a long value is cut off before its change',
+      edit('sim/processes/story/changed-rows.ts', 'oneLine(isLate ?', 'oneLine(false ?'),
+    ),
   ],
   'test/sim/story/folding.test.ts': [
     bug(
