@@ -18,6 +18,8 @@ export interface UnknownField {
   readonly value: unknown;
   /** The definition has other code that can read the field through `this`, so it may be the user's helper or data. */
   readonly mayBeOwn: boolean;
+  /** The definition has the text `this.NAME`. Release 0.6.0 accepted such a field under any name, and its programs must keep working. */
+  readonly wasAccepted: boolean;
 }
 
 /**
@@ -35,9 +37,9 @@ export function unknownFields(
   const unknown = members.filter(([field]) => !known.includes(field));
   if (unknown.length === 0) return [];
   const unused = known.filter((field) => !(field in definition));
+  const functions = members.filter(([, value]) => typeof value === 'function');
   // An arrow function in a field of a class has the instance as its `this`, however it is called.
-  const readers =
-    isThis || isInstance(definition) ? members.filter(([, value]) => typeof value === 'function') : [];
+  const readers = isThis || isInstance(definition) ? functions : [];
   return unknown.map(([field, value]) => ({
     owner,
     field,
@@ -45,7 +47,12 @@ export function unknownFields(
     unused,
     value,
     mayBeOwn: readers.some(([name]) => name !== field),
+    wasAccepted: functions.some(([, code]) => usesOfThis(code).includes(`this.${field}`)),
   }));
+}
+
+function usesOfThis(code: unknown): readonly string[] {
+  return String(code).match(/\bthis\.[\w$]+/g) ?? [];
 }
 
 type Member = readonly [name: string, value: unknown];

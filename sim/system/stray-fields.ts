@@ -1,6 +1,6 @@
 /**
- * The rules on the unknown fields of a definition, for every form of system. The value of a field decides, and never the source
- * text of the definition.
+ * The rules on the unknown fields of a definition, for every form of system. The value of a field decides. The source text only
+ * keeps the helpers of released programs working (`isReleasedHelper`).
  *
  * - A field that is misspelt or misplaced is refused, if it cannot be the user's own.
  * - Otherwise, a field that holds checks makes each run `unknown`, because nothing calls them (`definition-mistakes.ts`).
@@ -53,6 +53,7 @@ export function reviewFields(fields: readonly UnknownField[], rules: FieldRules 
 
 function refusalOf(stray: UnknownField, rules: FieldRules): string | undefined {
   const { owner, field, unused, value, mayBeOwn } = stray;
+  if (isReleasedHelper(stray)) return undefined;
   const place = placeOf(field, rules);
   const meant = unused.find((name) => rules.added?.includes(name) !== true && isNearly(field, name));
   if (place === undefined && meant === undefined) return undefined;
@@ -74,7 +75,9 @@ function refusalOf(stray: UnknownField, rules: FieldRules): string | undefined {
  * - a function whose name is a sentence, which no helper has;
  * - functions under a name that means checks.
  */
-export function holdsChecks({ field, value, mayBeOwn }: UnknownField): boolean {
+export function holdsChecks(stray: UnknownField): boolean {
+  const { field, value, mayBeOwn } = stray;
+  if (isReleasedHelper(stray)) return false;
   if ([value, ...entriesOf(value).map(([, item]) => item)].some(isProperty)) return true;
   const names = functionsIn(value);
   if (names.some(isSentence)) return true;
@@ -83,6 +86,11 @@ export function holdsChecks({ field, value, mayBeOwn }: UnknownField): boolean {
     return CHECK_FIELDS.some((name) => isNearly(field.toLowerCase(), name.toLowerCase()));
   const hasFunctions = typeof value === 'function' || names.length > 0;
   return hasFunctions && [...CHECK_FIELDS, ...CHECK_WORDS].some((name) => isNearly(field, name));
+}
+
+/** A single function or plain data that an earlier release accepted. A group of functions may be checks, so it is never one. */
+function isReleasedHelper({ value, wasAccepted }: UnknownField): boolean {
+  return wasAccepted && (typeof value === 'function' || !hasCode(value));
 }
 
 function describeUncalled({ owner, field, known }: UnknownField, rules: FieldRules): string {

@@ -291,6 +291,18 @@ const MISTAKES: readonly Mistake[] = [
     says: 'broken it: ',
   },
   {
+    mistake: 'a helper of a released program has the name of a check',
+    fields: ({ fine }) => ({
+      always: { fine },
+      invariant: no,
+      about(this: { invariant(): boolean }) {
+        return this.invariant();
+      },
+    }),
+    result: 'valid',
+    says: /unknown field "invariant"|checked: /,
+  },
+  {
     mistake: 'the source text mentions a misspelt kind',
     fields: ({ fine }) => ({ always: { fine }, atend: { no }, about: () => 'this.atend' }),
     result: refusedBy('replicated'),

@@ -113,6 +113,16 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/system/stray-fields.ts', 'names.some(isSentence)', 'names.length > 0'),
     ),
     bug(
+      'released-helper-refused',
+      'a helper named `invariant` is taken for a check',
+      edit('sim/system/stray-fields.ts', 'return wasAccepted && (', 'return false && ('),
+    ),
+    bug(
+      'mentioned-checks-excused',
+      'checks that nothing calls pass if the source mentions them',
+      edit('sim/system/stray-fields.ts', " && (typeof value === 'function' || !hasCode(value))", ''),
+    ),
+    bug(
       'accepted-hides-next',
       'an accepted failure hides another of the same moment',
       edit('sim/system/accept.ts', 'failureOf(item)) === undefined', 'failureOf(item)) === null'),
