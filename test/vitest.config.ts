@@ -6,6 +6,7 @@
 import { dirname, join, relative, resolve } from 'node:path';
 import { defineConfig, type Plugin } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { SHORT_SWEEP_FLAGS } from '../runtime-node/simulator/sweep/engine.js';
 import { rankOf, shuffledRankOf } from './support/file-order.js';
 import { selectionOf } from './support/modes.js';
 
@@ -84,7 +85,7 @@ export default defineConfig(({ mode }) => {
       // Tests of real time often wait. A third worker keeps two cores busy.
       maxWorkers: 3,
       // Tests are short, so cheap compilation counts more than fast code.
-      execArgv: ['--max-inlined-bytecode-size-cumulative=100'],
+      execArgv: [...SHORT_SWEEP_FLAGS],
       env: {
         TEST_TIER: tier,
         NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} ${PRELOAD}`,

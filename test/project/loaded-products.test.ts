@@ -138,7 +138,7 @@ it('a run of programs loads the tester, and not the store', async () => {
 it("a run of the store loads the store's code", async () => {
   const { run, loaded } = openProject();
 
-  await run('sim', '--seed', '1', '--profile', 'calm');
+  await run('sim', '--scenario', join(ROOT, 'traces/scenarios/repeated-proposals.json'));
 
   expect(loaded('store')).toContain('core/node/node.ts');
   expect(loaded('tester')).toEqual([]);

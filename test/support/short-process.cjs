@@ -1,5 +1,11 @@
 // Loaded first by every Node process of the tests. Most of them live for seconds, so cheap compilation counts more than fast code.
-// NODE_OPTIONS does not take this flag itself.
+// NODE_OPTIONS does not take these flags itself.
+
+const FLAGS = [
+  '--max-inlined-bytecode-size-cumulative=100',
+  // V8 optimizes later, and so less often. Only Node 20 has this flag.
+  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=500000'] : []),
+];
 
 if (process.getBuiltinModule('node:worker_threads').isMainThread)
-  process.getBuiltinModule('node:v8').setFlagsFromString('--max-inlined-bytecode-size-cumulative=100');
+  for (const flag of FLAGS) process.getBuiltinModule('node:v8').setFlagsFromString(flag);
