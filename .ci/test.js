@@ -17,6 +17,8 @@ async function run(script, args, stdio) {
 const tests = run('vitest', ['--mode', 'standard', ...process.argv.slice(2)], 'inherit');
 // Processes that start from now on inherit it.
 setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL));
+// The linter's type checker is a Go program. With fewer garbage collections, it needs a sixth less time and a little more memory.
+process.env.GOGC ??= '400';
 const results = await Promise.all([tests, run('lint', [], 'pipe'), run('format:check', [], 'pipe')]);
 
 for (const { output } of results) process.stdout.write(output);

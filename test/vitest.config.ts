@@ -4,6 +4,7 @@
  */
 
 import { dirname, join, relative, resolve } from 'node:path';
+import { setFlagsFromString } from 'node:v8';
 import { defineConfig, type Plugin } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { SHORT_SWEEP_FLAGS } from '../runtime-node/simulator/sweep/engine.js';
@@ -62,6 +63,15 @@ class ByRank extends BaseSequencer {
   }
 }
 
+/**
+ * The tests of `npm test` take new paths through the code, as the first seeds of a sweep do. No core is free for the helper threads
+ * of the garbage collector, and later files need the bytecode of earlier ones.
+ */
+const STANDARD_FLAGS = [...SHORT_SWEEP_FLAGS, '--single-threaded-gc', '--no-flush-bytecode'];
+
+// Vitest's own process is as short as the tests.
+for (const flag of SHORT_SWEEP_FLAGS) setFlagsFromString(flag);
+
 const PRELOAD = ['short-process.cjs', ...(wholeNumberIn('TEST_PAUSES') === undefined ? [] : ['pauses.cjs'])]
   .map((file) => `--require ${JSON.stringify(join(ROOT, 'test/support', file))}`)
   .join(' ');
@@ -85,7 +95,7 @@ export default defineConfig(({ mode }) => {
       // Tests of real time often wait. A third worker keeps two cores busy.
       maxWorkers: 3,
       // Tests are short, so cheap compilation counts more than fast code.
-      execArgv: [...SHORT_SWEEP_FLAGS],
+      execArgv: tier === 'standard' ? STANDARD_FLAGS : ['--max-inlined-bytecode-size-cumulative=100'],
       env: {
         TEST_TIER: tier,
         NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} ${PRELOAD}`,
