@@ -214,6 +214,13 @@ interface Output {
   readonly messages: InternalMessage[];
 }
 
+function draftOf(actor: string, state: unknown): object {
+  if (typeof state === 'object' && state !== null) return drafts.createDraft(state);
+  throw new TypeError(
+    `the state of the actor "${actor}" is ${String(state)}, but handlers can only change an object. Write \`initial: { value: … }\``,
+  );
+}
+
 function deliver(
   { actors, node, nodes, peers, neighbours }: Member,
   state: AnyState,
@@ -241,8 +248,7 @@ function deliver(
       throw new Error(
         `a message is for the actor "${to}", but \`to\` must be one of ${[...actors.keys()].join(', ')}`,
       );
-    if (!opened.has(to))
-      opened.set(to, copyForDebugger?.(state.actors[to]) ?? drafts.createDraft(state.actors[to] as object));
+    if (!opened.has(to)) opened.set(to, copyForDebugger?.(state.actors[to]) ?? draftOf(to, state.actors[to]));
     const context: ProtocolContext<Addressable, unknown> = {
       node,
       nodes,

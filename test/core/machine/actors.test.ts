@@ -84,6 +84,14 @@ it('the debugger gets the messages between actors', () => {
   ]);
 });
 
+it.each([null, undefined, 0])('a state that is %s, and no object, is reported with a remedy', (initial) => {
+  const counter = createMachine({ actors: { counter: { initial } } });
+
+  expect(() => counter.start({ ...at(0), incarnation: 'a', stored: [] })).toThrow(
+    `the state of the actor "counter" is ${initial}, but handlers can only change an object`,
+  );
+});
+
 standard.it.each([
   ['echo', 'messages in one turn'],
   ['nobody', '`to` must be one of echo'],

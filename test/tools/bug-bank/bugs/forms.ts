@@ -74,6 +74,17 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/store/entities/rules.ts', ', ...atEnd]);', ']);'),
     ),
   ],
+  'test/core/machine/actors.test.ts': [
+    bug(
+      'bare-state-unexplained',
+      'a state that is no object gets the error of a library',
+      edit(
+        'core/machine/actor-machine.ts',
+        "typeof state === 'object' && state !== null) return drafts",
+        'true) return drafts',
+      ),
+    ),
+  ],
   'test/runtime-node/simulator/check/mistakes.test.ts': [
     bug(
       'uncalled-check-passes',
