@@ -404,7 +404,8 @@ it('tells the sessions with their parameters, results, waits and source lines, a
   const timeline = await inOwnTask(() => buildTimeline(run.timeline.trace, subjectOf(without)));
 
   expect(
-    accountOfRun({ record: { failure, timeline } } as never, without as never, false)?.report.rows,
+    accountOfRun({ record: { failure, timeline }, work: () => undefined } as never, without as never, false)
+      ?.report.rows,
   ).toEqual(report.rows);
   const rows = report.rows
     .filter(({ who }) => who.includes('#'))

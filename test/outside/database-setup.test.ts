@@ -171,8 +171,11 @@ describe('TLS', () => {
       expect.stringMatching(/^insert into t values \(1\).*\.ts:2/),
     );
     expect(
-      accountOfRun({ record: { failure, timeline: replayed } } as never, without as never, false)?.report
-        .rows,
+      accountOfRun(
+        { record: { failure, timeline: replayed }, work: () => undefined } as never,
+        without as never,
+        false,
+      )?.report.rows,
     ).toEqual(rows);
   });
 
