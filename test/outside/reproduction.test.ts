@@ -134,6 +134,25 @@ it('a script takes a migration, cleans up after Ctrl-C, and lets the service rea
   other.close();
 });
 
+it('a script leaves no database after Ctrl-C while it creates its role', async () => {
+  const { cwd } = exported(lostUpdate(''));
+  const blocker = new pg.Client(process.env['DATABASE_URL']);
+  await blocker.connect();
+  await blocker.query('begin; lock table pg_authid in share mode');
+
+  const stopped = spawn(process.execPath, [SCRIPT], { cwd });
+  const exited = once(stopped, 'exit');
+  await vi.waitUntil(
+    async () => (await blocker.query('select from pg_locks where not granted')).rowCount === 1,
+    600_000,
+  );
+  stopped.kill('SIGINT');
+  await blocker.end();
+
+  expect(await exited).toEqual([2, null]);
+  expect(await rowsOf("select datname from pg_database where datname ~ 'reproduction'")).toEqual([]);
+});
+
 it('neither a service, its children nor its schema can change another database of the server', async () => {
   const url = new URL(process.env['DATABASE_URL'] ?? '');
   const other = Object.assign(url, { pathname: 'tenant' }).href;

@@ -60,18 +60,22 @@ export async function connect(role?: string, options?: string, database = role):
   return client;
 }
 
+/** Makes the role and its empty database. */
+export async function createDatabase(admin: Pg.Client, name: string): Promise<void> {
+  await admin.query(`create role ${name} login password '${PASSWORD}'`);
+  await admin.query(`create database ${name} owner ${name} template template0`);
+  await admin.query(`alter role ${name} set session_replication_role = replica`);
+}
+
 /**
- * Makes the role and its database, with the schema. The script's arguments are files with more SQL.
+ * Runs the schema. The script's arguments are files with more SQL.
  * Returns a session in which no trigger fires, so that it can load rows in any order.
  */
-export async function createDatabase(
+export async function loadSchema(
   { schema }: Reproduction,
   admin: Pg.Client,
   name: string,
 ): Promise<Pg.Client> {
-  await admin.query(`create role ${name} login password '${PASSWORD}'`);
-  await admin.query(`create database ${name} owner ${name} template template0`);
-  await admin.query(`alter role ${name} set session_replication_role = replica`);
   const first = await connect(name);
   for (const sql of schema) await (FOR_SUPERUSER.test(sql) ? asSuperuser(sql, name) : asOwner(sql, first));
   await first.end();

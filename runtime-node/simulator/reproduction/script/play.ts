@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Gate, HttpRequest, Reproduction, State } from './data.js';
-import { connect, createDatabase, loadRows, readRows } from './database.js';
+import { connect, createDatabase, loadRows, loadSchema, readRows } from './database.js';
 import { createProxy, createStandIn } from './peers.js';
 import { Service } from './service.js';
 
@@ -56,14 +56,18 @@ export async function play(finding: Reproduction, act: (stage: Stage) => Promise
   if (isOver) throw new Error('it was stopped');
   const folder = fs.mkdtempSync(join(tmpdir(), 'reproduction-'));
   const service = new Service(finding, folder);
+  const created = createDatabase(admin, name);
   undo.push(
     () => fs.rmSync(folder, { recursive: true }),
     () => admin.end(),
     () => admin.query(`drop role if exists ${name}`),
     () => admin.query(`drop database if exists ${name} with (force)`),
+    // After Ctrl-C, the drop must not overtake the creation.
+    () => Promise.allSettled([created]),
     () => service.close(),
   );
-  const db = await createDatabase(finding, admin, name);
+  await created;
+  const db = await loadSchema(finding, admin, name);
 
   let gate: Gate = () => ({});
   const statements: string[] = [];

@@ -412,6 +412,11 @@ export const COMPARISONS: Readonly<Record<string, readonly Bug[]>> = {
       ),
     ),
     bug(
+      'script-drops-before-it-creates',
+      'Ctrl-C leaves the database of a script',
+      edit('runtime-node/simulator/reproduction/script/play.ts', '() => Promise.allSettled([created]),', ''),
+    ),
+    bug(
       'script-child-is-free',
       'a child of the service reaches the real server',
       edit('runtime-node/simulator/reproduction/script/inside.ts', '  confineChildren();', ''),
