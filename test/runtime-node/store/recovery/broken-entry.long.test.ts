@@ -14,8 +14,9 @@ const asModule = (code: string) => `data:text/javascript,${encodeURIComponent(co
 const HOOK = `export async function load(url, context, next) {
   const loaded = await next(url, context);
   if (!url.endsWith('/node.bundle.js')) return loaded;
-  const planted = '$& if (operation.key === "poison") throw new Error("a planted fault");';
-  return { ...loaded, source: String(loaded.source).replace(/function setKey\\(contents, .*\\{/, planted) };
+  // The bundle has short names for parameters. The fourth is the operation.
+  const planted = '$& if (arguments[3].key === "poison") throw new Error("a planted fault");';
+  return { ...loaded, source: String(loaded.source).replace(/function setKey\\(.*\\{/, planted) };
 }`;
 const FAULTY = [
   '--import',
