@@ -67,7 +67,12 @@ function timesOfSteps(scenario: KeyValueScenario): readonly number[] {
 }
 
 describe('commits over several partitions', () => {
-  it.each([8, 11])('outlive each node at every step (seed %i)', (seed) => {
+  it.each([
+    [8, ['a transaction without a coordinator was aborted']],
+    [14, ['a transaction without a coordinator was aborted']],
+    // This seed commits in one round, where the votes decide.
+    [11, ['a resolver counted the votes: Abort', 'a resolver counted the votes: Commit']],
+  ])('outlive each node at every step (seed %i)', (seed, decisions) => {
     const scenario = commits(seed);
     const times = timesOfSteps(scenario);
     const reached = new Set<string>();
@@ -87,7 +92,7 @@ describe('commits over several partitions', () => {
     // Some nodes crashed before there was a decision, and some after it.
     expect([...reached]).toEqual(
       expect.arrayContaining([
-        'a transaction without a coordinator was aborted',
+        ...decisions,
         'a transaction without a coordinator was committed',
         'a transaction without a coordinator was settled',
       ]),
