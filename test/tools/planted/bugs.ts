@@ -89,6 +89,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   gallery('redlock/wall-clock-expiry', 48),
   gallery('redlock/no-delayed-restart', 32),
   gallery('redlock/unlock-without-owner', 32),
+  gallery('overload/retry-storm', 20),
 
   machine(
     'paxos/own-value',
