@@ -5,6 +5,7 @@
 
 import type { NodeId } from '../../../core/machine/units.js';
 import type { NodeEvent } from '../../../core/node/host.js';
+import { nodeOfMember } from '../../../core/placement/member-id.js';
 import type { NodeObserver } from './node-observer.js';
 import { checkProposals } from './space-rules.js';
 
@@ -36,7 +37,7 @@ export function createHeapRules(hasThreads: boolean): HeapRules {
         let wasFull = nowMs < (fullUntil.get(node) ?? 0);
         for (const event of turn.events) {
           const isFull = ownReportIn(event);
-          if (isFull === true || isReportOfPeer(event)) heardUntil.set(node, nowMs + REPORT_LASTS_MS);
+          if (isFull === true || isReportOfPeer(node, event)) heardUntil.set(node, nowMs + REPORT_LASTS_MS);
           if (isFull === undefined) continue;
           wasFull &&= isFull;
           fullUntil.set(node, isFull ? nowMs + REPORT_LASTS_MS : 0);
@@ -56,8 +57,9 @@ function ownReportIn(event: NodeEvent): boolean | undefined {
   return type === 'ReportHeap' ? isFull : undefined;
 }
 
-function isReportOfPeer(event: NodeEvent): boolean {
+function isReportOfPeer(node: NodeId, event: NodeEvent): boolean {
   if (event.type !== 'MessageReceived') return false;
-  const message = event.message.type === 'MemberMessage' ? event.message.message : event.message;
+  const sent = event.message.type === 'MemberMessage' ? event.message.message : event.message;
+  const message = sent.type === 'Detour' && nodeOfMember(sent.to) === node ? sent.message : sent;
   return message.type === 'RosterAsk' && (message as { readonly heap?: string }).heap === 'full';
 }

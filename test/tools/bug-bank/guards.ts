@@ -269,4 +269,9 @@ export const GUARDS: readonly Guard[] = [
   { scenario: 'flapping-node-leads', mistakes: ['health-never-measured'], breaks: 'leaders settle' },
   { scenario: 'one-link-cut', mistakes: ['health-never-measured'], breaks: 'a healthy majority is ready' },
   { scenario: 'slow-node-leads', mistakes: ['health-never-measured'], breaks: 'sick is no worse than dead' },
+  {
+    scenario: 'full-heap-on-detour',
+    mistakes: ['check-misses-full-heap-on-detour'],
+    breaks: 'answers are true',
+  },
 ];

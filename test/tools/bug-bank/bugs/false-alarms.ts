@@ -149,4 +149,9 @@ export const FALSE_ALARMS: readonly Bug[] = [
     'a backup is expected to have a deletion of a kept reply that was removed later',
     edit('sim/store/backups/rules.ts', '(isReplyKey(key) ? wrongReply : wrongKey)', 'wrongKey'),
   ),
+  falseAlarm(
+    'check-misses-full-heap-on-detour',
+    'a leader may not refuse writes for a full heap whose report came on a detour',
+    edit('sim/store/check/heap-rules.ts', 'nodeOfMember(sent.to) === node', 'false'),
+  ),
 ];
