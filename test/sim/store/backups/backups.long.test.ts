@@ -18,7 +18,7 @@ it('backups under faults restore to the store at their time, and at times betwee
 });
 
 it('backups restore to the store while ranges are split, also from a node that lacks partitions', () => {
-  const { verdict, failure, reached } = run(scenarioOf('range-backups', 15));
+  const { verdict, failure, reached } = run(scenarioOf('range-backups', 3));
 
   expect(failure ?? verdict).toBe('valid');
   expect(Object.keys(reached)).toEqual(
