@@ -8,8 +8,9 @@
 
 import { isMuted } from '../../core/actors/identity/state.js';
 import type { Boot, Step, Turn } from '../../core/machine/machine.js';
-import type { NodeId } from '../../core/machine/units.js';
+import { NO_NODE, type NodeId } from '../../core/machine/units.js';
 import type { Stored } from '../../core/messages/disk.js';
+import type { StoredIdentity } from '../../core/messages/identity.js';
 import type { NodeMessage } from '../../core/messages/node-message.js';
 import type { NodeEffect, NodeEvent } from '../../core/node/host.js';
 import { delivered, isIdentityMessage } from '../../core/node/member-mail.js';
@@ -25,6 +26,13 @@ export function memberOn(id: NodeId, state: NodeState | undefined): number {
   return identity.phase === 'running' ? identity.member : 0;
 }
 
+type Records = ReadonlyMap<string, unknown>;
+
+function identityIn(records: Records | undefined): StoredIdentity | undefined {
+  const record = records?.get('identity') as Stored | undefined;
+  return record?.type === 'Identity' ? record : undefined;
+}
+
 /** Tracks the disks whose contents are lost, and the members to which they belonged. */
 export interface Forgetting {
   /** Call this for every new state of a node, to learn which data folder belongs to which member. */
@@ -33,25 +41,28 @@ export interface Forgetting {
    * Records that this disk's contents are lost or replaced by an older copy. From then on, the member that used the disk counts
    * as lost.
    */
-  lose(records: ReadonlyMap<string, unknown>): void;
+  lose(records: Records): void;
   /** The nodes that hold the data of these members, with 0 for each member whose data is lost. */
   holders(members: readonly number[]): readonly number[];
   /**
    * Whether a majority of the founders (the cluster's initial nodes) has ever taken part. Until then the cluster needs every
-   * founder, because a founder that does not answer might hold the cluster's data.
+   * founder, because a founder that does not answer might hold the cluster's data. A founder counts only when its
+   * disk has recorded that it is a member, because a crash before that makes it ask the others again.
    */
-  isFounded(founders: readonly number[]): boolean;
+  isFounded(founders: readonly number[], diskOf: (node: number) => Records | undefined): boolean;
 }
 
 export function createForgetting(): Forgetting {
   const lost = new Set<string>();
   /** The data folder of each member. Groups may still need members that the newest roster no longer lists. */
   const folders = new Map<number, string>();
-  const tookPart = new Set<number>();
+  /** The first data folder with which each node took part. */
+  const tookPart = new Map<number, string>();
   return {
     saw(before, { identity, membership }) {
       const { roster } = membership;
-      if (identity?.phase === 'running') tookPart.add(identity.node);
+      if (identity?.phase === 'running' && !tookPart.has(identity.node))
+        tookPart.set(identity.node, identity.storage);
       const isKnown =
         before?.membership.roster === roster && before?.identity?.founders === identity?.founders;
       if (isKnown) return;
@@ -60,10 +71,17 @@ export function createForgetting(): Forgetting {
       }
     },
     lose(records) {
-      const record = records.get('identity') as Stored | undefined;
-      if (record?.type === 'Identity') lost.add(record.storage);
+      const record = identityIn(records);
+      if (record !== undefined) lost.add(record.storage);
     },
-    isFounded: (founders) => 2 * founders.filter((node) => tookPart.has(node)).length > founders.length,
+    isFounded(founders, diskOf) {
+      const members = founders.filter((node) => {
+        const folder = tookPart.get(node);
+        const isRecorded = (identityIn(diskOf(node))?.member ?? NO_NODE) !== NO_NODE;
+        return folder !== undefined && (isRecorded || lost.has(folder));
+      });
+      return 2 * members.length > founders.length;
+    },
     holders: (members) =>
       members.map((member) => (lost.has(folders.get(member) ?? '') ? 0 : nodeOfMember(member as NodeId))),
   };

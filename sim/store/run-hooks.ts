@@ -123,7 +123,8 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
       toRequest: (wish) => ({ admin: toCommand(wish) }),
       hear: hearOrder,
       electorates: (wishes) =>
-        isChecked && !forgetting.isFounded(founders)
+        isChecked &&
+        !forgetting.isFounded(founders, (node) => world?.nodes.find(({ id }) => id === node)?.disk.durable)
           ? founders.map((node) => [node])
           : [...(watch?.electorates(wishes) ?? [founders]), ...ranges.electorates().map(forgetting.holders)],
       ...(isChecked ? { forgets } : {}),

@@ -4,7 +4,7 @@
  * A session releases all its locks when it ends (`releaseAll`). A lock request that is still in flight may be executed later. No
  * session would release that lock, so it would block others until its lease ends. But the leader reports the grant to this node,
  * which knows that the session has ended. This covers a leader that has not seen the end itself
- * (`key-values/ended-transactions.ts`).
+ * (`key-values/ended-transactions.ts`). If the leader's answer is lost too, the lock lasts until its lease ends.
  */
 
 import { mapGet } from '../../collections/ordered-map.js';

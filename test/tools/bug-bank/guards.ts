@@ -274,4 +274,14 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['check-misses-full-heap-on-detour'],
     breaks: 'answers are true',
   },
+  {
+    scenario: 'late-lock-unheard',
+    mistakes: ['check-expects-release-of-unheard-lock'],
+    breaks: 'locks end with their transactions',
+  },
+  {
+    scenario: 'founders-crash-before-sync',
+    mistakes: ['check-counts-unrecorded-founder'],
+    breaks: 'liveness',
+  },
 ];

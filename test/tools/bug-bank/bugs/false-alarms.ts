@@ -154,4 +154,14 @@ export const FALSE_ALARMS: readonly Bug[] = [
     'a leader may not refuse writes for a full heap whose report came on a detour',
     edit('sim/store/check/heap-rules.ts', 'nodeOfMember(sent.to) === node', 'false'),
   ),
+  falseAlarm(
+    'check-expects-release-of-unheard-lock',
+    'a coordinator is expected to release a late lock, although the answer that grants it was lost',
+    edit('sim/store/transactions/lock-owners.ts', 'unheard.has(nameOf({ group, transaction }))', 'false'),
+  ),
+  falseAlarm(
+    'check-counts-unrecorded-founder',
+    'a cluster counts as founded before the disks of a majority have recorded that',
+    edit('sim/store/identities.ts', '(isRecorded || lost.has(folder))', 'true'),
+  ),
 ];
