@@ -16,7 +16,10 @@ export interface Stream {
   readonly high: number;
 }
 
-/** Shrinking makes thousands of short runs with one seed, and each needs the same streams. */
+/**
+ * Shrinking makes thousands of short runs with one seed, and each needs the same streams. A caller gets a copy, because a `Branch`
+ * reseeds the streams of its run in place.
+ */
 const recentStreams = new Map<string, Stream>();
 export const MAX_RECENT_STREAMS = 1_024;
 
@@ -24,11 +27,11 @@ export const MAX_RECENT_STREAMS = 1_024;
 export function streamOf(seed: number, purpose: string, identity: string | number = ''): Stream {
   const key = `${seed}/${purpose}/${identity}`;
   const known = recentStreams.get(key);
-  if (known !== undefined) return known;
+  if (known !== undefined) return { ...known };
   const generator = alea(key);
   const stream = { low: generator.int32(), high: generator.int32() };
   if (recentStreams.size >= MAX_RECENT_STREAMS) recentStreams.clear();
-  recentStreams.set(key, stream);
+  recentStreams.set(key, { ...stream });
   return stream;
 }
 

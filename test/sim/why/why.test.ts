@@ -41,6 +41,15 @@ it('the probability jumps when the fault is injected, long before the failure sh
   expect(cause).toContain('node 2 crashes and is down for 10 ms, when node 2 gets Keep');
 });
 
+it('continuations change no later run of the same seed', () => {
+  const scenario = { ...crashed, network: { ...crashed.network, minDelayUs: 500, maxDelayUs: 5_000 } };
+  const before = recordSystem(system, scenario).lines;
+
+  explain(scenario);
+
+  expect(recordSystem(system, scenario).lines).toEqual(before);
+});
+
 it('the probability jumps at the message that is lost', () => {
   expect(explain(lossy).cause).toMatch(/from 0 % to 100 %[^]*sends Keep \{.*\} to 2 \(never arrives\)/);
 });

@@ -185,12 +185,13 @@ describe('a choice', () => {
   });
 });
 
-it('a stream is kept for reuse until many others have followed, and then has the same bits', () => {
-  const first = streamOf(1, 'kept');
-  expect(streamOf(1, 'kept')).toBe(first);
+it('a stream has the same bits after an earlier one was reseeded, and after many others', () => {
+  const first = { ...streamOf(1, 'kept') };
+
+  Object.assign(streamOf(1, 'kept'), { low: 0, high: 0 });
+  expect(streamOf(1, 'kept')).toEqual(first);
 
   for (let i = 0; i < MAX_RECENT_STREAMS; i += 1) streamOf(1, 'other', i);
-
-  expect(streamOf(1, 'kept')).not.toBe(first);
+  Object.assign(streamOf(1, 'kept'), { low: 0, high: 0 });
   expect(streamOf(1, 'kept')).toEqual(first);
 });

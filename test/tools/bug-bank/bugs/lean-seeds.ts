@@ -46,6 +46,13 @@ export const LEAN_SEEDS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/system/definition-checks.ts', 'items.every((item)', 'items.some((item)'),
     ),
   ],
+  'test/sim/why/why.test.ts': [
+    bug(
+      'stream-shared-between-runs',
+      'a continuation reseeds a kept stream, and so changes later runs of its seed',
+      edit('sim/world/chance.ts', 'return { ...known };', 'return known;'),
+    ),
+  ],
   'test/sim/world/state.test.ts': [
     bug(
       'foreign-failure-thrown',
