@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import {
   draw,
   drawBelow,
@@ -194,4 +194,14 @@ it('a stream has the same bits after an earlier one was reseeded, and after many
   for (let i = 0; i < MAX_RECENT_STREAMS; i += 1) streamOf(1, 'other', i);
   Object.assign(streamOf(1, 'kept'), { low: 0, high: 0 });
   expect(streamOf(1, 'kept')).toEqual(first);
+});
+
+it('the kept streams stay within their limit', () => {
+  const set = vi.spyOn(Map.prototype, 'set');
+  for (let i = 0; i <= MAX_RECENT_STREAMS; i += 1) streamOf(1, 'bounded', i);
+  const kept = set.mock.contexts.at(-1) as Map<string, unknown>;
+  set.mockRestore();
+
+  expect(kept.has(`1/bounded/${MAX_RECENT_STREAMS}`)).toBe(true);
+  expect(kept.size).toBeLessThanOrEqual(MAX_RECENT_STREAMS);
 });
