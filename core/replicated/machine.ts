@@ -208,6 +208,7 @@ function open(
     outgoing: [],
     effects: [],
     staleReads: [],
+    answeredBytes: 0,
     limiter: {
       electionTimeoutMs: before.tuning.electionTimeoutMs,
       leastLimitMs: before.host?.leastLimitMs ?? 0,

@@ -15,6 +15,7 @@ import {
 } from './leading.js';
 import { mayRunLong } from './long-turns.js';
 import { retry, type Answer, type Request } from './protocol.js';
+import { answerBytesOfTurn, answerRead } from './read-answers.js';
 import { encodeAnswer, tooNew } from './replica.js';
 import type { Work } from './state.js';
 import { limitMsOf, runLimited, tooSlow, type Limited } from './time-limits.js';
@@ -51,7 +52,7 @@ function leadsResults(work: Work): boolean {
   return work.group.raft.role === 'leader' && usesResults(work);
 }
 
-/** Returns the reads for which no time was left. */
+/** Returns the reads for which no time or memory was left. */
 function serveWithin(
   work: Work,
   kind: 'reads' | 'slowReads',
@@ -89,14 +90,14 @@ function serveWithin(
     else if (declined === 'untrusted') respond(work, asker, encodeAnswer(retry(UNTRUSTED)));
     else if (isKnown) beginWatch(work, asker, request, key, undefined);
     else if (reading === undefined) left.push(open);
-    else if (request.seen === undefined) respond(work, asker, reading.answer);
-    else if (seen === undefined) respond(work, asker, answerAtOnce(reading.answer, request.seen));
+    else if (request.seen === undefined) answerRead(work, asker, reading.answer);
+    else if (seen === undefined) answerRead(work, asker, answerAtOnce(reading, request.seen));
     else beginWatch(work, asker, request, key, reading);
   }
   return left;
 }
 
-/** It lacks the reads for which no time was left. @param watched the keys whose uses are wanted. */
+/** It lacks the reads for which no time or memory was left. @param watched the keys whose uses are wanted. */
 function readAll(
   work: Work,
   kind: Limited,
@@ -107,12 +108,12 @@ function readAll(
   const { version, contents, now: lastNow } = replicaOf(work);
   const code = codeAt(work.code, version);
   const now = Math.max(lastNow, wallOfMajority(work));
-  const { items, declined } = runLimited<readonly [string, Reading]>(
+  const { items, declined } = runLimited<readonly [key: string, Reading, bytesSoFar: number]>(
     work.limiter,
     kind,
-    (_, count, enter) => {
-      const key = keys[count];
-      if (key === undefined) return undefined;
+    (last, count, enter) => {
+      const [key, bytes] = [keys[count], last?.[2] ?? 0];
+      if (key === undefined || bytes >= answerBytesOfTurn(work)) return undefined;
       enter(`a read of "${code.name}"`, () => [key]);
       const [name, input] = readValue(key) as [string, unknown];
       let readsTime = false;
@@ -124,11 +125,11 @@ function readAll(
       };
       const used = watched.has(key) && hasFeature(work, 'selectiveWatches') ? collectUses() : undefined;
       const answer = runRead(code, contents, name, input, context, work.isForDebugger, used);
-      return [key, { answer, readsTime, ...(used && { uses: used.uses() }) }];
+      return [key, { answer, readsTime, ...(used && { uses: used.uses() }) }, bytes + answer.length];
     },
   );
   if (items.some(([, { readsTime }]) => readsTime)) work.readTimes.push(now);
-  return { readings: new Map(items), declined };
+  return { readings: new Map(items.map(([key, reading]) => [key, reading])), declined };
 }
 
 /** The node must lead. */

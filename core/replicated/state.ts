@@ -196,6 +196,8 @@ export interface Work extends Applier {
   readonly effects: Effect[];
   /** The reads of this turn that need no leader. */
   readonly staleReads: OpenRead[];
+  /** The size of the long answers that reads have got in this turn (`read-answers.ts`). */
+  answeredBytes: number;
   readonly limiter: Limiter;
   /** The service's clock runs this much faster than the node's. */
   readonly timeScale: number;

@@ -14,6 +14,7 @@ import type { Watch } from './lead.js';
 import { changeLead, hasFeature, leadOf, replicaOf, respond } from './leading.js';
 import { MAX_WATCH_WAIT_MS, MAX_WATCHES } from './limits.js';
 import type { Asker, ReadRequest } from './protocol.js';
+import { answerRead } from './read-answers.js';
 import { encodeAnswer } from './replica.js';
 import type { Work } from './state.js';
 import { changesBetween, isConcerned, type Use } from './uses.js';
@@ -22,6 +23,8 @@ export interface Reading {
   readonly answer: string;
   readonly readsTime: boolean;
   readonly uses?: readonly Use[];
+  /** Of the answer, once a watch has needed it. All watchers of a read share it. */
+  tag?: string;
 }
 
 /** In election timeouts: the wait of a request that names none. It is below the time for which a follower waits for its leader. */
@@ -36,13 +39,17 @@ export function tagOf(answer: string): string {
   return [1, 2].map((seed) => finish(mixText(seed, answer)).toString(36)).join('-');
 }
 
+function tagOfReading(reading: Reading): string {
+  return (reading.tag ??= tagOf(reading.answer));
+}
+
 function tagged(answer: string, tag: string): string {
   return answer.startsWith(DONE) ? `${answer.slice(0, -1)},"tag":"${tag}"}` : answer;
 }
 
 /** The answer for a watch that does not wait. */
-export function answerAtOnce(answer: string, seen: string | undefined): string {
-  const tag = tagOf(answer);
+export function answerAtOnce(reading: Reading, seen: string | undefined): string {
+  const [answer, tag] = [reading.answer, tagOfReading(reading)];
   return tag === seen && answer.startsWith(DONE) ? UNCHANGED : tagged(answer, tag);
 }
 
@@ -68,13 +75,13 @@ export function beginWatch(
   key: string,
   reading: Reading | undefined,
 ): void {
-  const answer = reading === undefined ? UNCHANGED : answerAtOnce(reading.answer, request.seen);
+  const answer = reading === undefined ? UNCHANGED : answerAtOnce(reading, request.seen);
   // Beyond the limit, clients poll.
   const waits = answer === UNCHANGED && leadOf(work).watchers < MAX_WATCHES;
   if (reading?.uses !== undefined) markStale(work);
   if (!waits) {
     if (reading?.uses !== undefined) setWatch(work, key, withReading(work, key, reading));
-    return respond(work, asker, answer);
+    return answerRead(work, asker, answer);
   }
   const watch = reading === undefined ? mapGet(leadOf(work).watches, key) : withReading(work, key, reading);
   assert(watch !== undefined, () => 'a read was spared, but its watch is not kept');
@@ -101,10 +108,11 @@ function endOfWait(work: Work, request: ReadRequest): number {
 }
 
 /** Answers those who have seen something else. */
-function withReading(work: Work, key: string, { answer, readsTime, uses }: Reading): Watch {
+function withReading(work: Work, key: string, reading: Reading): Watch {
+  const { answer, readsTime, uses } = reading;
   const { waiting = [], tag: seen } = mapGet(leadOf(work).watches, key) ?? {};
-  const tag = tagOf(answer);
-  if (seen !== tag) for (const { asker } of waiting) respond(work, asker, tagged(answer, tag));
+  const tag = tagOfReading(reading);
+  if (seen !== tag) for (const { asker } of waiting) answerRead(work, asker, tagged(answer, tag), UNCHANGED);
   return {
     tag,
     index: work.state.applied,
@@ -146,7 +154,7 @@ function markStale(work: Work): void {
 /**
  * Runs the reads of the stale watches again: at once after a quiet time, and otherwise once in a heartbeat. Ends the waits that are over.
  *
- * @param readAll lacks the reads for which no time was left.
+ * @param readAll lacks the reads for which no time or memory was left.
  */
 export function checkWatches(
   work: Work,

@@ -1,0 +1,82 @@
+/** The limit on the answers to reads in one turn. */
+
+import { expect, it } from 'vitest';
+
+import type { Answer, Request } from '../../../core/replicated/protocol.js';
+import type { ClusterVersion } from '../../../core/versions/cluster-version.js';
+import { defineReplicated } from '../../../sim/replicated/define.js';
+import { handCluster } from './cluster.js';
+
+const TEXT = 'x'.repeat(10_000);
+/** A turn has room for three answers, and the fourth may exceed it. */
+const HEAP = { limitBytes: 32 * 35_000 };
+
+function open(clusterVersion: ClusterVersion = 8) {
+  const runsAt: number[] = [];
+  const system = defineReplicated({
+    name: 'text',
+    initial: { text: '' },
+    apply: (state, text: string) => void (state.text = text),
+    reads: {
+      text: ({ text }, _caller?: number) => (runsAt.push(cluster.time()), text),
+      length: ({ text }) => text.length,
+    },
+  });
+  const cluster = handCluster(system, {}, 3, {}, { host: { clusterVersion, heap: HEAP } });
+  const beginAll = (requestOf: (caller: number) => Request, node?: number) =>
+    Array.from({ length: 10 }, (_, caller) => cluster.begin(requestOf(caller), node));
+  return { cluster, runsAt, beginAll };
+}
+
+const typesOf = (answers: readonly (() => Answer | undefined)[]) => answers.map((answer) => answer()?.type);
+const fourThen = (type: string) => [...Array(4).fill('Done'), ...Array(6).fill(type)];
+
+it('the watchers for which a turn has no room ask again, and get the change then', () => {
+  const { cluster, beginAll } = open();
+  const watch = { read: 'text', seen: (cluster.ask({ read: 'text', seen: '' }) as { tag: string }).tag };
+  const answers = beginAll(() => watch);
+  cluster.run(200);
+
+  cluster.ask({ command: TEXT });
+  cluster.run(200);
+
+  expect(typesOf(answers)).toEqual(fourThen('Unchanged'));
+  expect(cluster.ask(watch)).toMatchObject({ type: 'Done', value: TEXT });
+});
+
+it.each([
+  ['reads', {}, undefined],
+  ['new watches', { seen: '' }, undefined],
+  ['stale watches', { seen: '', stale: true }, 2],
+])('%s beyond the room of a turn are told to retry, but a short answer is given', (_, fields, node) => {
+  const { cluster, beginAll } = open();
+  cluster.ask({ command: TEXT });
+  cluster.run(200);
+
+  const answers = beginAll(() => ({ read: 'text', ...fields }), node);
+  const short = cluster.ask({ read: 'length', ...fields }, node);
+
+  expect(typesOf(answers)).toEqual(fourThen('Retry'));
+  expect(short).toMatchObject({ type: 'Done', value: TEXT.length });
+});
+
+it('different reads run only while a turn has room for their answers, and all are answered', () => {
+  const { cluster, runsAt, beginAll } = open();
+  cluster.ask({ command: TEXT });
+
+  const answers = beginAll((input) => ({ read: 'text', input }));
+  cluster.run(1_000);
+
+  expect([...new Set(runsAt)].map((at) => runsAt.filter((other) => other === at).length)).toEqual([4, 4, 2]);
+  expect(typesOf(answers)).toEqual(Array(10).fill('Done'));
+});
+
+it('a cluster of release 0.6.0 answers all reads, so that its traces replay', () => {
+  const { cluster, beginAll } = open(7);
+  cluster.ask({ command: TEXT });
+
+  const answers = beginAll(() => ({ read: 'text' }));
+  cluster.run(200);
+
+  expect(typesOf(answers)).toEqual(Array(10).fill('Done'));
+});
