@@ -23,20 +23,18 @@ export function lengthOfJson(json: Json): number {
   return length;
 }
 
-/** Yields the encoded text in pieces. */
-export function* piecesOfJson(json: Json): Generator<Buffer> {
-  for (const part of typeof json === 'string' ? [json] : json) {
-    const bytes = bytesOf(part);
-    for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
-      const piece = bytes.subarray(at, at + PIECE_BYTES);
-      yield typeof part === 'string' || 'text' in part
-        ? piece
-        : Buffer.from(piece.toString('base64'), 'latin1');
-    }
-  }
+/** Yields the encoded text in pieces. Strings are encoded at once, so that they do not wait in the heap for a slow reader. */
+export function piecesOfJson(json: Json): Generator<Buffer> {
+  const parts = typeof json === 'string' ? [json] : json;
+  return piecesOf(parts.map((part) => (typeof part === 'string' ? { text: Buffer.from(part) } : part)));
 }
 
-function bytesOf(part: JsonPart): Buffer {
-  if (typeof part === 'string') return Buffer.from(part);
-  return 'text' in part ? part.text : Buffer.from(part.buffer, part.byteOffset, part.length);
+function* piecesOf(parts: readonly (Uint8Array | EncodedText)[]): Generator<Buffer> {
+  for (const part of parts) {
+    const bytes = 'text' in part ? part.text : Buffer.from(part.buffer, part.byteOffset, part.length);
+    for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
+      const piece = bytes.subarray(at, at + PIECE_BYTES);
+      yield 'text' in part ? piece : Buffer.from(piece.toString('base64'), 'latin1');
+    }
+  }
 }

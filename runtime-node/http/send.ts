@@ -45,13 +45,13 @@ function sendLong(
   });
   transfer.hold(length);
   if (isGivenUp) return sendJson(reply.code(503), noCapacityJson(maxSendingBytes));
-  function* pieces(): Generator<Buffer> {
-    for (const piece of piecesOfJson(json)) {
+  function* counted(pieces: Iterable<Buffer>): Generator<Buffer> {
+    for (const piece of pieces) {
       transfer.move(piece.length);
       yield piece;
     }
   }
-  const stream = Readable.from(pieces(), { objectMode: false });
+  const stream = Readable.from(counted(piecesOfJson(json)), { objectMode: false });
   isUnderWay = true;
   reply.raw.once('close', () => transfer.end());
   return reply.header('content-type', JSON_TYPE).header('content-length', length).send(stream);

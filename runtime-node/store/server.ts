@@ -208,8 +208,9 @@ async function openServices(opened: Opened): Promise<Services> {
   const nodeService = createNodeService(nodeOptions, surroundings, opened.clientUrlOf, log, threads, () =>
     transport.whyRefused(),
   );
-  const watchSettings = watchSettingsOf(options.limits ?? {}, memoryLimit(options.memoryBytes));
-  const watches = createWatchService(nodeService, nodeOptions, watchSettings, transport.relay);
+  const memoryBytes = memoryLimit(options.memoryBytes);
+  const watchSettings = watchSettingsOf(options.limits ?? {}, memoryBytes);
+  const watches = createWatchService(nodeService, nodeOptions, watchSettings, memoryBytes, transport.relay);
   const backups =
     options.backups &&
     (await createBackupService(options.backups, {

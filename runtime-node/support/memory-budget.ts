@@ -76,6 +76,8 @@ const SHARES = {
   unreadChanges: { part: 1 / 8 },
   recentChanges: { part: 1 / 64 },
   heldChanges: { part: 1 / 8 },
+  /** The copies that one turn of the event loop makes for watchers and subscribers. The upper limit keeps a turn short. */
+  fanOut: { part: 1 / 32, mostBytes: 8 << 20 },
 
   // The connection to one other node. Large requests may take a part of its queue, and large answers as much.
   queueForPeer: { part: 1 / 4, leastBytes: 96 << 20, mostBytes: 256 << 20 },

@@ -113,6 +113,7 @@ async function start(
     { request: (call) => host.request(call) as Promise<ClientAnswer>, whyNotReady: () => fatal },
     nodeOptions,
     watchSettings,
+    memoryLimit(),
   );
   parts.add('api', watches.close);
   const { host, diskSpace }: AssembledNode = assembleNode(
@@ -173,6 +174,7 @@ async function start(
         partitions: nodeOptions.partitions,
         request,
         changes: watches.entities,
+        fanOut: watches.fanOut,
         requireRead: () => undefined,
         access,
       },

@@ -66,12 +66,11 @@ export function withItemCodec(
   method: MethodDefinition<Message, Message>,
   direct: DirectPath | undefined,
 ): MethodDefinition<Item, Message | Buffer> {
-  const { path, responseSerialize } = method;
+  const { path } = method;
   let split: Split | undefined;
   return {
     ...(method as MethodDefinition<Item, Message | Buffer>),
     requestDeserialize: (bytes) => (split ??= createSplit(path))(bytes, direct?.router()),
-    responseSerialize: (answer) => (Buffer.isBuffer(answer) ? answer : responseSerialize(answer)),
   };
 }
 

@@ -103,13 +103,15 @@ export function definitionOf(service: protobuf.Service): ServiceDefinition {
 }
 
 interface MessageCodec {
-  encode(message: Message): Buffer;
+  encode(message: Message | Buffer): Buffer;
   decode(bytes: Buffer): Message;
 }
 
-function codecOf(type: protobuf.Type): MessageCodec {
+/** `encode` passes a message on that is encoded already. */
+export function codecOf(type: protobuf.Type): MessageCodec {
   return {
     encode(message) {
+      if (Buffer.isBuffer(message)) return message;
       const bytes = type.encode(message).finish();
       return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     },

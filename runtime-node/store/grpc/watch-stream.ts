@@ -14,35 +14,33 @@ import {
 import type { ApiBackend } from '../service/backend.js';
 import { callWatch } from '../service/calls/watch.js';
 import { INT32, type RequestReader } from '../service/request-reader.js';
-import { paced } from '../../http/pacer.js';
 import { AccessRefused } from '../../support/refusal.js';
 import type { OpenWatch } from '../watches/service.js';
 import type { BatchStream } from './batch-stream.js';
 import { readMessage, type Message } from './messages/reader.js';
 import { reservationOf } from './message-size.js';
 import { frameMessage } from './messages/watch.js';
+import { codecOf, loadSchema } from './schema.js';
 
 const OPEN = 0;
 const CANCEL = 1;
 /** The target size of one message. It is well below the 4 MiB that gRPC clients accept by default. */
 const MESSAGE_BYTES = 256 << 10;
 const FRAME_BYTES = 64;
-/** A message of at least this size is encoded in an event-loop turn of its own, so that other work can run in between. */
-const LARGE_MESSAGE_BYTES = 64 << 10;
 
 /** @returns a function that ends the call when the node stops. */
 export function serveWatchStream(
   backend: ApiBackend,
-  stream: ServerDuplexStream<Message, Message>,
+  stream: ServerDuplexStream<Message, Message | Buffer>,
 ): BatchStream {
+  const { encode } = codecOf(loadSchema('keyvalues.proto').root.lookupType('GrpcWatchResponse'));
   const maxWatches = backend.watches?.settings.watchMaxPerCall || Infinity;
   const watches = new Map<string, { readonly id: unknown; readonly watch: OpenWatch }>();
   /** The watches that have new frames, but could not send them because too many bytes were unsent. */
   const waiting = new Set<string>();
   let frames: Message[] = [];
   let bytes = 0;
-  /** The messages that wait to be written. `unsentBytes` is the size of these and of the messages whose writes have not completed. */
-  const outbox: { readonly frames: readonly Message[]; readonly bytes: number }[] = [];
+  /** The size of the messages whose writes have not completed. */
   let unsentBytes = 0;
   /** No more requests will be served. */
   let isEnding = false;
@@ -99,25 +97,20 @@ export function serveWatchStream(
   }
 
   function flush(): void {
-    if (frames.length > 0) {
-      unsentBytes += bytes;
-      // Stops reading requests while the client reads too slowly. Otherwise the refusals of its requests would pile up without
-      // limit.
-      if (unsentBytes >= MESSAGE_BYTES) stream.pause();
-      if (outbox.push({ frames, bytes }) === 1) {
-        if (bytes < LARGE_MESSAGE_BYTES) write();
-        else paced(write);
-      }
-    }
+    const [Frames, size] = [frames, bytes];
     frames = [];
     bytes = 0;
+    if (Frames.length > 0) write({ Frames }, size);
     endWhenDone();
   }
 
-  function write(): void {
-    for (const message of outbox.splice(0))
-      if (stream.writable) stream.write({ Frames: message.frames }, () => written(message.bytes));
-    endWhenDone();
+  function write(message: Message, size: number): void {
+    unsentBytes += size;
+    // Stops reading requests while the client reads too slowly. Otherwise the refusals of its requests would pile up without limit.
+    if (unsentBytes >= MESSAGE_BYTES) stream.pause();
+    // A message may wait for the client, and its objects would fill the heap. But one large value waits unencoded, because the
+    // watchers share its bytes.
+    if (stream.writable) stream.write(size > MESSAGE_BYTES ? message : encode(message), () => written(size));
   }
 
   function written(size: number): void {
@@ -130,7 +123,7 @@ export function serveWatchStream(
   }
 
   function endWhenDone(): void {
-    if (isEnding && watches.size + outbox.length + frames.length === 0 && stream.writable) stream.end();
+    if (isEnding && watches.size + frames.length === 0 && stream.writable) stream.end();
   }
 
   function finish(): void {

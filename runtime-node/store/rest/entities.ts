@@ -112,6 +112,7 @@ export function entityNodeOf(
     partitions: backend.partitions,
     request: (call) => backend.request(call),
     changes: backend.watches?.entities,
+    fanOut: backend.watches?.fanOut,
     requireRead: (name) => caller?.require('entities:read', name),
     access: accessOf(backend, caller),
   };

@@ -179,9 +179,10 @@ function streamOn(response: ServerResponse, sending: Transfers): Stream {
     },
     write(item) {
       if (isEnded) return;
-      const text = `data: ${writeValue(item, 'answer')}\n\n`;
-      if (!response.write(text))
-        (unread ??= sending.begin(() => response.destroy(), { mayPause: true })).hold(text.length);
+      // A string would stay in the heap until the client has read it.
+      const bytes = Buffer.from(`data: ${writeValue(item, 'answer')}\n\n`);
+      if (!response.write(bytes))
+        (unread ??= sending.begin(() => response.destroy(), { mayPause: true })).hold(bytes.length);
     },
   };
 }

@@ -99,8 +99,10 @@ function streamTo(response: ServerResponse, watch: NumberedWatch, sending: Trans
     if (frames.some(hasLargeValue)) return beginLarge(frames);
     let text = '';
     for (const frame of frames) text += (watch.idLineOf?.(frame) ?? '') + frameEvent(frame);
-    if (isTerminal(frames.at(-1))) response.end(text);
-    else if (!response.write(text)) beginUnread().hold(text.length);
+    // A string would stay in the heap until the client has read it.
+    const bytes = Buffer.from(text);
+    if (isTerminal(frames.at(-1))) response.end(bytes);
+    else if (!response.write(bytes)) beginUnread().hold(bytes.length);
   }
 
   function beginLarge(frames: readonly WatchFrame[]): void {
@@ -143,7 +145,7 @@ function streamTo(response: ServerResponse, watch: NumberedWatch, sending: Trans
 }
 
 interface LargeBatch {
-  readonly pieces: Iterator<string, undefined>;
+  readonly pieces: Iterator<Buffer, undefined>;
   readonly isLast: boolean;
   readonly slow: NodeJS.Timeout;
 }

@@ -5,6 +5,7 @@ import { decodeOrThrow } from '../../../core/data/codec.js';
 import type { EventPage } from '../../../core/entities/event-page.js';
 import { pageAfter } from '../../../core/feed/entity-events.js';
 import { entityKey } from '../../../core/operations/entity-command.js';
+import { RECORD_BYTES } from '../../../core/watches/change.js';
 import { BadRequest } from '../../support/problem.js';
 import type { AwaitedChange } from '../watches/entity-changes.js';
 import { hostedEntity, type EntityNode } from './entity-node.js';
@@ -72,6 +73,9 @@ export async function readPage(
     reads,
     page.isEnded ? page.revision : page.events.at(-1)?.revision,
   );
+  // One revision wakes all subscribers, and each decodes its own copy of the events.
+  if (page.events.length > 0)
+    await node.fanOut?.admit(page.events.reduce((sum, { event }) => sum + RECORD_BYTES + event.length, 0));
   // Check again, because the permission may have been revoked while the reads waited.
   node.requireRead(`${name}/${id}`);
   const events = page.events.map(({ revision, event }) => ({

@@ -3,6 +3,7 @@
 import { entityNamed, type AnyEntity, type Entity } from '../../../core/machine/entity.js';
 import { BadRequest } from '../../support/problem.js';
 import type { EntityChanges } from '../watches/entity-changes.js';
+import type { FanOut } from '../watches/fan-out.js';
 import type { EntityAccess } from './entity-access.js';
 import type { Request } from './entity-reads.js';
 
@@ -12,6 +13,7 @@ export interface EntityNode {
   /** The raw request function. It checks no permissions, and does not ask `authorize`. */
   readonly request: Request;
   readonly changes: EntityChanges | undefined;
+  readonly fanOut: FanOut | undefined;
   /** Checks the caller's permission to read entities. @param name `NAME/ID`, or a prefix of it. @throws AccessRefused */
   readonly requireRead: (name: string) => void;
   /** Runs the entity type's `authorize`. A query must pass both this and `requireRead`. */

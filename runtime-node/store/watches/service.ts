@@ -29,11 +29,14 @@ import {
   type WatchRefused,
   type WatchRequest,
 } from '../../../core/watches/frames.js';
+import { bytesOfChange, RECORD_BYTES } from '../../../core/watches/change.js';
 import { eraseValues } from '../../../core/watches/history.js';
 import type { HistoryHoldAnswer, HistoryHoldRequest } from '../../../core/watches/hold-plan.js';
 import { reachedBy } from '../../../core/feed/source.js';
 import type { Watcher } from '../../../core/feed/watcher.js';
 import { renderMetrics } from '../../support/exposition.js';
+import { shareOf } from '../../support/memory-budget.js';
+import { createFanOut, type FanOut } from './fan-out.js';
 import { createHoldKeeper } from './hold-keeper.js';
 import type { RelayChannel } from './relay-channel.js';
 import { driveRelay, type RelayDriver } from './relay-driver.js';
@@ -43,6 +46,8 @@ import { createEntityChanges, type EntityChanges } from './entity-changes.js';
 export interface WatchService {
   readonly settings: WatchSettings;
   readonly entities: EntityChanges;
+  /** Watches and the subscriptions of entities share it. */
+  readonly fanOut: FanOut;
   /** Wraps the state machine, so that the service sees the committed changes of each step. */
   around(machine: NodeMachine): NodeMachine;
   open(request: WatchRequest, reader: WatchReader): OpenWatch | WatchRefused;
@@ -63,7 +68,7 @@ export interface WatchReader {
 
 export interface OpenWatch {
   readonly type: 'Open';
-  /** Takes one batch. If there is more, the reader is woken again. */
+  /** Takes one batch, which is empty while other readers have their turn. If there is more, the reader is woken again. */
   take(): readonly WatchFrame[];
   close(): void;
 }
@@ -76,17 +81,22 @@ export interface WatchedNode {
 
 const GATHER_MS_PER_CONNECTION = 1;
 
-/** @param channel the connection to the other nodes, for the changes of partitions that this node lacks. Absent on a node without peers. */
+/**
+ * @param memoryBytes the memory limit of the node.
+ * @param channel the connection to the other nodes, for the changes of partitions that this node lacks. Absent on a node without peers.
+ */
 export function createWatchService(
   node: WatchedNode,
   options: NodeOptions,
   settings: WatchSettings,
+  memoryBytes: number,
   channel?: RelayChannel,
 ): WatchService {
   const readers = new WeakMap<Watcher, WatchReader>();
   /** The partitions for which a read of `advanceIdle` is in progress. */
   const ticking = new Set<number>();
   const entities = createEntityChanges(options.partitions);
+  const fanOut = createFanOut(shareOf('fanOut', memoryBytes));
   let feed: Feed | undefined;
   let relay: RelayDriver | undefined;
   let isClosed = false;
@@ -161,10 +171,17 @@ export function createWatchService(
     if ('type' in watcher) return watcher;
     readers.set(watcher, reader);
     schedule(own);
+    const wakeReader = (): void => reader.wake();
     return {
       type: 'Open',
       take() {
+        // A node that stops has no later turn for its last frames.
+        if (!fanOut.hasRoom() && !isClosed) {
+          fanOut.later(wakeReader);
+          return [];
+        }
         const frames = takeFrames(own, watcher);
+        fanOut.spend(frames.reduce((sum, frame) => sum + bytesOfFrame(frame), 0));
         if (frames.length > 0) served.add(reader.connection);
         if (frames.at(-1)?.type === 'Lagged') lagged += 1;
         schedule(own);
@@ -177,6 +194,7 @@ export function createWatchService(
   return {
     settings,
     entities,
+    fanOut,
     around: (machine) => ({
       ...machine,
       start(boot) {
@@ -218,6 +236,10 @@ export function createWatchService(
       wake(feed.urgent);
     },
   };
+}
+
+function bytesOfFrame(frame: WatchFrame): number {
+  return frame.type === 'Change' ? bytesOfChange(frame) : RECORD_BYTES;
 }
 
 function watchMetrics(feed: Feed | undefined, lagged: number): string {

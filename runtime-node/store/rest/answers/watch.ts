@@ -22,12 +22,17 @@ export function hasLargeValue(frame: WatchFrame): boolean {
   return frame.type === 'Change' && (frame.value?.length ?? 0) >= PIECE_BYTES;
 }
 
-/** Yields the text of the frames' events in pieces, so that a large value is never encoded as one string. */
+/** Yields the frames' events in pieces, so that a large value is never encoded as one string. No text waits in the heap. */
 export function* eventPieces(
   frames: readonly WatchFrame[],
   idLineOf?: (frame: WatchFrame) => string,
-): Generator<string, undefined> {
+): Generator<Buffer, undefined> {
   let text = '';
+  const flush = (): Buffer => {
+    const piece = Buffer.from(text);
+    text = '';
+    return piece;
+  };
   for (const frame of frames) {
     text += idLineOf?.(frame) ?? '';
     if (frame.type !== 'Change' || frame.value === null || !hasLargeValue(frame)) {
@@ -35,13 +40,14 @@ export function* eventPieces(
       continue;
     }
     const [head, tail] = eventWith(frame, `"${VALUE_MARK}"`).split(VALUE_MARK) as [string, string];
-    yield text + head;
+    text += head;
+    yield flush();
     const value = Buffer.from(frame.value.buffer, frame.value.byteOffset, frame.value.length);
     for (let at = 0; at < value.length; at += PIECE_BYTES)
-      yield value.toString('base64', at, at + PIECE_BYTES);
+      yield Buffer.from(value.toString('base64', at, at + PIECE_BYTES), 'latin1');
     text = tail;
   }
-  yield text;
+  yield flush();
 }
 
 function eventWith(frame: WatchFrame, valueJson: string): string {

@@ -164,4 +164,64 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/store/service/large-writes.ts', 'isWanted?.() !== false', 'true'),
     ),
   ],
+  'test/runtime-node/store/watches/fan-out.test.ts': [
+    bug(
+      'all-watchers-in-one-turn',
+      'one turn copies a change for all watchers',
+      edit('runtime-node/store/watches/service.ts', '!fanOut.hasRoom() && !isClosed', 'false'),
+    ),
+    bug(
+      'last-frames-wait-for-room',
+      'a node that stops keeps the end of a watch for a later turn',
+      edit('runtime-node/store/watches/service.ts', '!fanOut.hasRoom() && !isClosed', '!fanOut.hasRoom()'),
+    ),
+    bug(
+      'all-subscribers-in-one-turn',
+      'one turn decodes an event for all subscribers',
+      edit('runtime-node/store/service/entity-events.ts', 'page.events.length > 0', 'false'),
+    ),
+    bug(
+      'waiting-readers-in-one-turn',
+      'the next turn serves all readers that have waited',
+      edit('runtime-node/store/watches/fan-out.ts', '      if (!hasRoom()) return;\n', ''),
+    ),
+    bug(
+      'unread-changes-in-heap',
+      'the text of a batch stays in the heap until its watcher has read it',
+      edit('runtime-node/store/rest/watch-route.ts', 'response.write(bytes)', 'response.write(text)'),
+    ),
+  ],
+  'test/integration/many-readers.long.test.ts': [
+    bug(
+      'unread-frames-in-heap',
+      'the frames of a gRPC watch wait for their reader as objects',
+      edit(
+        'runtime-node/store/grpc/watch-stream.ts',
+        'size > MESSAGE_BYTES ? message : encode(message)',
+        'message',
+      ),
+    ),
+  ],
+  'test/core/replicated/read-answers.test.ts': [
+    bug(
+      'replicated-answers-unbounded',
+      'one turn copies a large answer for all callers',
+      edit('core/replicated/read-answers.ts', 'work.answeredBytes >= answerBytesOfTurn(work)', 'false'),
+    ),
+    bug(
+      'replicated-short-answer-refused',
+      'large answers keep a short one from its caller',
+      edit('core/replicated/read-answers.ts', 'answer.length < SHORT_ANSWER', 'false'),
+    ),
+    bug(
+      'replicated-readings-unbounded',
+      'one turn runs all different reads, whatever the size of their answers',
+      edit('core/replicated/reads.ts', ' || bytes >= answerBytesOfTurn(work)', ''),
+    ),
+    bug(
+      'replicated-old-trace-limited',
+      'the limit on answers changes the turns of release 0.6.0',
+      edit('core/replicated/read-answers.ts', " && hasFeature(work, 'selectiveWatches')", ''),
+    ),
+  ],
 };

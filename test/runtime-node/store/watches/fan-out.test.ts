@@ -1,0 +1,134 @@
+/** The limit on what one turn of the event loop copies for watchers and subscribers. `many-readers.long.test.ts` has real heaps. */
+
+import { ServerResponse } from 'node:http';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+
+import { expect, it, onTestFinished, vi } from 'vitest';
+
+import { createBrowserClient } from '../../../../runtime-node/browser/index.js';
+import { clientOver } from '../../../../runtime-node/client/client.js';
+import type { WatchPort } from '../../../../runtime-node/client/watch-port.js';
+import { piecesOfJson } from '../../../../runtime-node/http/json-pieces.js';
+import { watchSettingsOf } from '../../../../runtime-node/http/watch-limits.js';
+import { startNode } from '../../../../runtime-node/store/embedded/start-node.js';
+import { createFanOut } from '../../../../runtime-node/store/watches/fan-out.js';
+import { createWatchService, type OpenWatch } from '../../../../runtime-node/store/watches/service.js';
+import { shareOf } from '../../../../runtime-node/support/memory-budget.js';
+import { memoryLimit } from '../../../../runtime-node/support/memory-limit.js';
+import { createClient, defineEntity, startEmbedded } from '../../../../runtime-node/wavetank.js';
+import { startReadyNode } from '../../../core/node/support.js';
+import { realNode } from '../../support/real-node.js';
+import { openStream } from './protocols.js';
+
+const TEXT = 'x'.repeat(200_000);
+const READERS = 100;
+/** The last copy of a turn may exceed the limit. */
+const COPIES_OF_A_TURN = Math.ceil(shareOf('fanOut', memoryLimit()) / TEXT.length);
+
+const feed = defineEntity<object, string, undefined, string>({
+  name: 'feed',
+  initial: {},
+  receive: (_state, message, { publish }) => publish(message),
+});
+
+/** Counts calls by the turn of the event loop. */
+function perTurn() {
+  const counts = [0];
+  let timer = setImmediate(function turn() {
+    if (counts.at(-1) !== 0) counts.push(0);
+    timer = setImmediate(turn);
+  });
+  onTestFinished(() => clearImmediate(timer));
+  return { count: () => void counts.push((counts.pop() ?? 0) + 1), most: () => Math.max(...counts) };
+}
+
+it('work beyond the room of a turn begins in later turns, in the order of its arrival', async () => {
+  const fanOut = createFanOut(10);
+  const begun: number[] = [];
+
+  for (const bytes of [6, 5, 100, 4, 3]) void fanOut.admit(bytes).then(() => begun.push(bytes));
+  const turns: number[][] = [];
+  for (await Promise.resolve(); begun.length > 0; await nextTurn()) turns.push(begun.splice(0));
+
+  expect(turns).toEqual([[6, 5], [100], [4, 3]]);
+});
+
+it('the watchers of a key get its value in several turns', async () => {
+  const { port } = await startNode({});
+  onTestFinished(() => port.close());
+  const open = () => openStream(port.watches as WatchPort, { scope: { key: 'k' } });
+  const streams = await Promise.all(Array.from({ length: READERS }, open));
+  const turns = perTurn();
+
+  const received = streams.map((stream) => stream.changes(1).finally(turns.count));
+  await clientOver(port, {}).keys.set('k', TEXT);
+
+  const lengths = (await Promise.all(received)).map(([change]) => change?.value?.length);
+  expect(lengths).toEqual(Array(READERS).fill(TEXT.length));
+  // The counter's turns and those of the node overlap, so one of them may see two.
+  expect(turns.most()).toBeLessThanOrEqual(2 * COPIES_OF_A_TURN);
+});
+
+it('the subscribers of an entity get its event in several turns', async () => {
+  await using node = await startEmbedded({ entities: [feed], timeoutMs: 120_000 });
+  const entity = node.entity(feed, 'one');
+  await entity.ask(TEXT);
+  const turns = perTurn();
+
+  const firsts = Array.from({ length: READERS }, async () => {
+    const events = entity.subscribe({ after: -1 })[Symbol.asyncIterator]();
+    const { value } = await events.next().finally(turns.count);
+    await events.return?.();
+    return value.event;
+  });
+
+  expect(await Promise.all(firsts)).toEqual(Array(READERS).fill(TEXT));
+  expect(turns.most()).toBeLessThanOrEqual(2 * COPIES_OF_A_TURN);
+});
+
+it('a node that stops ends its watches at once, also in a turn without room', () => {
+  const node = { request: () => Promise.reject(new Error('no request')), whyNotReady: () => undefined };
+  const options = { node: 1, partitions: 1, voters: [1] } as never;
+  const service = createWatchService(node, options, watchSettingsOf({}, 1 << 30), 1 << 30);
+  const machine = { start: () => ({ state: startReadyNode().state, effects: [] }) };
+  service.around(machine as never).start(undefined as never);
+  const watch = service.open({ scope: { key: 'k' } }, { wake: () => undefined, connection: {} }) as OpenWatch;
+
+  service.fanOut.spend(1 << 30);
+  const before = watch.take();
+  service.close();
+
+  expect(before).toEqual([]);
+  expect(watch.take()).toMatchObject([{ type: 'Opened' }, { type: 'Lagged' }]);
+});
+
+it('changes and events wait for their reader as bytes, which are outside the heap', async () => {
+  const options = { endpoints: [await realNode({}, [feed])], timeoutMs: 120_000 };
+  await using client = createClient(options);
+  await using watch = client.keys.watch('k/');
+  await watch.opened;
+  await client.entity(feed, 'one').ask(TEXT);
+  const write = vi.spyOn(ServerResponse.prototype, 'write');
+  onTestFinished(() => write.mockRestore());
+
+  for (const bytes of [10_000, TEXT.length]) {
+    await client.keys.set('k/1', TEXT.slice(0, bytes));
+    await watch.next();
+  }
+  for await (const { event } of createBrowserClient(options).entity(feed, 'one').subscribe({ after: -1 }))
+    if (event === TEXT) break;
+
+  const long = write.mock.calls.map(([chunk]) => chunk).filter((chunk) => chunk.length > 5_000);
+  expect(long.length).toBeGreaterThan(2);
+  expect(long.filter((chunk) => !Buffer.isBuffer(chunk)).length).toBe(0);
+});
+
+it('the text of a long answer is encoded before its first piece is wanted', () => {
+  const from = vi.spyOn(Buffer, 'from');
+  const pieces = piecesOfJson(TEXT);
+  const encoded = from.mock.calls.length;
+  from.mockRestore();
+
+  expect(encoded).toBe(1);
+  expect(Buffer.concat([...pieces]).toString()).toBe(TEXT);
+});
