@@ -18,6 +18,7 @@ import {
 import type { RunFacts } from '../story/facts.js';
 import { showData } from '../system/plain-subject.js';
 import { stateBefore, type Timeline } from '../trace/timeline.js';
+import { framesIn } from '../world/place.js';
 import { inferOrigins } from './attribution.js';
 import { connectionsOf, type RecordedConnection } from './connections.js';
 import { HttpActions } from './http-actions.js';
@@ -345,6 +346,7 @@ class NoticeReader {
       ...(end !== undefined && { end }),
       message,
       values: kind === 'end' ? [] : [message ?? text],
+      ...(notice.type === 'Failed' && { thrownAt: framesIn(notice.detail) }),
       isRejection: notice.type === 'Failed' && notice.isRejection === true,
       isUnheard: notice.type === 'Failed' && notice.unheard !== undefined,
       cause,

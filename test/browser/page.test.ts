@@ -280,6 +280,7 @@ describe('wavetank view', () => {
     expect(await panel(page, 'Broken: no program throws').innerText()).toMatch(
       /the total is wrong\n +at shop\.ts:3:15/,
     );
+    expect(await page.locator('.source .code [aria-current]').innerText()).toContain('the total is wrong');
     const last = await group('Input and effects').innerText();
     expect(last).toContain('from bank: HTTP 200 OK 42');
     expect(last).toContain(`logs: ${MARKUP} 42`);

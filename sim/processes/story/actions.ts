@@ -6,6 +6,7 @@
 import type { StatementState } from '../../protocols/postgres-statements.js';
 import type { Command } from '../../protocols/redis-calls.js';
 import type { Entry } from '../../story/rows.js';
+import type { SourceLine } from '../../world/place.js';
 
 /** A table, a key or files that an action reads or writes. */
 export interface Access {
@@ -83,6 +84,8 @@ export interface Action {
   readonly losesWrites?: boolean;
   /** For a request. */
   readonly hasBody?: boolean;
+  /** For a failure: the user's frames in the stack of its exception. */
+  readonly thrownAt?: readonly SourceLine[];
   /** For a failure: whether it is an unhandled rejection. */
   readonly isRejection?: boolean;
   /** For a failure: whether it is an `error` event without a listener. */

@@ -11,7 +11,10 @@ import { hidesWrite } from './statements.js';
 export const MAX_COMMITS = 4;
 export const MAX_WRITES = 8;
 
-/** The line that stands for each action of the step, and then the rest of their stacks. A request has the line of the first thing that it causes. */
+/**
+ * The line that stands for each action of the step, and then the rest of their stacks. A request has the line of the first thing that
+ * it causes. The stack of an uncaught exception comes before all.
+ */
 export function linesAt({ actions }: ProgramRun, n: number, label?: string): readonly SourceLine[] {
   const own = selectedIn(actions, n, label);
   const hasLines = ({ lines }: Action): boolean => lines.length > 0;
@@ -23,7 +26,8 @@ export function linesAt({ actions }: ProgramRun, n: number, label?: string): rea
     (action) =>
       ownLineOf(sourced(action), actions.filter(({ kind }) => kind === action.kind).map(sourced)) ?? [],
   );
-  return [...new Set([...firsts, ...shown.flatMap(({ lines }) => lines)])].map((text) => {
+  const thrown = own.flatMap(({ thrownAt = [] }) => thrownAt.map(({ file, line }) => `${file}:${line}`));
+  return [...new Set([...thrown, ...firsts, ...shown.flatMap(({ lines }) => lines)])].map((text) => {
     const colon = text.lastIndexOf(':');
     return { file: text.slice(0, colon), line: Number(text.slice(colon + 1)) };
   });

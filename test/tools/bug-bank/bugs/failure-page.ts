@@ -65,6 +65,13 @@ export const FAILURE_PAGE: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/page/differing-parts.ts', " && !text.includes('…')", ''),
     ),
   ],
+  'test/browser/page.test.ts': [
+    bug(
+      'exception-has-no-source',
+      'the step in which a program throws does not show that line',
+      edit('sim/processes/story/selected.ts', '...thrown, ', ''),
+    ),
+  ],
   'test/sim/processes/selected-request.test.ts': [
     bug(
       'first-request-of-step',
