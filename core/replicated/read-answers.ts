@@ -1,18 +1,17 @@
 /**
  * Limits the bytes of the answers to reads in one turn. Each caller gets its own copy, so one change that wakes many watchers could
- * otherwise fill the heap, or keep the leader silent until it is replaced.
+ * otherwise fill the heap, or keep the leader silent until it is replaced. A read without room waits in the leader's `slowReads`, in the
+ * order of arrival.
  */
 
 import { hasFeature, respond } from './leading.js';
-import { retry, type Asker } from './protocol.js';
-import { encodeAnswer } from './replica.js';
+import type { Asker } from './protocol.js';
 import type { Work } from './state.js';
 
 const PART_OF_HEAP = 1 / 32;
 const MOST_BYTES = 32 << 20;
 /** A shorter answer is always given. The number of open requests bounds their sum. */
 const SHORT_ANSWER = 1 << 10;
-const NO_ROOM = encodeAnswer(retry('the answers to other reads have used up the memory for now'));
 
 /** The last answer may exceed it. Before cluster version 8 there is no limit, because traces of release 0.6.0 need that. */
 export function answerBytesOfTurn(work: Work): number {
@@ -22,10 +21,11 @@ export function answerBytesOfTurn(work: Work): number {
     : Infinity;
 }
 
-/** @param instead the answer if the turn has no room. The caller then asks again. */
-export function answerRead(work: Work, asker: Asker, answer: string, instead: string = NO_ROOM): void {
-  if (answer.length < SHORT_ANSWER) return respond(work, asker, answer);
-  if (work.answeredBytes >= answerBytesOfTurn(work)) return respond(work, asker, instead);
-  work.answeredBytes += answer.length;
+export function hasRoomFor(work: Work, answer: string): boolean {
+  return answer.length < SHORT_ANSWER || work.answeredBytes < answerBytesOfTurn(work);
+}
+
+export function answerRead(work: Work, asker: Asker, answer: string): void {
+  if (answer.length >= SHORT_ANSWER) work.answeredBytes += answer.length;
   respond(work, asker, answer);
 }

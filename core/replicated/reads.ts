@@ -15,7 +15,7 @@ import {
 } from './leading.js';
 import { mayRunLong } from './long-turns.js';
 import { retry, type Answer, type Request } from './protocol.js';
-import { answerBytesOfTurn, answerRead } from './read-answers.js';
+import { answerBytesOfTurn, answerRead, hasRoomFor } from './read-answers.js';
 import { encodeAnswer, tooNew } from './replica.js';
 import type { Work } from './state.js';
 import { limitMsOf, runLimited, tooSlow, type Limited } from './time-limits.js';
@@ -44,8 +44,10 @@ export function serveReads(
     turnAway(all.slice(MAX_SLOW_READS));
   }
   const { slowReads } = leadOf(work);
-  if (slowReads.length > 0 && mayRunLong(work, 'slowReads'))
-    changeLead(work, { slowReads: serveWithin(work, 'slowReads', slowReads, answerOwn) });
+  if (slowReads.length === 0 || !mayRunLong(work, 'slowReads')) return;
+  // The reads that have waited get their own room, so that new ones cannot starve them.
+  work.answeredBytes = 0;
+  changeLead(work, { slowReads: serveWithin(work, 'slowReads', slowReads, answerOwn) });
 }
 
 function leadsResults(work: Work): boolean {
@@ -89,7 +91,7 @@ function serveWithin(
     else if (isHung(key)) respond(work, asker, encodeAnswer(tooSlow(work.limiter, 'slowReads')));
     else if (declined === 'untrusted') respond(work, asker, encodeAnswer(retry(UNTRUSTED)));
     else if (isKnown) beginWatch(work, asker, request, key, undefined);
-    else if (reading === undefined) left.push(open);
+    else if (reading === undefined || !hasRoomFor(work, reading.answer)) left.push(open);
     else if (request.seen === undefined) answerRead(work, asker, reading.answer);
     else if (seen === undefined) answerRead(work, asker, answerAtOnce(reading, request.seen));
     else beginWatch(work, asker, request, key, reading);

@@ -14,7 +14,7 @@ import type { Watch } from './lead.js';
 import { changeLead, hasFeature, leadOf, replicaOf, respond } from './leading.js';
 import { MAX_WATCH_WAIT_MS, MAX_WATCHES } from './limits.js';
 import type { Asker, ReadRequest } from './protocol.js';
-import { answerRead } from './read-answers.js';
+import { answerRead, hasRoomFor } from './read-answers.js';
 import { encodeAnswer } from './replica.js';
 import type { Work } from './state.js';
 import { changesBetween, isConcerned, type Use } from './uses.js';
@@ -112,7 +112,9 @@ function withReading(work: Work, key: string, reading: Reading): Watch {
   const { answer, readsTime, uses } = reading;
   const { waiting = [], tag: seen } = mapGet(leadOf(work).watches, key) ?? {};
   const tag = tagOfReading(reading);
-  if (seen !== tag) for (const { asker } of waiting) answerRead(work, asker, tagged(answer, tag), UNCHANGED);
+  // A watcher for which the turn has no room asks again, and that read waits for its turn.
+  for (const { asker } of seen === tag ? [] : waiting)
+    answerRead(work, asker, hasRoomFor(work, answer) ? tagged(answer, tag) : UNCHANGED);
   return {
     tag,
     index: work.state.applied,

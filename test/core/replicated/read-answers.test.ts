@@ -29,7 +29,7 @@ function open(clusterVersion: ClusterVersion = 8) {
 }
 
 const typesOf = (answers: readonly (() => Answer | undefined)[]) => answers.map((answer) => answer()?.type);
-const fourThen = (type: string) => [...Array(4).fill('Done'), ...Array(6).fill(type)];
+const fourThen = (type: string | undefined) => [...Array(4).fill('Done'), ...Array(6).fill(type)];
 
 it('the watchers for which a turn has no room ask again, and get the change then', () => {
   const { cluster, beginAll } = open();
@@ -45,19 +45,43 @@ it('the watchers for which a turn has no room ask again, and get the change then
 });
 
 it.each([
-  ['reads', {}, undefined],
-  ['new watches', { seen: '' }, undefined],
-  ['stale watches', { seen: '', stale: true }, 2],
-])('%s beyond the room of a turn are told to retry, but a short answer is given', (_, fields, node) => {
+  ['reads', {}],
+  ['new watches', { seen: '' }],
+])('%s beyond the room of a turn wait in their order, but a short answer is given', (_, fields) => {
+  const { cluster, beginAll } = open();
+  cluster.ask({ command: TEXT });
+
+  const answers = beginAll(() => ({ read: 'text', ...fields }));
+  const short = cluster.ask({ read: 'length', ...fields });
+
+  expect(short).toMatchObject({ type: 'Done', value: TEXT.length });
+  expect(typesOf(answers)).toEqual(fourThen(undefined));
+  cluster.run(1_000, () => answers[4]?.() !== undefined);
+  expect(typesOf(answers)).toEqual([...Array(8).fill('Done'), undefined, undefined]);
+});
+
+it('a follower tells stale reads beyond its room to retry', () => {
   const { cluster, beginAll } = open();
   cluster.ask({ command: TEXT });
   cluster.run(200);
 
-  const answers = beginAll(() => ({ read: 'text', ...fields }), node);
-  const short = cluster.ask({ read: 'length', ...fields }, node);
+  const answers = beginAll(() => ({ read: 'text', stale: true }), 2);
+  cluster.run(200);
 
   expect(typesOf(answers)).toEqual(fourThen('Retry'));
-  expect(short).toMatchObject({ type: 'Done', value: TEXT.length });
+});
+
+it('reads that wait are answered although new ones fill every turn', () => {
+  const { cluster, beginAll } = open();
+  cluster.ask({ command: TEXT });
+  const answers = beginAll(() => ({ read: 'text', stale: true }));
+
+  for (let turn = 0; turn < 30; turn += 1) {
+    cluster.run(5);
+    beginAll(() => ({ read: 'text', stale: true }));
+  }
+
+  expect(typesOf(answers)).toEqual(Array(10).fill('Done'));
 });
 
 it('different reads run only while a turn has room for their answers, and all are answered', () => {
