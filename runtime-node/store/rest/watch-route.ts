@@ -6,6 +6,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import { bytesOfChange } from '../../../core/watches/change.js';
 import { isTerminal, type WatchFrame } from '../../../core/watches/frames.js';
 import { paced } from '../../http/pacer.js';
+import { holdShared } from '../../http/shared-bytes.js';
 import type { Transfer, Transfers } from '../../http/transfers.js';
 import { eventPieces, frameEvent, hasLargeValue } from './answers/watch.js';
 import { callWatch } from '../service/calls/watch.js';
@@ -19,7 +20,7 @@ import type { RestContext, RestHandler } from './context.js';
 const KEEP_ALIVE_MS = 3_000;
 /**
  * Watchers that keep up share the memory of large values. A watcher that takes longer than this to send a batch may hold the only
- * reference to them, so the batch then counts against the memory limit for unsent data.
+ * reference to them, so the batch then counts against the memory limit for unsent data. A large value counts once for all watchers.
  */
 const SHARED_MS = 1_000;
 export const STREAM_HEADERS: OutgoingHttpHeaders = {
@@ -107,12 +108,20 @@ function streamTo(response: ServerResponse, watch: NumberedWatch, sending: Trans
 
   function beginLarge(frames: readonly WatchFrame[]): void {
     const transfer = beginUnread();
-    const bytes = frames.reduce(
-      (sum, frame) => sum + (frame.type === 'Change' ? bytesOfChange(frame) : 0),
-      0,
-    );
-    const slow = setTimeout(() => transfer.hold(bytes), SHARED_MS);
-    large = { pieces: eventPieces(frames, watch.idLineOf), isLast: isTerminal(frames.at(-1)), slow };
+    const releases: (() => void)[] = [];
+    const slow = setTimeout(() => {
+      for (const frame of frames) {
+        if (frame.type !== 'Change') continue;
+        if (frame.value !== null && hasLargeValue(frame)) releases.push(holdShared(transfer, frame.value));
+        else transfer.hold(bytesOfChange(frame));
+      }
+    }, SHARED_MS);
+    large = {
+      pieces: eventPieces(frames, watch.idLineOf),
+      isLast: isTerminal(frames.at(-1)),
+      slow,
+      releases,
+    };
     paced(sendPiece);
   }
 
@@ -127,6 +136,7 @@ function streamTo(response: ServerResponse, watch: NumberedWatch, sending: Trans
   function endBatch(): void {
     clearTimeout(large?.slow);
     unread?.end();
+    for (const release of large?.releases ?? []) release();
     large = unread = undefined;
   }
 
@@ -148,4 +158,5 @@ interface LargeBatch {
   readonly pieces: Iterator<Buffer, undefined>;
   readonly isLast: boolean;
   readonly slow: NodeJS.Timeout;
+  readonly releases: readonly (() => void)[];
 }
