@@ -3,7 +3,7 @@
  * nothing. The host of a node and the simulator perform the reads.
  */
 
-import type { EventPage, PublishedEvent } from '../entities/event-page.js';
+import type { EventPage } from '../entities/event-page.js';
 import { isDestroyed, type EntityRecord } from '../entities/record.js';
 import { assert } from '../machine/assert.js';
 import { revision as asRevision } from '../machine/units.js';
@@ -24,6 +24,8 @@ export type Reading<Result> = Generator<
 /** Limits of one answer. */
 const MAX_REVISIONS = 256;
 const MAX_BYTES = 1 << 20;
+/** The objects of small events take far more memory than their bytes. The last revision of a page may exceed it. */
+export const MAX_EVENTS: number = 4_096;
 const READS_AT_ONCE = 16;
 /** A value of `after` that asks for all events since the entity was created, or last created again after a `destroy`. */
 export const FROM_THE_START: number = -1;
@@ -31,26 +33,48 @@ export const FROM_THE_START: number = -1;
 interface Found {
   readonly revision: number;
   /** Undefined for a revision that is gone, and for an entity without a record. */
-  readonly record: EntityRecord | undefined;
+  readonly value: Uint8Array | undefined;
+}
+
+/**
+ * A page whose records are still encoded. Thousands of subscribers may read at the same time, and they share those bytes. So no
+ * decoded record is kept while a reading waits.
+ */
+export interface StoredPage extends Omit<EventPage, 'events'> {
+  /** The revisions that have events. */
+  readonly records: readonly StoredRecord[];
+}
+
+export interface StoredRecord {
+  readonly revision: number;
+  readonly value: Uint8Array;
+  /** The number of its events, and their size. */
+  readonly count: number;
+  readonly bytes: number;
 }
 
 /**
  * One page of the entity's events after the revision `wanted`.
  *
  * @param wanted a revision, `FROM_THE_START`, or undefined for the newest revision.
+ * @param isBusy ends the page early, because many subscribers with long pages would fill the heap.
  */
-export function* pageAfter(key: string, wanted: number | undefined): Reading<EventPage<Uint8Array>> {
+export function* pageAfter(
+  key: string,
+  wanted: number | undefined,
+  isBusy?: () => boolean,
+): Reading<StoredPage> {
   const newest = yield* readOne(key, undefined);
-  const exists = newest.record !== undefined && !isDestroyed(newest.record);
+  const exists = newest.value !== undefined && !summaryOf(newest.value).isLast;
   if (wanted === undefined || (wanted === FROM_THE_START && !exists))
-    return { events: [], revision: exists ? newest.revision : FROM_THE_START };
+    return { records: [], revision: exists ? newest.revision : FROM_THE_START };
   let revision = wanted === FROM_THE_START ? yield* beforeFirst(key, newest.revision) : wanted;
   if (revision > newest.revision)
-    return { events: [], revision, lost: `the entity has no revision ${revision}` };
-  if (revision === newest.revision) return { events: [], revision, ...(!exists && { isEnded: true }) };
-  const events: PublishedEvent<Uint8Array>[] = [];
+    return { records: [], revision, lost: `the entity has no revision ${revision}` };
+  if (revision === newest.revision) return { records: [], revision, ...(!exists && { isEnded: true }) };
+  const records: StoredRecord[] = [];
   const last = Math.min(newest.revision, revision + MAX_REVISIONS);
-  for (let bytes = 0; revision < last && bytes < MAX_BYTES;) {
+  for (let [bytes, count] = [0, 0]; revision < last && bytes < MAX_BYTES;) {
     const numbers = Array.from(
       { length: Math.min(READS_AT_ONCE, last - revision) },
       (_, i) => revision + 1 + i,
@@ -59,22 +83,40 @@ export function* pageAfter(key: string, wanted: number | undefined): Reading<Eve
     // that came after the first read.
     const isKnown = exists && wanted !== FROM_THE_START && numbers.at(-1) === newest.revision;
     const found = isKnown ? [...(yield* read(key, numbers.slice(0, -1))), newest] : yield* read(key, numbers);
-    for (const { record } of found) {
-      if (record === undefined)
+    for (const { value } of found) {
+      if (value === undefined)
         return {
-          events,
+          records,
           revision,
           lost: `revision ${revision + 1} is removed: read the state, and subscribe from its revision`,
         };
       revision += 1;
-      for (const event of record.events ?? []) {
-        events.push({ revision, event: event.bytes });
-        bytes += event.bytes.length;
-      }
-      if (isDestroyed(record)) return { events, revision, isEnded: true };
+      const { isLast, ...size } = summaryOf(value);
+      if (size.count > 0) records.push({ revision, value, ...size });
+      bytes += size.bytes;
+      count += size.count;
+      if (isLast) return { records, revision, isEnded: true };
+      if (count >= MAX_EVENTS) return { records, revision };
     }
+    if (isBusy?.() === true) break;
   }
-  return { events, revision };
+  return { records, revision };
+}
+
+/** Decodes the records of a page. The events stay encoded. */
+export function withEvents({ records, ...page }: StoredPage): EventPage<Uint8Array> {
+  const events = records.flatMap(({ revision, value }) =>
+    (recordOf(value).events ?? []).map(({ bytes }) => ({ revision, event: bytes })),
+  );
+  return { events, ...page };
+}
+
+/** @returns with `isLast` if the revision has destroyed the entity. */
+function summaryOf(value: Uint8Array): Pick<StoredRecord, 'count' | 'bytes'> & { readonly isLast: boolean } {
+  const record = recordOf(value);
+  const { events = [] } = record;
+  const bytes = events.reduce((sum, event) => sum + event.bytes.length, 0);
+  return { count: events.length, bytes, isLast: isDestroyed(record) };
 }
 
 /**
@@ -84,9 +126,9 @@ export function* pageAfter(key: string, wanted: number | undefined): Reading<Eve
  */
 function* beforeFirst(key: string, newest: number): Reading<number> {
   for (let revision = newest - 1; revision >= Math.max(0, newest - MAX_REVISIONS); revision -= 1) {
-    const { record } = yield* readOne(key, revision);
-    if (record === undefined) return newest - revision <= MAX_HISTORY ? revision : revision - 1;
-    if (isDestroyed(record)) return revision;
+    const { value } = yield* readOne(key, revision);
+    if (value === undefined) return newest - revision <= MAX_HISTORY ? revision : revision - 1;
+    if (summaryOf(value).isLast) return revision;
   }
   return FROM_THE_START;
 }
@@ -116,8 +158,11 @@ function* read(key: string, revisions: readonly (number | undefined)[]): Reading
 }
 
 function foundIn({ value, revision }: KeyValueOutcome): Found {
-  if (value === null) return { revision, record: undefined };
+  return { revision, value: value ?? undefined };
+}
+
+function recordOf(value: Uint8Array): EntityRecord {
   const record = decodeEntityRecord(value);
   assert(record.ok, () => (record.ok ? '' : record.reason));
-  return { revision, record: record.value };
+  return record.value;
 }

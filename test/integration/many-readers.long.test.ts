@@ -14,10 +14,12 @@ import { methodOf } from '../tools/bench/grpc-wire.js';
 import { createRealCluster, UNHURRIED_FLAGS } from './real-cluster.js';
 
 const PACKAGE = JSON.stringify(new URL('../../dist/runtime-node/wavetank.js', import.meta.url).href);
-const FEED = `wavetank.defineEntity({ name: 'feed', initial: {}, receive: (_, text, { publish }) => publish(text) })`;
+const FEED = `wavetank.defineEntity({ name: 'feed', initial: {}, authorize: () => true,
+  receive: (_, text, { publish }) => text.split(' ').forEach(publish) })`;
 const NOTE = `wavetank.defineReplicated({ name: 'note', initial: { notes: new Map() },
   apply: ({ notes }, text) => void notes.set(1, text), reads: { note: ({ notes }) => notes.get(1) ?? '' } })`;
 const TEXT = 'x'.repeat(250_000);
+const STREAM = { subscriptions: [{ name: 'feed', id: 'one', after: 0 }] };
 const READERS = 600;
 /** These limits only end a test that hangs. */
 const TIMEOUT_MS = 240_000;
@@ -109,9 +111,10 @@ it('watchers over gRPC get a batch of small changes that they read late', async 
 });
 
 it.each([
-  ['on streams', '', { subscriptions: [{ name: 'feed', id: 'one', after: 0 }] }],
-  ['with requests that wait', '?name=feed&id=one&after=0', undefined],
-])('subscribers %s get a large event', async (_, query, body) => {
+  ['on streams get a large event', '', STREAM, TEXT],
+  ['with requests that wait get a large event', '?name=feed&id=one&after=0', undefined, TEXT],
+  ['on streams get many small events', '', STREAM, 'x '.repeat(5_000)],
+])('subscribers %s', async (_, query, body, text) => {
   const { url, survives } = await start(FEED);
   await using client = createClient({ endpoints: [url], timeoutMs: TIMEOUT_MS });
   const feed = client.entity(defineEntity({ name: 'feed', initial: {}, receive: () => undefined }), 'one');
@@ -122,12 +125,16 @@ it.each([
     const answer = await answerTo(`${url}/v1/entity-events${query}`, body);
     read[place] = counting(answer);
     answer.on('end', () => {
-      if (Number(read[place]?.()) < TEXT.length) subscribe(place).catch(() => undefined);
+      if (Number(read[place]?.()) < text.length) subscribe(place).catch(() => undefined);
     });
   };
   await Promise.all(read.map((_bytes, place) => subscribe(place)));
 
-  expect(await survives(feed.ask(TEXT), () => read.every((bytes) => bytes() > TEXT.length))).toBe(true);
+  expect(
+    await survives(feed.ask(text), () =>
+      read.every((bytes) => bytes() > Math.min(TEXT.length, 10 * text.length)),
+    ),
+  ).toBe(true);
 });
 
 it('the watchers of a replicated service get a large answer', async () => {

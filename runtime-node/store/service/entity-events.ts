@@ -3,13 +3,16 @@
 import { toBase64 } from '../../../core/data/base64.js';
 import { decodeOrThrow } from '../../../core/data/codec.js';
 import type { EventPage } from '../../../core/entities/event-page.js';
-import { pageAfter } from '../../../core/feed/entity-events.js';
+import { pageAfter, withEvents } from '../../../core/feed/entity-events.js';
 import { entityKey } from '../../../core/operations/entity-command.js';
 import { RECORD_BYTES } from '../../../core/watches/change.js';
 import { BadRequest } from '../../support/problem.js';
 import type { AwaitedChange } from '../watches/entity-changes.js';
 import { hostedEntity, type EntityNode } from './entity-node.js';
 import { createEntityReads } from './entity-reads.js';
+
+/** A read counts as this many bytes of a turn. So subscribers that catch up leave most of `maxRequestsUnderWay` to other clients. */
+const READ_BYTES = 16 << 10;
 
 export interface Subscription {
   readonly name: string;
@@ -58,29 +61,36 @@ export async function readPage(
   node.requireRead(`${name}/${id}`);
   const { codec } = hostedEntity(node.entities, name);
   const reads = createEntityReads(node.request, entityKey(name, id));
-  const reading = pageAfter(reads.key, after);
+  let hasWaited = false;
+  const reading = pageAfter(reads.key, after, () => hasWaited);
   let next = reading.next();
   while (next.done !== true) {
     const asked = next.value.map((read) => reads.get(read));
-    next = reading.next(
-      await Promise.all(asked.length === 1 ? asked : asked.map((one) => one.catch(() => undefined))),
+    const outcomes = await Promise.all(
+      asked.length === 1 ? asked : asked.map((one) => one.catch(() => undefined)),
     );
+    hasWaited ||= node.fanOut?.hasRoom() === false;
+    await node.fanOut?.admit(outcomes.reduce((sum, one) => sum + READ_BYTES + (one?.value?.length ?? 0), 0));
+    next = reading.next(outcomes);
   }
   const page = next.value;
   // A page never continues past the entity's destruction, so authorizing one of its revisions covers all of them.
   await node.access.requireRevision(
     'subscribe',
     reads,
-    page.isEnded ? page.revision : page.events.at(-1)?.revision,
+    page.isEnded ? page.revision : page.records.at(-1)?.revision,
   );
   // One revision wakes all subscribers, and each decodes its own copy of the events.
-  if (page.events.length > 0)
-    await node.fanOut?.admit(page.events.reduce((sum, { event }) => sum + RECORD_BYTES + event.length, 0));
+  if (page.records.length > 0)
+    await node.fanOut?.admit(
+      page.records.reduce((sum, { count, bytes }) => sum + count * RECORD_BYTES + bytes, 0),
+    );
   // Check again, because the permission may have been revoked while the reads waited.
   node.requireRead(`${name}/${id}`);
-  const events = page.events.map(({ revision, event }) => ({
+  const decoded = withEvents(page);
+  const events = decoded.events.map(({ revision, event }) => ({
     revision,
     event: isEncoded === true ? toBase64(event) : decodeOrThrow(codec, event, 'an event'),
   }));
-  return { ...page, events };
+  return { ...decoded, events };
 }

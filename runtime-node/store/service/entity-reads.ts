@@ -13,7 +13,7 @@ import { BadRequest } from '../../support/problem.js';
 
 export type Request = (call: ClientCall, isWanted?: () => boolean) => Promise<ClientAnswer>;
 
-/** Each function throws `BadRequest`, with status 503 when the client should ask again. */
+/** Each function throws `BadRequest`, with status 503 when the client should ask again. The records lack their events. */
 export interface EntityReads {
   readonly key: string;
   get(operation: GetOperation): Promise<KeyValueOutcome>;
@@ -40,15 +40,21 @@ export function createEntityReads(request: Request, key: string, known?: KeyValu
     get,
     async newest() {
       const outcome = await get({ type: 'Get', key, tombstone: true });
-      return { revision: outcome.revision, record: recordIn(outcome) };
+      return { revision: outcome.revision, record: withoutEvents(outcome) };
     },
     async at(revision) {
-      if (revision === newest?.revision) return recordIn(newest);
+      if (revision === newest?.revision) return withoutEvents(newest);
       return revision < 0
         ? undefined
-        : recordIn(await get({ type: 'Get', key, revision: asRevision(revision) }));
+        : withoutEvents(await get({ type: 'Get', key, revision: asRevision(revision) }));
     },
   };
+}
+
+/** Many callers may keep a record while they wait for the next, and one record may have thousands of events. */
+function withoutEvents(outcome: KeyValueOutcome): EntityRecord | undefined {
+  const record = recordIn(outcome);
+  return record?.events === undefined ? record : { ...record, events: [] };
 }
 
 /** @throws Error for a value that is not an entity's record. */

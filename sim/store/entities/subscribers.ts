@@ -5,7 +5,7 @@
  */
 
 import type { EventPage } from '../../../core/entities/event-page.js';
-import { FROM_THE_START, pageAfter } from '../../../core/feed/entity-events.js';
+import { FROM_THE_START, pageAfter, withEvents } from '../../../core/feed/entity-events.js';
 import { isClientAnswer } from '../../../core/messages/admin.js';
 import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key-value-command.js';
 import type { RunContext } from '../../system/system.js';
@@ -95,7 +95,7 @@ export function createSubscribers(around: SubscriberSurroundings): Subscribers {
     const reading = pageAfter(key, after);
     const goOn = (given: readonly (KeyValueOutcome | undefined)[]): void => {
       const next = reading.next(given);
-      if (next.done === true) return end(next.value);
+      if (next.done === true) return end(withEvents(next.value));
       const outcomes: (KeyValueOutcome | undefined)[] = next.value.map(() => undefined);
       let open = next.value.length;
       const fail = (): void => {

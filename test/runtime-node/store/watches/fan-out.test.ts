@@ -5,12 +5,21 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 
 import { expect, it, onTestFinished, vi } from 'vitest';
 
+import type { EventPage } from '../../../../core/entities/event-page.js';
+import { NO_ENTITY_RECORD } from '../../../../core/entities/record.js';
+import { MAX_EVENTS } from '../../../../core/feed/entity-events.js';
+import { KeyValueCode } from '../../../../core/operations/key-value-command.js';
+import { encodeEntityRecord } from '../../../../core/wire/records/entity-record.js';
 import { createBrowserClient } from '../../../../runtime-node/browser/index.js';
 import { clientOver } from '../../../../runtime-node/client/client.js';
 import type { WatchPort } from '../../../../runtime-node/client/watch-port.js';
 import { piecesOfJson } from '../../../../runtime-node/http/json-pieces.js';
+import { holdShared } from '../../../../runtime-node/http/shared-bytes.js';
+import { createTransfers } from '../../../../runtime-node/http/transfers.js';
 import { watchSettingsOf } from '../../../../runtime-node/http/watch-limits.js';
 import { startNode } from '../../../../runtime-node/store/embedded/start-node.js';
+import { readPage } from '../../../../runtime-node/store/service/entity-events.js';
+import type { EntityNode } from '../../../../runtime-node/store/service/entity-node.js';
 import { createFanOut } from '../../../../runtime-node/store/watches/fan-out.js';
 import { createWatchService, type OpenWatch } from '../../../../runtime-node/store/watches/service.js';
 import { shareOf } from '../../../../runtime-node/support/memory-budget.js';
@@ -28,7 +37,7 @@ const COPIES_OF_A_TURN = Math.ceil(shareOf('fanOut', memoryLimit()) / TEXT.lengt
 const feed = defineEntity<object, string, undefined, string>({
   name: 'feed',
   initial: {},
-  receive: (_state, message, { publish }) => publish(message),
+  receive: (_state, message, { publish }) => message.split(' ').forEach(publish),
 });
 
 /** Counts calls by the turn of the event loop. */
@@ -131,4 +140,58 @@ it('the text of a long answer is encoded before its first piece is wanted', () =
 
   expect(encoded).toBe(1);
   expect(Buffer.concat([...pieces]).toString()).toBe(TEXT);
+});
+
+it('a page ends with the revision that reaches the limit on events', async () => {
+  const url = await realNode({}, [feed]);
+  await using client = createClient({ endpoints: [url], timeoutMs: 120_000 });
+  for (let i = 0; i < 5; i += 1) await client.entity(feed, 'one').ask('x '.repeat(MAX_EVENTS / 2).trim());
+
+  const answer = await fetch(`${url}/v1/entity-events?name=feed&id=one&after=0`);
+
+  const { events, revision } = (await answer.json()) as EventPage;
+  expect([events.length, revision]).toEqual([MAX_EVENTS, 2]);
+});
+
+/** An entity with 101 equal revisions. Its reads are answered without a turn of the event loop. */
+function entityWith(bytesOfTurn: number, count: number) {
+  const events = Array.from({ length: count }, () => ({ bytes: feed.codec.encode('x') }));
+  const value = encodeEntityRecord({ ...NO_ENTITY_RECORD, state: feed.codec.encode({}), events });
+  const fanOut = createFanOut(bytesOfTurn);
+  const node = {
+    entities: [feed],
+    request: async () => ({ code: KeyValueCode.got, revision: 100, value }),
+    fanOut,
+    requireRead: () => undefined,
+    access: { requireRevision: async () => undefined },
+  } as unknown as EntityNode;
+  return { fanOut, pageAfter: (after: number) => readPage(node, { name: 'feed', id: 'one', after }) };
+}
+
+it('a subscriber that had to wait for its turn gets a short page', async () => {
+  // A turn has room for the reads of one page, and not for those of two.
+  const { pageAfter } = entityWith(2 << 20, 0);
+
+  expect([await pageAfter(0), await pageAfter(0)]).toMatchObject([{ revision: 100 }, { revision: 48 }]);
+});
+
+it('small events count with their objects, and not only with their bytes', async () => {
+  const { fanOut, pageAfter } = entityWith(500_000, 4_000);
+
+  expect((await pageAfter(99)).events).toHaveLength(4_000);
+  expect(fanOut.hasRoom()).toBe(false);
+});
+
+it('a value that several transfers share counts once, until the last of them ends', () => {
+  const sending = createTransfers({ maxBytes: 1_500, timeoutMs: 60_000 });
+  onTestFinished(() => sending.close());
+  const value = new Uint8Array(1_000);
+  const ends = [1, 2, 3].map(() => {
+    const transfer = sending.begin(() => undefined);
+    const release = holdShared(transfer, value);
+    return () => (transfer.end(), release(), sending.held());
+  });
+
+  expect([sending.held(), ends[1]?.(), ends[0]?.(), ends[2]?.()]).toEqual([1_000, 1_000, 1_000, 0]);
+  expect(sending.aborted()).toBe(0);
 });

@@ -298,14 +298,14 @@ export const ENTITIES: readonly Bug[] = [
     'a page of events ends one revision before its last events',
     edit(
       'core/feed/entity-events.ts',
-      '  }\n  return { events, revision };',
-      '  }\n  return { events, revision: Math.max(0, revision - 1) };',
+      '  }\n  return { records, revision };',
+      '  }\n  return { records, revision: Math.max(0, revision - 1) };',
     ),
   ),
   bug(
     'entity-events-reversed',
     'the events of one message come in the wrong order',
-    edit('core/feed/entity-events.ts', 'of record.events ?? [])', 'of (record.events ?? []).toReversed())'),
+    edit('core/feed/entity-events.ts', '.events ?? []).map(', '.events ?? []).toReversed().map('),
   ),
   bug(
     'entity-events-read-stale',
@@ -317,8 +317,8 @@ export const ENTITIES: readonly Bug[] = [
     'a subscriber is not told that its next revision is removed',
     edit(
       'core/feed/entity-events.ts',
-      '      if (record === undefined)\n',
-      '      if (record === undefined && (revision += 1) >= 0) continue;\n      if (record === undefined)\n',
+      '      if (value === undefined)\n',
+      '      if (value === undefined && (revision += 1) >= 0) continue;\n      if (value === undefined)\n',
     ),
   ),
   bug(
@@ -326,14 +326,14 @@ export const ENTITIES: readonly Bug[] = [
     'a subscription goes on with the next entity of that id',
     edit(
       'core/feed/entity-events.ts',
-      '      if (isDestroyed(record)) return { events, revision, isEnded: true };\n',
+      '      if (isLast) return { records, revision, isEnded: true };\n',
       '',
     ),
   ),
   bug(
     'entity-events-of-earlier-life',
     'a subscription from the start has the events from before `destroy`',
-    edit('core/feed/entity-events.ts', '    if (isDestroyed(record)) return revision;\n', ''),
+    edit('core/feed/entity-events.ts', '    if (summaryOf(value).isLast) return revision;\n', ''),
   ),
   bug(
     'entity-events-of-failed-message',

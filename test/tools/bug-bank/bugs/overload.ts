@@ -177,13 +177,38 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
     ),
     bug(
       'all-subscribers-in-one-turn',
-      'one turn decodes an event for all subscribers',
-      edit('runtime-node/store/service/entity-events.ts', 'page.events.length > 0', 'false'),
+      'one turn decodes the events for all subscribers',
+      edit('runtime-node/store/service/entity-events.ts', 'page.records.length > 0', 'false'),
+    ),
+    bug(
+      'reads-of-subscribers-are-free',
+      'subscribers that catch up ask for any number of records in one turn',
+      edit('runtime-node/store/service/entity-events.ts', 'sum + READ_BYTES + ', 'sum + '),
     ),
     bug(
       'waiting-readers-in-one-turn',
       'the next turn serves all readers that have waited',
       edit('runtime-node/store/watches/fan-out.ts', '      if (!hasRoom()) return;\n', ''),
+    ),
+    bug(
+      'page-has-any-number-of-events',
+      'only bytes end a page of small events',
+      edit('core/feed/entity-events.ts', 'count >= MAX_EVENTS', 'false'),
+    ),
+    bug(
+      'busy-node-reads-long-pages',
+      'all subscribers that catch up hold a whole page at once',
+      edit('runtime-node/store/service/entity-events.ts', '() => hasWaited', '() => false'),
+    ),
+    bug(
+      'shared-value-counts-for-each',
+      'a large value counts once for each of its watchers',
+      edit('runtime-node/http/shared-bytes.ts', 'if (all.size === 1) ', ''),
+    ),
+    bug(
+      'shared-value-counts-for-none',
+      'a large value no longer counts when its first watcher has read it',
+      edit('runtime-node/http/shared-bytes.ts', 'if (wasHolder) ', 'if (false) '),
     ),
     bug(
       'unread-changes-in-heap',
@@ -192,6 +217,11 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
     ),
   ],
   'test/integration/many-readers.long.test.ts': [
+    bug(
+      'authorization-keeps-events',
+      'each subscriber keeps the decoded events while it is authorized',
+      edit('runtime-node/store/service/entity-reads.ts', '{ ...record, events: [] }', 'record'),
+    ),
     bug(
       'unread-frames-in-heap',
       'the frames of a gRPC watch wait for their reader as objects',
@@ -206,17 +236,22 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-answers-unbounded',
       'one turn copies a large answer for all callers',
-      edit('core/replicated/read-answers.ts', 'work.answeredBytes >= answerBytesOfTurn(work)', 'false'),
+      edit('core/replicated/read-answers.ts', 'work.answeredBytes < answerBytesOfTurn(work)', 'true'),
     ),
     bug(
       'replicated-short-answer-refused',
       'large answers keep a short one from its caller',
-      edit('core/replicated/read-answers.ts', 'answer.length < SHORT_ANSWER', 'false'),
+      edit('core/replicated/read-answers.ts', 'answer.length < SHORT_ANSWER || ', ''),
     ),
     bug(
       'replicated-readings-unbounded',
       'one turn runs all different reads, whatever the size of their answers',
       edit('core/replicated/reads.ts', ' || bytes >= answerBytesOfTurn(work)', ''),
+    ),
+    bug(
+      'replicated-waiting-reads-starve',
+      'new reads use up the room of those that have waited',
+      edit('core/replicated/reads.ts', '  work.answeredBytes = 0;\n', ''),
     ),
     bug(
       'replicated-old-trace-limited',
