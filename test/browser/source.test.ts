@@ -53,6 +53,8 @@ async function seen(part: string): Promise<string> {
 
 const MAIN_LINE = '.source .code [aria-current]';
 const CHECK_LINE = '.check .code [aria-current]';
+/** It comes when the comparison in the background ends. It may then replace the check's source, which has a note of its own. */
+const DIFFERS = '.failure .note.changed';
 const linesThatRan = async () => (await page.locator('.source .ran').allInnerTexts()).join('\n');
 
 it('a machine shows the lines that the selected step has run', async () => {
@@ -156,8 +158,8 @@ it('the page says that a file has changed, also if the replay then differs', asy
 
   edit('replicated-queue.ts', 'queue.jobs.delete(command.id);', '');
   await open();
-  await page.locator('.failure .changed').waitFor();
-  expect(await seen('.failure .changed')).toContain('The replay differs from the record');
+  await page.locator(DIFFERS).waitFor();
+  expect(await seen(DIFFERS)).toContain('The replay differs from the record');
 });
 
 it('the trace of a service still opens after the fix', async () => {
@@ -167,8 +169,8 @@ it('the trace of a service still opens after the fix', async () => {
 
   await open();
 
-  await page.locator('.failure .changed').waitFor();
-  expect(await seen('.failure .changed')).toContain('The replay differs from the record');
+  await page.locator(DIFFERS).waitFor();
+  expect(await seen(DIFFERS)).toContain('The replay differs from the record');
 });
 
 it("a trace shows its whole text, and of the files that it names only the project's", async () => {
