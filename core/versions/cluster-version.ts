@@ -134,6 +134,13 @@ export const CLUSTER_VERSIONS = {
       'mendedAgendas',
     ],
   },
+  9: {
+    release: 'release 0.8.0',
+    protocol: 16,
+    dataFormat: 16,
+    backupFormat: 9,
+    features: [],
+  },
 } as const;
 
 /** Says which formats the nodes of a cluster use. */
@@ -148,7 +155,7 @@ export const KNOWN_VERSIONS = Object.keys(CLUSTER_VERSIONS).map(Number) as reado
  */
 export const FIRST_CLUSTER_VERSION = 1;
 /** The version of a new cluster, and of an upgraded one after it is finalized. */
-export const CLUSTER_VERSION = 8;
+export const CLUSTER_VERSION = 9;
 
 /** The cluster version that enables each feature. */
 const ENABLED_FROM = Object.fromEntries(

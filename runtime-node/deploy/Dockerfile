@@ -1,5 +1,5 @@
 # The image of a node and of the command line. Build it in the project's folder:
-#   docker build -f runtime-node/deploy/Dockerfile -t wavetank:0.7.0 .
+#   docker build -f runtime-node/deploy/Dockerfile -t wavetank:0.8.0 .
 
 FROM node:24-bookworm-slim AS build
 WORKDIR /source

@@ -6,7 +6,7 @@
 name: wavetank
 
 x-node: &node
-  image: wavetank:0.7.0
+  image: wavetank:0.8.0
   pull_policy: never
   restart: unless-stopped
   read_only: true
