@@ -131,6 +131,8 @@ const LIMITS = {
   scriptsResumedPerTurn: 4,
   /** Attempts without a session for a script that only sets keys and keeps meeting write intents. */
   blockedScriptRuns: 8,
+  /** Rows of one listing: a bucket, or a scan of all partitions. */
+  listingRows: 4_096,
 
   // Key ranges
   /** Rounds in which a range is copied before it is frozen. */

@@ -4,6 +4,7 @@ import type { AnyEntity } from '../../core/machine/entity.js';
 import { nodeId } from '../../core/machine/units.js';
 import type { Stored } from '../../core/messages/disk.js';
 import type { NodeMachine } from '../../core/node/host.js';
+import type { InternalLimits } from '../../core/settings/internal-limits.js';
 import {
   DEFAULT_NODE_OPTIONS,
   type NodeOptions,
@@ -67,6 +68,8 @@ export interface ServerOptions extends ProcessOptions {
   readonly tracing?: TracingOptions | undefined;
   /** For a node on a simulated host. `cluster` of `wavetank/processes` sets it. */
   readonly platform?: Platform;
+  /** The internal limits that a simulation makes tiny. @internal */
+  readonly internalLimits?: Partial<InternalLimits>;
 }
 
 /**
@@ -90,13 +93,15 @@ export function nodeOptionsOf(
   const voters = [...founders].sort((a, b) => a - b).map(nodeId);
   const electionTimeoutMs = options.tuning?.electionTimeoutMs ?? DEFAULT_NODE_OPTIONS.electionTimeoutMs;
   const { count: threads = 1 } = options.threads ?? {};
+  const shares = sharesWithin(memoryLimit(options.memoryBytes), options.tuning?.maxHeapPercent !== 0);
   const nodeOptions: ThreadedNodeOptions = {
     ...DEFAULT_NODE_OPTIONS,
     leaseMs: Math.min(DEFAULT_NODE_OPTIONS.leaseMs, electionTimeoutMs),
     checksIdentity: options.tuning?.meta !== false,
     ...{ namesItsRun: true },
     ...tuningWithin(memoryLimit(options.memoryBytes)),
-    ...sharesWithin(memoryLimit(options.memoryBytes), options.tuning?.maxHeapPercent !== 0),
+    ...shares,
+    ...{ limits: { ...shares.limits, ...options.internalLimits } },
     ...options.tuning,
     ...hosting(options.entities, options.tuning, options.log, supervisor),
     bootstrapWithout: (options.bootstrapWithout ?? []).map(nodeId),

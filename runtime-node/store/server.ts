@@ -15,6 +15,7 @@ import type { AdminAnswer, AdminCommand } from '../../core/messages/admin.js';
 import type { Stored } from '../../core/messages/disk.js';
 import { createNode } from '../../core/node/node.js';
 import type { ClientAnswer, ClientCall } from '../../core/operations/command.js';
+import { DEFAULT_LIMITS } from '../../core/settings/internal-limits.js';
 import { withDefaultTuning } from '../../core/settings/options.js';
 import type { LiveReport } from '../../sim/page/live-report.js';
 import type { Api } from '../http/listening.js';
@@ -235,6 +236,7 @@ async function openServices(opened: Opened): Promise<Services> {
     backups,
     tracing,
     retention: () => late.retention,
+    listingRows: options.internalLimits?.listingRows ?? DEFAULT_LIMITS.listingRows,
   };
   const api = await createApi(backend, log, {
     security,

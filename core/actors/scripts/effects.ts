@@ -87,7 +87,8 @@ export function beginScans(turn: Turn, own: Scripts): void {
 }
 
 function beginCall(turn: Turn, own: Scripts, site: CallSite, operation: StoreOperation): void {
-  callStore(turn, own, site, storeCallOf(operation, turn.options.partitions, mapOf(turn)));
+  const asked = 'prefix' in operation ? { ...operation, limit: turn.limits.listingRows } : operation;
+  callStore(turn, own, site, storeCallOf(asked, turn.options.partitions, mapOf(turn)));
 }
 
 // Begins a transaction: it needs an admission slot, a session, and its locks.

@@ -54,6 +54,8 @@ export interface ApiBackend extends ClusterBackend {
   readonly retention?: () => RetentionNode | undefined;
   readonly tracing?: Tracing | undefined;
   readonly limits?: ClientLimits;
+  /** The internal limit of this name. @internal */
+  readonly listingRows?: number;
 }
 
 export function limitsOf({ limits }: ApiBackend): ClientLimits {

@@ -203,7 +203,7 @@ export async function doRange(
 ): Promise<RowsDone> {
   if (asked.type === 'RangeRefused') return noRows(KeyValueCode.invalidInput, asked.reason);
   const { maxPageRows } = limitsOf(backend);
-  let { range } = asked;
+  let range = withListingRows(backend, asked.range);
   if (maxPageRows > 0 && range.isWhole !== true) {
     if (range.isNegative)
       return noRows(KeyValueCode.invalidInput, 'limit is negative: send 0 for a full page');
@@ -214,6 +214,10 @@ export async function doRange(
       ? (operation) => requestOf(backend, { operation })
       : pagesOf(backend, range.session);
   return withSpace(backend, (space) => readRows(whileWanted(ask, isWanted), range, space));
+}
+
+function withListingRows({ listingRows }: ApiBackend, range: Range): Range {
+  return range.isWhole === true && listingRows !== undefined ? { ...range, limit: listingRows } : range;
 }
 
 /** Begins a read, unless the node is overloaded. A read in a session belongs to earlier work, and always begins. */
@@ -253,7 +257,12 @@ export async function doScanAll(
   if (asked.type === 'RangeRefused') return noRows(KeyValueCode.invalidInput, asked.reason);
   const ask: AskPage = (operation) => requestOf(backend, { operation });
   return withSpace(backend, (space) =>
-    readAllRows(whileWanted(ask, isWanted), asked.range, () => mapOf(backend), space),
+    readAllRows(
+      whileWanted(ask, isWanted),
+      withListingRows(backend, asked.range),
+      () => mapOf(backend),
+      space,
+    ),
   );
 }
 
