@@ -14,6 +14,7 @@ const RELEASES = [
   { release: '0.4.0', files: '.' },
   { release: '0.5.0', files: '3321292d' },
   { release: '0.6.0', files: '29f694c0' },
+  { release: '0.7.0', files: 'edcd616c' },
 ];
 
 function sweep({

@@ -56,6 +56,7 @@ test.each([
   { release: '3f171621', scenario: 'failure-3f171621.jsonl', trace: 'failure-3f171621.jsonl' },
   { release: '3321292d', scenario: 'failure-3321292d.jsonl', trace: 'failure-3321292d.jsonl' },
   { release: '29f694c0', scenario: 'failure-29f694c0.jsonl', trace: 'failure-29f694c0.jsonl' },
+  { release: 'edcd616c', scenario: 'failure-edcd616c.jsonl', trace: 'failure-edcd616c.jsonl' },
 ])(
   'the failure of a service that $release saved fails again, and its trace replays',
   ({ scenario, trace }) => {
@@ -86,6 +87,7 @@ test.each([
   { release: '3f171621', trace: 'failure-3f171621.jsonl', events: 29 },
   { release: '3321292d', trace: 'failure-3321292d.jsonl', events: 29 },
   { release: '29f694c0', trace: 'failure-29f694c0.jsonl', events: 29 },
+  { release: 'edcd616c', trace: 'failure-edcd616c.jsonl', events: 29 },
 ])('a trace of $release with the answers of Postgres to its queries replays', ({ trace, events }) => {
   const replayed = projectOf('database')(0, WAVETANK, 'replay', trace);
 
@@ -101,6 +103,9 @@ test.each([
   { trace: 'replicated-small-29f694c0.jsonl', system: 'replicated.mjs', broken: 'there are few notes' },
   { trace: 'billing-29f694c0.jsonl', system: 'billing.mjs', broken: 'few bills are paid' },
   { trace: 'billing-small-29f694c0.jsonl', system: 'billing.mjs', broken: 'few bills are paid' },
+  { trace: 'own-edcd616c.jsonl', system: 'own.mjs', broken: 'a list is short' },
+  { trace: 'replicated-small-edcd616c.jsonl', system: 'replicated.mjs', broken: 'there are few notes' },
+  { trace: 'billing-edcd616c.jsonl', system: 'billing.mjs', broken: 'few bills are paid' },
 ])('the trace $trace of a machine replays, and its scenario fails again', ({ trace, system, broken }) => {
   const node = projectOf('machines');
 

@@ -199,7 +199,7 @@ describe('the debugger in a terminal', () => {
 describe('a trace of a release', () => {
   const CHANGED = 'traces/format-3.jsonl';
 
-  it.each([2, 3, 4, 6, 7, 8, 9])('with format %i shows its last event in every view', async (format) => {
+  it.each([2, 3, 4, 6, 7, 8, 9, 10])('with format %i shows its last event in every view', async (format) => {
     const old = `traces/format-${format}.jsonl`;
     const last = parseTrace(readFileSync(old, 'utf8')).lines.length;
 

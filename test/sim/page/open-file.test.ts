@@ -51,6 +51,7 @@ describe('a trace', () => {
     [7, 'matches the record'],
     [8, 'matches the record'],
     [9, 'matches the record'],
+    [10, 'matches the record'],
   ])('of the release with format %i opens', (format, note) => {
     expect(endOf(readFileSync(`traces/format-${format}.jsonl`)).notes[0]).toContain(note);
   });
