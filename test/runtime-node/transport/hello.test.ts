@@ -39,6 +39,8 @@ test.each([
   ['the sixth version, and a node that has finalized', at(6), at(7, true)],
   ['the seventh version, and its release', at(7), { version: 14 }],
   ['the seventh version, and a node that has finalized', at(7), at(8, true)],
+  ['the eighth version, and its release', at(8), { version: 15 }],
+  ['the eighth version, and a node that has finalized', at(8), at(9, true)],
 ])('these speak with each other: a node at %s', (_, mine, theirs) => {
   expect(disagreement(helloOf(1, mine), helloOf(2, theirs), undefined)).toBeUndefined();
 });
@@ -54,7 +56,8 @@ test.each([
   [at(6, true), { version: 12 }, 'it runs release 0.4.0'],
   [at(7, true), { version: 13 }, 'it runs release 0.5.0'],
   [at(8, true), { version: 14 }, 'it runs release 0.6.0'],
-  [at(8), { version: 99 }, 'it speaks protocol version 99, this node 15'],
+  [at(9, true), { version: 15 }, 'it runs release 0.7.0'],
+  [at(9), { version: 99 }, 'it speaks protocol version 99, this node 16'],
 ])('%j refuses %j', (mine, theirs, why) => {
   expect(disagreement(helloOf(1, mine), helloOf(2, theirs), undefined)).toContain(why);
 });

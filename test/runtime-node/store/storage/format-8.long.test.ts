@@ -46,7 +46,7 @@ it('opens completely, and its state moves from LevelDB to files', async () => {
   const database = new Level(folder);
   expect(await database.keys({ gte: 'data/', lt: 'data0' }).all()).toEqual([]);
   await database.close();
-  expect((await identityOf(folder)).format).toBe(15);
+  expect((await identityOf(folder)).format).toBe(16);
 });
 
 it('gets format 10 where a finalization has given it format 8', async () => {

@@ -94,7 +94,7 @@ it.each([
   [8, 8],
   [8, 9],
 ])(
-  'a folder whose log has format %d and whose database has format %d gets format 15 in both',
+  'a folder whose log has format %d and whose database has format %d gets format 16 in both',
   async (ofLog, format) => {
     const folder = await copyOfFormat2();
     const greeting = async () => {
@@ -104,19 +104,19 @@ it.each([
     await greeting();
     const database = new Level(folder);
     const identity = await database.get(IDENTITY_KEY);
-    await database.put(IDENTITY_KEY, identity.replace('"format":15', `"format":${format}`));
+    await database.put(IDENTITY_KEY, identity.replace('"format":16', `"format":${format}`));
     await database.close();
     const identityFile = await cacheLogIdentity(folder);
     await identityFile.replace(
-      sealRecord(IDENTITY_KEY, Buffer.from(identity.replace('"format":15', `"format":${ofLog}`))),
+      sealRecord(IDENTITY_KEY, Buffer.from(identity.replace('"format":16', `"format":${ofLog}`))),
     );
 
     expect(await greeting()).toBe('late value 9');
 
     await database.open();
-    expect(await database.get(IDENTITY_KEY)).toContain('"format":15');
+    expect(await database.get(IDENTITY_KEY)).toContain('"format":16');
     await database.close();
-    expect(await readFile(join(folder, 'wal/identity'), 'latin1')).toContain('"format":15');
+    expect(await readFile(join(folder, 'wal/identity'), 'latin1')).toContain('"format":16');
   },
 );
 
@@ -155,4 +155,5 @@ it('a folder of format 7 keeps it until a cluster version is stored, and leaves 
   expect(await write(CLUSTER_VERSION_RECORD, { ...value, version: 6 })).toContain('"format":13');
   expect(await write(CLUSTER_VERSION_RECORD, { ...value, version: 7 })).toContain('"format":14');
   expect(await write(CLUSTER_VERSION_RECORD, { ...value, version: 8 })).toContain('"format":15');
+  expect(await write(CLUSTER_VERSION_RECORD, { ...value, version: 9 })).toContain('"format":16');
 });
