@@ -77,7 +77,7 @@ async function post(cluster: RealCluster, path: string): Promise<void> {
   expect(answer.status, await answer.text()).toBe(200);
 }
 
-test.each([1, 2, 3, 4, 5, 6, 7] as const)(
+test.each([1, 2, 3, 4, 5, 6, 7, 8] as const)(
   'a folder of the release with cluster version %d opens completely: embedded, pending and finalized',
   async (release: ReleaseNumber) => {
     const { cluster, client } = await oneNode([]);
@@ -98,7 +98,7 @@ test.each([1, 2, 3, 4, 5, 6, 7] as const)(
     await post(cluster, '/v1/cluster/upgrade/finalize');
     await restart(cluster, client, CURRENT);
     await expectAll(client);
-    expect(readFileSync(join(cluster.folderOf(1), 'wal/identity'), 'latin1')).toContain('"format":15');
+    expect(readFileSync(join(cluster.folderOf(1), 'wal/identity'), 'latin1')).toContain('"format":16');
     await expect.poll(() => readdirSync(cluster.folderOf(1)), { timeout: 60_000 }).toContain('records');
     const kinds = () => readdirSync(join(cluster.folderOf(1), 'records')).map((name) => extname(name));
     await expect.poll(kinds, { timeout: 60_000 }).toContain('.history');
@@ -114,6 +114,7 @@ test.each([
   { version: 5, format: 5 },
   { version: 6, format: 6 },
   { version: 7, format: 7 },
+  { version: 8, format: 8 },
 ] as const)(
   'the release with cluster version $version reads the backups of a pending upgrade, and we read one chain of both formats',
   async ({ version, format }) => {
@@ -139,8 +140,8 @@ test.each([
     await post(cluster, '/v1/cluster/upgrade/finalize');
     await client.keys.set('finalized', 'yes');
     await post(cluster, '/v1/backups/incremental');
-    expect(formats()).toEqual([format, format, 8]);
-    expect((await verify(release)).text).toContain('has format 8');
+    expect(formats()).toEqual([format, format, 9]);
+    expect((await verify(release)).text).toContain('has format 9');
 
     const target = join(restored, 'new');
     expect(

@@ -25,7 +25,7 @@ export interface MachineCluster extends RealCluster {
   upgrade(command: 'status' | 'finalize', ...nodes: number[]): ReturnType<typeof run>;
 }
 
-const RELEASES: readonly Release[] = [5, 6, 7, 'current'];
+const RELEASES: readonly Release[] = [5, 6, 7, 8, 'current'];
 const programOf = (release: Release): string => (release === 'current' ? CURRENT : releaseProgram(release));
 
 export async function machineCluster(

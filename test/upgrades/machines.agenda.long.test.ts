@@ -34,7 +34,7 @@ test('each timer and each result comes once, and a watch goes on', async () => {
     expect((await resetClock()).text).toContain('upgrade finalize');
     await roll(7);
     await roll('current');
-    await expect.poll(async () => (await cluster.upgrade('finalize', 1)).text).toContain('version 8');
+    await expect.poll(async () => (await cluster.upgrade('finalize', 1)).text).toContain('version 9');
     await expect.poll(() => seen.at(-1)?.[3]).toBeGreaterThan(orders);
   } finally {
     stop.abort();

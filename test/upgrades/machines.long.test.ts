@@ -24,7 +24,7 @@ async function expectFinalized(cluster: MachineCluster, nodes: readonly number[]
     await expect
       .poll(async () => (await cluster.call(node, '/metrics')).text)
       .toContain('wavetank_upgrade_pending 0');
-    expect(formatOf(cluster, node)).toBe(15);
+    expect(formatOf(cluster, node)).toBe(16);
   }
 }
 
@@ -32,6 +32,7 @@ test.each([
   { release: 5, format: 12 },
   { release: 6, format: 13 },
   { release: 7, format: 14 },
+  { release: 8, format: 15 },
 ] as const)(
   'an own machine of cluster version $release is upgraded node by node, goes back, and is finalized',
   async ({ release, format }) => {
@@ -66,13 +67,13 @@ test.each([
     await cluster.restart([1], 'current');
     await expect
       .poll(async () => (await cluster.upgrade('finalize', 2)).text)
-      .toContain('done: the cluster has version 8');
+      .toContain('done: the cluster has version 9');
     await expectFinalized(cluster, [1, 2]);
     await expectWorking();
     await cluster.kill(1);
     await cluster.restart([1], 'current');
     await expectWorking();
-    expect((await cluster.upgrade('finalize', 1)).text).toContain('has version 8 already');
+    expect((await cluster.upgrade('finalize', 1)).text).toContain('has version 9 already');
   },
 );
 
@@ -109,6 +110,7 @@ test('a wrapped machine of 0.4.0 finds whole lists, also those that 0.5.0 has st
 test.each([
   { release: 6, format: 13 },
   { release: 7, format: 14 },
+  { release: 8, format: 15 },
 ] as const)(
   'a replicated service of cluster version $release is upgraded under load, goes back, takes a new node, and is finalized',
   async ({ release, format }) => {
@@ -148,7 +150,7 @@ test.each([
 
       await expect
         .poll(async () => (await cluster.upgrade('finalize', 4)).text)
-        .toContain('done: the cluster has version 8');
+        .toContain('done: the cluster has version 9');
 
       await expectFinalized(cluster, [1, 2, 3, 4]);
       await restart([1], 'current');
@@ -186,7 +188,9 @@ long.it.each([
   { program: 'own.mjs', release: 6, request: (number: number) => number },
   { program: 'replicated.mjs', release: 6, request: (number: number) => ({ command: { number } }) },
   { program: 'own.mjs', release: 7, request: (number: number) => number },
+  { program: 'own.mjs', release: 8, request: (number: number) => number },
   { program: 'replicated.mjs', release: 7, request: (number: number) => ({ command: { number } }) },
+  { program: 'replicated.mjs', release: 8, request: (number: number) => ({ command: { number } }) },
 ] as const)(
   'a recording of $program at cluster version $release replays',
   async ({ program, release, request }) => {

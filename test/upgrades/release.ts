@@ -17,6 +17,7 @@ export const RELEASE_COMMITS = {
   5: '3f171621',
   6: '3321292d',
   7: '29f694c0',
+  8: 'edcd616c',
 } as const;
 export type ReleaseNumber = keyof typeof RELEASE_COMMITS;
 const BUILDS = join(ROOT, 'dist', 'previous-release');

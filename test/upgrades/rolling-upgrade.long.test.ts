@@ -15,7 +15,7 @@ import { COUNTERS, pause, startLoad, type Load } from './load.js';
 import { CURRENT, run } from './program.js';
 import { releaseProgram, type ReleaseNumber } from './release.js';
 
-const NEWEST_RELEASE: ReleaseNumber = 7;
+const NEWEST_RELEASE: ReleaseNumber = 8;
 const NODES = [1, 2, 3];
 /** A node that was away gets a snapshot. Leaders move only when their node stops, because the release refuses a new member during an election. */
 const SETTINGS = [
@@ -56,6 +56,7 @@ long.it.each([
   { beganAt: 5, from: 5 },
   { beganAt: 6, from: 6 },
   { beganAt: 7, from: 7 },
+  { beganAt: 8, from: 8 },
 ] as const)(
   'a cluster that began at version $beganAt and has version $from is upgraded, downgraded, upgraded again and finalized without a failed request',
   // The test starts nodes some twenty times, which takes minutes on a busy computer.
@@ -129,7 +130,7 @@ long.it.each([
     await entities?.expectPending(endpoints, from);
     expect(await load.fullWhile(() => wavetank('upgrade', 'finalize'))).toEqual({
       code: 0,
-      text: expect.stringContaining('done: the cluster has version 8'),
+      text: expect.stringContaining('done: the cluster has version 9'),
     });
     await load.rounds(10);
     expect(await metricsOf(cluster, 4)).toContain('wavetank_upgrade_pending 0');
@@ -152,7 +153,7 @@ long.it.each([
       ],
       release,
     );
-    expect(refused.text).toContain('has format version 15');
+    expect(refused.text).toContain('has format version 16');
     while (!cluster.logs().includes(`it runs ${name}`)) await pause();
     await restart(1, CURRENT);
     expect(existsSync(join(cluster.folderOf(1), 'wal'))).toBe(true);

@@ -15,7 +15,7 @@ import { importRelease, loadRelease } from './release.js';
 const FEWEST_SEEDS = 4;
 const MOST_SEEDS = 40;
 
-test.each([1, 2, 3, 4, 5, 6, 7] as const)(
+test.each([1, 2, 3, 4, 5, 6, 7, 8] as const)(
   'upgrades from the release of cluster version %i, downgrades and finalization under faults break nothing',
   { timeout: 900_000 },
   async (newestVersion) => {

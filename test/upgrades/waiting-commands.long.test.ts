@@ -64,7 +64,7 @@ test('each is converted once, and needs `previous` no more', { timeout: 900_000 
   await deploy('current', 'third');
   await expect.poll(() => cluster.upgrade('finalize', 1)).toMatchObject({ code: 0 });
   await backUp();
-  expect(formats()).toEqual([7, 7, 8]);
+  expect(formats()).toEqual([7, 7, 9]);
 
   const again = await billing('--cluster', 'again');
   cpSync(join(target, 'node-1'), again.cluster.folderOf(1), { recursive: true });
