@@ -40,7 +40,8 @@ export interface OperationFacts<O = Operation> {
   readonly nameField: FieldOf<O> | undefined;
   /**
    * How a client retries the operation. `once`: under the same request id, so that the retry gets the first outcome. `again`: as
-   * a new operation. Requests for a lease use `again`, because the lease from an earlier attempt may have ended.
+   * a new operation. Every write of a user has `once`, or a late attempt would take effect after its call has returned. So the
+   * answer to a retry may describe a lease that has ended since: a client counts a lease from its first attempt.
    */
   readonly retry: 'once' | 'again';
   /** `internal`: no user may send it. */
@@ -60,8 +61,8 @@ export const OPERATIONS: { readonly [O in Operation as O['type']]: OperationFact
   AskEntity: row('key', 'leader', 'key', 'once', 'entities:write'),
   Scan: row('page', 'read', 'prefix', 'again', 'keys:read'),
 
-  AcquireLock: row('lock', 'write', 'resource', 'again', 'locks:write'),
-  ExtendLock: row('lock', 'write', 'resource', 'again', 'locks:write'),
+  AcquireLock: row('lock', 'write', 'resource', 'once', 'locks:write'),
+  ExtendLock: row('lock', 'write', 'resource', 'once', 'locks:write'),
   ReleaseLock: row('lock', 'write', 'resource', 'once', 'locks:write'),
   GetLock: row('lock', 'read', 'resource', 'again', 'locks:read'),
 
@@ -71,8 +72,8 @@ export const OPERATIONS: { readonly [O in Operation as O['type']]: OperationFact
   ReserveSequence: row('sequence', 'write', 'name', 'once', 'sequences:write'),
   GetSequence: row('sequence', 'read', 'name', 'again', 'sequences:read'),
 
-  AcquireHold: row('hold', 'write', 'holder', 'again', 'holds:write'),
-  RenewHold: row('hold', 'write', 'hold', 'again', 'holds:write'),
+  AcquireHold: row('hold', 'write', 'holder', 'once', 'holds:write'),
+  RenewHold: row('hold', 'write', 'hold', 'once', 'holds:write'),
   ReleaseHold: row('hold', 'write', 'hold', 'once', 'holds:write'),
   GetFloor: row('hold', 'read', undefined, 'again', 'holds:read'),
   SetFloor: row('hold', 'write', undefined, 'again', 'internal'),

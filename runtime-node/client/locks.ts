@@ -109,9 +109,7 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
       const settled = await point(ask, options);
       const { code } = settled.answer;
       if (code === LockCode.unlocked) return true;
-      // An earlier attempt, whose answer was lost, may already have released the lock.
-      if (code === LockCode.lockDoesNotExist) return settled.wasUncertain;
-      if (code === LockCode.invalidOwner) return false;
+      if (code === LockCode.lockDoesNotExist || code === LockCode.invalidOwner) return false;
       throw unexpectedAnswer(ask, settled);
     },
     async info(resource, options = {}) {

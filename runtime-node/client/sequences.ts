@@ -171,8 +171,7 @@ export function createSequences(port: ClientPort, timeoutMs: number): Sequences 
       const settled = await point(ask, options);
       const { code } = settled.answer;
       if (code === SequenceCode.success) return true;
-      // An earlier attempt, whose answer was lost, may already have deleted the sequence.
-      if (code === SequenceCode.notFound) return settled.wasUncertain;
+      if (code === SequenceCode.notFound) return false;
       throw unexpectedAnswer(ask, settled);
     },
   };

@@ -8,7 +8,7 @@ import { useTurnClock } from '../support/turn-clock.js';
 beforeEach(() => useTurnClock());
 
 describe('release, extend and info by name', () => {
-  it('a release has an operation id, so that it is done once; a lease that is asked for again is asked for anew', async () => {
+  it('each write has an operation id, so that it is done once', async () => {
     const node = await fakeNode(
       byPath({ 'try-lock': [LOCKED], 'try-extend': [EXTENDED], 'try-unlock': [UNLOCKED] }),
     );
@@ -19,8 +19,8 @@ describe('release, extend and info by name', () => {
     await lock.release();
 
     expect(node.asked.map(({ body }) => typeof body['operationIdLow'])).toEqual([
-      'undefined',
-      'undefined',
+      'number',
+      'number',
       'number',
     ]);
   });
@@ -39,10 +39,10 @@ describe('release, extend and info by name', () => {
     });
   });
 
-  it('release says true when an attempt whose answer was lost may have done it', async () => {
+  it('release says false after a lost answer too, because a retry gets the first outcome', async () => {
     const node = await fakeNode('hang up', NO_LOCK);
 
-    expect(await clientOf([node.endpoint]).locks.release('a', 'me')).toBe(true);
+    expect(await clientOf([node.endpoint]).locks.release('a', 'me')).toBe(false);
   });
 
   it('extend gives the token', async () => {

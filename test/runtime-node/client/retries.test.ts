@@ -33,6 +33,21 @@ describe('a client', () => {
     expect(asked[0]?.['operationIdHigh']).toBeGreaterThan(0);
   });
 
+  it.each<[string, number, (client: ReturnType<typeof clientOf>) => Promise<unknown>]>([
+    ['locks.acquire', 1, ({ locks }) => locks.acquire('job', { expiresMs: 60_000 })],
+    ['locks.extend', 2, ({ locks }) => locks.extend('job', 'ada', 60_000, { ephemeral: true })],
+    ['holds.acquire', 0, ({ holds }) => holds.acquire('report', 5, { leaseMs: 60_000 })],
+    ['holds.renew', 0, ({ holds }) => holds.renew('a'.repeat(32), { leaseMs: 60_000 })],
+  ])('repeats %s under the same operation id', async (_name, type, call) => {
+    const node = await fakeNode('hang up', { type });
+
+    await call(clientOf([node.endpoint]));
+
+    const [first, second] = node.asked.map(({ body }) => body['operationIdLow']);
+    expect(first).toBeGreaterThan(0);
+    expect(second).toBe(first);
+  });
+
   it('gives each write an id of its own', async () => {
     const node = await fakeNode({ ...SET, type: 4 });
     const { keys } = clientOf([node.endpoint]);

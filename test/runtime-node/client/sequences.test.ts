@@ -131,6 +131,6 @@ describe('a sequence', () => {
     expect(await sequences.delete('invoice')).toBe(true);
     expect(await sequences.get('invoice')).toBeUndefined();
     expect(await sequences.delete('invoice')).toBe(false);
-    expect(await sequences.delete('invoice')).toBe(true);
+    expect(await sequences.delete('invoice')).toBe(false);
   });
 });

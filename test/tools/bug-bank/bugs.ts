@@ -33,6 +33,7 @@ import { SPECIAL_READS } from './bugs/reads-special.js';
 import { RECOVERY } from './bugs/recovery.js';
 import { REGRESSIONS } from './bugs/regressions.js';
 import { REPLICATIONS } from './bugs/replication.js';
+import { RETRIES } from './bugs/retries.js';
 import { RUNTIME } from './bugs/runtime.js';
 import { SEQUENCE_BUGS } from './bugs/sequences.js';
 import { SERVICES } from './bugs/services.js';
@@ -67,6 +68,7 @@ export const BUGS: readonly Bug[] = [
   ...SNAPSHOTS,
   ...STATE_MACHINE,
   ...JOINED_WRITES,
+  ...RETRIES,
   ...CLOCKS,
   ...NODE,
   ...LIMITS,

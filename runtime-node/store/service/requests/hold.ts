@@ -6,20 +6,21 @@ import { parsedUnless, readRequestId, type ParsedRequest } from './request.js';
 
 /** @throws BadRequest, like all readers in this file. */
 export function readAcquireHold(reader: RequestReader): ParsedRequest {
-  return parsedUnless(undefined, {
+  const operation = {
     type: 'AcquireHold',
     holder: reader.text('holderId'),
     timestamp: reader.timestamp('timestamp') ?? ZERO_TIMESTAMP,
     leaseMs: reader.integer('leaseMs', INT32, 0),
-  });
+  } as const;
+  return parsedUnless(undefined, operation, readRequestId(reader));
 }
 
 export function readRenewHold(reader: RequestReader): ParsedRequest {
   const hold = reader.text('holdId');
-  return parsedUnless(undefined, { type: 'RenewHold', hold, leaseMs: reader.integer('leaseMs', INT32, 0) });
+  const leaseMs = reader.integer('leaseMs', INT32, 0);
+  return parsedUnless(undefined, { type: 'RenewHold', hold, leaseMs }, readRequestId(reader));
 }
 
-/** The operation id lets a retry get the outcome of the first attempt. Wavetank's client sends one, and Kahuna's clients do not. */
 export function readReleaseHold(reader: RequestReader): ParsedRequest {
   const hold = reader.text('holdId');
   return parsedUnless(undefined, { type: 'ReleaseHold', hold }, readRequestId(reader));

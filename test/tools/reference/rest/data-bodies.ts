@@ -301,7 +301,7 @@ export interface SequenceAnswer extends Routed {
   revision: number;
 }
 
-export interface AcquireHoldRequest {
+export interface AcquireHoldRequest extends Identified {
   /** Identifies the holder. */
   holderId: string;
   /** The time that must stay readable. */
@@ -315,7 +315,7 @@ interface OfHold {
   holdId: string;
 }
 
-export interface RenewHoldRequest extends OfHold, Pick<AcquireHoldRequest, 'leaseMs'> {}
+export interface RenewHoldRequest extends OfHold, Identified, Pick<AcquireHoldRequest, 'leaseMs'> {}
 
 export interface ReleaseHoldRequest extends OfHold, Identified {}
 
