@@ -3,6 +3,7 @@
 import type { Operation } from '../operations/command.js';
 import { isAboutHistoryHold } from '../operations/hold-command.js';
 import { isJoinable } from '../operations/joined-writes.js';
+import { comparedBytes } from '../operations/key-value-command.js';
 import type { JoinableOperation } from '../operations/transaction-command.js';
 import { bytesOfStaged } from '../operations/validate-transaction.js';
 import { isEnabled } from '../versions/cluster-version.js';
@@ -26,7 +27,7 @@ export function bytesOfWrite(operation: JoinableOperation): number {
       return operation.key.length + (operation.value?.length ?? 0) + (operation.compareValue?.length ?? 0);
     case 'Delete':
     case 'Extend':
-      return operation.key.length;
+      return operation.key.length + comparedBytes(operation);
     case 'Settle':
     case 'Finish':
       return operation.transaction.length;

@@ -62,7 +62,15 @@ export function whyRequestMustWait(turn: Turn, { operation, isInternal }: Client
     return whyDisabled(turn, 'retentionPolicies', 'erasures');
   if ('key' in operation && operation.key === RETENTION_POLICIES_KEY)
     return whyDisabled(turn, 'retentionPolicies', 'retention policies');
-  return isInternal === true ? whyDisabled(turn, 'historyHolds', 'history holds') : undefined;
+  return isInternal === true
+    ? whyDisabled(turn, 'historyHolds', 'history holds')
+    : whyConditionsMustWait(turn, operation);
+}
+
+/** The previous release would skip the conditions of a deletion or an extension, and change the key. */
+export function whyConditionsMustWait(turn: Turn, operation: object): string | undefined {
+  if (!('conditions' in operation)) return undefined;
+  return whyDisabled(turn, 'conditionalChanges', 'conditions of delete and extend');
 }
 
 function needsRows({ options }: Turn, operation: Operation): boolean {
@@ -82,7 +90,8 @@ export function whyCallMustWait(turn: Turn, call: StartTransaction | SessionCall
     call.type === 'OperateInTransaction' &&
     'statement' in call.operation &&
     call.operation.statement === true;
-  return isStatement ? whyDisabled(turn, 'statementSnapshots', 'statement snapshots') : undefined;
+  if (isStatement) return whyDisabled(turn, 'statementSnapshots', 'statement snapshots');
+  return call.type === 'OperateInTransaction' ? whyConditionsMustWait(turn, call.operation) : undefined;
 }
 
 /** Why a change of the partition map must wait for the upgrade; undefined if it need not. */

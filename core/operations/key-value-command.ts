@@ -9,7 +9,7 @@ import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { KeyBound } from '../keys/key-span.js';
 import type { GroupId, Revision } from '../machine/units.js';
 
-/** The conditions of a set, one bit each; they are combined with AND. */
+/** The conditions of a write, one bit each; they are combined with AND. */
 export const SetFlag = {
   none: 0,
   set: 1,
@@ -22,6 +22,9 @@ export const SetFlag = {
 
 /** All bits that have a meaning. */
 export const ALL_SET_FLAGS = 63;
+
+/** The bits that are conditions. */
+export const CONDITION_FLAGS = 60;
 
 /** Outcome codes of the key/value store. */
 export const KeyValueCode = {
@@ -77,10 +80,37 @@ export interface SetOperation {
   readonly ephemeral?: true;
 }
 
+/**
+ * The conditions of a deletion or an extension, which mean the same as the fields of a set. If one does not hold, the outcome is
+ * `notSet`. If the key does not exist, it is `doesNotExist`, whatever the conditions are.
+ */
+export interface WriteConditions {
+  /** A sum of the `SetFlag` bits that are conditions. */
+  readonly flags: number;
+  readonly compareValue: Value;
+  readonly compareRevision: Revision;
+}
+
+/** Undefined for a deletion or an extension without conditions. */
+export function conditionsIn(write: KeyValueWrite): WriteConditions | undefined {
+  return write.type === 'Set' ? write : write.conditions;
+}
+
+/** Whether the write has this condition, or one of these. */
+export function hasCondition(write: KeyValueWrite, flags: number): boolean {
+  return ((conditionsIn(write)?.flags ?? 0) & flags) !== 0;
+}
+
+/** The length of the value with which the write compares. */
+export function comparedBytes(write: KeyValueWrite): number {
+  return conditionsIn(write)?.compareValue?.length ?? 0;
+}
+
 /** Deletes a key. */
 export interface DeleteOperation {
   readonly type: 'Delete';
   readonly key: string;
+  readonly conditions?: WriteConditions;
   /**
    * Makes this one step of erasing the key with its history (`partition/dead/erase.ts`). Only an internal request (`isInternal`)
    * may set it.
@@ -97,6 +127,7 @@ export interface ExtendOperation {
   readonly key: string;
   /** In milliseconds: 1 … 100 years. */
   readonly expiresMs: number;
+  readonly conditions?: WriteConditions;
   readonly ephemeral?: true;
 }
 

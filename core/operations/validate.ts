@@ -6,12 +6,14 @@ import { OWN_REQUEST_ID_PREFIX, type Batch, type Operation, type RequestId } fro
 import type { HandledFields } from './handled-fields.js';
 import {
   ALL_SET_FLAGS,
+  CONDITION_FLAGS,
   MAX_EXPIRES_MS,
   MAX_VALUE_BYTES,
   type ScanOperation,
   type SetOperation,
   type KeyRead,
   type KeyValueWrite,
+  type WriteConditions,
 } from './key-value-command.js';
 import type { LockOperation } from './lock-command.js';
 import { isEntityKey } from './entity-command.js';
@@ -101,24 +103,38 @@ function problemWithPoint(operation: KeyRead | KeyValueWrite): string | undefine
     case 'Set':
       return problemWithSet(operation);
     case 'Extend':
-      return problemWithExpiry(operation.expiresMs);
+      return problemWithExpiry(operation.expiresMs) ?? problemWithConditions(operation.conditions);
     case 'Delete':
-      return operation.erases && 'a key is erased with `wavetank erase`, or its route';
+      return operation.erases
+        ? 'a key is erased with `wavetank erase`, or its route'
+        : problemWithConditions(operation.conditions);
   }
 }
 
 function problemWithSet(operation: SetOperation): string | undefined {
-  const { flags, value, compareValue, compareRevision, expiresMs } = operation;
+  const { flags, value, expiresMs } = operation;
   if (!Number.isSafeInteger(flags) || flags < 0 || flags > ALL_SET_FLAGS) {
     return `flags must be a sum of the bits 1, 2, 4, 8, 16 and 32, but are ${flags}`;
   }
+  if (value !== null && value.length > MAX_VALUE_BYTES) return tooLarge('value', value.length);
+  return (
+    problemWithCompared(operation) ?? (expiresMs === undefined ? undefined : problemWithExpiry(expiresMs))
+  );
+}
+
+function problemWithConditions(conditions: WriteConditions | undefined): string | undefined {
+  if (conditions === undefined) return undefined;
+  const { flags } = conditions;
+  if ((flags & CONDITION_FLAGS) !== flags)
+    return `flags must be a sum of the bits 4, 8, 16 and 32, but are ${flags}`;
+  return problemWithCompared(conditions);
+}
+
+function problemWithCompared({ compareValue, compareRevision }: WriteConditions): string | undefined {
   if (!Number.isSafeInteger(compareRevision))
     return `compareRevision must be a whole number, but is ${compareRevision}`;
-  if (value !== null && value.length > MAX_VALUE_BYTES) return tooLarge('value', value.length);
-  if (compareValue !== null && compareValue.length > MAX_VALUE_BYTES) {
-    return tooLarge('compareValue', compareValue.length);
-  }
-  return expiresMs === undefined ? undefined : problemWithExpiry(expiresMs);
+  if (compareValue === null || compareValue.length <= MAX_VALUE_BYTES) return undefined;
+  return tooLarge('compareValue', compareValue.length);
 }
 
 function problemWithRead({ revision, at, statement }: KeyRead): string | undefined {
@@ -183,8 +199,8 @@ export type Handled = HandledFields<
   KeyValueWrite | KeyRead | ScanOperation | LockOperation,
   {
     Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
-    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
-    Extend: 'key' | 'expiresMs' | 'ephemeral';
+    Delete: 'key' | 'conditions' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'conditions' | 'ephemeral';
     Get: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
     Exists: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
     Scan:

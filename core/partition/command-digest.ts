@@ -178,8 +178,8 @@ export type Handled = HandledFields<
   KeyValueWrite | LockWrite | SequenceWrite,
   {
     Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
-    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
-    Extend: 'key' | 'expiresMs' | 'ephemeral';
+    Delete: 'key' | 'conditions' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'conditions' | 'ephemeral';
     AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
     ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
     ReleaseLock: 'resource' | 'owner' | 'ephemeral';

@@ -1,10 +1,10 @@
-/** The conditions of a set. They apply to a single set and within a transaction. */
+/** The conditions of a write. They apply to a single write and within a transaction. */
 
 import type { KeptValue } from '../operations/entries.js';
-import { SetFlag, type SetOperation } from '../operations/key-value-command.js';
+import { SetFlag, type WriteConditions } from '../operations/key-value-command.js';
 import { keptEquals } from './value-reference.js';
 
-/** The state of a key before a set. */
+/** The state of a key before a write. */
 export interface Found {
   readonly exists: boolean;
   /** The revision of the newest version, which may be a tombstone; -1 for a key that was never written. */
@@ -13,11 +13,11 @@ export interface Found {
   readonly value: KeptValue;
 }
 
-/** Whether all conditions of the set hold; true for a set without conditions. */
-export function conditionsHold(operation: SetOperation, { exists, revision, value }: Found): boolean {
-  const { flags } = operation;
+/** Whether all conditions hold; true if there are none. */
+export function conditionsHold(conditions: WriteConditions, { exists, revision, value }: Found): boolean {
+  const { flags } = conditions;
   if ((flags & SetFlag.ifExists) !== 0 && !exists) return false;
   if ((flags & SetFlag.ifNotExists) !== 0 && exists) return false;
-  if ((flags & SetFlag.ifEqualToValue) !== 0 && !keptEquals(value, operation.compareValue)) return false;
-  return (flags & SetFlag.ifEqualToRevision) === 0 || revision === operation.compareRevision;
+  if ((flags & SetFlag.ifEqualToValue) !== 0 && !keptEquals(value, conditions.compareValue)) return false;
+  return (flags & SetFlag.ifEqualToRevision) === 0 || revision === conditions.compareRevision;
 }

@@ -23,6 +23,7 @@ import {
   type KeyValueWrite,
   type ScanOperation,
   type SetOperation,
+  type WriteConditions,
 } from '../operations/key-value-command.js';
 import { refusal } from '../operations/operation.js';
 import { conditionsHold, type Found } from './conditions.js';
@@ -101,13 +102,14 @@ function setKey(
 function deleteKey(
   contents: Contents,
   { stampedAt }: Stamped,
-  { key }: DeleteOperation,
+  { key, conditions }: DeleteOperation,
   apart: Separated,
 ): Change {
   const current = mapGet(contents.keys, key);
   if (current === undefined || !isLive(current)) {
     return { contents, outcome: refusal(KeyValueCode.doesNotExist) };
   }
+  if (isRefused(conditions, current)) return { contents, outcome: outcomeOf(KeyValueCode.notSet, current) };
   const fresh = { value: null, lastModified: nextStamp(contents, stampedAt), deleted: true };
   const version = superseding(contents, current, true, fresh, FOR_EVER, apart);
   return withVersion(contents, key, KeyValueCode.deleted, version, apart);
@@ -118,18 +120,23 @@ function extendKey(
   contents: Contents,
   index: LogIndex,
   command: Stamped,
-  { key, expiresMs }: ExtendOperation,
+  { key, expiresMs, conditions }: ExtendOperation,
 ): Change {
   const current = mapGet(contents.keys, key);
   if (current === undefined || !isLive(current)) {
     return { contents, outcome: refusal(KeyValueCode.doesNotExist) };
   }
+  if (isRefused(conditions, current)) return { contents, outcome: outcomeOf(KeyValueCode.notSet, current) };
   const before = command.keepsExpiry ? beforeExtension(current, command.stampedAt.wall) : current;
   const extended = { ...before, ...lifetime(index, command, expiresMs) };
   return {
     contents: { ...contents, keys: mapSet(contents.keys, key, extended) },
     outcome: outcomeOf(KeyValueCode.extended, extended),
   };
+}
+
+function isRefused(conditions: WriteConditions | undefined, current: KeyEntry): boolean {
+  return conditions !== undefined && !conditionsHold(conditions, foundAs(current));
 }
 
 export type Lifetime = Pick<KeyEntry, 'expires' | 'expiresMs' | 'armedAt'>;
@@ -339,8 +346,8 @@ export type Handled = HandledFields<
   KeyValueWrite | KeyRead,
   {
     Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
-    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
-    Extend: 'key' | 'expiresMs' | 'ephemeral';
+    Delete: 'key' | 'conditions' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'conditions' | 'ephemeral';
     Get: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
     Exists: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
   }

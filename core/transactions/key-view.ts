@@ -9,6 +9,9 @@ import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { revision } from '../machine/units.js';
 import type { HandledFields } from '../operations/handled-fields.js';
 import {
+  CONDITION_FLAGS,
+  conditionsIn,
+  hasCondition,
   KeyValueCode,
   SetFlag,
   type KeyValueOutcome,
@@ -50,12 +53,7 @@ export function ownValue({ staged }: KeyView): { readonly value: Value } | undef
 /** Whether the committed state of the key must be read before this write can be executed. */
 export function readsFirst(view: KeyView | undefined, operation: SessionWrite): boolean {
   if (view === undefined) return true;
-  return (
-    operation.type === 'Set' &&
-    (operation.flags & SetFlag.ifEqualToValue) !== 0 &&
-    ownValue(view) === undefined &&
-    isThere(view)
-  );
+  return hasCondition(operation, SetFlag.ifEqualToValue) && ownValue(view) === undefined && isThere(view);
 }
 
 /** Executes a read. `value` is the committed one. */
@@ -94,16 +92,20 @@ function withoutExpiry({ expires: _, ...item }: PageItem): PageItem {
 /** Executes a write. `value` is the committed one, if `readsFirst` required it. */
 export function writeView(view: KeyView, operation: SessionWrite, value: Value, stamp: Timestamp): Viewed {
   const before = dependsOnBase(view, operation) ? { ...view, observed: true } : view;
+  if (operation.type !== 'Set' && !isThere(before))
+    return { outcome: refusal(KeyValueCode.doesNotExist), view: before };
+  const conditions = conditionsIn(operation);
+  if (conditions !== undefined && !conditionsHold(conditions, foundAs(before, value))) {
+    return { outcome: outcomeOf(KeyValueCode.notSet, before, stamp), view: before };
+  }
   switch (operation.type) {
     case 'Set':
-      return setView(before, operation, value, stamp);
+      return setView(before, operation, stamp);
     case 'Delete': {
-      if (!isThere(before)) return { outcome: refusal(KeyValueCode.doesNotExist), view: before };
       const staged = { type: 'Delete', key: view.key, revisions: writesOf(before) + 1 } as const;
       return withStaged(before, KeyValueCode.deleted, staged, undefined, stamp);
     }
     case 'Extend': {
-      if (!isThere(before)) return { outcome: refusal(KeyValueCode.doesNotExist), view: before };
       const { expiresMs } = operation;
       const lifetime = expiresMs === 0 ? {} : { expiresMs };
       const expires = expiresMs === 0 ? undefined : endOfLease(stamp, expiresMs);
@@ -114,11 +116,8 @@ export function writeView(view: KeyView, operation: SessionWrite, value: Value, 
 
 /** Whether the outcome of a write depends on the committed state. A set without conditions does not. */
 function dependsOnBase(view: KeyView, operation: SessionWrite): boolean {
-  if (operation.type === 'Set') {
-    if ((operation.flags & SetFlag.ifEqualToRevision) !== 0) return true;
-    const conditions = SetFlag.ifExists | SetFlag.ifNotExists | SetFlag.ifEqualToValue;
-    if ((operation.flags & conditions) === 0) return false;
-  }
+  if (hasCondition(operation, SetFlag.ifEqualToRevision)) return true;
+  if (operation.type === 'Set' && !hasCondition(operation, CONDITION_FLAGS)) return false;
   return ownValue(view) === undefined;
 }
 
@@ -126,10 +125,7 @@ function writesOf({ staged }: KeyView): number {
   return staged === undefined || staged.type === 'Extend' ? 0 : staged.revisions;
 }
 
-function setView(view: KeyView, operation: SetOperation, value: Value, stamp: Timestamp): Viewed {
-  if (!conditionsHold(operation, foundAs(view, value))) {
-    return { outcome: outcomeOf(KeyValueCode.notSet, view, stamp), view };
-  }
+function setView(view: KeyView, operation: SetOperation, stamp: Timestamp): Viewed {
   const { key, flags, expiresMs } = operation;
   const staged: StagedWrite = {
     type: 'Set',
@@ -143,7 +139,7 @@ function setView(view: KeyView, operation: SetOperation, value: Value, stamp: Ti
   return withStaged(view, KeyValueCode.set, staged, expires, stamp);
 }
 
-/** The state of the key before a set, with the committed value unless the transaction has written one. */
+/** The state of the key before a write, with the committed value unless the transaction has written one. */
 function foundAs(view: KeyView, committed: Value): Found {
   const exists = isThere(view);
   const own = ownValue(view);
@@ -206,7 +202,7 @@ export type Handled = HandledFields<
   KeyValueWrite,
   {
     Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
-    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
-    Extend: 'key' | 'expiresMs' | 'ephemeral';
+    Delete: 'key' | 'conditions' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'conditions' | 'ephemeral';
   }
 >;

@@ -296,8 +296,8 @@ export type Handled = HandledFields<
   KeyValueWrite | KeyRead,
   {
     Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
-    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
-    Extend: 'key' | 'expiresMs' | 'ephemeral';
+    Delete: 'key' | 'conditions' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'conditions' | 'ephemeral';
     Get: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
     Exists: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
   }

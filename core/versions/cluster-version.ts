@@ -139,7 +139,10 @@ export const CLUSTER_VERSIONS = {
     protocol: 16,
     dataFormat: 16,
     backupFormat: 9,
-    features: [],
+    features: [
+      // Deletions and extensions of keys have conditions.
+      'conditionalChanges',
+    ],
   },
 } as const;
 

@@ -4,12 +4,14 @@ import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import type { Revision } from '../../core/machine/units.js';
 import {
   SetFlag,
+  type DeleteOperation,
   type KeyRead,
   type ReadMode,
   type SetOperation,
   type SpecialReadMode,
 } from '../../core/operations/command.js';
 import type { HandledFields } from '../../core/operations/handled-fields.js';
+import type { WriteConditions } from '../../core/operations/key-value-command.js';
 import type { CallOptions } from './common/call-options.js';
 import { atOf, bytesOf, type Moment, type ValueInput } from './values.js';
 
@@ -19,7 +21,7 @@ export interface SpaceOptions extends CallOptions {
   readonly ephemeral?: boolean;
 }
 
-/** All conditions that are given must hold. */
+/** The conditions of `set`, `delete` and `extend`. All that are given must hold. */
 export interface SetConditions {
   readonly ifExists?: boolean;
   /** Writes only if the key is new, deleted or expired. */
@@ -97,22 +99,39 @@ export function setOperation(
   value: ValueInput,
   options: WriteOptions & { readonly ephemeral?: boolean },
 ): SetOperation {
-  const { ifExists, ifNotExists, ifValue, ifRevision, noRevision, expiresMs } = options;
-  let flags: number = SetFlag.set;
-  if (ifExists === true) flags |= SetFlag.ifExists;
-  if (ifNotExists === true) flags |= SetFlag.ifNotExists;
-  if (ifValue !== undefined) flags |= SetFlag.ifEqualToValue;
-  if (ifRevision !== undefined) flags |= SetFlag.ifEqualToRevision;
-  if (noRevision === true) flags |= SetFlag.noRevision;
+  const { flags, compareValue, compareRevision } = conditionsOf(options);
+  const { noRevision, expiresMs } = options;
   return {
     type: 'Set',
     key,
     value: bytesOf(value),
+    flags: SetFlag.set | flags | (noRevision === true ? SetFlag.noRevision : 0),
+    compareValue,
+    compareRevision,
+    ...(expiresMs === undefined ? {} : { expiresMs }),
+    ...spaceOf(options),
+  };
+}
+
+/** The fields that a deletion and an extension share. */
+export function changeFields(
+  key: string,
+  options: SetConditions & { readonly ephemeral?: boolean },
+): Pick<DeleteOperation, 'key' | 'conditions' | 'ephemeral'> {
+  const conditions = conditionsOf(options);
+  return { key, ...(conditions.flags === SetFlag.none ? {} : { conditions }), ...spaceOf(options) };
+}
+
+function conditionsOf({ ifExists, ifNotExists, ifValue, ifRevision }: SetConditions): WriteConditions {
+  let flags: number = SetFlag.none;
+  if (ifExists === true) flags |= SetFlag.ifExists;
+  if (ifNotExists === true) flags |= SetFlag.ifNotExists;
+  if (ifValue !== undefined) flags |= SetFlag.ifEqualToValue;
+  if (ifRevision !== undefined) flags |= SetFlag.ifEqualToRevision;
+  return {
     flags,
     compareValue: ifValue === undefined ? null : bytesOf(ifValue),
     compareRevision: (ifRevision ?? 0) as Revision,
-    ...(expiresMs === undefined ? {} : { expiresMs }),
-    ...spaceOf(options),
   };
 }
 

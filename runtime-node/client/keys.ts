@@ -12,11 +12,12 @@ import type { HandledFields } from '../../core/operations/handled-fields.js';
 import type { WatchScope } from '../../core/watches/frames.js';
 import type { CallOptions } from './common/call-options.js';
 import {
+  changeFields,
   readFields,
   setOperation,
-  spaceOf,
   type KeyInfo,
   type ReadOptions,
+  type SetConditions,
   type SetOptions,
   type SpaceOptions,
 } from './key-options.js';
@@ -39,16 +40,20 @@ export interface SetResult {
 
 /** The result of `keys.delete`. */
 export interface DeleteResult {
-  /** False when there was no such key. */
+  /** False if there was no such key, or if a condition did not hold. */
   readonly deleted: boolean;
+  /** Set if the key exists, but a condition did not hold. `revision` is then the key's present one. */
+  readonly conditionFailed?: true;
   readonly revision: number;
   readonly lastModified: Timestamp;
 }
 
 /** The result of `keys.extend`. */
 export interface ExtendResult {
-  /** False when there is no such key. */
+  /** False if there is no such key, or if a condition did not hold. */
   readonly extended: boolean;
+  /** Set if the key exists, but a condition did not hold. `revision` is then the key's present one. */
+  readonly conditionFailed?: true;
   readonly revision: number;
   readonly lastModified: Timestamp;
 }
@@ -97,9 +102,9 @@ export interface Keys extends ManyKeys, Ranges {
   exists(key: string, options?: ReadOptions): Promise<boolean>;
   /** As `get`, without the value. */
   stat(key: string, options?: ReadOptions): Promise<KeyInfo | undefined>;
-  delete(key: string, options?: SpaceOptions): Promise<DeleteResult>;
+  delete(key: string, options?: SpaceOptions & SetConditions): Promise<DeleteResult>;
   /** Gives an existing key a new time to live, counted from now. It may be shorter than the remaining one. */
-  extend(key: string, expiresMs: number, options?: SpaceOptions): Promise<ExtendResult>;
+  extend(key: string, expiresMs: number, options?: SpaceOptions & SetConditions): Promise<ExtendResult>;
   /**
    * Watches the changes of persistent keys. A string as `scope` is a key prefix. The watch begins to open at once, and resumes by
    * itself after an interruption. If no node has the missed changes any more, the iteration throws `historyUnavailable`.
@@ -140,10 +145,11 @@ export function createKeys(port: ClientPort, timeoutMs: number): Keys {
     return infoOf(settled.answer);
   }
 
-  /** Sends a write that either succeeds or finds no key. */
+  /** Sends a write that succeeds, finds no key, or is refused by a condition. */
   async function change(ask: PointRequest, done: number, options: SpaceOptions): Promise<Changed> {
     const settled = await point(ask, options);
     const { code, revision, lastModified } = settled.answer as KeyValueOutcome;
+    if (code === KeyValueCode.notSet) return { isDone: false, conditionFailed: true, revision, lastModified };
     if (code !== done && code !== KeyValueCode.doesNotExist) throw unexpectedAnswer(ask, settled);
     return { isDone: code === done, revision, lastModified };
   }
@@ -172,22 +178,20 @@ export function createKeys(port: ClientPort, timeoutMs: number): Keys {
     exists: async (key, options) => (await stat(key, options)) !== undefined,
     stat,
     async delete(key, options = {}) {
-      const ask = { type: 'Delete', key, ...spaceOf(options) } as const;
+      const ask = { type: 'Delete', ...changeFields(key, options) } as const;
       const { isDone, ...rest } = await change(ask, KeyValueCode.deleted, options);
       return { deleted: isDone, ...rest };
     },
     async extend(key, expiresMs, options = {}) {
-      const ask = { type: 'Extend', key, expiresMs, ...spaceOf(options) } as const;
+      const ask = { type: 'Extend', expiresMs, ...changeFields(key, options) } as const;
       const { isDone, ...rest } = await change(ask, KeyValueCode.extended, options);
       return { extended: isDone, ...rest };
     },
   };
 }
 
-interface Changed {
+interface Changed extends Omit<DeleteResult, 'deleted'> {
   readonly isDone: boolean;
-  readonly revision: number;
-  readonly lastModified: Timestamp;
 }
 
 function infoOf({ revision, lastModified, expires }: KeyValueOutcome): KeyInfo {
@@ -197,5 +201,8 @@ function infoOf({ revision, lastModified, expires }: KeyValueOutcome): KeyInfo {
 /** A new field needs an option, unless only nodes set it. */
 export type Handled = HandledFields<
   DeleteOperation | ExtendOperation,
-  { Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral'; Extend: 'key' | 'expiresMs' | 'ephemeral' }
+  {
+    Delete: 'key' | 'conditions' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'conditions' | 'ephemeral';
+  }
 >;

@@ -11,7 +11,14 @@ import {
 import type { HandledFields } from '../../core/operations/handled-fields.js';
 import type { CallOptions } from './common/call-options.js';
 import { isWavetankError } from './common/error.js';
-import { setOperation, spaceOf, type SpaceOptions, type WriteOptions } from './key-options.js';
+import {
+  changeFields,
+  setOperation,
+  spaceOf,
+  type SetConditions,
+  type SpaceOptions,
+  type WriteOptions,
+} from './key-options.js';
 import type { AnswerTo, BatchOutcome, BatchRequest, ClientPort } from './port.js';
 import { unexpectedAnswer } from './request.js';
 import { persist } from './retry-policy.js';
@@ -85,7 +92,11 @@ export interface ValueResult extends ItemResult {
  */
 export interface ManyKeys {
   setMany(items: readonly SetItem[], options?: CallOptions): Promise<readonly ItemResult[]>;
-  deleteMany(items: readonly (string | KeyItem)[], options?: SpaceOptions): Promise<readonly ItemResult[]>;
+  /** An item whose key exists, but whose condition does not hold, has the outcome `notSet`. */
+  deleteMany(
+    items: readonly (string | (KeyItem & SetConditions))[],
+    options?: SpaceOptions,
+  ): Promise<readonly ItemResult[]>;
   getMany(items: readonly (string | ReadItem)[], options?: ReadManyOptions): Promise<readonly ValueResult[]>;
   existsMany(
     items: readonly (string | ReadItem)[],
@@ -167,10 +178,10 @@ function unlessOutOfTime(error: unknown): undefined {
   throw error;
 }
 
-function keyItem(item: string | KeyItem, options: SpaceOptions) {
+function keyItem(item: string | (KeyItem & SetConditions), options: SpaceOptions) {
   return typeof item === 'string'
     ? { key: item, ...spaceOf(options) }
-    : { key: item.key, ...spaceOf({ ...options, ...item }) };
+    : changeFields(item.key, { ...options, ...item });
 }
 
 function readItem(item: string | ReadItem) {
@@ -205,7 +216,7 @@ function rowsOf({ items }: BatchRequest, { rows }: BatchOutcome): readonly ItemR
 export type Handled = HandledFields<
   DeleteOperation | KeyRead,
   {
-    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
+    Delete: 'key' | 'conditions' | 'erases' | 'belowRevision' | 'ephemeral';
     Get: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
     Exists: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
   }

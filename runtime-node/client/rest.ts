@@ -27,9 +27,9 @@ export function operationRoute(ask: Exclude<ClientRequest, SessionRequest>): Any
         read: readKeyValue,
       };
     case 'Delete':
-      return { path: '/v1/kv/try-delete', body: { key: ask.key, ...spaceBody(ask) }, read: readKeyValue };
+      return { path: '/v1/kv/try-delete', body: changeBody(ask), read: readKeyValue };
     case 'Extend': {
-      const body = { key: ask.key, expiresMs: ask.expiresMs, ...spaceBody(ask) };
+      const body = { ...changeBody(ask), expiresMs: ask.expiresMs };
       return { path: '/v1/kv/try-extend', body, read: readKeyValue };
     }
     case 'Get':
@@ -119,7 +119,7 @@ function batchRoute(ask: BatchRequest): AnyRoute {
     case 'SetMany':
       return { path: '/v1/kv/try-set-many', body: { items: ask.items.map(setBody) }, read };
     case 'DeleteMany': {
-      const items = ask.items.map((item) => ({ key: item.key, ...spaceBody(item) }));
+      const items = ask.items.map(changeBody);
       return { path: '/v1/kv/try-delete-many', body: { items }, read };
     }
     case 'GetMany':
@@ -151,6 +151,12 @@ function setBody(ask: Extract<ClientRequest, { readonly type: 'Set' }>): Fields 
     expiresMs,
     ...spaceBody(ask),
   };
+}
+
+function changeBody(ask: Extract<ClientRequest, { readonly type: 'Delete' | 'Extend' }>): Fields {
+  const { key, conditions } = ask;
+  const compared = conditions && { ...conditions, compareValue: base64(conditions.compareValue) };
+  return { key, ...compared, ...spaceBody(ask) };
 }
 
 function readBody(ask: Extract<ClientRequest, { readonly type: 'Get' | 'Exists' }>): Fields {
@@ -202,8 +208,8 @@ export type Handled = HandledFields<
   KeyValueWrite | KeyRead | RowsRequest | RangeReadRequest | LockOperation | SequenceOperation,
   {
     Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
-    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
-    Extend: 'key' | 'expiresMs' | 'ephemeral';
+    Delete: 'key' | 'conditions' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'conditions' | 'ephemeral';
     Get: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
     Exists: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
     Bucket: 'prefix' | 'at' | 'ephemeral' | 'mode' | 'statement';

@@ -16,7 +16,7 @@ import { manualRequest } from './manual.js';
 import { drawOperation, isStale, toOperation, toOutput, type Seen } from './operations.js';
 import { BUCKET_KEYS, plainKey } from './ranges/keys.js';
 import type { ServiceEvent } from './service-histories.js';
-import { drawService, nothingHeld, rememberService, SHOWS, type Held } from './services.js';
+import { withCondition, drawService, nothingHeld, rememberService, SHOWS, type Held } from './services.js';
 import type { KeyValueSettings } from './settings.js';
 
 /** An operation on a plain key, which the key/value model checks, or any other operation of the store. */
@@ -76,10 +76,9 @@ export function keyValueLoad(
         wallNowMs(),
       );
       const erases = settings.erases === true && operation.type === 'Delete' && operation.ephemeral !== true;
-      return {
-        key: '',
-        input: { type: 'service', operation: erases ? { ...operation, erases } : operation },
-      };
+      if (erases) return { key: '', input: { type: 'service', operation: { ...operation, erases } } };
+      const asked = settings.conditions === true ? withCondition(stream, number, held, operation) : operation;
+      return { key: '', input: { type: 'service', operation: asked } };
     },
     toRequest: ({ key, input }, name) => ({
       // The clients of entities have the same names.

@@ -1,10 +1,19 @@
-/** The operations of a simulated client: conditional and plain sets, reads and deletes. They use few keys, so that they conflict. */
+/** The operations of a simulated client: reads, and conditional and plain sets and deletes. They use few keys, so that they conflict. */
 
 import { revision } from '../../core/machine/units.js';
 import type { ClientAnswer } from '../../core/operations/command.js';
-import { KeyValueCode, SetFlag, type KeyValueOperation } from '../../core/operations/key-value-command.js';
+import {
+  KeyValueCode,
+  SetFlag,
+  type KeyValueOperation,
+  type WriteConditions,
+} from '../../core/operations/key-value-command.js';
 import { unconditional } from '../check/linearizability/key-value-model.js';
-import type { KeyValueInput, KeyValueOutput } from '../check/linearizability/key-value-operations.js';
+import type {
+  KeyValueInput,
+  KeyValueOutput,
+  SetCondition,
+} from '../check/linearizability/key-value-operations.js';
 import type { Drawn } from '../workload/clients.js';
 import { drawBelow, drawOne, type Stream } from '../world/chance.js';
 import type { KeyValueSettings } from './settings.js';
@@ -26,7 +35,11 @@ export function drawOperation(
   number: number,
   client: number,
   keys: readonly string[],
-  { readPercent, specialReadPercent }: Pick<KeyValueSettings, 'readPercent' | 'specialReadPercent'>,
+  {
+    readPercent,
+    specialReadPercent,
+    conditions,
+  }: Pick<KeyValueSettings, 'readPercent' | 'specialReadPercent' | 'conditions'>,
   seen: ReadonlyMap<string, Seen>,
 ): Drawn<KeyValueInput> {
   const key = drawOne(stream, keys, number, 1);
@@ -36,33 +49,34 @@ export function drawOperation(
     return { key, input: { type, mode: drawOne(stream, MODES, number, 21) } };
   }
   const last = seen.get(key) ?? NEVER_SEEN;
-  const value = drawValue(stream, number, client);
-  switch (drawBelow(stream, 10, number, 5)) {
-    case 0:
-      return { key, input: { type: 'delete' } };
+  const kind = drawBelow(stream, 10, number, 5);
+  if (kind > 0) {
+    const condition = drawCondition(stream, number, kind, last);
+    return { key, input: { type: 'set', value: drawValue(stream, number, client), condition } };
+  }
+  if (conditions !== true) return { key, input: { type: 'delete' } };
+  const condition = drawCondition(stream, number, 1 + drawBelow(stream, 9, number, 8), last);
+  return { key, input: { type: 'delete', condition } };
+}
+
+/** @param kind 1 to 9. */
+function drawCondition(stream: Stream, number: number, kind: number, last: Seen): SetCondition {
+  switch (kind) {
     case 1:
-      return { key, input: { type: 'set', value, condition: { ifExists: true, ifNotExists: false } } };
+      return { ifExists: true, ifNotExists: false };
     case 2:
-      return { key, input: { type: 'set', value, condition: { ifExists: false, ifNotExists: true } } };
+      return { ifExists: false, ifNotExists: true };
     case 3:
     case 4: {
       // Usually the revision that the client last saw, and sometimes a future one.
       const ahead = Math.max(0, drawBelow(stream, 8, number, 6) - 5);
-      const equalToRevision = last.revision + ahead;
-      return { key, input: { type: 'set', value, condition: { ...unconditional, equalToRevision } } };
+      return { ...unconditional, equalToRevision: last.revision + ahead };
     }
     case 5:
     case 6:
-      return {
-        key,
-        input: {
-          type: 'set',
-          value,
-          condition: { ...unconditional, equalToValue: nearly(stream, number, last.value) },
-        },
-      };
+      return { ...unconditional, equalToValue: nearly(stream, number, last.value) };
     default:
-      return { key, input: { type: 'set', value, condition: unconditional } };
+      return unconditional;
   }
 }
 
@@ -103,24 +117,30 @@ export function toOperation({ key, input }: Drawn<KeyValueInput>): KeyValueOpera
       return input.mode === undefined ? { type, key } : { type, key, mode: input.mode };
     }
     case 'delete':
-      return { type: 'Delete', key };
+      return { type: 'Delete', key, ...(input.condition && { conditions: toConditions(input.condition) }) };
     case 'set': {
-      const { ifExists, ifNotExists, equalToValue, equalToRevision } = input.condition;
-      return {
-        type: 'Set',
-        key,
-        value: input.value === null ? null : toBytes(input.value),
-        flags:
-          SetFlag.set |
-          (ifExists ? SetFlag.ifExists : 0) |
-          (ifNotExists ? SetFlag.ifNotExists : 0) |
-          (equalToValue === undefined ? 0 : SetFlag.ifEqualToValue) |
-          (equalToRevision === undefined ? 0 : SetFlag.ifEqualToRevision),
-        compareValue: typeof equalToValue === 'string' ? toBytes(equalToValue) : null,
-        compareRevision: revision(equalToRevision ?? 0),
-      };
+      const { flags, ...compared } = toConditions(input.condition);
+      const value = input.value === null ? null : toBytes(input.value);
+      return { type: 'Set', key, value, flags: SetFlag.set | flags, ...compared };
     }
   }
+}
+
+export function toConditions({
+  ifExists,
+  ifNotExists,
+  equalToValue,
+  equalToRevision,
+}: Partial<SetCondition>): WriteConditions {
+  return {
+    flags:
+      (ifExists ? SetFlag.ifExists : 0) |
+      (ifNotExists ? SetFlag.ifNotExists : 0) |
+      (equalToValue === undefined ? 0 : SetFlag.ifEqualToValue) |
+      (equalToRevision === undefined ? 0 : SetFlag.ifEqualToRevision),
+    compareValue: typeof equalToValue === 'string' ? toBytes(equalToValue) : null,
+    compareRevision: revision(equalToRevision ?? 0),
+  };
 }
 
 /**

@@ -130,6 +130,10 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     },
     optional: ['kind', 'orderly', 'yielding'],
   },
+  conditions: {
+    type: 'truth',
+    about: 'Deletes and extensions have conditions too. Not with a pending upgrade.',
+  },
   erases: {
     type: 'truth',
     about: 'Clients erase keys in place of deleting them, and an operator compacts nodes.',
@@ -222,6 +226,7 @@ export const keyValueRules: SystemRules = {
       'serviceKind',
       'transactions',
       'backups',
+      'conditions',
       'erases',
       'policies',
       'bitFlips',

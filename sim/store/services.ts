@@ -13,6 +13,7 @@ import { drawLasting } from './lasting.js';
 import { drawHistoryRead, rememberHistory, type Dice, type HistoryMemory } from './history-reads.js';
 import type { SERVICE_KINDS, ServiceKind } from './settings.js';
 import { toBytes } from './text.js';
+import { toConditions } from './operations.js';
 
 /** The answers that a client remembers, so that its later operations build on them. */
 export interface Held {
@@ -59,6 +60,19 @@ export function drawService(
   if (kind < 42) return drawLock(dice, client, held, true);
   if (kind < 70) return drawSequence(dice, client);
   return drawKey(dice, `${client}-${number}`, held, kind >= 94, keys);
+}
+
+/** Gives some deletes and extensions a condition on the revision that the client has seen, or one that cannot hold. */
+export function withCondition(stream: Stream, number: number, held: Held, operation: Operation): Operation {
+  if (operation.type !== 'Delete' && operation.type !== 'Extend') return operation;
+  const equalToRevision = held.seen.get(operation.key)?.revision ?? 0;
+  const drawn = drawOne(
+    stream,
+    [undefined, undefined, { equalToRevision }, { equalToValue: '' }],
+    number,
+    80,
+  );
+  return drawn === undefined ? operation : { ...operation, conditions: toConditions(drawn) };
 }
 
 /** For each kind of operation, the interval of random numbers (out of 0 to 99) that selects it. */

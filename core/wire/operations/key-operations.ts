@@ -3,6 +3,7 @@
 import type { KeyBound } from '../../keys/key-span.js';
 import {
   ALL_SET_FLAGS,
+  CONDITION_FLAGS,
   type DeleteOperation,
   type ExistsOperation,
   type ExtendOperation,
@@ -11,6 +12,7 @@ import {
   type ScanOperation,
   type SetOperation,
   type SpecialReadMode,
+  type WriteConditions,
 } from '../../operations/key-value-command.js';
 import { keepable, positive } from '../fields.js';
 import type { Table } from '../schema/field.js';
@@ -45,12 +47,20 @@ export function keepableSet(operation: SetOperation): SetOperation {
   return operation.value === null ? operation : { ...operation, value: keepable(operation.value) };
 }
 
+/** The conditions of a deletion or an extension. From cluster version 9 on. */
+const CONDITIONS = message<WriteConditions>('WriteConditions', {
+  flags: declared({ type: 'uint32' }, unsigned(1, atMost(CONDITION_FLAGS))), // As in `Set`, without 1 and 2.
+  compareValue: value(2), // Read only with flag 16.
+  compareRevision: signed(3), // Read only with flag 32.
+});
+
 const DELETE = hotMessage<DeleteOperation>('Delete', {
   type: 'Delete',
   key: text(1, checkedKey),
   ephemeral: EPHEMERAL,
   erases: optional(bool(2)), // Erases the key: once deleted, it also loses its value and its history. Refused while a hold protects them.
   belowRevision: explicitUnsigned(3), // With `erases`: a live key is deleted only if its revision is below this one. From cluster version 6 on.
+  conditions: optionalPart(10, CONDITIONS),
 });
 
 /** Gives a live key a new time to live. */
@@ -58,6 +68,7 @@ const EXTEND = message<ExtendOperation>('Extend', {
   type: 'Extend',
   key: text(1, checkedKey),
   expiresMs: unsigned(2, checkedExpiry),
+  conditions: optionalPart(10, CONDITIONS),
   ephemeral: EPHEMERAL,
 });
 

@@ -197,28 +197,31 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'Delete type=Delete key():10 ephemeral?:168 erases?:16 belowRevision?:24':
-  ({ key, ephemeral, erases, belowRevision }: Columns<'key' | 'ephemeral' | 'erases' | 'belowRevision'>, rule) => ({
+  'Delete type=Delete key():10 ephemeral?:168 erases?:16 belowRevision?:24 conditions?:82':
+  ({ key, ephemeral, erases, belowRevision, conditions }: Columns<'key' | 'ephemeral' | 'erases' | 'belowRevision' | 'conditions'>, rule) => ({
     write(writer, it) {
       key.write(writer, 10, it.key);
       if (it.erases !== undefined) erases.write(writer, 16, it.erases);
       if (it.belowRevision !== undefined) belowRevision.write(writer, 24, it.belowRevision);
+      if (it.conditions !== undefined) conditions.write(writer, 82, it.conditions);
       if (it.ephemeral !== undefined) ephemeral.write(writer, 168, it.ephemeral);
     },
     read(reader) {
-      let $key = key.initial, $ephemeral = ephemeral.initial, $erases = erases.initial, $belowRevision = belowRevision.initial;
+      let $key = key.initial, $ephemeral = ephemeral.initial, $erases = erases.initial, $belowRevision = belowRevision.initial, $conditions = conditions.initial;
       while (reader.pos < reader.len) {
         const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
         if (tag === 10) $key = key.read(reader, key.what, $key);
         else if (tag === 168) $ephemeral = ephemeral.read(reader, ephemeral.what, $ephemeral);
         else if (tag === 16) $erases = erases.read(reader, erases.what, $erases);
         else if (tag === 24) $belowRevision = belowRevision.read(reader, belowRevision.what, $belowRevision);
+        else if (tag === 82) $conditions = conditions.read(reader, conditions.what, $conditions);
         else skipField(reader, tag);
       }
       const made: Record<string, unknown> = { type: 'Delete', key: key.value(reader, $key, key.what) };
       if ($ephemeral !== ephemeral.initial) made.ephemeral = $ephemeral;
       if ($erases !== erases.initial) made.erases = $erases;
       if ($belowRevision !== belowRevision.initial) made.belowRevision = $belowRevision;
+      if ($conditions !== conditions.initial) made.conditions = $conditions;
       rule?.(reader, made);
       return made;
     },

@@ -1,16 +1,16 @@
 /** `wavetank set`: writes a key, with conditions and a time to live where they are asked for. */
 
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
 
 import type { SetOptions } from '../../client/key-options.js';
 import type { SetResult } from '../../client/keys.js';
 import type { ValueInput } from '../../client/values.js';
 import { wholeNumber } from '../shared/arguments.js';
+import { conditionsOf, refusedByCondition, withConditions, type ConditionFlags } from './conditions.js';
 import { infoJson, withKeyValueOptions } from './key-value.js';
 import { refuseArguments } from '../shared/refuse.js';
 import {
   done,
-  no,
   PROCESS_IO,
   runService,
   type CommandIo,
@@ -18,14 +18,9 @@ import {
   type CommandResult,
 } from '../shared/service.js';
 
-interface SetFlags extends ServiceFlags {
+interface SetFlags extends ServiceFlags, ConditionFlags {
   readonly null?: boolean;
   readonly expires?: number;
-  readonly ifExists?: boolean;
-  readonly ifNotExists?: boolean;
-  readonly ifValue?: string;
-  readonly ifNull?: boolean;
-  readonly ifRevision?: number;
   /** Commander's name for `--no-revision`: true unless it is given. */
   readonly revision: boolean;
 }
@@ -35,18 +30,10 @@ export function setCommand(io: CommandIo = PROCESS_IO): Command {
     .description('write a key')
     .argument('<key>')
     .argument('[value]', 'the value, or - to read it from stdin');
-  return withKeyValueOptions(command)
+  withKeyValueOptions(command)
     .option('--null', 'write no value (null), which is not the same as an empty one')
-    .option('--expires <ms>', 'the time to live (default: no expiry)', wholeNumber('--expires', 1))
-    .option('--if-exists', 'only when the key exists')
-    .option('--if-not-exists', 'only when the key does not exist')
-    .option('--if-value <value>', 'only when this is its value')
-    .addOption(new Option('--if-null', 'only when it has no value, or does not exist').conflicts('ifValue'))
-    .option(
-      '--if-revision <number>',
-      'only when this is its revision; -1 for a key that was never written. For a deleted or expired key, use --if-not-exists',
-      wholeNumber('--if-revision', -1),
-    )
+    .option('--expires <ms>', 'the time to live (default: no expiry)', wholeNumber('--expires', 1));
+  return withConditions(command)
     .option('--no-revision', 'do not keep the replaced value in the history of the key')
     .addHelpText(
       'after',
@@ -80,15 +67,10 @@ async function inputOf(value: string | undefined, flags: SetFlags, command: Comm
   return value === '-' ? readStdin() : value;
 }
 
-/** All conditions that are given must hold. */
 function optionsOf(flags: SetFlags): SetOptions {
-  const { expires, ifExists, ifNotExists, ifValue, ifNull, ifRevision, revision, ephemeral } = flags;
+  const { expires, revision, ephemeral } = flags;
   return {
-    ifExists: ifExists === true,
-    ifNotExists: ifNotExists === true,
-    ...(ifValue === undefined ? {} : { ifValue }),
-    ...(ifNull === true ? { ifValue: null } : {}),
-    ...(ifRevision === undefined ? {} : { ifRevision }),
+    ...conditionsOf(flags),
     noRevision: !revision,
     ...(expires === undefined ? {} : { expiresMs: expires }),
     ephemeral: ephemeral === true,
@@ -96,11 +78,8 @@ function optionsOf(flags: SetFlags): SetOptions {
 }
 
 function tell(key: string, result: SetResult): CommandResult {
-  const name = JSON.stringify(key);
-  const { written, revision } = result;
-  if (written) return done(`set ${name}, revision ${revision}`, 'set', infoJson(result));
-  const now = revision < 0 ? 'it was never written' : `it is at revision ${revision}`;
-  return no(`did not set ${name}: a condition refused; ${now}`, 'notSet', infoJson(result));
+  if (!result.written) return refusedByCondition('set', key, result);
+  return done(`set ${JSON.stringify(key)}, revision ${result.revision}`, 'set', infoJson(result));
 }
 
 async function readStdin(): Promise<Uint8Array> {

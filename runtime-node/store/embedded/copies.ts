@@ -12,7 +12,8 @@ export function withOwnBytes<T extends object>(record: T): T {
     // The copy is a plain `Uint8Array` and never a `Buffer`, because `Buffer.slice` shares memory.
     if (value instanceof Uint8Array) own[name] = new Uint8Array(value);
   }
-  const { items } = fields;
+  const { items, conditions } = fields;
+  if (conditions !== undefined) own['conditions'] = withOwnBytes(conditions as object);
   if (Array.isArray(items)) own['items'] = (items as readonly object[]).map(withOwnBytes);
   return own as T;
 }

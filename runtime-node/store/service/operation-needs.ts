@@ -5,7 +5,7 @@
 
 import type { Operation } from '../../../core/operations/command.js';
 import { isEntityKey, pathOfEntity } from '../../../core/operations/entity-command.js';
-import { SetFlag } from '../../../core/operations/key-value-command.js';
+import { hasCondition, SetFlag } from '../../../core/operations/key-value-command.js';
 import type { LockNeed } from '../../../core/operations/transaction-command.js';
 import { bucketNamed } from '../../../core/keys/partition-of-key.js';
 import type { SessionOperation, TransactionCall } from '../../../core/transactions/calls.js';
@@ -14,7 +14,7 @@ import type { WatchScope } from '../../../core/watches/frames.js';
 import type { Caller } from '../../security/gate.js';
 import { allows, type Action } from '../../security/permissions.js';
 import { needsOfScript } from './script-needs.js';
-import { isKeyRead, nameIn, factsOf } from '../../../core/operations/operation-table.js';
+import { isKeyRead, isKeyWrite, nameIn, factsOf } from '../../../core/operations/operation-table.js';
 
 export function checkOperation<Checked extends Operation>(caller: Caller, checked: Checked): Checked {
   const operation: Operation = checked;
@@ -27,8 +27,8 @@ export function checkOperation<Checked extends Operation>(caller: Caller, checke
   else if (operation.type === 'AskEntity') caller.require(permission, pathOfEntity(name));
   else if (isKeyRead(operation) && isEntityKey(name)) caller.require('entities:read', pathOfEntity(name));
   else caller.require(permission, name);
-  // A set that compares the value also needs read permission, because its outcome reveals whether the value was guessed.
-  if (operation.type === 'Set' && (operation.flags & SetFlag.ifEqualToValue) !== 0)
+  // A write that compares the value also needs read permission, because its outcome reveals whether the value was guessed.
+  if (isKeyWrite(operation) && hasCondition(operation, SetFlag.ifEqualToValue))
     caller.require('keys:read', name);
   return checked;
 }

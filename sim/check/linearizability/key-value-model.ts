@@ -1,5 +1,5 @@
 /**
- * The specification of one key of our store: conditional set, get, exists, delete.
+ * The specification of one key of our store: get, exists, and conditional set and delete.
  *
  * The first write of a key makes revision 0; each later set and each delete adds 1 to it. A deleted key keeps its revision (the
  * tombstone's) and counts as absent. Because revisions only grow, an answer that names an older one can never become legal
@@ -73,7 +73,10 @@ export function answer(state: KeyValueState, input: KeyValueInput): KeyValueOutp
     case 'exists':
       return state.present ? { type: 'exists', revision: state.revision } : { type: 'missing' };
     case 'delete':
-      return state.present ? { type: 'deleted', revision: state.revision + 1 } : { type: 'missing' };
+      if (!state.present) return { type: 'missing' };
+      return meets(state, input.condition)
+        ? { type: 'deleted', revision: state.revision + 1 }
+        : { type: 'notSet', revision: state.revision };
   }
 }
 
@@ -99,6 +102,10 @@ function step(
       return output === undefined || isLegalExists(state, output) ? state : undefined;
     case 'delete':
       if (!state.present) return output === undefined || output.type === 'missing' ? state : undefined;
+      if (!meets(state, input.condition))
+        return output === undefined || (output.type === 'notSet' && output.revision === state.revision)
+          ? state
+          : undefined;
       if (output !== undefined && (output.type !== 'deleted' || output.revision !== state.revision + 1))
         return undefined;
       return { revision: state.revision + 1, present: false, value: null };
@@ -115,7 +122,7 @@ function isLegalExists(state: KeyValueState, output: KeyValueOutput): boolean {
   return output.type === 'exists' && output.revision === state.revision;
 }
 
-function meets(state: KeyValueState, condition: SetCondition): boolean {
+function meets(state: KeyValueState, condition: SetCondition = unconditional): boolean {
   if (condition.ifExists && !state.present) return false;
   if (condition.ifNotExists && state.present) return false;
   if (condition.equalToValue !== undefined && condition.equalToValue !== state.value) return false;
@@ -125,7 +132,7 @@ function meets(state: KeyValueState, condition: SetCondition): boolean {
 /**
  * Computes hints about unanswered operations, to shorten the search. If a value was read and only one operation can have written
  * it, the read gives the revision of that write. Unanswered sets with the same condition are interchangeable if nobody read or
- * compared with their values. So are all unanswered deletes.
+ * compared with their values. So are unanswered deletes with the same condition.
  */
 function hints(
   operations: readonly Operation<KeyValueInput, KeyValueOutput>[],
@@ -136,11 +143,13 @@ function hints(
   for (const { input, output } of operations) {
     if (input.type === 'set' && output?.type !== 'notSet')
       writers.set(input.value, (writers.get(input.value) ?? 0) + 1);
-    if (input.type === 'set' && input.condition.equalToValue !== undefined)
+    if ('condition' in input && input.condition?.equalToValue !== undefined)
       compared.add(input.condition.equalToValue);
     if (output?.type === 'got' && !readAt.has(output.value)) readAt.set(output.value, output.revision);
   }
   return ({ input }) => {
+    if (input.type === 'delete')
+      return { impliedOutput: undefined, likeness: `delete ${JSON.stringify(input.condition)}` };
     if (input.type !== 'set') return { impliedOutput: undefined, likeness: input.type };
     const revision = readAt.get(input.value);
     if (revision !== undefined && writers.get(input.value) === 1) {
@@ -163,16 +172,24 @@ function hints(
 }
 
 function describeInput(input: KeyValueInput): string {
-  if (input.type === 'delete') return input.type;
+  if (input.type === 'delete') return `delete${describeCondition(input.condition)}`;
   if (input.type !== 'set') return input.mode === undefined ? input.type : `${input.type} (${input.mode})`;
-  const { ifExists, ifNotExists, equalToValue, equalToRevision } = input.condition;
+  return `set ${quote(input.value)}${describeCondition(input.condition)}`;
+}
+
+function describeCondition({
+  ifExists,
+  ifNotExists,
+  equalToValue,
+  equalToRevision,
+}: SetCondition = unconditional): string {
   const conditions = [
     ...(ifExists ? ['it exists'] : []),
     ...(ifNotExists ? ['it does not exist'] : []),
     ...(equalToValue === undefined ? [] : [`its value is ${quote(equalToValue)}`]),
     ...(equalToRevision === undefined ? [] : [`its revision is ${equalToRevision}`]),
   ];
-  return `set ${quote(input.value)}${conditions.length === 0 ? '' : ` if ${conditions.join(' and ')}`}`;
+  return conditions.length === 0 ? '' : ` if ${conditions.join(' and ')}`;
 }
 
 function describeOutput(output: KeyValueOutput): string {

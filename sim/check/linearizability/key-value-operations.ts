@@ -1,6 +1,6 @@
 /** The operations of the key/value model, and their results. */
 
-/** The conditions of a set. All that are given must hold. */
+/** The conditions of a set or a delete. All that are given must hold. */
 export interface SetCondition {
   readonly ifExists: boolean;
   readonly ifNotExists: boolean;
@@ -19,12 +19,12 @@ export interface ReadInput {
 export type KeyValueInput =
   | { readonly type: 'set'; readonly value: string | null; readonly condition: SetCondition }
   | ReadInput
-  | { readonly type: 'delete' };
+  | { readonly type: 'delete'; readonly condition?: SetCondition };
 
 export type KeyValueOutput =
   /** The set succeeded, and created this revision. */
   | { readonly type: 'set'; readonly revision: number }
-  /** The set's condition failed. `revision` is the key's current one, or -1 if the key was never written. */
+  /** The condition of a set, or of the delete of an existing key, failed. `revision` is the key's current one, or -1 if the key was never written. */
   | { readonly type: 'notSet'; readonly revision: number }
   | { readonly type: 'got'; readonly value: string | null; readonly revision: number }
   | { readonly type: 'exists'; readonly revision: number }

@@ -57,7 +57,7 @@ function asKept(
 
 /** The key's revision before the operation, if the input or the output shows it. */
 function revisionShown(input: KeyValueInput, output: KeyValueOutput | undefined): number | undefined {
-  if (output === undefined) return input.type === 'set' ? input.condition.equalToRevision : undefined;
+  if (output === undefined) return 'condition' in input ? input.condition?.equalToRevision : undefined;
   if (output.type === 'missing') return undefined;
   return output.type === 'set' || output.type === 'deleted' ? output.revision - 1 : output.revision;
 }

@@ -17,6 +17,7 @@ import { withCutPromotion } from './cut-promotion.js';
 import { profileNames, profileScenario, withOptions, type ProfileName } from './services.js';
 import { pacesOfSeed } from '../run-length.js';
 import type { KeyValueScenario } from '../settings.js';
+import { withConditions } from './variations.js';
 
 /**
  * The weight of each profile in the default sweep: how many seeds it gets in each cycle. A profile that is not listed gets 1, so
@@ -103,7 +104,7 @@ export function sweepScenario(seed: number): KeyValueScenario {
   // The strict checks of an orderly run allow no other clients, and no refusals.
   if (transactions?.orderly === true) return threaded;
   const varied = withTinyLimits(
-    withSideClients(withFullHeaps(withPendingUpgrade(hostingEntities(threaded)))),
+    withSideClients(withFullHeaps(withConditions(withPendingUpgrade(hostingEntities(threaded))))),
   );
   // The steps of a cut promotion need their messages.
   return cutsPromotion ? varied : withSomeMessageFaults(varied);

@@ -130,6 +130,13 @@ export function withErasures(scenario: KeyValueScenario): KeyValueScenario {
   return erases ? { ...scenario, settings: { ...scenario.settings, erases } } : scenario;
 }
 
+export function withConditions(scenario: KeyValueScenario): KeyValueScenario {
+  const { settings } = scenario;
+  return settings.upgrade === undefined
+    ? { ...scenario, settings: { ...settings, conditions: true } }
+    : scenario;
+}
+
 /** Adds an operator who changes retention policies, to half of the scenarios that remove dead entries and have a meta partition. */
 export function withPolicies(scenario: KeyValueScenario): KeyValueScenario {
   const { seed, settings } = scenario;

@@ -21,7 +21,12 @@ import type { Roster } from '../../../core/placement/roster.js';
 import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import type { Operation, Outcome } from '../../../core/operations/command.js';
 import { describeEntityKey } from '../../../core/operations/entity-command.js';
-import { KeyValueCode, SetFlag, type SetOperation } from '../../../core/operations/key-value-command.js';
+import {
+  KeyValueCode,
+  SetFlag,
+  type SetOperation,
+  type WriteConditions,
+} from '../../../core/operations/key-value-command.js';
 import { TransactionCode } from '../../../core/operations/transaction-command.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
 import type { RaftMessage } from '../../../core/raft/messages.js';
@@ -357,9 +362,12 @@ function describeAsked(operation: Operation): string {
     case 'AskEntity':
       return `ask ${describeEntityKey(operation.key)} ${describeJson(operation.message)}`;
     case 'Delete':
-      return `delete ${operation.key}`;
+      return [`delete ${operation.key}`, ...describeConditions(operation.conditions)].join(' ');
     case 'Extend':
-      return `extend ${operation.key} by ${operation.expiresMs} ms`;
+      return [
+        `extend ${operation.key} by ${operation.expiresMs} ms`,
+        ...describeConditions(operation.conditions),
+      ].join(' ');
     case 'Scan':
       return `scan ${operation.prefix}, ${operation.limit} keys`;
     case 'AcquireLock':
@@ -413,12 +421,21 @@ function describeAsked(operation: Operation): string {
   }
 }
 
-function describeSet({ key, value, flags, compareValue, compareRevision, expiresMs }: SetOperation): string {
-  const conditions = [
+function describeConditions(conditions: WriteConditions | undefined): readonly string[] {
+  if (conditions === undefined) return [];
+  const { flags, compareValue, compareRevision } = conditions;
+  return [
     ...((flags & SetFlag.ifExists) === 0 ? [] : ['if it exists']),
     ...((flags & SetFlag.ifNotExists) === 0 ? [] : ['if it does not exist']),
     ...((flags & SetFlag.ifEqualToValue) === 0 ? [] : [`if it is ${describeBytes(compareValue)}`]),
     ...((flags & SetFlag.ifEqualToRevision) === 0 ? [] : [`if at revision ${compareRevision}`]),
+  ];
+}
+
+function describeSet(set: SetOperation): string {
+  const { key, value, flags, expiresMs } = set;
+  const conditions = [
+    ...describeConditions(set),
     ...((flags & SetFlag.noRevision) === 0 ? [] : ['without a revision of what was']),
     ...(expiresMs === undefined ? [] : [`for ${expiresMs} ms`]),
   ];

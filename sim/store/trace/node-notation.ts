@@ -73,19 +73,19 @@ function readRequest(event: RequestEvent): NodeRequest {
   return group === undefined ? request : { direct: request, group: groupId(group) };
 }
 
-function writeOperation(operation: Operation): TraceOperation {
-  const fields = Object.entries(operation).map(([name, value]: [string, unknown]) => [
-    name,
-    value instanceof Uint8Array ? toBase64(value) : value,
-  ]);
+function writeOperation(operation: object): TraceOperation {
+  const fields = Object.entries(operation).map(([name, value]: [string, unknown]) => {
+    if (name === 'conditions') return [name, writeOperation(value as object)];
+    return [name, value instanceof Uint8Array ? toBase64(value) : value];
+  });
   return Object.fromEntries(fields) as TraceOperation;
 }
 
-function readOperation(operation: TraceOperation): Operation {
-  const fields = Object.entries(operation).map(([name, value]: [string, unknown]) => [
-    name,
-    typeof value === 'string' && BYTE_FIELDS.includes(name) ? bytesOf(value) : value,
-  ]);
+function readOperation(operation: object): Operation {
+  const fields = Object.entries(operation).map(([name, value]: [string, unknown]) => {
+    if (name === 'conditions') return [name, readOperation(value as object)];
+    return [name, typeof value === 'string' && BYTE_FIELDS.includes(name) ? bytesOf(value) : value];
+  });
   return Object.fromEntries(fields) as Operation;
 }
 

@@ -12,7 +12,9 @@ type Written<O> = O extends unknown
   ? {
       readonly [Field in keyof O]: Uint8Array extends O[Field]
         ? Exclude<O[Field], Uint8Array> | string
-        : O[Field];
+        : Field extends 'conditions'
+          ? Written<O[Field]>
+          : O[Field];
     }
   : never;
 

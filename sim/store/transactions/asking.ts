@@ -16,6 +16,8 @@ export interface ClientEnvironment {
   readonly ask: (salt: number, request: AnyRequest, hear: (answer: AnyAnswer, node: NodeId) => void) => void;
   /** The time without an answer after which another node is asked. */
   readonly timeoutUs: number;
+  /** Whether the cluster takes the conditions of deletes and extensions. */
+  readonly takesConditions: boolean;
   /** Records a coverage point. */
   readonly reach: (feature: string) => void;
 }

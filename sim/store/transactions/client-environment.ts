@@ -3,18 +3,18 @@
 import type { Stored } from '../../../core/messages/disk.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import type { NodeState } from '../../../core/node/state.js';
-import type { WorkloadSettings } from '../../scenario/scenario.js';
 import type { RunContext } from '../../system/system.js';
 import { drawOne, streamOf } from '../../world/chance.js';
 import { ask } from '../../world/client-link.js';
 import { callAt, nodesInUse, type World } from '../../world/state.js';
+import type { KeyValueScenario } from '../settings.js';
 import type { AnyAnswer, AnyRequest, ClientEnvironment } from './asking.js';
 
 const MS = 1_000;
 
 export function clientEnvironmentOf(
   world: World<NodeState, NodeMessage, AnyRequest, AnyAnswer, Stored>,
-  { seed, workload }: { readonly seed: number; readonly workload: WorkloadSettings },
+  { seed, workload, settings }: Pick<KeyValueScenario, 'seed' | 'workload' | 'settings'>,
   context: RunContext,
 ): ClientEnvironment {
   const stream = streamOf(seed, 'transaction client');
@@ -28,6 +28,7 @@ export function clientEnvironmentOf(
       const { id } = drawOne(stream, nodes.length > 0 ? nodes : world.nodes, salt);
       ask(world, id, request, (answer) => hear(answer, id));
     },
+    takesConditions: settings.conditions === true,
     timeoutUs: workload.clientTimeoutMs * MS,
     reach: (feature) => context.reach(feature),
   };

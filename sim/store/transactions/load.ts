@@ -186,6 +186,7 @@ function tryIt(work: Work, tries: number, done: () => void): void {
     mine: `${work.name}.${tries}`,
     number: work.number,
     attempt,
+    conditions: front.takesConditions,
     reads: isPast || dice.below(5, 5) === 0,
     // The `rooms` workload locks by prefix or range, which a yielding transaction cannot do.
     locks: isPatient || (mode === 'pessimistic' && dice.below(3, 7) > 0 && !(yields && kind === 'rooms')),

@@ -22,6 +22,7 @@ import { elementsOf } from '../client-history/history.js';
 import type { SessionKind } from '../settings.js';
 import { toBytes, toText } from '../text.js';
 import type { Attempt } from './attempt.js';
+import { toConditions } from '../operations.js';
 
 /** The random numbers of one transaction. Each draw passes a different `salt`, and the same salt always gives the same result. */
 export interface Dice {
@@ -43,6 +44,8 @@ export interface Scene {
   readonly reads: boolean;
   /** Whether the transaction takes its locks in advance. */
   readonly locks: boolean;
+  /** Whether deletes and extensions may have conditions. */
+  readonly conditions: boolean;
 }
 
 /** The outcome of an operation on keys; undefined for a lock. */
@@ -244,7 +247,21 @@ function* token(scene: Scene): Program {
     11,
   );
   if (only !== undefined) {
-    const gone = yield { type: 'Delete', key: only.key };
+    const { key, hops: seen } = only;
+    if (scene.conditions) {
+      const conditions = toConditions({ equalToValue: `${seen + 1}` });
+      const kept = yield dice.one<SessionOperation>(
+        [
+          { type: 'Delete', key, conditions },
+          { type: 'Extend', key, expiresMs: 1, conditions },
+        ],
+        12,
+      );
+      if (kept?.code !== KeyValueCode.notSet)
+        return contradict(attempt, `${key} had ${seen} hops, and had more`);
+    }
+    const asSeen = scene.conditions && { conditions: toConditions({ equalToValue: `${seen}` }) };
+    const gone = yield { type: 'Delete', key, ...asSeen };
     if (gone?.code !== KeyValueCode.deleted) return contradict(attempt, `${only.key} was there, and was not`);
   }
   yield* set(next, `${only === undefined ? 1 : only.hops + 1}`, {});

@@ -118,6 +118,23 @@ describe('while the upgrade is pending', () => {
     cluster.ask(1, 1_005, yielding);
     expect(said.get(1_005)?.code).toBe(SessionCode.set);
   });
+
+  it('refuses the conditions of a deletion, which the previous release would drop', () => {
+    const cluster = startCluster(3, { ...CURRENT, clusterVersion: 8 });
+    cluster.pass(3_000);
+    const conditions = { flags: 8, compareValue: null, compareRevision: 0 as never };
+    const operation = { type: 'Delete', key: 'k', conditions } as const;
+    const handle = { id: { node: nodeId(2), wall: 1, counter: 0 } as never, coordinatorKey: 'c' };
+
+    cluster.ask(1, 1_001, { operation });
+    cluster.ask(1, 1_002, {
+      transaction: { type: 'OperateInTransaction', handle, operationId: 'o', operation },
+    });
+
+    const { answers, said } = cluster.node(1);
+    for (const answer of [answers.get(1_001), said.get(1_002)])
+      expect(answer?.reason).toMatch(/^conditions of delete and extend need the new formats/);
+  });
 });
 
 describe('finalizing', () => {

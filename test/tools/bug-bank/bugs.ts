@@ -14,6 +14,7 @@ import { RUN_HOSTING, RUN_MODEL, RUN_REPORTS } from './bugs/run-model.js';
 import { WORKFLOWS } from './bugs/workflows.js';
 import { IDENTITIES } from './bugs/identity.js';
 import { JOINED_WRITES } from './bugs/joined-writes.js';
+import { WHOLE_ANSWERS } from './bugs/whole-answers.js';
 import { LEASE_CLOCK } from './bugs/lease-clock.js';
 import { LIMITS } from './bugs/limits.js';
 import { LIVENESS } from './bugs/liveness.js';
@@ -68,6 +69,7 @@ export const BUGS: readonly Bug[] = [
   ...SNAPSHOTS,
   ...STATE_MACHINE,
   ...JOINED_WRITES,
+  ...WHOLE_ANSWERS,
   ...RETRIES,
   ...CLOCKS,
   ...NODE,

@@ -1,6 +1,6 @@
 /** Executes the rows of a batch: independently, in any order, and interleaved with other batches. */
 
-import { KeyValueCode } from '../../../../core/operations/key-value-command.js';
+import { comparedBytes, KeyValueCode } from '../../../../core/operations/key-value-command.js';
 import { refusal } from '../../../../core/operations/operation.js';
 import type { Overload } from '../../../http/delay-gate.js';
 import { CLIENT_LIMITS } from '../../../http/limits.js';
@@ -147,6 +147,8 @@ function sentBytes(asked: ParsedRequest): number | undefined {
       return undefined;
     case 'Set':
       return MIN_ROW_BYTES + (operation.value?.length ?? 0) + (operation.compareValue?.length ?? 0);
+    case 'Delete':
+      return MIN_ROW_BYTES + comparedBytes(operation);
     default:
       return MIN_ROW_BYTES;
   }

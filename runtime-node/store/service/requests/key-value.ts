@@ -15,6 +15,8 @@ import {
   type KeyValueOperation,
   type KeyValueRead,
   type KeyValueWrite,
+  type SetOperation,
+  type WriteConditions,
 } from '../../../../core/operations/key-value-command.js';
 import { INT32, INT64, LIFETIME, type RequestReader } from '../request-reader.js';
 import {
@@ -43,32 +45,60 @@ const CONFLICT_HINTS = 256 | 512;
 /** @throws BadRequest, like all readers in this file. */
 export function readSet(reader: RequestReader): ParsedRequest {
   const expiresMs = reader.integer('expiresMs', LIFETIME, 0);
-  return finish(
-    reader,
-    {
-      type: 'Set',
-      key: reader.text('key'),
-      value: reader.bytes('value'),
-      flags: reader.integer('flags', INT32, SetFlag.none) & ~CONFLICT_HINTS,
-      compareValue: reader.bytes('compareValue'),
-      // This is a cast, because `revision()` would fail an assertion on a bad value. The core validates the revision later and
-      // refuses the request.
-      compareRevision: reader.integer('compareRevision', INT64, 0) as Revision,
-      ...(expiresMs === 0 ? {} : { expiresMs }),
-    },
-    expiresMs < 0 ? `expiresMs must not be negative, but is ${expiresMs}` : undefined,
-  );
+  const { flags, compareValue, compareRevision } = readConditions(reader);
+  const set: SetOperation = {
+    type: 'Set',
+    key: reader.text('key'),
+    value: reader.bytes('value'),
+    flags,
+    compareValue,
+    compareRevision,
+    ...(expiresMs === 0 ? {} : { expiresMs }),
+  };
+  const problem = expiresMs < 0 ? `expiresMs must not be negative, but is ${expiresMs}` : undefined;
+  return finish(reader, set, problem ?? problemWithFlags(set));
+}
+
+function readConditions(reader: RequestReader): WriteConditions {
+  return {
+    flags: reader.integer('flags', INT32, SetFlag.none) & ~CONFLICT_HINTS,
+    compareValue: reader.bytes('compareValue'),
+    // This is a cast, because `revision()` would fail an assertion on a bad value. The core validates the revision later and
+    // refuses the request.
+    compareRevision: reader.integer('compareRevision', INT64, 0) as Revision,
+  };
+}
+
+/** A comparison without its flag would be dropped. Clients send zeros, -1 and empty values for fields that they do not use. */
+function problemWithFlags({ flags, compareValue, compareRevision }: WriteConditions): string | undefined {
+  if (compareRevision > 0 && (flags & SetFlag.ifEqualToRevision) === 0)
+    return `compareRevision has no effect without its flag: add ${SetFlag.ifEqualToRevision} to flags`;
+  if (compareValue !== null && compareValue.length > 0 && (flags & SetFlag.ifEqualToValue) === 0)
+    return `compareValue has no effect without its flag: add ${SetFlag.ifEqualToValue} to flags`;
+  return undefined;
+}
+
+function conditionsField(conditions: WriteConditions): { readonly conditions?: WriteConditions } {
+  return conditions.flags === SetFlag.none ? {} : { conditions };
 }
 
 /** @param session the session of the batch, if the request is one of its rows. */
 export function readDelete(reader: RequestReader, session = readSession(reader)): ParsedRequest {
-  return finish(reader, { type: 'Delete', key: reader.text('key') }, undefined, session);
+  const conditions = readConditions(reader);
+  const operation = { type: 'Delete', key: reader.text('key'), ...conditionsField(conditions) } as const;
+  return finish(reader, operation, problemWithFlags(conditions), session);
 }
 
 export function readExtend(reader: RequestReader): ParsedRequest {
   const expiresMs = reader.integer('expiresMs', LIFETIME, 0);
-  const problem = expiresMs > 0 ? undefined : `expiresMs must be 1 or more, but is ${expiresMs}`;
-  return finish(reader, { type: 'Extend', key: reader.text('key'), expiresMs }, problem);
+  const conditions = readConditions(reader);
+  const problem =
+    expiresMs > 0 ? problemWithFlags(conditions) : `expiresMs must be 1 or more, but is ${expiresMs}`;
+  return finish(
+    reader,
+    { type: 'Extend', key: reader.text('key'), expiresMs, ...conditionsField(conditions) },
+    problem,
+  );
 }
 
 export function readGet(reader: RequestReader): ParsedRequest {
@@ -133,8 +163,8 @@ export type Handled = HandledFields<
   KeyValueWrite | KeyRead,
   {
     Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
-    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
-    Extend: 'key' | 'expiresMs' | 'ephemeral';
+    Delete: 'key' | 'conditions' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'conditions' | 'ephemeral';
     Get: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
     Exists: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
   }

@@ -19,6 +19,7 @@ import {
   type ScanOperation,
   type SetOperation,
   type Value,
+  type WriteConditions,
 } from '../../../../core/operations/key-value-command.js';
 import type { StagedWrite } from '../../../../core/operations/transaction-command.js';
 import { isEntityKey } from '../../../../core/operations/entity-command.js';
@@ -97,6 +98,8 @@ export function writeKey(keys: Keys, moment: Moment, operation: KeyValueWrite): 
   const now = latest(keys, operation.key);
   if (operation.type === 'Set') return setKey(keys, moment, operation, now);
   if (!isThere(now)) return told(KeyValueCode.doesNotExist, 0, ZERO_TIMESTAMP, undefined);
+  if (operation.conditions !== undefined && isRefused(operation.conditions, now, -1))
+    return told(KeyValueCode.notSet, now.revision, now.lastModified, now.expires);
   if (operation.type === 'Delete') {
     const gone = {
       ...supersede(now, true, moment),
@@ -113,22 +116,32 @@ export function writeKey(keys: Keys, moment: Moment, operation: KeyValueWrite): 
   return told(KeyValueCode.extended, kept.revision, kept.lastModified, kept.expires);
 }
 
-function setKey(
-  keys: Keys,
-  moment: Moment,
-  { key, value, flags, compareValue, compareRevision, expiresMs }: SetOperation,
+/** @param absent the revision of a key without an entry. */
+function isRefused(
+  { flags, compareValue, compareRevision }: WriteConditions,
   now: KeyFact | undefined,
-): KeyValueOutcome {
+  absent: number,
+): boolean {
   const there = isThere(now);
-  const entry = unlessRemoved(now);
-  // The leader of a new entity predicts the revision of its record.
-  const absent = isEntityKey(key) ? moment.floors.firstRevision - 1 : -1;
   const asked = (flag: number): boolean => (flags & flag) === flag;
-  const refused =
+  return (
     (asked(SetFlag.ifExists) && !there) ||
     (asked(SetFlag.ifNotExists) && there) ||
     (asked(SetFlag.ifEqualToValue) && !sameBytes(there ? now.value : null, compareValue)) ||
-    (asked(SetFlag.ifEqualToRevision) && (entry?.revision ?? absent) !== compareRevision);
+    (asked(SetFlag.ifEqualToRevision) && (unlessRemoved(now)?.revision ?? absent) !== compareRevision)
+  );
+}
+
+function setKey(
+  keys: Keys,
+  moment: Moment,
+  operation: SetOperation,
+  now: KeyFact | undefined,
+): KeyValueOutcome {
+  const { key, value, flags, expiresMs } = operation;
+  const entry = unlessRemoved(now);
+  // The leader of a new entity predicts the revision of its record.
+  const refused = isRefused(operation, now, isEntityKey(key) ? moment.floors.firstRevision - 1 : -1);
   // The leader handles the entity's message again.
   if (refused && isEntityKey(key)) return refusal(KeyValueCode.mustRetry);
   if (refused) {
@@ -140,7 +153,7 @@ function setKey(
     );
   }
   const fact: KeyFact = {
-    ...supersede(now, !asked(SetFlag.noRevision), moment),
+    ...supersede(now, (flags & SetFlag.noRevision) === 0, moment),
     value,
     lastModified: moment.stamp(),
     ...(expiresMs === undefined
@@ -529,8 +542,8 @@ export type Handled = HandledFields<
   KeyValueWrite | KeyRead | ScanOperation,
   {
     Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
-    Delete: 'key' | 'erases' | 'belowRevision' | 'ephemeral';
-    Extend: 'key' | 'expiresMs' | 'ephemeral';
+    Delete: 'key' | 'conditions' | 'erases' | 'belowRevision' | 'ephemeral';
+    Extend: 'key' | 'expiresMs' | 'conditions' | 'ephemeral';
     Get: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
     Exists: 'key' | 'mode' | 'revision' | 'at' | 'tombstone' | 'statement' | 'ephemeral';
     Scan:

@@ -102,7 +102,14 @@ export interface SetRequest extends KeyRequest {
   expiresMs?: number;
 }
 
-export interface ExtendRequest extends KeyRequest {
+interface Conditions extends Pick<SetRequest, 'compareValue' | 'compareRevision'> {
+  /** Only in Wavetank. A sum of the conditions of a set: 4, 8, 16 and 32. If one does not hold for an existing key, the code is 1. @default 0 */
+  flags?: number;
+}
+
+export interface DeleteRequest extends KeyRequest, Conditions {}
+
+export interface ExtendRequest extends KeyRequest, Conditions {
   /** The new time to live in milliseconds, from now. */
   expiresMs: number;
 }
@@ -143,7 +150,7 @@ export interface SetManyRequest {
 
 export interface DeleteManyRequest extends Identified {
   /** The keys. In a transaction, each item has the same `transactionId`. */
-  items: (Stored & Identified & Pick<KeyRequest, 'key' | 'transactionId' | 'coordinatorKey'>)[];
+  items: (Stored & Identified & Conditions & Pick<KeyRequest, 'key' | 'transactionId' | 'coordinatorKey'>)[];
   /** The key with which the transaction of the items was started. */
   coordinatorKey?: string;
 }

@@ -48,7 +48,7 @@ export interface Routes {
   /** Give a key a new time to live. @example {"key":"users/17","expiresMs":600000} */
   'POST /v1/kv/try-extend': { body: data.ExtendRequest; answer: data.WriteAnswer };
   /** Delete a key. @example {"key":"users/17"} */
-  'POST /v1/kv/try-delete': { body: data.KeyRequest; answer: data.WriteAnswer };
+  'POST /v1/kv/try-delete': { body: data.DeleteRequest; answer: data.WriteAnswer };
   /** Write several keys. @example {"items":[{"key":"users/1","value":"QWRh"},{"key":"users/2","value":"Qm9i"}]} */
   'POST /v1/kv/try-set-many': { body: data.SetManyRequest; answer: data.SetManyAnswer };
   /** Read several keys. @example {"items":[{"key":"users/1"},{"key":"users/2"}]} */

@@ -47,6 +47,39 @@ describe.each(PROTOCOLS)('key/values by %s', (protocol) => {
     expect(await get(key)).toMatchObject({ type: 3, value: 'c', revision: 3, expires: NEVER });
   });
 
+  it.each([
+    ['kv/try-delete', {}, 4],
+    ['kv/try-extend', { expiresMs: 3_600_000 }, 2],
+  ] as const)('obey the conditions of %s', async (path, fields, done) => {
+    const key = freshName('key');
+    const change = (conditions: Fields): Promise<Fields> =>
+      driver.call(path, { key, ...fields, ...conditions });
+    expect(await change({ flags: 32, compareRevision: 1 })).toMatchObject({ type: 103 });
+    await set(key, 'ann');
+    await set(key, 'ben');
+
+    for (const unmet of [{ flags: 32, compareRevision: 0 }, { flags: 16, compareValue: 'ann' }, { flags: 8 }])
+      expect(await change(unmet)).toMatchObject({ type: 1, revision: 1 });
+    expect(await change({ flags: 2 })).toMatchObject({ type: 100 });
+
+    expect(await get(key)).toMatchObject({ value: 'ben', expires: NEVER });
+    expect(await change({ flags: 52, compareValue: 'ben', compareRevision: 1 })).toMatchObject({
+      type: done,
+    });
+  });
+
+  it('obey the condition of each item of a batch of deletes', async () => {
+    const [kept, deleted] = [freshName('key'), freshName('key')];
+    await set(kept, 'ann');
+    await set(deleted, 'ben');
+
+    const items = [kept, deleted].map((key) => ({ key, flags: 16, compareValue: 'ben' }));
+
+    expect(await driver.call('kv/try-delete-many', { items })).toMatchObject({
+      items: [{ type: 1 }, { type: 4 }],
+    });
+  });
+
   it('count on after they have expired, which counts as absent', async () => {
     const key = freshName('key');
     await set(key, 'a', { expiresMs: 1 });

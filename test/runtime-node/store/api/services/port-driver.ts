@@ -74,7 +74,7 @@ const BODIES: Readonly<Record<ServicePath, (fields: Fields) => Fields>> = {
   'locks/try-unlock': (fields) => lockAsk('ReleaseLock', fields),
   'locks/get-info': (fields) => lockAsk('GetLock', fields),
   'kv/try-set': setAsk,
-  'kv/try-extend': ({ key, expiresMs, ...rest }) => ({ type: 'Extend', key, expiresMs, ...spaceOf(rest) }),
+  'kv/try-extend': ({ expiresMs, ...rest }) => ({ ...deleteAsk(rest), type: 'Extend', expiresMs }),
   'kv/try-delete': deleteAsk,
   'kv/try-get': (fields) => readAsk('Get', fields),
   'kv/try-exists': (fields) => readAsk('Exists', fields),
@@ -192,7 +192,9 @@ function setAsk({ key, value, flags, compareValue, compareRevision, expiresMs, .
 }
 
 function deleteAsk({ key, ...rest }: Fields): Fields {
-  return { type: 'Delete', key, ...spaceOf(rest) };
+  const { flags, compareValue, compareRevision } = setAsk(rest);
+  const conditions = flags === 0 ? {} : { conditions: { flags, compareValue, compareRevision } };
+  return { type: 'Delete', key, ...conditions, ...spaceOf(rest) };
 }
 
 function readAsk(type: string, { key, revision, readTimestamp, ...rest }: Fields): Fields {
