@@ -230,7 +230,7 @@ function tryToOpen(feed: Feed, watcher: Watcher, request: WatchRequest, ticksLef
   const problem = problemWithWatch(request, feed.layout, feed.limits.watchMaxCapacity);
   if (problem !== undefined) watcher.ending = watchRefused('invalidInput', problem);
   else if (plan.type === 'Wait') watcher.ending = watchRefused('mustRetry', `${plan.reason}; retry`);
-  else begin(watcher, plan, clusterOf(feed.state), (source) => reachedBy(feed.state, source));
+  else begin(watcher, plan, clusterOf(feed), (source) => reachedBy(feed.state, source));
 }
 
 function planIn(feed: Feed, request: WatchRequest): Plan {
@@ -238,7 +238,7 @@ function planIn(feed: Feed, request: WatchRequest): Plan {
   return planWatch(
     {
       layout,
-      cluster: clusterOf(state),
+      cluster: clusterOf(feed),
       find(partition, from) {
         const own = ownSource(feed, partition);
         if (own !== undefined && (from === undefined || reachesBackTo(own.history, from))) return own;
@@ -314,17 +314,15 @@ export function sourcesOf({ replicas, mirrors }: Feed): readonly Source[] {
   return [...replicas.values(), ...allMirrors(mirrors)];
 }
 
-function refusalOfWatch(
-  { limits, layout, watchers, state }: Feed,
-  request: WatchRequest,
-): WatchRefused | undefined {
+function refusalOfWatch(feed: Feed, request: WatchRequest): WatchRefused | undefined {
+  const { limits, layout, watchers } = feed;
   if (request.ephemeral === true)
     return watchRefused(
       'unsupportedOnEphemeral',
       'ephemeral keys are not in the log and cannot be watched: use persistent keys',
     );
   // A valid cursor may name a partition that was created a moment ago, and that this node does not know yet.
-  const own = clusterOf(state);
+  const own = clusterOf(feed);
   const early = request.cursors?.find(
     ({ partition, cluster = own }) => partition >= layout.nextPartition && cluster === own,
   );

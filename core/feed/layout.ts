@@ -16,6 +16,8 @@ export interface FeedNode {
   readonly partitions: number;
   /** The nodes of the cluster, used until the meta partition has a list of members. */
   readonly voters: readonly number[];
+  /** Identifies the data of a node that has no peers and no cluster id. Other data has another one. */
+  readonly dataId?: string | undefined;
 }
 
 export function mapOfState({ groups }: NodeState, pool: number): PartitionMap {
@@ -36,9 +38,9 @@ function lastOf({ keySpace }: KeySpan): KeySpan {
   return { keySpace, start: `${keySpace}0`, end: '' };
 }
 
-/** The id of the cluster; empty if nodes do not check their identity. */
-export function clusterOf({ identity }: NodeState): string {
-  return identity?.cluster ?? '';
+/** The id of the cluster, which cursors carry; empty if it has none. */
+export function clusterOf({ state, own }: { readonly state: NodeState; readonly own: FeedNode }): string {
+  return state.identity?.cluster ?? own.dataId ?? '';
 }
 
 /** The ids of the members' nodes. */

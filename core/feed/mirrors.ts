@@ -143,7 +143,7 @@ export function askNext({ mirrors, own, state, layout }: Asker, mirror: Mirror):
   mirror.asked = { id, node, ticksLeft: ANSWER_TICKS + (mayWait ? WAIT_TICKS : 0) };
   mirrors.byQuestion.set(id, mirror);
   const continues = mirror.standing !== undefined;
-  const cluster = clusterOf(state);
+  const cluster = clusterOf({ state, own });
   mirrors.outbox.push({
     to: node,
     message: { type: 'HistoryAsk', id, cluster, partition, ...(after && { after }), continues, mayWait },

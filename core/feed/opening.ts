@@ -154,7 +154,7 @@ function settledSource(
   const { sources, given, owners } = search;
   const { layout, cluster } = sources;
   // A cluster that was restored or created anew may have the same address, and has another log.
-  if (cluster !== '' && (from?.cluster ?? cluster) !== cluster) return 'unavailable';
+  if ((from?.cluster ?? cluster) !== cluster) return 'unavailable';
   const source = sources.find(partition, from);
   if (source === 'unavailable') return source;
   if (source === 'loading') {

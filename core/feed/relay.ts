@@ -69,7 +69,7 @@ export function tickRelay(feed: Feed): void {
 
 function asked(feed: Feed, node: number, ask: HistoryAsk, isReady: boolean): void {
   const { state, own, waiting } = feed;
-  if (!isReady || ask.cluster !== clusterOf(state) || !nodesOf(state, own).includes(node))
+  if (!isReady || ask.cluster !== clusterOf(feed) || !nodesOf(state, own).includes(node))
     return refuse(feed, node, ask);
   const source = ownSource(feed, ask.partition);
   const newest = source?.history.changes.at(-1)?.index ?? source?.history.lost.index;

@@ -6,6 +6,8 @@ import type { LogWriter } from './log-writer.js';
 import type { BatchStore, StateProgress } from './state-store.js';
 
 export interface Layout {
+  /** The random id of a folder that has log files. */
+  readonly id?: string;
   readonly identity: DataIdentity;
   /** The file `wal/identity`, if the log has its own files. */
   readonly identityFile?: CachedFile;

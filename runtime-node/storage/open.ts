@@ -131,6 +131,8 @@ export type Repairs = 'nothing' | 'from memory' | 'from peers';
 export interface ScrubbedStorage<Stored> extends Storage<Stored> {
   /** The scrubber, which checks the folder's files in the background. Undefined before `start`. */
   scrubber(): Scrubber | undefined;
+  /** The random id that the folder got when it was new. Undefined in format 2. */
+  readonly folderId: FolderId | undefined;
   /** Whether `finalize` had given the folder its cluster version before this start. */
   readonly wasFinalized: boolean;
   /** Makes a later cluster version durable, for a machine that does not store it. Earlier releases then refuse the folder. */
@@ -299,6 +301,7 @@ async function openFolder<Stored>(
         };
       },
       scrubber: () => scrubber,
+      folderId: layout.id,
       wasFinalized: found.type === 'Current' && found.identity.isFinalized === true,
       async finalize(version) {
         assert(
@@ -380,6 +383,7 @@ async function currentLayout<Stored>(
   const identityFile = await cacheLogIdentity(folder);
   let formatNow = format;
   return {
+    id,
     identity,
     identityFile,
     isState,

@@ -1,5 +1,7 @@
 /** Starts a node in this process, with a storage and without sockets, and gives the port for its client. */
 
+import { randomBytes } from 'node:crypto';
+
 import type { Caller } from '../../../core/machine/caller.js';
 import type { AnyEntity } from '../../../core/machine/entity.js';
 import { NO_NODE, nodeId } from '../../../core/machine/units.js';
@@ -109,9 +111,10 @@ async function start(
   // `host` cannot be used here, because the range service asks for it during `assembleNode`, before it is assigned.
   let started: NodeHost | undefined = undefined;
   const ranges = createRangeService(nodeOptions, () => started, log);
+  const dataId = ('folderId' in storage ? storage.folderId : undefined) ?? randomBytes(16).toString('hex');
   const watches = createWatchService(
     { request: (call) => host.request(call) as Promise<ClientAnswer>, whyNotReady: () => fatal },
-    nodeOptions,
+    { ...nodeOptions, dataId },
     watchSettings,
     memoryLimit(),
   );

@@ -32,6 +32,7 @@ import {
 import { bytesOfChange, RECORD_BYTES } from '../../../core/watches/change.js';
 import { eraseValues } from '../../../core/watches/history.js';
 import type { HistoryHoldAnswer, HistoryHoldRequest } from '../../../core/watches/hold-plan.js';
+import type { FeedNode } from '../../../core/feed/layout.js';
 import { reachedBy } from '../../../core/feed/source.js';
 import type { Watcher } from '../../../core/feed/watcher.js';
 import { renderMetrics } from '../../support/exposition.js';
@@ -87,7 +88,7 @@ const GATHER_MS_PER_CONNECTION = 1;
  */
 export function createWatchService(
   node: WatchedNode,
-  options: NodeOptions,
+  options: NodeOptions & FeedNode,
   settings: WatchSettings,
   memoryBytes: number,
   channel?: RelayChannel,
