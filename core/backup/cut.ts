@@ -197,7 +197,9 @@ function chooseAgain(cut: Cut): void {
 }
 
 function note({ at, before, early, late }: Chosen, layout: Layout, change: KeyChange): void {
-  const { key, commitTimestamp, partition, index } = change;
+  const { kind, key, commitTimestamp, partition, index } = change;
+  // An expiry replaces no version, and the key's entry has its time.
+  if (kind === 'expired') return;
   // Ignore a change from a partition that no longer owns the key: this node's replica of it may be far behind. Also ignore a
   // change that is already known: a replica that was dropped applies its log again when it returns.
   const owner = rangeOfKey(layout, key)?.partition ?? partitionOfKey(key, layout.partitions);

@@ -37,6 +37,7 @@ export interface Watcher {
   readonly number: number;
   readonly scope: WatchScope;
   readonly keysOnly: boolean;
+  readonly wantsExpiries: boolean;
   readonly capacity: number;
   /** The partitions to which the request restricts the watch; undefined or empty for all. */
   readonly partitions: readonly number[] | undefined;
@@ -93,6 +94,7 @@ export function newWatcher(
     number,
     scope: request.scope,
     keysOnly: request.keysOnly === true,
+    wantsExpiries: request.expiries === true,
     capacity,
     partitions: request.partitions,
     places: new Map(),
@@ -137,6 +139,7 @@ export function begin(
 /** Queues a change if the watcher wants it, and returns whether it does. */
 export function offer(watcher: Watcher, { cursor }: Place, change: KeyChange): boolean {
   if (!isAfter(change, cursor) || !covers(watcher.scope, change.key)) return false;
+  if (change.kind === 'expired' && !watcher.wantsExpiries) return false;
   const shown = watcher.keysOnly ? { ...change, value: null } : change;
   watcher.queue.push(shown);
   watcher.bytes += bytesOfChange(shown);

@@ -133,6 +133,8 @@ export interface Command {
   readonly startsLeases?: true;
   /** From this command on, the partition archives versions in blocks of this size (`partition/mvcc/version-blocks.ts`). */
   readonly versionsPerBlock?: number;
+  /** The keys that `lapsed` ends are changes for watches. Every replica then has the same changes, whenever it was upgraded. */
+  readonly tellsExpiries?: true;
 }
 
 /** A write of one row of an entity: a key next to its record, such as a workflow step or an outbox item (`keys/row-keys.ts`). */

@@ -29,7 +29,8 @@ export type Upkeep =
   /** Changes nothing. It is proposed because a new checkpoint needs a log entry after the previous checkpoint. */
   | { readonly type: 'Checkpoint' };
 
-type Optional = 'lapsed' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'startsLeases' | 'versionsPerBlock';
+type Optional =
+  'lapsed' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'startsLeases' | 'versionsPerBlock' | 'tellsExpiries';
 
 export type Header = Pick<Command, 'requestId' | 'basis' | 'stampedAt'> & {
   readonly [Field in Optional]?: Command[Field] | undefined;

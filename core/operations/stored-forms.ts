@@ -72,6 +72,7 @@ export function entryOf(command: StoredCommand): LogEntry {
     keepsExpiry,
     startsLeases: command.startsLeases,
     versionsPerBlock: command.versionsPerBlock,
+    tellsExpiries: command.tellsExpiries,
     storedAs: operation,
     operations: work.type === 'Batch' ? work.operations : [command],
     joinedIn: work.type === 'Batch' ? work.group : undefined,

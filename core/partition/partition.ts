@@ -90,6 +90,8 @@ export interface Applied extends Answer {
   readonly pages?: HistoryChange;
   /** The operations and entity rows that this log entry executed, each with the history pages that it writes or removes. */
   readonly executed?: readonly ExecutedWrite[];
+  /** The keys after the entry's expiries and before its operations. Only for an entry with `tellsExpiries`. @internal */
+  readonly afterExpiries?: Contents['keys'];
 }
 
 /** Advances past an entry without a command, such as a new leader's first one. */
@@ -153,7 +155,8 @@ export function applyEntry(
 
   const applying: Applying = { index, entry, window: kept, apart, executed: EMPTY_LIST };
   const operation = soleOperationOf(entry);
-  const change = changeOf(applyExpiries(withBlocks(state, entry), index, entry), retries, applying);
+  const unexpired = applyExpiries(withBlocks(state, entry), index, entry);
+  const change = changeOf(unexpired, retries, applying);
   const { executed } = applying;
   const { contents: after, outcome, reason, lacks, fence, pages, named } = change;
   const contents = after.ownership
@@ -174,7 +177,8 @@ export function applyEntry(
     lastModified,
     digest: mixEntry(state.digest, index, entry, outcome, parts),
   };
-  const applied = { state: withRetention(next, contents), outcome, executed };
+  const plain = { state: withRetention(next, contents), outcome, executed };
+  const applied = entry.tellsExpiries ? { ...plain, afterExpiries: unexpired.keys } : plain;
   if (reason === undefined && lacks === undefined && pages === undefined) return applied;
   return {
     ...applied,

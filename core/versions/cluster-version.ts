@@ -142,6 +142,8 @@ export const CLUSTER_VERSIONS = {
     features: [
       // Deletions and extensions of keys have conditions.
       'conditionalChanges',
+      // The expiry of a key is a change that watches deliver.
+      'toldExpiries',
     ],
   },
 } as const;

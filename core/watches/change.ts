@@ -2,7 +2,7 @@
  * The changes of keys that a log entry makes.
  *
  * They follow from the command and the states around it, so all replicas find the same ones. Values come from the command or from the
- * write intents, so none is read from the disk. An expiry is no change.
+ * write intents, so none is read from the disk.
  */
 
 import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
@@ -11,17 +11,18 @@ import { mapGet } from '../collections/ordered-map.js';
 import { present } from '../machine/assert.js';
 import type { GroupId, LogIndex } from '../machine/units.js';
 import { KeyValueCode, type Outcome, type Value } from '../operations/command.js';
-import type { Stamped } from '../operations/log-entry.js';
+import type { LogEntry, Stamped } from '../operations/log-entry.js';
 import { TransactionCode, type StagedWrite, type TransactionId } from '../operations/transaction-command.js';
 import { nextStamp } from '../partition/contents.js';
+import { isLive } from '../partition/mvcc/key-history.js';
 import type { PartitionState } from '../partition/partition.js';
 import { recordOf } from '../partition/transactions/transaction-records.js';
 import { preparedIn } from '../partition/transactions/write-intents.js';
 import { timestampOf } from '../transactions/names.js';
 import type { KeySpan } from '../keys/key-span.js';
 
-/** The kind of a change to a key. */
-export type ChangeKind = 'set' | 'deleted' | 'extended';
+/** The kind of a change to a key. After `deleted` and `expired`, the key is gone. Only `set` and `deleted` make a new revision. */
+export type ChangeKind = 'set' | 'deleted' | 'extended' | 'expired';
 
 /** A committed change of a persistent key. */
 export interface KeyChange {
@@ -39,7 +40,7 @@ export interface KeyChange {
   /** The label that the transaction gave at its start; null for none. */
   readonly origin: string | null;
   readonly partition: number;
-  /** The index of the entry in the partition's log. An entry changes a key at most once. */
+  /** The index of the entry in the partition's log. An entry writes a key at most once, but may expire it first. */
   readonly index: number;
 }
 
@@ -135,6 +136,40 @@ export function changesOfEntry(entry: AppliedEntry): readonly KeyChange[] {
     default:
       return EMPTY_LIST;
   }
+}
+
+/**
+ * The keys that an entry has ended, which come before its writes. An expiry in the log has no effect if the key was written
+ * since the leader proposed it.
+ *
+ * @param afterExpiries the keys before the entry's operations, which may write an expired key again.
+ */
+export function expiriesOfEntry(
+  partition: GroupId,
+  { lapsed = EMPTY_LIST }: LogEntry,
+  before: PartitionState,
+  afterExpiries: PartitionState['keys'],
+): readonly KeyChange[] {
+  const keys = new Set(lapsed.filter(({ space }) => space === 'key').map(({ name }) => name));
+  const changes: KeyChange[] = [];
+  for (const key of keys) {
+    const [was, is] = [mapGet(before.keys, key), mapGet(afterExpiries, key)];
+    if (was === undefined || is === undefined || !isLive(was) || isLive(is)) continue;
+    changes.push({
+      type: 'Change',
+      kind: 'expired',
+      key,
+      value: null,
+      revision: is.revision,
+      expires: is.expires,
+      commitTimestamp: is.lapsedAt,
+      transactionId: ZERO_TIMESTAMP,
+      origin: null,
+      partition,
+      index: before.applied + 1,
+    });
+  }
+  return changes;
 }
 
 function published(

@@ -17,6 +17,8 @@ export interface WatchRequest {
   /** Always refused: ephemeral keys are not in the log. */
   readonly ephemeral?: boolean | undefined;
   readonly keysOnly?: boolean | undefined;
+  /** Whether the watcher gets changes of the kind `expired`, which Kahuna's clients cannot read. */
+  readonly expiries?: boolean | undefined;
   /** How many changes may wait for the watcher; 0 or absent for the default. */
   readonly capacity?: number | undefined;
   /** Restricts the watch to these partitions. Empty or absent for all partitions that have keys of the scope. */
@@ -70,8 +72,8 @@ export const FRAME_NUMBERS = {
   Opened: 6,
 } as const;
 
-/** In the order of their numbers on the wire. */
-export const CHANGE_KINDS = ['set', 'deleted', 'extended'] as const;
+/** In the order of their numbers on the wire. Kahuna's protocol has only the first three. */
+export const CHANGE_KINDS = ['set', 'deleted', 'extended', 'expired'] as const;
 export const HOLD_REQUEST_TYPES = ['Acquire', 'Renew', 'Release', 'List'] as const;
 
 export function isTerminal(frame: WatchFrame | undefined): frame is TerminalFrame {

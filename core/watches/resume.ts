@@ -8,8 +8,8 @@ export interface Resumption {
   /** By partition; empty until the watch has opened. */
   readonly cursors: Map<number, WatchCursor>;
   /**
-   * By partition: the keys whose changes were already received from the log entry after the cursor. A stream may break in the
-   * middle of a transaction.
+   * By partition: the changes that were already received from the log entry after the cursor, each as its kind and key. A stream
+   * may break in the middle of a transaction, or between a key's expiry and its next write.
    */
   readonly partial: Map<number, { readonly index: number; readonly keys: Set<string> }>;
 }
@@ -27,7 +27,8 @@ export function receiveFrame({ cursors, partial }: Resumption, frame: WatchFrame
   }
   if (frame.type === 'Progress') cursors.set(frame.cursor.partition, frame.cursor);
   if (frame.type !== 'Change') return undefined;
-  const { partition, index, key } = frame;
+  const { partition, index } = frame;
+  const key = `${frame.kind} ${frame.key}`;
   const cursor = cursors.get(partition);
   if (cursor !== undefined) cursors.set(partition, { ...cursor, index: index - 1 });
   let entry = partial.get(partition);

@@ -179,9 +179,10 @@ function requestOf(wanted: string | WatchScope, { from, keysOnly, capacity }: Wa
   const scope = typeof wanted === 'string' ? { prefix: wanted } : { ...wanted };
   if (typeof nameOfScope(scope) !== 'string')
     throw new TypeError('a watch needs a prefix, { key }, { prefix } or { keySpace, start, end }');
-  if (from === undefined) return { scope, keysOnly, capacity };
+  const request = { scope, keysOnly, capacity, expiries: true };
+  if (from === undefined) return request;
   const start = Array.isArray(from) ? { cursors: from } : { resumeFrom: timestampOf(from as Moment) };
-  return { scope, keysOnly, capacity, ...start };
+  return { ...request, ...start };
 }
 
 const FINAL: readonly string[] = ['invalidInput', 'unexpected', 'unauthenticated', 'permissionDenied'];

@@ -81,7 +81,11 @@ export function judgeRun(
   });
   const { verdict } = checked;
   if (verdict !== 'invalid') {
-    const ofWatches = failureBy(() => checkWatches(watchers.finish(), references), context.nowUs());
+    const wasPending = scenario.settings.upgrade !== undefined;
+    const ofWatches = failureBy(
+      () => checkWatches(watchers.finish(), references, wasPending),
+      context.nowUs(),
+    );
     return { verdict: ofWatches === undefined ? verdict : 'invalid', failure: ofWatches };
   }
   const detail = explainCounterexample(checked);

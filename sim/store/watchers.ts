@@ -107,7 +107,13 @@ export function createWatchers(seed: number, partitions: number): Watchers {
     const cursors = [...client.resumption.cursors.values()].map((cursor) =>
       knowsIndexes ? cursor : { ...cursor, index: 0 },
     );
-    const watcher = openWatch(feed, { scope, keysOnly, cursors, capacity: client.capacity });
+    const watcher = openWatch(feed, {
+      scope,
+      keysOnly,
+      expiries: knowsIndexes,
+      cursors,
+      capacity: client.capacity,
+    });
     if ('type' in watcher) received.push({ node, frame: watcher, isGivenOut: false });
     else client.stream = { node, feed, watcher };
   }

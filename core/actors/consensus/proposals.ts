@@ -172,11 +172,16 @@ export function proposeTick(turn: Turn, opened: OpenGroup): void {
 
 function payloadOf(turn: Turn, opened: OpenGroup, given: Command, extend: boolean): Uint8Array {
   const { state } = turn.published.membership;
-  const command = withBlockSize(turn, opened, given);
+  const command = withBlockSize(turn, opened, withToldExpiries(turn, given));
   const isUpgraded = beganAtFirstVersion(state) && versionInUse(state) > FIRST_CLUSTER_VERSION;
   const keepsExpiry = extend && hasFeature(state, 'expiryHistory');
   const marked = keepsExpiry ? withFields(command, { keepsExpiry }) : command;
   return encodeCommand(isUpgraded ? { ...marked, isUpgraded } : marked);
+}
+
+function withToldExpiries(turn: Turn, command: Command): Command {
+  const endsKey = command.lapsed?.some(({ space }) => space === 'key') === true;
+  return endsKey && isEnabled(turn, 'toldExpiries') ? { ...command, tellsExpiries: true } : command;
 }
 
 /** Adds the option `versionsPerBlock` to each command until the partition's replicated state has that value. */

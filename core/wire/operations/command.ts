@@ -158,6 +158,8 @@ export const COMMAND = hotMessage<CommandFields>(
     isUpgraded: optional(bool(57)),
     /** If this command extends a key's time to live, the key records its previous expiry. From cluster version 3 on. */
     keepsExpiry: writtenAs(58, optional(bool(92))),
+    /** The keys that this command expires are changes for watches. From cluster version 9 on. */
+    tellsExpiries: optional(bool(140)),
     /** Only with a scan: deleted and expired keys do not count towards its limit of examined keys. */
     skipsDead: writtenAs(96, optional(bool(91))),
     /** From this command on, the partition archives versions in blocks of this size. From cluster version 3 on. */

@@ -1067,8 +1067,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'Command requestId():10 basis:16 stampedAt!:26 operation!:34+/34 lapsed?():162 take?:170+/170 trim?:442 reclaim?:722 rows?():786 tick?:762 isUpgraded?:456 keepsExpiry?:736/736@464 skipsDead?:728/728@768 versionsPerBlock?():776 startsLeases?:880':
-  ({ requestId, basis, stampedAt, operation, lapsed, take, trim, reclaim, rows, tick, isUpgraded, keepsExpiry, skipsDead, versionsPerBlock, startsLeases }: Columns<'requestId' | 'basis' | 'stampedAt' | 'operation' | 'lapsed' | 'take' | 'trim' | 'reclaim' | 'rows' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'skipsDead' | 'versionsPerBlock' | 'startsLeases'>, rule) => ({
+  'Command requestId():10 basis:16 stampedAt!:26 operation!:34+/34 lapsed?():162 take?:170+/170 trim?:442 reclaim?:722 rows?():786 tick?:762 isUpgraded?:456 keepsExpiry?:736/736@464 tellsExpiries?:1120 skipsDead?:728/728@768 versionsPerBlock?():776 startsLeases?:880':
+  ({ requestId, basis, stampedAt, operation, lapsed, take, trim, reclaim, rows, tick, isUpgraded, keepsExpiry, tellsExpiries, skipsDead, versionsPerBlock, startsLeases }: Columns<'requestId' | 'basis' | 'stampedAt' | 'operation' | 'lapsed' | 'take' | 'trim' | 'reclaim' | 'rows' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'tellsExpiries' | 'skipsDead' | 'versionsPerBlock' | 'startsLeases'>, rule) => ({
     write(writer, it) {
       requestId.write(writer, 10, it.requestId);
       basis.write(writer, 16, it.basis);
@@ -1085,9 +1085,10 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if (it.versionsPerBlock !== undefined) versionsPerBlock.write(writer, 776, it.versionsPerBlock);
       if (it.rows !== undefined) rows.write(writer, 786, it.rows);
       if (it.startsLeases !== undefined) startsLeases.write(writer, 880, it.startsLeases);
+      if (it.tellsExpiries !== undefined) tellsExpiries.write(writer, 1120, it.tellsExpiries);
     },
     read(reader) {
-      let $requestId = requestId.initial, $basis = basis.initial, $stampedAt = stampedAt.initial, $operation = operation.initial, $lapsed = lapsed.initial, $take = take.initial, $trim = trim.initial, $reclaim = reclaim.initial, $rows = rows.initial, $tick = tick.initial, $isUpgraded = isUpgraded.initial, $keepsExpiry = keepsExpiry.initial, $skipsDead = skipsDead.initial, $versionsPerBlock = versionsPerBlock.initial, $startsLeases = startsLeases.initial, other;
+      let $requestId = requestId.initial, $basis = basis.initial, $stampedAt = stampedAt.initial, $operation = operation.initial, $lapsed = lapsed.initial, $take = take.initial, $trim = trim.initial, $reclaim = reclaim.initial, $rows = rows.initial, $tick = tick.initial, $isUpgraded = isUpgraded.initial, $keepsExpiry = keepsExpiry.initial, $tellsExpiries = tellsExpiries.initial, $skipsDead = skipsDead.initial, $versionsPerBlock = versionsPerBlock.initial, $startsLeases = startsLeases.initial, other;
       while (reader.pos < reader.len) {
         const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
         if (tag === 10) $requestId = requestId.read(reader, requestId.what, $requestId);
@@ -1102,6 +1103,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else if (tag === 762) $tick = tick.read(reader, tick.what, $tick);
         else if (tag === 456) $isUpgraded = isUpgraded.read(reader, isUpgraded.what, $isUpgraded);
         else if (tag === 736) $keepsExpiry = keepsExpiry.read(reader, keepsExpiry.what, $keepsExpiry);
+        else if (tag === 1120) $tellsExpiries = tellsExpiries.read(reader, tellsExpiries.what, $tellsExpiries);
         else if (tag === 728) $skipsDead = skipsDead.read(reader, skipsDead.what, $skipsDead);
         else if (tag === 776) $versionsPerBlock = versionsPerBlock.read(reader, versionsPerBlock.what, $versionsPerBlock);
         else if (tag === 880) $startsLeases = startsLeases.read(reader, startsLeases.what, $startsLeases);
@@ -1120,6 +1122,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ($tick !== tick.initial) made.tick = $tick;
       if ($isUpgraded !== isUpgraded.initial) made.isUpgraded = $isUpgraded;
       if ($keepsExpiry !== keepsExpiry.initial) made.keepsExpiry = $keepsExpiry;
+      if ($tellsExpiries !== tellsExpiries.initial) made.tellsExpiries = $tellsExpiries;
       if ($skipsDead !== skipsDead.initial) made.skipsDead = $skipsDead;
       if ($versionsPerBlock !== versionsPerBlock.initial) made.versionsPerBlock = versionsPerBlock.value(reader, $versionsPerBlock, versionsPerBlock.what);
       if ($startsLeases !== startsLeases.initial) made.startsLeases = $startsLeases;

@@ -92,7 +92,7 @@ async function print({ keys }: WavetankClient, scope: WatchScope, flags: WatchFl
 
 function textLine({ kind, key, revision, value, expires }: KeyChange): string {
   const words = [kind, JSON.stringify(key), `revision ${revision}`];
-  if (expires.wall !== 0) words.push(`until ${timeText(expires)}`);
+  if (expires.wall !== 0 && kind !== 'expired') words.push(`until ${timeText(expires)}`);
   if (value === null) return words.join(' ');
   const text = valueJson(value)['value'];
   return `${words.join(' ')}: ${text === null ? `${value.length} bytes that are no text` : JSON.stringify(text)}`;

@@ -53,7 +53,7 @@ function idOf(positions: Positions): string {
  * @throws BadRequest
  */
 export function bodyOfQuery(query: URLSearchParams, positions: Positions): string {
-  const body: Record<string, unknown> = {};
+  const body: Record<string, unknown> = { expiries: true };
   for (const [name, value] of query) {
     if (TEXTS.includes(name)) body[name] = value;
     else if (NUMBERS.includes(name)) body[name] = /^\d+$/.test(value) ? Number(value) : value;

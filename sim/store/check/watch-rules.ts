@@ -19,8 +19,9 @@ export interface WatchHistory {
   readonly scope: WatchScope;
   readonly keysOnly: boolean;
   /**
-   * Whether the watcher resumes by log indexes as our client does, and so must deliver each change once. Otherwise it resumes by
-   * timestamps (watermarks) alone, as the clients of Kahuna do, the server whose API the store implements.
+   * Whether the watcher acts as our client: it gets expiries, resumes by log indexes, and so must deliver each change once.
+   * Otherwise it acts as a client of Kahuna, the server whose API the store implements. Those cannot read expiries, and resume
+   * by timestamps (watermarks) alone.
    */
   readonly knowsIndexes: boolean;
   readonly received: { readonly node: number; readonly frame: WatchFrame; readonly isGivenOut: boolean }[];
@@ -44,23 +45,30 @@ interface Committed {
   readonly index: number;
   readonly kind: ChangeKind;
   readonly fact: KeyFact;
+  readonly at: Timestamp;
   /**
    * Whether this change or an earlier one extended the key's time to live. The change's timestamp may then be later than
-   * `fact.lastModified`.
+   * `at`.
    */
   readonly wasExtended: boolean;
   readonly mayBeErased: boolean;
 }
 
-/** @throws PropertyBroken */
+/**
+ * @param wasPending whether the cluster began at an earlier version, whose entries tell no expiries.
+ * @throws PropertyBroken
+ */
 export function checkWatches(
   histories: readonly WatchHistory[],
   references: readonly (Reference | undefined)[],
+  wasPending: boolean,
 ): void {
   const partitions = references.slice(1).filter((reference) => reference !== undefined);
-  const logs = partitions.map(committedIn);
+  const logs = partitions.map((reference) => committedIn(reference, wasPending));
   for (const history of histories) {
-    const watched = logs.map((log) => log.filter(({ key }) => isWatched(history.scope, key)));
+    const isWanted = ({ key, kind }: Committed): boolean =>
+      isWatched(history.scope, key) && (kind !== 'expired' || history.knowsIndexes);
+    const watched = logs.map((log) => log.filter(isWanted));
     partitions.forEach((reference, i) => checkPartition(history, reference, watched[i] ?? []));
     const hasReadAll =
       history.owed.length > 0 &&
@@ -69,13 +77,18 @@ export function checkWatches(
   }
 }
 
+/** Identifies a change. One entry may expire a key, and then write it. */
+function placeOf({ partition, index, key, kind }: Committed | KeyChange): string {
+  return `${partition} ${index} ${kind === 'expired' ? 'expiry' : 'write'} ${key}`;
+}
+
 /** Checks the rules that hold across partitions, whichever of them the watch reads. */
 function checkKeys(history: WatchHistory, committed: readonly Committed[], hasReadAll: boolean): void {
   const byPlace = new Map<string, Committed>();
   const previous = new Map<Committed, Committed | undefined>();
   const last = new Map<string, Committed>();
   for (const change of committed.toSorted((a, b) => a.move - b.move || a.index - b.index)) {
-    byPlace.set(`${change.partition} ${change.index} ${change.key}`, change);
+    byPlace.set(placeOf(change), change);
     previous.set(change, last.get(change.key));
     last.set(change.key, change);
   }
@@ -99,7 +112,7 @@ function checkKeys(history: WatchHistory, committed: readonly Committed[], hasRe
           broken('watermarks hold', change, 'had not come when the watch lagged behind it');
     }
     if (frame.type !== 'Change') continue;
-    const change = byPlace.get(`${frame.partition} ${frame.index} ${frame.key}`);
+    const change = byPlace.get(placeOf(frame));
     if (change === undefined || seen.has(change)) continue;
     // A watermark can be far behind the index, so a resume from it may bring changes from before the watch.
     if (!history.knowsIndexes && !isOwed(change)) continue;
@@ -120,7 +133,7 @@ function checkPartition(
   { group: partition, moves }: Reference,
   committed: readonly Committed[],
 ): void {
-  const byPlace = new Map(committed.map((change) => [`${change.index} ${change.key}`, change]));
+  const byPlace = new Map(committed.map((change) => [placeOf(change), change]));
   const seen = new Set<Committed>();
   /** The newest change of each key in the present stream. */
   const newest = new Map<string, KeyChange>();
@@ -150,7 +163,7 @@ function checkPartition(
   }
 
   function checkChange(change: KeyChange, isGivenOut: boolean): void {
-    const truth = byPlace.get(`${change.index} ${change.key}`);
+    const truth = byPlace.get(placeOf(change));
     if (truth === undefined)
       broken('watches show what is committed', change, 'never happened, or is outside the scope');
     if (!isFaithful(change, truth, history.keysOnly))
@@ -160,7 +173,8 @@ function checkPartition(
     const previous = newest.get(change.key);
     if (
       previous !== undefined &&
-      (previous.index >= change.index ||
+      (previous.index > change.index ||
+        (previous.index === change.index && previous.kind !== 'expired') ||
         compareTimestamps(previous.commitTimestamp, change.commitTimestamp) >= 0)
     )
       broken(
@@ -214,16 +228,16 @@ function checkPartition(
  * Whether the change certainly happened at or before `time`. False for a key that was extended, because the model has no
  * timestamps of extensions.
  */
-function isBy({ fact, wasExtended }: Committed, time: Timestamp): boolean {
-  return !wasExtended && compareTimestamps(fact.lastModified, time) <= 0;
+function isBy({ at, wasExtended }: Committed, time: Timestamp): boolean {
+  return !wasExtended && compareTimestamps(at, time) <= 0;
 }
 
 function isFaithful(
   change: KeyChange,
-  { kind, fact, wasExtended, mayBeErased }: Committed,
+  { kind, fact, at, wasExtended, mayBeErased }: Committed,
   keysOnly: boolean,
 ): boolean {
-  const order = compareTimestamps(change.commitTimestamp, fact.lastModified);
+  const order = compareTimestamps(change.commitTimestamp, at);
   return (
     change.kind === kind &&
     change.revision === fact.revision &&
@@ -235,29 +249,27 @@ function isFaithful(
 }
 
 /** The committed changes of a partition, in log order. */
-function committedIn({ group: partition, keys, moves, cluster }: Reference): readonly Committed[] {
+function committedIn(reference: Reference, wasPending: boolean): readonly Committed[] {
+  const { group: partition, keys, moves, cluster, untold } = reference;
   const committed: Committed[] = [];
   for (const [key, moments] of keys) {
     if (key.startsWith(RESERVED_KEY_PREFIX)) continue;
-    let revision = -1;
+    let before: KeyFact | undefined;
     let wasExtended = false;
     for (const { index, state: fact } of moments) {
       const arrival = moves.findLast((one) => one.type === 'arrived' && one.index <= index);
       const place = { partition, move: arrival?.move ?? 0, key, index, fact };
+      const add = (kind: ChangeKind, at: Timestamp): void =>
+        void committed.push({ ...place, kind, at, wasExtended, mayBeErased: cluster.erased.has(key) });
       // For a key that has just moved here, assume that its expiry may have been extended in its previous partition.
       if (arrival?.index === index) wasExtended ||= fact.expiresMs > 0;
-      else if (fact.revision !== revision)
-        committed.push({
-          mayBeErased: cluster.erased.has(key),
-          ...place,
-          kind: fact.deleted ? 'deleted' : 'set',
-          wasExtended,
-        });
+      else if (fact.revision !== before?.revision) add(fact.deleted ? 'deleted' : 'set', fact.lastModified);
       else if (isArmedBy(fact, index)) {
         wasExtended = true;
-        committed.push({ mayBeErased: cluster.erased.has(key), ...place, kind: 'extended', wasExtended });
-      }
-      ({ revision } = fact);
+        add('extended', fact.lastModified);
+      } else if (fact.lapsedAt.node !== 0 && before.lapsedAt.node === 0 && !(wasPending && untold.has(index)))
+        add('expired', fact.lapsedAt);
+      before = fact;
     }
   }
   return committed.sort((a, b) => a.index - b.index);

@@ -34,6 +34,7 @@ export function callWatch(
     scope,
     ephemeral: durability === EPHEMERAL,
     keysOnly: body.flag('keysOnly'),
+    expiries: body.flag('expiries'),
     capacity: body.integer('capacity', INT32, 0),
     partitions: body.integers('partitions', INT32),
     resumeFrom: body.timestamp('resumeFrom'),

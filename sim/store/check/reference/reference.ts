@@ -86,6 +86,7 @@ export function createReference(group: number, paged = false, cluster: Cluster =
     firstOf: new Map(),
     window: createWindow(),
     ticks: [],
+    untold: new Set(),
     lastModified: ZERO_TIMESTAMP,
   };
 }
@@ -105,6 +106,7 @@ export function execute(reference: Reference, entry: LogEntry | undefined, size:
   const effect =
     repetitionOf(reference, { ...entry, operation: entry.storedAs }, window) ??
     effectOfEntry(reference, entry, window);
+  if (entry.lapsed !== undefined && entry.tellsExpiries !== true) reference.untold.add(index);
   if (effect.first === index) countJoined(reference.window, effect.parts?.length ?? 1, size);
   effects.push(effect);
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
 import { createClient, type Watch } from '../../../../runtime-node/client/index.js';
-import { startEmbedded } from '../../../../runtime-node/embedded/index.js';
+import { startEmbedded, type EmbeddedOptions } from '../../../../runtime-node/embedded/index.js';
 import { startService } from '../api/services/start.js';
 import { temporaryFolder } from '../../support/temporary-folder.js';
 import { watchedNode } from './protocols.js';
@@ -27,6 +27,21 @@ describe.each(['REST', 'embedded'] as const)('our client over %s', (protocol) =>
     expect(await take(watch, 4)).toEqual(['a/1', 'a/2', 'a/3', 'a/4']);
     await expect(strict.next()).rejects.toMatchObject({ code: 'lagged' });
     expect(await metric('wavetank_watches_lagged_total')).toBe(2);
+  });
+
+  it('gets the expiry of a key that nobody reads, also when it resumes', async () => {
+    const { keys } = (await watchedNode(protocol)).client;
+    const watch = keys.watch('a/');
+    await watch.opened;
+    const { cursors } = watch;
+
+    const { revision } = await keys.set('a/1', 'v', { expiresMs: 1 });
+
+    for (const each of [watch, keys.watch('a/', { from: cursors })]) {
+      expect((await each.next()).value).toMatchObject({ kind: 'set' });
+      expect((await each.next()).value).toMatchObject({ kind: 'expired', key: 'a/1', value: null, revision });
+      await each.close();
+    }
   });
 
   it('says when the missed changes are gone, and a hold keeps them', async () => {
@@ -104,4 +119,36 @@ it('saved cursors and holds are valid after a restart, and values are copies', a
   expect(change.key).toBe('a/new');
   expect(await second.keys.getText('a/new')).toBe('v');
   expect(await second.historyHolds.list()).toEqual(holds);
+});
+
+describe('an embedded node', () => {
+  async function cursorsOf(options: EmbeddedOptions): Promise<Watch['cursors']> {
+    await using client = await startEmbedded(options);
+    await using watch = client.keys.watch('a/');
+    await watch.opened;
+    const { cursors } = watch;
+    await client.keys.set('a/1', 'v');
+    return cursors;
+  }
+
+  it('takes the cursors of its folder after a restart', async () => {
+    const folder = await temporaryFolder();
+    const from = await cursorsOf({ folder });
+
+    await using client = await startEmbedded({ folder });
+
+    expect(await take(client.keys.watch('a/', { from }), 1)).toEqual(['a/1']);
+  });
+
+  it.each(['memory', 'a folder'])('refuses the cursors of other data in %s', async (place) => {
+    const fresh = async () => (place === 'memory' ? {} : { folder: await temporaryFolder() });
+    const from = await cursorsOf(await fresh());
+
+    await using client = await startEmbedded(await fresh());
+    await client.keys.set('a/2', 'v');
+
+    await expect(client.keys.watch('a/', { from }).next()).rejects.toMatchObject({
+      code: 'historyUnavailable',
+    });
+  });
 });

@@ -42,6 +42,19 @@ it('a browser that connects again after each change gets each change once, also 
   expect(keys).toEqual(['a/1', 'a/2', 'a/3', 'a/4', 'a/5']);
 });
 
+it('a browser gets expiries', async () => {
+  const url = await realNode();
+  await using client = createClient({ endpoints: [url] });
+  const watch = events(`${url}/v1/kv/watch?scopeKind=1&scopeValue=a%2F`);
+  await watch.next();
+
+  await client.keys.set('a/1', 'v', { expiresMs: 1 });
+
+  const changes = [];
+  for await (const event of watch) if (event.frame === 0 && changes.push(event) === 2) break;
+  expect(changes).toMatchObject([{ kind: 0 }, { kind: 3, key: 'a/1' }]);
+});
+
 it.each([
   ['prefix=a', 'a watch has no parameter \\"prefix\\"'],
   ['scopeKind=one', 'scopeKind'],

@@ -46,6 +46,17 @@ describe.each(PROTOCOLS)('a watch over %s', (protocol) => {
     ).toEqual(sizes.map(() => 0));
   });
 
+  it("has no expiries in Kahuna's protocol", async () => {
+    const { client, open } = await watchedNode(protocol);
+    const watch = await open(BUCKET);
+
+    await client.keys.set('a/1', 'A', { expiresMs: 1 });
+    await expect.poll(() => client.keys.exists('a/1')).toBe(false);
+    await client.keys.set('a/2', 'B');
+
+    expect((await watch.changes(2)).map(({ kind, key }) => `${kind} ${key}`)).toEqual(['set a/1', 'set a/2']);
+  });
+
   it('sees set, extend and delete directly after it has opened; with keys only, without values', async () => {
     const { client, open } = await watchedNode(protocol);
     const bare = await open({ scope: { key: 'a/1' }, keysOnly: true });

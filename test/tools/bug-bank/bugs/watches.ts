@@ -76,6 +76,26 @@ export const WATCHES: readonly Bug[] = [
     edit(CHANGE, 'outcome.code !== KeyValueCode[kind]', 'false'),
   ),
   bug(
+    'watch-omits-expiry',
+    'the leader does not mark its expiries, so no watch delivers them',
+    edit('core/actors/consensus/proposals.ts', "isEnabled(turn, 'toldExpiries')", 'false'),
+  ),
+  bug(
+    'watch-shows-outdated-expiry',
+    'an expiry that has come too late to end its key is a change',
+    edit(CHANGE, '!isLive(was) || isLive(is)', 'false'),
+  ),
+  bug(
+    'watch-expiry-for-kahuna',
+    'a watcher that cannot read expiries gets them',
+    edit(WATCHER, '!watcher.wantsExpiries', 'false'),
+  ),
+  bug(
+    'watch-expiry-hides-write',
+    'a client drops the write that follows an expiry in one entry as a repetition',
+    edit(RESUME, '`${frame.kind} ${frame.key}`', 'frame.key'),
+  ),
+  bug(
     'watch-resumes-after-entry',
     'a client that got a part of a transaction resumes after all of it',
     edit(RESUME, 'index: index - 1', 'index: index'),

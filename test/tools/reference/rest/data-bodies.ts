@@ -375,6 +375,8 @@ export interface WatchScope extends Stored {
 }
 
 export interface WatchRequest extends WatchScope {
+  /** Also sends a change of kind 3 when a key expires. Kahuna's clients know only 0 set, 1 deleted and 2 extended. @default false */
+  expiries?: boolean;
   /** Watches only these partitions. */
   partitions?: number[];
   /** Begins with the changes after this time. */
