@@ -28,7 +28,8 @@ import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.j
 import type { Expiry, Operation, Work } from '../operations/command.js';
 import type { Contents } from '../partition/contents.js';
 import { holdIdOf } from '../partition/mvcc/holds.js';
-import { expiriesIn, type HasEnded } from '../partition/expired.js';
+import { dependsOnExpiry, expiriesIn, type HasEnded } from '../partition/expired.js';
+import { answer, tryAgain } from './answer.js';
 import { send, type GroupView, type Turn } from './turn.js';
 import { leadingState, type LeaderActor, type LeaderState } from './leader-state.js';
 import { endOfUnlisted, withKeptLease } from './lease-room.js';
@@ -41,8 +42,24 @@ import { writtenBy } from '../partition/written-keys.js';
 /** Has consensus propose a write, together with the expiries of everything that it touches. */
 export function proposeWithExpiries(turn: Turn, own: LeaderActor, execution: Execution<Work>): void {
   const state = leadingState(own);
+  if (state !== undefined && mustAwaitEarlierTerms(turn, own.group, execution))
+    return answer(
+      turn,
+      execution,
+      tryAgain(own.group, 'the new leader does not know yet which keys have expired'),
+    );
   const lapsed = state && expiriesFor(turn, state, own.group, execution.operation);
   send(turn, { to: 'consensus', type: 'Propose', execution, lapsed });
+}
+
+/** A new leader finds expired keys only after it has applied the entries of earlier terms. Until then a write would take them as live. */
+function mustAwaitEarlierTerms(
+  turn: Turn,
+  group: GroupView,
+  { operation, replyTo }: Execution<Work>,
+): boolean {
+  if (leadOf(group) !== undefined || replyTo.type === 'Admin' || replyTo.type === 'Entity') return false;
+  return dependsOnExpiry(operation) && isEnabled(turn, 'validatedExpiry');
 }
 
 /** The expiries of everything that a persistent operation touches; undefined for none. */

@@ -33,6 +33,13 @@ export function isTransactionWrite(operation: Operation): operation is Transacti
   return family === 'transaction' && effect === 'write';
 }
 
+export function mayExtend(operation: Work): boolean {
+  if (operation.type === 'Batch')
+    return operation.operations.some((write) => write.operation && mayExtend(write.operation));
+  if (operation.type === 'CommitAtOnce') return operation.writes.some(({ type }) => type === 'Extend');
+  return operation.type === 'Extend' || operation.type === 'Settle';
+}
+
 /**
  * The read mode of an operation (`lease`, `follower` or `stale`); undefined for a default linearizable read, and for a write. An
  * ephemeral key is only on the leader, so only `lease` applies to it.

@@ -23,6 +23,8 @@ export interface KeyEntry extends KeyVersion {
   /** The time to live in milliseconds, and the index of the entry from which it counts; both 0 for a key without one. */
   readonly expiresMs: number;
   readonly armedAt: LogIndex;
+  /** When the time to live of this version was last replaced; absent for never. An extension leaves `lastModified` as it is. */
+  readonly extendedAt?: Timestamp;
   /** Superseded versions, newest first, within the limits of `partition/key-entry.ts`, without those that a `noRevision` set replaced. */
   readonly history: readonly KeyVersion[];
   /** The newest revision that was dropped, because of a limit or by the retention rules; absent for none. */

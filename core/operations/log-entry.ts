@@ -30,7 +30,7 @@ export type Upkeep =
   | { readonly type: 'Checkpoint' };
 
 type Optional =
-  'lapsed' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'startsLeases' | 'versionsPerBlock' | 'tellsExpiries';
+  'lapsed' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'stampsExtension' | 'startsLeases' | 'versionsPerBlock' | 'tellsExpiries';
 
 export type Header = Pick<Command, 'requestId' | 'basis' | 'stampedAt'> & {
   readonly [Field in Optional]?: Command[Field] | undefined;
@@ -45,7 +45,7 @@ export type Header = Pick<Command, 'requestId' | 'basis' | 'stampedAt'> & {
 /** An operation of an entry, with the header fields that its execution needs. */
 export interface Stamped
   extends
-    Pick<Header, 'requestId' | 'basis' | 'stampedAt' | 'keepsExpiry' | 'startsLeases'>,
+    Pick<Header, 'requestId' | 'basis' | 'stampedAt' | 'keepsExpiry' | 'stampsExtension' | 'startsLeases'>,
     Pick<Named, 'take'> {
   readonly operation: Operation;
 }

@@ -70,6 +70,7 @@ export function entryOf(command: StoredCommand): LogEntry {
     tick,
     isUpgraded,
     keepsExpiry,
+    stampsExtension: command.stampsExtension,
     startsLeases: command.startsLeases,
     versionsPerBlock: command.versionsPerBlock,
     tellsExpiries: command.tellsExpiries,

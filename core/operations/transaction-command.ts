@@ -88,7 +88,7 @@ export interface StagedExtend extends Staged {
 /** A read of the transaction in the partition. It must still be valid at the commit. */
 export type Observation = KeyObservation | RangeObservation;
 
-/** States that a key still has the revision that the transaction read. */
+/** States that a key still has the revision and the expiry that the transaction read. */
 export interface KeyObservation {
   readonly type: 'Key';
   readonly key: string;
@@ -96,12 +96,14 @@ export interface KeyObservation {
   readonly exists: boolean;
   /** -1 for a key that was never written. */
   readonly revision: Revision;
+  /** For a live key: its expiry, or zero for none. Absent before cluster version 9, where an extension is no conflict. */
+  readonly expires?: Timestamp;
   /** For a key without an entry, in a partition that has removed keys: the partition's time at the read. */
   readonly at?: Timestamp;
 }
 
 /**
- * States that no key of the range was written, deleted or expired since `at`. This covers absent keys and empty
+ * States that no key of the range was written, extended, deleted or expired since `at`. This covers absent keys and empty
  * ranges.
  */
 export interface RangeObservation {

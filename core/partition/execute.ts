@@ -43,8 +43,17 @@ export function executeNamed(
 ): Change {
   const { index, entry, window, apart } = applying;
   assert(operation !== undefined, () => `entry ${index} executes a write that was put off`);
-  const { basis, stampedAt, keepsExpiry, startsLeases } = entry;
-  const command = { requestId, basis, stampedAt, operation, keepsExpiry, startsLeases, take };
+  const { basis, stampedAt, keepsExpiry, stampsExtension, startsLeases } = entry;
+  const command = {
+    requestId,
+    basis,
+    stampedAt,
+    operation,
+    keepsExpiry,
+    stampsExtension,
+    startsLeases,
+    take,
+  };
   const moment = { index, command, window, apart };
   const erased = rowsToErase(contents, operation);
   if (erased !== undefined) {

@@ -5,10 +5,12 @@ import { mapForEach, mapGet } from '../collections/ordered-map.js';
 import { wallMs } from '../machine/units.js';
 import type { Expiry, Work } from '../operations/command.js';
 import type { KeyEntry } from '../operations/entries.js';
-import type { ScanOperation } from '../operations/key-value-command.js';
-import { isKeyRead } from '../operations/operation-table.js';
+import { SetFlag, type ScanOperation } from '../operations/key-value-command.js';
+import { isKeyRead, isKeyWrite } from '../operations/operation-table.js';
 import { isAboutHolds } from '../operations/operation.js';
+import type { ValidateOperation } from '../operations/transaction-command.js';
 import type { Contents } from './contents.js';
+import { forEachNotDead } from './dead/walk.js';
 import type { LockEntry } from './lock-entry.js';
 import { liveHolds } from './mvcc/holds.js';
 import { isLive } from './mvcc/key-history.js';
@@ -36,8 +38,17 @@ export function expiriesIn(contents: Contents, operation: Work, hasEnded: HasEnd
   }
   if (operation.type === 'Batch')
     return operationsIn(operation.operations).flatMap((one) => expiriesIn(contents, one, hasEnded));
+  if ('reads' in operation) return expiryInCommit(contents, operation, hasEnded);
   if (isAboutHolds(operation)) return expiredHolds(contents, hasEnded);
   return operation.type === 'Scan' ? expiriesInPage(contents, operation, hasEnded) : NONE;
+}
+
+/** Whether the outcome of a write depends on whether a key has expired. */
+export function dependsOnExpiry(operation: Work): boolean {
+  if (operation.type === 'Batch') return operationsIn(operation.operations).some(dependsOnExpiry);
+  if (operation.type === 'Set')
+    return (operation.flags & (SetFlag.ifExists | SetFlag.ifNotExists | SetFlag.ifEqualToValue)) !== 0;
+  return 'reads' in operation ? operation.reads.length > 0 : isKeyWrite(operation);
 }
 
 /** The time at which a key expired, given the time of the command that carries its expiry. */
@@ -78,6 +89,29 @@ function expiryOf(
 ): readonly Expiry[] {
   if (entry === undefined || entry.expiresMs === 0 || !hasEnded(space, name, entry)) return NONE;
   return [{ space, name, armedAt: entry.armedAt }];
+}
+
+/**
+ * The first expired key that a transaction has read. One is enough, because its expiry aborts the transaction. A key with the write
+ * intent of another transaction counts too: the intent may be gone when this operation is applied.
+ */
+function expiryInCommit(
+  contents: Contents,
+  { transaction, reads }: Pick<ValidateOperation, 'transaction' | 'reads'>,
+  hasEnded: HasEnded,
+): readonly Expiry[] {
+  let expired = NONE;
+  const goesOn = (key: string, entry: KeyEntry | undefined): boolean => {
+    if (mayChange(contents, key) && intentOn(contents, key) !== transaction)
+      expired = expiryOf('key', key, entry, hasEnded);
+    return expired.length === 0;
+  };
+  for (const read of reads) {
+    if (read.type === 'Key') goesOn(read.key, mapGet(contents.keys, read.key));
+    else forEachNotDead(contents.keys, read, undefined, goesOn, true);
+    if (expired.length > 0) break;
+  }
+  return expired;
 }
 
 /** Finds all expired holds. All are checked, because each one affects the earliest held time and the number of holds. */

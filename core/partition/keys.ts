@@ -127,16 +127,30 @@ function extendKey(
     return { contents, outcome: refusal(KeyValueCode.doesNotExist) };
   }
   if (isRefused(conditions, current)) return { contents, outcome: outcomeOf(KeyValueCode.notSet, current) };
-  const before = command.keepsExpiry ? beforeExtension(current, command.stampedAt.wall) : current;
-  const extended = { ...before, ...lifetime(index, command, expiresMs) };
+  const at = command.stampsExtension ? nextStamp(contents, command.stampedAt) : command.stampedAt;
+  const extended = extendedEntry(current, index, command, expiresMs, at);
+  const lastModified = command.stampsExtension ? at : contents.lastModified;
   return {
-    contents: { ...contents, keys: mapSet(contents.keys, key, extended) },
+    contents: { ...contents, keys: mapSet(contents.keys, key, extended), lastModified },
     outcome: outcomeOf(KeyValueCode.extended, extended),
   };
 }
 
 function isRefused(conditions: WriteConditions | undefined, current: KeyEntry): boolean {
   return conditions !== undefined && !conditionsHold(conditions, foundAs(current));
+}
+
+/** The entry with a new time to live, which replaces the old one at the time `at`. */
+export function extendedEntry(
+  current: KeyEntry,
+  index: LogIndex,
+  command: Stamped,
+  expiresMs: number | undefined,
+  at: Timestamp,
+): KeyEntry {
+  const before = command.keepsExpiry ? beforeExtension(current, at.wall) : current;
+  const life = lifetime(index, command, expiresMs);
+  return command.stampsExtension ? { ...before, ...life, extendedAt: at } : { ...before, ...life };
 }
 
 export type Lifetime = Pick<KeyEntry, 'expires' | 'expiresMs' | 'armedAt'>;

@@ -5,7 +5,7 @@
  * Pure functions. The caller has read the committed key where `readsFirst` requires it.
  */
 
-import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
+import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { revision } from '../machine/units.js';
 import type { HandledFields } from '../operations/handled-fields.js';
 import {
@@ -188,11 +188,19 @@ export function baseOf(outcome: KeyValueOutcome): KeyBase {
   return { exists: true, revision: at, lastModified, ...(expires !== undefined && { expires }) };
 }
 
-export function sameBase(a: KeyBase, b: KeyBase): boolean {
-  return a.exists === b.exists && a.revision === b.revision;
+type Compared = Pick<KeyBase, 'exists' | 'revision' | 'expires'>;
+
+export function sameBase(a: Compared, b: Compared): boolean {
+  const sameExpiry = compareTimestamps(a.expires ?? ZERO_TIMESTAMP, b.expires ?? ZERO_TIMESTAMP) === 0;
+  return a.exists === b.exists && a.revision === b.revision && sameExpiry;
 }
 
-export function observationOf({ key, base }: KeyView): Observation {
+/** @param withExpiry false while an upgrade is pending: replicas of the previous release would not compare the expiry. */
+export function observationOf({ key, base }: KeyView, withExpiry: boolean): Observation {
+  if (base.exists && withExpiry) {
+    const { expires = ZERO_TIMESTAMP } = base;
+    return { type: 'Key', key, exists: true, revision: revision(base.revision), expires };
+  }
   const observation = { type: 'Key', key, exists: base.exists, revision: revision(base.revision) } as const;
   return base.unwritten === undefined ? observation : { ...observation, at: base.unwritten.at };
 }

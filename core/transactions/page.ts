@@ -13,13 +13,13 @@ import {
 import type { Participant, RangeObservation } from '../operations/transaction-command.js';
 import { forEachWithin } from '../partition/key-range.js';
 import { MAX_PAGE_BYTES, MAX_PAGE_ITEMS } from '../partition/scan.js';
-import { itemOf } from './key-view.js';
+import { itemOf, sameBase } from './key-view.js';
 import type { KeyView } from './session-state.js';
 import { placeOf } from './session-turn.js';
 
 export type MergedPage =
   | { readonly type: 'Page'; readonly outcome: PageOutcome; readonly observation: RangeObservation }
-  /** The page shows a different revision of a key than the transaction has read before. */
+  /** The page shows a different revision or expiry of a key than the transaction has read before. */
   | { readonly type: 'Moved'; readonly key: string };
 
 /**
@@ -39,9 +39,7 @@ export function mergePage(
   const committed = new Map(page.items.map((item) => [item.key, item]));
   for (const view of operation.statement ? [] : own) {
     const item = committed.get(view.key);
-    const moved =
-      view.base.exists !== (item !== undefined) ||
-      (item !== undefined && item.revision !== view.base.revision);
+    const moved = item === undefined ? view.base.exists : !sameBase(view.base, { ...item, exists: true });
     // A change of the key matters only if the transaction's results depended on its committed state.
     if (moved && view.observed) return { type: 'Moved', key: view.key };
   }

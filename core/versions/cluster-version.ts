@@ -144,6 +144,8 @@ export const CLUSTER_VERSIONS = {
       'conditionalChanges',
       // The expiry of a key is a change that watches deliver.
       'toldExpiries',
+      // An extension of a key has a timestamp, and a commit checks the expiry of each key that it has read.
+      'validatedExpiry',
     ],
   },
 } as const;

@@ -96,6 +96,11 @@ export interface AppliedEntry {
 
 const KIND_OF = { Set: 'set', Delete: 'deleted', Extend: 'extended' } as const;
 
+function timeOfExtension({ command, after }: AppliedEntry, key: string): Timestamp {
+  const stored = command.stampsExtension && mapGet(after.keys, key)?.extendedAt;
+  return stored ?? nextStamp(after, command.stampedAt);
+}
+
 export function changesOfEntry(entry: AppliedEntry): readonly KeyChange[] {
   const { group, command, outcome, before, after } = entry;
   const { operation } = command;
@@ -113,7 +118,7 @@ export function changesOfEntry(entry: AppliedEntry): readonly KeyChange[] {
         revision: outcome.revision,
         expires: outcome.expires ?? ZERO_TIMESTAMP,
         // An extension does not change the key's `lastModified`, so its event needs a timestamp of its own.
-        commitTimestamp: kind === 'extended' ? nextStamp(after, command.stampedAt) : outcome.lastModified,
+        commitTimestamp: kind === 'extended' ? timeOfExtension(entry, operation.key) : outcome.lastModified,
         transactionId: ZERO_TIMESTAMP,
         origin: null,
         partition: group,

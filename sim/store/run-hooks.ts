@@ -62,7 +62,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
   let world: NodeWorld | undefined;
   let clients: StartedClients<WorkInput, WorkOutput> | undefined;
   let ownWork: TransactionLoad | undefined;
-  let side: SideClients = { history: [], unfinished: 0 };
+  let side: SideClients = { history: [], replaced: new Set(), unfinished: 0 };
   const nodes = (): NodeWorld['nodes'] => (world === undefined ? [] : nodesInUse(world));
   const { minFreeDiskBytes } = nodeOptionsOf(scenario, nodeId(1));
   const space = createSpaceRules(minFreeDiskBytes, threads?.taken);

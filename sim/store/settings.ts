@@ -119,6 +119,7 @@ export const SIDE_CLIENT_NAMES = [
   'inquiries',
   'diaries',
   'observers',
+  'extensions',
 ] as const;
 export type SideClientName = (typeof SIDE_CLIENT_NAMES)[number];
 

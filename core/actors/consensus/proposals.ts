@@ -35,6 +35,7 @@ import { propose } from '../../raft/replication.js';
 import { encodeCommand } from '../../wire/operations/command.js';
 import { findStoredRetry } from '../../wire/records/retry-blocks.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
+import { mayExtend } from '../operation-kinds.js';
 import { newTimestamp } from '../outbox.js';
 import { startsLeases } from '../prepared-leases.js';
 import { send, type Turn } from '../turn.js';
@@ -175,7 +176,10 @@ function payloadOf(turn: Turn, opened: OpenGroup, given: Command, extend: boolea
   const command = withBlockSize(turn, opened, withToldExpiries(turn, given));
   const isUpgraded = beganAtFirstVersion(state) && versionInUse(state) > FIRST_CLUSTER_VERSION;
   const keepsExpiry = extend && hasFeature(state, 'expiryHistory');
-  const marked = keepsExpiry ? withFields(command, { keepsExpiry }) : command;
+  const stampsExtension = extend && hasFeature(state, 'validatedExpiry');
+  const marked = keepsExpiry
+    ? withFields(command, stampsExtension ? { keepsExpiry, stampsExtension } : { keepsExpiry })
+    : command;
   return encodeCommand(isUpgraded ? { ...marked, isUpgraded } : marked);
 }
 
@@ -190,13 +194,6 @@ function withBlockSize(turn: Turn, { raft, partition }: OpenGroup, command: Comm
   if (versionsPerBlock === 0 || versionsPerBlock === partition.blocks?.size) return command;
   const mayUseBlocks = raft.group !== META_GROUP && isEnabled(turn, 'versionBlocks');
   return mayUseBlocks ? { ...command, versionsPerBlock } : command;
-}
-
-function mayExtend(operation: Work): boolean {
-  if (operation.type === 'Batch')
-    return operation.operations.some((write) => write.operation && mayExtend(write.operation));
-  if (operation.type === 'CommitAtOnce') return operation.writes.some(({ type }) => type === 'Extend');
-  return operation.type === 'Extend' || operation.type === 'Settle';
 }
 
 function joinWaiters(opened: OpenGroup, index: LogIndex, operation: Work, replyTo: ReplyAddress): boolean {

@@ -35,6 +35,7 @@ import { answerOf } from '../../transactions/verdict.js';
 import { newNumber, setAlarm, withoutSpentAlarms } from '../alarms.js';
 import { FINISHING_ALARM, finishLater, withUnfinished } from '../finishing.js';
 import { withHolding } from '../holdings.js';
+import { isEnabled } from '../../versions/cluster-version.js';
 import { isLastRelease } from '../operation-kinds.js';
 import { commitsInOneRound } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';
@@ -134,6 +135,7 @@ export function step(
     map: mapVersion(map) === 0 ? undefined : map,
     shortCommits: turn.options.shortCommits === 1,
     oneRoundCommits: commitsInOneRound(turn) && turn.now.monotonic >= (own.contendedUntil ?? 0),
+    validatesExpiry: isEnabled(turn, 'validatedExpiry'),
     maxMutations: turn.options.maxTransactionMutations,
     appliedOf: (group) => {
       if (isHosted(turn, group)) return groupView(turn, group).partition.applied;

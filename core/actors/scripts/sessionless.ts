@@ -23,6 +23,7 @@ import type { CommitInput, Part } from '../../transactions/commit-state.js';
 import { evaluateOn, hasFixedKeys, UNREAD, viewOfRead } from '../../transactions/fixed-keys.js';
 import { fixedPartsOf } from '../../transactions/fixed-parts.js';
 import { MAX_STAGED_BYTES, type KeyView } from '../../transactions/session-state.js';
+import { isEnabled } from '../../versions/cluster-version.js';
 import { newNumber, setAlarm } from '../alarms.js';
 import { joinsWrites, mayJoin } from '../joinable.js';
 import { whyLeaseMustWait } from '../long-leases.js';
@@ -82,7 +83,7 @@ function evaluate(
   if (evaluated === undefined) return false;
   const { evaluation, effect, views, lastKey } = evaluated;
   const shownKey = views.some(({ observed }) => observed) ? undefined : lastKey;
-  const parts = fixedPartsOf(views, effect.type === 'Commit', shownKey);
+  const parts = fixedPartsOf(views, effect.type === 'Commit', shownKey, isEnabled(turn, 'validatedExpiry'));
   if (!mayWrite(turn, parts)) return false;
   const site = { run: number, round: before.round + 1, place: 0 };
   const run: ScriptRun = { ...before, evaluation, waits: [{ effect }], round: site.round };

@@ -2,15 +2,15 @@
  * Checks whether what a transaction has read is still valid (optimistic concurrency control: Kung and Robinson,
  * 1981).
  *
- * A key is compared by its revision, which every write changes, and by whether it is live. A range is valid if
- * nothing in it was written, deleted or expired since the time of the read. Every change in a range has a later time,
+ * A key is compared by its revision, which every write changes, by whether it is live, and by its expiry. A range is valid if
+ * nothing in it was written, extended, deleted or expired since the time of the read. Every change in a range has a later time,
  * so absent keys and empty ranges are covered too (no phantoms). A write intent of another transaction is a conflict
  * in both cases, because that transaction may already be committed.
  */
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
 import { mapGet } from '../../collections/ordered-map.js';
-import type { KeyVersion } from '../../operations/entries.js';
+import type { KeyEntry } from '../../operations/entries.js';
 import type {
   KeyObservation,
   Observation,
@@ -73,7 +73,7 @@ export function foreignIntent(
 function checkKey(
   contents: Contents,
   transaction: TransactionId,
-  { key, exists, revision, at = ZERO_TIMESTAMP }: KeyObservation,
+  { key, exists, revision, expires, at = ZERO_TIMESTAMP }: KeyObservation,
 ): Checked {
   const { keys, transactions, removed } = contents;
   const holder = mapGet(transactions.intents, key);
@@ -89,6 +89,9 @@ function checkKey(
   }
   if (isLive(entry) !== exists) {
     return broken({ reason: `the key "${key}" ${exists ? 'ended' : 'came back'} since it was read` });
+  }
+  if (expires !== undefined && compareTimestamps(entry.expires, expires) !== 0) {
+    return broken({ reason: `the key "${key}" got another time to live since it was read` });
   }
   return { holds: true, latest: lastChange(entry) };
 }
@@ -110,7 +113,7 @@ function checkRange(contents: Contents, transaction: TransactionId, range: Range
   }
   forEachNotDead(keys, range, range.at, (key, entry) => {
     if (compareTimestamps(lastChange(entry), range.at) > 0) {
-      conflict = { reason: `the key "${key}" was written or ended since its range was read` };
+      conflict = { reason: `the key "${key}" was written, extended or ended since its range was read` };
     }
     return conflict === undefined;
   });
@@ -118,9 +121,9 @@ function checkRange(contents: Contents, transaction: TransactionId, range: Range
   return conflict === undefined ? { holds: true, latest: range.at } : broken(conflict);
 }
 
-/** When the key was last written, or expired. */
-function lastChange({ lastModified, lapsedAt }: KeyVersion): Timestamp {
-  return later(lastModified, lapsedAt);
+/** When the key was last written or extended, or expired. */
+function lastChange({ lastModified, extendedAt = lastModified, lapsedAt }: KeyEntry): Timestamp {
+  return later(extendedAt, lapsedAt);
 }
 
 function later(a: Timestamp, b: Timestamp): Timestamp {

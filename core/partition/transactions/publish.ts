@@ -10,8 +10,7 @@ import type { KeyEntry } from '../../operations/entries.js';
 import type { StagedWrite } from '../../operations/transaction-command.js';
 import { withChanges, type Contents, type Separated } from '../contents.js';
 import { firstRevisionOf } from '../dead/removed.js';
-import { beforeExtension } from '../earlier-expiries.js';
-import { firstVersion, FOR_EVER, lifetime, superseding } from '../keys.js';
+import { extendedEntry, firstVersion, FOR_EVER, lifetime, superseding } from '../keys.js';
 import type { HistoryChange } from '../mvcc/archived-revisions.js';
 import { archiveVersions, closeArchive, openArchive, type NewVersion } from '../mvcc/archiving.js';
 import { isLive } from '../mvcc/key-history.js';
@@ -111,9 +110,8 @@ function newVersion(
         () => `a transaction extends the key "${write.key}", which was never written`,
       );
       assert(isLive(entry), () => `a transaction extends the key "${write.key}", which does not exist`);
-      const before = command.keepsExpiry ? beforeExtension(entry, at.wall) : entry;
       return {
-        entry: { ...before, ...lifetime(index, command, write.expiresMs) },
+        entry: extendedEntry(entry, index, command, write.expiresMs, at),
         paged: undefined,
         openPage: entry.openPage,
       };

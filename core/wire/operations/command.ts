@@ -166,6 +166,8 @@ export const COMMAND = hotMessage<CommandFields>(
     versionsPerBlock: optional(unsigned(97, atMost(BLOCK_SLOTS))),
     /** The times to live of the transactions that this command prepares count from it. From cluster version 8 on. */
     startsLeases: optional(bool(110)),
+    /** If this command extends a key's time to live, the key records the time. From cluster version 9 on. */
+    stampsExtension: optional(bool(125)),
   },
   (reader, { operation, take, trim, reclaim, rows }) => {
     if (rows !== undefined && operation.type !== 'Set') refuse(reader, 'rows', operation);

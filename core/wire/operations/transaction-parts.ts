@@ -5,7 +5,13 @@ import type { KeyBound } from '../../keys/key-span.js';
 import type { Revision } from '../../machine/units.js';
 import type { HandledFields } from '../../operations/handled-fields.js';
 import type { Value } from '../../operations/key-value-command.js';
-import type { LockNeed, Observation, RangeLock, StagedWrite } from '../../operations/transaction-command.js';
+import type {
+  KeyObservation,
+  LockNeed,
+  Observation,
+  RangeLock,
+  StagedWrite,
+} from '../../operations/transaction-command.js';
 import { keepable, malformed, positive, type Reader, type Writer } from '../fields.js';
 import type { Codec } from '../schema/field.js';
 import { hotMessage } from '../schema/hot-message.js';
@@ -13,7 +19,7 @@ import { bool, called, choice, signed, text, unsigned } from '../schema/kinds.js
 import { message } from '../schema/message.js';
 import { optional } from '../schema/optional.js';
 import { optionalPart } from '../schema/parts.js';
-import { timestamp, value } from '../schema/values.js';
+import { explicitTimestamp, timestamp, value } from '../schema/values.js';
 import { checkedExpiry, checkedKey } from '../values.js';
 import { KEY_BOUND } from './key-operations.js';
 
@@ -78,6 +84,7 @@ interface ObservationFields {
   readonly from?: KeyBound;
   readonly to?: KeyBound;
   readonly at?: Timestamp;
+  readonly expires?: Timestamp;
 }
 
 /** A transaction's read of a key or of a range. */
@@ -93,6 +100,8 @@ const OBSERVATION_FIELDS = hotMessage<ObservationFields>('Observation', {
    * no entry and the partition had removed keys.
    */
   at: optional(timestamp(7)),
+  /** For a live key: its expiry, or an empty timestamp for none. From cluster version 9 on. */
+  expires: explicitTimestamp(12),
 });
 
 /** A read of a key has the field `key`, and a read of a range has `prefix`. Decoding refuses both or neither. */
@@ -108,7 +117,12 @@ function readObservation(reader: Reader): Observation {
     malformed(reader, 'an Observation is neither of a key nor of a range, or of both');
   }
   if (revision < -1) malformed(reader, `Observation.revision is ${revision}, below -1`);
-  return at.node === 0 ? { type: 'Key', key, exists, revision } : { type: 'Key', key, exists, revision, at };
+  const { expires } = fields;
+  const read: KeyObservation =
+    expires === undefined
+      ? { type: 'Key', key, exists, revision }
+      : { type: 'Key', key, exists, revision, expires };
+  return at.node === 0 ? read : { ...read, at };
 }
 
 function boundsOf({ from, to }: Pick<RangeLock, 'from' | 'to'>): Pick<RangeLock, 'from' | 'to'> {

@@ -34,6 +34,15 @@ export function timestamp(number: number): Field<Timestamp> {
   return field(lengthTag(number), ZERO_TIMESTAMP, kind);
 }
 
+/** A timestamp whose zero differs from its absence. */
+export function explicitTimestamp(number: number): Optional<Timestamp> {
+  const write = (writer: Writer, tag: number, time: Timestamp): void =>
+    writeNested(writer, tag, time, TIMESTAMP.write);
+  return optional(
+    field(lengthTag(number), undefined as never, { type: TIMESTAMP.layout, read: readTimestamp, write }),
+  );
+}
+
 function readTimestamp(reader: Reader): Timestamp {
   const time = readNested(reader, TIMESTAMP.read);
   if (time.node === 0) {

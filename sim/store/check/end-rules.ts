@@ -1,6 +1,6 @@
 /**
  * Checks that a leader returns no key and no lock whose time to live has run out by its own clock. That holds for reads of the
- * present, for the later pages of a listing, and for reads at a time after the expiry.
+ * present, for the later pages of a listing, and for reads at a time after the expiry. Nor does it accept a transaction that has read such a key.
  *
  * The rule uses only the leader's clock, so it holds under any clock fault. A time to live counts from when the leader applied
  * the entry that set it. If it was set in an earlier term, the ticks in the log bound what remains. It may last longer by the
@@ -14,9 +14,11 @@ import type { GroupState } from '../../../core/node/state.js';
 import type { Operation, Outcome } from '../../../core/operations/command.js';
 import { KeyValueCode, type ScanOperation } from '../../../core/operations/key-value-command.js';
 import { LockCode } from '../../../core/operations/lock-command.js';
+import { TransactionCode } from '../../../core/operations/transaction-command.js';
 import { decodeEntry } from '../../../core/wire/operations/command.js';
 import { PropertyBroken } from '../../world/state.js';
 import type { Reference } from './reference.js';
+import { acceptedAt, keysRead } from './validated-keys.js';
 import { isThere } from './reference/keys.js';
 import { mostLeft, type Lease } from './reference/lease-clock.js';
 import { isFrozenAt } from './reference/ownership.js';
@@ -25,13 +27,21 @@ import { intentOf } from './reference/transactions.js';
 
 export interface EndRules {
   /**
-   * Records a group's state after a turn. `nowMs` is the node's monotonic time. `sweeps` says whether the node periodically
-   * removes expired entries and logs the passage of time.
+   * Records a group's state after a turn. `nowMs` is the node's monotonic time.
    */
-  noted(before: GroupState | undefined, after: GroupState, nowMs: number, sweeps: boolean): void;
+  noted(before: GroupState | undefined, after: GroupState, nowMs: number, node: NodeFacts): void;
   /** Checks a read that a leader has answered from the state at `index`. */
   checkShown(node: number, reference: Reference, operation: Operation, read: Shown): void;
+  /** Checks the prepares and commits that a leader has applied in a turn. It must follow `noted`. */
+  checkCommits(reference: Reference, before: GroupState | undefined, after: GroupState): void;
   crashed(node: number): void;
+}
+
+export interface NodeFacts {
+  /** Whether the node periodically removes expired entries and logs the passage of time. */
+  readonly sweeps: boolean;
+  /** Whether it has the feature `validatedExpiry`. */
+  readonly validates: boolean;
 }
 
 export interface Shown {
@@ -59,7 +69,21 @@ interface Leadership {
 interface Proposal {
   readonly atMs: number;
   readonly payload: Uint8Array | undefined;
+  /** False while an upgrade is pending: a new leader then proposes commits before it knows of expiries. */
+  readonly validates: boolean;
 }
+
+/** A leader's use of a key or lock at the time `atMs`. */
+interface Use {
+  readonly node: number;
+  readonly name: string;
+  readonly lease: Lease | undefined;
+  readonly atMs: number;
+  readonly answeredMs: number;
+  readonly what: string;
+}
+
+const VALIDATES = 'it accepts a transaction that has read';
 
 /** @param driftPercent the clock drift that the nodes are configured to assume. */
 export function createEndRules(driftPercent: number, reach: (feature: string) => void): EndRules {
@@ -78,8 +102,45 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
     return startMs + Math.ceil((leftMs * (100 + driftPercent)) / (100 - driftPercent));
   };
 
+  const checkLease = (leadership: Leadership, reference: Reference, use: Use): void => {
+    const { node, name, lease, atMs, answeredMs, what } = use;
+    if (lease === undefined || lease.expiresMs === 0) return;
+    const lateMs = atMs - lastMomentOf(leadership, reference, lease);
+    if (lateMs <= allowanceOf(leadership, lease, answeredMs)) return;
+    throw new PropertyBroken(
+      'what is over is not shown',
+      `group ${reference.group}, node ${node}: ${what} ${name}, armed at index ${lease.armedAt} for ${lease.expiresMs} ms, ${lateMs} ms after its end`,
+    );
+  };
+
   return {
-    noted(before, { raft, partition, keyValues, locks }, nowMs, sweeps) {
+    checkCommits(reference, before, { raft, partition }) {
+      const leadership = raft.role === 'leader' ? ofNode(raft.self).get(raft.group) : undefined;
+      if (leadership === undefined || before === undefined || reference.stages.length > 0) return;
+      const { start, proposed, appliedAtMs } = leadership;
+      for (
+        let index = Math.max(start, before.partition.applied + 1);
+        index <= partition.applied;
+        index += 1
+      ) {
+        const { atMs = 0, payload, validates } = proposed[index - start] ?? {};
+        if (validates !== true) continue;
+        const use = {
+          node: raft.self,
+          atMs,
+          answeredMs: appliedAtMs[index - start] ?? atMs,
+          what: VALIDATES,
+        };
+        for (const accepted of acceptedAt(reference, index, payload))
+          for (const name of keysRead(reference, accepted, index - 1))
+            checkLease(leadership, reference, {
+              ...use,
+              name,
+              lease: stateAt(reference.keys, name, index - 1),
+            });
+      }
+    },
+    noted(before, { raft, partition, keyValues, locks }, nowMs, { sweeps, validates }) {
       const mine = ofNode(raft.self);
       if (raft.role !== 'leader') {
         if (before?.raft.role === 'leader') mine.delete(raft.group);
@@ -99,7 +160,7 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
       const { start, appliedAtMs, proposed } = leadership;
       while (start + appliedAtMs.length <= partition.applied) appliedAtMs.push(nowMs);
       for (let index = start + proposed.length; index <= raft.log.lastIndex; index += 1)
-        proposed.push({ atMs: nowMs, payload: radixGet(raft.log.entries, index)?.payload });
+        proposed.push({ atMs: nowMs, payload: radixGet(raft.log.entries, index)?.payload, validates });
       if ((keyValues?.leases.paged ?? locks?.leases.paged) !== undefined) leadership.hasPaged = true;
       if (!sweeps || !sweepsAll(keyValues, nowMs) || !sweepsAll(before?.keyValues, nowMs))
         leadership.unsureUntilMs = nowMs;
@@ -112,15 +173,8 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
       // not expire.
       if (isLogged && (proposal === undefined || reference.stages.length > 0)) return;
       const nowMs = proposal?.atMs ?? answeredMs;
-      const check = (name: string, lease: Lease | undefined, atMs: number, what: string): void => {
-        if (lease === undefined || lease.expiresMs === 0) return;
-        const lateMs = atMs - lastMomentOf(leadership, reference, lease);
-        if (lateMs <= allowanceOf(leadership, lease, answeredMs)) return;
-        throw new PropertyBroken(
-          'what is over is not shown',
-          `group ${reference.group}, node ${node}: ${what} ${name}, armed at index ${lease.armedAt} for ${lease.expiresMs} ms, ${lateMs} ms after its end`,
-        );
-      };
+      const check = (name: string, lease: Lease | undefined, atMs: number, what: string): void =>
+        checkLease(leadership, reference, { node, name, lease, atMs, answeredMs, what });
       // A key that is frozen for a move to another partition does not expire in this one.
       const leaseOf = (key: string): Lease | undefined =>
         isFrozenAt(reference, key, index) ? undefined : stateAt(reference.keys, key, index);
@@ -131,6 +185,11 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
           nowMs,
           'it shows',
         );
+      if (operation.type === 'Validate') {
+        for (const key of told.code === TransactionCode.done ? keysRead(reference, operation, index) : [])
+          check(key, leaseOf(key), nowMs, VALIDATES);
+        return;
+      }
       const at = 'at' in operation ? operation.at : undefined;
       if (at === undefined) {
         for (const key of keysShown(operation, told)) check(key, leaseOf(key), nowMs, 'it shows');

@@ -82,7 +82,11 @@ export function checkGroups(
     catchUp(reference, historyOf(id), retryWindow, transactions, ranges);
     keeping.check(known, group);
     if (known?.partition !== group.partition) clocks?.checkPartition(group.raft.self, id, group.partition);
-    ends.noted(known, group, nowMs, ofNode.expirySweepMs !== 0 && hasFeature(after.membership, 'leaseClock'));
+    ends.noted(known, group, nowMs, {
+      sweeps: ofNode.expirySweepMs !== 0 && hasFeature(after.membership, 'leaseClock'),
+      validates: hasFeature(after.membership, 'validatedExpiry'),
+    });
+    ends.checkCommits(reference, known, group);
     expiries.executed(reference);
     expiries.checkProposed(reference, known?.raft, group.raft);
     checkPartition(reference, isCopy ? undefined : known, group, retryWindow, pages);

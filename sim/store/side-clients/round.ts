@@ -33,6 +33,8 @@ export interface RoundContext {
   readonly nowMs: () => number;
   /** What the side clients of the run have recorded. */
   readonly history: ClientOperation[];
+  /** The states that committed transactions of the run have read and then changed. No second one may do so. */
+  readonly replaced: Set<string>;
 }
 
 export interface SideClient {

@@ -16,6 +16,7 @@ import { claims } from './claims.js';
 import { crowds } from './crowds.js';
 import { diaries } from './diaries.js';
 import { erasures } from './erasures.js';
+import { extensions } from './extensions.js';
 import { historyHolds } from './history-holds.js';
 import { inquiries } from './inquiries.js';
 import { names } from './names.js';
@@ -36,6 +37,7 @@ export const SIDE_CLIENTS: Readonly<Record<SideClientName, SideClient>> = {
   inquiries,
   diaries,
   observers,
+  extensions,
 };
 
 const US_PER_MS = 1_000;
@@ -49,6 +51,7 @@ const CALM_WORK_MS = 15_000;
 export interface SideClients {
   /** What the clients have recorded so far. */
   readonly history: ClientOperation[];
+  readonly replaced: Set<string>;
   /** The number of workers that have rounds left for the time after the faults. */
   unfinished: number;
 }
@@ -58,7 +61,7 @@ export function startSideClients(
   scenario: KeyValueScenario,
   context: RunContext,
 ): SideClients {
-  const all: SideClients = { history: [], unfinished: 0 };
+  const all: SideClients = { history: [], replaced: new Set(), unfinished: 0 };
   for (const name of scenario.settings.sideClients ?? []) {
     const client = SIDE_CLIENTS[name];
     for (let worker = 1; worker <= client.workers; worker += 1) {
@@ -97,7 +100,7 @@ function startWorker(
   const states: RoundContext['states'] = () => world.nodes.flatMap(({ state }) => state ?? []);
   const nowMs = (): number => world.nowUs / US_PER_MS;
 
-  const { history } = all;
+  const { history, replaced } = all;
   const isLate = (): boolean => (isCalm ? nowMs() > scenario.calm.atMs + CALM_WORK_MS : world.calm);
   const finish = (): void => {
     if (isCalm) all.unfinished -= 1;
@@ -134,7 +137,9 @@ function startWorker(
     };
     const own = `${name.replaceAll(' ', '-')}.${number}`;
     later(client.isInBursts ? burst * pauseUs - world.nowUs : 1 + below(pauseUs), () =>
-      goOn(client.round({ settings, name: own, number, below, oneOf, states, reach, nowMs, history })),
+      goOn(
+        client.round({ settings, name: own, number, below, oneOf, states, reach, nowMs, history, replaced }),
+      ),
     );
   }
 

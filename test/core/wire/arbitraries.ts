@@ -234,7 +234,7 @@ const observation: fc.Arbitrary<Observation> = fc.oneof(
       exists: fc.boolean(),
       revision: fc.oneof(fc.constant(-1), numbers(0)) as fc.Arbitrary<Revision>,
     },
-    { at: madeTimestamp },
+    { at: madeTimestamp, expires: timestamp },
   ),
   withOptional(
     { type: fc.constant('Range' as const), prefix: key, at: timestamp },
@@ -659,6 +659,7 @@ export const command: fc.Arbitrary<Command> = fc
         lapsed: fc.array(expiry, { minLength: 1, maxLength: 4 }),
         isUpgraded: fc.constant(true as const),
         keepsExpiry: fc.constant(true as const),
+        stampsExtension: fc.constant(true as const),
         versionsPerBlock: fc.integer({ min: 1, max: 32 }),
         tellsExpiries: fc.constant(true as const),
         tick: fc.record({ nowMs: numbers(0), committed: index, forgets: fc.boolean() }),

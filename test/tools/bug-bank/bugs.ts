@@ -39,6 +39,7 @@ import { RUNTIME } from './bugs/runtime.js';
 import { SEQUENCE_BUGS } from './bugs/sequences.js';
 import { SERVICES } from './bugs/services.js';
 import { ONE_ROUND } from './bugs/one-round.js';
+import { EXPIRY } from './bugs/expiry.js';
 import { SETTLING } from './bugs/settling.js';
 import { SHORT_COMMITS } from './bugs/short-commits.js';
 import { YIELDING } from './bugs/yielding.js';
@@ -101,6 +102,7 @@ export const BUGS: readonly Bug[] = [
   ...SHORT_COMMITS,
   ...ONE_ROUND,
   ...SETTLING,
+  ...EXPIRY,
   ...YIELDING,
   ...TURNS,
   ...RANGES,

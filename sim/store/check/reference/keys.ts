@@ -43,6 +43,8 @@ export interface KeyFact {
   readonly armedAt: number;
   /** The index at which a transaction last gave the key a time to live in this partition. That may count from an earlier entry. */
   readonly givenAt?: number | undefined;
+  /** When this version last got another time to live. */
+  readonly extendedAt?: Timestamp | undefined;
   readonly before: Superseded | undefined;
   /** The earlier versions that a replica keeps in full, newest first. */
   readonly kept: readonly KeyFact[];
@@ -67,6 +69,8 @@ export interface Moment {
   readonly isJoined?: true;
   readonly index: number;
   readonly stampedAt: Timestamp;
+  /** Whether an extension is a change with a timestamp. */
+  readonly stampsExtension?: true | undefined;
   /** Returns the timestamp that a change would get now. */
   readonly next: () => Timestamp;
   /** Returns the timestamp for a change and advances the partition's clock to it, so that the next change gets a later one. */
@@ -111,7 +115,8 @@ export function writeKey(keys: Keys, moment: Moment, operation: KeyValueWrite): 
     return told(KeyValueCode.deleted, gone.revision, gone.lastModified, undefined);
   }
   const expires = later(moment.stampedAt, operation.expiresMs);
-  const kept = { ...now, expires, expiresMs: operation.expiresMs, armedAt: moment.index };
+  const extendedAt = moment.stampsExtension ? moment.stamp() : now.extendedAt;
+  const kept = { ...now, expires, expiresMs: operation.expiresMs, armedAt: moment.index, extendedAt };
   put(keys, operation.key, moment.index, kept);
   return told(KeyValueCode.extended, kept.revision, kept.lastModified, kept.expires);
 }
@@ -195,7 +200,8 @@ export function publishKey(
           givenAt: index,
         };
   if (write.type === 'Extend') {
-    if (now !== undefined) put(keys, key, index, { ...now, ...life(write.expiresMs) });
+    const extendedAt = moment.stampsExtension ? at : now?.extendedAt;
+    if (now !== undefined) put(keys, key, index, { ...now, ...life(write.expiresMs), extendedAt });
     return key;
   }
   const fresh = supersede(now, write.type === 'Delete' || write.noRevision !== true, moment);
@@ -273,6 +279,8 @@ export function wrongEntry(
       `but it has ${fact.expiresMs} from ${fact.armedAt} on`
     );
   }
+  if (compareTimestamps(found.extendedAt ?? ZERO_TIMESTAMP, fact.extendedAt ?? ZERO_TIMESTAMP) !== 0)
+    return `as extended at ${found.extendedAt?.wall}, but that was at ${fact.extendedAt?.wall}`;
   const { history } = found;
   const kept = pages === undefined ? fact.kept : fact.kept.slice(0, history.length);
   const same = kept.length === history.length && kept.every((each, i) => sameVersion(each, history[i]));

@@ -159,7 +159,7 @@ const PUT_OFF: Outcome = refusal(KeyValueCode.mustRetry);
  */
 function executeJoined(
   reference: Reference,
-  { basis, stampedAt, startsLeases, requestId: ofAll }: LogEntry,
+  { basis, stampedAt, stampsExtension, startsLeases, requestId: ofAll }: LogEntry,
   joined: readonly Named[],
   window: number,
 ): readonly Part[] {
@@ -169,7 +169,14 @@ function executeJoined(
   for (const { requestId, operation } of joined) {
     let effect: Effect = { ...NO_EFFECT, outcome: PUT_OFF };
     if (operation !== undefined) {
-      const command = { requestId: requestId ?? ofAll, basis, stampedAt, startsLeases, operation };
+      const command = {
+        requestId: requestId ?? ofAll,
+        basis,
+        stampedAt,
+        stampsExtension,
+        startsLeases,
+        operation,
+      };
       const earlier = requestId === undefined ? undefined : repetitionOf(reference, command, window, parts);
       const keys = keysOf(reference, operation, index);
       if (earlier !== undefined) effect = earlier;
@@ -350,7 +357,11 @@ function before({ stampedAt }: LogEntry, agoMs: number): Pick<Stamped, 'stampedA
  * Creates the context for executing a log entry. Each change in the entry gets its own timestamp, later than all earlier ones of
  * the partition.
  */
-function momentOf(reference: Reference, index: number, { stampedAt }: Pick<Stamped, 'stampedAt'>): Moment {
+function momentOf(
+  reference: Reference,
+  index: number,
+  { stampedAt, stampsExtension }: Pick<Stamped, 'stampedAt' | 'stampsExtension'>,
+): Moment {
   const next = (): Timestamp => {
     const { lastModified } = reference;
     return compareTimestamps(stampedAt, lastModified) > 0
@@ -360,7 +371,16 @@ function momentOf(reference: Reference, index: number, { stampedAt }: Pick<Stamp
   const floor = floorNow(reference.pasts);
   const { paged } = reference;
   const floors = floorsAt(reference.floors, index);
-  return { index, stampedAt, next, stamp: () => (reference.lastModified = next()), floor, paged, floors };
+  return {
+    index,
+    stampedAt,
+    stampsExtension,
+    next,
+    stamp: () => (reference.lastModified = next()),
+    floor,
+    paged,
+    floors,
+  };
 }
 
 /** The outcome of a command, and the keys that it wrote for a transaction. */

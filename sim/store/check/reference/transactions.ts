@@ -288,9 +288,11 @@ function holds(facts: HasFacts, index: number, transaction: string, observation:
     observation.type === 'Key' ? untilOfKey(floors, observation.key) : untilOfRange(floors, observation);
   const isTooOld = compareTimestamps(observation.at ?? ZERO_TIMESTAMP, until) < 0;
   if (observation.type === 'Key') {
-    const { key, exists, revision } = observation;
+    const { key, exists, revision, expires } = observation;
     const fact = unlessRemoved(stateAt(keys, key, index));
     if (fact === undefined && isTooOld) return false;
+    if (expires !== undefined && compareTimestamps(fact?.expires ?? ZERO_TIMESTAMP, expires) !== 0)
+      return false;
     return !isForeign(key) && (fact?.revision ?? -1) === revision && isThere(fact) === exists;
   }
   if (isTooOld) return false;
@@ -301,7 +303,8 @@ function holds(facts: HasFacts, index: number, transaction: string, observation:
     if (!isMeant(key)) continue;
     const fact = stateAt(keys, key, index);
     if (fact === undefined) continue;
-    if (compareTimestamps(fact.lastModified, at) > 0 || compareTimestamps(fact.lapsedAt, at) > 0)
+    const { lastModified, lapsedAt, extendedAt = ZERO_TIMESTAMP } = fact;
+    if ([lastModified, lapsedAt, extendedAt].some((changed) => compareTimestamps(changed, at) > 0))
       return false;
   }
   return true;
@@ -313,7 +316,7 @@ interface Range {
   readonly to: KeyBound | undefined;
 }
 
-function isWithin({ prefix, from, to }: Range, key: string): boolean {
+export function isWithin({ prefix, from, to }: Range, key: string): boolean {
   return (
     key.startsWith(prefix) &&
     (from === undefined || key > from.key || (from.inclusive && key === from.key)) &&

@@ -1,0 +1,47 @@
+/** Mistakes in the expiry of keys: what a commit checks of it, and when the date of a key ends it. */
+
+import { bugsOf, edit, type Bug } from './bug.js';
+
+const bug = bugsOf('transactions');
+
+const OBSERVATIONS = 'core/partition/transactions/observations.ts';
+
+export const EXPIRY: readonly Bug[] = [
+  bug(
+    'expiry-not-observed',
+    'a commit does not say which expiry its transaction has read',
+    edit(
+      'core/transactions/key-view.ts',
+      'if (base.exists && withExpiry) {',
+      'if (base.exists && withExpiry && false) {',
+    ),
+  ),
+  bug(
+    'extension-in-range-overlooked',
+    'a key of a listed range may have been extended since',
+    edit(OBSERVATIONS, 'return later(extendedAt, lapsedAt);', 'return later(lastModified, lapsedAt);'),
+  ),
+  bug(
+    'extension-without-timestamp',
+    'a leader does not ask for the time of an extension',
+    edit('core/actors/consensus/proposals.ts', "extend && hasFeature(state, 'validatedExpiry')", 'false'),
+  ),
+  bug(
+    'commit-overlooks-expiry',
+    'a commit takes a key as live until a sweep has removed it',
+    edit(
+      'core/partition/expired.ts',
+      'return expiryInCommit(contents, operation, hasEnded);',
+      'return NONE;',
+    ),
+  ),
+  bug(
+    'new-leader-writes-before-expiries',
+    'a new leader takes every key as live until it has applied the earlier terms',
+    edit(
+      'core/actors/expiry.ts',
+      "return dependsOnExpiry(operation) && isEnabled(turn, 'validatedExpiry');",
+      'return false;',
+    ),
+  ),
+];
