@@ -50,6 +50,16 @@ export function modeOf(operation: Work): SpecialReadMode | undefined {
 }
 
 /**
+ * Whether the operation is a step of a commit that needs one of the node's open reads. A commit sends a step to all its partitions at
+ * once, so these requests may crowd each other out. The gateway repeats a refused one until its deadline.
+ */
+export function isConfirmedStepOfCommit(operation: Work): boolean {
+  if (operation.type === 'AcquireTransactionLocks')
+    return operation.grants !== undefined && operation.yields !== true;
+  return operation.type === 'Validate' || (operation.type === 'Prepare' && isEphemeral(operation));
+}
+
+/**
  * Whether the operation releases all locks of a transaction that has ended. No client repeats such a release, so the gateway
  * retries it until its deadline.
  */

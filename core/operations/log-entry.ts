@@ -30,7 +30,14 @@ export type Upkeep =
   | { readonly type: 'Checkpoint' };
 
 type Optional =
-  'lapsed' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'stampsExtension' | 'startsLeases' | 'versionsPerBlock' | 'tellsExpiries';
+  | 'lapsed'
+  | 'tick'
+  | 'isUpgraded'
+  | 'keepsExpiry'
+  | 'stampsExtension'
+  | 'startsLeases'
+  | 'versionsPerBlock'
+  | 'tellsExpiries';
 
 export type Header = Pick<Command, 'requestId' | 'basis' | 'stampedAt'> & {
   readonly [Field in Optional]?: Command[Field] | undefined;

@@ -25,7 +25,13 @@ import { isRefusalByDisk } from '../disk-space.js';
 import { admitted, whyNotHosted } from '../hosted.js';
 import { mayJoin } from '../joinable.js';
 import { whyFull } from '../mailbox.js';
-import { isEphemeral, isLastRelease, isTransactionLocking, modeOf } from '../operation-kinds.js';
+import {
+  isConfirmedStepOfCommit,
+  isEphemeral,
+  isLastRelease,
+  isTransactionLocking,
+  modeOf,
+} from '../operation-kinds.js';
 import { reply, sendAtOnce } from '../outbox.js';
 import { whyLeaseMustWait } from '../long-leases.js';
 import { whyRequestMustWait } from '../previous-release.js';
@@ -510,7 +516,7 @@ function settle(
     return;
   }
   if (request.sentTo !== from) return;
-  if (result.overloaded && !isLastRelease(request.operation)) {
+  if (result.overloaded && !isLastRelease(request.operation) && !isConfirmedStepOfCommit(request.operation)) {
     const refused = { ...refusalOf(request.operation, 'mustRetry'), reason: result.reason };
     finish(turn, own, request, forAllAttempts(request, refused));
     return;

@@ -331,8 +331,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'Observation key?:10 exists?:16 revision?:24 prefix?:34 from?:42 to?:50 at?:58':
-  ({ key, exists, revision, prefix, from, to, at }: Columns<'key' | 'exists' | 'revision' | 'prefix' | 'from' | 'to' | 'at'>, rule) => ({
+  'Observation key?:10 exists?:16 revision?:24 prefix?:34 from?:42 to?:50 at?:58 expires?:98':
+  ({ key, exists, revision, prefix, from, to, at, expires }: Columns<'key' | 'exists' | 'revision' | 'prefix' | 'from' | 'to' | 'at' | 'expires'>, rule) => ({
     write(writer, it) {
       if (it.key !== undefined) key.write(writer, 10, it.key);
       if (it.exists !== undefined) exists.write(writer, 16, it.exists);
@@ -341,9 +341,10 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if (it.from !== undefined) from.write(writer, 42, it.from);
       if (it.to !== undefined) to.write(writer, 50, it.to);
       if (it.at !== undefined) at.write(writer, 58, it.at);
+      if (it.expires !== undefined) expires.write(writer, 98, it.expires);
     },
     read(reader) {
-      let $key = key.initial, $exists = exists.initial, $revision = revision.initial, $prefix = prefix.initial, $from = from.initial, $to = to.initial, $at = at.initial;
+      let $key = key.initial, $exists = exists.initial, $revision = revision.initial, $prefix = prefix.initial, $from = from.initial, $to = to.initial, $at = at.initial, $expires = expires.initial;
       while (reader.pos < reader.len) {
         const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
         if (tag === 10) $key = key.read(reader, key.what, $key);
@@ -353,6 +354,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else if (tag === 42) $from = from.read(reader, from.what, $from);
         else if (tag === 50) $to = to.read(reader, to.what, $to);
         else if (tag === 58) $at = at.read(reader, at.what, $at);
+        else if (tag === 98) $expires = expires.read(reader, expires.what, $expires);
         else skipField(reader, tag);
       }
       const made: Record<string, unknown> = {  };
@@ -363,6 +365,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ($from !== from.initial) made.from = $from;
       if ($to !== to.initial) made.to = $to;
       if ($at !== at.initial) made.at = $at;
+      if ($expires !== expires.initial) made.expires = $expires;
       rule?.(reader, made);
       return made;
     },
@@ -585,8 +588,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'KeyEntry key():10 entry{value:18+/18,98 revision:24 deleted:32 lastModified!:42 expires:50 lapsedAt:58 expiresMs:64 armedAt:72 history():82 forgotten?:88 revisions?:104 isStripped?:160 earlierExpiries?():170 openPage?:114}':
-  ({ key, value, revision, deleted, lastModified, expires, lapsedAt, expiresMs, armedAt, history, forgotten, revisions, isStripped, earlierExpiries, openPage }: Columns<'key' | 'value' | 'revision' | 'deleted' | 'lastModified' | 'expires' | 'lapsedAt' | 'expiresMs' | 'armedAt' | 'history' | 'forgotten' | 'revisions' | 'isStripped' | 'earlierExpiries' | 'openPage'>, rule) => ({
+  'KeyEntry key():10 entry{value:18+/18,98 revision:24 deleted:32 lastModified!:42 expires:50 lapsedAt:58 expiresMs:64 armedAt:72 history():82 forgotten?:88 revisions?:104 isStripped?:160 earlierExpiries?():170 extendedAt?:202 openPage?:114}':
+  ({ key, value, revision, deleted, lastModified, expires, lapsedAt, expiresMs, armedAt, history, forgotten, revisions, isStripped, earlierExpiries, extendedAt, openPage }: Columns<'key' | 'value' | 'revision' | 'deleted' | 'lastModified' | 'expires' | 'lapsedAt' | 'expiresMs' | 'armedAt' | 'history' | 'forgotten' | 'revisions' | 'isStripped' | 'earlierExpiries' | 'extendedAt' | 'openPage'>, rule) => ({
     write(writer, it) {
       key.write(writer, 10, it.key);
       value.write(writer, 18, (it.entry as Properties).value);
@@ -604,9 +607,10 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ((it.entry as Properties).openPage !== undefined) openPage.write(writer, 114, (it.entry as Properties).openPage);
       if ((it.entry as Properties).isStripped !== undefined) isStripped.write(writer, 160, (it.entry as Properties).isStripped);
       if ((it.entry as Properties).earlierExpiries !== undefined) earlierExpiries.write(writer, 170, (it.entry as Properties).earlierExpiries);
+      if ((it.entry as Properties).extendedAt !== undefined) extendedAt.write(writer, 202, (it.entry as Properties).extendedAt);
     },
     read(reader) {
-      let $key = key.initial, $value = value.initial, $revision = revision.initial, $deleted = deleted.initial, $lastModified = lastModified.initial, $expires = expires.initial, $lapsedAt = lapsedAt.initial, $expiresMs = expiresMs.initial, $armedAt = armedAt.initial, $history = history.initial, $forgotten = forgotten.initial, $revisions = revisions.initial, $isStripped = isStripped.initial, $earlierExpiries = earlierExpiries.initial, $openPage = openPage.initial, other;
+      let $key = key.initial, $value = value.initial, $revision = revision.initial, $deleted = deleted.initial, $lastModified = lastModified.initial, $expires = expires.initial, $lapsedAt = lapsedAt.initial, $expiresMs = expiresMs.initial, $armedAt = armedAt.initial, $history = history.initial, $forgotten = forgotten.initial, $revisions = revisions.initial, $isStripped = isStripped.initial, $earlierExpiries = earlierExpiries.initial, $extendedAt = extendedAt.initial, $openPage = openPage.initial, other;
       while (reader.pos < reader.len) {
         const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
         if (tag === 10) $key = key.read(reader, key.what, $key);
@@ -623,6 +627,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else if (tag === 104) $revisions = revisions.read(reader, revisions.what, $revisions);
         else if (tag === 160) $isStripped = isStripped.read(reader, isStripped.what, $isStripped);
         else if (tag === 170) $earlierExpiries = earlierExpiries.read(reader, earlierExpiries.what, $earlierExpiries);
+        else if (tag === 202) $extendedAt = extendedAt.read(reader, extendedAt.what, $extendedAt);
         else if (tag === 114) $openPage = openPage.read(reader, openPage.what, $openPage);
         else if ((other = value.readingOf(tag))) $value = other.read(reader, other.what, $value);
         else skipField(reader, tag);
@@ -632,6 +637,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ($revisions !== revisions.initial) $entry.revisions = $revisions;
       if ($isStripped !== isStripped.initial) $entry.isStripped = $isStripped;
       if ($earlierExpiries !== earlierExpiries.initial) $entry.earlierExpiries = earlierExpiries.value(reader, $earlierExpiries, earlierExpiries.what);
+      if ($extendedAt !== extendedAt.initial) $entry.extendedAt = $extendedAt;
       if ($openPage !== openPage.initial) $entry.openPage = $openPage;
       const made: Record<string, unknown> = { key: key.value(reader, $key, key.what), entry: $entry };
       rule?.(reader, made);
@@ -1067,8 +1073,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'Command requestId():10 basis:16 stampedAt!:26 operation!:34+/34 lapsed?():162 take?:170+/170 trim?:442 reclaim?:722 rows?():786 tick?:762 isUpgraded?:456 keepsExpiry?:736/736@464 tellsExpiries?:1120 skipsDead?:728/728@768 versionsPerBlock?():776 startsLeases?:880':
-  ({ requestId, basis, stampedAt, operation, lapsed, take, trim, reclaim, rows, tick, isUpgraded, keepsExpiry, tellsExpiries, skipsDead, versionsPerBlock, startsLeases }: Columns<'requestId' | 'basis' | 'stampedAt' | 'operation' | 'lapsed' | 'take' | 'trim' | 'reclaim' | 'rows' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'tellsExpiries' | 'skipsDead' | 'versionsPerBlock' | 'startsLeases'>, rule) => ({
+  'Command requestId():10 basis:16 stampedAt!:26 operation!:34+/34 lapsed?():162 take?:170+/170 trim?:442 reclaim?:722 rows?():786 tick?:762 isUpgraded?:456 keepsExpiry?:736/736@464 tellsExpiries?:1120 skipsDead?:728/728@768 versionsPerBlock?():776 startsLeases?:880 stampsExtension?:1000':
+  ({ requestId, basis, stampedAt, operation, lapsed, take, trim, reclaim, rows, tick, isUpgraded, keepsExpiry, tellsExpiries, skipsDead, versionsPerBlock, startsLeases, stampsExtension }: Columns<'requestId' | 'basis' | 'stampedAt' | 'operation' | 'lapsed' | 'take' | 'trim' | 'reclaim' | 'rows' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'tellsExpiries' | 'skipsDead' | 'versionsPerBlock' | 'startsLeases' | 'stampsExtension'>, rule) => ({
     write(writer, it) {
       requestId.write(writer, 10, it.requestId);
       basis.write(writer, 16, it.basis);
@@ -1085,10 +1091,11 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if (it.versionsPerBlock !== undefined) versionsPerBlock.write(writer, 776, it.versionsPerBlock);
       if (it.rows !== undefined) rows.write(writer, 786, it.rows);
       if (it.startsLeases !== undefined) startsLeases.write(writer, 880, it.startsLeases);
+      if (it.stampsExtension !== undefined) stampsExtension.write(writer, 1000, it.stampsExtension);
       if (it.tellsExpiries !== undefined) tellsExpiries.write(writer, 1120, it.tellsExpiries);
     },
     read(reader) {
-      let $requestId = requestId.initial, $basis = basis.initial, $stampedAt = stampedAt.initial, $operation = operation.initial, $lapsed = lapsed.initial, $take = take.initial, $trim = trim.initial, $reclaim = reclaim.initial, $rows = rows.initial, $tick = tick.initial, $isUpgraded = isUpgraded.initial, $keepsExpiry = keepsExpiry.initial, $tellsExpiries = tellsExpiries.initial, $skipsDead = skipsDead.initial, $versionsPerBlock = versionsPerBlock.initial, $startsLeases = startsLeases.initial, other;
+      let $requestId = requestId.initial, $basis = basis.initial, $stampedAt = stampedAt.initial, $operation = operation.initial, $lapsed = lapsed.initial, $take = take.initial, $trim = trim.initial, $reclaim = reclaim.initial, $rows = rows.initial, $tick = tick.initial, $isUpgraded = isUpgraded.initial, $keepsExpiry = keepsExpiry.initial, $tellsExpiries = tellsExpiries.initial, $skipsDead = skipsDead.initial, $versionsPerBlock = versionsPerBlock.initial, $startsLeases = startsLeases.initial, $stampsExtension = stampsExtension.initial, other;
       while (reader.pos < reader.len) {
         const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
         if (tag === 10) $requestId = requestId.read(reader, requestId.what, $requestId);
@@ -1107,6 +1114,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else if (tag === 728) $skipsDead = skipsDead.read(reader, skipsDead.what, $skipsDead);
         else if (tag === 776) $versionsPerBlock = versionsPerBlock.read(reader, versionsPerBlock.what, $versionsPerBlock);
         else if (tag === 880) $startsLeases = startsLeases.read(reader, startsLeases.what, $startsLeases);
+        else if (tag === 1000) $stampsExtension = stampsExtension.read(reader, stampsExtension.what, $stampsExtension);
         else if ((other = operation.readingOf(tag))) $operation = other.read(reader, other.what, $operation);
         else if ((other = take.readingOf(tag))) $take = other.read(reader, other.what, $take);
         else skipField(reader, tag);
@@ -1126,6 +1134,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ($skipsDead !== skipsDead.initial) made.skipsDead = $skipsDead;
       if ($versionsPerBlock !== versionsPerBlock.initial) made.versionsPerBlock = versionsPerBlock.value(reader, $versionsPerBlock, versionsPerBlock.what);
       if ($startsLeases !== startsLeases.initial) made.startsLeases = $startsLeases;
+      if ($stampsExtension !== stampsExtension.initial) made.stampsExtension = $stampsExtension;
       rule?.(reader, made);
       return made;
     },

@@ -33,15 +33,10 @@ export function makeTiny(scenario: KeyValueScenario, names: readonly LimitName[]
     // The clients of entities repeat their messages, and their rules find each outcome in the retry table.
     if (name === 'retryWindow' && scenario.settings.entities === true) continue;
     const value = drawOne(streamOf(scenario.seed, 'size', `tiny ${name}`), tinyValuesOf(name), 1);
-    const tried = withTinyLimit(changed, name, Math.max(value, leastOf(name, scenario)));
+    const tried = withTinyLimit(changed, name, value);
     if (checkNodeOptions(nodeOptionsOf(tried, nodeId(1))).length === 0) changed = tried;
   }
   return { ...changed, calm: { ...changed.calm, limitMs: SLOWER * changed.calm.limitMs } };
-}
-
-/** A commit needs an open read for each partition that it has read. With fewer, a client that insists would repeat it for ever. */
-function leastOf(name: LimitName, { settings }: KeyValueScenario): number {
-  return name === 'maxOpenReads' && settings.transactions?.insists === true ? settings.partitions : 0;
 }
 
 export function withTinyLimit(scenario: KeyValueScenario, name: LimitName, value: number): KeyValueScenario {

@@ -1,6 +1,8 @@
 /** Reads of every mode through the nodes of a cluster. */
 
 import { describe, expect, it } from 'vitest';
+import { SessionCode } from '../../../core/transactions/calls.js';
+import { Driver, keyIn, put } from './driver.js';
 import { emptyRadixArray, radixFirstDifference } from '../../../core/collections/radix-array.js';
 import type { NodeEvent } from '../../../core/node/host.js';
 import type { PendingRead } from '../../../core/node/state.js';
@@ -206,4 +208,18 @@ describe('reads that wait to be confirmed', () => {
 
     expect(leader.answers.get(2)).toMatchObject({ code: 103 });
   });
+});
+
+it.each([
+  ['validations', {}],
+  ['ephemeral prepares', { ephemeral: true }],
+] as const)('the %s of one commit take turns at the open reads', (_, space) => {
+  const driver = new Driver(1, { maxOpenReads: 1 });
+  const id = driver.start(1);
+  for (const group of [1, 2, 3]) {
+    driver.do(1, id, { type: 'Get', key: keyIn(group), ...space });
+    if ('ephemeral' in space) driver.do(1, id, { ...put(keyIn(group), 'v'), ...space });
+  }
+
+  expect(driver.commit(1, id).code).toBe(SessionCode.committed);
 });

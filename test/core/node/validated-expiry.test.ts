@@ -6,7 +6,7 @@ import { KeyValueCode, ScriptCode, utf8Bytes, type RunAnswer } from '../../../co
 import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import { SessionCode, type SessionOperation } from '../../../core/transactions/calls.js';
 import { Driver, keyIn, put } from './driver.js';
-import { call } from './operations.js';
+import { call, setFor } from './operations.js';
 import { get, textOf, type InFlight } from './support.js';
 
 const HOUR_MS = 3_600_000;
@@ -19,7 +19,7 @@ const READS = {
   'an exists': { type: 'Exists', key: KEY },
   'a listing': { type: 'Scan', prefix: 'x', limit: 10 },
   'a statement snapshot': { type: 'Get', key: KEY, ...PAST },
-} as Record<string, SessionOperation>;
+} as unknown as Record<string, SessionOperation>;
 
 /** What the transaction does after its read. Each leads to another kind of commit. */
 const ENDS: Record<string, readonly SessionOperation[]> = {
@@ -71,7 +71,7 @@ it.each([
   ['that is long', { shortCommits: 0 }, [ELSEWHERE]],
 ] as const)('a commit %s does not overwrite an extension', (_, options, others) => {
   const driver = new Driver(1, options);
-  driver.plain(1, call({ ...put(KEY, 'v'), expiresMs: HOUR_MS }));
+  driver.plain(1, setFor(HOUR_MS, KEY));
   const ids = [driver.start(1), driver.start(1)];
   ids.forEach((id, place) => {
     driver.do(1, id, { type: 'Extend', key: KEY, expiresMs: (2 + place) * HOUR_MS });
@@ -124,13 +124,13 @@ it('a new leader does not extend a key that expired during its election', () => 
   const { cluster } = driver;
   const group = partitionOfKey(KEY, 4);
   const old = cluster.leader(group).id;
-  driver.plain(old, call({ ...put(KEY, 'v'), expiresMs: 1_500 }));
-  cluster.pass(1_150);
+  driver.plain(old, setFor(5_000, KEY));
+  cluster.pass(5_000);
   const isApart = ({ from, to }: InFlight): boolean => from !== old && to !== old;
   const isNoAppend = ({ message }: InFlight): boolean =>
     message.type !== 'Group' || message.message.type !== 'Append';
   cluster.succeed(group, (one) => isApart(one) && isNoAppend(one));
-  cluster.pass(1_000, (one) => isApart(one) && isNoAppend(one));
+  cluster.pass(2_000, (one) => isApart(one) && isNoAppend(one));
   const { id } = cluster.leader(group);
 
   cluster.ask(id, 1, call({ type: 'Extend', key: KEY, expiresMs: HOUR_MS }));

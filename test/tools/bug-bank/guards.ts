@@ -36,6 +36,7 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['move-writes-commit-record'],
     breaks: 'what is committed is applied',
   },
+  { scenario: 'commit-with-one-open-read', mistakes: ['refused-validation-aborts'], breaks: 'liveness' },
   {
     scenario: 'compacted-window',
     mistakes: ['compacted-window-not-restarted'],

@@ -44,4 +44,9 @@ export const EXPIRY: readonly Bug[] = [
       'return false;',
     ),
   ),
+  bug(
+    'refused-validation-aborts',
+    'a validation that the other validations of its commit have crowded out is not repeated',
+    edit('core/actors/operation-kinds.ts', "return operation.type === 'Validate' || (", 'return ('),
+  ),
 ];

@@ -209,8 +209,8 @@ export const SERVICES: readonly Bug[] = [
     'to extend a key makes a new revision',
     edit(
       KEYS,
-      'const extended = { ...before, ...lifetime(index, command, expiresMs) };',
-      'const extended = { ...before, revision: revision(current.revision + 1), ...lifetime(index, command, expiresMs) };',
+      'const extended = extendedEntry(current, ',
+      'const extended = extendedEntry({ ...current, revision: revision(current.revision + 1) }, ',
     ),
   ),
   bug(
