@@ -25,6 +25,22 @@ export function isTypo(written: string, name: string): boolean {
   return isNearly(a, b) && distance(a, b) <= (haveSameLetters(a, b) ? 2 : 1);
 }
 
+/** Advice for an unknown name: "Did you mean …?" with the nearest known name, or the list of all known names if none is near. */
+export function suggest(written: string, names: readonly string[]): string {
+  const closest = closestName(written, names);
+  return closest === undefined ? `Known are ${names.join(', ')}.` : `Did you mean "${closest}"?`;
+}
+
+/** The known name that was probably meant. Undefined if none is near. */
+export function closestName(written: string, names: readonly string[]): string | undefined {
+  const [nearest] = names
+    .map((name) => ({ name, steps: distance(written.toLowerCase(), name.toLowerCase()) }))
+    .sort((a, b) => a.steps - b.steps || (a.name < b.name ? -1 : 1));
+  return nearest !== undefined && nearest.steps <= Math.max(2, nearest.name.length >>> 1)
+    ? nearest.name
+    : undefined;
+}
+
 function folded(text: string): string {
   return text.replace(/[_-]/g, '').toLowerCase();
 }

@@ -18,6 +18,15 @@ import { runHandleOver, type Limits, type RunHandle, type WorkflowType } from '.
 import { followRuns, queryOf, type ListedRun, type RunFilter } from '../protocol/run-views.js';
 import { codeOf, connect, failure, pathOf, pause } from './requests.js';
 import { createSubscriptions } from './subscriptions.js';
+import { LIMITS, RUN_FILTER, runCalls } from '../protocol/run-options.js';
+import {
+  ANY,
+  checkingCalls,
+  refuseUnknown,
+  type Calls,
+  type Known,
+  type Refuse,
+} from '../support/known-options.js';
 
 export type { WorkflowType } from '../protocol/run-handle.js';
 export type { RunFilter } from '../protocol/run-views.js';
@@ -72,11 +81,9 @@ export interface BrowserClient extends Added<{
  *
  * @throws TypeError without an endpoint.
  */
-export function createBrowserClient({
-  endpoints,
-  token,
-  timeoutMs = 10_000,
-}: BrowserClientOptions): BrowserClient {
+export function createBrowserClient(given: BrowserClientOptions): BrowserClient {
+  refuseUnknown('createBrowserClient', given, OPTIONS);
+  const { endpoints, token, timeoutMs = 10_000 } = given;
   if (!Array.isArray(endpoints) || endpoints.length === 0)
     throw new TypeError("endpoints must list the URLs of some nodes, such as ['http://127.0.0.1:2070']");
   const nodes = connect(endpoints, token, timeoutMs);
@@ -93,7 +100,7 @@ export function createBrowserClient({
   const get = <Answer>(path: string, query: object, { signal }: Limits = {}): Promise<Answer> =>
     nodes.request({ path: `${path}?${new URLSearchParams(queryOf(query)).toString()}`, signal });
 
-  return {
+  return withCheckedOptions({
     workflow<In, Out, Signal>(
       type: WorkflowType<In, Out, Signal> | string,
       id: string,
@@ -130,7 +137,33 @@ export function createBrowserClient({
       followIds((cursor) =>
         nodes.request<IdPage>({ path: pathOf('ids', { name: nameOf(type), prefix, cursor }), signal }),
       ),
+  });
+}
+
+const OPTIONS: Known<BrowserClientOptions> = { endpoints: ANY, token: ANY, timeoutMs: ANY };
+
+const CLIENT: Calls<BrowserClient> = {
+  workflow: ANY,
+  runs: { throws: [ANY, { ...LIMITS, ...RUN_FILTER }] },
+  entity: ANY,
+  list: { throws: [ANY, { ...LIMITS, prefix: ANY }] },
+};
+
+const ENTITY: Calls<ReturnType<BrowserClient['entity']>> = {
+  ask: [ANY, { ...LIMITS, idempotencyKey: ANY }],
+  read: [LIMITS],
+  subscribe: { throws: [{ ...LIMITS, after: ANY }] },
+};
+
+const RUN = runCalls(LIMITS);
+
+function withCheckedOptions(client: BrowserClient): BrowserClient {
+  const refuse: Refuse = (method, reason) => failure('invalidInput', `${method}: ${reason}`);
+  const handles: Pick<BrowserClient, 'entity' | 'workflow'> = {
+    entity: (type, id) => checkingCalls(client.entity(type, id), ENTITY as never, refuse),
+    workflow: (type, id) => checkingCalls(client.workflow(type, id), RUN as never, refuse),
   };
+  return checkingCalls({ ...client, ...handles }, CLIENT, refuse);
 }
 
 function pathOfEntity(name: string, id: string): string {

@@ -36,6 +36,7 @@ const CODES: Readonly<Record<number, string>> = {
   401: 'unauthenticated',
   403: 'permissionDenied',
   404: 'notFound',
+  409: 'alreadyExists',
   410: 'historyUnavailable',
   422: 'handlerFailed',
 };

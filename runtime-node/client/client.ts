@@ -1,37 +1,23 @@
 /** The client: locks, key/values, sequences, holds, transactions and scripts, independent of the transport (`ClientPort`). */
 
-import { createEntities, type ApplicationEntities, type Entities } from './entities.js';
-import { createHistoryHolds, type HistoryHolds } from './history-holds.js';
-import { createHolds, type Holds } from './holds.js';
+import { refuseUnknown } from '../support/known-options.js';
+import { withCheckedOptions } from './checked-calls.js';
+import type { ApplicationClient } from './client-types.js';
+import { createEntities } from './entities.js';
+import { createHistoryHolds } from './history-holds.js';
+import { createHolds } from './holds.js';
 import { createHttpPort } from './http-port.js';
-import type { ClientOptions, CommonOptions } from './common/client-options.js';
-import { createKeys, type Keys } from './keys.js';
-import type { Locks } from './lock.js';
+import { CLIENT, type ClientOptions, type CommonOptions } from './common/client-options.js';
+import { createKeys } from './keys.js';
 import { createLocks } from './locks.js';
-import { createPartitioning, type Partitioning } from './partitioning.js';
+import { createPartitioning } from './partitioning.js';
 import type { ClientPort } from './port.js';
-import { createScripts, type Scripts } from './scripts.js';
-import { createSequences, type Sequences } from './sequences.js';
-import { createTransactions, type Transactions } from './transactions.js';
-import { createWorkflows, type Workflows } from './workflows.js';
+import { createScripts } from './scripts.js';
+import { createSequences } from './sequences.js';
+import { createTransactions } from './transactions.js';
+import { createWorkflows } from './workflows.js';
 
-/**
- * Locks, key/values, sequences, holds, transactions and scripts: of a cluster (`createClient`), or of a node in this process
- * (`startEmbedded`).
- */
-export interface WavetankClient extends Transactions, Scripts, Entities, Partitioning, AsyncDisposable {
-  readonly locks: Locks;
-  readonly keys: Keys;
-  readonly sequences: Sequences;
-  readonly holds: Holds;
-  readonly historyHolds: HistoryHolds;
-  /** Closes all connections. Calls in progress fail with the code `closed`. Calling it again is safe. */
-  close(): Promise<void>;
-}
-
-/** The result of `createClient`: a `WavetankClient` that also lists entities, subscribes to them, and controls workflows. */
-export interface ApplicationClient
-  extends Omit<WavetankClient, keyof Entities>, ApplicationEntities, Workflows {}
+export type { ApplicationClient, WavetankClient } from './client-types.js';
 
 /**
  * Creates a client of a cluster. It connects at the first operation.
@@ -46,16 +32,11 @@ export interface ApplicationClient
  * console.log(await client.keys.getText('greeting')); //=> hello
  * ```
  *
- * @throws TypeError for no endpoint, or one that is no URL, and for credentials that cannot be used.
+ * @throws TypeError for no endpoint, or one that is no URL, for credentials that cannot be used, and for an unknown option.
  */
-export function createClient({
-  endpoints,
-  tls,
-  token,
-  routed,
-  adminApiKey,
-  ...common
-}: ClientOptions): ApplicationClient {
+export function createClient(given: ClientOptions): ApplicationClient {
+  refuseUnknown('createClient', given, CLIENT);
+  const { endpoints, tls, token, routed, adminApiKey, ...common } = given;
   const options = {
     tls: { ...tls, ...(token === undefined ? {} : { token }) },
     ...(routed === undefined ? {} : { routed }),
@@ -68,7 +49,7 @@ const TIMEOUT_MS = 10_000;
 export function clientOver(port: ClientPort, options: CommonOptions): ApplicationClient {
   const { timeoutMs = TIMEOUT_MS, onBackgroundError = () => undefined } = options;
   const close = (): Promise<void> => port.close();
-  return {
+  return withCheckedOptions({
     locks: createLocks({ port, timeoutMs, onBackgroundError }),
     keys: createKeys(port, timeoutMs),
     sequences: createSequences(port, timeoutMs),
@@ -81,5 +62,5 @@ export function clientOver(port: ClientPort, options: CommonOptions): Applicatio
     ...createPartitioning(port, timeoutMs),
     close,
     [Symbol.asyncDispose]: close,
-  };
+  });
 }

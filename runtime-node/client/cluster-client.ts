@@ -10,6 +10,8 @@ import {
   type Judgement,
 } from './admin-request.js';
 import { refusedAnswer } from '../protocol/retention-answers.js';
+import { ANY, refuseUnknown, type Known } from '../support/known-options.js';
+import { CONNECTION } from './common/client-options.js';
 
 /** The nodes, the timeout and the credentials for a request about members or leaders. */
 export interface ClusterRequest {
@@ -46,8 +48,17 @@ export interface MembersChange {
   readonly priorities?: readonly { readonly nodeId: number; readonly priority: number }[];
 }
 
+const REQUEST: Known<ClusterRequest> = { ...CONNECTION, adminApiKey: ANY };
+const CHANGE: Known<MembersChange> = {
+  add: [{ nodeId: ANY, endpoint: ANY, role: ANY }],
+  promote: ANY,
+  remove: ANY,
+  priorities: [{ nodeId: ANY, priority: ANY }],
+};
+
 /** Lists the members of a cluster, and the leaders of its partitions. */
-export function listMembers(ask: ClusterRequest): Promise<ClusterResult<MembersAnswer>> {
+export async function listMembers(ask: ClusterRequest): Promise<ClusterResult<MembersAnswer>> {
+  refuseUnknown('listMembers', ask, REQUEST);
   return askCluster(ask, { method: 'GET', path: '/v1/cluster/members' });
 }
 
@@ -55,7 +66,9 @@ export function listMembers(ask: ClusterRequest): Promise<ClusterResult<MembersA
  * Adds, promotes or removes members. It repeats the request until the outcome is known. That is safe, because the request names
  * the desired membership, so a repeat changes nothing more.
  */
-export function changeMembers(ask: ClusterRequest, change: MembersChange): Promise<ClusterResult> {
+export async function changeMembers(ask: ClusterRequest, change: MembersChange): Promise<ClusterResult> {
+  refuseUnknown('changeMembers', ask, REQUEST);
+  refuseUnknown('changeMembers', change, CHANGE);
   return askCluster(ask, { method: 'POST', path: '/v1/cluster/change', body: change });
 }
 
@@ -64,10 +77,14 @@ export function changeMembers(ask: ClusterRequest, change: MembersChange): Promi
  *
  * @param nodeId 0 lets the cluster choose the best node.
  */
-export function transferLeader(
+export async function transferLeader(
   ask: ClusterRequest,
   transfer: { readonly partitionId: number; readonly nodeId: number },
 ): Promise<ClusterResult> {
+  refuseUnknown('transferLeader', ask, REQUEST);
+  refuseUnknown('transferLeader', transfer, { partitionId: ANY, nodeId: ANY } satisfies Known<
+    typeof transfer
+  >);
   return askCluster(ask, { method: 'POST', path: '/v1/cluster/transfer', body: transfer });
 }
 

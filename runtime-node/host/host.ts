@@ -26,6 +26,7 @@ import { yieldingToAccepts } from '../support/accepting.js';
 import type { Log } from '../support/log.js';
 import { realEnvironment, type HostEnvironment } from './environment.js';
 import { TokenTable } from './token-table.js';
+import { knownByName, refuseUnknown, type Known } from '../support/known-options.js';
 
 /** The storage that carries out a machine's `Persist` effects. */
 export interface StoragePort<Stored> {
@@ -71,6 +72,17 @@ export interface HostOptions<State, Message, Request, Answer, Stored> {
   readonly watch?: (state: State) => void;
 }
 
+const OPTIONS: Known<HostOptions<never, never, never, never, never>> = knownByName([
+  'machine',
+  'stored',
+  'storage',
+  'transport',
+  'log',
+  'onFatal',
+  'senses',
+  'watch',
+]);
+
 /** A running machine, as `startHost` returns it. */
 export interface Host<State, Request, Answer> {
   /** The answer of the machine; rejects with `HostStopped` when there will be none, or with the signal's reason. */
@@ -106,6 +118,7 @@ const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
 export function startHost<State, Message, Request, Answer, Stored>(
   options: HostOptions<State, Message, Request, Answer, Stored>,
 ): Host<State, Request, Answer> {
+  refuseUnknown('startHost', options, OPTIONS);
   // No closure may refer to the options or the first state: they would keep all that was read from the disk in memory.
   const { machine, storage, transport, log, watch, onFatal } = options;
   const senses = options.senses ?? realEnvironment();

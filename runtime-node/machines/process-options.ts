@@ -7,6 +7,7 @@ import type { Address } from '../support/address.js';
 import type { Log } from '../support/log.js';
 import type { TlsIdentity } from '../tls/server-certificate.js';
 import type { NodeAuth } from '../transport/node-auth.js';
+import { ANY, type Known } from '../support/known-options.js';
 
 /** A node's identity, its listening addresses, and its data folder. */
 export interface ProcessOptions {
@@ -34,3 +35,31 @@ export interface ProcessOptions {
   /** If set, the node records its recent inputs for `wavetank replay`; `{}` for the defaults. */
   readonly record?: RecordOptions;
 }
+
+export const ADDRESS: Known<Address> = { host: ANY, port: ANY };
+const IDENTITY: Known<TlsIdentity> = { cert: ANY, key: ANY, pfx: ANY, passphrase: ANY };
+const TLS_FILES = { type: ANY, cert: ANY, key: ANY, pfx: ANY, passphraseFile: ANY } as const;
+
+/** The limits that have an effect depend on what the process hosts. */
+export const PROCESS: Known<Omit<ProcessOptions, 'limits'>> = {
+  cluster: ANY,
+  node: ANY,
+  peers: ANY,
+  clientAddress: ADDRESS,
+  peerAddress: ADDRESS,
+  tls: IDENTITY,
+  adminApiKeys: ANY,
+  nodeAuth: { mode: ANY, tls: ANY, secret: ANY, formerSecret: ANY, identity: IDENTITY, thumbprints: ANY },
+  security: {
+    tls: TLS_FILES,
+    accessFile: ANY,
+    clientCa: ANY,
+    nodeCa: ANY,
+    nodeTls: TLS_FILES,
+    auditLog: ANY,
+  },
+  dataFolder: ANY,
+  log: ANY,
+  onFatal: ANY,
+  record: { folder: ANY, maxBytes: ANY, maxAgeMs: ANY, isRedacted: ANY, systemFile: ANY },
+};

@@ -29,10 +29,11 @@ import { fullClusterName } from './cluster-name.js';
 import { ownHosting, replicatedHosting, type AnyHost } from './hosting.js';
 import { watchLowDisk } from './low-disk.js';
 import type { ProcessOptions } from './process-options.js';
-import { hostSettingsOf } from './settings.js';
+import { hostOptions, hostSettingsOf } from './settings.js';
 import { upgradeRoutes } from './upgrade-routes.js';
 import { createMachineUpgrade } from './upgrade.js';
 import { withWholeLists } from './whole-lists.js';
+import { refuseUnknown } from '../support/known-options.js';
 
 /** The options of `startMachineServer`. */
 export interface MachineServerOptions extends ProcessOptions {
@@ -77,6 +78,17 @@ export interface MachineServer {
  * @throws StartRefused with what is wrong and what to do.
  */
 export async function startMachineServer<Settings, State, Message, Request, Answer, Stored>(
+  system: System<Settings, State, Message, Request, Answer, Stored>,
+  options: MachineServerOptions,
+): Promise<MachineServer> {
+  type Public = Omit<MachineServerOptions, 'hasNoClientPort' | 'openBackups' | 'startEffects' | 'watch'>;
+  const known: Record<keyof Public, unknown> = hostOptions(codeIn(system) !== undefined);
+  refuseUnknown('startMachineServer', options, known, StartRefused);
+  return serveMachine(system, options);
+}
+
+/** For callers that have checked their own options. */
+export async function serveMachine<Settings, State, Message, Request, Answer, Stored>(
   system: System<Settings, State, Message, Request, Answer, Stored>,
   options: MachineServerOptions,
 ): Promise<MachineServer> {

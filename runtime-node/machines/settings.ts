@@ -1,13 +1,18 @@
-/** Which of the store's settings the host of a user's machine uses. Earlier releases accepted all, so the others only get a warning. */
+/** Which of the store's settings the host of a user's machine uses. `wavetank serve` warns of the others, and the functions that start a node refuse them. */
 
 import { DEFAULT_RAFT_OPTIONS } from '../../core/raft/defaults.js';
 import type { Tuning } from '../../core/replicated/state.js';
 import type { ClientLimitName } from '../http/limits.js';
+import type { Address } from '../support/address.js';
+import { knownByName, problemWithOptions, type Known } from '../support/known-options.js';
+import { ADDRESS, PROCESS, type ProcessOptions } from './process-options.js';
 
 const OF_CLIENT_PORT: readonly ClientLimitName[] = [
   'maxConnections',
   'maxRequestsPerConnection',
   'maxRequestsUnderWay',
+  'maxQueueingMs',
+  'maxBodyBytes',
   'maxDataBodyBytes',
   'maxSingleBodyBytes',
   'maxReceivingBytes',
@@ -16,7 +21,8 @@ const OF_CLIENT_PORT: readonly ClientLimitName[] = [
   'transferTimeoutMs',
   'keepAliveMs',
 ];
-const OF_EVERY_HOST: readonly string[] = [...OF_CLIENT_PORT, 'requestTimeoutMs', 'maxHeapPercent'];
+const OF_HOST = ['requestTimeoutMs', 'maxHeapPercent'];
+const OF_EVERY_HOST: readonly string[] = [...OF_CLIENT_PORT, ...OF_HOST];
 
 /** By setting: the field of a replicated node's tuning, and its least value. */
 const OF_REPLICATED = new Map<string, readonly [field: keyof Tuning, least: number]>([
@@ -34,6 +40,26 @@ const OF_REPLICATED = new Map<string, readonly [field: keyof Tuning, least: numb
   ['maxKeepEntries', ['maxKeepEntries', 0]],
   ['maxKeepBytes', ['maxKeepBytes', 0]],
 ]);
+
+interface HostedOptions extends ProcessOptions {
+  readonly seeds: readonly Address[];
+  readonly advertised: Address;
+  readonly tuning: object;
+}
+
+/** The options that all nodes of a machine take. */
+export function hostOptions(isReplicated: boolean): Known<HostedOptions> {
+  const tuning = [...OF_HOST, 'minFreeDiskBytes', ...(isReplicated ? OF_REPLICATED.keys() : [])];
+  const only = (path: string, names: readonly string[]) => (given: object) =>
+    problemWithOptions(given, knownByName(names), path);
+  return {
+    ...PROCESS,
+    limits: only('limits.', OF_CLIENT_PORT),
+    tuning: only('tuning.', tuning),
+    seeds: [ADDRESS],
+    advertised: ADDRESS,
+  };
+}
 
 export interface HostSettings {
   readonly tuning: Partial<Tuning>;

@@ -17,6 +17,8 @@ import type { MachineServer, MachineServerOptions } from './server.js';
 import { reasonOf } from '../support/reason.js';
 import { StartRefused } from '../support/start-refused.js';
 import { printWarnings } from '../support/definition-warnings.js';
+import { ANY, refuseUnknown, type Known } from '../support/known-options.js';
+import { hostOptions } from './settings.js';
 
 /** The news that a node has gained or lost the lead. */
 export interface Leadership {
@@ -33,31 +35,7 @@ interface OwnOptions {
 }
 
 const ANY_PORT = { host: '127.0.0.1', port: 0 };
-const OPTIONS = Object.keys({
-  dataFolder: true,
-  timeoutMs: true,
-  onLeadership: true,
-  cluster: true,
-  node: true,
-  peers: true,
-  seeds: true,
-  clientAddress: true,
-  peerAddress: true,
-  advertised: true,
-  tls: true,
-  adminApiKeys: true,
-  nodeAuth: true,
-  security: true,
-  log: true,
-  onFatal: true,
-  limits: true,
-  tuning: true,
-  record: true,
-} satisfies Record<
-  | Exclude<keyof MachineServerOptions, 'hasNoClientPort' | 'openBackups' | 'startEffects' | 'watch'>
-  | keyof OwnOptions,
-  true
->);
+const OWN: Known<OwnOptions> = { dataFolder: ANY, timeoutMs: ANY, onLeadership: ANY };
 
 type OpenBackups = (host: AnyHost, options: ProcessOptions) => Promise<MachineBackups>;
 
@@ -65,15 +43,18 @@ type OpenBackups = (host: AnyHost, options: ProcessOptions) => Promise<MachineBa
 export async function startOwnNode<State, Command, Reply, Reads, Input>(
   system: Replicated<State, Command, Reply, Reads, Input>,
   options: Partial<MachineServerOptions> & OwnOptions,
-  added: { readonly options: readonly string[]; readonly openBackups?: OpenBackups | undefined },
+  added: { readonly options: object; readonly openBackups?: OpenBackups | undefined },
 ): Promise<ReplicatedClient<Command | Input, Reply, Reads>> {
   const code = codeIn(system);
+  if (code !== undefined)
+    refuseUnknown(
+      'startReplicated',
+      options,
+      { ...OWN, ...hostOptions(true), ...added.options },
+      StartRefused,
+    );
   if (code === undefined || typeof options?.dataFolder !== 'string')
     throw new StartRefused('startReplicated takes what defineReplicated gave, and then { dataFolder }');
-  const known = [...OPTIONS, ...added.options];
-  const stray = Object.keys(options).find((name) => !known.includes(name));
-  if (stray !== undefined)
-    throw new StartRefused(`startReplicated has no option "${stray}"; the options are ${known.join(', ')}`);
   if (options.onLeadership !== undefined && typeof options.onLeadership !== 'function')
     throw new StartRefused('onLeadership must be a function that takes { isLeader, term }');
   printWarnings([system]);
@@ -87,7 +68,7 @@ export async function startOwnNode<State, Command, Reply, Reads, Input>(
       'give `node`, the id of this node, and its address in `peers` or as `peerAddress`',
     );
   // Loaded lazily; otherwise every system that imports `wavetank` would load the whole node.
-  const { startMachineServer } = await import('./server.js');
+  const { serveMachine } = await import('./server.js');
   const { SILENT_LOG } = await import('../support/log.js');
   let fatal: string | undefined;
   const { openBackups } = added;
@@ -112,7 +93,7 @@ export async function startOwnNode<State, Command, Reply, Reads, Input>(
       else options.onFatal(reason);
     },
   };
-  const server = await startMachineServer(system, whole);
+  const server = await serveMachine(system, whole);
   const nodes = ownNode(
     server,
     () => fatal,

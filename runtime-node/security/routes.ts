@@ -16,8 +16,8 @@ export interface Protection {
 }
 
 export interface Route<Context> extends Protection {
-  /** Called once for each server. */
-  readonly rest: (context: Context) => RouteHandlerMethod;
+  /** Called once for each server, with the row's method and path. */
+  readonly rest: (context: Context, route: string) => RouteHandlerMethod;
   readonly options?: RouteShorthandOptions;
 }
 
@@ -54,7 +54,7 @@ export function addRoutes<Context>(
       method,
       url,
       config: { ...options?.config, access },
-      handler: rest(context),
+      handler: rest(context, name),
     });
   }
   app.setNotFoundHandler((request, reply) => answerNotFound(request, reply, methods, notFoundHint));

@@ -40,6 +40,7 @@ import { createAuthorizer } from './service/authorizer.js';
 import { guardBackend, withoutCaller } from './service/guarded-backend.js';
 import { takingTurns } from './service/large-writes.js';
 import { addRoutes } from '../security/routes.js';
+import { withCheckedFields } from './endpoints/endpoint.js';
 import { ENDPOINTS } from './endpoints/table.js';
 import { allowOrigins } from '../http/allowed-origins.js';
 
@@ -186,7 +187,7 @@ export async function createApi(
     security,
     callerOf,
   };
-  addRoutes(app, ENDPOINTS, context, guard);
+  addRoutes(app, withCheckedFields(ENDPOINTS), context, guard);
   await app.ready();
   return {
     serve,

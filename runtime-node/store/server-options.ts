@@ -12,18 +12,21 @@ import {
 } from '../../core/settings/options.js';
 import type { StoragePort } from '../host/host.js';
 import type { Supervisor } from '../host/supervisor.js';
-import type { ProcessOptions } from '../machines/process-options.js';
+import { ADDRESS, PROCESS, type ProcessOptions } from '../machines/process-options.js';
 import type { PageOptions } from './live/live-server.js';
 import type { DatabaseEngine } from '../storage/database.js';
 import { formatAddress, type Address } from '../support/address.js';
 import { memoryLimit } from '../support/memory-limit.js';
 import { checkedOptions } from './assembly.js';
-import type { BackupOptions } from './backups/options.js';
+import { BACKUPS, type BackupOptions } from './backups/options.js';
 import { hosting } from './entities.js';
 import { sharesWithin, tuningWithin, withCacheInHeap } from './memory.js';
 import type { TracingOptions } from './observe/tracing-options.js';
 import type { ThreadOptions } from './threads/options.js';
 import type { AnyEffect } from '../../core/machine/effect.js';
+import { TUNABLE_NAMES } from '../../core/settings/tuning.js';
+import { CLIENT_LIMIT_NAMES } from '../http/limits.js';
+import { ANY, knownByName, type Known } from '../support/known-options.js';
 
 /** The options of `startServer`. */
 export interface ServerOptions extends ProcessOptions {
@@ -71,6 +74,32 @@ export interface ServerOptions extends ProcessOptions {
   /** The internal limits that a simulation makes tiny. @internal */
   readonly internalLimits?: Partial<InternalLimits>;
 }
+
+export const SERVER: Known<ServerOptions> = {
+  ...PROCESS,
+  limits: knownByName(CLIENT_LIMIT_NAMES),
+  seeds: [ADDRESS],
+  advertised: ADDRESS,
+  clientUrl: ANY,
+  partitions: ANY,
+  zone: ANY,
+  bootstrapWithout: ANY,
+  entities: ANY,
+  effectProcesses: { file: ANY, memoryBytes: ANY },
+  allowedOrigins: ANY,
+  memoryBytes: ANY,
+  threads: { count: ANY, balancing: ANY },
+  tuning: {
+    ...knownByName(TUNABLE_NAMES),
+    ...knownByName(['meta', 'checksIdentity', 'namesItsRun', 'clusterVersion', 'storages']),
+    ...knownByName(['addresses', 'bootstrapWithout', 'zone', 'entities']),
+  },
+  page: { address: ADDRESS, file: ANY },
+  backups: BACKUPS,
+  tracing: { url: ANY },
+  platform: ANY,
+  internalLimits: ANY,
+};
 
 /**
  * Substitutes for a simulated host, which has no native addons or HTTP/2, and the hooks by which the simulator observes the node.

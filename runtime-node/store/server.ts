@@ -54,12 +54,14 @@ import { watchStall } from './observe/stall-watch.js';
 import type { RetentionNode } from './retention/node.js';
 import { openServerData, type ServerData } from './server-data.js';
 import { warnOfLargeCache } from './memory.js';
-import { nodeOptionsOf, type ServerOptions } from './server-options.js';
+import { nodeOptionsOf, SERVER, type ServerOptions } from './server-options.js';
 import { openServerPeers, type PeerHooks, type ServerPeers } from './server-peers.js';
 import type { NodeThreads } from './threads/threads.js';
 import { superviseServer } from './untrusted.js';
 import { createWatchService, type WatchService } from './watches/service.js';
 import { entitiesIn, supervisorFor } from './entities.js';
+import { refuseUnknown } from '../support/known-options.js';
+import { StartRefused } from '../support/start-refused.js';
 
 /** A running node of the store, as `startServer` returns it. */
 export interface Server {
@@ -94,6 +96,7 @@ const STOP_GRACE_MS = 3_000;
  * @throws StartRefused with what is wrong and what to do.
  */
 export async function startServer(options: ServerOptions): Promise<Server> {
+  refuseUnknown('startServer', options, SERVER, StartRefused);
   const monitor = options.page && createMonitor(options.log);
   const monitored = { ...options, log: monitor?.log ?? options.log };
   const asked = nodeOptionsOf(options, [...options.peers.keys()]);

@@ -4,7 +4,9 @@
  * A shape is itself plain data. Rules between fields are not part of it, and belong to the owner of the data.
  */
 
-import { distance } from '../../core/machine/spelling.js';
+import { suggest } from '../../core/machine/spelling.js';
+
+export { closestName, suggest } from '../../core/machine/spelling.js';
 
 export type Shape =
   | { readonly type: 'whole'; readonly about: string; readonly least: number; readonly most: number }
@@ -183,22 +185,6 @@ function describeRange(least: number, most: number): string {
   return most === Number.MAX_SAFE_INTEGER
     ? `a whole number of ${least} or more`
     : `a whole number from ${least} to ${most}`;
-}
-
-/** Advice for an unknown name: "Did you mean …?" with the nearest known name, or the list of all known names if none is near. */
-export function suggest(written: string, names: readonly string[]): string {
-  const closest = closestName(written, names);
-  return closest === undefined ? `Known are ${names.join(', ')}.` : `Did you mean "${closest}"?`;
-}
-
-/** The known name that was probably meant. Undefined if none is near. */
-export function closestName(written: string, names: readonly string[]): string | undefined {
-  const [nearest] = names
-    .map((name) => ({ name, steps: distance(written.toLowerCase(), name.toLowerCase()) }))
-    .sort((a, b) => a.steps - b.steps || (a.name < b.name ? -1 : 1));
-  return nearest !== undefined && nearest.steps <= Math.max(2, nearest.name.length >>> 1)
-    ? nearest.name
-    : undefined;
 }
 
 /** A shape as JSON Schema, draft 2020-12. */

@@ -132,11 +132,11 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     };
     const machine = machineIn(service);
     if (machine !== undefined) {
-      const { startMachineServer } = await import('../../machines/server.js');
+      const { serveMachine } = await import('../../machines/server.js');
       const ofBackups = codeIn(machine) && (await import('../../store/replicated/backups.js'));
       const { childrenOf, startEffectProcesses } = await import('../../effects/processes.js');
       const { effectProcesses } = options;
-      const own = await startMachineServer(machine, {
+      const own = await serveMachine(machine, {
         ...options,
         startEffects:
           effectProcesses && (() => startEffectProcesses(childrenOf(effectProcesses, options), log)),

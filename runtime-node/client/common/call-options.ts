@@ -1,5 +1,8 @@
 /** The options of every call. */
 
+import { ANY, type Known, type Refuse } from '../../support/known-options.js';
+import { WavetankError } from './error.js';
+
 /** The options that every method of a client takes. */
 export interface CallOptions {
   /** How long to try, retries included. */
@@ -7,3 +10,8 @@ export interface CallOptions {
   /** Ends the operation early, with the code `cancelled`. */
   readonly signal?: AbortSignal;
 }
+
+export const CALL: Known<CallOptions> = { timeoutMs: ANY, signal: ANY };
+
+export const invalidOption: Refuse = (operation, reason) =>
+  new WavetankError({ operation, code: 'invalidInput', reason });

@@ -1,5 +1,6 @@
 /** The options of the clients. Those of machines and replicated services take a part of them. */
 
+import { ANY, type Known } from '../../support/known-options.js';
 import type { TlsOptions } from './http.js';
 
 /** The options of `createClient`. */
@@ -29,3 +30,15 @@ export interface CommonOptions {
    */
   readonly onBackgroundError?: (error: unknown) => void;
 }
+
+export const COMMON: Known<CommonOptions> = { timeoutMs: ANY, onBackgroundError: ANY };
+
+/** The options that the clients of all kinds of cluster take. */
+export const CONNECTION: Known<Pick<ClientOptions, 'endpoints' | 'tls' | 'token' | 'timeoutMs'>> = {
+  endpoints: ANY,
+  tls: { ca: ANY, insecure: ANY, cert: ANY, key: ANY },
+  token: ANY,
+  timeoutMs: ANY,
+};
+
+export const CLIENT: Known<ClientOptions> = { ...CONNECTION, ...COMMON, adminApiKey: ANY, routed: ANY };

@@ -2,10 +2,11 @@
 
 import { readValue, writeValue } from '../../../core/data/tagged-json.js';
 import type { System } from '../../../sim/system/system.js';
-import type { CallOptions } from '../common/call-options.js';
-import type { ClientOptions } from '../common/client-options.js';
+import { CALL, invalidOption, type CallOptions } from '../common/call-options.js';
+import { CONNECTION, type ClientOptions } from '../common/client-options.js';
 import { openMachineNodes } from './machine-nodes.js';
 import { askNodes, type Heard } from './machine-request.js';
+import { ANY, checkingCalls, refuseUnknown, type Known } from '../../support/known-options.js';
 
 /** A client of a cluster of your own machine. */
 export interface MachineClient<Request, Answer> extends AsyncDisposable {
@@ -32,6 +33,9 @@ export function createMachineClient<Settings, State, Message, Request, Answer, S
     readonly followRedirects?: boolean;
   },
 ): MachineClient<Request, Answer> {
+  refuseUnknown('createMachineClient', options, { ...CONNECTION, followRedirects: ANY } satisfies Known<
+    typeof options
+  >);
   const { name: operation, deployment } = system;
   const { timeoutMs: defaultMs = 10_000, followRedirects = false } = options;
   const nodes = openMachineNodes(options);
@@ -71,5 +75,10 @@ export function createMachineClient<Settings, State, Message, Request, Answer, S
     return answer;
   }
 
-  return { ask, close: nodes.close, [Symbol.asyncDispose]: nodes.close };
+  const client = { ask, close: nodes.close, [Symbol.asyncDispose]: nodes.close };
+  return checkingCalls<MachineClient<never, Answer>>(
+    client,
+    { ask: [ANY, CALL], close: ANY },
+    invalidOption,
+  ) as typeof client;
 }

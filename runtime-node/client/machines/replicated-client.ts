@@ -6,14 +6,15 @@ import { codeIn } from '../../../core/replicated/carried.js';
 import type { ReplicatedTypes } from '../../../core/replicated/client-types.js';
 import { encodeWithin } from '../../../core/replicated/limits.js';
 import type { Answer, Outcome } from '../../../core/replicated/protocol.js';
-import type { CallOptions } from '../common/call-options.js';
-import type { ClientOptions } from '../common/client-options.js';
+import { CALL, invalidOption, type CallOptions } from '../common/call-options.js';
+import { CONNECTION, type ClientOptions } from '../common/client-options.js';
 import { createBatches, MAX_COMMAND_BYTES } from './command-batches.js';
 import { WavetankError } from '../common/error.js';
 import { messageIn } from '../common/json-body.js';
 import { openMachineNodes, type MachineNodes } from './machine-nodes.js';
 import { askNodes, type Heard } from './machine-request.js';
 import { sleepUnlessAborted } from '../common/sleep.js';
+import { ANY, checkingCalls, refuseUnknown, type Calls } from '../../support/known-options.js';
 
 /** The input of a read, and the options. @opaque */
 export type ReadArguments<Read, Options = CallOptions> = Read extends (
@@ -75,6 +76,13 @@ const LONGEST_WAIT_MS = 20_000;
 
 const FINAL_OR_BUSY = [401, 403, 429];
 
+const CALLS: Calls<ReplicatedClient<null, null, Record<string, (state: never, input: null) => null>>> = {
+  send: [ANY, { ...CALL, idempotencyKey: ANY }],
+  read: [ANY, ANY, { ...CALL, read: ANY }],
+  watch: { throws: [ANY, ANY, CALL] },
+  close: ANY,
+};
+
 type Connection = Pick<ClientOptions, 'endpoints' | 'tls' | 'token' | 'timeoutMs'>;
 
 /**
@@ -104,12 +112,14 @@ export function createReplicatedClient(
   options?: Connection,
 ): ReplicatedClient<unknown, unknown, unknown> {
   const code = codeIn(first);
+  refuseUnknown('createReplicatedClient', options, CONNECTION);
   if (code !== undefined && options !== undefined)
     return connect(code.name, code.version, openMachineNodes(options), options.timeoutMs);
   if (options !== undefined || typeof first !== 'object' || first === null || !('endpoints' in first))
     throw new TypeError(
       'createReplicatedClient takes what defineReplicated gave, and then { endpoints }; or only { endpoints, version }',
     );
+  refuseUnknown('createReplicatedClient', first, { ...CONNECTION, version: ANY });
   // No default is safe: the version decides whether the cluster migrates a command.
   if (!Number.isSafeInteger(first.version) || first.version < 1)
     throw new TypeError(
@@ -201,7 +211,7 @@ export function connect<Reads>(
     }
   }
 
-  return {
+  const client: ReplicatedClient<unknown, unknown, Reads> = {
     watch,
     async send(command, { idempotencyKey, ...call } = {}) {
       const text = encode(operation, command, 'the command');
@@ -221,6 +231,7 @@ export function connect<Reads>(
     close: nodes.close,
     [Symbol.asyncDispose]: nodes.close,
   };
+  return checkingCalls(client, CALLS as never, invalidOption);
 }
 
 function isStale(operation: string, mode: unknown = 'linearizable'): boolean {

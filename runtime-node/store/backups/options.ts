@@ -1,6 +1,7 @@
 /** Where backups are kept, and for how long. */
 
 import type { RetentionPolicy } from '../../../core/backup/retention.js';
+import { ANY, type Known } from '../../support/known-options.js';
 
 /** Where backups are stored, and the keys that sign and encrypt them. */
 export interface StoreOptions {
@@ -82,3 +83,24 @@ export function s3LocationOf(store: string): S3Location | undefined {
   }
   return { bucket, prefix: names.map((name) => `${name}/`).join('') };
 }
+
+export const BACKUPS: Known<BackupOptions> = {
+  store: ANY,
+  s3: {
+    endpoint: ANY,
+    region: ANY,
+    addressStyle: ANY,
+    accessKeyId: ANY,
+    secretAccessKey: ANY,
+    sessionToken: ANY,
+  },
+  key: ANY,
+  encryptionKeys: ANY,
+  formerKeys: { key: ANY, encryptionKeys: ANY, warn: ANY },
+  compression: ANY,
+  timeoutMs: ANY,
+  bytesPerSecond: ANY,
+  retention: { maxChains: ANY, maxAgeMs: ANY, maxBytes: ANY },
+  restoreRoot: ANY,
+  cutTimeoutMs: ANY,
+};

@@ -12,12 +12,12 @@ import type { NodeState } from '../../../core/node/state.js';
 import { describeNode, type NodeStatus } from '../../../core/node/status.js';
 import type { ClientAnswer } from '../../../core/operations/command.js';
 import { DEFAULT_NODE_OPTIONS, withDefaultTuning, type NodeOptions } from '../../../core/settings/options.js';
-import type { NodeTuning } from '../../../core/settings/tuning.js';
+import { TUNABLE_NAMES, type NodeTuning } from '../../../core/settings/tuning.js';
 import type { TransactionAnswer } from '../../../core/transactions/calls.js';
 import type { AdminPort } from '../../client/admin-port.js';
-import type { CommonOptions } from '../../client/common/client-options.js';
+import { COMMON, type CommonOptions } from '../../client/common/client-options.js';
 import type { ClientPort } from '../../client/port.js';
-import { watchSettingsOf, type WatchSettings } from '../../http/watch-limits.js';
+import { WATCH_SETTINGS, watchSettingsOf, type WatchSettings } from '../../http/watch-limits.js';
 import { SILENT_LOG, type Log } from '../../support/log.js';
 import { memoryLimit } from '../../support/memory-limit.js';
 import { startParts, type OpenParts } from '../../support/open-parts.js';
@@ -41,6 +41,7 @@ import { createMemoryStorage } from './memory-storage.js';
 import { copyOfCaller, withIdsOf } from './named-caller.js';
 import { createInProcessWatchPort } from './watch-port.js';
 import type { AnyEffect } from '../../../core/machine/effect.js';
+import { ANY, knownByName, refuseUnknown, type Known } from '../../support/known-options.js';
 
 /** The options of `startEmbedded`. */
 export interface EmbeddedOptions extends CommonOptions {
@@ -65,6 +66,18 @@ export interface EmbeddedOptions extends CommonOptions {
   readonly onFatal?: (reason: string) => void;
 }
 
+const OPTIONS: Known<EmbeddedOptions> = {
+  ...COMMON,
+  folder: ANY,
+  partitions: ANY,
+  cluster: ANY,
+  tuning: knownByName(TUNABLE_NAMES),
+  watches: knownByName(Object.keys(WATCH_SETTINGS) as (keyof WatchSettings)[]),
+  entities: ANY,
+  log: ANY,
+  onFatal: ANY,
+};
+
 /** An embedded node that has started and accepts requests. @opaque */
 export interface RunningNode {
   readonly port: ClientPort;
@@ -83,6 +96,7 @@ const DEFAULT_CLUSTER = 'embedded';
 
 /** @throws StartRefused when the folder or the settings cannot be used, with what to do. */
 export async function startNode(options: EmbeddedOptions): Promise<RunningNode> {
+  refuseUnknown('startEmbedded', options, OPTIONS, StartRefused);
   const nodeOptions = withCacheInHeap(nodeOptionsOf(options));
   warnOfLargeCache(options.tuning, options.log ?? SILENT_LOG);
   const watchSettings = watchSettingsOf(options.watches ?? {}, memoryLimit());

@@ -1,15 +1,17 @@
 /** A row of the table of endpoints, and the functions that build its handlers for REST and gRPC from one reader. */
 
 import type { Operation } from '../../../core/operations/command.js';
+import { parseObject } from '../../client/common/json-body.js';
 import { WANTS_JSON } from '../../http/errors.js';
 import type { Json } from '../../http/json-pieces.js';
 import { sendJson } from '../../http/send.js';
-import type { Protection, Route } from '../../security/routes.js';
+import type { Protection, Route, RouteTable } from '../../security/routes.js';
 import { BadRequest } from '../../support/problem.js';
 import type { WriteAnswer } from '../grpc/messages/data.js';
 import { readMessage, type Message } from '../grpc/messages/reader.js';
 import type { JsonCall, RestContext } from '../rest/context.js';
 import { readBody } from '../rest/fields.js';
+import { fieldCheckOf } from '../rest/unknown-fields.js';
 import type { ApiBackend, MaybeRefused } from '../service/backend.js';
 import type { IsWanted } from '../service/calls/batch.js';
 import { ask, askThen, type Answered } from '../service/calls/operation.js';
@@ -142,12 +144,12 @@ export function admin<Answer extends object, Backend = ApiBackend>(
 
 function dataRoute(run: JsonCall): Pick<Endpoint, 'rest' | 'json'> {
   // The handler returns nothing: fastify awaits a returned reply, which costs a twentieth of the whole request.
-  const rest: Endpoint['rest'] =
-    ({ backendOf, bodies, send }) =>
-    (request, reply) => {
+  const rest: Endpoint['rest'] = ({ backendOf, bodies, send }, route) => {
+    const check = fieldCheckOf(route);
+    return (request, reply) => {
       const backend = backendOf(request);
       if (typeof request.body !== 'string') throw new BadRequest(WANTS_JSON, 415);
-      const fields = readBody(request.body, bodies.largeStringsOf(request.raw));
+      const fields = readBody(request.body, bodies.largeStringsOf(request.raw), check);
       // Fastify keeps the request until the answer.
       request.body = undefined;
       run(backend, fields, () => !reply.raw.destroyed).then(
@@ -155,7 +157,27 @@ function dataRoute(run: JsonCall): Pick<Endpoint, 'rest' | 'json'> {
         (error: unknown) => reply.send(error),
       );
     };
+  };
   return { rest, json: run };
+}
+
+/** Makes the other routes check their fields too. Few requests use them, so their bodies are parsed twice. */
+export function withCheckedFields(rows: RouteTable<Endpoint>): RouteTable<Endpoint> {
+  const checked = Object.entries(rows).map(([route, row]): [string, Endpoint] => {
+    const check = fieldCheckOf(route);
+    if (check === undefined || row.json !== undefined) return [route, row];
+    const rest: Endpoint['rest'] = (context) => {
+      const handler = row.rest(context, route);
+      return function (request, reply) {
+        const { body, query } = request;
+        // The handler refuses a body that is no JSON object.
+        check(typeof body === 'string' ? (parseObject(body) ?? {}) : (query as object));
+        return handler.call(this, request, reply);
+      };
+    };
+    return [route, { ...row, rest }];
+  });
+  return Object.fromEntries(checked);
 }
 
 /** The server moves `retryAfterMs` into the trailers, because Kahuna's messages have no such field. */

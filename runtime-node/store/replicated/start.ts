@@ -8,7 +8,7 @@ import type { MachineServerOptions } from '../../machines/server.js';
 import { startOwnNode, type Leadership } from '../../machines/start-replicated.js';
 import { reasonOf } from '../../support/reason.js';
 import { StartRefused } from '../../support/start-refused.js';
-import type { BackupOptions } from '../backups/options.js';
+import { BACKUPS, type BackupOptions } from '../backups/options.js';
 import type { BackupJobs } from '../backups/service.js';
 
 /** A node of a replicated service in this process, and its client. */
@@ -45,7 +45,7 @@ export async function startReplicated<State, Command, Reply, Reads, Input>(
     throw new StartRefused("backups must name a folder or an S3 bucket, such as { store: 'backups' }");
   let jobs: BackupJobs | undefined;
   const client = await startOwnNode(system, options, {
-    options: ['backups'],
+    options: { backups: BACKUPS },
     openBackups:
       backups &&
       (async (host, whole) => {

@@ -47,6 +47,9 @@ export const askEntityRoute: RestHandler =
       { type: 'AskEntity', key, message, ...(isUsers && { keepsReply: true }) },
       given === '' ? undefined : requestIdOf(key, given),
     );
+    // A run that was started with another input answers with a warning, and has not changed.
+    if (reason && entity.isWorkflow === true && 'start' in (data as object))
+      throw new BadRequest(reason, 409);
     return send(
       reply,
       orStatus(500, () =>

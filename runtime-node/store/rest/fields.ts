@@ -1,6 +1,6 @@
 /**
- * Reads the properties of a JSON body by the rules of the public API: names are case-insensitive, unknown properties are ignored,
- * a missing one takes its default, and numbers may be written as strings. A value of the wrong type is refused, with the
+ * Reads the properties of a JSON body by the rules of the public API: names are case-insensitive, most unknown properties are ignored
+ * (`unknown-fields.ts`), a missing one takes its default, and numbers may be written as strings. A value of the wrong type is refused, with the
  * property's name and the expected type.
  */
 
@@ -9,6 +9,7 @@ import { NO_LARGE_STRINGS, type LargeStrings } from '../../http/large-strings.js
 import { ownValue } from '../../http/large-values.js';
 import { BadRequest } from '../../support/problem.js';
 import { timestampOf, type IntegerRange, type RequestReader } from '../service/request-reader.js';
+import type { CheckFields } from './unknown-fields.js';
 
 /** Properties by their lower-case names. */
 type Fields = ReadonlyMap<string, unknown>;
@@ -26,16 +27,24 @@ interface Body {
  * @param large the long strings that were taken out of the body while it was received. `text` has placeholders for them.
  * @throws BadRequest
  */
-export function readBody(text: string, large: LargeStrings = NO_LARGE_STRINGS): RequestReader {
-  return readerOf(text, large, parseBody(text), '');
+export function readBody(
+  text: string,
+  large: LargeStrings = NO_LARGE_STRINGS,
+  check?: CheckFields,
+): RequestReader {
+  const body = parseBody(text);
+  check?.(body);
+  return readerOf(text, large, body, '');
 }
 
 /**
  * Reads the already parsed body of a call inside `POST /v1/calls`. Its source text is not available, so an integer of 2^53 or
  * more must be a string. @throws BadRequest
  */
-export function readInnerBody(body: unknown): RequestReader {
-  return readerOf('', NO_LARGE_STRINGS, objectIn(body), '');
+export function readInnerBody(body: unknown, check?: CheckFields): RequestReader {
+  const object = objectIn(body);
+  check?.(object);
+  return readerOf('', NO_LARGE_STRINGS, object, '');
 }
 
 /** @throws BadRequest */

@@ -19,6 +19,7 @@ import { limitsOf, type ApiBackend } from '../service/backend.js';
 import { joinJson } from './answers/parts.js';
 import type { JsonCall, RestContext, RestHandler } from './context.js';
 import { parseBody, readInnerBody } from './fields.js';
+import { fieldCheckOf, type CheckFields } from './unknown-fields.js';
 
 interface Call {
   readonly path: string;
@@ -28,9 +29,10 @@ interface Call {
 
 /** @param rows the routes whose calls may be joined. */
 export function joinedCallsRoute(rows: RouteTable<{ readonly json?: JsonCall }>): RestHandler {
-  const routes = new Map<string, JsonCall>();
+  const routes = new Map<string, { readonly run: JsonCall; readonly check: CheckFields | undefined }>();
   for (const [name, { json }] of Object.entries(rows))
-    if (json !== undefined && name.startsWith('POST ')) routes.set(name.slice('POST '.length), json);
+    if (json !== undefined && name.startsWith('POST '))
+      routes.set(name.slice('POST '.length), { run: json, check: fieldCheckOf(name) });
 
   return (context) => (request, reply) => {
     const { backend, backendOf, bodies, sending, isClosing, log } = context;
@@ -43,11 +45,11 @@ export function joinedCallsRoute(rows: RouteTable<{ readonly json?: JsonCall }>)
     let running = calls.length;
 
     function execute({ path, body }: Call): Promise<Json> {
-      const run = routes.get(path);
-      if (run === undefined) throw new BadRequest(NO_SUCH_ROUTE, 404);
+      const route = routes.get(path);
+      if (route === undefined) throw new BadRequest(NO_SUCH_ROUTE, 404);
       let allowed = backends.get(path);
       if (allowed === undefined) backends.set(path, (allowed = backendOf(request, `POST ${path}`)));
-      return run(allowed, readInnerBody(body), isWanted);
+      return route.run(allowed, readInnerBody(body, route.check), isWanted);
     }
 
     calls.forEach((call, index) => {

@@ -28,11 +28,8 @@ const system = defineSystem({
 it('a machine of your own needs machine:ask, and its metrics monitoring:read', async () => {
   const folder = await temporaryFolder();
   const security = await writeFiles(folder, { asker: ['machine:ask'], monitor: ['monitoring:read'] });
-  const { clientAddress, stop } = await startMachineServer(system, {
-    ...loneOptions(folder),
-    tuning: {},
-    security,
-  });
+  const { partitions: _partitions, tuning: _tuning, limits: _limits, ...options } = loneOptions(folder);
+  const { clientAddress, stop } = await startMachineServer(system, { ...options, security });
   onTestFinished(stop);
   const url = `https://127.0.0.1:${clientAddress.port}`;
   const ask = async (user: string) => {

@@ -22,8 +22,9 @@ const own = defineSystem({
 });
 const replicated = defineReplicated({ name: 'idle', initial: {}, apply: () => undefined });
 const KINDS = {
-  'an own machine': (options: ServerOptions) => startMachineServer(own, options),
-  'a replicated service': (options: ServerOptions) => startMachineServer(replicated, options),
+  'an own machine': ({ partitions: _, ...options }: ServerOptions) => startMachineServer(own, options),
+  'a replicated service': ({ partitions: _, ...options }: ServerOptions) =>
+    startMachineServer(replicated, options),
   'the store': startServer,
 };
 type Kind = keyof typeof KINDS;

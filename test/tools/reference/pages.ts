@@ -27,5 +27,7 @@ export const PAGES: Readonly<Record<string, () => Promise<string>>> = {
 export const SOURCES: Readonly<Record<string, () => Promise<string>>> = {
   'core/wire/wavetank.proto': async () => (await import('./wire/schema-file.js')).schemaFile(),
   'core/wire/schema/unrolled.generated.ts': async () => (await import('./wire/unrolled.js')).unrolledFile(),
+  'runtime-node/store/rest/route-fields.generated.ts': async () =>
+    (await import('./rest/route-fields.js')).routeFieldsFile(),
   'test/project/public-api.txt': async () => (await import('./api/report.js')).apiReport(),
 };

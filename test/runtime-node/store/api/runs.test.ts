@@ -211,7 +211,7 @@ it('bad parameters are refused with the reason', async () => {
   expect(() => client.runs(echo)).toThrow('defineWorkflow');
 });
 
-it('over HTTP a start with another input gets a warning, and a wrong cursor is refused', async () => {
+it('over HTTP a start with another input is refused, and a wrong cursor is refused', async () => {
   const url = await realNode({}, entities);
   const start = async (body: string): Promise<unknown> => {
     const headers = { 'content-type': 'application/json' };
@@ -220,7 +220,7 @@ it('over HTTP a start with another input gets a warning, and a wrong cursor is r
 
   expect(await start('{"start":1}')).not.toHaveProperty('warning');
   expect(await start('{"start":1}')).not.toHaveProperty('warning');
-  expect(await start('{"start":2}')).toMatchObject({ warning: expect.stringContaining('another input') });
+  expect(await start('{"start":2}')).toMatchObject({ message: expect.stringContaining('another input') });
   for (const cursor of ['long:1', 'review:0', 'review:5', 'review'])
     expect((await fetch(`${url}/v1/workflow-runs?name=review&cursor=${cursor}`)).status).toBe(400);
 });

@@ -78,7 +78,8 @@ describe('locks', () => {
     const common = { servedFrom: null, type: 4, fencingToken: 4, route: OWN_ROUTE };
 
     for (const path of ['try-lock', 'try-extend', 'try-unlock']) {
-      const { json } = await post(`/v1/locks/${path}`, { resource: 'r', owner: 'QQ==', expiresMs: 5 });
+      const lease = path === 'try-unlock' ? {} : { expiresMs: 5 };
+      const { json } = await post(`/v1/locks/${path}`, { resource: 'r', owner: 'QQ==', ...lease });
       expect(json).toEqual(common);
     }
     expect((await post('/v1/locks/get-info', { resource: 'r' })).json).toEqual({

@@ -64,7 +64,10 @@ it('a batch that waits for its answer keeps neither its text nor its parsed JSON
     () => ({}),
   );
   const send = vi.fn();
-  const handle = rest({ backendOf: () => ({}), bodies: { largeStringsOf: () => undefined }, send } as never);
+  const handle = rest(
+    { backendOf: () => ({}), bodies: { largeStringsOf: () => undefined }, send } as never,
+    '',
+  );
   const asked = { body: '{"items":[]}' };
 
   void handle.call({} as never, asked as never, {} as never);

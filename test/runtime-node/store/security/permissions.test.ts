@@ -11,6 +11,7 @@ import { METHODS, turnBytes, withUsual, type Fields, type ServicePath } from '..
 import { toMessage } from '../api/services/grpc-driver.js';
 import { fetchAs, startSecureNode, type Who } from '../../security/secure-node.js';
 import { ENDPOINTS, GRPC_METHODS } from '../../../../runtime-node/store/endpoints/table.js';
+import { ROUTE_FIELDS, type FieldNames } from '../../../../runtime-node/store/rest/route-fields.generated.js';
 
 const only = (action: Action) => `only-${action.replace(':', '-')}`;
 const allBut = (action: Action) => `all-but-${action.replace(':', '-')}`;
@@ -60,8 +61,21 @@ function outcomeOf(text: string): Outcome {
   return text.includes('not authenticated: ') ? 'unauthenticated' : 'allowed';
 }
 
+/** Several routes share a body here, and each would refuse the options of the others. */
+function ownFields(body: Fields, names: FieldNames | true | undefined): Fields {
+  if (typeof names !== 'object') return body;
+  const own = Object.entries(body).filter(([name]) => name in names);
+  return Object.fromEntries(
+    own.map(([name, value]) => [
+      name,
+      Array.isArray(value) ? value.map((item: Fields) => ownFields(item, names[name])) : value,
+    ]),
+  );
+}
+
 async function byRest(who: Who, method: string, path: string, body?: Fields): Promise<Outcome> {
-  const answer = await node.rest(who, method, path, body && withBytes(body, (text) => btoa(String(text))));
+  const own = body && ownFields(body, ROUTE_FIELDS[`${method} ${path}`]);
+  const answer = await node.rest(who, method, path, own && withBytes(own, (text) => btoa(String(text))));
   const outcome = outcomeOf(answer.body);
   if (outcome !== 'allowed') expect(answer.status).toBe(outcome === 'denied' ? 403 : 401);
   else if (/^\/v1\/(kv|locks|sequences|entities)\//.test(path))
@@ -227,7 +241,11 @@ const LISTED: readonly Case[] = [
       const attempt: Attempt = async (who, bucket) => {
         const body = withBytes(withUsual(path, bare(bucket)), (text) => btoa(String(text)));
         return outcomeOf(
-          (await node.rest(who, 'POST', '/v1/calls', { calls: [{ path: `/v1/${path}`, body }] })).body,
+          (
+            await node.rest(who, 'POST', '/v1/calls', {
+              calls: [{ path: `/v1/${path}`, body: ownFields(body, ROUTE_FIELDS[`POST /v1/${path}`]) }],
+            })
+          ).body,
         );
       };
       return ['POST /v1/calls', needed, attempt, bare.length === 1];

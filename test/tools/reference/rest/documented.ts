@@ -14,7 +14,8 @@ export interface DocumentedRoute extends RouteDescription {
 
 export const INTRODUCTION = [
   'A request has a JSON body and the header `content-type: application/json`. Bytes are base64 with padding.',
-  'The routes for keys, locks, sequences, holds and transactions ignore unknown fields and the case of names, and take numbers as strings too. ' +
+  'A misspelt field gets status 400, and so does a condition or an option that the route does not take. Other unknown fields are ignored, because newer clients of Kahuna send some.',
+  'The routes for keys, locks, sequences, holds and transactions ignore the case of names, and take numbers as strings too. ' +
     'They answer HTTP 200 with a result code in `type`, also for a refusal. A request that cannot be read or is not allowed gets another status, ' +
     'and the fields `error` and `message`.',
 ];

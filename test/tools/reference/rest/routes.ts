@@ -126,7 +126,7 @@ export interface Routes {
   /** Release a snapshot hold. @example {"holdId":"0123456789abcdef0123456789abcdef"} */
   'POST /v1/kv/snapshot-hold/release': { body: data.ReleaseHoldRequest; answer: data.Result };
 
-  /** Send a message to an entity. The body is the message. With the header `Idempotency-Key`, a request that is repeated within the type's `idempotencyKeyMs` takes effect once. @group Entities @example {"add":1} */
+  /** Send a message to an entity. The body is the message. With the header `Idempotency-Key`, a request that is repeated within the type's `idempotencyKeyMs` takes effect once. The start of a run that exists with another input gets status 409. @group Entities @example {"add":1} */
   'POST /v1/entities/:name/*': { body: unknown; answer: admin.EntityReply };
   /** Read the state of an entity. */
   'GET /v1/entities/:name/*': { query: admin.RevisionQuery; answer: admin.EntityState };
