@@ -18,6 +18,7 @@ import { applyEntry } from '../partition/partition.js';
 import { findRetry } from '../partition/retry-table.js';
 import { RETRY_CODEC } from '../wire/records/retry-blocks.js';
 import { addedBy, refusedByShare } from './ephemeral-share.js';
+import { refusedByTokens, withTokensOf } from './ephemeral-tokens.js';
 import { refusedByHeap } from './full-heaps.js';
 import { isEnabled } from '../versions/cluster-version.js';
 import { mayExtend } from './operation-kinds.js';
@@ -38,8 +39,13 @@ export function executeEphemeral(
   requestId: RequestId,
   operation: Operation,
 ): Answer {
+  const isAcquisition = operation.type === 'AcquireLock';
+  if (isAcquisition) beginTokens(turn, own);
   const state = presentState(own);
-  const refusal = refusedByHeap(turn, operation) ?? refusedByShare(turn, operation);
+  const refusal =
+    refusedByHeap(turn, operation) ??
+    refusedByShare(turn, operation) ??
+    (isAcquisition ? refusedByTokens(state.ephemeral.state, operation) : undefined);
   if (refusal !== undefined && findRetry(state.ephemeral.state.retries, requestId, RETRY_CODEC) === undefined)
     return refusal;
   const lapsed = ephemeralExpiriesFor(turn, state, operation);
@@ -47,6 +53,12 @@ export function executeEphemeral(
     return answerRead(state.ephemeral.state, operation);
   }
   return changeEphemeral(turn, own, requestId, lapsed === undefined ? { operation } : { operation, lapsed });
+}
+
+function beginTokens(turn: Turn, own: LeaderActor): void {
+  const known = presentState(own);
+  const state = withTokensOf(known.ephemeral.state, known.term, own.group.partition, turn.now.wall);
+  if (state !== known.ephemeral.state) own.state = { ...known, ephemeral: { ...known.ephemeral, state } };
 }
 
 /**

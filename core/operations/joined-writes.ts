@@ -71,8 +71,8 @@ export type Handled = HandledFields<
     Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
     Delete: 'key' | 'conditions' | 'erases' | 'belowRevision' | 'ephemeral';
     Extend: 'key' | 'expiresMs' | 'conditions' | 'ephemeral';
-    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
-    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
-    ReleaseLock: 'resource' | 'owner' | 'ephemeral';
+    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'ephemeral';
+    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'serial' | 'ephemeral';
+    ReleaseLock: 'resource' | 'owner' | 'claim' | 'ephemeral';
   }
 >;

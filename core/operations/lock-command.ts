@@ -34,6 +34,11 @@ export interface AcquireLockOperation {
   readonly owner: Uint8Array;
   /** The lease, in milliseconds: 1 … 100 years. */
   readonly expiresMs: number;
+  /**
+   * A random number above 0 that tells this acquisition from others of the same owner (`partition/locks.ts`). Without it, an
+   * owner that holds the lock gets no new lease.
+   */
+  readonly claim?: number;
   /** Stored only in the leader's memory, and lost with the leadership; absent for a replicated lock. */
   readonly ephemeral?: true;
 }
@@ -43,8 +48,12 @@ export interface ExtendLockOperation {
   readonly type: 'ExtendLock';
   readonly resource: string;
   readonly owner: Uint8Array;
-  /** The new lease counts from now, and may end sooner than the old one. */
+  /** The new lease counts from now. It may end sooner than the old one, unless another claim counts on that. */
   readonly expiresMs: number;
+  /** Extends the lock only if this claim is its newest. */
+  readonly claim?: number;
+  /** Numbers the extensions of a claim from 1 on. One that arrives after a later one is refused. */
+  readonly serial?: number;
   readonly ephemeral?: true;
 }
 
@@ -53,6 +62,8 @@ export interface ReleaseLockOperation {
   readonly type: 'ReleaseLock';
   readonly resource: string;
   readonly owner: Uint8Array;
+  /** Ends only this claim. Without it, the lock is free at once. */
+  readonly claim?: number;
   readonly ephemeral?: true;
 }
 
@@ -76,4 +87,11 @@ export interface LockOutcome {
    * to none.
    */
   readonly expires: Timestamp;
+  /**
+   * Only with `locked` and `extended`: the lock is held for at least this long from when the request was sent. It is 0 if the
+   * owner held the lock already, and has got no new lease.
+   */
+  readonly grantedMs?: number;
+  /** The lock has the claim that the request named. */
+  readonly isClaimed?: true;
 }

@@ -15,7 +15,7 @@ import {
   type KeyValueWrite,
   type WriteConditions,
 } from './key-value-command.js';
-import type { LockOperation } from './lock-command.js';
+import type { ExtendLockOperation, LockOperation } from './lock-command.js';
 import { isEntityKey } from './entity-command.js';
 import { problemWithEntityKey } from './validate-entity.js';
 import { problemWithHold } from './validate-hold.js';
@@ -173,7 +173,18 @@ function problemWithLock(operation: LockOperation): string | undefined {
   const { length } = operation.owner;
   if (length === 0) return 'the owner is empty';
   if (length > MAX_VALUE_BYTES) return tooLarge('owner', length);
-  return operation.type === 'ReleaseLock' ? undefined : problemWithExpiry(operation.expiresMs);
+  const ofLease = operation.type === 'ReleaseLock' ? undefined : problemWithExpiry(operation.expiresMs);
+  return ofLease ?? problemWithClaim(operation);
+}
+
+function problemWithClaim({
+  claim,
+  serial,
+}: Pick<ExtendLockOperation, 'claim' | 'serial'>): string | undefined {
+  if (claim === undefined) return serial === undefined ? undefined : 'a serial needs a claim';
+  if (Number.isSafeInteger(claim) && claim >= 1 && Number.isSafeInteger(serial ?? 1) && (serial ?? 1) >= 1)
+    return undefined;
+  return `claim and serial must be whole numbers from 1 to ${Number.MAX_SAFE_INTEGER}`;
 }
 
 function problemWithExpiry(expiresMs: number): string | undefined {
@@ -217,9 +228,9 @@ export type Handled = HandledFields<
       | 'statement'
       | 'mode'
       | 'ephemeral';
-    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
-    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
-    ReleaseLock: 'resource' | 'owner' | 'ephemeral';
+    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'ephemeral';
+    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'serial' | 'ephemeral';
+    ReleaseLock: 'resource' | 'owner' | 'claim' | 'ephemeral';
     GetLock: 'resource' | 'ephemeral';
   }
 >;

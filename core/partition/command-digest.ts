@@ -9,7 +9,7 @@ import type { HoldOutcome } from '../operations/hold-command.js';
 import type { Operation, Outcome, RequestId } from '../operations/command.js';
 import type { LogEntry, Stamped } from '../operations/log-entry.js';
 import { SetFlag, type KeyValueOutcome, type KeyValueWrite } from '../operations/key-value-command.js';
-import type { LockOutcome, LockWrite } from '../operations/lock-command.js';
+import type { ExtendLockOperation, LockOutcome, LockWrite } from '../operations/lock-command.js';
 import type { SequenceOutcome, SequenceWrite } from '../operations/sequence-command.js';
 import type { StagedWrite, TransactionOutcome } from '../operations/transaction-command.js';
 import { nameIn } from '../operations/operation-table.js';
@@ -89,8 +89,12 @@ function mixOperation(digest: number, operation: Operation): number {
     case 'Extend':
       return mixNumber(mixText(digest, operation.type), operation.expiresMs);
     case 'AcquireLock':
-    case 'ExtendLock':
-      return mixNumber(mixBytes(mixText(digest, operation.type), operation.owner), operation.expiresMs);
+    case 'ExtendLock': {
+      const mixed = mixBytes(mixText(digest, operation.type), operation.owner);
+      return mixClaim(mixNumber(mixed, operation.expiresMs), operation);
+    }
+    case 'ReleaseLock':
+      return mixClaim(mixText(digest, operation.type), operation);
     case 'ReserveSequence':
       return mixText(mixText(digest, operation.type), operation.idempotencyKey ?? '');
     case 'Prepare':
@@ -118,6 +122,13 @@ function mixOperation(digest: number, operation: Operation): number {
     default:
       return mixText(digest, operation.type);
   }
+}
+
+function mixClaim(
+  digest: number,
+  { claim, serial = 0 }: Pick<ExtendLockOperation, 'claim' | 'serial'>,
+): number {
+  return claim === undefined ? digest : mixNumber(mixNumber(digest, claim), serial);
 }
 
 function mixWrite(digest: number, write: StagedWrite): number {
@@ -180,9 +191,9 @@ export type Handled = HandledFields<
     Set: 'key' | 'value' | 'flags' | 'compareValue' | 'compareRevision' | 'expiresMs' | 'ephemeral';
     Delete: 'key' | 'conditions' | 'erases' | 'belowRevision' | 'ephemeral';
     Extend: 'key' | 'expiresMs' | 'conditions' | 'ephemeral';
-    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
-    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
-    ReleaseLock: 'resource' | 'owner' | 'ephemeral';
+    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'ephemeral';
+    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'serial' | 'ephemeral';
+    ReleaseLock: 'resource' | 'owner' | 'claim' | 'ephemeral';
     CreateSequence: 'name' | 'initialValue' | 'increment' | 'maxValue' | 'blockSize';
     UpdateSequence: 'name' | 'currentValue' | 'increment' | 'initialValue' | 'maxValue' | 'blockSize';
     ReserveSequence: 'name' | 'count' | 'idempotencyKey';

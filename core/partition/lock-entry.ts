@@ -19,4 +19,17 @@ export interface LockEntry {
   /** The lease has expired: the lock is free, but its last owner may still release it. */
   readonly lapsed: boolean;
   readonly lastModified: Timestamp;
+  /** The newest claim of the owner, and the number of that claim's last extension. These and the rest exist only while it is held. */
+  readonly claim?: number;
+  readonly serial?: number;
+  /** The running lease was granted to an earlier claim. So no claim can shorten or release it. */
+  readonly isInherited?: true;
+  /** A lease that begins when the running one ends. */
+  readonly next?: NextLease;
+}
+
+export interface NextLease {
+  readonly expiresMs: number;
+  /** The end that was promised, by the clock of the leader that granted it. For information only. */
+  readonly expires: Timestamp;
 }

@@ -3,9 +3,20 @@
  *
  * A lock is free once the expiry of its lease is applied from the log (`endLock`). Its last owner may still release
  * it until another owner acquires it. Tokens continue through release and expiry.
+ *
+ * One owner may acquire a lock several times: a worker restarts, or two processes have one name. A *claim* tells these
+ * acquisitions apart. Only the newest claim can extend or release the lock, and it cannot end a lease that an earlier claim
+ * counts on:
+ *
+ *   1. Claim A has a lease. Claim B acquires the lock, and inherits that lease. Its own lease waits as `next`.
+ *   2. A cannot extend any more, so its holder stops when the inherited lease ends, at the latest.
+ *   3. If B releases before that, only `next` is dropped. Otherwise `next` begins when the inherited lease expires.
+ *
+ * No clock tells a replica which of two leases ends later. So they run one after the other, and the lock may last for their sum.
+ * Requests without a claim follow Kahuna's rules, but they do not shorten the lease of a claim.
  */
 
-import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
+import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapGet, mapSet } from '../collections/ordered-map.js';
 import { logIndex, type LogIndex } from '../machine/units.js';
 import type { Expiry } from '../operations/command.js';
@@ -24,7 +35,7 @@ import {
   type ReleaseLockOperation,
 } from '../operations/lock-command.js';
 import { withLeastToken } from './dead/removed.js';
-import type { LockEntry } from './lock-entry.js';
+import type { LockEntry, NextLease } from './lock-entry.js';
 import { withRetention } from './contents.js';
 
 export function writeLock(
@@ -43,23 +54,30 @@ export function writeLock(
   }
 }
 
-/**
- * Grants a lock. The first grant has fencing token 0, or a token above those of all removed locks. An owner that already holds
- * the lock gets its existing grant; the lease is unchanged.
- */
+/** Grants a lock. The first grant has fencing token 0, or a token above those of all removed locks. */
 function acquire(
   contents: Contents,
   index: LogIndex,
   command: Stamped,
-  { resource, owner, expiresMs }: AcquireLockOperation,
+  operation: AcquireLockOperation,
 ): Change {
+  const { resource, owner, expiresMs, claim } = operation;
   const current = mapGet(contents.locks, resource);
   if (isHeld(current)) {
-    const again = valuesEqual(current.owner, owner);
-    return { contents, outcome: again ? grant(LockCode.locked, current) : nothing(LockCode.busy) };
+    if (!valuesEqual(current.owner, owner)) return { contents, outcome: nothing(LockCode.busy) };
+    // A holder without a claim can release the lock at any time, so no claim can share it.
+    if (claim === undefined || !hasClaims(current))
+      return { contents, outcome: grant(LockCode.locked, current, 0) };
+    const claimed =
+      claim === current.claim
+        ? prolonged(current, index, command, expiresMs)
+        : inherited(current, index, command, expiresMs, claim);
+    const entry = { ...claimed, lastModified: nextStamp(contents, command.stampedAt) };
+    const outcome = grant(LockCode.locked, entry, expiresMs, claim);
+    return { contents: withLock(contents, resource, entry), outcome };
   }
   const lastModified = nextStamp(contents, command.stampedAt);
-  const floored = withLeastToken(contents, lastModified);
+  const floored = withLeastToken(contents, lastModified.wall);
   const { firstToken = 0, leastToken = 0 } = floored.removed ?? {};
   const floor = firstToken - 1;
   const entry = {
@@ -68,8 +86,22 @@ function acquire(
     ...lease(index, command, expiresMs),
     lapsed: false,
     lastModified,
+    ...(claim !== undefined && { claim }),
   };
-  return { contents: withLock(floored, resource, entry), outcome: grant(LockCode.locked, entry) };
+  const outcome = grant(LockCode.locked, entry, expiresMs, claim);
+  return { contents: withLock(floored, resource, entry), outcome };
+}
+
+/** Passes a held lock to a new claim. The inherited lease covers all that was promised to earlier claims. */
+function inherited(
+  { serial: _, ...current }: LockEntry,
+  index: LogIndex,
+  command: Stamped,
+  expiresMs: number,
+  claim: number,
+): LockEntry {
+  const promised = current.next && lease(index, command, longestOf(current));
+  return { ...current, ...promised, claim, isInherited: true, next: nextLease(command, expiresMs) };
 }
 
 /** The new lease counts from now. An expired lease cannot be extended, not even by its owner. */
@@ -77,50 +109,96 @@ function extend(
   contents: Contents,
   index: LogIndex,
   command: Stamped,
-  { resource, owner, expiresMs }: ExtendLockOperation,
+  { resource, owner, expiresMs, claim, serial }: ExtendLockOperation,
 ): Change {
   const current = mapGet(contents.locks, resource);
   if (!isHeld(current)) return { contents, outcome: nothing(LockCode.lockDoesNotExist) };
-  if (!valuesEqual(current.owner, owner)) return { contents, outcome: nothing(LockCode.invalidOwner) };
+  const isOutdated =
+    claim !== undefined && (claim !== current.claim || (serial ?? 0) < (current.serial ?? 0));
+  if (!valuesEqual(current.owner, owner) || isOutdated)
+    return { contents, outcome: nothing(LockCode.invalidOwner) };
+  const renew = claim === undefined && hasClaims(current) ? prolonged : replaced;
   const entry = {
-    ...current,
-    ...lease(index, command, expiresMs),
+    ...renew(current, index, command, expiresMs),
+    ...(serial !== undefined && { serial }),
     lastModified: nextStamp(contents, command.stampedAt),
   };
-  return { contents: withLock(contents, resource, entry), outcome: grant(LockCode.extended, entry) };
+  const outcome = grant(LockCode.extended, entry, expiresMs, claim);
+  return { contents: withLock(contents, resource, entry), outcome };
+}
+
+/** Replaces the holder's own lease, also with a shorter one. An inherited lease stays. */
+function replaced(current: LockEntry, index: LogIndex, command: Stamped, expiresMs: number): LockEntry {
+  if (current.isInherited === true) return { ...current, next: nextLease(command, expiresMs) };
+  const { next: _, ...rest } = current;
+  return { ...rest, ...lease(index, command, expiresMs) };
+}
+
+/** Makes the lock last for at least `expiresMs` from now, and shortens no lease. */
+function prolonged(current: LockEntry, index: LogIndex, command: Stamped, expiresMs: number): LockEntry {
+  if (expiresMs >= longestOf(current)) return replaced(current, index, command, expiresMs);
+  return expiresMs < (current.next?.expiresMs ?? 0)
+    ? current
+    : { ...current, next: nextLease(command, expiresMs) };
 }
 
 /** A release succeeds even if the lease has expired. */
 function release(contents: Contents, command: Stamped, operation: ReleaseLockOperation): Change {
-  const { resource, owner } = operation;
+  const { resource, owner, claim } = operation;
   const current = mapGet(contents.locks, resource);
   if (current === undefined || current.owner === null) {
     return { contents, outcome: nothing(LockCode.lockDoesNotExist) };
   }
-  if (!valuesEqual(current.owner, owner)) return { contents, outcome: nothing(LockCode.invalidOwner) };
-  const entry = {
-    owner: null,
-    fencingToken: current.fencingToken,
-    ...NO_LEASE,
-    lapsed: false,
-    lastModified: nextStamp(contents, command.stampedAt),
-  };
+  const isOutdated = claim !== undefined && !current.lapsed && claim !== current.claim;
+  if (!valuesEqual(current.owner, owner) || isOutdated)
+    return { contents, outcome: nothing(LockCode.invalidOwner) };
+  const { fencingToken, expiresMs, armedAt, expires, isInherited } = current;
+  const rest =
+    claim !== undefined && isInherited === true
+      ? { owner: current.owner, fencingToken, expiresMs, armedAt, expires, isInherited }
+      : { owner: null, fencingToken, ...NO_LEASE };
+  const entry = { ...rest, lapsed: false, lastModified: nextStamp(contents, command.stampedAt) };
   return { contents: withLock(contents, resource, entry), outcome: nothing(LockCode.unlocked) };
 }
 
 export function readLock(contents: Contents, { resource }: GetLockOperation): Answer {
   const current = mapGet(contents.locks, resource);
   if (!isHeld(current)) return { outcome: nothing(LockCode.lockDoesNotExist) };
-  return { outcome: { ...grant(LockCode.got, current), owner: current.owner } };
+  const { fencingToken, owner } = current;
+  return { outcome: { family: 'lock', code: LockCode.got, fencingToken, owner, expires: endOf(current) } };
 }
 
-/** Applies the expiry of a lock, if it still has the same lease. */
-export function endLock(contents: Contents, { name, armedAt }: Expiry, at: Timestamp): Contents {
+/** Applies the expiry of a lock, if it still has the same lease. If a next lease waits, it begins with the entry at `index`. */
+export function endLock(
+  contents: Contents,
+  { name, armedAt }: Expiry,
+  index: LogIndex,
+  at: Timestamp,
+): Contents {
   const current = mapGet(contents.locks, name);
   if (!isHeld(current) || current.armedAt !== armedAt) return contents;
-  const { owner, fencingToken } = current;
+  const { next, isInherited: _, ...held } = current;
+  const { owner, fencingToken } = held;
   const lastModified = nextStamp(contents, at);
-  return withLock(contents, name, { owner, fencingToken, ...NO_LEASE, lapsed: true, lastModified });
+  if (next === undefined)
+    return withLock(contents, name, { owner, fencingToken, ...NO_LEASE, lapsed: true, lastModified });
+  return withLock(contents, name, { ...held, ...next, armedAt: index, lastModified });
+}
+
+function hasClaims({ claim, isInherited }: LockEntry): boolean {
+  return claim !== undefined || isInherited === true;
+}
+
+function longestOf({ expiresMs, next }: LockEntry): number {
+  return Math.max(expiresMs, next?.expiresMs ?? 0);
+}
+
+function endOf({ expires, next }: LockEntry): Timestamp {
+  return next !== undefined && compareTimestamps(next.expires, expires) > 0 ? next.expires : expires;
+}
+
+function nextLease({ stampedAt }: Stamped, expiresMs: number): NextLease {
+  return { expiresMs, expires: endOfLease(stampedAt, expiresMs) };
 }
 
 function isHeld(entry: LockEntry | undefined): entry is LockEntry & { readonly owner: Uint8Array } {
@@ -144,8 +222,17 @@ function withLock(contents: Contents, resource: string, entry: LockEntry): Conte
   return withRetention(next, contents);
 }
 
-function grant(code: LockCode, { fencingToken, expires }: LockEntry): LockOutcome {
-  return { family: 'lock', code, fencingToken, owner: null, expires };
+function grant(code: LockCode, entry: LockEntry, grantedMs: number, claim?: number): LockOutcome {
+  const { fencingToken } = entry;
+  const outcome: LockOutcome = {
+    family: 'lock',
+    code,
+    fencingToken,
+    owner: null,
+    expires: endOf(entry),
+    grantedMs,
+  };
+  return claim === undefined ? outcome : { ...outcome, isClaimed: true };
 }
 
 function nothing(code: LockCode): LockOutcome {
@@ -156,9 +243,9 @@ function nothing(code: LockCode): LockOutcome {
 export type Handled = HandledFields<
   LockOperation,
   {
-    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
-    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
-    ReleaseLock: 'resource' | 'owner' | 'ephemeral';
+    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'ephemeral';
+    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'serial' | 'ephemeral';
+    ReleaseLock: 'resource' | 'owner' | 'claim' | 'ephemeral';
     GetLock: 'resource' | 'ephemeral';
   }
 >;

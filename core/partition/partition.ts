@@ -253,7 +253,7 @@ function applyExpiries(
         ended = endKey(ended, expiry, timeOfExpiry(stampedAt, expiry));
         break;
       case 'lock':
-        ended = endLock(ended, expiry, stampedAt);
+        ended = endLock(ended, expiry, index, stampedAt);
         break;
       case 'hold':
         ended = endHold(ended, expiry, index);

@@ -146,6 +146,8 @@ export const CLUSTER_VERSIONS = {
       'toldExpiries',
       // An extension of a key has a timestamp, and a commit checks the expiry of each key that it has read.
       'validatedExpiry',
+      // A request for a lock names the claim of its handle, and a lock keeps the leases that earlier claims count on.
+      'lockClaims',
     ],
   },
 } as const;

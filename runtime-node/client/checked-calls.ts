@@ -10,7 +10,7 @@ import type { HistoryHolds } from './history-holds.js';
 import type { HoldOptions, Holds } from './holds.js';
 import type { ReadOptions, SetConditions, SetOptions, SpaceOptions, WriteOptions } from './key-options.js';
 import type { Keys } from './keys.js';
-import type { Lock, Locks } from './lock.js';
+import type { AcquireOptions, Lock, Locks } from './lock.js';
 import type { KeyItem, ReadItem, SetItem } from './many-keys.js';
 import type { RangeOptions, RowsOptions } from './ranges.js';
 import type { Script } from './scripts.js';
@@ -80,8 +80,18 @@ const SESSION: Calls<Session> = {
   rollback: [CALL],
 };
 
+const ACQUIRE: Known<AcquireOptions> = {
+  ...SPACE,
+  expiresMs: ANY,
+  waitMs: ANY,
+  retryMs: ANY,
+  owner: ANY,
+  autoExtend: ANY,
+};
+
 const LOCKS: Calls<Locks> = {
-  acquire: [ANY, { ...SPACE, expiresMs: ANY, waitMs: ANY, retryMs: ANY, owner: ANY, autoExtend: ANY }],
+  acquire: [ANY, ACQUIRE],
+  acquireOrThrow: [ANY, ACQUIRE],
   extend: [ANY, ANY, ANY, SPACE],
   release: [ANY, ANY, SPACE],
   info: [ANY, SPACE],
@@ -173,11 +183,13 @@ export function withCheckedOptions(client: ApplicationClient): ApplicationClient
   const { locks } = client;
   const acquire: Locks['acquire'] = async (resource, options) =>
     checked(await locks.acquire(resource, options), LOCK);
+  const acquireOrThrow: Locks['acquire'] = async (resource, options) =>
+    checked(await locks.acquireOrThrow(resource, options), LOCK);
   return checked<ApplicationClient>(
     {
       ...client,
       keys: checked({ ...client.keys }, KEYS),
-      locks: checked({ ...locks, acquire }, LOCKS),
+      locks: checked({ ...locks, acquire, acquireOrThrow }, LOCKS),
       sequences: checked({ ...client.sequences }, SEQUENCES),
       holds: checked({ ...client.holds }, HOLDS),
       historyHolds: checked({ ...client.historyHolds }, HISTORY_HOLDS),

@@ -22,7 +22,7 @@ export type {
   /** @deprecated */ AcquiredLock,
   /** @deprecated */ acquiredLock,
   /** @deprecated */ refusedLock,
-} from './lock.js';
+} from './lock-handle.js';
 export type { /** @deprecated */ createManyKeys } from './many-keys.js';
 export type { /** @deprecated */ createRanges } from './ranges.js';
 export { /** @deprecated */ type NodeReport, /** @deprecated */ askStatus } from './status-client.js';

@@ -258,6 +258,6 @@ export interface Settled<A extends ClientRequest> {
   readonly attempts: number;
   /** An earlier attempt may have been executed too, and this answer may reflect its effect. */
   readonly wasUncertain: boolean;
-  /** When the first attempt began, by the monotonic clock. */
+  /** When the first attempt began that may have had an effect, by the monotonic clock. */
   readonly startedAt: number;
 }

@@ -86,6 +86,8 @@ export function readLock(fields: Fields): Explained<LockOutcome> {
     fencingToken: numberIn(fields, 'fencingToken'),
     owner: bytesIn(fields, 'owner'),
     expires: timestampIn(fields, 'expires'),
+    ...('grantedMs' in fields && { grantedMs: numberIn(fields, 'grantedMs') }),
+    ...(fields['isClaimed'] === true && { isClaimed: true }),
     ...reasonIn(fields),
   };
 }

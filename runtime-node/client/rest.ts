@@ -54,9 +54,11 @@ export function operationRoute(ask: Exclude<ClientRequest, SessionRequest>): Any
       const { resource } = ask;
       const owner = 'owner' in ask ? { owner: base64(ask.owner) } : {};
       const lease = 'expiresMs' in ask ? { expiresMs: ask.expiresMs } : {};
+      const claim = 'claim' in ask ? { claim: ask.claim } : {};
+      const serial = 'serial' in ask ? { serial: ask.serial } : {};
       return {
         path: LOCK_PATHS[ask.type],
-        body: { resource, ...owner, ...lease, ...spaceBody(ask) },
+        body: { resource, ...owner, ...lease, ...claim, ...serial, ...spaceBody(ask) },
         read: readLock,
       };
     }
@@ -215,9 +217,9 @@ export type Handled = HandledFields<
     Bucket: 'prefix' | 'at' | 'ephemeral' | 'mode' | 'statement';
     ScanAll: 'prefix' | 'at' | 'ephemeral' | 'mode' | 'statement';
     Range: 'prefix' | 'from' | 'to' | 'limit' | 'at' | 'ephemeral' | 'mode' | 'statement' | 'cursor';
-    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
-    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
-    ReleaseLock: 'resource' | 'owner' | 'ephemeral';
+    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'ephemeral';
+    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'serial' | 'ephemeral';
+    ReleaseLock: 'resource' | 'owner' | 'claim' | 'ephemeral';
     GetLock: 'resource' | 'ephemeral';
     CreateSequence: 'name' | 'initialValue' | 'increment' | 'maxValue' | 'blockSize';
     UpdateSequence: 'name' | 'currentValue' | 'increment' | 'initialValue' | 'maxValue' | 'blockSize';

@@ -43,7 +43,7 @@ export async function persist<A extends ClientRequest>(
 ): Promise<Settled<A>> {
   const { timeoutMs, signal, isPatient = false, mayRepeat = true } = policy;
   const operation = describeAsk(ask);
-  const startedAt = performance.now();
+  let startedAt = performance.now();
   const isWrite = changesSomething(ask) && port.isTentative !== true;
   const prepared = port.prepare(ask, policy.near, policy.operationId);
   const troubles = new Map<string, string>();
@@ -87,6 +87,7 @@ export async function persist<A extends ClientRequest>(
       if (isOver(leftMs, attempts) && prepared.hasAnswer?.() !== true)
         throw gaveUp(`${nobody()}gave up after ${Math.round(timeoutMs)} ms`);
       attempts += 1;
+      if (!mayHaveHappened) startedAt = performance.now();
       const got: Attempt<A> = await prepared.attempt({
         timeoutMs: leftMs,
         patienceMs: attemptTimeoutOf(leftMs, tried, port.breadth, policy.attemptMs),

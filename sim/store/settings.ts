@@ -113,6 +113,7 @@ export const SIDE_CLIENT_NAMES = [
   'buckets',
   'statements',
   'names',
+  'namesakes',
   'crowds',
   'erasures',
   'history holds',

@@ -33,6 +33,7 @@ import {
   modeOf,
 } from '../operation-kinds.js';
 import { reply, sendAtOnce } from '../outbox.js';
+import { whyClaimMustWait, withoutEarlyClaim } from './lock-claims.js';
 import { whyLeaseMustWait } from '../long-leases.js';
 import { whyRequestMustWait } from '../previous-release.js';
 import { whyCutOff } from '../reach.js';
@@ -110,7 +111,7 @@ function clientRequested(turn: Turn, own: Gateway, token: number, request: Clien
     whyRequestMustWait(turn, request) ??
     whyLeaseMustWait(turn, given) ??
     whyNotHosted(turn.options, given);
-  const operation = problem ?? admitted(turn, given);
+  const operation = problem ?? admitted(turn, withoutEarlyClaim(turn, given));
   if (typeof operation === 'string') return reply(turn, token, refusedFor(given, operation));
   if (isAboutHolds(operation) && !turn.options.meta) {
     return reply(turn, token, { ...refusalOf(operation, 'errored'), reason: NO_META });
@@ -121,8 +122,9 @@ function clientRequested(turn: Turn, own: Gateway, token: number, request: Clien
   if (!isMemberHere(turn) && !isStaleRead) {
     return send(turn, { to: 'identity', type: 'Refuse', token, answer: refusalOf(operation, 'mustRetry') });
   }
-  const full = whyFull(turn, 'gateway', own.requestCount);
-  if (full !== undefined) return reply(turn, token, { ...refusalOf(operation, 'mustRetry'), reason: full });
+  const notNow = whyFull(turn, 'gateway', own.requestCount) ?? whyClaimMustWait(turn, operation);
+  if (notNow !== undefined)
+    return reply(turn, token, { ...refusalOf(operation, 'mustRetry'), reason: notNow });
   const { options, now } = turn;
   const group = routeOperation(mapOf(turn), operation);
   const cutOff = whyNobody(turn, group, operation);

@@ -63,10 +63,10 @@ const MAX_LEAST_TOKEN = 9e15;
  * `TOKENS_PER_MS`. This cluster cannot know which tokens were given by the old cluster, or by another one made from the same
  * data. But all their tokens are below that number.
  */
-export function withLeastToken<C extends HasRemoved>(contents: C, at: Timestamp): C {
+export function withLeastToken<C extends HasRemoved>(contents: C, wallMs: number): C {
   if (contents.removed?.needsLeastToken !== true) return contents;
   const { needsLeastToken: _, leastToken = 0, ...floors } = contents.removed;
-  const ofClock = Math.min(at.wall * TOKENS_PER_MS, MAX_LEAST_TOKEN);
+  const ofClock = Math.min(wallMs * TOKENS_PER_MS, MAX_LEAST_TOKEN);
   return { ...contents, removed: { ...floors, leastToken: Math.max(leastToken, ofClock) } };
 }
 

@@ -77,7 +77,7 @@ Examples:
 
 export function extendLockCommand(io: CommandIo = PROCESS_IO): Command {
   return lockCommandOf('extend-lock', 'give a lock a new lease, from now')
-    .argument('<ms>', 'the new lease; it may be shorter than the remaining one', wholeNumber('<ms>', 1))
+    .argument('<ms>', 'the new lease; the lock lasts at least this long', wholeNumber('<ms>', 1))
     .option('--owner <text>', 'the owner of the lock')
     .addHelpText(
       'after',

@@ -19,7 +19,7 @@ export type WavetankErrorCode =
   | 'errored'
   /** The cluster aborted the transaction. Nothing was committed, so it can be retried. Also used for a cancelled run of a workflow. */
   | 'aborted'
-  /** Only from transactions: another transaction holds the lock. */
+  /** From `locks.acquireOrThrow`: another owner holds the lock. From a transaction: another transaction does. */
   | 'alreadyLocked'
   /** Only from transactions and scripts: too many are in progress, so this one was not started. */
   | 'admissionRefused'

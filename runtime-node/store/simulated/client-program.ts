@@ -147,7 +147,6 @@ async function writeOnce(): Promise<void> {
 async function holdLock(): Promise<void> {
   const [owner, expiresMs] = [unique(), Number(leaseMs)];
   const autoExtend = below(2) === 0;
-  const askedAt = performance.now();
   let lock = undefined as Lock | undefined;
   await call('lock', 'job', { owner, request: { type: 'acquire', leaseMs: expiresMs } }, async () => {
     lock = await client.locks.acquire('job', { owner, expiresMs, autoExtend });
@@ -155,8 +154,9 @@ async function holdLock(): Promise<void> {
   });
   const held = lock;
   if (held?.isAcquired !== true) return;
+  const acquiredAt = performance.now();
   for (let steps = below(20); steps > 0 && held.leftMs() > 0; steps -= 1) {
-    const endsAfterMs = performance.now() + held.leftMs() - askedAt;
+    const endsAfterMs = performance.now() + held.leftMs() - acquiredAt;
     tell({ type: 'holds', token: held.fencingToken, ...(!autoExtend && { endsAfterMs }) });
     await sleep(expiresMs / 10);
   }

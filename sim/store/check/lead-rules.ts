@@ -1,7 +1,6 @@
 /**
  * The rules for ephemeral data, which only the leader keeps in its memory: no other node has any, the fencing token of an
- * ephemeral lock never decreases within one leadership, nothing expires early, and every queued request waits for something.
- * Nothing is promised beyond one leadership.
+ * ephemeral lock never decreases, not even with a new leader, nothing expires early, and every queued request waits for something.
  */
 
 import { mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
@@ -28,6 +27,18 @@ export function createLeadRules(trustsClocks: boolean, nowUs: () => number): Lea
    * number of the change that set the time to live.
    */
   const armedAtUs = new Map<string, number>();
+  /** By lock: the lowest and the highest token of each term. */
+  const spans = new Map<string, Map<number, readonly [least: number, most: number]>>();
+  const noteToken = (raft: Raft, name: string, token: number): void => {
+    const place = `${raft.group}/${name}`;
+    const byTerm = spans.get(place) ?? new Map<number, readonly [number, number]>();
+    spans.set(place, byTerm.set(raft.term, [byTerm.get(raft.term)?.[0] ?? token, token]));
+    for (const [term, [least, most]] of byTerm) {
+      if (term < raft.term ? most < token : term === raft.term || least > token) continue;
+      const detail = `the ephemeral lock ${name} has the token ${token}, and had ${least} to ${most} in term ${term}`;
+      broken('tokens never go back', raft, detail);
+    }
+  };
   const checkState = (raft: Raft, was: GroupState['locks'], lead: GroupState['locks']): void => {
     if (lead === undefined) return;
     if (raft.role !== 'leader' || raft.term !== lead.term) {
@@ -65,6 +76,7 @@ export function createLeadRules(trustsClocks: boolean, nowUs: () => number): Lea
         const detail = `the token of the ephemeral lock ${name} went from ${old.fencingToken} to ${lock.fencingToken}`;
         broken('tokens never go back', raft, detail);
       }
+      if (lock.fencingToken !== old?.fencingToken) noteToken(raft, name, lock.fencingToken);
       look('lock', name, lock, old, lock.lapsed && lock.fencingToken === old?.fencingToken);
     });
     if (known !== undefined) checkRemoved(raft, known, state);

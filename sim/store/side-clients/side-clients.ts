@@ -20,6 +20,7 @@ import { extensions } from './extensions.js';
 import { historyHolds } from './history-holds.js';
 import { inquiries } from './inquiries.js';
 import { names } from './names.js';
+import { namesakes } from './namesakes.js';
 import { observers } from './observers.js';
 import { pairs } from './pairs.js';
 import type { Round, RoundContext, SideClient } from './round.js';
@@ -31,6 +32,7 @@ export const SIDE_CLIENTS: Readonly<Record<SideClientName, SideClient>> = {
   buckets,
   statements,
   names,
+  namesakes,
   crowds,
   erasures,
   'history holds': historyHolds,

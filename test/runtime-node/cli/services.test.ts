@@ -197,8 +197,8 @@ describe('--json prints one object', () => {
     ['scan a', ROWS, { outcome: 'got', items: [{ key: 'a/1', value: 'hi', revision: 7 }] }],
     ['range a', ROWS, { outcome: 'got', cursor: null }],
     [
-      'lock r 5 --owner me',
-      { type: 0, fencingToken: 4 },
+      'lock r 60000 --owner me',
+      { type: 0, fencingToken: 4, grantedMs: 60_000 },
       { outcome: 'locked', owner: 'me', fencingToken: 4 },
     ],
     ['get-lock r', LOCK, { outcome: 'got', owner: 'me', ownerBase64: 'bWU=', fencingToken: 4 }],

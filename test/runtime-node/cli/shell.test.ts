@@ -88,7 +88,12 @@ describe('the shell', () => {
   });
 
   it('knows the owner of a lock that it took, and gives it back at its end', async () => {
-    const { shell, node, said } = await shellOn(LOCKED, LOCKED, { type: 2, fencingToken: 4 }, UNLOCKED);
+    const { shell, node, said } = await shellOn(
+      LOCKED,
+      { ...LOCKED, grantedMs: 60_000 },
+      { type: 2, fencingToken: 4 },
+      UNLOCKED,
+    );
 
     await shell.run('lock jobs/a 60000');
     await shell.run('lock jobs/b 60000 --ephemeral --owner me');

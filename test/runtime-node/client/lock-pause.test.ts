@@ -1,20 +1,12 @@
 import { afterEach, expect, it, vi } from 'vitest';
 
-import { acquiredLock, type Locks } from '../../../runtime-node/client/lock.js';
+import { createLease, leaseClock } from '../../../runtime-node/client/lease.js';
 import { suspendedMs } from '../../../runtime-node/client/suspension.js';
 
 afterEach(() => void vi.restoreAllMocks());
 
 const lockFor = (expiresMs: number) =>
-  acquiredLock({
-    locks: {} as Locks,
-    resource: 'job',
-    owner: 'me',
-    fencingToken: 1,
-    startedAt: performance.now() + suspendedMs(),
-    options: { expiresMs, autoExtend: true },
-    onBackgroundError: () => undefined,
-  });
+  createLease('job', leaseClock() + expiresMs, { moved: () => undefined, ended: () => undefined });
 
 it('the signal is right when it is read after a pause, before any timer has run', () => {
   const locks = [lockFor(60_000), lockFor(60_000), lockFor(60_000)] as const;

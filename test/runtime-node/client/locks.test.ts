@@ -28,12 +28,29 @@ describe('acquiring a lock', () => {
   });
 
   it('takes the owner and the key space that it is told', async () => {
-    const node = await fakeNode(LOCKED);
+    const node = await fakeNode({ ...LOCKED, grantedMs: 1_000 });
     const owner = new Uint8Array([0, 255]);
 
     await clientOf([node.endpoint]).locks.acquire('a', { expiresMs: 1_000, owner, ephemeral: true });
 
     expect(node.asked[0]?.body).toMatchObject({ owner: 'AP8=', durability: 0 });
+  });
+
+  it('confirms the lease of a named owner, if the node does not say what it has granted', async () => {
+    const node = await fakeNode(LOCKED, EXTENDED);
+
+    const lock = await clientOf([node.endpoint]).locks.acquire('a', { expiresMs: 60_000, owner: 'me' });
+
+    expect([lock.signal.aborted, node.asked[1]?.path]).toEqual([false, '/v1/locks/try-extend']);
+  });
+
+  it('does not count the time of attempts that an overloaded node has refused', async () => {
+    const refusals = Array.from({ length: 8 }, () => ({ ...MUST_RETRY, retryAfterMs: 200 }));
+    const node = await fakeNode(...refusals, LOCKED);
+
+    const lock = await clientOf([node.endpoint]).locks.acquire('a', { expiresMs: 1_000 });
+
+    expect([lock.signal.aborted, node.asked.length]).toEqual([false, 9]);
   });
 
   it('is one attempt without a wait, and a lock that is not acquired has neither owner nor token', async () => {

@@ -18,6 +18,7 @@ import { WHOLE_ANSWERS } from './bugs/whole-answers.js';
 import { LEASE_CLOCK } from './bugs/lease-clock.js';
 import { LIMITS } from './bugs/limits.js';
 import { LIVENESS } from './bugs/liveness.js';
+import { LOCK_CLAIMS } from './bugs/lock-claims.js';
 import { MEMBERSHIP } from './bugs/membership.js';
 import { NODE } from './bugs/node.js';
 import { DEAD_ENTRIES } from './bugs/dead-entries.js';
@@ -81,6 +82,7 @@ export const BUGS: readonly Bug[] = [
   ...LIVENESS,
   ...QUIESCENCES,
   ...SERVICES,
+  ...LOCK_CLAIMS,
   ...LEASE_CLOCK,
   ...SEQUENCE_BUGS,
   ...KEY_HISTORY,

@@ -11,8 +11,10 @@ type Write = (answer: Answer, route: RouteHint | undefined) => string;
 
 /** The answer to acquiring, extending or releasing a lock. */
 export const lockJson = lockAnswer(
-  ({ code, fencingToken, reason }, route) =>
+  ({ code, fencingToken, grantedMs, isClaimed, reason }, route) =>
     `{"servedFrom":null,"type":${code},"fencingToken":${fencingToken},` +
+    (grantedMs === undefined ? '' : `"grantedMs":${grantedMs},`) +
+    (isClaimed === true ? '"isClaimed":true,' : '') +
     `"route":${routeJson(route)}${reasonJson(reason)}}`,
 );
 

@@ -2,7 +2,7 @@
 
 import type { HandledFields } from '../../../../core/operations/handled-fields.js';
 import type { LockOperation } from '../../../../core/operations/lock-command.js';
-import { LIFETIME, type RequestReader } from '../request-reader.js';
+import { INT64, LIFETIME, type RequestReader } from '../request-reader.js';
 import {
   parsedUnless,
   problemWithDurability,
@@ -19,15 +19,19 @@ export function readAcquire(reader: RequestReader): ParsedRequest {
     resource: reader.text('resource'),
     owner: readOwner(reader),
     expiresMs: reader.integer('expiresMs', LIFETIME, 0),
+    ...readClaim(reader),
   });
 }
 
 export function readExtendLock(reader: RequestReader): ParsedRequest {
+  const serial = reader.optionalInteger('serial', INT64);
   return finish(reader, {
     type: 'ExtendLock',
     resource: reader.text('resource'),
     owner: readOwner(reader),
     expiresMs: reader.integer('expiresMs', LIFETIME, 0),
+    ...readClaim(reader),
+    ...(serial !== null && { serial }),
   });
 }
 
@@ -36,6 +40,7 @@ export function readRelease(reader: RequestReader): ParsedRequest {
     type: 'ReleaseLock',
     resource: reader.text('resource'),
     owner: readOwner(reader),
+    ...readClaim(reader),
   });
 }
 
@@ -45,6 +50,12 @@ export function readGetLock(reader: RequestReader): ParsedRequest {
 
 function readOwner(reader: RequestReader): Uint8Array {
   return reader.bytes('owner') ?? new Uint8Array(0);
+}
+
+/** Only REST has claims. */
+function readClaim(reader: RequestReader): { readonly claim?: number } {
+  const claim = reader.optionalInteger('claim', INT64);
+  return claim === null ? {} : { claim };
 }
 
 function finish(reader: RequestReader, bare: LockOperation): ParsedRequest {
@@ -67,9 +78,9 @@ function problemWithLock(operation: LockOperation): string | undefined {
 export type Handled = HandledFields<
   LockOperation,
   {
-    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
-    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
-    ReleaseLock: 'resource' | 'owner' | 'ephemeral';
+    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'ephemeral';
+    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'serial' | 'ephemeral';
+    ReleaseLock: 'resource' | 'owner' | 'claim' | 'ephemeral';
     GetLock: 'resource' | 'ephemeral';
   }
 >;

@@ -10,7 +10,7 @@ import {
   type LockOutcome,
   type LockWrite,
 } from '../../../../core/operations/lock-command.js';
-import type { LockEntry } from '../../../../core/partition/lock-entry.js';
+import type { LockEntry, NextLease } from '../../../../core/partition/lock-entry.js';
 import { later, type Moment } from './keys.js';
 import { latest, put, sameBytes, stateAt, type Timeline } from './timeline.js';
 
@@ -25,6 +25,10 @@ export interface LockFact {
   readonly freedAtMs?: number;
   /** Set when the lock's entry was removed, so that replicas must no longer have it. */
   readonly isRemoved?: true;
+  readonly claim?: number | undefined;
+  readonly serial?: number | undefined;
+  readonly isInherited?: true | undefined;
+  readonly next?: NextLease | undefined;
 }
 
 export type Locks = Timeline<LockFact>;
@@ -34,50 +38,93 @@ export function writeLock(locks: Locks, moment: Moment, operation: LockWrite): L
   const isHeld = now !== undefined && now.owner !== null && !now.lapsed;
   const isOwn = now !== undefined && sameBytes(now.owner, operation.owner);
   const { index, stampedAt } = moment;
+  const { claim } = operation;
+  const hasClaims = now?.claim !== undefined || now?.isInherited === true;
+  const keep = (fact: LockFact, code: LockCode, grantedMs: number): LockOutcome => {
+    moment.stamp();
+    put(locks, operation.resource, index, fact);
+    return {
+      ...told(code, fact.token, shownEnd(fact)),
+      grantedMs,
+      ...(claim !== undefined && { isClaimed: true }),
+    };
+  };
   switch (operation.type) {
     case 'AcquireLock': {
-      if (isHeld) return isOwn ? told(LockCode.locked, now.token, now.expires) : told(LockCode.busy);
       const { owner, expiresMs } = operation;
-      const expires = later(stampedAt, expiresMs);
-      const token = now === undefined || now.isRemoved ? moment.floors.firstToken : now.token + 1;
-      moment.stamp();
-      put(locks, operation.resource, index, {
-        owner,
-        token,
-        expiresMs,
-        armedAt: index,
-        expires,
-        lapsed: false,
-      });
-      return told(LockCode.locked, token, expires);
+      if (!isHeld) {
+        const token = now === undefined || now.isRemoved ? moment.floors.firstToken : now.token + 1;
+        const fact = { owner, token, ...leaseFrom(moment, expiresMs), lapsed: false, claim };
+        return keep(fact, LockCode.locked, expiresMs);
+      }
+      if (!isOwn) return told(LockCode.busy);
+      if (claim === undefined || !hasClaims)
+        return { ...told(LockCode.locked, now.token, shownEnd(now)), grantedMs: 0 };
+      if (claim === now.claim)
+        return keep(renewed(now, moment, expiresMs, false), LockCode.locked, expiresMs);
+      const earlier = now.next && leaseFrom(moment, Math.max(now.expiresMs, now.next.expiresMs));
+      const next = { expiresMs, expires: later(stampedAt, expiresMs) };
+      const fact = { ...now, ...earlier, ...NO_CLAIMS, claim, isInherited: true, next } as const;
+      return keep(fact, LockCode.locked, expiresMs);
     }
     case 'ExtendLock': {
       if (!isHeld) return told(LockCode.lockDoesNotExist);
-      if (!isOwn) return told(LockCode.invalidOwner);
-      const { expiresMs } = operation;
-      const expires = later(stampedAt, expiresMs);
-      moment.stamp();
-      put(locks, operation.resource, index, { ...now, expiresMs, armedAt: index, expires });
-      return told(LockCode.extended, now.token, expires);
+      const { expiresMs, serial } = operation;
+      const isNewest = claim === now.claim && (serial ?? 0) >= (now.serial ?? 0);
+      if (!isOwn || (claim !== undefined && !isNewest)) return told(LockCode.invalidOwner);
+      const fact = renewed(now, moment, expiresMs, claim !== undefined || !hasClaims);
+      return keep({ ...fact, serial: serial ?? now.serial }, LockCode.extended, expiresMs);
     }
     case 'ReleaseLock': {
       // Expiry does not matter here: the last owner may release the lock until somebody else acquires it.
       if (now === undefined || now.owner === null) return told(LockCode.lockDoesNotExist);
-      if (!isOwn) return told(LockCode.invalidOwner);
+      if (!isOwn || (isHeld && claim !== undefined && claim !== now.claim))
+        return told(LockCode.invalidOwner);
       const freedAtMs = moment.stamp().wall;
-      put(locks, operation.resource, index, { ...now, ...NO_LEASE, owner: null, lapsed: false, freedAtMs });
+      const fact =
+        claim !== undefined && now.isInherited
+          ? { ...now, ...NO_CLAIMS, isInherited: now.isInherited }
+          : { ...now, ...NO_LEASE, owner: null, lapsed: false, freedAtMs };
+      put(locks, operation.resource, index, fact);
       return told(LockCode.unlocked);
     }
   }
 }
 
-const NO_LEASE = { expiresMs: 0, armedAt: 0, expires: ZERO_TIMESTAMP };
+const NO_CLAIMS = { claim: undefined, serial: undefined, isInherited: undefined, next: undefined };
+const NO_LEASE = { expiresMs: 0, armedAt: 0, expires: ZERO_TIMESTAMP, ...NO_CLAIMS };
 
-/** Expires a lock, if its lease is still the one that was set at index `armedAt`. */
+function leaseFrom(
+  { index, stampedAt }: Moment,
+  expiresMs: number,
+): Pick<LockFact, 'expiresMs' | 'armedAt' | 'expires'> {
+  return { expiresMs, armedAt: index, expires: later(stampedAt, expiresMs) };
+}
+
+/** A lease that must not end the running one waits for its end. */
+function renewed(now: LockFact, moment: Moment, expiresMs: number, mayShorten: boolean): LockFact {
+  if (!mayShorten && expiresMs < (now.next?.expiresMs ?? 0)) return now;
+  const lease = leaseFrom(moment, expiresMs);
+  const mustWait = now.isInherited === true || (!mayShorten && expiresMs < now.expiresMs);
+  return mustWait
+    ? { ...now, next: { expiresMs, expires: lease.expires } }
+    : { ...now, ...lease, next: undefined };
+}
+
+function shownEnd({ expires, next }: LockFact): Timestamp {
+  return next === undefined || compareTimestamps(expires, next.expires) >= 0 ? expires : next.expires;
+}
+
+/** Ends the lease of a lock, if it is still the one that was set at index `armedAt`. */
 export function endLock(locks: Locks, moment: Moment, resource: string, armedAt: number): void {
   const now = latest(locks, resource);
   if (now === undefined || now.owner === null || now.lapsed || now.armedAt !== armedAt) return;
-  put(locks, resource, moment.index, { ...now, ...NO_LEASE, lapsed: true, freedAtMs: moment.stamp().wall });
+  const freedAtMs = moment.stamp().wall;
+  const fact =
+    now.next === undefined
+      ? { ...now, ...NO_LEASE, lapsed: true, freedAtMs }
+      : { ...now, ...now.next, armedAt: moment.index, isInherited: undefined, next: undefined };
+  put(locks, resource, moment.index, fact);
 }
 
 function told(code: LockCode, fencingToken = 0, expires: Timestamp = ZERO_TIMESTAMP): LockOutcome {
@@ -96,6 +143,7 @@ export function wrongLock(fact: LockFact | undefined, found: LockEntry | undefin
     found.lapsed === fact.lapsed &&
     found.expiresMs === fact.expiresMs &&
     found.armedAt === fact.armedAt &&
+    describeClaims(found) === describeClaims(fact) &&
     compareTimestamps(found.expires, fact.expires) === 0;
   if (same) return undefined;
   const seen = found && { ...found, token: found.fencingToken };
@@ -107,7 +155,20 @@ export function describeLock(fact: LockFact | undefined): string {
   const { owner, token, expiresMs, armedAt, lapsed } = fact;
   if (owner === null) return `free after token ${token}`;
   const lease = lapsed ? 'over' : `${expiresMs} ms from index ${armedAt} on`;
-  return `held by [${owner.join(' ')}] with token ${token} (${lease})`;
+  return `held by [${owner.join(' ')}] with token ${token} (${lease})${describeClaims(fact)}`;
+}
+
+function describeClaims({
+  claim,
+  serial = 0,
+  isInherited,
+  next,
+}: Pick<LockFact, keyof typeof NO_CLAIMS>): string {
+  return (
+    (claim === undefined ? '' : `, claim ${claim} at serial ${serial}`) +
+    (isInherited ? ', inherited' : '') +
+    (next === undefined ? '' : `, then ${next.expiresMs} ms`)
+  );
 }
 
 /** Describes what is wrong with an answer about the holder at an index; undefined if it is right. */
@@ -125,7 +186,7 @@ export function wrongLockRead(
     ? code === LockCode.got &&
       fencingToken === fact.token &&
       sameBytes(owner, fact.owner) &&
-      compareTimestamps(expires, fact.expires) === 0
+      compareTimestamps(expires, shownEnd(fact)) === 0
     : code === LockCode.lockDoesNotExist && fencingToken === 0 && owner === null;
   return same ? undefined : `it was ${describeLock(fact)}`;
 }
@@ -134,9 +195,9 @@ export function wrongLockRead(
 export type Handled = HandledFields<
   LockOperation,
   {
-    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
-    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'ephemeral';
-    ReleaseLock: 'resource' | 'owner' | 'ephemeral';
+    AcquireLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'ephemeral';
+    ExtendLock: 'resource' | 'owner' | 'expiresMs' | 'claim' | 'serial' | 'ephemeral';
+    ReleaseLock: 'resource' | 'owner' | 'claim' | 'ephemeral';
     GetLock: 'resource' | 'ephemeral';
   }
 >;

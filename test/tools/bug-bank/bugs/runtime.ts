@@ -47,11 +47,11 @@ export const RUNTIME: readonly Bug[] = [
     'client-lease-from-answer',
     'the client counts a lease from the answer, not from the request',
     edit(
-      'runtime-node/client/locks.ts',
-      'settled.startedAt + suspendedBefore',
-      'performance.now() + suspendedBefore',
+      'runtime-node/client/lock-grant.ts',
+      'const endsAt = startedAt +',
+      'const endsAt = performance.now() +',
     ),
-    edit('runtime-node/client/lock.ts', 'endsAt = startedAt + askedMs;', 'endsAt = leaseClock() + askedMs;'),
+    edit('runtime-node/client/lock-grant.ts', 'settled.startedAt + suspendedBefore', 'leaseClock()'),
   ),
   bug(
     'client-watch-forgets-cursors',

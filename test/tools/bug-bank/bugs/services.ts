@@ -53,8 +53,8 @@ export const SERVICES: readonly Bug[] = [
     'an owner who asks for the lock that it holds gets a new lease',
     edit(
       LOCKS,
-      '    return { contents, outcome: again ? grant(LockCode.locked, current) : nothing(LockCode.busy) };',
-      '    if (again) { const renewed = { ...current, ...lease(index, command, expiresMs) }; return { contents: withLock(contents, resource, renewed), outcome: grant(LockCode.locked, renewed) }; }\n    return { contents, outcome: nothing(LockCode.busy) };',
+      'return { contents, outcome: grant(LockCode.locked, current, 0) };',
+      '{ const renewed = { ...current, ...lease(index, command, expiresMs) }; return { contents: withLock(contents, resource, renewed), outcome: grant(LockCode.locked, renewed, 0) }; }',
     ),
   ),
   bug(
@@ -62,8 +62,8 @@ export const SERVICES: readonly Bug[] = [
     'an extension that is shorter than the lease leaves it as it was',
     edit(
       LOCKS,
-      '    ...current,\n    ...lease(index, command, expiresMs),',
-      '    ...current,\n    ...lease(index, command, Math.max(expiresMs, current.expiresMs)),',
+      '...rest, ...lease(index, command, expiresMs)',
+      '...rest, ...lease(index, command, Math.max(expiresMs, current.expiresMs))',
     ),
   ),
   bug(
@@ -76,8 +76,8 @@ export const SERVICES: readonly Bug[] = [
     ),
     edit(
       LOCKS,
-      '    ...lease(index, command, expiresMs),\n    lastModified:',
-      '    ...lease(index, command, expiresMs),\n    lapsed: false,\n    lastModified:',
+      '...rest, ...lease(index, command, expiresMs)',
+      '...rest, ...lease(index, command, expiresMs), lapsed: false',
     ),
   ),
   bug(
@@ -85,8 +85,8 @@ export const SERVICES: readonly Bug[] = [
     'a lock whose lease is over may be given back by anybody',
     edit(
       LOCKS,
-      '  if (!valuesEqual(current.owner, owner)) return { contents, outcome: nothing(LockCode.invalidOwner) };\n  const entry = {\n    owner: null,',
-      '  if (!current.lapsed && !valuesEqual(current.owner, owner)) return { contents, outcome: nothing(LockCode.invalidOwner) };\n  const entry = {\n    owner: null,',
+      'claim !== current.claim;\n  if (!valuesEqual(current.owner, owner) ||',
+      'claim !== current.claim;\n  if ((!current.lapsed && !valuesEqual(current.owner, owner)) ||',
     ),
   ),
   bug(
@@ -112,8 +112,8 @@ export const SERVICES: readonly Bug[] = [
     'a lease that is extended still counts from its grant',
     edit(
       LOCKS,
-      '    ...current,\n    ...lease(index, command, expiresMs),',
-      '    ...current,\n    ...lease(index, command, expiresMs),\n    armedAt: current.armedAt,',
+      '...rest, ...lease(index, command, expiresMs)',
+      '...rest, ...lease(index, command, expiresMs), armedAt: current.armedAt',
     ),
   ),
   bug(

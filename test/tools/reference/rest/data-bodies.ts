@@ -224,6 +224,8 @@ export interface GetLockRequest extends Stored, Identified {
 export interface UnlockRequest extends GetLockRequest {
   /** Identifies the owner. @format byte */
   owner: string;
+  /** A random number above 0 that tells acquisitions of one owner apart. Send it again only if the grant says `isClaimed`. */
+  claim?: number;
 }
 
 export interface LockRequest extends UnlockRequest {
@@ -231,9 +233,21 @@ export interface LockRequest extends UnlockRequest {
   expiresMs: number;
 }
 
+export interface ExtendLockRequest extends LockRequest {
+  /** Numbers the extensions of a claim from 1 on. One that arrives after a later one is refused. */
+  serial?: number;
+}
+
 export interface LockAnswer extends Routed {
   /** Grows with each new owner. */
   fencingToken: number;
+}
+
+export interface GrantAnswer extends LockAnswer {
+  /** The lock lasts at least this long from the first attempt. 0 if the owner held it already, and has got no new lease. */
+  grantedMs?: number;
+  /** The lock has the claim of the request. */
+  isClaimed?: boolean;
 }
 
 export interface LockInfoAnswer extends LockAnswer {

@@ -65,9 +65,9 @@ export interface Routes {
   'POST /v1/kv/scan-all-by-prefix': { body: data.BucketRequest; answer: data.RowsAnswer };
 
   /** Acquire a lock. @group Locks @example {"resource":"jobs/nightly","owner":"d29ya2VyLTE=","expiresMs":600000} */
-  'POST /v1/locks/try-lock': { body: data.LockRequest; answer: data.LockAnswer };
+  'POST /v1/locks/try-lock': { body: data.LockRequest; answer: data.GrantAnswer };
   /** Give a lock a new lease. @example {"resource":"jobs/nightly","owner":"d29ya2VyLTE=","expiresMs":600000} */
-  'POST /v1/locks/try-extend': { body: data.LockRequest; answer: data.LockAnswer };
+  'POST /v1/locks/try-extend': { body: data.ExtendLockRequest; answer: data.GrantAnswer };
   /** Read the owner of a lock. @example {"resource":"jobs/nightly"} */
   'POST /v1/locks/get-info': { body: data.GetLockRequest; answer: data.LockInfoAnswer };
   /** Release a lock. @example {"resource":"jobs/nightly","owner":"d29ya2VyLTE="} */

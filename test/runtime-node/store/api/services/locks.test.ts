@@ -95,7 +95,7 @@ describe.each(PROTOCOLS)('locks by %s', (protocol) => {
     const name = freshName('lock');
     const memory = { durability: 0 };
 
-    expect(await lock(name, 'a', memory)).toMatchObject({ type: 0, fencingToken: 0 });
+    expect(await lock(name, 'a', memory)).toMatchObject({ type: 0 });
     expect(await lock(name, 'b')).toMatchObject({ type: 0, fencingToken: 0 });
     expect(await info(name, memory)).toMatchObject({ type: 4, owner: 'a' });
     expect(await info(name)).toMatchObject({ type: 4, owner: 'b' });
