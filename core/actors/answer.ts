@@ -4,6 +4,7 @@ import { logIndex, NO_NODE, type GroupId, type LogIndex } from '../machine/units
 import type { ReplyAddress } from '../messages/execution.js';
 import type { ForwardResult, TryAgain } from '../messages/node-message.js';
 import type { Answer as PartitionAnswer } from '../partition/contents.js';
+import { isEnabled } from '../versions/cluster-version.js';
 import { sendAtOnce } from './outbox.js';
 import { send, type GroupView, type Turn } from './turn.js';
 
@@ -21,7 +22,12 @@ export function answer(
     }
     case 'Node': {
       const { node, requestId } = replyTo;
-      return sendAtOnce(turn, node, { type: 'ForwardAnswer', group, requestId, result });
+      return sendAtOnce(turn, node, {
+        type: 'ForwardAnswer',
+        group,
+        requestId,
+        result: sendable(turn, result),
+      });
     }
     case 'Admin': {
       const { task, summary } = replyTo;
@@ -40,6 +46,13 @@ export function answer(
   }
 }
 
+/** A result without the field that earlier releases lack. */
+function sendable(turn: Turn, result: ForwardResult): ForwardResult {
+  if (result.type !== 'Executed' || result.isTooOld !== true || isEnabled(turn, 'marks')) return result;
+  const { isTooOld: _isTooOld, ...plain } = result;
+  return plain;
+}
+
 /**
  * The result of an operation that was executed at this log index. If a range move has refused the operation, the result asks for
  * a retry.
@@ -48,7 +61,7 @@ export function answer(
  * returns it.
  */
 export function executed(
-  { outcome, reason, fence }: PartitionAnswer,
+  { outcome, reason, fence, isTooOld }: PartitionAnswer,
   index: LogIndex,
   basis = logIndex(0),
 ): ForwardResult {
@@ -62,6 +75,7 @@ export function executed(
       fence: { isMoved, basis, index },
     };
   }
+  if (isTooOld === true) return { type: 'Executed', outcome, index, reason: reason ?? '', isTooOld };
   return reason === undefined
     ? { type: 'Executed', outcome, index }
     : { type: 'Executed', outcome, index, reason };

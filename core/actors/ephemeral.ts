@@ -4,19 +4,22 @@
  *
  * They form an unreplicated partition with its own retry table, which changes by the same rules as the replicated partition. Its
  * changes are numbered in place of log indexes. A repeated request finds its outcome in that retry table, for as long as the
- * leadership lasts and for `retryWindow` further changes.
+ * leadership lasts and for `retryWindow` further changes. After that, its mark shows that it may be a repetition (`ephemeral-marks.ts`).
  */
 
 import { withLease } from '../leases/leases.js';
 import { logIndex, monotonicMs } from '../machine/units.js';
 import { isAhead } from '../partition/transactions/blocking.js';
-import type { Command, Operation, RequestId } from '../operations/command.js';
+import type { Command, RequestId } from '../operations/command.js';
 import { entryOf } from '../operations/stored-forms.js';
 import { NOTHING_SEPARATED, type Answer, type Separated } from '../partition/contents.js';
 import { answerRead } from '../partition/execute.js';
-import { applyEntry } from '../partition/partition.js';
+import { repeated } from '../partition/joined-writes.js';
+import { applyEntry, tooOld } from '../partition/partition.js';
 import { findRetry } from '../partition/retry-table.js';
 import { RETRY_CODEC } from '../wire/records/retry-blocks.js';
+import type { Execution } from '../messages/execution.js';
+import { advanceLog, leastMark, withMarkedWrite } from './ephemeral-marks.js';
 import { addedBy, refusedByShare } from './ephemeral-share.js';
 import { refusedByTokens, withTokensOf } from './ephemeral-tokens.js';
 import { refusedByHeap } from './full-heaps.js';
@@ -33,12 +36,10 @@ import { isRead } from '../operations/operation-table.js';
 const WITH_PACKED_RETRIES: Separated = { ...NOTHING_SEPARATED, retryCodec: RETRY_CODEC };
 
 /** Executes an operation now. Must be called only where it is confirmed that this node leads. */
-export function executeEphemeral(
-  turn: Turn,
-  own: LeaderActor,
-  requestId: RequestId,
-  operation: Operation,
-): Answer {
+export function executeEphemeral(turn: Turn, own: LeaderActor, execution: Execution): Answer {
+  const { requestId, operation, isMarked } = execution;
+  const tooLate = answerToOldMark(turn, own, execution);
+  if (tooLate !== undefined) return tooLate;
   const isAcquisition = operation.type === 'AcquireLock';
   if (isAcquisition) beginTokens(turn, own);
   const state = presentState(own);
@@ -52,7 +53,23 @@ export function executeEphemeral(
   if (lapsed === undefined && isRead(operation) && !isAhead(state.ephemeral.state, operation)) {
     return answerRead(state.ephemeral.state, operation);
   }
-  return changeEphemeral(turn, own, requestId, lapsed === undefined ? { operation } : { operation, lapsed });
+  const asked = lapsed === undefined ? { operation } : { operation, lapsed };
+  return changeEphemeral(turn, own, requestId, asked, isMarked);
+}
+
+/** Answers a write whose mark is too old: from its record if it has one, and otherwise with a refusal. */
+function answerToOldMark(turn: Turn, own: LeaderActor, execution: Execution): Answer | undefined {
+  const { isMarked, basis, requestId, operation } = execution;
+  if (isMarked !== true) return undefined;
+  const { ephemeral } = presentState(own);
+  const { retryWindow } = turn.options;
+  // The next change forgets a record before it looks for its own.
+  const least = leastMark(own, ephemeral, ephemeral.state.applied + 1 - retryWindow);
+  if (basis >= least) return undefined;
+  const earlier = findRetry(ephemeral.state.retries, requestId, RETRY_CODEC);
+  if (earlier !== undefined) return repeated(earlier, requestId, operation);
+  advanceLog(turn, own, least);
+  return tooOld(operation, retryWindow);
 }
 
 function beginTokens(turn: Turn, own: LeaderActor): void {
@@ -70,6 +87,7 @@ export function changeEphemeral(
   own: LeaderActor,
   requestId: RequestId,
   asked: Pick<Command, 'operation' | 'lapsed'>,
+  isMarked: boolean = false,
 ): Answer {
   const known = presentState(own);
   const { state, leases, starts, bytes = 0, checkAt } = known.ephemeral;
@@ -85,6 +103,7 @@ export function changeEphemeral(
     { leases: leasesAfter(turn, leases, state, applied.state, index, entry, withLease), starts },
     { entry, index, before: state, after: applied.state, group: undefined },
   );
+  const marked = isMarked ? withMarkedWrite(turn, own, known.ephemeral, index) : known.ephemeral.marked;
   own.state = withSweepTime(turn, {
     ...known,
     ephemeral: {
@@ -93,6 +112,7 @@ export function changeEphemeral(
       bytes: bytes + addedBy(asked.operation),
       checkAt: checkAt !== undefined && checkAt < soon ? checkAt : soon,
       ...(next.starts && { starts: next.starts }),
+      ...(marked && { marked }),
     },
   });
   const { outcome, reason } = applied;

@@ -8,7 +8,7 @@
 
 import { NO_LEASES, type Leases, type Space } from '../leases/leases.js';
 import { present } from '../machine/assert.js';
-import { monotonicMs, type MonotonicMs, type Term } from '../machine/units.js';
+import { monotonicMs, type LogIndex, type MonotonicMs, type Term } from '../machine/units.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
 import { isCrowded, nextSpanAt } from './lease-room.js';
 import type { LeaseStarts } from './prepared-leases.js';
@@ -53,10 +53,20 @@ export interface Ephemeral {
   readonly leases: Leases;
   /** @internal */
   readonly starts?: LeaseStarts;
+  /** The writes with marks, oldest first (`ephemeral-marks.ts`). @internal */
+  readonly marked?: readonly MarkedRun[];
   /** The estimated memory of its entries, when they were last measured. */
   readonly bytes?: number;
   /** When the ephemeral state is next measured and its dead entries are removed (`dead-ephemeral.ts`); undefined while nothing changes. */
   readonly checkAt?: MonotonicMs | undefined;
+}
+
+/** Ephemeral writes with marks that follow each other. @internal */
+export interface MarkedRun {
+  /** The number of the first one among the ephemeral changes. */
+  readonly first: LogIndex;
+  /** The log index that the partition had applied at the last one. */
+  readonly applied: LogIndex;
 }
 
 /** The delay from a change of the ephemeral state to the next measurement of its memory and its dead entries. */

@@ -9,6 +9,8 @@ export interface Execution<Asked extends Work = Operation> {
   readonly group: GroupId;
   readonly requestId: RequestId;
   readonly basis: LogIndex;
+  /** `basis` is a client's mark (`operations/mark.ts`). With 0, the request only looks for its retry record. */
+  readonly isMarked?: true | undefined;
   readonly operation: Asked;
   readonly replyTo: ReplyAddress;
   /** The transaction that makes the request. Its own locks do not block the request. See `Forward`. */

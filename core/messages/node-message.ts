@@ -210,6 +210,8 @@ export interface Forward {
   readonly within?: TransactionId | undefined;
   /** The sender cannot reach the leader, so the receiver passes this message between entities on. */
   readonly isToRelay?: true;
+  /** `basis` is a client's mark (`operations/mark.ts`). With 0, the request only looks for its retry record. */
+  readonly isMarked?: true | undefined;
 }
 
 /** The leader's answer to a `Forward`; matched by the request's id. */
@@ -252,6 +254,8 @@ export interface Executed {
   readonly outcome: Outcome;
   readonly index: LogIndex;
   readonly reason?: string;
+  /** The write was refused, because retry records above its basis are gone. */
+  readonly isTooOld?: true;
 }
 
 /** Asks for a newer roster than this one. Sent by a node that no longer hears from a leader of the meta partition, or has news of itself. */

@@ -101,6 +101,13 @@ type Proposals =
       readonly group: GroupId;
       readonly upkeep: Upkeep;
     }
+  /** Propose an empty entry, unless the log has this index already. */
+  | {
+      readonly to: 'consensus';
+      readonly type: 'AdvanceLog';
+      readonly group: GroupId;
+      readonly index: LogIndex;
+    }
   /** When the first timer of the partition's entities is due; undefined when there is none any more. */
   | {
       readonly to: 'consensus';

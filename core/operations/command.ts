@@ -19,6 +19,7 @@ import type {
   TransactionRead,
   TransactionWrite,
 } from './transaction-command.js';
+import type { Mark } from './mark.js';
 import type { RangeOutcome, RangeRead, RangeWrite } from './range-command.js';
 import type { RequestId } from './request-id.js';
 
@@ -54,6 +55,8 @@ export interface Batch {
 export interface Named {
   /** In a batch, a write has a request id of its own only if a retry must find its outcome. */
   readonly requestId?: RequestId;
+  /** In a batch, the mark of a client's write. It takes the place of the entry's `basis`. */
+  readonly basis?: LogIndex;
   /** Absent if the leader has postponed the write. It is then answered `mustRetry`. */
   readonly operation?: Operation;
   /** Only with `ReserveSequence`: the values of the sequence that the leader has planned to take. */
@@ -69,6 +72,11 @@ export interface Named {
 export interface ClientCall {
   /** Absent if the client gave none: a retry after a lost answer is then a new operation. */
   readonly requestId?: RequestId;
+  /**
+   * Only with `requestId`: a position in the log from before the first attempt. The write is executed only while its partition has
+   * all retry records since then. Without a mark, a retry counts as new once its record is gone.
+   */
+  readonly mark?: Mark;
   /**
    * True for a request from the process that hosts the node, which may use reserved keys such as those of history holds. No wire
    * format can set it.
@@ -96,6 +104,12 @@ export interface Told {
   readonly reason?: string;
   /** The log position whose state the answer reflects; absent when nothing was executed. */
   readonly servedAt?: { readonly group: GroupId; readonly index: LogIndex };
+  /** Only with `mustRetry` for a write: this attempt has had no effect, and will have none. */
+  readonly isUnexecuted?: true;
+  /** Only with `mustRetry` for a write with a mark: no attempt with that mark will be executed any more. */
+  readonly isTooOld?: true;
+  /** Only with `mustRetry` for a write with a mark that may take effect: this attempt has had none up to that position. */
+  readonly sentAfter?: Mark;
 }
 
 /** A log entry as it is stored: what to do, who asked, and when. The node reads it as a `LogEntry` (`stored-forms.ts`). */

@@ -26,7 +26,7 @@ export type Upkeep =
   /** Removes archived revisions. `key` is the key of the first history page. */
   | { readonly type: 'Trim'; readonly trim: Trim; readonly key: string }
   | { readonly type: 'Reclaim'; readonly reclaim: Reclaim }
-  /** Changes nothing. It is proposed because a new checkpoint needs a log entry after the previous checkpoint. */
+  /** Changes nothing. A new checkpoint needs a log entry after the previous checkpoint, and so does a fresh mark for ephemeral writes. */
   | { readonly type: 'Checkpoint' };
 
 type Optional =

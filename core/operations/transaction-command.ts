@@ -204,6 +204,8 @@ export type JoinableOperation =
 export interface JoinedWrite {
   /** Only if a client gave it. */
   readonly requestId?: RequestId;
+  /** The client's mark, if it gave one. It takes the place of the entry's `basis`. */
+  readonly basis?: LogIndex;
   /** Absent if the leader has postponed the write. It is then answered `mustRetry`. */
   readonly operation?: JoinableOperation;
 }

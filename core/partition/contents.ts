@@ -80,6 +80,8 @@ export interface Answer {
    * gateway then tries again.
    */
   readonly fence?: 'frozen' | 'moved';
+  /** The write was refused, because retry records above its basis are gone. */
+  readonly isTooOld?: true;
 }
 
 export interface Change extends Answer {

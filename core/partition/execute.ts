@@ -39,11 +39,11 @@ export interface Applying {
 export function executeNamed(
   contents: Contents,
   applying: Applying,
-  { requestId = applying.entry.requestId, operation, take, rows }: Named,
+  { requestId = applying.entry.requestId, basis = applying.entry.basis, operation, take, rows }: Named,
 ): Change {
   const { index, entry, window, apart } = applying;
   assert(operation !== undefined, () => `entry ${index} executes a write that was put off`);
-  const { basis, stampedAt, keepsExpiry, stampsExtension, startsLeases } = entry;
+  const { stampedAt, keepsExpiry, stampsExtension, startsLeases } = entry;
   const command = {
     requestId,
     basis,

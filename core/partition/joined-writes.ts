@@ -54,7 +54,8 @@ export function applyJoined(
       answers.push(repeated(earlier, requestId as RequestId, operation) as JoinedAnswer);
       continue;
     }
-    if (operation === undefined || !claim(keys, contents, index, operation)) {
+    const isTooOld = write.basis !== undefined && index - write.basis > applying.window;
+    if (operation === undefined || isTooOld || !claim(keys, contents, index, operation)) {
       answers.push(PUT_OFF);
       continue;
     }

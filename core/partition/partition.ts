@@ -18,6 +18,7 @@ import {
   type Named,
   type Operation,
   type Outcome,
+  type Work,
 } from '../operations/command.js';
 import { answersIn } from '../operations/joined-writes.js';
 import { soleOperationOf, type LogEntry } from '../operations/log-entry.js';
@@ -141,10 +142,8 @@ export function applyEntry(
   const retries = forgetOldRequests(state.retries, index, window);
   const kept = entriesKept(retries, index, window);
 
-  if (index - entry.basis > kept) {
-    const reason = `the request is older than the ${window} writes for which this partition remembers retries`;
-    return { state: applyNothing(state, index, window), outcome: refusalOf(storedAs, 'mustRetry'), reason };
-  }
+  if (index - entry.basis > kept)
+    return { state: applyNothing(state, index, window), ...tooOld(storedAs, window) };
 
   const earlier = isRead(storedAs)
     ? undefined
@@ -187,6 +186,12 @@ export function applyEntry(
     ...(fence === undefined ? {} : { fence }),
     ...(pages === undefined ? {} : { pages }),
   };
+}
+
+/** The refusal of a request that may have been applied before the oldest retry record. */
+export function tooOld(operation: Work, window: number): Answer {
+  const reason = `the request is older than the ${window} writes for which this partition remembers retries`;
+  return { outcome: refusalOf(operation, 'mustRetry'), reason, isTooOld: true };
 }
 
 function changeOf(

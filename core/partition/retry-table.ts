@@ -15,8 +15,8 @@
  *   2. Its duplicate is applied at index j. If j - b > window, it is refused.
  *   3. Otherwise i > b >= j - window, so the record of i still exists, and answers the duplicate.
  *
- * A client that retries through another node gets a new basis. Its retry is then recognised only if fewer than
- * `window` writes to the partition came between.
+ * A client's mark is a basis for all attempts of its call, through any node (`operations/mark.ts`). Without a mark,
+ * each attempt gets a new basis, and a retry is recognised only if fewer than `window` writes came between.
  *
  * An entry with joined writes has one record, and each of its writes counts towards the window (`write-count.ts`).
  */

@@ -148,6 +148,8 @@ export const CLUSTER_VERSIONS = {
       'validatedExpiry',
       // A request for a lock names the claim of its handle, and a lock keeps the leases that earlier claims count on.
       'lockClaims',
+      // A write carries its client's mark, and is refused if the retry records since then are gone.
+      'marks',
     ],
   },
 } as const;

@@ -6,6 +6,7 @@
 
 import { writeValue } from '../../core/data/tagged-json.js';
 import type { Added } from '../../core/machine/added.js';
+import { entityKey } from '../../core/operations/entity-command.js';
 import type { Entity } from '../../core/machine/entity.js';
 import {
   ABSENT_ENTITY,
@@ -90,12 +91,14 @@ export function createBrowserClient(given: BrowserClientOptions): BrowserClient 
   const subscribe = createSubscriptions(nodes);
 
   async function post(
-    path: string,
+    { name, id }: { readonly name: string; readonly id: string },
     message: unknown,
     { idempotencyKey: key = randomKey(), signal }: Limits & { readonly idempotencyKey?: string } = {},
   ): Promise<{ readonly reply: never; readonly warning?: string }> {
     if (!/^[!-~]+$/.test(key)) throw new TypeError('idempotencyKey must be printable ASCII, without spaces');
-    return nodes.request({ path, signal, post: { body: writeValue(message, 'the message'), key } });
+    const markedFor = key.startsWith(RETRY_KEY_PREFIX) ? entityKey(name, id) : undefined;
+    const body = writeValue(message, 'the message');
+    return nodes.request({ path: pathOfEntity(name, id), signal, post: { body, key }, markedFor });
   }
   const get = <Answer>(path: string, query: object, { signal }: Limits = {}): Promise<Answer> =>
     nodes.request({ path: `${path}?${new URLSearchParams(queryOf(query)).toString()}`, signal });
@@ -106,9 +109,9 @@ export function createBrowserClient(given: BrowserClientOptions): BrowserClient 
       id: string,
     ): RunHandle<In, Out, Signal> {
       const name = nameOf(type);
-      const path = pathOfEntity(name, id);
+      checkId(id);
       return runHandleOver<In, Out, Signal, Limits>({
-        send: async (message, options) => (await post(path, message, options)).warning,
+        send: async (message, options) => (await post({ name, id }, message, options)).warning,
         read: (query, options) => get('/v1/workflow-run', { name, id, ...query }, options),
         failure,
         sleep: pause,
@@ -123,7 +126,7 @@ export function createBrowserClient(given: BrowserClientOptions): BrowserClient 
       const name = nameOf(type);
       const path = pathOfEntity(name, id);
       return {
-        ask: async (message, options) => (await post(path, message, options)).reply,
+        ask: async (message, options) => (await post({ name, id }, message, options)).reply,
         read: ({ signal } = {}) =>
           nodes.request<never>({ path, signal }).catch((error: Error) => {
             if (codeOf(error) !== 'notFound' || !error.message.startsWith(ABSENT_ENTITY)) throw error;
@@ -166,9 +169,13 @@ function withCheckedOptions(client: BrowserClient): BrowserClient {
   return checkingCalls({ ...client, ...handles }, CLIENT, refuse);
 }
 
-function pathOfEntity(name: string, id: string): string {
+function checkId(id: string): void {
   // A browser would treat these ids as path segments, even if they are escaped.
   if (id === '.' || id === '..') throw new TypeError('a browser cannot use the ids "." and ".."');
+}
+
+function pathOfEntity(name: string, id: string): string {
+  checkId(id);
   return `/v1/entities/${encodeURIComponent(name)}/${encodeURIComponent(id)}`;
 }
 

@@ -1,6 +1,10 @@
 /** The requests of the browser client. Each is retried at the next node until one answers, by the rules of all clients (`attempts.ts`). */
 
 import { readValue } from '../../core/data/tagged-json.js';
+import { partitionOfKey } from '../../core/keys/partition-of-key.js';
+import { textOfMark } from '../../core/operations/mark.js';
+import { FORGOTTEN_CALL, MarkedCall, Marks, RENEWALS_AT_ONCE } from '../../core/operations/marked-call.js';
+import { markNewsIn } from '../protocol/mark-fields.js';
 import { Attempts, isOver, NO_ROOM_RETRY_MS, Pacing, type Verdict } from '../client/common/attempts.js';
 import { AVOIDED_MS, healthyNodes } from '../client/common/healthy-node.js';
 import { parseObject, retryAfterIn } from '../client/common/json-body.js';
@@ -13,6 +17,8 @@ export interface Call {
   readonly signal: AbortSignal | undefined;
   /** The body of a POST. A request with an idempotency `key` may change something. */
   readonly post?: { readonly body: string; readonly key?: string };
+  /** The key of the entity, if the idempotency key is only for the retries of this call. The attempts then carry a mark. */
+  readonly markedFor?: string | undefined;
 }
 
 export interface Nodes {
@@ -30,6 +36,8 @@ interface Got {
   readonly status: number;
   readonly text: string;
   readonly retryAfterMs?: number | undefined;
+  /** The answer to a request with a mark that asks for a retry. */
+  readonly retry?: 'unexecuted' | 'inDoubt' | 'forgotten';
 }
 
 const CODES: Readonly<Record<number, string>> = {
@@ -49,6 +57,7 @@ export function connect(endpoints: readonly string[], token: Token, timeoutMs: n
   const avoidedUntil: number[] = [];
   const healthy = healthyNodes(endpoints.length, (at) => (avoidedUntil[at] ?? 0) > performance.now());
   const pacing = new Pacing(endpoints.length);
+  const marks = new Marks(() => performance.now());
 
   async function fetchAt(asked: number, { path, signal, post }: Call): Promise<Response> {
     const bearer = typeof token === 'function' ? await tokenOf(token, signal) : token;
@@ -76,7 +85,31 @@ export function connect(endpoints: readonly string[], token: Token, timeoutMs: n
     return { response: fetchAt(asked, call), leave: () => leave(asked) };
   };
 
-  function begin(asked: number, call: Call, done: (got: Got) => void): (reason: string) => void {
+  /** Sends a request with a mark, and again if it only lacked a fresh one. */
+  async function fetchMarked(asked: number, call: Call, marked: MarkedCall): Promise<Got> {
+    for (let renewals = 0; ; renewals += 1) {
+      const mark = marked.send();
+      const got = await fetchWhole(asked, { ...call, path: `${call.path}?mark=${textOfMark(mark)}` });
+      const news = markNewsIn(parseObject(got.text));
+      const verdict = marked.ended(mark, news);
+      if (verdict === 'renewed' && renewals < RENEWALS_AT_ONCE) continue;
+      if (verdict === 'forgotten') return { ...got, retry: verdict };
+      if (news.isUnexecuted === true) return { ...got, retry: 'unexecuted' };
+      return news.isTooOld === true ? { ...got, retry: 'inDoubt' } : got;
+    }
+  }
+
+  async function fetchWhole(asked: number, call: Call): Promise<Got> {
+    const answer = await fetchAt(asked, call);
+    return gotOf(answer.status, await answer.text());
+  }
+
+  function begin(
+    asked: number,
+    call: Call,
+    marked: MarkedCall | undefined,
+    done: (got: Got) => void,
+  ): (reason: string) => void {
     const aborter = new AbortController();
     let isOver = false;
     const end = (got: Got): void => {
@@ -84,15 +117,16 @@ export function connect(endpoints: readonly string[], token: Token, timeoutMs: n
       isOver = true;
       done(got);
     };
-    fetchAt(asked, { ...call, signal: aborter.signal })
-      .then(async (answer) => gotOf(answer.status, await answer.text()))
-      .then(end, (error: unknown) =>
+    const attempt = { ...call, signal: aborter.signal };
+    (marked === undefined ? fetchWhole(asked, attempt) : fetchMarked(asked, attempt, marked)).then(
+      end,
+      (error: unknown) =>
         end(
           codeOf(error) === 'unauthenticated'
             ? { status: 401, text: (error as Error).message }
             : { status: 0, text: `${String(error)}; is --allow-origin set?` },
         ),
-      );
+    );
     return (reason) => {
       end({ status: 0, text: reason });
       aborter.abort();
@@ -100,7 +134,14 @@ export function connect(endpoints: readonly string[], token: Token, timeoutMs: n
   }
 
   async function request<Answer>(call: Call): Promise<Answer> {
-    const { signal, post } = call;
+    const { signal, post, markedFor } = call;
+    const marked =
+      markedFor === undefined
+        ? undefined
+        : new MarkedCall(marks, {
+            hashedTo: (partitions) => partitionOfKey(markedFor, partitions),
+            key: markedFor,
+          });
     const deadline = performance.now() + timeoutMs;
     const attempts = new Attempts<Got>(pacing, { judge: verdictOn, goesFirst: false });
     let reason = '';
@@ -123,14 +164,15 @@ export function connect(endpoints: readonly string[], token: Token, timeoutMs: n
         patienceMs: ATTEMPT_MS,
         mayRepeat: true,
         signal,
-        send: (done) => begin(asked, call, done),
+        send: (done) => begin(asked, call, marked, done),
       });
       if (tried.type === 'Ended') {
         const got = tried.result;
         if (got.status === 200) return readValue(got.text) as Answer;
         [reason, retryAfterMs] = [messageIn(got.text), got.retryAfterMs];
         mayHaveHappened ||= post !== undefined && !isKnownRefusal(got);
-        if (isFinal(got.status)) throw refusal(got.status, reason, mayHaveHappened);
+        if (got.retry === 'forgotten') throw failure('unavailable', FORGOTTEN_CALL, true);
+        if (verdictOn(got) === 'final') throw refusal(got.status, reason, mayHaveHappened);
       } else {
         ({ reason } = tried);
         if (tried.type === 'NoRoom') retryAfterMs ??= NO_ROOM_RETRY_MS;
@@ -151,13 +193,15 @@ function gotOf(status: number, text: string): Got {
   return { status, text, retryAfterMs: status === 503 ? retryAfterIn(parseObject(text)) : undefined };
 }
 
-function verdictOn({ status, retryAfterMs }: Got): Verdict {
+function verdictOn({ status, retryAfterMs, retry }: Got): Verdict {
   if (retryAfterMs !== undefined) return 'overloaded';
+  if (retry !== undefined) return 'failed';
   return status === 200 || isFinal(status) ? 'final' : 'failed';
 }
 
 /** With 410, the message may have been handled, with a reply that is no longer kept. */
-function isKnownRefusal({ status, retryAfterMs }: Got): boolean {
+function isKnownRefusal({ status, retryAfterMs, retry }: Got): boolean {
+  if (retry !== undefined) return retry === 'unexecuted';
   return retryAfterMs !== undefined || (status >= 400 && status < 500 && status !== 408 && status !== 410);
 }
 

@@ -50,8 +50,8 @@ export interface ApplicationEntities
  */
 export interface EntityClient<State, Message, Reply> {
   /**
-   * Sends a message, and repeats it until it is answered. It takes effect once, within the nodes' `retryWindow`,
-   * or with an `idempotencyKey` within the type's `idempotencyKeyMs`.
+   * Sends a message, and repeats it until it is answered. It takes effect at most once. So do all calls with one
+   * `idempotencyKey`, within the type's `idempotencyKeyMs`.
    *
    * @throws WavetankError; with the code `handlerFailed` the state has not changed.
    */

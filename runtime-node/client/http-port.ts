@@ -7,6 +7,10 @@
 
 import { randomFillSync } from 'node:crypto';
 
+import { textOfMark, type Mark } from '../../core/operations/mark.js';
+import { Marks, RENEWALS_AT_ONCE, type MarkNews } from '../../core/operations/marked-call.js';
+import { markNewsIn } from '../protocol/mark-fields.js';
+import { markedCall } from './marks.js';
 import { urlAt } from './common/base-url.js';
 import { createHttpAdminPort } from './http-admin-port.js';
 import { Attempts, Pacing, type Verdict } from './common/attempts.js';
@@ -60,6 +64,7 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
   const origins = endpoints.map((endpoint) => new URL(endpoint).origin);
   const healthy = healthyNodes(origins.length, (place) => connections.isAvoided(origins[place] as string));
   const pacing = new Pacing(endpoints.length);
+  const marks = new Marks(() => performance.now());
   const routes =
     routed && endpoints.length > 1 ? createRoutes(endpoints, fetchMap, () => performance.now()) : undefined;
 
@@ -106,9 +111,11 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
     let place: number | undefined = placeNamed(near);
     let mayJoin = !hasRows(ask);
     let lost = 0;
+    const marked = markedCall(marks, ask);
     const attempts = new Attempts<Attempt<A>>(pacing, {
       judge: (result) => verdictOn(ask, result),
-      wasHarmless: (result) => result.type === 'Failed' && !result.sent,
+      wasHarmless: (result) =>
+        result.type === 'Failed' ? !result.sent : result.type === 'Answered' && result.isUnexecuted === true,
       goesFirst: goesFirst(ask),
       awaitsNewest: changesSomething(ask) && !isDoneOnce(ask),
     });
@@ -150,6 +157,25 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
         return result;
       }
 
+      /** Sends the request, and again if it only lacked a fresh mark. @returns a function that ends the attempt. */
+      function send(done: (result: Attempt<A>) => void): (reason: string) => void {
+        let end: (reason: string) => void;
+        const sendOnce = (renewals: number): void => {
+          const mark = marked?.send();
+          end = calls.send({ endpoint, path, body: withMark(body, mark), mayJoin, timeoutMs }, (got) => {
+            if (mark === undefined) return done(take(got));
+            const news = newsIn(got);
+            const verdict = marked?.ended(mark, news);
+            if (verdict === 'renewed' && renewals < RENEWALS_AT_ONCE) return sendOnce(renewals + 1);
+            const result = take(got);
+            if (result.type !== 'Answered' || !isMustRetry(ask, result.answer)) return done(result);
+            done({ ...result, isUnexecuted: news.isUnexecuted, isForgotten: verdict === 'forgotten' });
+          });
+        };
+        sendOnce(0);
+        return (reason) => end(reason);
+      }
+
       const tried = await attempts.next({
         place: here,
         timeoutMs,
@@ -157,7 +183,7 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
         mayRepeat,
         isPatient,
         signal,
-        send: (done) => calls.send({ endpoint, path, body, mayJoin, timeoutMs }, (got) => done(take(got))),
+        send,
       });
       const isOverloaded =
         tried.type === 'Ended' ? verdictOn(ask, tried.result) === 'overloaded' : tried.type === 'NoRoom';
@@ -204,6 +230,14 @@ let used = random.length;
 /** Adds the operation id to a request body. @param body the text of a JSON object with at least one field. */
 function withOperationId(body: string, id?: OperationId): string {
   return `{"operationIdHigh":${id?.high ?? randomHalf()},"operationIdLow":${id?.low ?? randomHalf()},${body.slice(1)}`;
+}
+
+function withMark(body: string | undefined, mark: Mark | undefined): string | undefined {
+  return body === undefined || mark === undefined ? body : `{"mark":"${textOfMark(mark)}",${body.slice(1)}`;
+}
+
+function newsIn(got: Reply): MarkNews {
+  return got.type === 'Answered' ? markNewsIn(got.fields) : { isUnexecuted: got.type !== 'Lost' };
 }
 
 /** 52 random bits: a number that JSON carries exactly, and never zero. */

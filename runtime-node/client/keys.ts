@@ -65,7 +65,7 @@ export interface KeyValue extends KeyInfo {
 }
 
 /**
- * The client's methods for keys. Each write carries an operation id, so its retries take effect once, within the nodes' `retryWindow`.
+ * The client's methods for keys. Each write carries an operation id, so it takes effect at most once, however often the client repeats it.
  *
  * @example
  * ```ts

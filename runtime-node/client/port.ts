@@ -236,6 +236,10 @@ export type Attempt<A extends ClientRequest> =
       readonly endpoint: string;
       /** The node is overloaded, and has executed nothing. @internal */
       readonly retryAfterMs?: number;
+      /** The node asks for a retry, and this attempt has had no effect. @internal */
+      readonly isUnexecuted?: boolean | undefined;
+      /** An attempt may have taken effect, and no further one will find out (`core/operations/marked-call.ts`). @internal */
+      readonly isForgotten?: boolean;
     }
   /** No answer arrived. With `sent`, the request may still have been executed. */
   | {

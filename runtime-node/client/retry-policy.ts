@@ -10,6 +10,7 @@ import { WavetankError, type WavetankErrorCode } from './common/error.js';
 import type { Attempt, ClientPort, ClientRequest, OperationId, Settled } from './port.js';
 import { changesSomething, describeAsk, isMustRetry } from './request.js';
 import { describeTroubles } from './common/troubles.js';
+import { FORGOTTEN_CALL } from '../../core/operations/marked-call.js';
 import { isUnknownOutcome } from '../../core/operations/unknown-outcome.js';
 import { signalOf, sleepUnlessAborted } from './common/sleep.js';
 
@@ -136,9 +137,16 @@ export async function persist<A extends ClientRequest>(
           startedAt,
         };
       }
+      if (got.isForgotten === true) {
+        mayHaveHappened = true;
+        throw failed('unavailable', withTroubles(FORGOTTEN_CALL));
+      }
       code = 'mustRetry';
       troubles.set(endpoint, got.answer.reason ?? 'it asks to try again');
-      mayHaveHappened ||= retryAfterMs === undefined && (mayRepeat || isUnknownOutcome(got.answer));
+      mayHaveHappened ||=
+        got.isUnexecuted !== true &&
+        retryAfterMs === undefined &&
+        (mayRepeat || isUnknownOutcome(got.answer));
       if (mayHaveHappened && !mayRepeat && isWrite) throw gaveUp('it is not safe to repeat');
       if (isPatient) deadline = performance.now() + timeoutMs;
       // Another node would only pass the request on to the same leader.

@@ -32,6 +32,7 @@ export const ERROR_NAMES = {
   404: 'NotFound',
   405: 'MethodNotAllowed',
   408: 'RequestTimeout',
+  409: 'Conflict',
   410: 'Gone',
   413: 'BodyTooLarge',
   415: 'UnsupportedMediaType',

@@ -13,6 +13,7 @@ import { isErrored, isInvalid, isPutOff } from './check/reference.js';
 import { isRefusedForSpace } from './check/space-rules.js';
 import { noteStamp, type Stamps } from './check/stamps.js';
 import { manualRequest } from './manual.js';
+import { createMarking } from './marked-attempts.js';
 import { drawOperation, isStale, toOperation, toOutput, type Seen } from './operations.js';
 import { BUCKET_KEYS, plainKey } from './ranges/keys.js';
 import type { ServiceEvent } from './service-histories.js';
@@ -57,7 +58,8 @@ export function keyValueLoad(
     return memory;
   };
   return {
-    mayAskAgain: recognizesRetries(settings),
+    mayAskAgain: true,
+    attemptsOf: createMarking(settings),
     manual: manualRequest,
     finalReads: () => keys.map((key) => ({ key, input: { type: 'get' } })),
     ...(perform === undefined ? {} : { perform }),
@@ -108,11 +110,6 @@ export function keyValueLoad(
       return output;
     },
   };
-}
-
-/** Whether a client may repeat a write. A partition recognizes the request only within its retry window. */
-export function recognizesRetries({ tinyLimits = [] }: Pick<KeyValueSettings, 'tinyLimits'>): boolean {
-  return !tinyLimits.includes('retryWindow');
 }
 
 /**

@@ -36,6 +36,8 @@ export interface Load<Request, Answer, Input, Output> {
   readonly manual?: (request: KeyRequest) => Drawn<Input> | { readonly request: Request };
   /** Whether a retry under the same name takes effect only once. Otherwise an unanswered operation is not retried. */
   readonly mayAskAgain: boolean;
+  /** For an operation whose attempts differ, and depend on each other's answers. @internal */
+  readonly attemptsOf?: (request: Request, client: number) => Attempts<Request, Answer> | undefined;
   /** The node that gets a request instead of the drawn one. */
   readonly node?: (request: Request, client: Client, drawn: NodeId) => NodeId;
   /** The node to which an answer sends the client; undefined for any other answer. */
@@ -51,6 +53,16 @@ export interface Load<Request, Answer, Input, Output> {
   /** While this is false, the final reads are made again. */
   readonly converged?: (history: readonly Operation<Input, Output>[]) => boolean;
 }
+
+/**
+ * Begins an attempt. `heard` takes its answer, and may say that the next attempt should follow at once (`renewed`), or that none
+ * can learn the outcome any more (`forgotten`).
+ * @internal
+ */
+export type Attempts<Request, Answer> = () => {
+  readonly request: Request;
+  readonly heard: (answer: Answer) => 'renewed' | 'forgotten' | undefined;
+};
 
 export interface Drawn<Input> {
   readonly key: string;

@@ -80,6 +80,7 @@ export function performOperation<S, M, Q, A, D, I, O>(
     void (clients.history[id] = { id, client: asker, key, input, invokedAt, answeredAt, output, node });
   note(task.node);
   const mayRepeat = load.mayAskAgain && finalTimeoutMs === undefined;
+  const begin = mayRepeat ? load.attemptsOf?.(request, client.number) : undefined;
   let attempts = 0;
   let finished = false;
 
@@ -90,9 +91,14 @@ export function performOperation<S, M, Q, A, D, I, O>(
   };
   const send = (node: NodeId, mine: number, redirects: number): void => {
     const sent = { client: client.number, number, isHeard: false };
+    const own = begin?.();
     const hear = (answer: A, atUs: number): void => {
       if (finished) return;
+      const verdict = sent.isHeard ? undefined : own?.heard(answer);
       sent.isHeard = true;
+      if (verdict === 'forgotten') return giveUp();
+      if (verdict === 'renewed' && mine === attempts && redirects < MAX_REDIRECTS)
+        return send(node, mine, redirects + 1);
       const other = load.redirect?.(answer);
       if (other !== undefined && redirects < MAX_REDIRECTS) return send(other, mine, redirects + 1);
       const output = other === undefined ? load.hear(drawn, answer, node, client, attempts) : undefined;
@@ -108,7 +114,7 @@ export function performOperation<S, M, Q, A, D, I, O>(
       done(true);
     };
     if (clients.history[id]?.node !== node) note(node);
-    ask(world, node, request, hear, sent);
+    ask(world, node, own?.request ?? request, hear, sent);
   };
   const attempt = (): void => {
     if (finished) return;

@@ -95,6 +95,12 @@ export function receive(turn: Turn, own: Consensus, message: ToConsensus): void 
       const index = proposeOwn(turn, openGroup(turn, own, group), upkeep);
       return send(turn, { to: from, type: 'Proposed', group, upkeep, index });
     }
+    case 'AdvanceLog': {
+      const opened = openGroup(turn, own, message.group);
+      if (opened.raft.log.lastIndex < message.index && wakeToLead(turn, opened))
+        proposeOwn(turn, opened, { type: 'Checkpoint' });
+      return;
+    }
     case 'Tick': {
       const opened = openGroup(turn, own, message.group);
       if (wakeToLead(turn, opened)) proposeTick(turn, opened);
@@ -204,7 +210,7 @@ function isFarBehind(turn: Turn, { raft, partition }: OpenGroup): boolean {
 
 /** Handles a request that another node forwarded to this one as the presumed leader. */
 function forwarded(turn: Turn, own: Consensus, from: NodeId, forward: Forward): void {
-  const { group, requestId, basis, within } = forward;
+  const { group, requestId, basis, isMarked, within } = forward;
   const operation = workOf(forward.operation);
   const replyTo = { type: 'Node', node: from, requestId } as const;
   const known = radixGet(own.groups, group);
@@ -215,7 +221,7 @@ function forwarded(turn: Turn, own: Consensus, from: NodeId, forward: Forward): 
   const problem =
     operation.type === 'Batch' ? problemWithBatch(operation) : problemWithRequest(operation, true);
   if (problem === undefined)
-    return submitIfHosted(turn, own, { group, requestId, basis, operation, replyTo, within });
+    return submitIfHosted(turn, own, { group, requestId, basis, isMarked, operation, replyTo, within });
   // The request is invalid. The sender should have refused it, but may run another version with other rules.
   const outcome = refusalOf(operation, 'invalidInput');
   const index = known.partition.applied;

@@ -38,6 +38,8 @@ import type { Answer as PartitionAnswer } from '../../partition/contents.js';
 import { isEnabled } from '../../versions/cluster-version.js';
 import { isRead } from '../../operations/operation-table.js';
 import { withoutPutOff } from '../../operations/joined-writes.js';
+import { tooOld } from '../../partition/partition.js';
+import { findStoredRetry } from '../../wire/records/retry-blocks.js';
 import { entriesKept } from '../../partition/retry-table.js';
 
 /** Starts an operation. Its result comes now or in a later turn, unless this node crashes first. */
@@ -61,9 +63,23 @@ export function submit(turn: Turn, own: Consensus, given: Execution<Work>): void
   if (!isAlone(execution)) return writeBatch(turn, own, opened, execution as Execution<Batch>);
   const isForMemory = isEphemeral(operation) || isTransactionLocking(operation);
   if (isRead(operation) || isForMemory) confirm(turn, own, execution);
+  else if (hasUselessMark(opened, execution))
+    answer(turn, execution, executed(tooOld(operation, turn.options.retryWindow), opened.partition.applied));
   else if (operation.type === 'ReserveSequence') reserve(turn, opened, execution, false);
   else if (operation.type === 'AskEntity') send(turn, { to: 'entities', type: 'Execute', execution });
   else write(turn, own, opened, execution);
+}
+
+/**
+ * Whether a write has no retry record, and a mark that does not show that it never had one. The log would refuse most of these too,
+ * but only after the handler of an entity has run.
+ */
+function hasUselessMark({ partition }: OpenGroup, { isMarked, basis, requestId }: Execution): boolean {
+  const { retries, ownership } = partition;
+  if (isMarked !== true || (basis > 0 && basis >= retries.forgotten)) return false;
+  return (
+    (findStoredRetry(retries, requestId) ?? (ownership && mapGet(ownership.adopted, requestId))) === undefined
+  );
 }
 
 function isAlone(execution: Execution<Work>): execution is Execution {

@@ -52,6 +52,8 @@ import {
 } from './state.js';
 import { isRemoved, mapVersion } from '../../placement/partition-map.js';
 import { isOutdated, routeOperation } from '../../placement/routing.js';
+import { basisToSend, isSoleCopy, unexecuted, withAttemptFacts } from './attempt-facts.js';
+import { basisIn, NO_MARK } from '../../operations/mark.js';
 import { divide, isRangeScan, rangeAnswered } from './divided-requests.js';
 import { relayAnswered, relayFor } from './relays.js';
 import { answerOfRemoved } from './removed.js';
@@ -97,6 +99,9 @@ export function receive(turn: Turn, own: Gateway, message: ToGateway): void {
 const NO_META =
   'holds are kept with the roster, and this cluster has none: its nodes were started without a group for it';
 
+const MARK_WITHOUT_ID =
+  'a request with a mark needs an operation id: give all attempts of a call the same one';
+
 /** The maximum number of redirects that a request follows before it waits to learn the leader. */
 const MAX_REDIRECTS = 2;
 
@@ -104,7 +109,8 @@ type Accepted = Parameters<typeof newRequest>[1] & { readonly operation: Operati
 
 function clientRequested(turn: Turn, own: Gateway, token: number, request: ClientCall): void {
   const { operation: given } = request;
-  const idProblem = request.requestId === undefined ? undefined : problemWithId(request.requestId);
+  const idProblem =
+    request.requestId === undefined ? request.mark && MARK_WITHOUT_ID : problemWithId(request.requestId);
   const problem =
     problemWithRequest(given, request.isInternal) ??
     idProblem ??
@@ -120,22 +126,38 @@ function clientRequested(turn: Turn, own: Gateway, token: number, request: Clien
   const isStaleRead =
     turn.isMuted && turn.published.identity.state?.phase === 'checking' && modeOf(operation) === 'stale';
   if (!isMemberHere(turn) && !isStaleRead) {
-    return send(turn, { to: 'identity', type: 'Refuse', token, answer: refusalOf(operation, 'mustRetry') });
+    return send(turn, { to: 'identity', type: 'Refuse', token, answer: notTaken(operation) });
   }
   const notNow = whyFull(turn, 'gateway', own.requestCount) ?? whyClaimMustWait(turn, operation);
-  if (notNow !== undefined)
-    return reply(turn, token, { ...refusalOf(operation, 'mustRetry'), reason: notNow });
+  if (notNow !== undefined) return reply(turn, token, { ...notTaken(operation), reason: notNow });
   const { options, now } = turn;
   const group = routeOperation(mapOf(turn), operation);
   const cutOff = whyNobody(turn, group, operation);
   if (cutOff !== undefined) {
     const reason = `${cutOff}; ${NOTHING.doneHere}: ask another node`;
-    return reply(turn, token, { ...refusalOf(operation, 'mustRetry'), reason });
+    return reply(turn, token, { ...notTaken(operation), reason });
   }
   const requestId = isRead(operation) ? undefined : request.requestId;
   const deadline = monotonicMs(now.monotonic + options.requestTimeoutMs + movingMs(operation));
-  const accepted = { token, group, requestId, operation, deadline, within: undefined, asker: undefined };
-  accept(turn, own, asOneCall(turn, accepted), request.isInternal !== true);
+  const mark = requestId !== undefined && isEnabled(turn, 'marks') ? request.mark : undefined;
+  const accepted = {
+    token,
+    group,
+    requestId,
+    mark,
+    operation,
+    deadline,
+    within: undefined,
+    asker: undefined,
+  };
+  const mayExecute = mark === undefined || basisIn(group, mark) > 0;
+  accept(turn, own, asOneCall(turn, accepted), request.isInternal !== true && mayExecute);
+}
+
+/** The refusal of a request that this node passes on to nobody. */
+function notTaken(operation: Work): ClientAnswer {
+  const refusal = refusalOf(operation, 'mustRetry');
+  return isRead(operation) ? refusal : unexecuted(refusal);
 }
 
 /**
@@ -146,7 +168,7 @@ function asOneCall(turn: Turn, accepted: Accepted): Accepted {
   const { operation, requestId: keyId } = accepted;
   if (operation.type !== 'AskEntity' || operation.keepsReply !== true || keyId === undefined) return accepted;
   if (!isEnabled(turn, 'reusableKeys')) return accepted;
-  return { ...accepted, requestId: undefined, operation: { ...operation, keyId } };
+  return { ...accepted, requestId: undefined, mark: undefined, operation: { ...operation, keyId } };
 }
 
 /** Begins a request, or queues a small write to be sent in a batch with others. */
@@ -274,7 +296,17 @@ function attemptAnew(turn: Turn, own: Gateway, known: ClientRequest, redirects =
  * not executed the request and never will, so the request can be routed anew.
  */
 function keysMoved(turn: Turn, own: Gateway, known: ClientRequest, { index }: Fence): void {
-  const { operation, within, redirects } = known;
+  const { group, operation, within, redirects } = known;
+  if (known.mark !== undefined) {
+    // The client must get a new mark first. With its old one, a late attempt could not find the record in another partition.
+    const reason = `keys have moved to another partition, and ${NOTHING.executed}: ask again`;
+    return finish(turn, own, known, {
+      ...notTaken(operation),
+      reason,
+      servedAt: { group, index },
+      isTooOld: true,
+    });
+  }
   const basis = logIndex(Math.max(known.basis, index));
   const request = { ...known, basis, sentTo: NO_NODE, wasSent: false, isRepeated: undefined };
   enterRequest(own, request);
@@ -336,8 +368,11 @@ function attempt(
   redirects: number,
   atLeader = false,
 ): void {
-  const request = turn.published.routing.state === undefined ? known : withRecentBasis(turn, known);
-  const { token, group, requestId, basis, operation, wasSent, isRepeated, sentTo, within } = request;
+  const recent = turn.published.routing.state === undefined ? known : withRecentBasis(turn, known);
+  const request = leader === NO_NODE ? forNextLeader(recent) : recent;
+  const { token, group, requestId, operation, wasSent, isRepeated, sentTo, within } = request;
+  const basis = basisToSend(request);
+  const isMarked = request.mark === undefined ? undefined : (true as const);
   if (!isHosted(turn, group)) useRoute(turn, group);
   const place = atLeader ? leader : placeOf(turn, group, operation, leader);
   keep(turn, own, request, {
@@ -345,11 +380,12 @@ function attempt(
     redirects,
     wasSent: wasSent || leader !== NO_NODE,
     isRepeated: isRepeated === true || sentTo !== NO_NODE ? true : undefined,
+    isOnlyLocal: !wasSent && place === turn.options.node ? true : undefined,
   });
   if (place === NO_NODE) return;
   if (place === turn.options.node) {
     const replyTo = { type: 'Client', token } as const;
-    const execution = { group, requestId, basis, operation, replyTo, within };
+    const execution = { group, requestId, basis, isMarked, operation, replyTo, within };
     send(turn, { to: 'consensus', type: 'Submit', execution });
   } else {
     sendAtOnce(turn, place, {
@@ -359,8 +395,19 @@ function attempt(
       basis,
       operation: storedOperation(operation),
       within,
+      isMarked,
     });
   }
+}
+
+/**
+ * A new leader refuses all earlier marks for ephemeral writes. A write that waits for one goes without its mark, so that its client
+ * learns for certain that it was not executed.
+ */
+function forNextLeader(request: ClientRequest): ClientRequest {
+  const { mark, wasSent, operation } = request;
+  const isInVain = mark !== undefined && !wasSent && operation.type !== 'Batch' && isEphemeral(operation);
+  return isInVain ? { ...request, mark: NO_MARK } : request;
 }
 
 /**
@@ -382,6 +429,7 @@ function keep(
     group,
     requestId,
     basis,
+    mark,
     operation,
     deadline,
     within,
@@ -389,9 +437,9 @@ function keep(
     members,
     countedSince,
   }: ClientRequest,
-  sending: Pick<ClientRequest, 'sentTo' | 'redirects' | 'wasSent' | 'isRepeated'>,
+  sending: Pick<ClientRequest, 'sentTo' | 'redirects' | 'wasSent' | 'isRepeated' | 'isOnlyLocal'>,
 ): void {
-  const { sentTo, redirects, wasSent, isRepeated } = sending;
+  const { sentTo, redirects, wasSent, isRepeated, isOnlyLocal } = sending;
   // Wait longer before retrying a request with large values. A second copy would only delay the one that is still in transit.
   const timeout =
     sentTo === NO_NODE ? options.heartbeatIntervalMs : options.forwardTimeoutMs + movingMs(operation);
@@ -401,6 +449,7 @@ function keep(
     group,
     requestId,
     basis,
+    mark,
     operation,
     deadline,
     retryAt,
@@ -408,6 +457,7 @@ function keep(
     redirects,
     wasSent,
     isRepeated,
+    isOnlyLocal,
     within,
     asker,
     members,
@@ -505,6 +555,10 @@ function settle(
     return;
   }
   if (request.group !== group || request.isDivided === true) return;
+  if (result.type === 'Executed' && result.isTooOld === true && request.mark !== undefined) {
+    const refused = { ...answerWith(result, { group, index: result.index }), isTooOld: true } as const;
+    return finish(turn, own, request, isSoleCopy(request) ? unexecuted(refused) : refused);
+  }
   if (result.type === 'Executed') {
     const isKnown = request.isRepeated !== true || !isRefusalByDisk(request.operation, result.outcome);
     finish(
@@ -520,12 +574,21 @@ function settle(
   if (request.sentTo !== from) return;
   if (result.overloaded && !isLastRelease(request.operation) && !isConfirmedStepOfCommit(request.operation)) {
     const refused = { ...refusalOf(request.operation, 'mustRetry'), reason: result.reason };
-    finish(turn, own, request, forAllAttempts(request, refused));
+    // A hold is in the log before its answer finds no room.
+    const isKnown =
+      isSoleCopy(request) && !isRead(request.operation) && request.operation.type !== 'AcquireHold';
+    finish(
+      turn,
+      own,
+      request,
+      isKnown && request.asker === undefined ? unexecuted(refused) : forAllAttempts(request, refused),
+    );
     return;
   }
   const { leader, fence } = result;
   if (fence?.isMoved === true) {
-    const { operation, basis } = request;
+    const { operation } = request;
+    const basis = basisToSend(request);
     // Ignore a refusal that names another basis: it answers an earlier attempt, and the current attempt may still take effect.
     const isOfAttempt = isRead(operation) || isTransactionLocking(operation) || fence.basis === basis;
     if (isOfAttempt) keysMoved(turn, own, request, fence);
@@ -577,7 +640,7 @@ function finish(turn: Turn, own: Gateway, request: ClientRequest, given: ClientA
     known.length === 1 && known[0] === token ? EMPTY_LIST : known.filter((other) => other !== token);
   own.tokensOf =
     others.length === 0 ? mapDelete(own.tokensOf, requestId) : mapSet(own.tokensOf, requestId, others);
-  if (members === undefined) tell(turn, own, request, given);
+  if (members === undefined) tell(turn, own, request, withAttemptFacts(request, request, given));
 }
 
 /**
@@ -599,7 +662,7 @@ function answerMembers(
     else if (result === 'alone') begin(turn, own, alone(turn, own, member));
     else {
       release(own, member);
-      tell(turn, own, member, result);
+      tell(turn, own, member, withAttemptFacts(request, member, result));
     }
     return result === 'stays' ? member : undefined;
   });

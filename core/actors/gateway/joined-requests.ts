@@ -33,12 +33,15 @@ export function requestFor(
   );
   const token = newToken(own);
   let deadline = turn.now.monotonic + turn.options.requestTimeoutMs;
-  const operations = members.map(({ token: ofMember, requestId, operation, deadline: until }): Named => {
-    deadline = Math.min(deadline, until);
-    // Only clients' writes carry their ids. The steps of a transaction need none, because the transaction's record makes
-    // repetitions harmless.
-    return ofMember >= 0 && requestId !== undefined ? { requestId, operation } : { operation };
-  });
+  const operations = members.map(
+    ({ token: ofMember, requestId, mark, operation, deadline: until }): Named => {
+      deadline = Math.min(deadline, until);
+      // Only clients' writes carry their ids. The steps of a transaction need none, because the transaction's record makes
+      // repetitions harmless.
+      if (ofMember < 0 || requestId === undefined) return { operation };
+      return mark === undefined ? { requestId, operation } : { requestId, basis: mark.index, operation };
+    },
+  );
   const operation = { type: 'Batch', group, operations } as const;
   const batch = { token, group, requestId: undefined, operation, deadline: monotonicMs(deadline) };
   return Object.assign(newRequest(turn, batch, countedSince), { members });
@@ -83,5 +86,10 @@ export function resultFor(
   } else if (given !== undefined || (isGone && !wasSent)) return 'alone';
   else if (isGone) return answerOfRemoved(operation, asker);
   const isInvalid = whole.code === TransactionCode.invalidInput;
-  return { ...refusalOf(operation, isInvalid ? 'invalidInput' : 'mustRetry'), reason };
+  const { isUnexecuted } = whole;
+  return {
+    ...refusalOf(operation, isInvalid ? 'invalidInput' : 'mustRetry'),
+    reason,
+    ...(isUnexecuted && asker === undefined && { isUnexecuted }),
+  };
 }

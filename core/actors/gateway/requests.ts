@@ -25,6 +25,7 @@ export function newRequest(
     deadline,
     within,
     asker,
+    mark,
   }: Omit<Member, 'operation'> & { readonly operation: Work },
   countedSince?: MonotonicMs,
 ): ClientRequest {
@@ -33,6 +34,7 @@ export function newRequest(
     group,
     requestId: requestId ?? ownRequestId(turn, token),
     basis: basisOf(turn, group),
+    mark,
     operation,
     deadline,
     retryAt: turn.now.monotonic,

@@ -20,6 +20,7 @@ import type { GroupId, LogIndex, MonotonicMs, NodeId } from '../../machine/units
 import type { Asker } from '../../messages/asking.js';
 import type { RequestId, Work } from '../../operations/command.js';
 import type { JoinableOperation, StagedWrite, TransactionId } from '../../operations/transaction-command.js';
+import type { Mark } from '../../operations/mark.js';
 import { isRead } from '../../operations/operation-table.js';
 
 /** The state of the gateway. */
@@ -63,7 +64,10 @@ export interface Joining {
 }
 
 /** A write that waits for a batch, or is part of a batch. A client's write counts towards `maxRequests` like a request. */
-export interface Member extends Pick<ClientRequest, 'token' | 'group' | 'deadline' | 'asker' | 'within'> {
+export interface Member extends Pick<
+  ClientRequest,
+  'token' | 'group' | 'deadline' | 'asker' | 'within' | 'mark'
+> {
   readonly operation: JoinableOperation;
   /** Undefined if the caller gave no id. */
   readonly requestId: RequestId | undefined;
@@ -88,7 +92,10 @@ export interface ClientRequest {
   readonly token: number;
   readonly group: GroupId;
   readonly requestId: RequestId;
+  /** An index that the partition had applied before this node first sent the request. */
   readonly basis: LogIndex;
+  /** The client's mark, which is sent in place of `basis`. */
+  readonly mark?: Mark | undefined;
   readonly operation: Work;
   /** When to give up. */
   readonly deadline: MonotonicMs;
@@ -102,6 +109,8 @@ export interface ClientRequest {
   readonly wasSent: boolean;
   /** True if the request was resent without an answer to an earlier attempt, which may still take effect. */
   readonly isRepeated?: true | undefined;
+  /** True if the request was submitted on this node, and never sent before. */
+  readonly isOnlyLocal?: true | undefined;
   /** The transaction that makes the request. Its own locks do not block the request. See `Forward`. */
   readonly within?: TransactionId | undefined;
   /** The actor of this node that asked; absent for a client. */

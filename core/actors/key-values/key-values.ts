@@ -170,7 +170,7 @@ function executeConfirmed(
   if (isHeldUp(turn, own, execution, ephemeral.state)) return;
   if (isAnyDue(ephemeral.leases, turn.now.monotonic) && beginsListing(turn, ephemeral.state, operation))
     return answer(turn, execution, tryAgain(own.group, SWEEP_IS_BEHIND));
-  const given = executeEphemeral(turn, own, execution.requestId, operation);
+  const given = executeEphemeral(turn, own, execution);
   answer(turn, execution, executed(given, index));
   resolveBlocker(turn, own, 'ephemeral', given.outcome);
   if (!isTransactionWrite(operation)) return;

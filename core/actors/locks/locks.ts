@@ -52,7 +52,7 @@ function executeConfirmed(
   own: LeaderActor,
   { execution, term }: Extract<ToLocks, { readonly type: 'Execute' }>,
 ): void {
-  const { requestId, operation } = execution;
+  const { operation } = execution;
   const { partition } = own.group;
   const state = leadingState(own);
   if (state?.term !== term) {
@@ -63,7 +63,7 @@ function executeConfirmed(
     );
   }
   if (operation.type !== 'GetLock' || isEphemeral(operation)) {
-    const given = executeEphemeral(turn, own, requestId, operation);
+    const given = executeEphemeral(turn, own, execution);
     return answer(turn, execution, executed(given, partition.applied));
   }
   const lapsed = expiriesFor(turn, state, own.group, operation);

@@ -53,6 +53,7 @@ export function directRequested(
     leads(turn, group) &&
     operation.type !== 'Scan' &&
     operation.type !== 'AskEntity' &&
+    request.mark === undefined &&
     whyFull(turn, 'gateway', state.directCount) === undefined &&
     problemWithRequest(operation, request.isInternal) === undefined &&
     whyLeaseMustWait(turn, operation) === undefined &&

@@ -36,6 +36,7 @@ export const FORWARD = hotMessage<Forward>('Forward', {
   operation: oneOf<Operation>(OPERATIONS, 'Forward holds no operation that this version knows'),
   within: optional(text(60)), // The transaction that asks. Its own locks do not block the operation.
   isToRelay: optional(bool(120)), // The receiver passes this message between entities on to the leader. From cluster version 6 on.
+  isMarked: optional(bool(130)), // The basis is a client's mark. With 0, the write is not executed. From cluster version 9 on.
 });
 
 const ANY_OUTCOME = oneOf<Outcome>(
@@ -69,6 +70,7 @@ const EXECUTED = hotMessage<Executed>('Executed', {
   outcome,
   index: unsigned(2), // The log index whose state the outcome reflects.
   reason: explicitText(3), // Why the operation was refused, as text for people.
+  isTooOld: optional(bool(130)), // The retry records above the basis of the write are gone. From cluster version 9 on.
 });
 
 const FENCE = message<Fence>('Fence', {

@@ -15,6 +15,7 @@ import type {
   TransactionId,
   TransactionOperation,
 } from '../../operations/transaction-command.js';
+import type { LogIndex } from '../../machine/units.js';
 import { positive } from '../fields.js';
 import type { Field } from '../schema/field.js';
 import { bool, called, declared, list, text, unsigned } from '../schema/kinds.js';
@@ -96,6 +97,7 @@ const JOINED_FINISH = hotMessage<FinishOperation>('JoinedFinish', { type: 'Finis
 /** One of several independent writes in a command. It has no operation if the leader has postponed it. */
 const JOINED_WRITE = hotMessage<JoinedWrite>('JoinedWrite', {
   requestId: optional(text<RequestId>(1, checkedRequestId)), // Only if a client gave it.
+  basis: optional(unsigned<LogIndex>(20)), // The client's mark, in place of the command's basis. From cluster version 9 on.
   operation: optional(
     oneOf<JoinableOperation>({
       Set: [2, KEY_OPERATIONS.Set[1]],

@@ -136,18 +136,19 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'Forward type=Forward group: requestId():10 basis:16 operation!:34+/34 within?:482 isToRelay?:960':
-  ({ group, requestId, basis, operation, within, isToRelay }: Columns<'group' | 'requestId' | 'basis' | 'operation' | 'within' | 'isToRelay'>, rule) => ({
+  'Forward type=Forward group: requestId():10 basis:16 operation!:34+/34 within?:482 isToRelay?:960 isMarked?:1040':
+  ({ group, requestId, basis, operation, within, isToRelay, isMarked }: Columns<'group' | 'requestId' | 'basis' | 'operation' | 'within' | 'isToRelay' | 'isMarked'>, rule) => ({
     write(writer, it) {
       requestId.write(writer, 10, it.requestId);
       basis.write(writer, 16, it.basis);
       operation.write(writer, 34, it.operation);
       if (it.within !== undefined) within.write(writer, 482, it.within);
       if (it.isToRelay !== undefined) isToRelay.write(writer, 960, it.isToRelay);
+      if (it.isMarked !== undefined) isMarked.write(writer, 1040, it.isMarked);
     },
     read(reader) {
       const $group = group.initial;
-      let $requestId = requestId.initial, $basis = basis.initial, $operation = operation.initial, $within = within.initial, $isToRelay = isToRelay.initial, other;
+      let $requestId = requestId.initial, $basis = basis.initial, $operation = operation.initial, $within = within.initial, $isToRelay = isToRelay.initial, $isMarked = isMarked.initial, other;
       while (reader.pos < reader.len) {
         const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
         if (tag === 10) $requestId = requestId.read(reader, requestId.what, $requestId);
@@ -155,6 +156,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else if (tag === 34) $operation = operation.read(reader, operation.what, $operation);
         else if (tag === 482) $within = within.read(reader, within.what, $within);
         else if (tag === 960) $isToRelay = isToRelay.read(reader, isToRelay.what, $isToRelay);
+        else if (tag === 1040) $isMarked = isMarked.read(reader, isMarked.what, $isMarked);
         else if ((other = operation.readingOf(tag))) $operation = other.read(reader, other.what, $operation);
         else skipField(reader, tag);
       }
@@ -162,6 +164,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       const made: Record<string, unknown> = { type: 'Forward', group: $group, requestId: requestId.value(reader, $requestId, requestId.what), basis: $basis, operation: $operation };
       if ($within !== within.initial) made.within = $within;
       if ($isToRelay !== isToRelay.initial) made.isToRelay = $isToRelay;
+      if ($isMarked !== isMarked.initial) made.isMarked = $isMarked;
       rule?.(reader, made);
       return made;
     },
@@ -370,23 +373,26 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'JoinedWrite requestId?():10 operation?:18+/18':
-  ({ requestId, operation }: Columns<'requestId' | 'operation'>, rule) => ({
+  'JoinedWrite requestId?():10 basis?:160 operation?:18+/18':
+  ({ requestId, basis, operation }: Columns<'requestId' | 'basis' | 'operation'>, rule) => ({
     write(writer, it) {
       if (it.requestId !== undefined) requestId.write(writer, 10, it.requestId);
       if (it.operation !== undefined) operation.write(writer, 18, it.operation);
+      if (it.basis !== undefined) basis.write(writer, 160, it.basis);
     },
     read(reader) {
-      let $requestId = requestId.initial, $operation = operation.initial, other;
+      let $requestId = requestId.initial, $basis = basis.initial, $operation = operation.initial, other;
       while (reader.pos < reader.len) {
         const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
         if (tag === 10) $requestId = requestId.read(reader, requestId.what, $requestId);
+        else if (tag === 160) $basis = basis.read(reader, basis.what, $basis);
         else if (tag === 18) $operation = operation.read(reader, operation.what, $operation);
         else if ((other = operation.readingOf(tag))) $operation = other.read(reader, other.what, $operation);
         else skipField(reader, tag);
       }
       const made: Record<string, unknown> = {  };
       if ($requestId !== requestId.initial) made.requestId = requestId.value(reader, $requestId, requestId.what);
+      if ($basis !== basis.initial) made.basis = $basis;
       if ($operation !== operation.initial) made.operation = $operation;
       rule?.(reader, made);
       return made;
@@ -781,27 +787,30 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'Executed type=Executed outcome!:10+/10,10@32 index:16 reason?:26':
-  ({ outcome, index, reason }: Columns<'outcome' | 'index' | 'reason'>, rule) => ({
+  'Executed type=Executed outcome!:10+/10,10@32 index:16 reason?:26 isTooOld?:1040':
+  ({ outcome, index, reason, isTooOld }: Columns<'outcome' | 'index' | 'reason' | 'isTooOld'>, rule) => ({
     write(writer, it) {
       outcome.write(writer, 10, it.outcome);
       index.write(writer, 16, it.index);
       if (it.reason !== undefined) reason.write(writer, 26, it.reason);
       outcome.writeAgain(writer, 10, it.outcome);
+      if (it.isTooOld !== undefined) isTooOld.write(writer, 1040, it.isTooOld);
     },
     read(reader) {
-      let $outcome = outcome.initial, $index = index.initial, $reason = reason.initial, other;
+      let $outcome = outcome.initial, $index = index.initial, $reason = reason.initial, $isTooOld = isTooOld.initial, other;
       while (reader.pos < reader.len) {
         const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
         if (tag === 10) $outcome = outcome.read(reader, outcome.what, $outcome);
         else if (tag === 16) $index = index.read(reader, index.what, $index);
         else if (tag === 26) $reason = reason.read(reader, reason.what, $reason);
+        else if (tag === 1040) $isTooOld = isTooOld.read(reader, isTooOld.what, $isTooOld);
         else if ((other = outcome.readingOf(tag))) $outcome = other.read(reader, other.what, $outcome);
         else skipField(reader, tag);
       }
       if ($outcome === outcome.initial) malformed(reader, outcome.missing);
       const made: Record<string, unknown> = { type: 'Executed', outcome: $outcome, index: $index };
       if ($reason !== reason.initial) made.reason = $reason;
+      if ($isTooOld !== isTooOld.initial) made.isTooOld = $isTooOld;
       rule?.(reader, made);
       return made;
     },

@@ -4,6 +4,8 @@ import { randomBytes } from 'node:crypto';
 
 import type { ClientAnswer, ClientCall, Operation, RequestId } from '../../../core/operations/command.js';
 import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key-value-command.js';
+import { Marks, newsOf, RENEWALS_AT_ONCE, type MarkedCall } from '../../../core/operations/marked-call.js';
+import { markedCall } from '../../client/marks.js';
 import { refusal } from '../../../core/operations/operation.js';
 import { problemWithWrites } from '../service/requests/batch.js';
 import { changesSomething, describeAsk, isDoneOnce } from '../../client/request.js';
@@ -49,27 +51,33 @@ export interface InProcessPort extends ClientPort {
 export function createInProcessPort(node: InProcessNode): InProcessPort {
   const run = randomBytes(9).toString('base64url');
   const turns = createTurns({ maxRows: CLIENT_LIMITS.maxBatchRowsUnderWay.default, maxWaiting: Infinity });
+  const marks = new Marks(() => performance.now());
   let questions = 0;
   let closed: Promise<void> | undefined;
 
   function prepare<A extends ClientRequest>(to: InProcessNode, ask: A, id?: OperationId): Prepared<A> {
     questions += 1;
     const requestId = (id === undefined ? `e:${questions}:${run}` : `c:${id.high}:${id.low}`) as RequestId;
+    const marked = markedCall(marks, ask);
     return {
       async attempt({ timeoutMs, signal }: AttemptLimits): Promise<Attempt<A>> {
-        // The cast is safe, because `answerTo` returns the answer type that belongs to the request. The compiler cannot infer
-        // that for a generic `A`.
-        const answer = answerTo(to, turns, ask, requestId) as Promise<AnswerTo<A>>;
-        const answered = answer.then(
-          (given) => ({ type: 'Answered', answer: given, endpoint: HERE }) as const,
-        );
-        return firstOf(answered, timeoutMs, signal).catch((error: unknown) => {
-          if (error instanceof AccessRefused)
-            return { type: 'Refused', reason: error.message, endpoint: HERE };
-          if (!(error instanceof HostStopped)) throw error;
-          if (closed === undefined) throw stoppedByItself(ask, node.fatal() ?? error.message);
-          return { type: 'Failed', reason: error.message, endpoint: HERE, sent: true };
-        });
+        let isOver = false;
+        const given =
+          marked === undefined
+            ? answerTo(to, turns, ask, requestId).then((answer) => ({ answer }))
+            : answerMarked(to, { requestId, operation: ask as Operation }, marked, () => isOver);
+        // The cast is safe, because the answer has the type that belongs to the request. The compiler cannot infer that for a
+        // generic `A`.
+        const answered = given.then((got) => ({ type: 'Answered', endpoint: HERE, ...got }) as Attempt<A>);
+        return firstOf(answered, timeoutMs, signal)
+          .finally(() => (isOver = true))
+          .catch((error: unknown) => {
+            if (error instanceof AccessRefused)
+              return { type: 'Refused', reason: error.message, endpoint: HERE };
+            if (!(error instanceof HostStopped)) throw error;
+            if (closed === undefined) throw stoppedByItself(ask, node.fatal() ?? error.message);
+            return { type: 'Failed', reason: error.message, endpoint: HERE, sent: true };
+          });
       },
     };
   }
@@ -142,6 +150,26 @@ function answerTo(
       return answerSession(node, ask, requestId);
     default:
       return request(node, isDoneOnce(ask) ? { requestId, operation: ask } : { operation: ask });
+  }
+}
+
+/** Sends a write, and again if it only lacked a fresh mark and its caller still waits. */
+async function answerMarked(
+  node: InProcessNode,
+  call: ClientCall,
+  marked: MarkedCall,
+  isOver: () => boolean,
+): Promise<{
+  readonly answer: ClientAnswer;
+  readonly isUnexecuted: boolean | undefined;
+  readonly isForgotten: boolean;
+}> {
+  for (let renewals = 0; ; renewals += 1) {
+    const mark = marked.send();
+    const answer = await request(node, { ...call, mark });
+    const verdict = marked.ended(mark, newsOf(answer, node.partitions));
+    if (verdict !== 'renewed' || renewals === RENEWALS_AT_ONCE || isOver())
+      return { answer, isUnexecuted: answer.isUnexecuted, isForgotten: verdict === 'forgotten' };
   }
 }
 

@@ -65,7 +65,7 @@ export function point(
     (backend, request, isWanted) =>
       new Promise((resolve, failed) =>
         askThen(backend, read(request), {
-          answered: (done) => resolve(withRetryAfter(json(done), done)),
+          answered: (done) => resolve(withAdvice(json(done), done)),
           failed,
           isWanted,
         }),
@@ -95,17 +95,20 @@ export function data<Done extends object>(
     const startedAt = performance.now();
     // A function that awaits the result would keep `request` in the heap, with its text and its parsed JSON.
     return started(run, backend, request, isWanted).then((done) =>
-      withRetryAfter(json(done, Math.round(performance.now() - startedAt)), done),
+      withAdvice(json(done, Math.round(performance.now() - startedAt)), done),
     );
   });
   return { ...DATA, ...rest, call: unaryCall(runGrpc, message) };
 }
 
-/** Adds the last field to the JSON of a refusal, which is short and so is one text. */
-function withRetryAfter(json: Json, { retryAfterMs }: MaybeRefused): Json {
-  return retryAfterMs === undefined || typeof json !== 'string'
-    ? json
-    : `${json.slice(0, -1)},"retryAfterMs":${retryAfterMs}}`;
+/**
+ * Adds the fields that tell a client how to go on. A refusal is short, and so is one text. An answer in pieces has a large value
+ * and is final, so its client can do without them.
+ */
+function withAdvice(json: Json, { retryAfterMs, marks }: MaybeRefused & Pick<Answered, 'marks'>): Json {
+  if (typeof json !== 'string') return json;
+  if (retryAfterMs !== undefined) return `${json.slice(0, -1)},"retryAfterMs":${retryAfterMs}}`;
+  return marks === undefined ? json : `${json.slice(0, -1)},${JSON.stringify(marks).slice(1)}`;
 }
 
 /** Turns an exception of `run` into a rejection. */

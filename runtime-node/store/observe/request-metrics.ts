@@ -63,7 +63,9 @@ export function createRequestMetrics(now: () => number = () => performance.now()
     metrics.underWay += 1;
     answer.then(
       (given) => {
-        ended(metrics, given, now() - startedAt);
+        // A client that only lacked a fresh mark asks again at once. That is no failure, and no request of its own.
+        if ('isTooOld' in given && given.isUnexecuted === true) metrics.underWay -= 1;
+        else ended(metrics, given, now() - startedAt);
         if (call !== undefined) transactions.heard(call, given as TransactionAnswer);
       },
       () => ended(metrics, undefined, now() - startedAt),

@@ -8,16 +8,18 @@ import { decodeCaller } from '../../../core/entities/authorize.js';
 import type { EntityRecord } from '../../../core/entities/record.js';
 import type { AnyEntity, Entity } from '../../../core/machine/entity.js';
 import { revision } from '../../../core/machine/units.js';
-import type { Operation, RequestId } from '../../../core/operations/command.js';
+import type { ClientAnswer, Operation, RequestId } from '../../../core/operations/command.js';
+import type { Mark } from '../../../core/operations/mark.js';
+import { markFieldsOf } from '../../protocol/mark-fields.js';
 import { entityKey, pathOfEntity } from '../../../core/operations/entity-command.js';
 import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key-value-command.js';
 import { dataIn } from '../../http/data-body.js';
 import { ABSENT_ENTITY, RETRY_KEY_PREFIX } from '../../protocol/entity-pages.js';
 import { isGone, revisionOf } from '../../protocol/entity-revision.js';
-import { BadRequest, Overloaded } from '../../support/problem.js';
+import { BadRequest, ERROR_NAMES, Overloaded } from '../../support/problem.js';
 import type { ApiBackend } from '../service/backend.js';
 import { ask } from '../service/calls/operation.js';
-import { parsedUnless } from '../service/requests/request.js';
+import { parsedUnless, readMark } from '../service/requests/request.js';
 import type { RestContext, RestHandler } from './context.js';
 import { shownOutbox } from '../../protocol/outbox-answers.js';
 import { hostedEntity, type EntityNode } from '../service/entity-node.js';
@@ -42,11 +44,22 @@ export const askEntityRoute: RestHandler =
     const message = orStatus(400, () => entity.codec.encode(data));
     const given = String(request.headers['idempotency-key'] ?? '');
     const isUsers = given !== '' && !given.startsWith(RETRY_KEY_PREFIX);
-    const { value, revision, reason } = await execute(
-      backendOf(request),
+    const mark = readMark(String((request.query as { readonly mark?: string }).mark ?? ''));
+    const backend = backendOf(request);
+    const answer = await answerTo(
+      backend,
       { type: 'AskEntity', key, message, ...(isUsers && { keepsReply: true }) },
       given === '' ? undefined : requestIdOf(key, given),
+      mark,
     );
+    const told = mark && markFieldsOf(answer, backend.partitions);
+    if (told !== undefined && answer.code === KeyValueCode.mustRetry) {
+      // A mark that is only too old is no trouble of this node, which a proxy would read into a 503.
+      const status = answer.isTooOld === true ? 409 : 503;
+      const problem = { error: ERROR_NAMES[status], message: answer.reason ?? 'try again', ...told };
+      return send(reply.code(status), JSON.stringify(problem));
+    }
+    const { value, revision, reason } = successOf(answer);
     // A run that was started with another input answers with a warning, and has not changed.
     if (reason && entity.isWorkflow === true && 'start' in (data as object))
       throw new BadRequest(reason, 409);
@@ -57,6 +70,7 @@ export const askEntityRoute: RestHandler =
           reply: value === null ? undefined : decodeOrThrow(entity.codec, value, 'the reply'),
           revision,
           warning: reason || undefined,
+          ...told,
         }),
       ),
     );
@@ -157,17 +171,30 @@ function revisionIn(text: string): KeyValueOutcome['revision'] {
   return revision(Number(text));
 }
 
-async function execute(
+type Success = KeyValueOutcome & { readonly reason?: string };
+
+async function execute(backend: ApiBackend, operation: Operation): Promise<Success> {
+  return successOf(await answerTo(backend, operation));
+}
+
+/** @throws Overloaded */
+async function answerTo(
   backend: ApiBackend,
   operation: Operation,
   requestId?: RequestId,
-): Promise<KeyValueOutcome & { readonly reason?: string }> {
-  const { answer, retryAfterMs } = await ask(backend, parsedUnless(undefined, operation, requestId));
+  mark?: Mark,
+): Promise<ClientAnswer> {
+  const { answer, retryAfterMs } = await ask(backend, parsedUnless(undefined, operation, requestId, mark));
   if (retryAfterMs !== undefined)
     throw new Overloaded({ reason: answer.reason ?? 'overloaded', retryAfterMs }, 503);
+  return answer as ClientAnswer;
+}
+
+/** @throws BadRequest with the status of a failure. */
+function successOf(answer: ClientAnswer): Success {
   const status = STATUS_OF[answer.code as KeyValueCode];
   if (status !== undefined) throw new BadRequest(answer.reason ?? 'try again', status);
-  return answer as KeyValueOutcome;
+  return answer as Success;
 }
 
 function jsonOf(fields: object): string {

@@ -66,10 +66,12 @@ export function checkRows(backend: ApiBackend | GuardedBackend, rows: readonly P
  * Checks the permission, and adds the user to the request id. A repeated id gets the stored answer, so two users must never share
  * an id.
  */
-function checkRequest(caller: Caller, { requestId, operation: asked }: ClientCall): ClientCall {
+function checkRequest(caller: Caller, { requestId, mark, operation: asked }: ClientCall): ClientCall {
   const operation = checkOperation(caller, asked);
-  if (requestId === undefined) return { operation };
-  return { requestId: `${requestId}@${caller.user().id}` as RequestId, operation };
+  const call = mark === undefined ? { operation } : { mark, operation };
+  return requestId === undefined
+    ? call
+    : { requestId: `${requestId}@${caller.user().id}` as RequestId, ...call };
 }
 
 function guardWatches(watches: WatchService, caller: Caller): WatchService {

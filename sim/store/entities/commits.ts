@@ -15,12 +15,14 @@ import { entryAt } from '../../../core/raft/log.js';
 import type { Decoded } from '../../../core/data/decoded.js';
 import { decodeEntry } from '../../../core/wire/operations/command.js';
 import { isReplyKey } from '../../../core/keys/row-keys.js';
-import type { RowWrite } from '../../../core/operations/command.js';
+import type { Outcome, RowWrite } from '../../../core/operations/command.js';
 import { joinRecord } from '../../../core/wire/records/entity-rows.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import { findStoredRetry as findRetry } from '../../../core/wire/records/retry-blocks.js';
 import { PropertyBroken } from '../../world/state.js';
-import { namedIn } from '../../../core/operations/log-entry.js';
+import { namedIn, type LogEntry } from '../../../core/operations/log-entry.js';
+import { createReference, effectFor, execute } from '../check/reference/reference.js';
+import type { Reference } from '../check/reference/state.js';
 
 export interface Commit {
   readonly key: string;
@@ -45,7 +47,13 @@ export interface CommitWatch {
   readonly applied: ReadonlyMap<number, number>;
 }
 
-export function watchCommits(onCommit: (commit: Commit) => void, nowUs: () => number): CommitWatch {
+/** @param tinyWindow the `retryWindow`, if a step may apply more writes than it has. The reference model then gives their outcomes. */
+export function watchCommits(
+  onCommit: (commit: Commit) => void,
+  nowUs: () => number,
+  tinyWindow?: number,
+): CommitWatch {
+  const references: Reference[] = [];
   const applied = new Map<number, number>();
   /** The newest write of each row (a part of a record that is stored under its own key), by the key of the entity and then of the row. */
   const rows = new Map<string, Map<string, RowWrite>>();
@@ -71,7 +79,19 @@ export function watchCommits(onCommit: (commit: Commit) => void, nowUs: () => nu
         digests.set(place, partition.digest);
         for (let index = (applied.get(group) ?? 0) + 1; index <= partition.applied; index += 1) {
           applied.set(group, index);
-          for (const commit of commitsAt(earlier, now, group, index, rows))
+          const entry = entryIn(earlier, now, index);
+          const reference =
+            tinyWindow === undefined ? undefined : (references[group] ??= createReference(group, true));
+          if (reference !== undefined) execute(reference, entry, tinyWindow as number);
+          const outcomeOf = (requestId: RequestId): Outcome | undefined => {
+            if (reference === undefined) {
+              const retry = findRetry(partition.retries, requestId);
+              return retry?.index === index ? retry.outcome : undefined;
+            }
+            const effect = effectFor(reference.effects[index], requestId);
+            return effect?.first === index ? effect.outcome : undefined;
+          };
+          for (const commit of commitsOf(entry, outcomeOf, group, index, rows))
             onCommit({ ...commit, proposedAtUs: proposedAtUs.get(`${group}/${index}`) ?? nowUs() });
         }
       });
@@ -79,24 +99,28 @@ export function watchCommits(onCommit: (commit: Commit) => void, nowUs: () => nu
   };
 }
 
-function* commitsAt(
-  earlier: GroupState,
-  now: GroupState,
+/** The entry that a step has applied; undefined for one without a command. */
+function entryIn(earlier: GroupState, now: GroupState, index: number): LogEntry | undefined {
+  // A snapshot may have compacted the entry away in this same step. Then take it from the log before the step.
+  const { log } = (index > now.raft.log.baseIndex ? now : earlier).raft;
+  if (index > log.lastIndex) return undefined;
+  const { payload } = entryAt(log, logIndex(index));
+  return payload.length === 0 ? undefined : valueOf(decodeEntry(payload));
+}
+
+function* commitsOf(
+  applied: LogEntry | undefined,
+  outcomeOf: (requestId: RequestId) => Outcome | undefined,
   group: number,
   index: number,
   rows: Map<string, Map<string, RowWrite>>,
 ): Generator<Omit<Commit, 'proposedAtUs'>> {
-  // A snapshot may have compacted the entry away in this same step. Then take it from the log before the step.
-  const { log } = (index > now.raft.log.baseIndex ? now : earlier).raft;
-  if (index > log.lastIndex) return;
-  const { payload } = entryAt(log, logIndex(index));
-  if (payload.length === 0) return;
-  for (const { operation, requestId, rows: written = [] } of namedIn(valueOf(decodeEntry(payload)))) {
+  if (applied === undefined) return;
+  for (const { operation, requestId, rows: written = [] } of namedIn(applied)) {
     if (operation?.type !== 'Set' || requestId === undefined) continue;
     const { key, value } = operation;
     if (value === null || !isEntityKey(key)) continue;
-    const retry = findRetry(now.partition.retries, requestId);
-    const outcome = retry?.index === index ? retry.outcome : undefined;
+    const outcome = outcomeOf(requestId);
     if (outcome === undefined || outcome.family !== undefined || outcome.code !== KeyValueCode.set) continue;
     const own = rows.get(key) ?? new Map<string, RowWrite>();
     for (const row of written) if (!isReplyKey(row.key)) rows.set(key, own.set(row.key, row));

@@ -8,6 +8,7 @@ import { KeyValueCode, type GetOperation } from '../../../core/operations/key-va
 import type { Client, Load } from '../../workload/clients.js';
 import { draw, drawBelow, drawOne, streamOf } from '../../world/chance.js';
 import { PropertyBroken } from '../../world/state.js';
+import { createMarking } from '../marked-attempts.js';
 import { CALLERS } from './callers.js';
 import { drawMessage, showEncoded } from './handlers.js';
 import { mayBeTrimmed } from './retention.js';
@@ -87,6 +88,7 @@ export function entityLoad(
   }
   return {
     mayAskAgain: true,
+    attemptsOf: createMarking(settings),
     finalReads: () =>
       keys.map((key) => ({
         key,

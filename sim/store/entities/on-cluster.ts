@@ -132,6 +132,9 @@ export function beginOnCluster(
       backups.start(cluster);
     },
     () => context.nowUs(),
+    scenario.settings.tinyLimits?.includes('retryWindow') === true
+      ? scenario.settings.node.retryWindow
+      : undefined,
   );
   /**
    * Whether a node's timestamp clock has gone back, which happens when it drops a timestamp that is `maxClockErrorMs` ahead. A

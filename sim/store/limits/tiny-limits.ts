@@ -30,8 +30,8 @@ export function withTinyLimits(scenario: KeyValueScenario): KeyValueScenario {
 export function makeTiny(scenario: KeyValueScenario, names: readonly LimitName[]): KeyValueScenario {
   let changed = scenario;
   for (const name of names) {
-    // The clients of entities repeat their messages, and their rules find each outcome in the retry table.
-    if (name === 'retryWindow' && scenario.settings.entities === true) continue;
+    // While an upgrade is pending, nodes ignore marks as the earlier releases do.
+    if (name === 'retryWindow' && scenario.settings.upgrade !== undefined) continue;
     const value = drawOne(streamOf(scenario.seed, 'size', `tiny ${name}`), tinyValuesOf(name), 1);
     const tried = withTinyLimit(changed, name, value);
     if (checkNodeOptions(nodeOptionsOf(tried, nodeId(1))).length === 0) changed = tried;

@@ -3,6 +3,7 @@
 import type { NodeId } from '../../../core/machine/units.js';
 import type { NodeAnswer, NodeRequest } from '../../../core/messages/admin.js';
 import type { TransactionAnswer, TransactionRequest } from '../../../core/transactions/calls.js';
+import type { Attempts } from '../../workload/load.js';
 
 export type AnyRequest = NodeRequest | TransactionRequest;
 export type AnyAnswer = NodeAnswer | TransactionAnswer;
@@ -24,6 +25,8 @@ export interface ClientEnvironment {
 
 export interface ClientRequest {
   readonly request: () => AnyRequest;
+  /** Takes the place of `request` for a write with a mark. */
+  readonly attempts?: Attempts<NodeRequest, NodeAnswer> | undefined;
   /** A number from which the node for each attempt is drawn, together with the number of the attempt. */
   readonly salt: number;
   /** Whether the first attempt goes to two nodes at once. */
@@ -53,12 +56,13 @@ export function askUntilKnown(front: ClientEnvironment, question: ClientRequest)
   const askOnce = (): number => {
     asked += 1;
     const mine = asked;
-    front.ask(salt * 256 + (mine % 256), request(), (answer, node) => {
+    const own = question.attempts?.();
+    front.ask(salt * 256 + (mine % 256), own?.request ?? request(), (answer, node) => {
       if (over) {
         late?.(answer, node);
         return;
       }
-      const next = hear(answer, node);
+      const next = own?.heard(answer as NodeAnswer) === 'forgotten' ? giveUp : hear(answer, node);
       if (next === 'again') {
         if (mine === asked) front.later(PAUSE_US + (mine % 4) * 5 * MS, attempt);
         return;

@@ -13,7 +13,8 @@ import type { Client as Asker } from '../../workload/clients.js';
 import { drawBelow, drawOne, type Stream } from '../../world/chance.js';
 import { PropertyBroken } from '../../world/state.js';
 import { elementsOf } from '../client-history/history.js';
-import { isRefused, recognizesRetries } from '../load.js';
+import { isRefused } from '../load.js';
+import { createMarking, type Marking } from '../marked-attempts.js';
 import {
   TRANSACTION_KINDS,
   type KeyValueSettings,
@@ -72,13 +73,14 @@ const LONG_MS = 20_000;
 export function createTransactionLoad(
   environment: ClientEnvironment,
   settings: TransactionSettings,
-  ofStore: Pick<KeyValueSettings, 'node' | 'tinyLimits'>,
+  ofStore: Pick<KeyValueSettings, 'node' | 'tinyLimits' | 'partitions'>,
 ): TransactionLoad {
   const hasShortCommits = ofStore.node.shortCommits === 1;
   const isLimited =
     (ofStore.node.maxTransactionMutations ?? 0) > 0 ||
     ofStore.tinyLimits?.includes('transactionLocks') === true;
   const front = settings.yielding === true ? watchTakeovers(environment) : environment;
+  const marking = createMarking(ofStore);
   const attempts: Attempt[] = [];
   const watch = settings.orderly === true ? watchLocks(front.nowUs) : undefined;
   const clients = new Map<number, Client>();
@@ -127,8 +129,8 @@ export function createTransactionLoad(
         });
         return true;
       }
-      if (kind !== 'knots' && recognizesRetries(ofStore) && dice.below(100, 2) < 15) {
-        plainly(front, { client, kind, dice, settings, name, open }, done);
+      if (kind !== 'knots' && dice.below(100, 2) < 15) {
+        plainly(front, { client, kind, dice, settings, name, open, marking }, done);
         return true;
       }
       // With `shortCommits` the store runs scripts through different code, so make half of these transactions scripts.
@@ -235,6 +237,7 @@ const ENDINGS = [...Array.from({ length: 18 }, () => 'commit' as const), 'rollba
 
 interface Plain extends Pick<Work, 'client' | 'dice' | 'settings' | 'name' | 'open'> {
   readonly kind: Exclude<SessionKind, 'knots'>;
+  readonly marking: Marking;
 }
 
 /** Plain operations without a session. They must not break the atomicity of a transaction, and must not see part of one. */
@@ -253,6 +256,7 @@ function plainly(front: ClientEnvironment, plain: Plain, done: () => void): void
     const requestId = `t:${name}.${part}` as RequestId;
     askUntilKnown(front, {
       request: () => ({ requestId, operation }),
+      attempts: plain.marking({ requestId, operation }, client.number),
       salt: dice.below(1_000_000, 50 + part),
       twice: dice.below(16, 60 + part) === 0,
       timeoutUs: 6 * SECOND_US,

@@ -53,9 +53,15 @@ async function nodeWithSlowKey() {
   return { fake, release, keys: clientOf(fake.url).keys };
 }
 
+/** A client's first write to a partition needs one more request. */
+async function learnMarks(keys: ReturnType<typeof clientOf>['keys']): Promise<void> {
+  await Promise.all(keysOf(100).map((key) => keys.delete(key)));
+}
+
 describe('the client', () => {
   it('writes a single call before it returns, and joins concurrent ones within the bounds', async () => {
     const { keys } = clientOf(await realNode());
+    await learnMarks(keys);
     const paths = sentPaths();
     const valueOf = (key: string, i: number) => `${key} ü\n`.repeat(i < 280 ? 1 : 700);
 
@@ -73,6 +79,7 @@ describe('the client', () => {
     const { keys, locks } = client;
     const large = 'x'.repeat(1 << 20);
     await keys.set('large', large);
+    await learnMarks(keys);
     const paths = sentPaths();
 
     const results = await Promise.all([

@@ -106,6 +106,16 @@ describe('a client', () => {
     expect(read).toMatchObject({ code: 'mustRetry', isOutcomeUnknown: false });
   });
 
+  it('says that nothing happened if the nodes say that they have executed nothing', async () => {
+    const node = await fakeNode({ ...MUST_RETRY, isUnexecuted: true });
+    const { keys } = clientOf([node.endpoint], { timeoutMs: 100 });
+
+    expect(await failureOf(keys.set('k', null))).toMatchObject({
+      code: 'mustRetry',
+      isOutcomeUnknown: false,
+    });
+  });
+
   it('gives up a node that is silent when the time is over', async () => {
     const node = await fakeNode('silence');
     const { keys } = clientOf([node.endpoint]);

@@ -163,6 +163,7 @@ const HTTP: Record<(typeof ERROR_NAMES)[keyof typeof ERROR_NAMES], string> = {
   NotFound: 'The route, the entity or the revision does not exist.',
   MethodNotAllowed: 'The route takes another method.',
   RequestTimeout: 'The body arrived too slowly.',
+  Conflict: 'A workflow run was started with another input, or the `mark` of a message is too old.',
   Gone: 'The requested revision of an entity is no longer kept, or the node could not execute the request. A retry does not help.',
   BodyTooLarge: 'The body exceeds a limit, which the message names.',
   UnsupportedMediaType: 'The header `content-type: application/json` is missing.',

@@ -181,12 +181,15 @@ function begin(
       const front = clientEnvironmentOf(opened, scenario, context);
       transactions =
         settings.transactions &&
-        createTransactionLoad(front, settings.transactions, { node: { ...settings.node, shortCommits: 1 } });
-      clients = startClients(
-        opened,
-        scenario.workload,
-        keyValueLoad(settings, createStamps(), transactions?.perform),
-      );
+        createTransactionLoad(front, settings.transactions, {
+          partitions: settings.partitions,
+          node: { ...settings.node, shortCommits: 1 },
+        });
+      clients = startClients(opened, scenario.workload, {
+        ...keyValueLoad(settings, createStamps(), transactions?.perform),
+        // Earlier releases ignore marks, and so does this one until the upgrade is finalized.
+        ...(settings.tinyLimits?.includes('retryWindow') === true && { mayAskAgain: false }),
+      });
       if (settings.finalizesReleaseUntilMs !== undefined)
         finalizeRelease(opened, settings.finalizesReleaseUntilMs);
       if (settings.finalizeAtMs !== undefined)

@@ -1,7 +1,8 @@
 /** Carries out one operation, inside or outside of a session. */
 
-import type { ClientAnswer, Operation } from '../../../../core/operations/command.js';
+import type { ClientAnswer, ClientCall } from '../../../../core/operations/command.js';
 import { refusalOf } from '../../../../core/operations/operation.js';
+import { markFieldsOf, type MarkFields } from '../../../protocol/mark-fields.js';
 import { keepsOrEndsWork } from '../../../protocol/priority.js';
 import {
   answerIfStopped,
@@ -71,13 +72,13 @@ function execute(
   backend.request(asked.request, receiver.isWanted).then(
     (answer) => {
       ended?.();
-      answerWithRoute(receiver, backend, operation, answer);
+      answerWithRoute(receiver, backend, asked.request, answer);
     },
     (error: unknown) => {
       ended?.();
       const answer = answerIfStopped(operation, error);
       if (answer === undefined) receiver.failed(error);
-      else answerWithRoute(receiver, backend, operation, answer);
+      else answerWithRoute(receiver, backend, asked.request, answer);
     },
   );
 }
@@ -93,11 +94,12 @@ function tell(receiver: AnswerReceiver, answer: Answered['answer'], retryAfterMs
 function answerWithRoute(
   receiver: AnswerReceiver,
   backend: ApiBackend,
-  operation: Operation,
+  { operation, mark }: ClientCall,
   answer: ClientAnswer,
 ): void {
   try {
-    receiver.answered({ answer, route: routeOf(backend, operation, answer) });
+    const marks = mark && markFieldsOf(answer, backend.partitions);
+    receiver.answered({ answer, route: routeOf(backend, operation, answer), marks });
   } catch (error) {
     receiver.failed(error);
   }
@@ -107,4 +109,6 @@ function answerWithRoute(
 export interface Answered extends MaybeRefused {
   readonly answer: ClientAnswer | SessionedAnswer;
   readonly route: RouteHint | undefined;
+  /** Only for a request with a mark. */
+  readonly marks?: MarkFields | undefined;
 }

@@ -2,7 +2,7 @@
 
 import { ZERO_TIMESTAMP } from '../../../../core/clock/hybrid-clock.js';
 import { INT32, type RequestReader } from '../request-reader.js';
-import { parsedUnless, readRequestId, type ParsedRequest } from './request.js';
+import { parsedUnless, identifiedUnless, type ParsedRequest } from './request.js';
 
 /** @throws BadRequest, like all readers in this file. */
 export function readAcquireHold(reader: RequestReader): ParsedRequest {
@@ -12,18 +12,18 @@ export function readAcquireHold(reader: RequestReader): ParsedRequest {
     timestamp: reader.timestamp('timestamp') ?? ZERO_TIMESTAMP,
     leaseMs: reader.integer('leaseMs', INT32, 0),
   } as const;
-  return parsedUnless(undefined, operation, readRequestId(reader));
+  return identifiedUnless(undefined, operation, reader);
 }
 
 export function readRenewHold(reader: RequestReader): ParsedRequest {
   const hold = reader.text('holdId');
   const leaseMs = reader.integer('leaseMs', INT32, 0);
-  return parsedUnless(undefined, { type: 'RenewHold', hold, leaseMs }, readRequestId(reader));
+  return identifiedUnless(undefined, { type: 'RenewHold', hold, leaseMs }, reader);
 }
 
 export function readReleaseHold(reader: RequestReader): ParsedRequest {
   const hold = reader.text('holdId');
-  return parsedUnless(undefined, { type: 'ReleaseHold', hold }, readRequestId(reader));
+  return identifiedUnless(undefined, { type: 'ReleaseHold', hold }, reader);
 }
 
 /** This request has no fields. */

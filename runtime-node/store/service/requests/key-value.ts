@@ -21,13 +21,12 @@ import {
 import { INT32, INT64, LIFETIME, type RequestReader } from '../request-reader.js';
 import {
   fieldsOfMode,
-  parsedUnless,
   problemWithDurability,
   problemWithTimestamp,
   readDurability,
   readReadMode,
   readReadTimestamp,
-  readRequestId,
+  identifiedUnless,
   refused,
   withStorage,
   type InSession,
@@ -151,10 +150,9 @@ function finish(
 ): ParsedRequest {
   const durability = readDurability(reader);
   const operation: KeyValueOperation = withStorage(bare, durability);
-  const requestId = readRequestId(reader);
   const refusal = problem ?? problemWithDurability(durability);
   if (typeof session === 'string') return refused(operation, session);
-  if (session === undefined || refusal !== undefined) return parsedUnless(refusal, operation, requestId);
+  if (session === undefined || refusal !== undefined) return identifiedUnless(refusal, operation, reader);
   return { type: 'InSession', session, operation };
 }
 

@@ -4,10 +4,9 @@ import type { HandledFields } from '../../../../core/operations/handled-fields.j
 import type { LockOperation } from '../../../../core/operations/lock-command.js';
 import { INT64, LIFETIME, type RequestReader } from '../request-reader.js';
 import {
-  parsedUnless,
   problemWithDurability,
   readDurability,
-  readRequestId,
+  identifiedUnless,
   withStorage,
   type ParsedRequest,
 } from './request.js';
@@ -62,7 +61,7 @@ function finish(reader: RequestReader, bare: LockOperation): ParsedRequest {
   const durability = readDurability(reader);
   const operation: LockOperation = withStorage(bare, durability);
   const problem = problemWithDurability(durability) ?? problemWithLock(operation);
-  return parsedUnless(problem, operation, readRequestId(reader));
+  return identifiedUnless(problem, operation, reader);
 }
 
 /** The core checks this too. Checking here avoids forwarding an invalid request. */

@@ -10,6 +10,8 @@ import {
   type ScanOperation,
 } from '../../../../core/operations/key-value-command.js';
 import type { TransactionHandle } from '../../../../core/transactions/calls.js';
+import { parseMark, type Mark } from '../../../../core/operations/mark.js';
+import { BadRequest } from '../../../support/problem.js';
 import { INT32, type RequestReader } from '../request-reader.js';
 
 export type ParsedRequest =
@@ -50,6 +52,24 @@ export function readRequestId(reader: RequestReader): RequestId | undefined {
   const high = reader.uint64('operationIdHigh');
   const low = reader.uint64('operationIdLow');
   return high === '0' && low === '0' ? undefined : (`c:${high}:${low}` as RequestId);
+}
+
+/** @throws BadRequest */
+export function readMark(text: string): Mark | undefined {
+  const mark = parseMark(text);
+  if (mark !== undefined || text === '') return mark;
+  throw new BadRequest(
+    `mark must be "0.0" or the mark of an earlier answer, but is ${JSON.stringify(text.slice(0, 40))}`,
+  );
+}
+
+/** Like `parsedUnless`, with the operation id and the mark of the request. */
+export function identifiedUnless(
+  reason: string | undefined,
+  operation: Operation,
+  reader: RequestReader,
+): ParsedRequest {
+  return parsedUnless(reason, operation, readRequestId(reader), readMark(reader.text('mark')));
 }
 
 /** A node id above all real ones. */
@@ -125,8 +145,14 @@ export function parsedUnless(
   reason: string | undefined,
   operation: Operation,
   requestId?: RequestId,
+  mark?: Mark,
 ): ParsedRequest {
   if (reason !== undefined) return refused(operation, reason);
+  if (mark !== undefined)
+    return {
+      type: 'Request',
+      request: requestId === undefined ? { mark, operation } : { requestId, mark, operation },
+    };
   return {
     type: 'Request',
     request: requestId === undefined ? { operation } : { requestId, operation },

@@ -7,7 +7,7 @@ import type { Operation } from '../../../../core/operations/command.js';
 import type { HandledFields } from '../../../../core/operations/handled-fields.js';
 import type { SequenceOperation } from '../../../../core/operations/sequence-command.js';
 import { INT32, INT64, type RequestReader } from '../request-reader.js';
-import { parsedUnless, PERSISTENT, readDurability, readRequestId, type ParsedRequest } from './request.js';
+import { PERSISTENT, readDurability, identifiedUnless, type ParsedRequest } from './request.js';
 
 /** @throws BadRequest, like all readers in this file. */
 export function readCreate(reader: RequestReader): ParsedRequest {
@@ -79,7 +79,7 @@ function finish(reader: RequestReader, operation: Operation, problem?: string): 
     durability === PERSISTENT
       ? problem
       : `sequences are persistent: durability must be ${PERSISTENT}, but is ${durability}`;
-  return parsedUnless(reason, operation, readRequestId(reader));
+  return identifiedUnless(reason, operation, reader);
 }
 
 /** A new field is read here, unless only nodes set it. For gRPC, it also needs a number in `grpc/protos`. */

@@ -159,14 +159,14 @@ const PUT_OFF: Outcome = refusal(KeyValueCode.mustRetry);
  */
 function executeJoined(
   reference: Reference,
-  { basis, stampedAt, stampsExtension, startsLeases, requestId: ofAll }: LogEntry,
+  { basis: ofEntry, stampedAt, stampsExtension, startsLeases, requestId: ofAll }: LogEntry,
   joined: readonly Named[],
   window: number,
 ): readonly Part[] {
   const index = reference.effects.length;
   const parts: Part[] = [];
   const written = new Set<string>();
-  for (const { requestId, operation } of joined) {
+  for (const { requestId, basis = ofEntry, operation } of joined) {
     let effect: Effect = { ...NO_EFFECT, outcome: PUT_OFF };
     if (operation !== undefined) {
       const command = {
@@ -180,7 +180,7 @@ function executeJoined(
       const earlier = requestId === undefined ? undefined : repetitionOf(reference, command, window, parts);
       const keys = keysOf(reference, operation, index);
       if (earlier !== undefined) effect = earlier;
-      else if (keys?.every((key) => !written.has(key)) === true) {
+      else if (index - basis <= window && keys?.every((key) => !written.has(key)) === true) {
         for (const key of keys) written.add(key);
         const moment = { ...momentOf(reference, index, command), isJoined: true } as const;
         effect = effectOf(reference, command, window, requestId !== undefined, moment);

@@ -36,5 +36,5 @@ it('the key of a user outlasts the retry window with every client, and that of a
     for (let i = 0; i < 4 * retryWindow; i += 1) await keys.set(`${i}`, 'x');
 
   expect(await askAll()).toEqual([1, 1, 1]);
-  expect(await (await fetch(url, { ...init, signal: null })).json()).toMatchObject({ reply: 2 });
+  expect(await (await fetch(url, { ...init, signal: null })).json()).toMatchObject({ isTooOld: true });
 });

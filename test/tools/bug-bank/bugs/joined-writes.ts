@@ -16,7 +16,7 @@ export const JOINED_WRITES: readonly Bug[] = [
   bug(
     'joined-ids-dropped',
     'a joined write loses the operation id of its client',
-    edit(REQUESTS, 'ofMember >= 0 && requestId !== undefined ?', 'ofMember >= 0 && requestId === "" ?'),
+    edit(REQUESTS, 'ofMember < 0 || requestId === undefined', 'true'),
   ),
   bug(
     'joined-ids-forgotten',

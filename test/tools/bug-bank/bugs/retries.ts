@@ -3,6 +3,8 @@
 import { bugsOf, edit, type Bug } from './bug.js';
 
 const ofClient = bugsOf('runtime');
+const bug = bugsOf('node');
+const GATEWAY = 'core/actors/gateway/gateway.ts';
 const TABLE = 'core/operations/operation-table.ts';
 
 export const RETRIES: readonly Bug[] = [
@@ -16,5 +18,28 @@ export const RETRIES: readonly Bug[] = [
         `${type}: row('lock', 'write', 'resource', 'again'`,
       ),
     ),
+  ),
+  bug(
+    'forgotten-request-counts-as-new',
+    'a node ignores the mark of a write, so a repetition whose retry record is gone runs again',
+    edit(
+      GATEWAY,
+      "requestId !== undefined && isEnabled(turn, 'marks') ? request.mark : undefined",
+      'undefined',
+    ),
+  ),
+  bug(
+    'joined-write-ignores-mark',
+    'a write in a batch is executed although the retry records since its mark are gone',
+    edit(
+      'core/partition/joined-writes.ts',
+      'operation === undefined || isTooOld ||',
+      'operation === undefined ||',
+    ),
+  ),
+  bug(
+    'mark-renewed-in-doubt',
+    'a call takes a fresh mark although an earlier attempt may have taken effect',
+    edit('core/operations/marked-call.ts', 'if (this.inDoubt === 0) this.mark =', 'this.mark ='),
   ),
 ];

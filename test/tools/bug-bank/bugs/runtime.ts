@@ -11,8 +11,8 @@ export const RUNTIME: readonly Bug[] = [
     'the client repeats a write under a new operation id',
     edit(
       'runtime-node/client/http-port.ts',
-      'path, body, mayJoin,',
-      'path, body: text === undefined || body === text ? body : withOperationId(text), mayJoin,',
+      'withMark(body, mark), mayJoin,',
+      'withMark(text === undefined || body === text ? body : withOperationId(text), mark), mayJoin,',
     ),
   ),
   bug(
