@@ -7,6 +7,8 @@
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { groupId, revision, type GroupId } from '../machine/units.js';
 import type { KeyEntry, KeyVersion } from '../operations/entries.js';
+import { longestOf } from '../partition/locks.js';
+import { waitCovering } from './lock-wait.js';
 import { hasRemovedAfter } from '../partition/dead/removed.js';
 import { NEVER_WRITTEN } from '../partition/key-entry.js';
 import type { LockEntry } from '../partition/lock-entry.js';
@@ -65,7 +67,12 @@ export function* captureBackup(images: Images, plan: BackupPlan): Task<Manifest>
   const policyVersions = hasFeature(images.after.membership, 'policiesInBackups')
     ? policyVersionsOf(images)
     : [];
-  const ofCluster = { ...(removed && { removed }), ...(policyVersions.length > 0 && { policyVersions }) };
+  const lockWaitMs = hasHeldLocks(images) ? yield* lockWaitOf(images) : 0;
+  const ofCluster = {
+    ...(removed && { removed }),
+    ...(policyVersions.length > 0 && { policyVersions }),
+    ...(lockWaitMs > 0 && { lockWaitMs }),
+  };
   const spaces = spacesByHome(layout);
   const counts = { keys: 0 };
   const archive = openArchiveReader(since);
@@ -194,15 +201,33 @@ function changed(current: KeyVersion | undefined, change: KeyChange): KeyVersion
   };
 }
 
-/** Captures only the fencing tokens. A token that is newer than the timestamp does no harm. */
-function* captureLocks({ after, since, writer }: Capture): Task<void> {
+/** Captures the fencing tokens, and the holders. A state that is newer than the timestamp does no harm. */
+function* captureLocks({ images, after, since, writer }: Capture): Task<void> {
   const locks = openCursor(after, STORED_LOCKS, '');
   for (let seen = 1; yield* nextEntry(locks); seen += 1) {
-    const { fencingToken, lastModified } = locks.value as LockEntry;
-    if (isLater(lastModified, since))
-      yield* writeRecord(writer, { type: 'Lock', name: locks.key, fencingToken });
+    const lock = locks.value as LockEntry;
+    const { fencingToken, lastModified, owner, lapsed } = lock;
+    const held = owner !== null && !lapsed && hasHeldLocks(images) && { owner, expiresMs: longestOf(lock) };
+    if (held || isLater(lastModified, since))
+      yield* writeRecord(writer, { type: 'Lock', name: locks.key, fencingToken, ...held });
     if (seen % LOCKS_BETWEEN_PAUSES === 0) yield PAUSE;
   }
+}
+
+function hasHeldLocks({ after }: Images): boolean {
+  return hasFeature(after.membership, 'locksInBackups');
+}
+
+function* lockWaitOf({ layout, after }: Images): Task<number> {
+  let waitMs = 0;
+  for (let number = 1; number <= layout.partitions; number += 1) {
+    const locks = openCursor(openImage('after', after, groupId(number)), STORED_LOCKS, '');
+    for (let seen = 1; yield* nextEntry(locks); seen += 1) {
+      waitMs = waitCovering(waitMs, longestOf(locks.value as LockEntry));
+      if (seen % LOCKS_BETWEEN_PAUSES === 0) yield PAUSE;
+    }
+  }
+  return waitMs;
 }
 
 /** Captures all sequences, even in an incremental backup, because a deleted sequence leaves no trace. */

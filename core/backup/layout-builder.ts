@@ -25,6 +25,7 @@ export interface LayoutBuilder {
   readonly unwritten: Unwritten;
   /** The removal floors (the highest revision and fencing token of removed entries) with which every new partition starts. */
   readonly removed: Removed | undefined;
+  readonly lockWaitMs: number;
 }
 
 /**
@@ -43,6 +44,7 @@ export function startLayout(
   at: Timestamp,
   voters: readonly NodeId[],
   removed?: Removed,
+  lockWaitMs: number = 0,
 ): LayoutBuilder {
   const unwritten = { changes: [], bytes: 0 };
   return {
@@ -53,6 +55,7 @@ export function startLayout(
     homes: spacesByHome(layout),
     unwritten,
     removed,
+    lockWaitMs,
   };
 }
 
@@ -94,13 +97,18 @@ function* advanceTo(
   return space?.builder ?? home;
 }
 
-function end({ layout, owned, voters, removed }: LayoutBuilder, builder: PartitionBuilder): Task<void> {
+function end(
+  { layout, owned, voters, removed, lockWaitMs }: LayoutBuilder,
+  builder: PartitionBuilder,
+): Task<void> {
   const { group } = builder;
   return endPartition(
     builder,
     voters,
     foundingOwnership(group <= layout.partitions, owned.get(group) ?? []),
     removed,
+    // Only the hashed partitions have locks.
+    group <= layout.partitions ? lockWaitMs : 0,
   );
 }
 

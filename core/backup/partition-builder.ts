@@ -14,6 +14,7 @@ import { logIndex, type GroupId, type LogIndex, type NodeId, type Revision } fro
 import type { Stored } from '../messages/disk.js';
 import type { KeyEntry, KeyVersion, Removed } from '../operations/entries.js';
 import { MAX_EXPIRES_MS } from '../operations/key-value-command.js';
+import { endOfLease } from '../partition/contents.js';
 import type { LockEntry } from '../partition/lock-entry.js';
 import { pageName, type HistoryPage } from '../partition/mvcc/archived-revisions.js';
 import { pageOf } from '../partition/mvcc/archiving.js';
@@ -32,6 +33,8 @@ import {
   type StoredMap,
 } from '../wire/records/stored-maps.js';
 import { snapshotChanges } from './founding.js';
+import { withLockWait } from './lock-wait.js';
+import type { LockRecord } from './records.js';
 import type { Task } from './task.js';
 
 /** Fixed values, not settings: replicas that are restored on different computers must be equal. */
@@ -133,11 +136,18 @@ export function* endKey(builder: PartitionBuilder, key: string, forgotten: Revis
   yield* append(builder, STORED_KEYS, builder.keys, key, entry);
 }
 
-/** Adds a lock that nobody holds. Its next grant gets the token after `fencingToken`. */
-export function addLock(builder: PartitionBuilder, name: string, fencingToken: number): Task<void> {
-  const free = { owner: null, expiresMs: 0, armedAt: logIndex(0), expires: ZERO_TIMESTAMP, lapsed: false };
+/** Adds a lock, whose next grant gets the token after `fencingToken`. A held one has its whole lease again, and no claim. */
+export function addLock(
+  builder: PartitionBuilder,
+  { name, fencingToken, owner, expiresMs }: LockRecord,
+): Task<void> {
+  const lease =
+    owner === undefined || expiresMs === undefined
+      ? { owner: null, expiresMs: 0, armedAt: logIndex(0), expires: ZERO_TIMESTAMP }
+      : { owner, expiresMs, armedAt: logIndex(1), expires: endOfLease(builder.at, expiresMs) };
   return append(builder, STORED_LOCKS, builder.locks, name, {
-    ...free,
+    ...lease,
+    lapsed: false,
     fencingToken,
     lastModified: builder.at,
   });
@@ -152,6 +162,7 @@ export function* endPartition(
   voters: readonly NodeId[],
   ownership: Ownership | undefined,
   removed?: Removed,
+  lockWaitMs: number = 0,
 ): Task<void> {
   const { group, at, locks, sequences, written, saved, unwritten } = builder;
   const runs = [...builder.past].sort(([a], [b]) => a - b).map(([, run]) => run);
@@ -173,7 +184,7 @@ export function* endPartition(
     ...(removed === undefined ? {} : { removed }),
   };
   unwritten.bytes = 0;
-  for (const { changes } of snapshotChanges(group, state, voters))
+  for (const { changes } of snapshotChanges(group, withLockWait(state, lockWaitMs), voters))
     yield { type: 'Write', changes: [...unwritten.changes.splice(0), ...changes] };
 }
 

@@ -20,7 +20,8 @@ import { message } from '../wire/schema/message.js';
 import { oneOf } from '../wire/schema/one-of.js';
 import { explicitUnsigned, optional } from '../wire/schema/optional.js';
 import { optionalPart, part, repeated } from '../wire/schema/parts.js';
-import { checkedKey } from '../wire/values.js';
+import { bytes, readKeptValue } from '../wire/schema/values.js';
+import { checkedExpiry, checkedKey } from '../wire/values.js';
 
 export type BackupRecord = PartitionRecord | KeyRecord | VersionRecord | LockRecord | SequenceRecord;
 
@@ -38,6 +39,8 @@ export interface PartitionRecord {
    * was ever set.
    */
   readonly policyVersions?: readonly PolicyVersion[];
+  /** Only in the first record: how long a restored cluster must wait before it grants locks (`lock-wait.ts`). */
+  readonly lockWaitMs?: number;
 }
 
 /** All retention policies as of one revision of their key. */
@@ -69,6 +72,9 @@ export interface LockRecord {
   readonly type: 'Lock';
   readonly name: string;
   readonly fencingToken: number;
+  /** Both only for a lock that is held. Every backup of a chain has all such locks. */
+  readonly owner?: Uint8Array;
+  readonly expiresMs?: number;
 }
 
 export interface SequenceRecord {
@@ -97,6 +103,7 @@ const RECORD = oneOf<BackupRecord>({
       number: unsigned(1, positive),
       removed: optionalPart(2, REMOVED),
       policyVersions: optional(repeated(3, POLICY_VERSION)),
+      lockWaitMs: optional(unsigned(4)),
     }),
   ],
   Key: [
@@ -120,7 +127,13 @@ const RECORD = oneOf<BackupRecord>({
   ],
   Lock: [
     4,
-    message<LockRecord>('Lock', { type: 'Lock', name: text(1, checkedKey), fencingToken: unsigned(2) }),
+    message<LockRecord>('Lock', {
+      type: 'Lock',
+      name: text(1, checkedKey),
+      fencingToken: unsigned(2),
+      owner: optional(bytes(3, readKeptValue)),
+      expiresMs: optional(unsigned(4, checkedExpiry)),
+    }),
   ],
   Sequence: [5, message<SequenceRecord>('Sequence', { type: 'Sequence', entry: part(1, SEQUENCE_ENTRY) })],
 });

@@ -13,12 +13,14 @@ import { hasRemovedAfter, mergeRemoved, NOTHING_REMOVED } from '../partition/dea
 import { withExpiryAt } from '../partition/earlier-expiries.js';
 import { NEVER_WRITTEN } from '../partition/key-entry.js';
 import { isLive, revisionBefore } from '../partition/mvcc/key-history.js';
+import { roomIn } from '../partition/sequence-block.js';
 import type { SequenceEntry } from '../partition/sequence-entry.js';
 import { withoutLaterExpiry } from './capture.js';
 import { leafOf, type Chain } from './catalog.js';
 import { endOfMillisecond } from './cut.js';
 import { builderOf, endHashed, startHashed, startLayout, writeMeta } from './layout-builder.js';
 import { newLayout } from './layout.js';
+import { leastRevisionAbove } from './least-revision.js';
 import { furthest, type LaterSequences } from './newest-sequences.js';
 import { BackupError } from './outcome.js';
 import { addLock, addSequence, addVersion, endKey, type PartitionBuilder } from './partition-builder.js';
@@ -26,6 +28,7 @@ import { placeOf, readRecord, startReading, type PartReader } from './parts.js';
 import { policiesAt, type RestoredPolicies } from './policy-history.js';
 import type { KeyRecord, PolicyVersion } from './records.js';
 import { sequenceAt } from './sequence-at.js';
+import { skipValues } from './sequence-skip.js';
 import type { Task } from './task.js';
 
 export interface RestorePlan {
@@ -35,6 +38,12 @@ export interface RestorePlan {
   readonly voters: readonly NodeId[];
   /** Added to the fencing token of every lock: the old cluster may have given more tokens after the backup. */
   readonly fencingGap: number;
+  /** How many values each sequence skips; absent for none. */
+  readonly skip?: number;
+  /** The lowest revision of later writes (`least-revision.ts`); absent to let revisions continue. */
+  readonly leastRevision?: number;
+  /** How long no lock is granted; absent for the longest lease in the backups (`lock-wait.ts`). */
+  readonly lockWaitMs?: number | undefined;
   /**
    * The version to use for a key whose version at the time is unknown: the last known one before, or the first after. If absent,
    * the restore is refused.
@@ -55,6 +64,11 @@ export interface RestoreCounts {
   versions: number;
   locks: number;
   sequences: number;
+  /** The locks that stay held, and how long no lock is granted. */
+  heldLocks: number;
+  lockWaitMs: number;
+  /** The first `MAX_LISTED_KEYS` sequences that the skip has taken to their maximum. */
+  exhaustedSequences: string[];
   /**
    * The number of ranges in all registered key spaces, and the number of partitions that they need in addition to the hashed
    * partitions.
@@ -107,6 +121,9 @@ export function* restoreChain(plan: RestorePlan): Task<RestoreCounts & RestoredP
       versions: 0,
       locks: 0,
       sequences: 0,
+      heldLocks: 0,
+      lockWaitMs: plan.lockWaitMs ?? 0,
+      exhaustedSequences: [],
       ranges: 0,
       splits: 0,
       unknownKeyCount: 0,
@@ -121,12 +138,13 @@ export function* restoreChain(plan: RestorePlan): Task<RestoreCounts & RestoredP
     yield* readRecord(reader);
     const first = reader.record?.type === 'Partition' ? reader.record : undefined;
     merge.removed.push(first?.removed);
+    merge.counts.lockWaitMs = plan.lockWaitMs ?? Math.max(merge.counts.lockWaitMs, first?.lockWaitMs ?? 0);
     if (link <= merge.covering) policyVersions.push(...(first?.policyVersions ?? []));
   }
   const layout = newLayout(chain[0].partitions, chain[merge.covering]?.keySpaces ?? []);
   merge.counts.ranges = [...layout.spaces.values()].flat().length;
   merge.counts.splits = merge.counts.ranges - layout.spaces.size;
-  const cluster = startLayout(layout, merge.at, voters, floorsOf(merge));
+  const cluster = startLayout(layout, merge.at, voters, floorsOf(merge), merge.counts.lockWaitMs);
   for (let group = 1; group <= chain[0].partitions; group += 1) {
     const hashed = startHashed(cluster, groupId(group));
     // Each reader is at this partition's `Partition` record; skip it.
@@ -169,6 +187,9 @@ function floorsOf(merge: Merge): Removed {
     firstToken,
     until: counts.mayLackKeys ? at : until,
     needsLeastToken: true,
+    ...(plan.leastRevision !== undefined && {
+      leastRevision: leastRevisionAbove(highest, plan.leastRevision),
+    }),
     ...(byPrefix && { byPrefix }),
   };
 }
@@ -343,7 +364,10 @@ function* mergeOther(merge: Merge, builder: PartitionBuilder, links: readonly nu
       // A later backup may no longer have the lock, because it was granted again and then removed. Its token is then below that
       // backup's `firstToken`.
       const floor = merge.removed.slice(link + 1).reduce(mergeRemoved, undefined)?.firstToken ?? 0;
-      yield* addLock(builder, record.name, Math.max(record.fencingToken, floor - 1) + plan.fencingGap);
+      const fencingToken = Math.max(record.fencingToken, floor - 1) + plan.fencingGap;
+      const isHeld = record.owner !== undefined && link === plan.chain.length - 1;
+      yield* addLock(builder, { ...(isHeld ? record : { type: 'Lock', name: record.name }), fencingToken });
+      counts.heldLocks += isHeld ? 1 : 0;
       counts.locks += 1;
     }
     yield* readRecord(reader);
@@ -353,6 +377,11 @@ function* mergeOther(merge: Merge, builder: PartitionBuilder, links: readonly nu
     ? sequenceAt(at, sequences.get(covering - 1), sequences.get(covering))
     : sequences.get(covering);
   if (entry === undefined) return;
-  yield* addSequence(builder, furthest(entry, plan.laterSequences));
+  const known = furthest(entry, plan.laterSequences);
+  const { skip = 0 } = plan;
+  const room = roomIn(known.record);
+  if (room > 0 && room <= skip && counts.exhaustedSequences.length < MAX_LISTED_KEYS)
+    counts.exhaustedSequences.push(known.record.name);
+  yield* addSequence(builder, skip === 0 ? known : skipValues(known, skip));
   counts.sequences += 1;
 }

@@ -24,6 +24,8 @@ export interface EntityRecord {
   /** The digest of the message before a schema changed it, and the verified client that sent it; see `AskEntityOperation`. */
   readonly sentDigest?: string;
   readonly caller?: string;
+  /** Only in the first record after a restore or a recovery, whose revision has jumped: the revision before it. */
+  readonly follows?: number;
   /** The undelivered messages and open calls, in the order of their ids. `outbox`, `handled` and `events` are absent when empty. */
   readonly outbox?: readonly Outgoing[];
   readonly handled?: readonly Handled[];

@@ -68,10 +68,23 @@ export function* pageAfter(
   const exists = newest.value !== undefined && !summaryOf(newest.value).isLast;
   if (wanted === undefined || (wanted === FROM_THE_START && !exists))
     return { records: [], revision: exists ? newest.revision : FROM_THE_START };
-  let revision = wanted === FROM_THE_START ? yield* beforeFirst(key, newest.revision) : wanted;
+  const revision = wanted === FROM_THE_START ? yield* beforeFirst(key, newest) : wanted;
   if (revision > newest.revision)
     return { records: [], revision, lost: `the entity has no revision ${revision}` };
   if (revision === newest.revision) return { records: [], revision, ...(!exists && { isEnded: true }) };
+  return yield* pageFrom(key, revision, { newest, isReusable: exists && wanted !== FROM_THE_START, isBusy });
+}
+
+interface PageReading {
+  readonly newest: Found;
+  /** False after a search for the start: that search may have seen a removal that came after the read of `newest`. */
+  readonly isReusable: boolean;
+  readonly isBusy: (() => boolean) | undefined;
+}
+
+function* pageFrom(key: string, after: number, reading: PageReading): Reading<StoredPage> {
+  const { newest, isReusable, isBusy } = reading;
+  let revision = after;
   const records: StoredRecord[] = [];
   const last = Math.min(newest.revision, revision + MAX_REVISIONS);
   for (let [bytes, count] = [0, 0]; revision < last && bytes < MAX_BYTES;) {
@@ -79,17 +92,19 @@ export function* pageAfter(
       { length: Math.min(READS_AT_ONCE, last - revision) },
       (_, i) => revision + 1 + i,
     );
-    // Reuse the first read for the newest revision, but not after a search for the start: that search may have seen a removal
-    // that came after the first read.
-    const isKnown = exists && wanted !== FROM_THE_START && numbers.at(-1) === newest.revision;
+    const isKnown = isReusable && numbers.at(-1) === newest.revision;
     const found = isKnown ? [...(yield* read(key, numbers.slice(0, -1))), newest] : yield* read(key, numbers);
     for (const { value } of found) {
-      if (value === undefined)
+      if (value === undefined) {
+        const next = yield* afterJump(key, revision, newest);
+        if (next !== undefined)
+          return revision === after ? yield* pageFrom(key, next - 1, reading) : { records, revision };
         return {
           records,
           revision,
           lost: `revision ${revision + 1} is removed: read the state, and subscribe from its revision`,
         };
+      }
       revision += 1;
       const { isLast, ...size } = summaryOf(value);
       if (size.count > 0) records.push({ revision, value, ...size });
@@ -101,6 +116,26 @@ export function* pageAfter(
     if (isBusy?.() === true) break;
   }
   return { records, revision };
+}
+
+/**
+ * The revision that follows `revision` across the jump of a restore or a recovery; undefined if none does. A binary search finds
+ * a revision that comes after a missing one, and its record says which one it follows.
+ */
+function* afterJump(key: string, revision: number, newest: Found): Reading<number | undefined> {
+  for (let high = newest; high.value !== undefined;) {
+    for (let low = revision + 1; high.revision - low > 1;) {
+      const middle = low + Math.floor((high.revision - low) / 2);
+      const found = yield* readOne(key, middle);
+      if (found.value === undefined) low = middle;
+      else high = found;
+    }
+    const follows = high.value && recordOf(high.value).follows;
+    if (follows === revision) return high.revision;
+    if (follows === undefined || follows < revision) break;
+    high = yield* readOne(key, follows);
+  }
+  return undefined;
 }
 
 /** Decodes the records of a page. The events stay encoded. */
@@ -124,11 +159,14 @@ function summaryOf(value: Uint8Array): Pick<StoredRecord, 'count' | 'bytes'> & {
  * Retention always keeps the newest `MAX_HISTORY` revisions of a live key, so a missing one among those means that the key was
  * removed.
  */
-function* beforeFirst(key: string, newest: number): Reading<number> {
-  for (let revision = newest - 1; revision >= Math.max(0, newest - MAX_REVISIONS); revision -= 1) {
-    const { value } = yield* readOne(key, revision);
-    if (value === undefined) return newest - revision <= MAX_HISTORY ? revision : revision - 1;
-    if (summaryOf(value).isLast) return revision;
+function* beforeFirst(key: string, newest: Found): Reading<number> {
+  let later = newest;
+  for (let back = 1; back <= MAX_REVISIONS; back += 1) {
+    const revision = (later.value && recordOf(later.value).follows) ?? later.revision - 1;
+    if (revision < 0) break;
+    later = yield* readOne(key, revision);
+    if (later.value === undefined) return back <= MAX_HISTORY ? revision : revision - 1;
+    if (summaryOf(later.value).isLast) return revision;
   }
   return FROM_THE_START;
 }

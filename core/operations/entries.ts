@@ -117,4 +117,6 @@ export interface Removed {
   readonly leastToken?: number;
   /** Set by a restore or a recovery: the next grant of a lock derives `leastToken` from its timestamp (`withLeastToken`). */
   readonly needsLeastToken?: true;
+  /** After a restore or a recovery: the lowest revision that a write may give to any key. It is the same in all partitions. */
+  readonly leastRevision?: number;
 }

@@ -224,6 +224,8 @@ export interface KeyValueOutcome {
   readonly lastModified: Timestamp;
   /** When the key expires, by the clock of the leader that set its time to live; it may last longer. Absent for never. */
   readonly expires?: Timestamp;
+  /** Only for a read with `tombstone` of a restored key: the revision above which its next write begins. @internal */
+  readonly revisionFloor?: number;
 }
 
 /** The outcome of a scan. */

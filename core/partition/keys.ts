@@ -36,7 +36,7 @@ import {
   type Contents,
   type Separated,
 } from './contents.js';
-import { firstRevisionOf, hasRemovedAfter, mayHaveRemoved } from './dead/removed.js';
+import { firstRevisionOf, hasRemovedAfter, mayHaveRemoved, revisionFloorOf } from './dead/removed.js';
 import { beforeExtension } from './earlier-expiries.js';
 import { NEVER_WRITTEN } from './key-entry.js';
 import type { AtHand } from './mvcc/archived-revisions.js';
@@ -180,13 +180,16 @@ export function superseding(
   contents: Contents,
   current: KeyEntry | undefined,
   keepsHistory: boolean,
-  { value, lastModified, deleted = false, revisions = 1 }: Fresh,
+  { value, lastModified, deleted = false, revisions: writes = 1 }: Fresh,
   { expires, expiresMs, armedAt }: Lifetime,
   apart: Separated,
 ): NewVersion {
   const { history, forgotten, paged } = keptVersions(contents, current, keepsHistory, apart);
   const openPage = current?.openPage;
-  const next = revision((current?.revision ?? NEVER_WRITTEN) + revisions);
+  const next = revision(
+    (current === undefined ? NEVER_WRITTEN : revisionFloorOf(contents, current.revision)) + writes,
+  );
+  const revisions = next - (current?.revision ?? NEVER_WRITTEN);
   const lapsedAt = ZERO_TIMESTAMP;
   if (revisions > 1) {
     const version = { value, revision: next, deleted, lastModified, expires, lapsedAt, revisions };
@@ -273,7 +276,12 @@ export function readKeys(contents: Contents, operation: KeyRead | ScanOperation,
   const { key, revision: wanted, at } = operation;
   const entry = mapGet(contents.keys, key);
   if (entry === undefined) return withoutEntry(contents, operation);
-  if (wanted === undefined && at === undefined) return seen(entry, operation, isLive(entry), atHand);
+  if (wanted === undefined && at === undefined) {
+    const answer = seen(entry, operation, isLive(entry), atHand);
+    const floor = operation.tombstone ? revisionFloorOf(contents, entry.revision) : entry.revision;
+    if (floor === entry.revision) return answer;
+    return { ...answer, outcome: { ...(answer.outcome as KeyValueOutcome), revisionFloor: floor } };
+  }
   const known = { key, entry, contents, versionsOf: atHand.versionsOf };
   const found = at === undefined ? versionOf(known, revision(wanted ?? 0)) : versionAt(known, at);
   switch (found) {

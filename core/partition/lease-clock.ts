@@ -14,6 +14,8 @@ export interface LeaseClock {
   readonly nowMs: number;
   /** Pairs of a log index and a clock reading, in ascending order. Old marks are thinned out, so ten years need fewer than 3,300. */
   readonly marks: readonly Mark[];
+  /** After a restore or a recovery: no lock is granted before this reading (`backup/lock-wait.ts`). Absent from then on. */
+  readonly locksFromMs?: number;
 }
 
 /** All entries up to this index were committed when the clock had this reading. */
@@ -25,7 +27,13 @@ export interface Mark {
 /** A mark is dropped if the age that the remaining marks give for any log entry is then too low by at most 1 / `PRECISION`. */
 const PRECISION = 100;
 
-export function afterTick(clock: LeaseClock | undefined, { nowMs, committed, forgets }: Tick): LeaseClock {
+export function afterTick(clock: LeaseClock | undefined, tick: Tick): LeaseClock {
+  const next = marked(clock, tick);
+  const locksFromMs = clock?.locksFromMs ?? 0;
+  return locksFromMs > tick.nowMs ? { ...next, locksFromMs } : next;
+}
+
+function marked(clock: LeaseClock | undefined, { nowMs, committed, forgets }: Tick): LeaseClock {
   const known = clock === undefined || forgets ? [] : clock.marks;
   if (committed <= (known.at(-1)?.index ?? 0)) return { nowMs, marks: known };
   const marks: Mark[] = [];

@@ -62,6 +62,11 @@ function acquire(
   operation: AcquireLockOperation,
 ): Change {
   const { resource, owner, expiresMs, claim } = operation;
+  if (contents.clock?.locksFromMs !== undefined) {
+    const leftMs = contents.clock.locksFromMs - contents.clock.nowMs;
+    const reason = `a holder from before the restore or recovery may still have it: no lock is granted for ${leftMs} ms`;
+    return { contents, outcome: nothing(LockCode.busy), reason };
+  }
   const current = mapGet(contents.locks, resource);
   if (isHeld(current)) {
     if (!valuesEqual(current.owner, owner)) return { contents, outcome: nothing(LockCode.busy) };
@@ -189,7 +194,8 @@ function hasClaims({ claim, isInherited }: LockEntry): boolean {
   return claim !== undefined || isInherited === true;
 }
 
-function longestOf({ expiresMs, next }: LockEntry): number {
+/** The longer of a lock's leases; 0 if it is free. */
+export function longestOf({ expiresMs, next }: LockEntry): number {
   return Math.max(expiresMs, next?.expiresMs ?? 0);
 }
 

@@ -3,10 +3,13 @@
  * knows, so all of them skip a margin.
  */
 
+import { waitCovering } from '../backup/lock-wait.js';
+import { skipValues } from '../backup/sequence-skip.js';
+import { longestOf } from '../partition/locks.js';
 import { mapForEach, mapSet } from '../collections/ordered-map.js';
 import { logIndex } from '../machine/units.js';
 import type { PartitionState } from '../partition/partition.js';
-import { roomIn, valueAfter } from '../partition/sequence-block.js';
+import { roomIn } from '../partition/sequence-block.js';
 import { NOTHING_REMOVED, withRemoved } from '../partition/dead/removed.js';
 import { LOCKS, SEQUENCES } from '../partition/paging/paged-maps.js';
 import { withPages, type Reading, type Replayed } from './replay.js';
@@ -39,6 +42,16 @@ export function* loadCounters(partition: Replayed): Reading<void> {
   }
 }
 
+/** The wait that covers the leases of all locks in these partitions. */
+export function* lockWaitOf(partitions: readonly Replayed[]): Reading<number> {
+  let waitMs = 0;
+  for (const partition of partitions) {
+    yield* loadCounters(partition);
+    mapForEach(partition.state.locks, (_, lock) => void (waitMs = waitCovering(waitMs, longestOf(lock))));
+  }
+  return waitMs;
+}
+
 /**
  * Advances every fencing token and every sequence by `margin`. A lock that is held stays held, so that its owner's lease does not
  * end early.
@@ -52,19 +65,14 @@ export function skipCounters(state: PartitionState, margin: number): Skipped {
     locks = mapSet(locks, name, { ...lock, fencingToken });
     skippedLocks.push({ name, from: lock.fencingToken, to: fencingToken });
   });
-  mapForEach(state.sequences, (name, { record, keyed }) => {
-    const remaining = roomIn(record);
-    const currentValue = valueAfter(record.currentValue, record.increment, Math.min(margin, remaining));
-    // Raise the revision, so that a block of values that was reserved for the old revision cannot be used.
-    sequences = mapSet(sequences, name, {
-      record: { ...record, currentValue, revision: record.revision + 1 },
-      keyed,
-    });
+  mapForEach(state.sequences, (name, entry) => {
+    const skipped = skipValues(entry, margin);
+    sequences = mapSet(sequences, name, skipped);
     skippedSequences.push({
       name,
-      from: record.currentValue,
-      to: currentValue,
-      isExhausted: remaining <= margin,
+      from: entry.record.currentValue,
+      to: skipped.record.currentValue,
+      isExhausted: roomIn(entry.record) <= margin,
     });
   });
   const removed = state.removed && { ...state.removed, firstToken: state.removed.firstToken + margin };
@@ -76,11 +84,14 @@ export function skipCounters(state: PartitionState, margin: number): Skipped {
 }
 
 /**
- * Makes the partition require a new lower bound for fencing tokens (`needsLeastToken`). Even a complete partition needs that,
+ * Makes the partition require a new lower bound for fencing tokens (`needsLeastToken`), and gives it one for revisions. Even a complete partition needs that,
  * because the same folders may have been recovered before. `applied` becomes at least 1, so that an empty partition is written
  * too.
  */
-export function withNewTokens(state: PartitionState): PartitionState {
+export function withNewFloors(state: PartitionState, leastRevision: number): PartitionState {
   const applied = logIndex(Math.max(1, state.applied));
-  return withRemoved({ ...state, applied }, { ...NOTHING_REMOVED, needsLeastToken: true });
+  return withRemoved(
+    { ...state, applied },
+    { ...NOTHING_REMOVED, needsLeastToken: true, ...(leastRevision > 0 && { leastRevision }) },
+  );
 }

@@ -2,6 +2,9 @@
 
 import { withFoundingMap } from '../backup/founding-ranges.js';
 import type { Layout } from '../backup/layout.js';
+import { leastRevisionAbove } from '../backup/least-revision.js';
+import { withLockWait } from '../backup/lock-wait.js';
+import { mergeRemoved, NOTHING_REMOVED } from '../partition/dead/removed.js';
 import { mapGet } from '../collections/ordered-map.js';
 import { logIndex, NO_NODE, type GroupId, type LogIndex, type NodeId } from '../machine/units.js';
 import { nodeOfMember } from '../placement/member-id.js';
@@ -19,8 +22,9 @@ import { bestLog } from './best-log.js';
 import { brokenEntryOf, type BrokenEntry } from './broken-entry.js';
 import {
   loadCounters,
+  lockWaitOf,
   skipCounters,
-  withNewTokens,
+  withNewFloors,
   type Skipped,
   type SkippedLock,
   type SkippedSequence,
@@ -42,6 +46,10 @@ export interface RecoveryOptions {
    * committed writes included.
    */
   readonly isAtomic: boolean;
+  /** The lowest revision of later writes (`backup/least-revision.ts`); absent to let revisions continue. */
+  readonly leastRevision?: number;
+  /** How long a partition that may have lost entries grants no lock; absent for the longest lease (`backup/lock-wait.ts`). */
+  readonly lockWaitMs?: number | undefined;
 }
 
 export interface RecoveryPlan {
@@ -53,6 +61,8 @@ export interface RecoveryPlan {
   readonly layout: Layout;
   /** The replication factors that operators have set for single partitions. */
   readonly factors: ReadonlyMap<GroupId, number>;
+  /** 0 if revisions continue. */
+  readonly leastRevision: number;
   readonly report: RecoveryReport;
 }
 
@@ -70,6 +80,8 @@ export interface RecoveryReport extends EntityDoubts {
   readonly ranges: readonly DamagedRange[];
   readonly transactions: readonly TransactionFate[];
   readonly locks: readonly SkippedLock[];
+  /** How long the partitions that may have lost entries grant no lock; absent for no wait. */
+  readonly lockWaitMs?: number;
   readonly sequences: readonly SkippedSequence[];
 }
 
@@ -114,21 +126,21 @@ export function* planRecovery(folders: readonly Folder[], options: RecoveryOptio
   const transactions = options.isAtomic ? yield* cutBack(partitions) : judgeTransactions(partitions);
   const reports = partitions.map((partition) => reportOf(partition, map, brokenEntries.get(partition.group)));
   const incomplete = partitions.filter((each) => !isComplete(each));
-  const withEntities = ({ group }: Replayed): boolean => group !== META_GROUP && group <= map.pool;
-  const doubts = yield* findMessagesInDoubt(
-    map,
-    partitions.filter(withEntities),
-    incomplete.filter(withEntities),
-  );
+  const isHashed = ({ group }: Replayed): boolean => group !== META_GROUP && group <= map.pool;
+  const doubts = yield* findMessagesInDoubt(map, partitions.filter(isHashed), incomplete.filter(isHashed));
   const byGroup = new Map(partitions.map((partition) => [partition.group, partition]));
   for (const fate of transactions) {
     for (const { group } of fate.parts) yield* endTransaction(byGroup.get(group) as Replayed, fate);
   }
+  const lockWaitMs = incomplete.length === 0 ? 0 : (options.lockWaitMs ?? (yield* lockWaitOf(partitions)));
   const skipped: Skipped[] = [];
   for (const partition of incomplete) {
     yield* loadCounters(partition);
     const counters = skipCounters(partition.state, options.skip);
-    partition.state = takeStalePages(counters.state).contents;
+    partition.state = withLockWait(
+      takeStalePages(counters.state).contents,
+      isHashed(partition) ? lockWaitMs : 0,
+    );
     skipped.push(counters);
   }
   const { layout, partitions: others, damaged } = yield* settleRanges(map, partitions.slice(1));
@@ -146,22 +158,26 @@ export function* planRecovery(folders: readonly Folder[], options: RecoveryOptio
     transactions,
     ...doubts,
     locks: skipped.flatMap(({ locks }) => locks),
+    ...(lockWaitMs > 0 && { lockWaitMs }),
     sequences: skipped.flatMap(({ sequences }) => sequences),
   };
   const overrides = partitionRecords(map).filter(({ replicationFactor }) => replicationFactor > 0);
   const factors = new Map(overrides.map(({ id, replicationFactor }) => [id, replicationFactor]));
-  return { partitions: [meta, ...others], layout, factors, report };
+  const floors = others.map(({ state }) => state.removed).reduce(mergeRemoved, undefined) ?? NOTHING_REMOVED;
+  const leastRevision =
+    options.leastRevision === undefined ? 0 : leastRevisionAbove(floors, options.leastRevision);
+  return { partitions: [meta, ...others], layout, factors, leastRevision, report };
 }
 
 /** The initial partitions of a new cluster with these voters. Each voter gets a replica of every partition. */
 export function statesOf(
-  { partitions, layout, factors }: RecoveryPlan,
+  { partitions, layout, factors, leastRevision }: RecoveryPlan,
   voters: readonly NodeId[],
 ): readonly Replayed[] {
   return partitions.map((partition) =>
     partition.group === META_GROUP
       ? { ...partition, state: withFoundingMap(partition.state, { layout, voters, factors }) }
-      : { ...partition, state: withNewTokens(partition.state) },
+      : { ...partition, state: withNewFloors(partition.state, leastRevision) },
   );
 }
 

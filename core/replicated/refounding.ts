@@ -3,7 +3,7 @@
  * get new ids, so that nothing which an old node says counts in it.
  */
 
-import { logIndex, term, type NodeId } from '../machine/units.js';
+import { logIndex, NO_NODE, term, type NodeId } from '../machine/units.js';
 import { simpleConfiguration } from '../raft/configuration.js';
 import { allParts } from './parts.js';
 import { put, putSelf, type Change } from './records.js';
@@ -44,6 +44,14 @@ export function* sharedRecords({ replica, index }: ReplicaAt, plan: Refounding):
 
 export function ownRecord(plan: Refounding, node: number): Change {
   return putSelf(memberOf(plan, node), clusterIdOf(plan));
+}
+
+/**
+ * The term from which a node continues: the time in milliseconds. Users take terms as fencing tokens, and no cluster from the same
+ * data has had an election in every millisecond. Nodes may begin with different terms, because Raft continues from the highest.
+ */
+export function firstTermRecord(wallMs: number): Change {
+  return put({ type: 'Vote', term: term(wallMs), vote: NO_NODE });
 }
 
 export function clusterIdOf(plan: Refounding): number {

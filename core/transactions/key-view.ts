@@ -41,7 +41,7 @@ export function isThere({ staged, base }: KeyView): boolean {
 
 export function revisionIn({ staged, base }: KeyView): number {
   if (staged === undefined || staged.type === 'Extend') return base.revision;
-  return (base.unwritten?.floor ?? base.revision) + staged.revisions;
+  return (base.unwritten?.floor ?? base.revisionFloor ?? base.revision) + staged.revisions;
 }
 
 /** The value that the transaction has written, if any; no read is needed then. */
@@ -179,13 +179,14 @@ function outcomeOf(code: KeyValueCode, view: KeyView, stamp: Timestamp): KeyValu
 
 /** The committed state of the key, from the outcome of a read. */
 export function baseOf(outcome: KeyValueOutcome): KeyBase {
-  const { code, revision: at, lastModified, expires } = outcome;
+  const { code, revision: at, lastModified, expires, revisionFloor } = outcome;
+  const floor = revisionFloor !== undefined && { revisionFloor };
   if (code === KeyValueCode.doesNotExist) {
-    const absent = { exists: false, revision: at, lastModified: ZERO_TIMESTAMP };
+    const absent = { exists: false, revision: at, lastModified: ZERO_TIMESTAMP, ...floor };
     if (lastModified.node === 0) return absent;
     return { ...absent, revision: NEVER_WRITTEN, unwritten: { at: lastModified, floor: at } };
   }
-  return { exists: true, revision: at, lastModified, ...(expires !== undefined && { expires }) };
+  return { exists: true, revision: at, lastModified, ...(expires !== undefined && { expires }), ...floor };
 }
 
 type Compared = Pick<KeyBase, 'exists' | 'revision' | 'expires'>;

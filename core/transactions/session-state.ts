@@ -168,6 +168,8 @@ export interface KeyBase {
    * write of the key would begin.
    */
   readonly unwritten?: { readonly at: Timestamp; readonly floor: number };
+  /** For a key from before a restore: the revision above which its next write begins. */
+  readonly revisionFloor?: number;
 }
 
 export interface RangeSeen {

@@ -150,6 +150,8 @@ export const CLUSTER_VERSIONS = {
       'lockClaims',
       // A write carries its client's mark, and is refused if the retry records since then are gone.
       'marks',
+      // Backups have the owners and leases of held locks.
+      'locksInBackups',
     ],
   },
 } as const;

@@ -13,6 +13,7 @@ export interface EntityAddress {
 /** An answer of `GET /v1/entities/NAME/ID`. Values are tagged JSON, and are shown as they come. */
 export interface ShownRevision {
   readonly revision: number;
+  readonly follows?: number;
   readonly version: number;
   readonly now: number;
   readonly state: unknown;
@@ -52,10 +53,11 @@ export async function readHistory(
   read: (revision: number) => Promise<ShownRevision | undefined>,
 ): Promise<readonly ShownRevision[]> {
   const found = [newest];
-  for (let revision = newest.revision - 1; revision >= 0 && found.length < count; revision -= 1) {
-    const older = await read(revision);
+  for (let later = newest; later.revision > 0 && found.length < count;) {
+    const older = await read(later.follows ?? later.revision - 1);
     if (older === undefined) break;
     found.unshift(older);
+    later = older;
   }
   return found;
 }

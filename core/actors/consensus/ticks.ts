@@ -80,7 +80,8 @@ function pauseOf(
 ): number | undefined {
   const { electionTimeoutMs, expirySweepMs } = turn.options;
   // The leases of prepared transactions are in no table yet, but their time is passing.
-  if (hasPreparedLeases(opened) && expirySweepMs > 0)
+  // Only ticks end the wait for locks after a restore.
+  if ((hasPreparedLeases(opened) && expirySweepMs > 0) || opened.partition.clock?.locksFromMs !== undefined)
     return lead.hasTicked || lead.isRefused === true ? electionTimeoutMs : 0;
   const firstEnd = Math.min(
     keys.leases.nextEnd ?? NEVER,

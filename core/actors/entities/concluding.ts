@@ -14,6 +14,7 @@ import { revision } from '../../machine/units.js';
 import { KeyValueCode, SetFlag, type SetOperation } from '../../operations/command.js';
 import { parseEntityKey } from '../../operations/entity-command.js';
 import { describeOperation, refusal } from '../../operations/operation.js';
+import { revisionFloorOf } from '../../partition/dead/removed.js';
 import type { RetryRecord } from '../../partition/retry-table.js';
 import { isEnabled } from '../../versions/cluster-version.js';
 import { encodeEntityRecord } from '../../wire/records/entity-record.js';
@@ -126,10 +127,12 @@ function propose(
   const changes = outboxChanges(before.record.outbox, record.outbox);
   const hasRows = isEnabled(turn, 'entityRows');
   const { stored, rows, layout } = divideRecord(place.key, before, record, changes, hasRows);
+  const floor = revisionFloorOf(groupView(turn, place.group).partition, before.revision);
+  const follows = floor > before.revision && before.exists ? before.revision : undefined;
   const head: Head = {
     record,
     layout,
-    revision: revision(before.revision + 1),
+    revision: revision(floor + 1),
     exists: true,
     ...journalAfter(before, record),
   };
@@ -141,7 +144,7 @@ function propose(
     calls: mapSet(calls, call.requestId, { ...call, result: head, sent: changes.added }),
     writing: writing + 1,
   });
-  const write = writeOf(place, before, encodeEntityRecord(withDigestOf(call, stored)));
+  const write = writeOf(place, before, encodeEntityRecord(withDigestOf(call, following(follows, stored))));
   const expiresMs = ids === undefined ? undefined : lifetimeOf(turn, stored);
   const failedAs = hasFailed(before.record, record) ? call.callId : undefined;
   const entity =
@@ -196,6 +199,12 @@ function withDigestOf({ sentDigest }: Call, record: EntityRecord): EntityRecord 
   if (sentDigest === record.sentDigest) return record;
   const { sentDigest: _, ...rest } = record;
   return sentDigest === undefined ? rest : { ...rest, sentDigest };
+}
+
+function following(follows: number | undefined, record: EntityRecord): EntityRecord {
+  if (follows === record.follows) return record;
+  const { follows: _, ...rest } = record;
+  return follows === undefined ? rest : { ...rest, follows };
 }
 
 function refuse(

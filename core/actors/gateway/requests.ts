@@ -66,7 +66,11 @@ export function answerWith(
   { outcome, reason }: { readonly outcome: Outcome; readonly reason?: string },
   servedAt: NonNullable<Told['servedAt']>,
 ): ClientAnswer {
-  if (reason === undefined && outcome.family === undefined && outcome.expires === undefined) {
+  if (
+    reason === undefined &&
+    outcome.family === undefined &&
+    (outcome.expires ?? outcome.revisionFloor) === undefined
+  ) {
     // Fast path for the most common outcome. An object literal is many times faster than a spread that adds a field.
     const { code, revision, value, lastModified } = outcome;
     return { code, revision, value, lastModified, servedAt };

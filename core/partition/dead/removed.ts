@@ -18,7 +18,15 @@ interface HasRemoved {
 export const NOTHING_REMOVED: Removed = { firstRevision: 0, firstToken: 0, until: ZERO_TIMESTAMP };
 
 export function firstRevisionOf({ removed }: HasRemoved): number {
-  return removed?.firstRevision ?? 0;
+  return removed === undefined ? 0 : Math.max(removed.firstRevision, removed.leastRevision ?? 0);
+}
+
+/**
+ * The revision above which the next write of a key begins: its `current` one, unless that is from before a restore or a recovery.
+ * The old cluster may have given the following revisions to other values.
+ */
+export function revisionFloorOf({ removed }: HasRemoved, current: number): number {
+  return removed?.leastRevision === undefined ? current : Math.max(current, removed.leastRevision - 1);
 }
 
 /**
@@ -36,7 +44,7 @@ export function hasRemovedAfter({ removed }: HasRemoved, at: Timestamp, among?: 
 
 /** Whether a key without an entry may have had this revision. */
 export function mayHaveRemoved(contents: HasRemoved, key: string, revision: number): boolean {
-  if (revision >= firstRevisionOf(contents)) return false;
+  if (revision >= (contents.removed?.firstRevision ?? 0)) return false;
   return contents.removed?.byPrefix === undefined || hasRemovedAfter(contents, ZERO_TIMESTAMP, key);
 }
 
@@ -44,7 +52,9 @@ export function mayHaveRemoved(contents: HasRemoved, key: string, revision: numb
 export function mergeRemoved(a: Removed | undefined, b: Removed | undefined): Removed | undefined {
   if (a === undefined || b === undefined) return a ?? b;
   const leastToken = Math.max(a.leastToken ?? 0, b.leastToken ?? 0);
+  const leastRevision = Math.max(a.leastRevision ?? 0, b.leastRevision ?? 0);
   return {
+    ...(leastRevision > 0 && { leastRevision }),
     ...(leastToken > 0 && { leastToken }),
     ...((a.needsLeastToken === true || b.needsLeastToken === true) && { needsLeastToken: true as const }),
     firstRevision: Math.max(a.firstRevision, b.firstRevision),

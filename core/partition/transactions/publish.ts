@@ -9,7 +9,7 @@ import type { Stamped } from '../../operations/log-entry.js';
 import type { KeyEntry } from '../../operations/entries.js';
 import type { StagedWrite } from '../../operations/transaction-command.js';
 import { withChanges, type Contents, type Separated } from '../contents.js';
-import { firstRevisionOf } from '../dead/removed.js';
+import { firstRevisionOf, revisionFloorOf } from '../dead/removed.js';
 import { extendedEntry, firstVersion, FOR_EVER, lifetime, superseding } from '../keys.js';
 import type { HistoryChange } from '../mvcc/archived-revisions.js';
 import { archiveVersions, closeArchive, openArchive, type NewVersion } from '../mvcc/archiving.js';
@@ -69,7 +69,7 @@ export function publish(
 export function promiseRevisions(contents: Contents, writes: readonly StagedWrite[]): readonly Revision[] {
   return writes.map((write) => {
     const known = mapGet(contents.keys, write.key)?.revision ?? firstRevisionOf(contents) - 1;
-    return (write.type === 'Extend' ? known : known + write.revisions) as Revision;
+    return (write.type === 'Extend' ? known : revisionFloorOf(contents, known) + write.revisions) as Revision;
   });
 }
 

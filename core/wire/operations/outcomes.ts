@@ -31,6 +31,7 @@ export const OUTCOME = hotMessage<Omit<KeyValueOutcome, 'family'>>(
     lastModified: timestamp(4), // Absent where there is none.
     /** When the key expires, by the clock of the leader that set its time to live; absent for never. */
     expires: optional(timestamp(5)),
+    revisionFloor: optional(unsigned(6)), // For a restored key: the revision above which its next write begins.
   },
   (reader, { revision }) => {
     if (revision < -1) malformed(reader, `Outcome.revision is ${revision}, below -1`);

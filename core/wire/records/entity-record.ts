@@ -22,7 +22,7 @@ import { ENVELOPE_KINDS, type Envelope } from '../../operations/entity-command.j
 import { decoded, encoded, joined, keepable, positive } from '../fields.js';
 import { bool, choice, text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
-import { optional } from '../schema/optional.js';
+import { explicitUnsigned, optional } from '../schema/optional.js';
 import { optionalPart, part, repeated } from '../schema/parts.js';
 import { bytes, timestamp, value } from '../schema/values.js';
 import { readValue } from '../values.js';
@@ -144,6 +144,7 @@ export const ENTITY_RECORD = hotMessage<Omit<EntityRecord, 'journal'>>('EntityRe
   warning: optional(text(17)), // A warning for the sender of a message that was handled.
   failure: optional(text(18)), // Why a workflow run has failed, or why the handler failed on a result that the outbox keeps.
   rows: optionalPart(19, ROW_COUNTS),
+  follows: explicitUnsigned(20), // The revision before this one, if revisions have jumped.
 });
 
 /** The value of the row that an entity keeps for an idempotency key. */

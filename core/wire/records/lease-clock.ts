@@ -5,6 +5,7 @@ import { malformed, positive } from '../fields.js';
 import type { Codec } from '../schema/field.js';
 import { unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
+import { optional } from '../schema/optional.js';
 import { repeated } from '../schema/parts.js';
 
 /** All entries up to this index were committed when the lease clock had this reading. */
@@ -16,6 +17,7 @@ export const LEASE_CLOCK: Codec<LeaseClock> = message<LeaseClock>(
   {
     nowMs: unsigned(1), // The clock's value in milliseconds, as the newest Tick set it.
     marks: repeated(2, MARK), // In ascending order of their indexes.
+    locksFromMs: optional(unsigned(3)), // After a restore or a recovery: no lock is granted before this value.
   },
   (reader, { marks }) => {
     if (marks.some(({ index }, i) => index <= (marks[i - 1]?.index ?? 0)))

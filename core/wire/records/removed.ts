@@ -29,4 +29,5 @@ export const REMOVED = message<Removed>('Removed', {
   leastToken: optional(unsigned(4)),
   needsLeastToken: optional(bool(5)),
   byPrefix: optional(repeated(6, REMOVAL_TIME)), // In ascending order. Without any, `until` counts for all keys.
+  leastRevision: optional(unsigned(7)), // After a restore or a recovery: the lowest revision that a write may give.
 });

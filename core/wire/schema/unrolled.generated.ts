@@ -739,17 +739,18 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'Outcome code():8 revision:16 value:26 lastModified:34 expires?:42':
-  ({ code, revision, value, lastModified, expires }: Columns<'code' | 'revision' | 'value' | 'lastModified' | 'expires'>, rule) => ({
+  'Outcome code():8 revision:16 value:26 lastModified:34 expires?:42 revisionFloor?:48':
+  ({ code, revision, value, lastModified, expires, revisionFloor }: Columns<'code' | 'revision' | 'value' | 'lastModified' | 'expires' | 'revisionFloor'>, rule) => ({
     write(writer, it) {
       code.write(writer, 8, it.code);
       revision.write(writer, 16, it.revision);
       value.write(writer, 26, it.value);
       lastModified.write(writer, 34, it.lastModified);
       if (it.expires !== undefined) expires.write(writer, 42, it.expires);
+      if (it.revisionFloor !== undefined) revisionFloor.write(writer, 48, it.revisionFloor);
     },
     read(reader) {
-      let $code = code.initial, $revision = revision.initial, $value = value.initial, $lastModified = lastModified.initial, $expires = expires.initial;
+      let $code = code.initial, $revision = revision.initial, $value = value.initial, $lastModified = lastModified.initial, $expires = expires.initial, $revisionFloor = revisionFloor.initial;
       while (reader.pos < reader.len) {
         const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
         if (tag === 8) $code = code.read(reader, code.what, $code);
@@ -757,10 +758,12 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else if (tag === 26) $value = value.read(reader, value.what, $value);
         else if (tag === 34) $lastModified = lastModified.read(reader, lastModified.what, $lastModified);
         else if (tag === 42) $expires = expires.read(reader, expires.what, $expires);
+        else if (tag === 48) $revisionFloor = revisionFloor.read(reader, revisionFloor.what, $revisionFloor);
         else skipField(reader, tag);
       }
       const made: Record<string, unknown> = { code: code.value(reader, $code, code.what), revision: $revision, value: $value, lastModified: $lastModified };
       if ($expires !== expires.initial) made.expires = $expires;
+      if ($revisionFloor !== revisionFloor.initial) made.revisionFloor = $revisionFloor;
       rule?.(reader, made);
       return made;
     },
@@ -1300,8 +1303,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'EntityRecord version:8 state:18 timers():26 timersSet:32 message:42 now:48 timer:56 reply:66 error:74 envelope?:82 outbox?():90 handled?():98 events?():106 sentDigest?:114 caller?:122 warning?:138 failure?:146 rows?:154':
-  ({ version, state, timers, timersSet, message, now, timer, reply, error, envelope, outbox, handled, events, sentDigest, caller, warning, failure, rows }: Columns<'version' | 'state' | 'timers' | 'timersSet' | 'message' | 'now' | 'timer' | 'reply' | 'error' | 'envelope' | 'outbox' | 'handled' | 'events' | 'sentDigest' | 'caller' | 'warning' | 'failure' | 'rows'>, rule) => ({
+  'EntityRecord version:8 state:18 timers():26 timersSet:32 message:42 now:48 timer:56 reply:66 error:74 envelope?:82 outbox?():90 handled?():98 events?():106 sentDigest?:114 caller?:122 warning?:138 failure?:146 rows?:154 follows?:160':
+  ({ version, state, timers, timersSet, message, now, timer, reply, error, envelope, outbox, handled, events, sentDigest, caller, warning, failure, rows, follows }: Columns<'version' | 'state' | 'timers' | 'timersSet' | 'message' | 'now' | 'timer' | 'reply' | 'error' | 'envelope' | 'outbox' | 'handled' | 'events' | 'sentDigest' | 'caller' | 'warning' | 'failure' | 'rows' | 'follows'>, rule) => ({
     write(writer, it) {
       version.write(writer, 8, it.version);
       state.write(writer, 18, it.state);
@@ -1321,9 +1324,10 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if (it.warning !== undefined) warning.write(writer, 138, it.warning);
       if (it.failure !== undefined) failure.write(writer, 146, it.failure);
       if (it.rows !== undefined) rows.write(writer, 154, it.rows);
+      if (it.follows !== undefined) follows.write(writer, 160, it.follows);
     },
     read(reader) {
-      let $version = version.initial, $state = state.initial, $timers = timers.initial, $timersSet = timersSet.initial, $message = message.initial, $now = now.initial, $timer = timer.initial, $reply = reply.initial, $error = error.initial, $envelope = envelope.initial, $outbox = outbox.initial, $handled = handled.initial, $events = events.initial, $sentDigest = sentDigest.initial, $caller = caller.initial, $warning = warning.initial, $failure = failure.initial, $rows = rows.initial;
+      let $version = version.initial, $state = state.initial, $timers = timers.initial, $timersSet = timersSet.initial, $message = message.initial, $now = now.initial, $timer = timer.initial, $reply = reply.initial, $error = error.initial, $envelope = envelope.initial, $outbox = outbox.initial, $handled = handled.initial, $events = events.initial, $sentDigest = sentDigest.initial, $caller = caller.initial, $warning = warning.initial, $failure = failure.initial, $rows = rows.initial, $follows = follows.initial;
       while (reader.pos < reader.len) {
         const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
         if (tag === 8) $version = version.read(reader, version.what, $version);
@@ -1344,6 +1348,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else if (tag === 138) $warning = warning.read(reader, warning.what, $warning);
         else if (tag === 146) $failure = failure.read(reader, failure.what, $failure);
         else if (tag === 154) $rows = rows.read(reader, rows.what, $rows);
+        else if (tag === 160) $follows = follows.read(reader, follows.what, $follows);
         else skipField(reader, tag);
       }
       const made: Record<string, unknown> = { version: $version, state: $state, timers: timers.value(reader, $timers, timers.what), timersSet: $timersSet, message: $message, now: $now, timer: $timer, reply: $reply, error: $error };
@@ -1356,6 +1361,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ($warning !== warning.initial) made.warning = $warning;
       if ($failure !== failure.initial) made.failure = $failure;
       if ($rows !== rows.initial) made.rows = $rows;
+      if ($follows !== follows.initial) made.follows = $follows;
       rule?.(reader, made);
       return made;
     },

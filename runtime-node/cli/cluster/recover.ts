@@ -6,8 +6,9 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { createInterface } from 'node:readline';
 
-import { Command, InvalidArgumentError, Option } from 'commander';
+import { Command, Option } from 'commander';
 
+import { revisionOfTime } from '../../../core/backup/least-revision.js';
 import { NODE_TUNING } from '../../../core/settings/tuning.js';
 import { MAX_MEMBERS } from '../../../core/placement/roster.js';
 import { codeIn } from '../../../core/replicated/carried.js';
@@ -16,9 +17,9 @@ import { MAX_NODE } from '../../../core/replicated/limits.js';
 import { formatAddress, type Address } from '../../support/address.js';
 import type { Recovery } from '../../store/recovery/recovery.js';
 import { peerList } from '../shared/addresses.js';
-import { wholeNumber } from '../shared/arguments.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { refuse, refuseArguments } from '../shared/refuse.js';
+import { lockWaitOption, skipOption } from './counter-flags.js';
 import { refuseStoreFlags } from './machine-flags.js';
 import { serviceOf } from './serve.js';
 import { parseSettings, settingTexts, type Settings } from './settings.js';
@@ -30,16 +31,14 @@ interface RecoverFlags {
   readonly peers?: ReadonlyMap<number, Address>;
   readonly cluster?: string;
   readonly skip: number;
+  readonly lockWait?: number;
   readonly atomic?: boolean;
+  readonly allowTornTransactions?: boolean;
   readonly allowLostPartitions?: boolean;
   readonly set: Settings;
   readonly yes?: boolean;
   readonly json?: boolean;
 }
-
-const DEFAULT_SKIP = 1_000_000;
-/** The largest amount by which a recovery may advance fencing tokens. Even thousands of such recoveries keep the tokens below 2^53. */
-const MAX_SKIP = 1e12;
 
 export function recoverCommand(): Command {
   return new Command('recover')
@@ -60,13 +59,10 @@ export function recoverCommand(): Command {
       '--cluster <name>',
       'a new name, which keeps the old nodes out (default: the old one with a random suffix)',
     )
-    .option(
-      '--skip <number>',
-      'without a majority: how many fencing tokens and sequence values to skip',
-      parseSkip,
-      DEFAULT_SKIP,
-    )
+    .addOption(skipOption('without a majority: how many fencing tokens and sequence values to skip'))
+    .addOption(lockWaitOption('without a majority: how long the new cluster grants no lock'))
     .option('--atomic', 'without a majority: drop the newest entries until no transaction is cut in half')
+    .option('--allow-torn-transactions', 'without a majority: keep the surviving half of a transaction')
     .option(
       '--allow-lost-partitions',
       'continue although no folder has a replica of some partitions: they begin empty',
@@ -93,12 +89,6 @@ Examples:
   wavetank recover data/node-1 --to recovered --peers "1=10.0.1.1:2075,2=10.0.1.2:2075,3=10.0.1.3:2075"`,
     )
     .action(recover);
-}
-
-function parseSkip(text: string): number {
-  const skip = wholeNumber('--skip', 0)(text);
-  if (skip > MAX_SKIP) throw new InvalidArgumentError(`--skip may be at most ${MAX_SKIP}.`);
-  return skip;
 }
 
 async function recover(paths: readonly string[], flags: RecoverFlags, command: Command): Promise<void> {
@@ -128,6 +118,8 @@ async function recover(paths: readonly string[], flags: RecoverFlags, command: C
             tuning,
             skip: flags.skip,
             isAtomic: flags.atomic === true,
+            lockWaitMs: flags.lockWait,
+            leastRevision: revisionOfTime(Date.now()),
           })
         : await openServiceRecovery(paths, workFolder(), { code, peers: flags.peers });
     await reportAndWrite(recovery, flags, command);
@@ -148,7 +140,13 @@ async function codeOf({ system, peers }: RecoverFlags, command: Command): Promis
       command,
       `${system} exports no replicated service. For the store and its entities, leave out --system.`,
     );
-  refuseStoreFlags(command, ['--skip', '--atomic', '--allow-lost-partitions']);
+  refuseStoreFlags(command, [
+    '--skip',
+    '--lock-wait',
+    '--atomic',
+    '--allow-torn-transactions',
+    '--allow-lost-partitions',
+  ]);
   if (Math.max(...(peers?.keys() ?? [])) > MAX_NODE)
     refuseArguments(
       command,
@@ -219,21 +217,26 @@ async function reportAndWrite(recovery: Recovery, flags: RecoverFlags, command: 
     process.stderr.write(
       `warning: ${path} is read-only, so it cannot be locked. Make sure that its node is stopped.\n`,
     );
-  const { lostText, rebuiltText, reportText } = await import('../../store/recovery/report-text.js');
+  const { lostText, rebuiltText, reportText, tornText } = await import('../../store/recovery/report-text.js');
   const print = (text: string): void => void (json || process.stdout.write(text));
   const { rebuilt } = recovery;
   const report = { ...recovery.report, ...(rebuilt.length > 0 && { rebuilt }) };
   print(rebuilt.map(rebuiltText).join('') + reportText(report));
 
   const lost = flags.allowLostPartitions === true ? undefined : lostText(recovery.report);
+  const torn =
+    flags.allowTornTransactions === true ? undefined : tornText(recovery.report, flags.atomic === true);
   const isConfirmed =
-    to !== undefined && lost === undefined && (flags.yes === true || (!json && (await confirm(to))));
+    to !== undefined &&
+    (lost ?? torn) === undefined &&
+    (flags.yes === true || (!json && (await confirm(to))));
   if (to === undefined || peers === undefined || !isConfirmed) {
     if (json) process.stdout.write(`${JSON.stringify(report)}\n`);
     if (to !== undefined && lost !== undefined)
       refuse(
         `${lost}, so nothing was written. Add the folders of other nodes, restore a backup, or accept the loss with --allow-lost-partitions.`,
       );
+    if (to !== undefined && torn !== undefined) refuse(torn);
     if (to !== undefined)
       refuse('not confirmed, so nothing was written. Add --yes to go on without the question.');
     return print('\nNothing was changed. Add --to and --peers to make the folders of a new cluster.\n');

@@ -14,6 +14,7 @@ import { addFlags } from '../shared/flag-table.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { storeOptionsOf } from './backup-flags.js';
 import { backupId, readCatalog, reportingRefusals } from './backup-source.js';
+import { lockWaitOption, skipOption } from './counter-flags.js';
 import { refuseStoreFlags } from './machine-flags.js';
 import { DEFAULT_PARTITIONS, STORE_FLAGS, type StoreFlags } from './node-flags.js';
 import { shellLine } from './up-plan.js';
@@ -26,6 +27,8 @@ interface Flags extends StoreFlags {
   readonly id?: number;
   readonly restoreToken?: string;
   readonly fencingGap: number;
+  readonly skip: number;
+  readonly lockWait?: number;
   readonly unknownKeys?: UnknownKeys;
   readonly json?: boolean;
 }
@@ -54,6 +57,10 @@ export function restoreCommand(): Command {
       wholeNumber('--fencing-gap', 0),
       DEFAULT_FENCING_GAP,
     )
+    .addOption(
+      skipOption('how many values each sequence skips, beyond those of earlier restores; 0 for none at all'),
+    )
+    .addOption(lockWaitOption('how long the new cluster grants no lock'))
     .addOption(
       new Option(
         '--unknown-keys <choice>',
@@ -99,7 +106,7 @@ async function run(id: string | undefined, flags: Flags, command: Command): Prom
     const catalog = await readCatalog(store, stopping.signal);
     const named = manifestsIn(catalog).filter((manifest) => id === undefined || manifest.id === id);
     if (named.length > 0 && named.every(({ service }) => service !== undefined))
-      refuseStoreFlags(command, ['--at', '--fencing-gap', '--unknown-keys']);
+      refuseStoreFlags(command, ['--at', '--fencing-gap', '--skip', '--lock-wait', '--unknown-keys']);
     const chain = chooseChain(catalog, id, request.timeMs, isoTime);
     const leaf = leafOf(chain);
     const { service } = leaf;
@@ -129,7 +136,8 @@ function requestOf(flags: Flags, command: Command): Omit<RestoreRequest, 'catalo
     refuse('--id and --restore-token go together: the token makes the folders of all computers one cluster.');
   const voters = Array.from({ length: nodes }, (_, i) => i + 1);
   const only = node === undefined || token === undefined ? undefined : { node, token };
-  return { target, voters, timeMs: at?.getTime(), cluster, only, fencingGap, unknownKeys: flags.unknownKeys };
+  const { skip, lockWait: lockWaitMs, unknownKeys } = flags;
+  return { target, voters, timeMs: at?.getTime(), cluster, only, fencingGap, skip, lockWaitMs, unknownKeys };
 }
 
 function describe(restored: Restored, id: string, flags: Flags): string {
@@ -146,6 +154,7 @@ function describe(restored: Restored, id: string, flags: Flags): string {
       ? []
       : [`It has ${count(ranges, 'range')} in ${count(ranges - splits, 'registered key space')}.`]),
     ...(prefixes.length === 0 ? [] : [`It has the retention policies of ${prefixes.join(', ')}.`]),
+    ...countersOf(restored),
     ...doubtsOf(restored, flags.unknownKeys),
     ...howToStart(same, flags),
   ];
@@ -177,6 +186,26 @@ function howToStart(same: readonly string[], { to, nodes, id: node }: Flags): re
       ? 'To run it elsewhere, move each folder to its computer, and start its node like this:'
       : 'Start the node:',
     `  ${serve}`,
+  ];
+}
+
+function countersOf({
+  sequences,
+  skipped,
+  exhaustedSequences,
+  heldLocks,
+  lockWaitMs,
+}: Restored): readonly string[] {
+  return [
+    ...(sequences === 0 || skipped === 0 ? [] : [`Each sequence skips ${count(skipped, 'value')} (--skip).`]),
+    ...exhaustedSequences.map(
+      (name) =>
+        `warning: the sequence ${JSON.stringify(name)} has no values left. Raise its maximum, or restore with a smaller --skip`,
+    ),
+    ...(heldLocks === 0
+      ? []
+      : [`It keeps ${count(heldLocks, 'lock')} held, until the lease ends or the owner releases it.`]),
+    ...(lockWaitMs === 0 ? [] : [`It grants no lock in its first ${lockWaitMs} ms (--lock-wait).`]),
   ];
 }
 

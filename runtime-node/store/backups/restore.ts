@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 
 import { leafOf, verifyChain, type Catalog, type Chain } from '../../../core/backup/catalog.js';
 import { foundedClusterId } from '../../../core/backup/founding.js';
+import { revisionOfSeed, revisionOfTime } from '../../../core/backup/least-revision.js';
 import { formatOf } from '../../../core/backup/manifest.js';
 import type { RestoredPolicies } from '../../../core/backup/policy-history.js';
 import {
@@ -13,9 +14,11 @@ import {
   type RestoreCounts,
   type UnknownKeys,
 } from '../../../core/backup/restore.js';
+import { DEFAULT_SKIP } from '../../../core/backup/sequence-skip.js';
 import { nodeId } from '../../../core/machine/units.js';
 import { readLater } from './later-sequences.js';
 import { checkTarget, writeNewCluster, type WrittenCluster } from './new-cluster.js';
+import { noteRestore } from './restore-log.js';
 import { runTask } from './run-task.js';
 import type { BackupStore } from './store.js';
 
@@ -36,6 +39,9 @@ export interface RestoreRequest {
    */
   readonly cluster?: string | undefined;
   readonly fencingGap?: number | undefined;
+  /** How many values each sequence skips, beyond those that earlier restores from this store have skipped. */
+  readonly skip?: number | undefined;
+  readonly lockWaitMs?: number | undefined;
   readonly unknownKeys?: UnknownKeys | undefined;
 }
 
@@ -43,6 +49,8 @@ export interface Restored extends WrittenCluster, Readonly<RestoreCounts>, Resto
   readonly cluster: string;
   readonly partitions: number;
   readonly timeMs: number;
+  /** How many values each sequence has skipped. */
+  readonly skipped: number;
   readonly warnings: readonly string[];
 }
 
@@ -64,7 +72,15 @@ export async function restore(
     warn: (text: string) => void ofKeys.add(text),
   };
   const store = { ...given, packing: { ...packing, formerKeys } };
-  const { chain, target, only, unknownKeys, fencingGap = DEFAULT_FENCING_GAP } = request;
+  const {
+    chain,
+    target,
+    only,
+    unknownKeys,
+    lockWaitMs,
+    fencingGap = DEFAULT_FENCING_GAP,
+    skip = DEFAULT_SKIP,
+  } = request;
   const { partitions, checksum, cluster: oldName, timeMs: end } = leafOf(chain);
   const { timeMs = end } = request;
   checkCoverage(chain, timeMs, isoTime);
@@ -75,30 +91,45 @@ export async function restore(
     signal,
   });
   const voters = request.voters.map(nodeId);
+  const token = only?.token ?? randomBytes(16).toString('hex');
+  const noted = await noteRestore(
+    store,
+    foundedClusterId(JSON.stringify([token, checksum, skip])),
+    skip,
+    signal,
+  );
+  const { skipped } = noted;
   // The cluster id is derived from everything that affects the restored data. So nodes that were restored with different inputs
   // refuse each other.
   const seed = JSON.stringify([
-    only?.token ?? randomBytes(16).toString('hex'),
+    token,
     checksum,
     timeMs,
     voters,
     fencingGap,
+    skipped,
+    lockWaitMs,
     unknownKeys,
     [...laterSequences].map(([name, { record }]) => [name, record.currentValue, record.revision]),
   ]);
   const { cluster = restoredName(oldName, seed) } = request;
   let counts: (RestoreCounts & RestoredPolicies) | undefined;
   const plan = { target, cluster, partitions, voters, only: only?.node, seed };
+  const leastRevision =
+    only === undefined || voters.length === 1
+      ? revisionOfTime(Math.max(Date.now(), end))
+      : revisionOfSeed(seed, end);
+  const counters = { fencingGap, skip: skipped, laterSequences, leastRevision, lockWaitMs };
   const written = await writeNewCluster(plan, async ({ write }) => {
-    counts = await runTask(restoreChain({ chain, timeMs, voters, fencingGap, unknownKeys, laterSequences }), {
+    counts = await runTask(restoreChain({ chain, timeMs, voters, unknownKeys, ...counters }), {
       store,
       signal,
       write,
     });
   });
   const found = counts as RestoreCounts & RestoredPolicies;
-  const all = [...ofKeys, ...warnings, ...policyWarnings(chain, timeMs, found)];
-  return { ...written, ...found, cluster, partitions, timeMs, warnings: all };
+  const all = [...ofKeys, ...warnings, ...noted.warnings, ...policyWarnings(chain, timeMs, found)];
+  return { ...written, ...found, cluster, partitions, timeMs, skipped, warnings: all };
 }
 
 export function restoredName(oldName: string, seed: string): string {

@@ -215,6 +215,9 @@ function verdict(report: RecoveryReport): string {
       report.service !== undefined
         ? 'The commands after the newest change cannot be listed. Ids and tokens that they handed out may be handed out again.'
         : 'What was written after the newest change of a partition cannot be listed. Locks and sequences that were first used then begin anew.',
+      ...(report.lockWaitMs === undefined
+        ? []
+        : [`Those partitions grant no lock in their first ${report.lockWaitMs} ms (--lock-wait).`]),
       ...(mayCut
         ? ['--atomic takes back the transactions that are cut in half, and the writes after them.']
         : []),
@@ -238,4 +241,16 @@ function printable(text: string): string {
     /\p{Cc}/gu,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
+}
+
+/** The refusal that makes the operator choose between two losses; undefined if no transaction is cut in half. */
+export function tornText(
+  { transactions }: Pick<RecoveryReport, 'transactions'>,
+  isAtomic: boolean,
+): string | undefined {
+  if (!transactions.some(({ fate }) => fate === 'torn')) return undefined;
+  const keep = 'keep the surviving half with --allow-torn-transactions';
+  return isAtomic
+    ? `a transaction is cut in half, and --atomic cannot take it back, so nothing was written. Restore a backup, or ${keep}.`
+    : `a transaction is cut in half, so nothing was written. Drop it and all later writes of its partitions with --atomic, or ${keep}.`;
 }

@@ -3,6 +3,7 @@
 import { STORED_CODEC } from '../../../core/replicated/codec.js';
 import { isPartKey, type Stored } from '../../../core/replicated/records.js';
 import {
+  firstTermRecord,
   ownRecord,
   sharedRecords,
   type Refounding,
@@ -28,6 +29,7 @@ export function writeReplicatedFolders(
       if (signal?.aborted === true) throw cancelled(signal);
       await Promise.all(folders.map((folder) => folder.write([change])));
     }
-    for (const folder of folders) await folder.write([ownRecord(plan, folder.node)]);
+    for (const folder of folders)
+      await folder.write([firstTermRecord(Date.now()), ownRecord(plan, folder.node)]);
   });
 }

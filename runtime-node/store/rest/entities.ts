@@ -137,12 +137,13 @@ export function entityNodeOf(
 
 /** Extra fields for reading an entity: who sent the message that made this revision, and the entity's timers and outbox. */
 function plansOf({ codec }: Entity, record: EntityRecord): object {
-  const { envelope, caller, timers } = record;
+  const { envelope, caller, timers, follows } = record;
   const shown = timers.map(({ dueAt, name, message }) => {
     const decoded = codec.decode(message);
     return { dueAt, ...(name && { name }), ...(decoded.ok && { message: decoded.value }) };
   });
   return {
+    follows,
     from: envelope?.from ? pathOfEntity(envelope.from) : undefined,
     user: decodeCaller(caller)?.user,
     timers: shown.length === 0 ? undefined : shown,
@@ -166,7 +167,7 @@ function requestIdOf(key: string, given: string): RequestId {
 }
 
 function revisionIn(text: string): KeyValueOutcome['revision'] {
-  if (!/^\d{1,15}$/.test(text))
+  if (!/^\d+$/.test(text) || !Number.isSafeInteger(Number(text)))
     throw new BadRequest(`revision must be a whole number of 0 or more, but is ${JSON.stringify(text)}`);
   return revision(Number(text));
 }

@@ -97,7 +97,7 @@ export function entityAccess(authorizer: Authorizer, asker: Asker, request: Requ
     if (wanted === undefined) return require(newest.record);
     // The revision that destroys an entity has the last message and its events, but no state. So the state of the previous
     // revision decides.
-    const own = isDestroyed(wanted) ? await reads.at(revision - 1) : wanted;
+    const own = isDestroyed(wanted) ? await reads.at(wanted.follows ?? revision - 1) : wanted;
     if (isDestroyed(wanted) || revision === newest.revision) return require(own);
     const [byOwn, byNewest] = [wanted, newest.record].map((record) =>
       whyRefused(type, entity, key, record ?? NO_ENTITY_RECORD),

@@ -11,7 +11,8 @@ type Query = Readonly<Record<string, unknown>>;
 export const ENTITY_QUERIES: Readonly<Record<string, (node: EntityNode, query: Query) => Promise<string>>> = {
   async '/v1/entity-events'(node, query) {
     const { name, id, after, encoded } = textsIn(query, ['name', 'id', 'after', 'encoded']);
-    if (!/^(-1|\d{0,15})$/.test(after)) throw new BadRequest('after must be a revision, or -1 for the start');
+    if (!/^(-1|\d*)$/.test(after) || !Number.isSafeInteger(Number(after)))
+      throw new BadRequest('after must be a revision, or -1 for the start');
     const wanted = {
       name,
       id,

@@ -9,6 +9,7 @@ import { endOfMillisecond } from '../../../core/backup/cut.js';
 import { formatOf, type Manifest } from '../../../core/backup/manifest.js';
 import { BackupError } from '../../../core/backup/outcome.js';
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import { waitCovering } from '../../../core/backup/lock-wait.js';
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import { groupId, nodeId, wallMs } from '../../../core/machine/units.js';
 import { MAX_EARLIER_EXPIRIES } from '../../../core/partition/earlier-expiries.js';
@@ -72,6 +73,8 @@ interface Case {
 }
 
 const FENCING_GAP = 1_000;
+const SKIP = 100;
+const LEAST_REVISION = 1_000_000;
 
 /** Makes the model against which the store's backups are checked. @param references the reference model of each group, by its id. */
 export function modelOfStore(references: readonly (Reference | undefined)[]): BackupModel {
@@ -99,7 +102,14 @@ function checkBackups(run: BackupRun, references: readonly Reference[], meta: Re
       const mayBeUnknown = timeMs > start && timeMs < end && losesHistory(histories, at);
       const restored = asProperty(() => {
         try {
-          return restoreAndStart(run.files, { chain, timeMs, voters, fencingGap: FENCING_GAP });
+          return restoreAndStart(run.files, {
+            chain,
+            timeMs,
+            voters,
+            fencingGap: FENCING_GAP,
+            skip: SKIP,
+            leastRevision: LEAST_REVISION,
+          });
         } catch (error) {
           if (mayBeUnknown && (error as BackupError).outcome === 'ExactCheckpointUnavailable')
             return undefined;
@@ -234,10 +244,23 @@ function checkCounters(given: Case, reference: Reference, restored: RestoredPart
   const { group } = reference;
   if (restored.state.removed?.needsLeastToken !== true)
     fail('tokens grow through restores', `group ${group} may give the tokens of an earlier restore again`);
+  if ((restored.state.removed?.leastRevision ?? 0) < LEAST_REVISION)
+    fail('revisions grow through restores', `group ${group} may give the revisions of the old cluster again`);
   for (const name of reference.locks.keys()) {
     const token = stateAt(reference.locks, name, backup.before[group] ?? 0)?.token;
     const lock = mapGet(restored.state.locks, name);
-    if (lock?.owner) fail('restores hold no locks', `the lock "${name}" is held`);
+    // The backup has seen one of the states between these two indexes.
+    const first = stateAt(reference.locks, name, backup.before[group] ?? 0);
+    const later = (reference.locks.get(name) ?? []).filter(
+      ({ index }) => index > (backup.before[group] ?? 0) && index <= (backup.after[group] ?? 0),
+    );
+    const holders = [first, ...later.map(({ state }) => state)].map((fact) =>
+      fact === undefined || fact.lapsed ? null : fact.owner,
+    );
+    if (lock?.owner && !holders.some((owner) => sameBytes(owner, lock.owner)))
+      fail('restores keep the holders of locks', `the lock "${name}" has a holder that it did not have`);
+    if ((restored.state.clock?.locksFromMs ?? 0) < waitCovering(0, lock?.expiresMs ?? 0))
+      fail('restores keep the holders of locks', `locks are granted within the lease of "${name}"`);
     const last = lock?.fencingToken ?? (restored.state.removed?.firstToken ?? 0) - 1;
     if (token !== undefined && last < token + FENCING_GAP)
       fail('tokens grow through restores', `the lock "${name}" had token ${token}, and has ${last}`);
@@ -364,10 +387,13 @@ function wrongSequence(
   const last = stateAt(facts, name, backup.after[reference.group] ?? 0);
   if (then?.record === undefined || last?.record === undefined || then.life !== last.life) return undefined;
   const value = mapGet(restored.state.sequences, name)?.record.currentValue;
-  const { currentValue } = then.record;
-  return (value ?? -Infinity) >= currentValue
+  const { currentValue, increment, maxValue } = then.record;
+  // A sequence that is near its maximum skips only the values that it has left.
+  const isSame = last.record.increment === increment && last.record.maxValue === maxValue;
+  const least = Math.min(currentValue + SKIP * increment, (maxValue ?? Infinity) - increment + 1);
+  return (value ?? -Infinity) >= Math.max(currentValue, isSame ? least : currentValue)
     ? undefined
-    : `is at ${value ?? 'nothing'}, but had given ${currentValue}`;
+    : `is at ${value ?? 'nothing'}, but had given ${currentValue} and must skip ${SKIP} values`;
 }
 
 function isAfter(a: Timestamp, b: Timestamp): boolean {

@@ -3,7 +3,7 @@ import { defineEffect } from '../../../core/machine/effect.js';
 import { recoverReplica } from '../../../core/recovery/replicated.js';
 import { codeIn } from '../../../core/replicated/carried.js';
 import type { Stored } from '../../../core/replicated/records.js';
-import { ownRecord, sharedRecords } from '../../../core/replicated/refounding.js';
+import { firstTermRecord, ownRecord, sharedRecords } from '../../../core/replicated/refounding.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { defined } from '../../support/defined.js';
 import { finalizedCluster, handCluster, map } from '../replicated/cluster.js';
@@ -18,6 +18,8 @@ function folderOf(disks: ReadonlyMap<number, ReadonlyMap<string, Stored>>, node:
 const recover = (folders: readonly ReturnType<typeof folderOf>[], system: unknown = map) =>
   recoverReplica(folders, { code: defined(codeIn(system)), acceptsOtherState: false });
 
+const NOW_MS = 1_800_000_000_000;
+
 function refound(
   cluster: ReturnType<typeof handCluster>,
   state: ReturnType<typeof recover>,
@@ -26,9 +28,11 @@ function refound(
 ) {
   const plan = { seed: 'new', voters };
   for (const node of nodes) {
-    const changes = [...sharedRecords(state, plan), ownRecord(plan, node)].filter(
-      (each) => each.type === 'Put',
-    );
+    const changes = [
+      ...sharedRecords(state, plan),
+      firstTermRecord(NOW_MS + node),
+      ownRecord(plan, node),
+    ].filter((each) => each.type === 'Put');
     cluster.disks.set(node, new Map(changes.map(({ key, value }) => [key, value])));
     cluster.start(node);
   }
@@ -52,6 +56,7 @@ it('keeps an acknowledged command that no folder knows to be committed, and does
   expect(cluster.ask({ read: 'keys' }, 3)).toEqual({ type: 'Done', value: ['a', 'b'] });
   expect(cluster.ask({ read: 'keys' }, 1)).toMatchObject({ type: 'Retry' });
   expect(cluster.state(1).raft.log).toEqual(log);
+  expect(cluster.state(2).raft.term).toBeGreaterThan(NOW_MS + 3);
   expect(() => recover([1, 2].map((node) => folderOf(cluster.disks, node)))).toThrow('different clusters');
 });
 

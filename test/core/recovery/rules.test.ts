@@ -17,7 +17,8 @@ import {
 import { bestLog } from '../../../core/recovery/best-log.js';
 import { brokenEntryOf } from '../../../core/recovery/broken-entry.js';
 import { withFloorOf } from '../../../core/recovery/meta-group.js';
-import { planRecovery } from '../../../core/recovery/plan.js';
+import { nodeId } from '../../../core/machine/units.js';
+import { planRecovery, statesOf } from '../../../core/recovery/plan.js';
 import { replay } from '../../../core/recovery/replay.js';
 import { survivorsOf, type Folder } from '../../../core/recovery/survivors.js';
 import { judgeTransactions } from '../../../core/recovery/transactions.js';
@@ -334,6 +335,18 @@ describe('fencing tokens and sequences', () => {
         { name: 'wide', from: 5, to: 3_005, isExhausted: false },
       ],
     });
+  });
+
+  it('no lock is granted for the longest lease without a majority, and revisions jump in any case', () => {
+    const plan = (...nodes: number[]) => {
+      const folders = nodes.map((node) => folder(node, { 1: { lines } }));
+      const options = { tuning, skip: 0, isAtomic: false, leastRevision: 5_000 };
+      return statesOf(perform(planRecovery(folders, options)), [nodeId(1)]).slice(1);
+    };
+
+    expect(plan(1).map(({ state }) => state.clock?.locksFromMs)).toEqual([1_000, 1_000]);
+    expect(plan(1, 3)[0]?.state.clock).toBeUndefined();
+    expect(plan(1, 3).map(({ state }) => state.removed?.leastRevision)).toEqual([5_000, 5_000]);
   });
 
   it('stay as they are with a majority', () => {

@@ -41,6 +41,7 @@ import { SEQUENCE_BUGS } from './bugs/sequences.js';
 import { SERVICES } from './bugs/services.js';
 import { ONE_ROUND } from './bugs/one-round.js';
 import { EXPIRY } from './bugs/expiry.js';
+import { RESTORED_COUNTERS } from './bugs/restored-counters.js';
 import { SETTLING } from './bugs/settling.js';
 import { SHORT_COMMITS } from './bugs/short-commits.js';
 import { YIELDING } from './bugs/yielding.js';
@@ -100,6 +101,7 @@ export const BUGS: readonly Bug[] = [
   ...DEAD_ENTRIES,
   ...WATCHES,
   ...BACKUPS,
+  ...RESTORED_COUNTERS,
   ...TRANSACTION_BUGS,
   ...SHORT_COMMITS,
   ...ONE_ROUND,

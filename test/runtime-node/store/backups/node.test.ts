@@ -23,7 +23,7 @@ const counter = defineEntity<{ count: number }, number, number>({
 });
 
 describe('a restored node', () => {
-  it('has keys, history, expiries, entities and sequences, but no locks and no ephemeral keys', async () => {
+  it('has keys, history, expiries, entities, sequences and locks, but no ephemeral keys', async () => {
     const node = await backedUp({}, { entities: [counter] });
     const { keys, locks, sequences } = node.client;
     await keys.set('kept', 'first');
@@ -36,7 +36,7 @@ describe('a restored node', () => {
     await keys.extend('timed', 7_200_000);
     await keys.set('ephemeral', 'x', { ephemeral: true });
     await node.client.entity(counter, 'a').ask(5);
-    const { fencingToken } = await locks.acquire('lock', { expiresMs: 3_600_000 });
+    const { fencingToken, owner } = await locks.acquire('lock', { expiresMs: 3_600_000 });
     const given = await sequences.next('ids');
     const { body } = await node.rest('backups/incremental', {
       parentBackupId: full.body.backupId.toUpperCase(),
@@ -54,10 +54,10 @@ describe('a restored node', () => {
       await client.keys.exists('deleted'),
       await client.keys.exists('ephemeral', { ephemeral: true }),
     ]).toEqual([false, false]);
-    expect((await client.keys.set('deleted', 'again')).revision).toBe(2);
+    expect((await client.keys.set('deleted', 'again')).revision).toBeGreaterThan(2);
     expect(await client.entity(counter, 'a').ask(1)).toBe(6);
     expect(await client.sequences.next('ids')).toBeGreaterThan(given);
-    expect(await client.locks.info('lock')).toBeUndefined();
+    expect(await client.locks.release('lock', owner)).toBe(true);
     expect((await client.locks.acquire('lock', { expiresMs: 1_000 })).fencingToken).toBeGreaterThan(
       fencingToken + 1_000_000_000,
     );

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
 import type { RecoveryReport } from '../../../../core/recovery/plan.js';
-import { reportText } from '../../../../runtime-node/store/recovery/report-text.js';
+import { reportText, tornText } from '../../../../runtime-node/store/recovery/report-text.js';
 
 const textOf = (rest: object) =>
   reportText({
@@ -53,4 +53,12 @@ it('shortens long lists', () => {
   const locks = Array.from({ length: 25 }, (_, i) => ({ name: `l${i}`, from: 0, to: 9 }));
 
   expect(textOf({ locks })).toContain('"l19": from 0 to 9\n  … and 5 more (--json lists all)\n');
+});
+
+it('refuses half a transaction, and names the choices that are left', () => {
+  const report = { transactions: [torn(4)] } as unknown as RecoveryReport;
+
+  expect(tornText(report, false)).toMatch(/with --atomic, or .* --allow-torn-transactions/);
+  expect(tornText(report, true)).toMatch(/--atomic cannot take it back.* --allow-torn-transactions/);
+  expect(tornText({ transactions: [] }, false)).toBeUndefined();
 });

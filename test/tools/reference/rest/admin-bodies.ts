@@ -35,6 +35,8 @@ export interface EntityState {
   /** The user who sent the message. */
   user?: string;
   timers?: { dueAt: number; name?: string; message?: unknown }[];
+  /** The revision before this one, if revisions have jumped after a restore or a recovery. */
+  follows?: number;
   outbox?: { id: string; kind: string; to: string; error?: string }[];
   /** Present if the outbox has more items than are shown: above 1,000, and for a long outbox of an old revision. */
   outboxCount?: number;

@@ -1,0 +1,177 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+
+import { leastRevisionAbove, revisionOfSeed } from '../../../../core/backup/least-revision.js';
+import { defineEntity } from '../../../../core/index.js';
+import { NOTHING_REMOVED } from '../../../../core/partition/dead/removed.js';
+import type { ApplicationClient } from '../../../../runtime-node/client/index.js';
+import { failureOf } from '../../client/support.js';
+import { backedUp, startNode, told, type TestNode } from './backed-up.js';
+
+const diary = defineEntity<{ count: number }, string, number, string>({
+  name: 'diary',
+  initial: { count: 0 },
+  receive(state, line, { publish, reply }) {
+    publish(line);
+    reply((state.count += 1));
+  },
+});
+const OPTIONS = { entities: [diary] };
+
+async function backUp(node: TestNode): Promise<string> {
+  return (await node.rest('backups/full', {})).body.backupId;
+}
+
+/** The restored node uses the same backup store. */
+async function restore(node: TestNode, leafBackupId: string, name: string): Promise<TestNode> {
+  const { body } = await node.rest<{ targetDir: string }>('restore', { leafBackupId, targetDir: name });
+  const backups = { store: join(node.folder, 'store'), restoreRoot: join(node.folder, 'restores') };
+  return startNode(node.folder, { dataFolder: body.targetDir, backups, ...OPTIONS });
+}
+
+describe('after a restore', () => {
+  it('no sequence value and no revision repeats, not even after a second restore of the backup', async () => {
+    const old = await backedUp();
+    await old.client.sequences.create('ids');
+    await old.client.keys.set('known', 'first');
+    const id = await backUp(old);
+    const use = async ({ client: { sequences, keys } }: TestNode): Promise<number[]> => [
+      await sequences.next('ids'),
+      (await keys.set('known', 'changed')).revision,
+      (await keys.set('later', 'created')).revision,
+    ];
+
+    const given = [await use(old)];
+    for (const name of ['one', 'two']) given.push(await use(await restore(old, id, name)));
+
+    expect(given.map(([value]) => value)).toEqual([1, 1_000_001, 2_000_001]);
+    for (const place of [1, 2]) {
+      const [before = 0, first = 0, second = 0] = given.map((each) => each[place]);
+      expect([first > before, second > first]).toEqual([true, true]);
+    }
+  });
+
+  it('a key keeps its revision and history, and transactions and scripts know its next revision', async () => {
+    const old = await backedUp();
+    for (const key of ['a/1', 'b/1', 'c/1', 'd/1', 'e/1']) await old.client.keys.set(key, 'first');
+    await old.client.keys.delete('e/1');
+    const { client } = await restore(old, await backUp(old), 'one');
+    const { keys } = client;
+
+    const { revision } = await keys.set('a/1', 'second', { ifRevision: 0 });
+    const inSession = await client.transaction(async (session) => {
+      await session.get('b/1');
+      const revisions = [];
+      for (const key of ['b/1', 'c/1', 'e/1', 'new/1'])
+        revisions.push((await session.set(key, 'x')).revision);
+      return revisions;
+    });
+    const { entries } = await client.script('set `d/1` "x" let d = get `d/1` return rev(d)').run();
+
+    expect(revision).toBeGreaterThan(1e15);
+    expect([...inSession, Number(Buffer.from(entries[0]?.value ?? []))]).toEqual(Array(5).fill(revision));
+    for (const key of ['b/1', 'c/1', 'd/1', 'e/1', 'new/1'])
+      expect((await keys.get(key))?.revision).toBe(revision);
+    expect((await keys.set('a/1', 'third')).revision).toBe(revision + 1);
+    expect(await keys.getText('a/1', { revision: 0 })).toBe('first');
+    expect([await keys.get('a/1', { revision: 1 }), await keys.get('none', { revision: 0 })]).toEqual([
+      undefined,
+      undefined,
+    ]);
+  });
+
+  it('an optimistic transaction knows the next revision, and archived versions are found across the jump', async () => {
+    const old = await backedUp();
+    await old.client.keys.set('a', 'old');
+    const { client } = await restore(old, await backUp(old), 'one');
+
+    const { revision } = await client.transaction((session) => session.set('a', '0'), {
+      locking: 'optimistic',
+    });
+    for (let i = 1; i < 80; i += 1) await client.keys.set('a', `${i}`);
+
+    const revisions = [0, 1, revision, revision + 1, revision + 50];
+    const texts = await Promise.all(
+      revisions.map((wanted) => client.keys.getText('a', { revision: wanted })),
+    );
+    expect(texts).toEqual(['old', undefined, '0', '1', '50']);
+  });
+
+  it('a subscription crosses the jumps of two restores, but not from a revision that was lost', async () => {
+    const of = ({ client }: TestNode) => (client as ApplicationClient).entity(diary, 'a');
+    const write = async (node: TestNode, ...lines: string[]): Promise<string> => {
+      for (const line of lines) await of(node).ask(line);
+      return backUp(node);
+    };
+    const old = await backedUp({}, OPTIONS);
+    const first = await restore(old, await write(old, 'a', 'b'), 'one');
+    const second = await restore(first, await write(first, 'c', 'd'), 'two');
+    await write(second, 'e', 'end');
+    const linesAfter = async (after: number): Promise<string> => {
+      let lines = '';
+      for await (const { event } of of(second).subscribe({ after })) {
+        if (event === 'end') break;
+        lines += event;
+      }
+      return lines;
+    };
+
+    expect([await linesAfter(-1), await linesAfter(0), await linesAfter(1)]).toEqual([
+      'abcde',
+      'bcde',
+      'cde',
+    ]);
+    expect((await failureOf(linesAfter(2))).code).toBe('historyUnavailable');
+    const { body } = await second.rest<{ revision: number }>('entities/diary/a');
+    expect((await second.rest(`entities/diary/a?revision=${body.revision - 1}`)).body).toHaveProperty(
+      'follows',
+    );
+  });
+
+  it('no lock is granted within the longest lease, and a lease of a year holds only its own lock', async () => {
+    const old = await backedUp();
+    await old.client.locks.acquire('yearly', { owner: 'ada', expiresMs: 365 * 86_400_000 });
+    const withYear = await backUp(old);
+    await old.client.locks.acquire('nightly', { expiresMs: 600_000 });
+    const { locks } = (await restore(old, withYear, 'one')).client;
+    const waiting = (await restore(old, await backUp(old), 'two')).client.locks;
+    const isFree = async (within: typeof locks, name: string) =>
+      (await within.acquire(name, { expiresMs: 60_000 })).isAcquired;
+
+    expect([
+      await isFree(waiting, 'other'),
+      await isFree(locks, 'other'),
+      await isFree(locks, 'yearly'),
+    ]).toEqual([false, true, false]);
+    expect([await locks.release('yearly', 'ada'), await isFree(locks, 'yearly')]).toEqual([true, true]);
+  });
+
+  it('the wait for locks ends', async () => {
+    const old = await backedUp();
+    const { fencingToken } = await old.client.locks.acquire('job', { expiresMs: 1_500, autoExtend: true });
+    const { locks } = (await restore(old, await backUp(old), 'one')).client;
+
+    for (const name of ['job', 'a/other', 'b/other']) {
+      const lock = await locks.acquireOrThrow(name, { expiresMs: 60_000, waitMs: 600_000 });
+      expect(lock.fencingToken).toBeGreaterThan(fencingToken);
+    }
+  });
+});
+
+it('a restore is refused if the note of earlier restores is damaged', async () => {
+  const old = await backedUp();
+  const leafBackupId = await backUp(old);
+  await writeFile(join(old.folder, 'store', 'restores.json'), '[{"skipped":"x"}]');
+
+  expect(told(await old.rest('restore', { leafBackupId, targetDir: 'one' }))).toContain('restores.json');
+});
+
+it('computers that restore apart agree on a revision, which is above those of the data', () => {
+  const [one, two] = ['one', 'two'].map((seed) => revisionOfSeed(seed, 1_000)) as [number, number];
+  const above = (wanted: number) => leastRevisionAbove({ ...NOTHING_REMOVED, leastRevision: 2e15 }, wanted);
+
+  expect(revisionOfSeed('one', 1_000)).toBe(one);
+  expect(Math.abs(above(one) - above(two))).toBeGreaterThan(1e9);
+  expect(Math.min(above(one), above(two))).toBeGreaterThan(2e15);
+});
