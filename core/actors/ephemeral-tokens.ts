@@ -13,7 +13,7 @@ import { refusalOf } from '../operations/operation.js';
 import type { AcquireLockOperation } from '../operations/lock-command.js';
 
 /** One lock can be granted 1,000 times a second for 49 days of one term. Tokens stay below 2^53 for more than a million terms. */
-export const TOKENS_PER_TERM = 2 ** 32;
+export const TOKENS_PER_TERM = 0x1_0000_0000;
 
 /** Gives the ephemeral state of a term its lowest token, unless it has one. `replicated` is the state of the same partition. */
 export function withTokensOf<C extends Contents>(

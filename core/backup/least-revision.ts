@@ -9,7 +9,7 @@ import type { Removed } from '../operations/entries.js';
 
 const PER_MS = 1_000;
 /** Without a clock, a cluster begins at one of so many places. That costs a few days of microseconds. */
-const SPREAD = 2 ** 40;
+const SPREAD = 0x100_0000_0000;
 /** More than the writes of one key between two backups. */
 const GAP = 1e9;
 
@@ -22,7 +22,7 @@ export function revisionOfTime(wallMs: number): number {
  * to begin near each other, but the later one may begin lower.
  */
 export function revisionOfSeed(seed: string, backupMs: number): number {
-  return revisionOfTime(backupMs) + GAP + (finish(mixText(0, seed)) >>> 0) * (SPREAD / 2 ** 32);
+  return revisionOfTime(backupMs) + GAP + (finish(mixText(0, seed)) >>> 0) * (SPREAD / 0x1_0000_0000);
 }
 
 /** `wanted`, or a higher revision if the data's own floors have reached that. */
