@@ -98,7 +98,7 @@ function* pageFrom(key: string, after: number, reading: PageReading): Reading<St
       if (value === undefined) {
         const next = yield* afterJump(key, revision, newest);
         if (next !== undefined)
-          return revision === after ? yield* pageFrom(key, next - 1, reading) : { records, revision };
+          return records.length === 0 ? yield* pageFrom(key, next - 1, reading) : { records, revision };
         return {
           records,
           revision,

@@ -289,8 +289,8 @@ export const ENTITIES: readonly Bug[] = [
     'a subscriber misses the revision after its own',
     edit(
       'core/feed/entity-events.ts',
-      'beforeFirst(key, newest.revision) : wanted;',
-      'beforeFirst(key, newest.revision) : Math.min(wanted + 1, newest.revision);',
+      'beforeFirst(key, newest) : wanted;',
+      'beforeFirst(key, newest) : Math.min(wanted + 1, newest.revision);',
     ),
   ),
   bug(
@@ -317,8 +317,8 @@ export const ENTITIES: readonly Bug[] = [
     'a subscriber is not told that its next revision is removed',
     edit(
       'core/feed/entity-events.ts',
-      '      if (value === undefined)\n',
-      '      if (value === undefined && (revision += 1) >= 0) continue;\n      if (value === undefined)\n',
+      '      if (value === undefined) {\n',
+      '      if (value === undefined && (revision += 1) >= 0) continue;\n      if (value === undefined) {\n',
     ),
   ),
   bug(
@@ -333,7 +333,7 @@ export const ENTITIES: readonly Bug[] = [
   bug(
     'entity-events-of-earlier-life',
     'a subscription from the start has the events from before `destroy`',
-    edit('core/feed/entity-events.ts', '    if (summaryOf(value).isLast) return revision;\n', ''),
+    edit('core/feed/entity-events.ts', '    if (summaryOf(later.value).isLast) return revision;\n', ''),
   ),
   bug(
     'entity-events-of-failed-message',

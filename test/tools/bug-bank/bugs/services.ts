@@ -177,8 +177,8 @@ export const SERVICES: readonly Bug[] = [
     'a key whose time to live is over begins at revision 0 again',
     edit(
       KEYS,
-      'revision((current?.revision ?? NEVER_WRITTEN) + revisions);',
-      'revision(current === undefined ? NEVER_WRITTEN + revisions : current.lapsedAt.node === 0 ? current.revision + revisions : 0);',
+      'current === undefined ? NEVER_WRITTEN : revisionFloorOf(',
+      'current === undefined || current.lapsedAt.node !== 0 ? NEVER_WRITTEN : revisionFloorOf(',
     ),
   ),
   bug(
