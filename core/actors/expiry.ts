@@ -7,7 +7,7 @@
  * longer matches, and the expiry has no effect.
  *
  * Nothing expires before its lease has run its whole length on the clocks of its leaders, plus the allowed clock drift
- * (`leases/`). While no lease can have ended, all this costs an operation one comparison.
+ * (`leases/`), except a key whose date has passed (`key-dates.ts`). While no lease can have ended, all this costs an operation one comparison.
  */
 
 import {
@@ -30,6 +30,7 @@ import type { Contents } from '../partition/contents.js';
 import { holdIdOf } from '../partition/mvcc/holds.js';
 import { dependsOnExpiry, expiriesIn, type HasEnded } from '../partition/expired.js';
 import { answer, tryAgain } from './answer.js';
+import { dateOf, endOfKey } from './key-dates.js';
 import { send, type GroupView, type Turn } from './turn.js';
 import { leadingState, type LeaderActor, type LeaderState } from './leader-state.js';
 import { endOfUnlisted, withKeptLease } from './lease-room.js';
@@ -77,11 +78,11 @@ export function expiriesFor(
   return endedIn(turn, group.partition, operation, (space, name, lease) => {
     const { armedAt } = lease;
     const known = armedLease(leases, space, name);
-    if (known !== undefined && known.armedAt === armedAt) return known.endsAt;
-    return present(
-      endOfUnlisted(turn, group, lead, leases, lease),
+    const endsAt = present(
+      known?.armedAt === armedAt ? known.endsAt : endOfUnlisted(turn, group, lead, leases, lease),
       () => `the ${space} ${name} was armed at ${armedAt} under this leader, which does not know when`,
     );
+    return space === 'key' ? endOfKey(turn, endsAt, dateOf(turn, lease)) : endsAt;
   });
 }
 

@@ -36,6 +36,8 @@ export interface LeaderState {
   readonly spansFrom?: MonotonicMs;
   /** @internal */
   readonly starts?: LeaseStarts | undefined;
+  /** The least offset of the wall time by which the dates of keys were entered into `leases`. Absent for locks. @internal */
+  readonly wallOffsetMs?: number;
   readonly ephemeral: Ephemeral;
 }
 

@@ -6,9 +6,11 @@
  * quarter is for the spans of paged leases. Holds are few, and always in the table.
  */
 
+import { mapGet } from '../collections/ordered-map.js';
 import {
   bytesOfLease,
   bytesOfLeases,
+  dueAt,
   lastMomentOf,
   withLease,
   withoutLease,
@@ -20,6 +22,7 @@ import { endOfInherited, type Lead } from '../leases/timing.js';
 import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
 import type { Contents } from '../partition/contents.js';
 import { countPartitions } from '../placement/partition-map.js';
+import { dateOf, withDate } from './key-dates.js';
 import type { GroupView, Turn } from './turn.js';
 import { mapOf } from './views.js';
 
@@ -43,11 +46,14 @@ export function withKeptLease(
   turn: Turn,
   leases: Leases,
   contents: Contents,
-  lease: ArmedLease,
+  given: ArmedLease,
   isNew: boolean,
 ): Leases {
   const { expirySweepMs } = turn.options;
-  const { space, name, armedAt, endsAt } = lease;
+  const { space, name, armedAt } = given;
+  const entry = space === 'key' ? mapGet(contents.keys, name) : undefined;
+  const lease = entry === undefined ? given : withDate(turn, given, dateOf(turn, entry));
+  const endsAt = dueAt(lease);
   const now = turn.now.monotonic;
   const room = tableBytes(turn);
   const others = withoutLease(leases, space, name);
@@ -62,9 +68,9 @@ export function withKeptLease(
   const { root } = space === 'key' ? contents.keys : contents.locks;
   return {
     ...others,
-    paged: withPagedLease(isNew ? withMark(known, armedAt, now) : known, root, lease, room / 4),
+    paged: withPagedLease(isNew ? withMark(known, armedAt, now) : known, root, { name, endsAt }, room / 4),
     newest: Math.max(leases.newest, armedAt),
-    lastEnd: Math.max(leases.lastEnd, endsAt),
+    lastEnd: Math.max(leases.lastEnd, lease.endsAt),
   };
 }
 

@@ -10,8 +10,19 @@
  */
 
 import { mapForEach } from '../collections/ordered-map.js';
-import { endedLeases, isAnyDue, leaseIn, withEnding, withRetry, type Leases } from '../leases/leases.js';
-import { endOfInherited, leadOf } from '../leases/timing.js';
+import {
+  armedLease,
+  dueAt,
+  endedLeases,
+  isAnyDue,
+  leaseIn,
+  withEnding,
+  withLease,
+  withRetry,
+  type ArmedLease,
+  type Leases,
+} from '../leases/leases.js';
+import { leadOf } from '../leases/timing.js';
 import { present } from '../machine/assert.js';
 import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
 import type { LeaseOwner } from '../messages/to-consensus.js';
@@ -33,7 +44,8 @@ import {
   type LeaderState,
   type Unseen,
 } from './leader-state.js';
-import { withKeptLease } from './lease-room.js';
+import { endOfKey, hasTimeJumped, wallOffsetOf, withDate } from './key-dates.js';
+import { endOfUnlisted, withKeptLease } from './lease-room.js';
 import { readDueSpans } from './lease-spans.js';
 import { forEachLoaded } from '../collections/paged-map.js';
 import type { Page } from '../collections/tree-node.js';
@@ -60,6 +72,22 @@ export function sweepIfDue(turn: Turn, own: LeaderActor, actor: LeaseOwner): voi
   const state = presentState(own);
   const sweepAt = nextSweep(turn, state);
   if (sweepAt !== state.sweepAt) own.state = { ...state, sweepAt };
+}
+
+/** Searches all keys again if the time has jumped ahead, because their dates then come sooner than the table expects. */
+export function followTime(turn: Turn, own: LeaderActor): void {
+  const state = leadingState(own);
+  if (state === undefined) return;
+  const { leases, unseen, wallOffsetMs: known } = state;
+  const wallOffsetMs = wallOffsetOf(turn);
+  if (hasTimeJumped(turn, known)) {
+    const at = turn.now.monotonic;
+    const mayHaveDates = leases.armed.size > 0 || leases.paged !== undefined;
+    const sweepAt = unseen === undefined ? at : state.sweepAt;
+    const search = { unseen: { space: 'key', from: '', at }, sweepAt } as const;
+    own.state = { ...state, wallOffsetMs, ...(mayHaveDates && turn.options.expirySweepMs > 0 && search) };
+  } else if (known !== undefined && known - wallOffsetMs > turn.options.maxClockErrorMs / 8)
+    own.state = { ...state, wallOffsetMs };
 }
 
 /** Proposes to expire one batch of due leases now, without waiting for the interval between sweeps. */
@@ -108,13 +136,24 @@ function sweepPersistent(turn: Turn, own: LeaderActor, actor: LeaseOwner): void 
   let leases = withEnding(state.leases, ended);
   const lapsed: Expiry[] = [];
   for (const lease of ended) {
-    if (lease.space !== 'key' || mayExpire(partition, lease.name)) lapsed.push(expiryOfLease(turn, lease));
+    const endsAt = endOfKey(turn, lease.endsAt, lease.date?.wallMs);
+    if (now <= endsAt) leases = withLease(leases, awaitingDate(turn, lease, endsAt));
+    else if (lease.space !== 'key' || mayExpire(partition, lease.name))
+      lapsed.push(expiryOfLease(turn, { ...lease, endsAt }));
     else leases = withRetry(leases, lease, monotonicMs(now + turn.options.expirySweepMs));
   }
   own.state = { ...state, leases };
   if (lapsed.length === 0) return;
   const upkeep = { type: 'Sweep', lapsed } as const;
   send(turn, { to: 'consensus', type: 'ProposeOwn', from: actor, group: raft.group, upkeep });
+}
+
+/** The lease of a key whose date was expected by now, but which the clocks of a majority have not passed. */
+function awaitingDate(turn: Turn, { retryAt: _, ...lease }: ArmedLease, endsAt: MonotonicMs): ArmedLease {
+  const now = turn.now.monotonic;
+  const next = withDate(turn, lease, lease.date?.wallMs);
+  const retryAt = monotonicMs(Math.min(endsAt, now + turn.options.expirySweepMs));
+  return dueAt(next) >= now ? next : { ...next, retryAt };
 }
 
 /** Expires ephemeral keys and locks directly. Only this leader has them, so no log entry is needed. */
@@ -159,7 +198,7 @@ function lookFrom(
   { space, from }: Unseen,
   budget: number,
 ): { readonly leases: Leases; readonly lookedAt: number; readonly next: Unseen | undefined } {
-  const { maxClockDriftPercent, expirySweepMs } = turn.options;
+  const { expirySweepMs } = turn.options;
   const { partition, raft } = own.group;
   const { group } = raft;
   const lead = present(
@@ -178,9 +217,13 @@ function lookFrom(
     }
     lookedAt += 1;
     const lease = leaseIn(partition, space, name);
-    // Leases that were started during this leadership are known already.
-    if (lease === undefined || lease.armedAt >= raft.termStart) return true;
-    const endsAt = endOfInherited(lead, lease, maxClockDriftPercent);
+    // Leases that were started during this leadership are known already, but the dates of keys may have moved.
+    const hasDates = space === 'key' && state.wallOffsetMs !== undefined;
+    if (lease === undefined || (lease.armedAt >= raft.termStart && !hasDates)) return true;
+    const known = hasDates ? armedLease(leases, space, name) : undefined;
+    const endsAt =
+      known?.armedAt === lease.armedAt ? known.endsAt : endOfUnlisted(turn, own.group, lead, leases, lease);
+    if (endsAt === undefined) return true;
     leases = withKeptLease(turn, leases, partition, { space, name, armedAt: lease.armedAt, endsAt }, false);
     return true;
   };

@@ -40,6 +40,10 @@ export interface Turn {
   readonly isMuted: boolean;
   /** The monotonic clock of this node, and its wall time after correction by the clocks of the cluster (`clock/cluster-time.ts`). */
   readonly now: Clocks;
+  /** The readings of this node's own two clocks. @internal */
+  readonly shown: Clocks;
+  /** @internal */
+  readonly time: ClusterTime;
   /** 32 random bits. */
   readonly entropy: number;
   /** The number of this turn's write, if there is one. */
@@ -66,6 +70,8 @@ export type MemoryLimits = Pick<FullNodeOptions, 'maxKeyBytesInMemory' | 'maxVal
 export interface Shared {
   readonly member: NodeId;
   readonly time: ClusterTime;
+  /** The voters of the cluster, whose clocks count. Absent before cluster version 9. @internal */
+  readonly voters?: readonly NodeId[];
   readonly isDiskLow: true | undefined;
   /** True if this node campaigns later than others, so that they win elections. See `Membership`. */
   readonly reluctant: boolean;

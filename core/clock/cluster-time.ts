@@ -6,15 +6,16 @@
  * majority of clocks show it or less, and at least a majority show it or more. With an odd number of reports this is
  * their median (compare Marzullo and Owicki, "Maintaining the Time in a Distributed System", 1983). The estimate
  * advances with the monotonic clock and is corrected only when a majority contradicts it. So one wrong clock does not
- * change it, even while another node is away.
+ * change it, even while another node is away. A delayed report shows too early a time, so only a measured round trip moves it back.
  *
  * A node uses its own wall clock while that is close to the estimate, and the estimate otherwise. Safety does not
- * depend on any of this.
+ * depend on the estimate.
  */
 
 import { withFields } from '../collections/with-fields.js';
 import { wallMs, type MonotonicMs, type NodeId, type WallMs } from '../machine/units.js';
 import type { Clocks } from '../machine/machine.js';
+import { isFresh, latestOf } from './majority-time.js';
 
 /**
  * The report of another node. Offsets are differences between a wall time and this node's monotonic clock, in
@@ -26,6 +27,8 @@ export interface ClockReport {
   /** The estimate of that node, if it has reports of a majority; otherwise undefined. */
   readonly estimateMs: number | undefined;
   readonly at: MonotonicMs;
+  /** The most that its offset was at some time, as a round trip has shown. @internal */
+  readonly ceiling?: { readonly offsetMs: number; readonly at: MonotonicMs };
 }
 
 export interface ClusterTime {
@@ -40,6 +43,10 @@ export interface ClusterTime {
   readonly wrongSince: MonotonicMs | undefined;
   /** Since when the reports have shown a time far before the estimate; undefined while they do not. @internal */
   readonly behindSince?: MonotonicMs | undefined;
+  /** How far the estimate may be behind because reports were delayed; undefined if that is little. @internal */
+  readonly delayMs?: number | undefined;
+  /** Set while the own clock is not used, although such delays may be the only cause. It does not count as wrong then. @internal */
+  readonly isExcused?: true | undefined;
   /** The last period in which the clock was wrong. It is kept because it may end before anybody asks for the status. */
   readonly lastWrong?: { readonly since: MonotonicMs; readonly aheadMs: number };
 }
@@ -59,6 +66,10 @@ export interface ClockRules {
   readonly self: NodeId;
   readonly voters: readonly NodeId[];
   readonly maxClockErrorMs: number;
+  /** @internal */
+  readonly driftPercent?: number;
+  /** Whether the nodes measure how long their reports take. @internal */
+  readonly hasRoundTrips?: boolean;
 }
 
 /** A node's report of its clock. */
@@ -74,9 +85,6 @@ export interface ClockReading {
 const REPORT_KEPT_MS = 2_000;
 
 const BEHIND_MS = 1_000;
-
-/** Older reports are ignored. */
-const REPORT_EXPIRES_MS = 10_000;
 
 /** Without reports of other nodes, a wall clock that jumped is accepted after it has run steadily for this time. */
 export const CLOCK_SETTLES_MS = 5_000;
@@ -100,22 +108,37 @@ export function compareOwnClock(
     return follows ? withFields(time, { ownMs, estimateMs: ownMs }) : time;
   }
   // Hysteresis: without it a clock at the limit would change between right and wrong all the time.
-  if (differenceMs <= maxClockErrorMs / 2) return withFields(time, { ownMs, wrongSince: undefined });
+  const unexcused = time.isExcused && { isExcused: undefined };
+  if (differenceMs <= maxClockErrorMs / 2)
+    return withFields(time, { ownMs, wrongSince: undefined, ...unexcused });
   const isSame = wrongSince !== undefined && Math.abs(ownMs - time.ownMs) <= maxClockErrorMs;
   const since = isSame ? wrongSince : monotonic;
   const isAlone = !reports.some(({ at }) => isFresh(at, monotonic));
   if (isAlone && monotonic - since >= CLOCK_SETTLES_MS) {
-    return withFields(time, { ownMs, estimateMs: ownMs, source: 'own', wrongSince: undefined });
+    return withFields(time, {
+      ownMs,
+      estimateMs: ownMs,
+      source: 'own',
+      wrongSince: undefined,
+      ...unexcused,
+      ...(time.delayMs !== undefined && { delayMs: undefined }),
+    });
   }
-  if (isSame) return time;
+  const wasWrong = wrongSince !== undefined && time.isExcused !== true;
+  if (!wasWrong && ownMs > estimateMs && differenceMs <= maxClockErrorMs / 2 + (time.delayMs ?? 0))
+    return isSame ? time : withFields(time, { ownMs, wrongSince: since, isExcused: true });
+  if (isSame && wasWrong) return time;
   // A clock that keeps drifting restarts `wrongSince` again and again. `lastWrong` keeps the time at which it first became wrong.
-  const lastWrong = wrongSince === undefined ? { since, aheadMs: ownMs - estimateMs } : time.lastWrong;
-  return withFields(time, { ownMs, wrongSince: since, ...(lastWrong && { lastWrong }) });
+  const lastWrong = wasWrong ? time.lastWrong : { since, aheadMs: ownMs - estimateMs };
+  return withFields(time, { ownMs, wrongSince: since, ...(lastWrong && { lastWrong }), ...unexcused });
 }
 
-export function clockStatusOf({ ownMs, estimateMs, wrongSince, reports }: ClusterTime): ClockStatus {
+export function clockStatusOf(time: ClusterTime): ClockStatus {
+  const { ownMs, estimateMs, wrongSince, isExcused, reports, delayMs = 0 } = time;
   const others = reports.map(({ node, offsetMs }) => ({ node, aheadMs: offsetMs - estimateMs }));
-  return { aheadMs: ownMs - estimateMs, wrong: wrongSince !== undefined, others };
+  const wrong = wrongSince !== undefined && isExcused !== true;
+  const aheadMs = ownMs - estimateMs;
+  return { aheadMs: wrong || aheadMs < 0 ? aheadMs : Math.max(0, aheadMs - delayMs), wrong, others };
 }
 
 /** The wall time that the node uses. */
@@ -123,26 +146,48 @@ export function wallTimeOf({ wrongSince, estimateMs }: ClusterTime, { wall, mono
   return wrongSince === undefined ? wall : wallMs(Math.max(0, monotonic + estimateMs));
 }
 
-/** Adds the report of another node. */
+/**
+ * Adds the report of another node.
+ *
+ * @param roundTripMs if it is known: the report has taken at most this long.
+ */
 export function clockReported(
   time: ClusterTime,
   now: Clocks,
   from: NodeId,
   reading: ClockReading,
   rules: () => ClockRules,
+  roundTripMs?: number,
 ): ClusterTime {
   const { monotonic } = now;
   const offsetMs = reading.wall - monotonic;
   const known = time.reports.find(({ node }) => node === from);
-  if (known !== undefined && offsetMs <= known.offsetMs && monotonic - known.at < REPORT_KEPT_MS) return time;
+  const isKept = known !== undefined && offsetMs <= known.offsetMs && monotonic - known.at < REPORT_KEPT_MS;
+  const measured =
+    roundTripMs === undefined ? undefined : { offsetMs: offsetMs + roundTripMs, at: monotonic };
+  const ceiling = measured && isTighter(measured, offsetMs, known, rules()) ? measured : known?.ceiling;
+  if (isKept && ceiling === known.ceiling) return time;
   const estimateMs = reading.estimate === undefined ? undefined : reading.estimate - monotonic;
-  const report: ClockReport = { node: from, offsetMs, estimateMs, at: monotonic };
+  const plain: ClockReport = isKept ? known : { node: from, offsetMs, estimateMs, at: monotonic };
+  const report = ceiling === undefined ? plain : { ...plain, ceiling };
   const others = time.reports.filter(({ node, at }) => node !== from && isFresh(at, monotonic));
   const reports = [...others, report].sort((a, b) => a.node - b.node);
   const applied = rules();
   const reported = withFields(time, { reports, ownMs: now.wall - monotonic });
-  const estimated = unlessDelayed(reported, estimate(reported, applied), monotonic, applied);
+  const estimated = unlessDelayed(reported, estimate(reported, monotonic, applied), monotonic, applied);
   return compareOwnClock(estimated, now, applied.maxClockErrorMs);
+}
+
+/** Whether a new ceiling replaces the known one: it is notably lower, or the clock has jumped above the known one. */
+function isTighter(
+  ceiling: NonNullable<ClockReport['ceiling']>,
+  offsetMs: number,
+  known: ClockReport | undefined,
+  rules: ClockRules,
+): boolean {
+  if (known?.ceiling === undefined) return true;
+  const knownMs = latestOf({ ...known, offsetMs: -Infinity }, ceiling.at, rules);
+  return ceiling.offsetMs < knownMs - rules.maxClockErrorMs / 8 || offsetMs > knownMs;
 }
 
 /**
@@ -169,28 +214,41 @@ export function needsReport({ reports }: ClusterTime, from: NodeId, at: Monotoni
   return !reports.some((report) => report.node === from && at - report.at < REPORT_KEPT_MS);
 }
 
-function isFresh(at: MonotonicMs, now: MonotonicMs): boolean {
-  return now - at < REPORT_EXPIRES_MS;
-}
-
-function estimate(time: ClusterTime, { self, voters }: ClockRules): ClusterTime {
+function estimate(time: ClusterTime, now: MonotonicMs, rules: ClockRules): ClusterTime {
+  const { self, voters } = rules;
   const { reports, ownMs, estimateMs, source } = time;
   // The node's own clock is the only one that counts; `compareOwnClock` handles it.
   if (voters.length === 1 && voters[0] === self) return time;
   const shown: number[] = [];
+  /** The most that each of those clocks can show. */
+  const latest: number[] = [];
   for (const voter of voters) {
-    const offsetMs = voter === self ? ownMs : reports.find(({ node }) => node === voter)?.offsetMs;
-    if (offsetMs !== undefined) shown.push(offsetMs);
+    const report = reports.find(({ node }) => node === voter);
+    const offsetMs = voter === self ? ownMs : report?.offsetMs;
+    if (offsetMs === undefined) continue;
+    shown.push(offsetMs);
+    const isMeasured = rules.hasRoundTrips === true && report !== undefined;
+    latest.push(isMeasured ? Math.min(latestOf(report, now, rules), Number.MAX_SAFE_INTEGER) : offsetMs);
   }
   const majority = Math.floor(voters.length / 2) + 1;
   if (voters.length === 0 || shown.length < majority) {
     const relayed = reports.findLast((report) => report.estimateMs !== undefined)?.estimateMs;
-    return relayed === undefined ? time : withFields(time, { estimateMs: relayed, source: 'relayed' });
+    if (relayed === undefined) return time;
+    // Nothing bounds the delay of a relayed estimate.
+    const unsure = rules.hasRoundTrips === true && { delayMs: Number.MAX_SAFE_INTEGER };
+    return withFields(time, { estimateMs: relayed, source: 'relayed', ...unsure });
   }
   shown.sort((a, b) => a - b);
   const least = shown[shown.length - majority] as number;
-  const most = shown[majority - 1] as number;
+  latest.sort((a, b) => a - b);
+  const most = latest[majority - 1] as number;
   // The first estimate is the earliest time that a majority supports, because timestamps that are ahead cannot be taken back.
   const next = source === 'own' ? least : Math.min(Math.max(estimateMs, least), most);
-  return withFields(time, { estimateMs: next, source: 'majority' });
+  const unsureMs = (latest[latest.length - majority] as number) - next;
+  const delayMs = unsureMs > rules.maxClockErrorMs / 2 ? unsureMs : undefined;
+  return withFields(time, {
+    estimateMs: next,
+    source: 'majority',
+    ...(delayMs !== time.delayMs && { delayMs }),
+  });
 }

@@ -45,6 +45,8 @@ export interface Leases {
 export interface ArmedLease extends Omit<Expiry, 'agoMs'> {
   /** The last millisecond of the lease. */
   readonly endsAt: MonotonicMs;
+  /** For a key whose date is expected before `endsAt`: that wall time, and when it is expected (`actors/key-dates.ts`). @internal */
+  readonly date?: { readonly wallMs: number; readonly dueAt: MonotonicMs };
   /** Set if the lease has ended, but its expiry could not be applied. It is swept again after this time. */
   readonly retryAt?: MonotonicMs;
   /** Set if the table has room for it only because it ends soon. */
@@ -202,8 +204,8 @@ export function isAnyOver(leases: Leases, now: MonotonicMs): boolean {
   );
 }
 
-function dueAt({ endsAt, retryAt }: ArmedLease): MonotonicMs {
-  return retryAt ?? endsAt;
+export function dueAt({ endsAt, date, retryAt }: ArmedLease): MonotonicMs {
+  return retryAt ?? date?.dueAt ?? endsAt;
 }
 
 function earliestIn(byEnd: OrderedMap<ArmedLease>): MonotonicMs | undefined {

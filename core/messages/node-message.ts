@@ -43,6 +43,7 @@ export type ClusterMessage =
 export interface HealthProbe {
   readonly type: 'HealthProbe';
   readonly probe: Probe;
+  readonly clock?: ClockReading;
 }
 
 /** A message that a third member passes on, because the link between these two is bad (`health/detours.ts`). @opaque */

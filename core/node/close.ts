@@ -45,7 +45,7 @@ import { snapshotMoved } from '../raft/snapshot.js';
 import { nextDeadline } from '../raft/state.js';
 import { closeTurn } from '../raft/step.js';
 import type { Outgoing } from '../raft/turn.js';
-import { clockReading } from './clock-reports.js';
+import { clockReading } from '../actors/clocks.js';
 import { noteDiskWork } from './disk-stall.js';
 import { detoured, mailed } from './member-mail.js';
 import type { GroupState, Held, NodeState } from './state.js';

@@ -190,7 +190,9 @@ function messageReceived(turn: NodeTurn, from: NodeId, message: NodeMessage | Re
     case 'SurveyAnswer':
     case 'AdminForward':
     case 'AdminForwarded':
+      return send(turn, { to: 'membership', type: 'MessageReceived', from, message });
     case 'HealthProbe':
+      clockHeard(turn, from, message.clock, message.probe.echo);
       return send(turn, { to: 'membership', type: 'MessageReceived', from, message });
     case 'Detour':
       if (message.to === turn.options.node) return messageReceived(turn, message.from, message.message);

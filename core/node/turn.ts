@@ -32,8 +32,6 @@ import type { OpenThreads } from './threads/turn.js';
 
 export interface NodeTurn extends Turn {
   now: Clocks;
-  /** The readings of this node's own two clocks. */
-  readonly shown: Clocks;
   durableWrite: Turn['durableWrite'];
   durableBackground: Turn['durableBackground'];
   diskWork: NodeState['diskWork'];

@@ -25,6 +25,8 @@ export interface KeyEntry extends KeyVersion {
   readonly armedAt: LogIndex;
   /** When the time to live of this version was last replaced; absent for never. An extension leaves `lastModified` as it is. */
   readonly extendedAt?: Timestamp;
+  /** The clock that gave `expires` may have been far behind, so only the time to live ends the key (`actors/key-dates.ts`). */
+  readonly isUndated?: true;
   /** Superseded versions, newest first, within the limits of `partition/key-entry.ts`, without those that a `noRevision` set replaced. */
   readonly history: readonly KeyVersion[];
   /** The newest revision that was dropped, because of a limit or by the retention rules; absent for none. */
@@ -63,8 +65,7 @@ export interface KeyVersion {
   readonly deleted: boolean;
   readonly lastModified: Timestamp;
   /**
-   * When it expires, by the clock of the leader that set it. For information only: it may last longer. Zero for
-   * never.
+   * When it expires, by the clock of the leader that set it. It may last a little longer. Zero for never.
    */
   readonly expires: Timestamp;
   /** The time of its expiry; zero while it has not expired. */

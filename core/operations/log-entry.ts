@@ -35,6 +35,7 @@ type Optional =
   | 'isUpgraded'
   | 'keepsExpiry'
   | 'stampsExtension'
+  | 'isUndated'
   | 'startsLeases'
   | 'versionsPerBlock'
   | 'tellsExpiries';
@@ -52,7 +53,10 @@ export type Header = Pick<Command, 'requestId' | 'basis' | 'stampedAt'> & {
 /** An operation of an entry, with the header fields that its execution needs. */
 export interface Stamped
   extends
-    Pick<Header, 'requestId' | 'basis' | 'stampedAt' | 'keepsExpiry' | 'stampsExtension' | 'startsLeases'>,
+    Pick<
+      Header,
+      'requestId' | 'basis' | 'stampedAt' | 'keepsExpiry' | 'stampsExtension' | 'isUndated' | 'startsLeases'
+    >,
     Pick<Named, 'take'> {
   readonly operation: Operation;
 }

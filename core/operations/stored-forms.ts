@@ -71,6 +71,7 @@ export function entryOf(command: StoredCommand): LogEntry {
     isUpgraded,
     keepsExpiry,
     stampsExtension: command.stampsExtension,
+    isUndated: command.isUndated,
     startsLeases: command.startsLeases,
     versionsPerBlock: command.versionsPerBlock,
     tellsExpiries: command.tellsExpiries,

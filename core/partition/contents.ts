@@ -98,8 +98,8 @@ export function nextStamp({ lastModified }: Contents, stampedAt: Timestamp): Tim
 }
 
 /**
- * The timestamp `expiresMs` after `stampedAt`, which is reported as the end of a lease. For information only: the leader's
- * monotonic clock decides the expiry.
+ * The timestamp `expiresMs` after `stampedAt`, which is reported as the end of a lease. The leader's monotonic clock decides the
+ * expiry, but a key also ends by this date (`actors/key-dates.ts`).
  */
 export function endOfLease(stampedAt: Timestamp, expiresMs: number): Timestamp {
   return { ...stampedAt, wall: wallMs(Math.min(stampedAt.wall + expiresMs, Number.MAX_SAFE_INTEGER)) };

@@ -43,7 +43,7 @@ export function executeNamed(
 ): Change {
   const { index, entry, window, apart } = applying;
   assert(operation !== undefined, () => `entry ${index} executes a write that was put off`);
-  const { stampedAt, keepsExpiry, stampsExtension, startsLeases } = entry;
+  const { stampedAt, keepsExpiry, stampsExtension, isUndated, startsLeases } = entry;
   const command = {
     requestId,
     basis,
@@ -51,6 +51,7 @@ export function executeNamed(
     operation,
     keepsExpiry,
     stampsExtension,
+    isUndated,
     startsLeases,
     take,
   };

@@ -148,20 +148,25 @@ export function extendedEntry(
   expiresMs: number | undefined,
   at: Timestamp,
 ): KeyEntry {
-  const before = command.keepsExpiry ? beforeExtension(current, at.wall) : current;
+  const { isUndated: _, ...before } = command.keepsExpiry ? beforeExtension(current, at.wall) : current;
   const life = lifetime(index, command, expiresMs);
   return command.stampsExtension ? { ...before, ...life, extendedAt: at } : { ...before, ...life };
 }
 
-export type Lifetime = Pick<KeyEntry, 'expires' | 'expiresMs' | 'armedAt'>;
+export type Lifetime = Pick<KeyEntry, 'expires' | 'expiresMs' | 'armedAt' | 'isUndated'>;
 
 /** No time to live. */
 export const FOR_EVER: Lifetime = { expires: ZERO_TIMESTAMP, expiresMs: 0, armedAt: logIndex(0) };
 
 /** The expiry fields for a time to live of `expiresMs` that starts with the log entry at `index`; `FOR_EVER` without `expiresMs`. */
-export function lifetime(index: LogIndex, { stampedAt }: Stamped, expiresMs: number | undefined): Lifetime {
+export function lifetime(
+  index: LogIndex,
+  { stampedAt, isUndated }: Stamped,
+  expiresMs: number | undefined,
+): Lifetime {
   if (expiresMs === undefined) return FOR_EVER;
-  return { expires: endOfLease(stampedAt, expiresMs), expiresMs, armedAt: index };
+  const life = { expires: endOfLease(stampedAt, expiresMs), expiresMs, armedAt: index };
+  return isUndated ? { ...life, isUndated } : life;
 }
 
 interface Fresh {
@@ -180,10 +185,15 @@ export function superseding(
   contents: Contents,
   current: KeyEntry | undefined,
   keepsHistory: boolean,
-  { value, lastModified, deleted = false, revisions: writes = 1 }: Fresh,
-  { expires, expiresMs, armedAt }: Lifetime,
+  fresh: Fresh,
+  { expires, expiresMs, armedAt, isUndated }: Lifetime,
   apart: Separated,
 ): NewVersion {
+  if (isUndated) {
+    const dated = superseding(contents, current, keepsHistory, fresh, { expires, expiresMs, armedAt }, apart);
+    return { ...dated, entry: { ...dated.entry, isUndated } };
+  }
+  const { value, lastModified, deleted = false, revisions: writes = 1 } = fresh;
   const { history, forgotten, paged } = keptVersions(contents, current, keepsHistory, apart);
   const openPage = current?.openPage;
   const next = revision(

@@ -152,6 +152,8 @@ export const CLUSTER_VERSIONS = {
       'marks',
       // Backups have the owners and leases of held locks.
       'locksInBackups',
+      // A key also ends by its date, unless it is marked as undated. Probes carry clocks.
+      'keyDates',
     ],
   },
 } as const;

@@ -17,6 +17,8 @@ export interface HostEnvironment {
 }
 
 /** Random words are fetched in batches of this size, because one call costs much more than one word. */
+const PAUSE_MS = 10;
+
 const WORDS = 256;
 
 /** The `process.hrtime` in milliseconds at which this thread's `performance.now()` was 0. */
@@ -35,10 +37,17 @@ export function realEnvironment(origin?: number): HostEnvironment {
   const words = new Uint32Array(WORDS);
   let next = WORDS;
   return {
-    clocks: () => ({
-      monotonic: monotonicMs(Math.floor(performance.now() + ahead)),
-      wall: wallMs(Date.now()),
-    }),
+    clocks() {
+      const before = performance.now();
+      const wall = Date.now();
+      const after = performance.now();
+      // A pause between the readings would look like a jump of the wall clock.
+      const isPaused = after - before > PAUSE_MS;
+      return {
+        monotonic: monotonicMs(Math.floor(after + ahead)),
+        wall: wallMs(isPaused ? Date.now() : wall),
+      };
+    },
     entropy() {
       if (next === WORDS) {
         getRandomValues(words);

@@ -22,6 +22,7 @@ import { checkStamps, type Stamps } from './check/stamps.js';
 import { checkNothingLeft } from './check/value-rules.js';
 import { checkWatches } from './check/watch-rules.js';
 import { checkClientHistory } from './client-history/check.js';
+import type { DateRules } from './check/date-rules.js';
 import type { ClientOperation } from './client-history/history.js';
 import { keepsToDrift, wallSpreadOf } from './leases.js';
 import { keyHistory, serviceHistory, type WorkInput, type WorkOutput } from './load.js';
@@ -44,6 +45,7 @@ interface Finished {
   readonly history: Clients<WorkInput, WorkOutput>['history'];
   readonly attempts: TransactionLoad['attempts'];
   readonly observed: readonly ClientOperation[];
+  readonly dates: DateRules;
   /** The nodes, with the pages of their keys read back from the disk. */
   readonly whole: NodeWorld['nodes'];
   readonly references: readonly Reference[];
@@ -56,7 +58,7 @@ interface Finished {
 export function judgeRun(
   scenario: KeyValueScenario,
   context: ToolContext,
-  { history, attempts, observed, whole, references, stamps, ranges, backups, watchers }: Finished,
+  { history, attempts, observed, dates, whole, references, stamps, ranges, backups, watchers }: Finished,
 ): ReturnType<NodeHooks['judge']> {
   const clocks = { keepToDrift: keepsToDrift(scenario), mayDifferMs: wallSpreadOf(scenario) };
   // If the faults destroyed too many disks, the remaining replicas may lack committed data.
@@ -72,7 +74,7 @@ export function judgeRun(
       context.nowUs(),
     ) ??
     failureBy(() => checkTransactions(attempts, final, context.nowUs(), context.listener), context.nowUs()) ??
-    failureBy(() => checkObserved(scenario, observed), context.nowUs()) ??
+    failureBy(() => checkObserved(scenario, observed, dates), context.nowUs()) ??
     failureBy(() => backups?.check(), context.nowUs());
   if (failure !== undefined) return { verdict: 'invalid', failure };
   const complete = keyHistory(history).filter(({ key }) => !hasManualTransaction(scenario, key));
@@ -103,10 +105,15 @@ export function judgeRun(
   };
 }
 
-function checkObserved(scenario: KeyValueScenario, observed: readonly ClientOperation[]): void {
+function checkObserved(
+  scenario: KeyValueScenario,
+  observed: readonly ClientOperation[],
+  dates: DateRules,
+): void {
   const [violation] = checkClientHistory(observed, {
     keepsToDrift: keepsToDrift(scenario),
     countsFromPrepare: scenario.settings.upgrade === undefined,
+    dates: { ended: dates.ended, earlyMs: dates.earlyMs() },
   });
   if (violation !== undefined) throw new PropertyBroken(violation.property, violation.detail);
 }

@@ -12,6 +12,7 @@ import { modelOfStore } from './backups/rules.js';
 import { damageLeft, startBitFlips } from './bit-flips.js';
 import { createHeapRules } from './check/heap-rules.js';
 import { createKeyPages } from './check/key-pages.js';
+import { createDateRules } from './check/date-rules.js';
 import type { NodeObserver } from './check/node-observer.js';
 import { createNodeRules } from './check/node-rules.js';
 import type { Reference } from './check/reference.js';
@@ -68,8 +69,9 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
   const space = createSpaceRules(minFreeDiskBytes, threads?.taken);
   const heaps = settings.fillsHeaps === true ? createHeapRules(threads !== undefined) : undefined;
   const isFull = (): boolean => space.isLow() || heaps?.mayRefuse() === true;
+  const dates = createDateRules(scenario, context.nowUs);
   const ofNodes = createNodeRules(
-    { ...ruleSettingsOf(scenario), isDiskLow: isFull, threadTurn: threads?.turn },
+    { ...ruleSettingsOf(scenario), dates, isDiskLow: isFull, threadTurn: threads?.turn },
     context,
     pages,
     references,
@@ -182,6 +184,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
         history: clients?.history ?? [],
         attempts: ownWork?.attempts ?? [],
         observed: side.history,
+        dates,
         whole: pages.wholeNodes(nodes()),
         references,
         stamps,

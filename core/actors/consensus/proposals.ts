@@ -35,6 +35,7 @@ import { propose } from '../../raft/replication.js';
 import { encodeCommand } from '../../wire/operations/command.js';
 import { findStoredRetry } from '../../wire/records/retry-blocks.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
+import { isUndated } from '../key-dates.js';
 import { mayExtend } from '../operation-kinds.js';
 import { newTimestamp } from '../outbox.js';
 import { startsLeases } from '../prepared-leases.js';
@@ -136,7 +137,8 @@ export function proposeOperation(
     (addition ?? rows) === undefined ? plain : { ...plain, ...addition, ...(rows && { rows }) };
   const ticked = tick === undefined ? command : { ...command, tick };
   const timed: Command = startsLeases(turn, operation) ? { ...ticked, startsLeases: true } : ticked;
-  const proposal = propose(opened.raftTurn, payloadOf(turn, opened, timed, mayExtend(operation)));
+  const dated: Command = isUndated(turn, operation, plain.stampedAt) ? { ...timed, isUndated: true } : timed;
+  const proposal = propose(opened.raftTurn, payloadOf(turn, opened, dated, mayExtend(operation)));
   if (proposal.type === 'Refused') {
     const { why } = proposal;
     const refused = tryAgain(opened, `the leader cannot take the write now: ${why}`);

@@ -21,6 +21,7 @@ import { mayHaveMore } from '../../partition/expired.js';
 import { answerRead } from '../../partition/execute.js';
 import type { PartitionState } from '../../partition/partition.js';
 import type { TransactionId } from '../../operations/transaction-command.js';
+import { isEnabled } from '../../versions/cluster-version.js';
 import { answer, executed, tryAgain } from '../answer.js';
 import { isEphemeral, isTransactionLocking, isTransactionWrite } from '../operation-kinds.js';
 import { leadingState, presentState, withSweepTime } from '../leader-state.js';
@@ -32,7 +33,7 @@ import { displaceLocks, executeLocking, refusedByLock, releaseAfter } from './lo
 import { refusedByBound } from './prepared-bound.js';
 import { beginTrimming, trimIfDue, trimNow, trimProposed } from './retention.js';
 import { newKeyValues, type KeyValues } from './state.js';
-import { catchUp, findLeases, sweepIfDue, sweepProposed } from '../sweep.js';
+import { catchUp, findLeases, followTime, sweepIfDue, sweepProposed } from '../sweep.js';
 import { resolveBlocker, resolveNow, takeWaiting, wait } from './waiting.js';
 import { missingForOperation } from '../../partition/paging/footprint.js';
 import { fenced } from '../../partition/ranges/fence.js';
@@ -45,6 +46,7 @@ import { answersIn, isUnrecorded, wasPutOff, withoutPutOff } from '../../operati
 import { namedIn, soleOperationOf } from '../../operations/log-entry.js';
 
 export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void {
+  followTime(turn, own);
   switch (message.type) {
     case 'LeadershipChanged':
       return leadershipChanged(turn, own, message);
@@ -192,6 +194,10 @@ function read(turn: Turn, own: KeyValues, execution: Execution, operation: ReadO
   if (refused !== undefined) return answer(turn, execution, refused);
   if (isHeldUp(turn, own, execution, partition)) return;
   const state = presentState(own);
+  // After a downtime, any key that the leader has not found yet may be past its date.
+  const isSearching = state.unseen?.space === 'key' && isEnabled(turn, 'keyDates');
+  if (isSearching && beginsListing(turn, partition, operation))
+    return answer(turn, execution, tryAgain(own.group, 'the leader is still looking for expired keys'));
   const isBehind = isAnyDue(state.leases, turn.now.monotonic);
   const awaitsSweep = (isBehind || isAnyEnding(state.leases)) && beginsListing(turn, partition, operation);
   if (awaitsSweep && isBehind) return answer(turn, execution, tryAgain(own.group, SWEEP_IS_BEHIND));

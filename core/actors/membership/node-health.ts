@@ -7,6 +7,7 @@ import { reliefOf, unwantedLeaders } from '../../health/verdict.js';
 import type { GroupId, NodeId } from '../../machine/units.js';
 import { memberOf } from '../../placement/roster.js';
 import { isEnabled } from '../../versions/cluster-version.js';
+import { clockReading } from '../clocks.js';
 import { hasEphemeral } from '../group-contents.js';
 import { rosterOfGroup } from '../group-rosters.js';
 import { sendAtOnce } from '../outbox.js';
@@ -37,7 +38,9 @@ export function probeIfDue(turn: Turn, own: MembershipActor): void {
         isBusy: isBusy(turn, own),
       });
   own.state = { ...own.state, health };
-  for (const { to, probe } of probes) sendAtOnce(turn, to, { type: 'HealthProbe', probe });
+  const clock = isEnabled(turn, 'keyDates') ? clockReading(turn) : undefined;
+  for (const { to, probe } of probes)
+    sendAtOnce(turn, to, { type: 'HealthProbe', probe, ...(clock && { clock }) });
   if ((health?.isAvoided ?? false) !== (known?.isAvoided ?? false)) willToLeadChanged(turn, own);
 }
 

@@ -141,7 +141,11 @@ function prepare(contents: Contents, moment: Moment, operation: PrepareOperation
     let prepared: PreparedTransaction = { anchor, preparedAt: at, index, writes };
     if (origin !== undefined) prepared = { ...prepared, origin };
     if (command.startsLeases && givesLeases(writes))
-      prepared = { ...prepared, leasesFrom: command.stampedAt };
+      prepared = {
+        ...prepared,
+        leasesFrom: command.stampedAt,
+        ...(command.isUndated && { isUndated: true }),
+      };
     transactions = withPrepared(transactions, transaction, prepared);
   }
   return { contents: withChanges(contents, contents.keys, transactions, at), outcome };
@@ -254,7 +258,10 @@ function settle(contents: Contents, { index, command, apart }: Moment, operation
   );
   const publication = {
     index: leasesFrom === undefined ? index : prepared.index,
-    command: leasesFrom === undefined ? command : { ...command, stampedAt: leasesFrom },
+    command:
+      leasesFrom === undefined
+        ? command
+        : { ...command, stampedAt: leasesFrom, isUndated: prepared.isUndated },
     at,
     unchangedSince,
     apart,

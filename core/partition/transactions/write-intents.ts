@@ -75,6 +75,8 @@ export interface PreparedTransaction {
    * and before cluster version 8.
    */
   readonly leasesFrom?: Timestamp;
+  /** As in the command that prepared it. */
+  readonly isUndated?: true;
 }
 
 export function givesLeases(writes: readonly StagedWrite[]): boolean {

@@ -30,6 +30,7 @@ import { message } from '../schema/message.js';
 import { oneOf, type Alternatives } from '../schema/one-of.js';
 import { explicitUnsigned, optional, orElse } from '../schema/optional.js';
 import { optionalPart, part, repeated } from '../schema/parts.js';
+import { CLOCK } from './clock.js';
 import { checkedRequestId } from '../values.js';
 import { PLACEMENT_COMMANDS, PLACEMENT_REPORT } from './placement.js';
 
@@ -163,7 +164,11 @@ const PROBE = message<Probe>('Probe', {
 });
 
 /** Measures the link between two members. */
-const HEALTH_PROBE = message<HealthProbe>('HealthProbe', { type: 'HealthProbe', probe: part(1, PROBE) });
+const HEALTH_PROBE = message<HealthProbe>('HealthProbe', {
+  type: 'HealthProbe',
+  probe: part(1, PROBE),
+  clock: optionalPart(2, CLOCK), // From cluster version 9 on.
+});
 
 export const CLUSTER_MESSAGES: Alternatives<ClusterMessage> = {
   RosterAsk: [50, ROSTER_ASK],

@@ -168,6 +168,8 @@ export const COMMAND = hotMessage<CommandFields>(
     startsLeases: optional(bool(110)),
     /** If this command extends a key's time to live, the key records the time. From cluster version 9 on. */
     stampsExtension: optional(bool(125)),
+    /** The keys that get a time to live from this command do not end by their date. From cluster version 9 on. */
+    isUndated: optional(bool(126)),
   },
   (reader, { operation, take, trim, reclaim, rows }) => {
     if (rows !== undefined && operation.type !== 'Set') refuse(reader, 'rows', operation);

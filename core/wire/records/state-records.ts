@@ -69,6 +69,7 @@ export const KEY_ENTRY_WITH_VIEWS = hotMessage<NamedEntry>(
       isStripped, // The key has expired, and retention has removed its value.
       earlierExpiries, // The expiries that extensions have replaced, oldest first: the first expiry and the newest three.
       extendedAt: optional(timestamp(25)), // When its time to live was last replaced. From cluster version 9 on.
+      isUndated: optional(bool(26)), // Only its time to live ends it, and not `expires`. From cluster version 9 on.
       openPage: optionalPart(14, OPEN_PAGE), // The newest archived versions. Their revisions are below those of `history`.
     }),
   },

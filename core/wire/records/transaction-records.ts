@@ -36,6 +36,7 @@ export const PREPARED_TRANSACTION = message<OfTransaction<PreparedTransaction>>(
       writes: repeated(5, KEPT_WRITE), // One or more, each for a different key.
       origin: optional(text(6)), // The label of the transaction.
       leasesFrom: optional(timestamp(7)), // When the times to live of its writes began. From cluster version 8 on.
+      isUndated: optional(bool(15)), // The clock that gave `leases_from` may have been far behind. From cluster version 9 on.
     }),
   },
   (reader, { record }) => {

@@ -594,8 +594,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'KeyEntry key():10 entry{value:18+/18,98 revision:24 deleted:32 lastModified!:42 expires:50 lapsedAt:58 expiresMs:64 armedAt:72 history():82 forgotten?:88 revisions?:104 isStripped?:160 earlierExpiries?():170 extendedAt?:202 openPage?:114}':
-  ({ key, value, revision, deleted, lastModified, expires, lapsedAt, expiresMs, armedAt, history, forgotten, revisions, isStripped, earlierExpiries, extendedAt, openPage }: Columns<'key' | 'value' | 'revision' | 'deleted' | 'lastModified' | 'expires' | 'lapsedAt' | 'expiresMs' | 'armedAt' | 'history' | 'forgotten' | 'revisions' | 'isStripped' | 'earlierExpiries' | 'extendedAt' | 'openPage'>, rule) => ({
+  'KeyEntry key():10 entry{value:18+/18,98 revision:24 deleted:32 lastModified!:42 expires:50 lapsedAt:58 expiresMs:64 armedAt:72 history():82 forgotten?:88 revisions?:104 isStripped?:160 earlierExpiries?():170 extendedAt?:202 isUndated?:208 openPage?:114}':
+  ({ key, value, revision, deleted, lastModified, expires, lapsedAt, expiresMs, armedAt, history, forgotten, revisions, isStripped, earlierExpiries, extendedAt, isUndated, openPage }: Columns<'key' | 'value' | 'revision' | 'deleted' | 'lastModified' | 'expires' | 'lapsedAt' | 'expiresMs' | 'armedAt' | 'history' | 'forgotten' | 'revisions' | 'isStripped' | 'earlierExpiries' | 'extendedAt' | 'isUndated' | 'openPage'>, rule) => ({
     write(writer, it) {
       key.write(writer, 10, it.key);
       value.write(writer, 18, (it.entry as Properties).value);
@@ -614,9 +614,10 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ((it.entry as Properties).isStripped !== undefined) isStripped.write(writer, 160, (it.entry as Properties).isStripped);
       if ((it.entry as Properties).earlierExpiries !== undefined) earlierExpiries.write(writer, 170, (it.entry as Properties).earlierExpiries);
       if ((it.entry as Properties).extendedAt !== undefined) extendedAt.write(writer, 202, (it.entry as Properties).extendedAt);
+      if ((it.entry as Properties).isUndated !== undefined) isUndated.write(writer, 208, (it.entry as Properties).isUndated);
     },
     read(reader) {
-      let $key = key.initial, $value = value.initial, $revision = revision.initial, $deleted = deleted.initial, $lastModified = lastModified.initial, $expires = expires.initial, $lapsedAt = lapsedAt.initial, $expiresMs = expiresMs.initial, $armedAt = armedAt.initial, $history = history.initial, $forgotten = forgotten.initial, $revisions = revisions.initial, $isStripped = isStripped.initial, $earlierExpiries = earlierExpiries.initial, $extendedAt = extendedAt.initial, $openPage = openPage.initial, other;
+      let $key = key.initial, $value = value.initial, $revision = revision.initial, $deleted = deleted.initial, $lastModified = lastModified.initial, $expires = expires.initial, $lapsedAt = lapsedAt.initial, $expiresMs = expiresMs.initial, $armedAt = armedAt.initial, $history = history.initial, $forgotten = forgotten.initial, $revisions = revisions.initial, $isStripped = isStripped.initial, $earlierExpiries = earlierExpiries.initial, $extendedAt = extendedAt.initial, $isUndated = isUndated.initial, $openPage = openPage.initial, other;
       while (reader.pos < reader.len) {
         const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
         if (tag === 10) $key = key.read(reader, key.what, $key);
@@ -634,6 +635,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else if (tag === 160) $isStripped = isStripped.read(reader, isStripped.what, $isStripped);
         else if (tag === 170) $earlierExpiries = earlierExpiries.read(reader, earlierExpiries.what, $earlierExpiries);
         else if (tag === 202) $extendedAt = extendedAt.read(reader, extendedAt.what, $extendedAt);
+        else if (tag === 208) $isUndated = isUndated.read(reader, isUndated.what, $isUndated);
         else if (tag === 114) $openPage = openPage.read(reader, openPage.what, $openPage);
         else if ((other = value.readingOf(tag))) $value = other.read(reader, other.what, $value);
         else skipField(reader, tag);
@@ -644,6 +646,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ($isStripped !== isStripped.initial) $entry.isStripped = $isStripped;
       if ($earlierExpiries !== earlierExpiries.initial) $entry.earlierExpiries = earlierExpiries.value(reader, $earlierExpiries, earlierExpiries.what);
       if ($extendedAt !== extendedAt.initial) $entry.extendedAt = $extendedAt;
+      if ($isUndated !== isUndated.initial) $entry.isUndated = $isUndated;
       if ($openPage !== openPage.initial) $entry.openPage = $openPage;
       const made: Record<string, unknown> = { key: key.value(reader, $key, key.what), entry: $entry };
       rule?.(reader, made);
@@ -1085,8 +1088,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'Command requestId():10 basis:16 stampedAt!:26 operation!:34+/34 lapsed?():162 take?:170+/170 trim?:442 reclaim?:722 rows?():786 tick?:762 isUpgraded?:456 keepsExpiry?:736/736@464 tellsExpiries?:1120 skipsDead?:728/728@768 versionsPerBlock?():776 startsLeases?:880 stampsExtension?:1000':
-  ({ requestId, basis, stampedAt, operation, lapsed, take, trim, reclaim, rows, tick, isUpgraded, keepsExpiry, tellsExpiries, skipsDead, versionsPerBlock, startsLeases, stampsExtension }: Columns<'requestId' | 'basis' | 'stampedAt' | 'operation' | 'lapsed' | 'take' | 'trim' | 'reclaim' | 'rows' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'tellsExpiries' | 'skipsDead' | 'versionsPerBlock' | 'startsLeases' | 'stampsExtension'>, rule) => ({
+  'Command requestId():10 basis:16 stampedAt!:26 operation!:34+/34 lapsed?():162 take?:170+/170 trim?:442 reclaim?:722 rows?():786 tick?:762 isUpgraded?:456 keepsExpiry?:736/736@464 tellsExpiries?:1120 skipsDead?:728/728@768 versionsPerBlock?():776 startsLeases?:880 stampsExtension?:1000 isUndated?:1008':
+  ({ requestId, basis, stampedAt, operation, lapsed, take, trim, reclaim, rows, tick, isUpgraded, keepsExpiry, tellsExpiries, skipsDead, versionsPerBlock, startsLeases, stampsExtension, isUndated }: Columns<'requestId' | 'basis' | 'stampedAt' | 'operation' | 'lapsed' | 'take' | 'trim' | 'reclaim' | 'rows' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'tellsExpiries' | 'skipsDead' | 'versionsPerBlock' | 'startsLeases' | 'stampsExtension' | 'isUndated'>, rule) => ({
     write(writer, it) {
       requestId.write(writer, 10, it.requestId);
       basis.write(writer, 16, it.basis);
@@ -1104,10 +1107,11 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if (it.rows !== undefined) rows.write(writer, 786, it.rows);
       if (it.startsLeases !== undefined) startsLeases.write(writer, 880, it.startsLeases);
       if (it.stampsExtension !== undefined) stampsExtension.write(writer, 1000, it.stampsExtension);
+      if (it.isUndated !== undefined) isUndated.write(writer, 1008, it.isUndated);
       if (it.tellsExpiries !== undefined) tellsExpiries.write(writer, 1120, it.tellsExpiries);
     },
     read(reader) {
-      let $requestId = requestId.initial, $basis = basis.initial, $stampedAt = stampedAt.initial, $operation = operation.initial, $lapsed = lapsed.initial, $take = take.initial, $trim = trim.initial, $reclaim = reclaim.initial, $rows = rows.initial, $tick = tick.initial, $isUpgraded = isUpgraded.initial, $keepsExpiry = keepsExpiry.initial, $tellsExpiries = tellsExpiries.initial, $skipsDead = skipsDead.initial, $versionsPerBlock = versionsPerBlock.initial, $startsLeases = startsLeases.initial, $stampsExtension = stampsExtension.initial, other;
+      let $requestId = requestId.initial, $basis = basis.initial, $stampedAt = stampedAt.initial, $operation = operation.initial, $lapsed = lapsed.initial, $take = take.initial, $trim = trim.initial, $reclaim = reclaim.initial, $rows = rows.initial, $tick = tick.initial, $isUpgraded = isUpgraded.initial, $keepsExpiry = keepsExpiry.initial, $tellsExpiries = tellsExpiries.initial, $skipsDead = skipsDead.initial, $versionsPerBlock = versionsPerBlock.initial, $startsLeases = startsLeases.initial, $stampsExtension = stampsExtension.initial, $isUndated = isUndated.initial, other;
       while (reader.pos < reader.len) {
         const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
         if (tag === 10) $requestId = requestId.read(reader, requestId.what, $requestId);
@@ -1127,6 +1131,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else if (tag === 776) $versionsPerBlock = versionsPerBlock.read(reader, versionsPerBlock.what, $versionsPerBlock);
         else if (tag === 880) $startsLeases = startsLeases.read(reader, startsLeases.what, $startsLeases);
         else if (tag === 1000) $stampsExtension = stampsExtension.read(reader, stampsExtension.what, $stampsExtension);
+        else if (tag === 1008) $isUndated = isUndated.read(reader, isUndated.what, $isUndated);
         else if ((other = operation.readingOf(tag))) $operation = other.read(reader, other.what, $operation);
         else if ((other = take.readingOf(tag))) $take = other.read(reader, other.what, $take);
         else skipField(reader, tag);
@@ -1147,6 +1152,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ($versionsPerBlock !== versionsPerBlock.initial) made.versionsPerBlock = versionsPerBlock.value(reader, $versionsPerBlock, versionsPerBlock.what);
       if ($startsLeases !== startsLeases.initial) made.startsLeases = $startsLeases;
       if ($stampsExtension !== stampsExtension.initial) made.stampsExtension = $stampsExtension;
+      if ($isUndated !== isUndated.initial) made.isUndated = $isUndated;
       rule?.(reader, made);
       return made;
     },

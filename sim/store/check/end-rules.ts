@@ -4,7 +4,7 @@
  *
  * The rule uses only the leader's clock, so it holds under any clock fault. A time to live counts from when the leader applied
  * the entry that set it. If it was set in an earlier term, the ticks in the log bound what remains. It may last longer by the
- * drift that two clocks may have between them.
+ * drift that two clocks may have between them. A key must also have ended once the clocks of a majority are past its date.
  */
 
 import { compareTimestamps, type Timestamp } from '../../../core/clock/hybrid-clock.js';
@@ -19,7 +19,7 @@ import { decodeEntry } from '../../../core/wire/operations/command.js';
 import { PropertyBroken } from '../../world/state.js';
 import type { Reference } from './reference.js';
 import { acceptedAt, keysRead } from './validated-keys.js';
-import { isThere } from './reference/keys.js';
+import { isThere, type KeyFact } from './reference/keys.js';
 import { mostLeft, type Lease } from './reference/lease-clock.js';
 import { isFrozenAt } from './reference/ownership.js';
 import { stateAt } from './reference/timeline.js';
@@ -42,6 +42,8 @@ export interface NodeFacts {
   readonly sweeps: boolean;
   /** Whether it has the feature `validatedExpiry`. */
   readonly validates: boolean;
+  /** A key must have ended by its date if its `expires` is before this wall time (`date-rules.ts`). */
+  readonly overdueBefore?: number | undefined;
 }
 
 export interface Shown {
@@ -64,6 +66,8 @@ interface Leadership {
   unsureUntilMs: number;
   /** Whether it has had leases for which its table had no room. */
   hasPaged?: true;
+  /** As of its last turn. */
+  overdueBefore?: number | undefined;
 }
 
 interface Proposal {
@@ -71,15 +75,18 @@ interface Proposal {
   readonly payload: Uint8Array | undefined;
   /** False while an upgrade is pending: a new leader then proposes commits before it knows of expiries. */
   readonly validates: boolean;
+  readonly overdueBefore: number | undefined;
 }
 
 /** A leader's use of a key or lock at the time `atMs`. */
 interface Use {
   readonly node: number;
   readonly name: string;
-  readonly lease: Lease | undefined;
+  readonly lease: (Lease & Partial<Pick<KeyFact, 'expires' | 'isUndated'>>) | undefined;
   readonly atMs: number;
   readonly answeredMs: number;
+  /** Only for a use of a key at the present time. */
+  readonly overdueBefore?: number | undefined;
   readonly what: string;
 }
 
@@ -103,8 +110,14 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
   };
 
   const checkLease = (leadership: Leadership, reference: Reference, use: Use): void => {
-    const { node, name, lease, atMs, answeredMs, what } = use;
+    const { node, name, lease, atMs, answeredMs, what, overdueBefore = -Infinity } = use;
     if (lease === undefined || lease.expiresMs === 0) return;
+    const overdueMs = lease.isUndated === true ? 0 : overdueBefore - (lease.expires?.wall ?? Infinity);
+    if (overdueMs > 0)
+      throw new PropertyBroken(
+        'no key outlives its date',
+        `group ${reference.group}, node ${node}: ${what} ${name}, although the clocks of a majority have been well past its date for ${Math.ceil(overdueMs)} ms`,
+      );
     const lateMs = atMs - lastMomentOf(leadership, reference, lease);
     if (lateMs <= allowanceOf(leadership, lease, answeredMs)) return;
     throw new PropertyBroken(
@@ -123,13 +136,14 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
         index <= partition.applied;
         index += 1
       ) {
-        const { atMs = 0, payload, validates } = proposed[index - start] ?? {};
+        const { atMs = 0, payload, validates, overdueBefore } = proposed[index - start] ?? {};
         if (validates !== true) continue;
         const use = {
           node: raft.self,
           atMs,
           answeredMs: appliedAtMs[index - start] ?? atMs,
           what: VALIDATES,
+          overdueBefore,
         };
         for (const accepted of acceptedAt(reference, index, payload))
           for (const name of keysRead(reference, accepted, index - 1))
@@ -140,7 +154,7 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
             });
       }
     },
-    noted(before, { raft, partition, keyValues, locks }, nowMs, { sweeps, validates }) {
+    noted(before, { raft, partition, keyValues, locks }, nowMs, { sweeps, validates, overdueBefore }) {
       const mine = ofNode(raft.self);
       if (raft.role !== 'leader') {
         if (before?.raft.role === 'leader') mine.delete(raft.group);
@@ -160,7 +174,13 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
       const { start, appliedAtMs, proposed } = leadership;
       while (start + appliedAtMs.length <= partition.applied) appliedAtMs.push(nowMs);
       for (let index = start + proposed.length; index <= raft.log.lastIndex; index += 1)
-        proposed.push({ atMs: nowMs, payload: radixGet(raft.log.entries, index)?.payload, validates });
+        proposed.push({
+          atMs: nowMs,
+          payload: radixGet(raft.log.entries, index)?.payload,
+          validates,
+          overdueBefore,
+        });
+      leadership.overdueBefore = overdueBefore;
       if ((keyValues?.leases.paged ?? locks?.leases.paged) !== undefined) leadership.hasPaged = true;
       if (!sweeps || !sweepsAll(keyValues, nowMs) || !sweepsAll(before?.keyValues, nowMs))
         leadership.unsureUntilMs = nowMs;
@@ -175,6 +195,17 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
       const nowMs = proposal?.atMs ?? answeredMs;
       const check = (name: string, lease: Lease | undefined, atMs: number, what: string): void =>
         checkLease(leadership, reference, { node, name, lease, atMs, answeredMs, what });
+      const { overdueBefore } = proposal ?? leadership;
+      const checkNow = (name: string, what: string): void =>
+        checkLease(leadership, reference, {
+          node,
+          name,
+          lease: leaseOf(name),
+          atMs: nowMs,
+          answeredMs,
+          what,
+          overdueBefore,
+        });
       // A key that is frozen for a move to another partition does not expire in this one.
       const leaseOf = (key: string): Lease | undefined =>
         isFrozenAt(reference, key, index) ? undefined : stateAt(reference.keys, key, index);
@@ -187,12 +218,12 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
         );
       if (operation.type === 'Validate') {
         for (const key of told.code === TransactionCode.done ? keysRead(reference, operation, index) : [])
-          check(key, leaseOf(key), nowMs, VALIDATES);
+          checkNow(key, VALIDATES);
         return;
       }
       const at = 'at' in operation ? operation.at : undefined;
       if (at === undefined) {
-        for (const key of keysShown(operation, told)) check(key, leaseOf(key), nowMs, 'it shows');
+        for (const key of keysShown(operation, told)) checkNow(key, 'it shows');
         if (operation.type !== 'Scan' || told.family !== 'page' || !told.hasMore) return;
         if (leadership.unsureUntilMs >= nowMs || reference.stages.length > 0) return;
         for (const key of keysAfter(reference, operation, told.lastKey, index))

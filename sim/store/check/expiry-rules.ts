@@ -4,19 +4,22 @@
  *
  * True time is checked only in runs whose clocks stay within the configured drift. A leader starts a time to live when it applies
  * the entry that sets it, which is never before the commit. So the rule counts from the commit. A later expiry is allowed.
+ * A key may also end by its date, which `date-rules.ts` judges.
  */
 
 import { radixGet } from '../../../core/collections/radix-array.js';
 import { decodeEntry } from '../../../core/wire/operations/command.js';
 import { PropertyBroken } from '../../world/state.js';
+import type { DateRules } from './date-rules.js';
 import type { Raft } from './raft/group-history.js';
 import { armedBy, type Reference } from './reference.js';
+import type { KeyFact } from './reference/keys.js';
 
 export interface ExpiryRules {
   /** Records that all entries which the reference model has executed are committed by now. */
   executed(reference: Reference): void;
   /** Checks the entries that a group's leader has proposed in a turn. */
-  checkProposed(reference: Reference, before: Raft | undefined, after: Raft): void;
+  checkProposed(reference: Reference, before: Raft | undefined, after: Raft, hasDates?: boolean): void;
 }
 
 /** Clocks that are slowed down or sped up lose fractions of a millisecond. */
@@ -28,6 +31,7 @@ export function createExpiryRules(
   driftPercent: number,
   nowUs: () => number,
   reach: (feature: string) => void,
+  dates?: DateRules,
 ): ExpiryRules {
   /** By group: when each index was first known to be committed. */
   const committedAtUs: number[][] = [];
@@ -47,7 +51,7 @@ export function createExpiryRules(
         );
       }
     },
-    checkProposed(reference, before, after) {
+    checkProposed(reference, before, after, hasDates = false) {
       if (after.role !== 'leader' || before?.log === after.log) return;
       const first = (before?.log.lastIndex ?? after.log.baseIndex) + 1;
       for (let index = first; index <= after.log.lastIndex; index += 1) {
@@ -55,6 +59,8 @@ export function createExpiryRules(
         // Entries of other leaders were checked when those proposed them.
         if (entry === undefined || entry.payload.length === 0 || entry.term !== after.term) continue;
         const decoded = decodeEntry(entry.payload);
+        if (decoded.ok && hasDates) dates?.proposed(decoded.value);
+        if (decoded.ok && decoded.value.isUndated) reach('time to live given without a date');
         for (const expiry of (decoded.ok ? decoded.value.lapsed : undefined) ?? []) {
           const { space, name, armedAt, agoMs = 0 } = expiry;
           const say = (what: string): never => {
@@ -70,10 +76,17 @@ export function createExpiryRules(
           // the maximum drift.
           const agoUs = (agoMs * 100_000) / (100 + driftPercent);
           const livedUs = nowUs() - agoUs - (timesOf(after.group)[armedAt] ?? nowUs());
-          if (!trustsClocks || livedUs >= expiresMs * 1_000 - ROUNDING_US) continue;
+          const dated = space === 'key' && hasDates ? factArmedAt(reference, name, armedAt) : undefined;
+          const isByDate = dated !== undefined && dates?.hasPassed(name, dated, agoUs / 1_000) === true;
+          if (isByDate) reach('key ended after its date');
+          if (!trustsClocks || isByDate || livedUs >= expiresMs * 1_000 - ROUNDING_US) continue;
           say(`${Math.floor(livedUs / 1_000)} ms after that, but it was to live for ${expiresMs} ms`);
         }
       }
     },
   };
+}
+
+function factArmedAt({ keys }: Reference, key: string, armedAt: number): KeyFact | undefined {
+  return keys.get(key)?.findLast(({ state }) => state.armedAt === armedAt)?.state;
 }

@@ -85,10 +85,15 @@ export function checkGroups(
     ends.noted(known, group, nowMs, {
       sweeps: ofNode.expirySweepMs !== 0 && hasFeature(after.membership, 'leaseClock'),
       validates: hasFeature(after.membership, 'validatedExpiry'),
+      // A worker thread hears of the clocks late.
+      overdueBefore:
+        thread === undefined && group.raft.role === 'leader'
+          ? rules.settings.dates?.overdueBefore()
+          : undefined,
     });
     ends.checkCommits(reference, known, group);
     expiries.executed(reference);
-    expiries.checkProposed(reference, known?.raft, group.raft);
+    expiries.checkProposed(reference, known?.raft, group.raft, hasFeature(after.membership, 'keyDates'));
     checkPartition(reference, isCopy ? undefined : known, group, retryWindow, pages);
   }
 }

@@ -13,6 +13,7 @@ import type { RunContext } from '../../system/system.js';
 import { createAnswerRules, type AnswerRules } from './answers.js';
 import { createClockRules, type ClockLimits, type ClockRules } from './clock-rules.js';
 import { createEndRules, type EndRules } from './end-rules.js';
+import type { DateRules } from './date-rules.js';
 import { createExpiryRules, type ExpiryRules } from './expiry-rules.js';
 import type { KeyPages } from './key-pages.js';
 import { createLeadRules, type LeadRules } from './lead-rules.js';
@@ -49,6 +50,8 @@ export interface RuleSettings {
   /** See `NodeOptions`. */
   readonly maxClockDriftPercent: number;
   readonly clocks?: ClockLimits | undefined;
+  /** If absent, no key may end by its date. */
+  readonly dates?: DateRules | undefined;
   /** Whether the disk of the node whose turn it is has little free space, or it knows of a full heap; absent for never. */
   readonly isDiskLow?: () => boolean;
   /** For nodes with threads: the turn that is being checked. Its states include the groups of all threads. */
@@ -202,6 +205,7 @@ export function createNodeRuleState(
     settings.maxClockDriftPercent,
     () => context.nowUs(),
     reach,
+    settings.dates,
   );
   const transactions = createTransactionRules(reach);
   const values = createValueRules({

@@ -167,6 +167,7 @@ function checkStart(
   noteWritten(node, step.effects);
   for (const { state } of pages.wholeNodes([step])) values.started(node, state);
   clocks?.read(node, boot.now);
+  rules.settings.dates?.read(node, boot.now, step.state);
   contact.started(node, startedMs);
   const changed = changedGroups(undefined, step.state);
   checkGroups(rules, changed, step.state, boot.now.monotonic);
@@ -233,6 +234,7 @@ function checkStep(
   checkChunksTaken(node, before, step.state, turn.events);
   checkPartsKept(node, before, step.state, step.effects);
   clocks?.read(node, turn.now);
+  rules.settings.dates?.read(node, turn.now, step.state);
   if ((step.state.coordination?.deadlocks ?? 0) > (before.coordination?.deadlocks ?? 0))
     reach('a victim of a deadlock');
   const purged: GroupState[] = [];

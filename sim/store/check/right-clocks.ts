@@ -1,9 +1,9 @@
-/** Checks that no node takes a right clock for a wrong one, in runs whose clocks are right and whose messages are quick. */
+/** Checks that no node takes a right clock for a wrong one, in runs whose clocks are right. Without probes, messages must be quick too. */
 
 import { NODE_TUNING } from '../../../core/settings/tuning.js';
 import type { Fault } from '../../scenario/fault.js';
 import { PropertyBroken } from '../../world/state.js';
-import { wallSpreadOf } from '../leases.js';
+import { driftPercentOf, wallSpreadOf } from '../leases.js';
 import type { KeyValueScenario } from '../settings.js';
 import type { NodeObserver } from './node-observer.js';
 
@@ -19,21 +19,28 @@ const HARMLESS: readonly Fault['type'][] = [
 ];
 
 export function watchRightClocks(observer: NodeObserver, scenario: KeyValueScenario): NodeObserver {
-  if (!hasRightClocks(scenario)) return observer;
+  const isMeasured =
+    (scenario.settings.node.healthyAfterMs ?? 0) > 0 && scenario.settings.upgrade === undefined;
+  if (!(isMeasured ? hasEqualClocks(scenario) : hasRightClocks(scenario))) return observer;
   return {
     ...observer,
     stepped(node, before, turn, step, bent) {
       observer.stepped(node, before, turn, step, bent);
       const { lastWrong } = step.state.time;
-      // A node that has just started has no estimate yet, and takes the first reports as they are.
-      if (before.time.source === 'own' || lastWrong === undefined || lastWrong === before.time.lastWrong)
-        return;
+      // Without probes, a node that has just started takes the first reports as they are.
+      const isFirst = before.time.source === 'own' && !isMeasured;
+      if (isFirst || lastWrong === undefined || lastWrong === before.time.lastWrong) return;
       throw new PropertyBroken(
         'a right clock is used',
         `node ${node} takes its wall clock to be ${lastWrong.aheadMs} ms ahead, but all clocks are right`,
       );
     },
   };
+}
+
+function hasEqualClocks(scenario: KeyValueScenario): boolean {
+  const { maxClockErrorMs = NODE_TUNING.maxClockErrorMs.default } = scenario.settings.node;
+  return driftPercentOf(scenario) === 0 && wallSpreadOf(scenario) < maxClockErrorMs / 4;
 }
 
 function hasRightClocks(scenario: KeyValueScenario): boolean {

@@ -8,6 +8,7 @@
 
 import { keySpaceOf } from '../../../core/keys/partition-of-key.js';
 import { MARK_EVERY_MS } from '../../../core/leases/paged-leases.js';
+import { NODE_TUNING } from '../../../core/settings/tuning.js';
 import {
   describeOperation,
   isCurrent,
@@ -23,6 +24,11 @@ export interface LeasePromises {
   readonly keepsToDrift: boolean;
   /** False before cluster version 8, where a transaction's times to live begin when it is settled. */
   readonly countsFromPrepare: boolean;
+  /**
+   * The keys that may have ended by their date, and how early the errors of a majority of the clocks allow that. If absent, the clocks
+   * are right, and any key may have ended so that has lived long enough.
+   */
+  readonly dates?: { readonly ended: ReadonlySet<string>; readonly earlyMs: number };
 }
 
 interface Lease {
@@ -43,7 +49,7 @@ export function outlasting(timeToLiveMs: number): number {
 
 export function* expiryViolations(
   history: readonly ClientOperation[],
-  { keepsToDrift, countsFromPrepare }: LeasePromises,
+  { keepsToDrift, countsFromPrepare, dates }: LeasePromises,
 ): Iterable<Violation> {
   const leases = leasesIn(history);
   const ended = new Map<Lease, ClientOperation>();
@@ -51,12 +57,21 @@ export function* expiryViolations(
     const reader = firstToMiss(lease);
     if (reader !== undefined) ended.set(lease, reader);
   }
+  // A key that has ended by its date proves nothing of an earlier one, which may be undated, or dated by another clock.
+  const byLease = new Map(
+    [...ended].filter(([{ key, writer, timeToLiveMs }, { answeredAt = 0 }]) =>
+      dates === undefined
+        ? answeredAt - writer.invokedAt < timeToLiveMs + NODE_TUNING.maxClockErrorMs.default
+        : !dates.ended.has(key),
+    ),
+  );
   for (const lease of leases) {
     const { key, timeToLiveMs, writer, isExtension } = lease;
     const what = `${key}, which ${describeOperation(writer)} gave ${timeToLiveMs} ms to live`;
     const missing = ended.get(lease);
+    const earlyMs = dates?.ended.has(key) === true ? dates.earlyMs : 0;
     const livedMs = (missing?.answeredAt ?? Infinity) - writer.invokedAt;
-    if (missing !== undefined && keepsToDrift && livedMs < timeToLiveMs - ROUNDING_MS)
+    if (missing !== undefined && keepsToDrift && livedMs < timeToLiveMs - ROUNDING_MS - earlyMs)
       yield { property: 'no key expires early', detail: `${describeOperation(missing)} lacks ${what}` };
 
     for (const { reader, read } of lease.reads) {
@@ -72,7 +87,7 @@ export function* expiryViolations(
       const reportedMs = (read.expires?.wall ?? 0) - (read.lastModified?.wall ?? Infinity);
       if (reportedMs > timeToLiveMs && !isExtension)
         yield { property: COUNTS_FROM_COMMIT, detail: `${detail}, with ${reportedMs} ms to live` };
-      const later = showsExpiries(reader) ? outlasted(lease, reader, ended) : undefined;
+      const later = showsExpiries(reader) ? outlasted(lease, reader, byLease) : undefined;
       if (later !== undefined) {
         const before = `although ${later.key} had expired, which got ${later.timeToLiveMs} ms afterwards`;
         yield { property: COUNTS_FROM_COMMIT, detail: `${detail}, ${before}` };

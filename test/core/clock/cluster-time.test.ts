@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import {
   CLOCK_SETTLES_MS,
   clockReported,
+  clockStatusOf,
   compareOwnClock,
   startClusterTime,
   wallTimeOf,
@@ -159,5 +160,48 @@ describe('whatever a minority shows', () => {
       }),
       { seed: 18, numRuns: runs(500) },
     );
+  });
+});
+
+describe('a node whose peers measure round trips', () => {
+  const voters = [1, 2, 3].map(nodeId);
+  const rules = () => ({ self: nodeId(1), voters, maxClockErrorMs: MAX_ERROR_MS, hasRoundTrips: true });
+
+  /** Both peers have right clocks, and their reports take `delayMs`. */
+  function probed(time: ClusterTime, fromMs: number, delayMs: number, wrongByMs = 0): ClusterTime {
+    for (let atMs = fromMs; atMs < fromMs + 6_000; atMs += 200)
+      for (const peer of voters.slice(1))
+        time = clockReported(
+          time,
+          clocks(atMs, wrongByMs),
+          peer,
+          reading(atMs - delayMs),
+          rules,
+          delayMs + 5,
+        );
+    return time;
+  }
+
+  it('keeps its clock when its links become slow', () => {
+    const time = probed(probed(startClusterTime(clocks(0)), 0, 1), 6_000, 3_000);
+
+    expect(time.lastWrong).toBeUndefined();
+    expect(errorAt(time, 12_000, 0)).toBe(0);
+  });
+
+  it('reports no wrong clock when it starts behind slow links', () => {
+    const time = probed(startClusterTime(clocks(0)), 0, 3_000);
+
+    expect(time.lastWrong).toBeUndefined();
+    expect(clockStatusOf(time)).toMatchObject({ wrong: false, aheadMs: 0 });
+  });
+
+  it('reports a clock that is further ahead than the delays explain', () => {
+    const slow = probed(startClusterTime(clocks(0, 2_000)), 0, 3_000, 2_000);
+    const quick = probed(slow, 6_000, 1, 2_000);
+
+    expect(clockStatusOf(probed(startClusterTime(clocks(0, DAY_MS)), 0, 3_000, DAY_MS)).wrong).toBe(true);
+    expect(clockStatusOf(quick).wrong).toBe(true);
+    expect(quick.lastWrong).toBeDefined();
   });
 });

@@ -220,7 +220,8 @@ describe('a read that finds something over', () => {
 
     expect(proposed).toEqual(['key k']);
     expect(early).toBe(false);
-    expect(cluster.node(other).answers.get(2)).toMatchObject({ code: KeyValueCode.got });
+    // The next leader starts the lease again, but the key is past its date.
+    expect(cluster.node(other).answers.get(2)).toMatchObject({ code: KeyValueCode.doesNotExist });
   });
 });
 

@@ -85,7 +85,10 @@ export interface TestNode {
   group(id?: number): GroupStatus;
 }
 
+const START_WALL = 1_700_000_000_000;
+
 export interface NodeSetup {
+  readonly wall?: number;
   readonly id?: number;
   readonly voters?: readonly number[];
   readonly options?: Partial<FullNodeOptions>;
@@ -153,7 +156,7 @@ export function startNode(setup: NodeSetup = {}): TestNode {
     id,
     options,
     now: setup.now ?? 1000,
-    wall: 1_700_000_000_000,
+    wall: setup.wall ?? START_WALL,
     disk,
     answers,
     told,
@@ -266,7 +269,7 @@ export interface TestCluster {
   /** Lets time pass until another node leads the group. The old leader has not yet reported to its clients that it reaches no majority. */
   succeed(group: number, filter: (one: InFlight) => boolean): void;
   /** The node starts anew, from what is on its disk or from something else. */
-  restart(id: number, stored?: readonly StoredRecord<Stored>[]): void;
+  restart(id: number, stored?: readonly StoredRecord<Stored>[], wall?: number): void;
 }
 
 /** @param joiners run beside the cluster, and know nobody. */
@@ -346,11 +349,11 @@ export function startCluster(
         cluster.pass(10, filter);
       }
     },
-    restart(id, stored = cluster.node(id).stored) {
+    restart(id, stored = cluster.node(id).stored, wall = START_WALL) {
       restarts += 1;
       const { options, now } = cluster.node(id);
       const incarnation = `run-${restarts}-of-${id}`;
-      nodes.set(id, startNode({ id, voters: options.voters, options, stored, incarnation, now }));
+      nodes.set(id, startNode({ id, voters: options.voters, options, stored, incarnation, now, wall }));
     },
   };
   return cluster;

@@ -660,6 +660,7 @@ export const command: fc.Arbitrary<Command> = fc
         isUpgraded: fc.constant(true as const),
         keepsExpiry: fc.constant(true as const),
         stampsExtension: fc.constant(true as const),
+        isUndated: fc.constant(true as const),
         versionsPerBlock: fc.integer({ min: 1, max: 32 }),
         tellsExpiries: fc.constant(true as const),
         tick: fc.record({ nowMs: numbers(0), committed: index, forgets: fc.boolean() }),

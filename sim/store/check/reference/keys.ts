@@ -45,6 +45,8 @@ export interface KeyFact {
   readonly givenAt?: number | undefined;
   /** When this version last got another time to live. */
   readonly extendedAt?: Timestamp | undefined;
+  /** Only its time to live ends it, and not its date. */
+  readonly isUndated?: true | undefined;
   readonly before: Superseded | undefined;
   /** The earlier versions that a replica keeps in full, newest first. */
   readonly kept: readonly KeyFact[];
@@ -71,6 +73,7 @@ export interface Moment {
   readonly stampedAt: Timestamp;
   /** Whether an extension is a change with a timestamp. */
   readonly stampsExtension?: true | undefined;
+  readonly isUndated?: true | undefined;
   /** Returns the timestamp that a change would get now. */
   readonly next: () => Timestamp;
   /** Returns the timestamp for a change and advances the partition's clock to it, so that the next change gets a later one. */
@@ -116,7 +119,14 @@ export function writeKey(keys: Keys, moment: Moment, operation: KeyValueWrite): 
   }
   const expires = later(moment.stampedAt, operation.expiresMs);
   const extendedAt = moment.stampsExtension ? moment.stamp() : now.extendedAt;
-  const kept = { ...now, expires, expiresMs: operation.expiresMs, armedAt: moment.index, extendedAt };
+  const kept = {
+    ...now,
+    expires,
+    expiresMs: operation.expiresMs,
+    armedAt: moment.index,
+    extendedAt,
+    isUndated: moment.isUndated,
+  };
   put(keys, operation.key, moment.index, kept);
   return told(KeyValueCode.extended, kept.revision, kept.lastModified, kept.expires);
 }
@@ -163,14 +173,19 @@ function setKey(
     lastModified: moment.stamp(),
     ...(expiresMs === undefined
       ? {}
-      : { expires: later(moment.stampedAt, expiresMs), expiresMs, armedAt: moment.index }),
+      : {
+          expires: later(moment.stampedAt, expiresMs),
+          expiresMs,
+          armedAt: moment.index,
+          isUndated: moment.isUndated,
+        }),
   };
   put(keys, key, moment.index, fact);
   return told(KeyValueCode.set, fact.revision, fact.lastModified, fact.expires);
 }
 
 /** The entry from which a time to live counts. */
-export type LeaseStart = Pick<Moment, 'index' | 'stampedAt'>;
+export type LeaseStart = Pick<Moment, 'index' | 'stampedAt' | 'isUndated'>;
 
 /** Whether the entry at this index has given the key its time to live. */
 export function isArmedBy({ armedAt, givenAt }: KeyFact, index: number): boolean {
@@ -190,14 +205,15 @@ export function publishKey(
   const now = latest(keys, key);
   const life = (
     expiresMs: number | undefined,
-  ): Pick<KeyFact, 'expires' | 'expiresMs' | 'armedAt' | 'givenAt'> =>
+  ): Pick<KeyFact, 'expires' | 'expiresMs' | 'armedAt' | 'givenAt' | 'isUndated'> =>
     expiresMs === undefined
-      ? { expires: ZERO_TIMESTAMP, expiresMs: 0, armedAt: 0 }
+      ? { expires: ZERO_TIMESTAMP, expiresMs: 0, armedAt: 0, isUndated: undefined }
       : {
           expires: later(leasesFrom.stampedAt, expiresMs),
           expiresMs,
           armedAt: leasesFrom.index,
           givenAt: index,
+          isUndated: leasesFrom.isUndated,
         };
   if (write.type === 'Extend') {
     const extendedAt = moment.stampsExtension ? at : now?.extendedAt;
@@ -281,6 +297,8 @@ export function wrongEntry(
   }
   if (compareTimestamps(found.extendedAt ?? ZERO_TIMESTAMP, fact.extendedAt ?? ZERO_TIMESTAMP) !== 0)
     return `as extended at ${found.extendedAt?.wall}, but that was at ${fact.extendedAt?.wall}`;
+  if (found.isUndated !== fact.isUndated && fact.expiresMs > 0)
+    return `${fact.isUndated ? 'not ' : ''}as undated`;
   const { history } = found;
   const kept = pages === undefined ? fact.kept : fact.kept.slice(0, history.length);
   const same = kept.length === history.length && kept.every((each, i) => sameVersion(each, history[i]));

@@ -159,7 +159,7 @@ const PUT_OFF: Outcome = refusal(KeyValueCode.mustRetry);
  */
 function executeJoined(
   reference: Reference,
-  { basis: ofEntry, stampedAt, stampsExtension, startsLeases, requestId: ofAll }: LogEntry,
+  { basis: ofEntry, stampedAt, stampsExtension, isUndated, startsLeases, requestId: ofAll }: LogEntry,
   joined: readonly Named[],
   window: number,
 ): readonly Part[] {
@@ -174,6 +174,7 @@ function executeJoined(
         basis,
         stampedAt,
         stampsExtension,
+        isUndated,
         startsLeases,
         operation,
       };
@@ -360,7 +361,7 @@ function before({ stampedAt }: LogEntry, agoMs: number): Pick<Stamped, 'stampedA
 function momentOf(
   reference: Reference,
   index: number,
-  { stampedAt, stampsExtension }: Pick<Stamped, 'stampedAt' | 'stampsExtension'>,
+  { stampedAt, stampsExtension, isUndated }: Pick<Stamped, 'stampedAt' | 'stampsExtension' | 'isUndated'>,
 ): Moment {
   const next = (): Timestamp => {
     const { lastModified } = reference;
@@ -375,6 +376,7 @@ function momentOf(
     index,
     stampedAt,
     stampsExtension,
+    isUndated,
     next,
     stamp: () => (reference.lastModified = next()),
     floor,

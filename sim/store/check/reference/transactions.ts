@@ -142,7 +142,9 @@ export function writeTransaction(facts: HasFacts, course: Course, operation: Tra
           anchor,
           writes,
           ...(promises && { floors: course.floors }),
-          ...(course.startsLeases && { leasesFrom: { index, stampedAt: course.stampedAt } }),
+          ...(course.startsLeases && {
+            leasesFrom: { index, stampedAt: course.stampedAt, isUndated: course.isUndated },
+          }),
         });
         for (const { key } of writes) put(facts.transactions.intents, key, index, transaction);
       }

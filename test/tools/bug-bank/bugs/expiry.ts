@@ -4,6 +4,7 @@ import { bugsOf, edit, type Bug } from './bug.js';
 
 const bug = bugsOf('transactions');
 
+const DATES = 'core/actors/key-dates.ts';
 const OBSERVATIONS = 'core/partition/transactions/observations.ts';
 
 export const EXPIRY: readonly Bug[] = [
@@ -48,5 +49,38 @@ export const EXPIRY: readonly Bug[] = [
     'refused-validation-aborts',
     'a validation that the other validations of its commit have crowded out is not repeated',
     edit('core/actors/operation-kinds.ts', "return operation.type === 'Validate' || (", 'return ('),
+  ),
+  bug(
+    'date-ignored',
+    'a key outlives its date by a downtime',
+    edit(DATES, '  if (dateMs === undefined) return endsAt;', '  if (dateMs !== 0.5) return endsAt;'),
+  ),
+  bug(
+    'date-by-own-clock',
+    "the leader's own clock alone ends a key",
+    edit(
+      DATES,
+      'dateMs - majorityTime(turn).leastMs) as',
+      'dateMs - turn.shown.wall + turn.now.monotonic) as',
+    ),
+  ),
+  bug(
+    'date-without-margin',
+    'a key ends as soon as the clocks show its date',
+    edit(DATES, 'return expires.wall + turn.options.maxClockErrorMs;', 'return expires.wall;'),
+  ),
+  bug(
+    'slow-clock-dates-keys',
+    'a key ends by the date that a slow clock has given it',
+    edit(DATES, 'if (isUndated === true || !isEnabled(', 'if (!isEnabled('),
+  ),
+  bug(
+    'delayed-report-blames-own-clock',
+    'a node takes its clock for wrong when the reports of the others are delayed',
+    edit(
+      'core/clock/cluster-time.ts',
+      'const isMeasured = rules.hasRoundTrips === true &&',
+      'const isMeasured = false &&',
+    ),
   ),
 ];
