@@ -8,6 +8,7 @@ import { performance as realPerformance } from 'node:perf_hooks';
 import { NOTHING } from '../../core/machine/refusals.js';
 import { counter, gauge, type MetricFamily } from '../support/exposition.js';
 import type { ClientLimits } from './limits.js';
+import { WaitingCallers, type Place } from './waiting-callers.js';
 import { WorkLimit } from './work-limit.js';
 
 /** A node has executed nothing of a request that it refuses in this way. */
@@ -38,8 +39,19 @@ const RESERVE = 0.25;
 const LONGEST_RETRY_MS = 1_000;
 /** How long the node counts as late after it was overloaded, or has not run for two intervals. */
 const LATE_MS = 500;
+/** The multiple of `maxQueueingMs` for which a caller may wait, and that of `maxRequestsUnderWay` that may wait. */
+const LONGEST_WAIT = 250;
+const MOST_WAITING = 2;
+/** While all callers can wait, short answers gain nothing, and a small limit would only cost throughput. */
+const PATIENT_CAPACITY = 512;
+/** The intervals for which a caller that reads `retryAfterMs` is expected to come again. */
+const PROMPT_INTERVALS = 100;
 
 export class DelayGate {
+  /** The requests of callers that do not read `retryAfterMs`. */
+  readonly waiting: WaitingCallers;
+  /** Set from the start of `tentatively` until its request is checked. */
+  private trial: { readonly place: Place; isRefused: boolean } | undefined;
   private readonly limit: WorkLimit;
   /** The work under way, by the number of the interval in which it began. */
   private readonly begun: Map<number, { work: number }> = new Map();
@@ -55,6 +67,7 @@ export class DelayGate {
     refused: 0,
   };
   private delayMs: number = 0;
+  private promptInterval: number = -Infinity;
   private lateUntil: number = 0;
   private busyUntil: number = 0;
   private readonly refused: Record<'queueing' | 'full' | 'abandoned', number> = {
@@ -69,6 +82,10 @@ export class DelayGate {
     this.busyMs = options.busyMs ?? (() => [realPerformance.eventLoopUtilization().active]);
     this.measured = { at: performance.now(), busyMs: [] };
     this.limit = new WorkLimit(options.maxQueueingMs);
+    this.waiting = new WaitingCallers(this, {
+      maxWaitMs: LONGEST_WAIT * options.maxQueueingMs,
+      maxWaiting: MOST_WAITING * options.maxRequestsUnderWay,
+    });
   }
 
   /**
@@ -80,17 +97,61 @@ export class DelayGate {
   refusal(underWay: number, goesFirst: boolean = false): Overload | undefined {
     const { maxRequestsUnderWay: most } = this.options;
     if (underWay >= (goesFirst ? most + Math.ceil(RESERVE * most) : most))
-      return this.refuse('full', `${underWay} requests are under way on this node (maxRequestsUnderWay)`);
-    return goesFirst ? undefined : this.refusalByDelay();
+      return (
+        this.deferred() ??
+        this.refuse('full', `${underWay} requests are under way on this node (maxRequestsUnderWay)`)
+      );
+    if (!goesFirst) return this.refusalByDelay();
+    this.trial = undefined;
+    return undefined;
   }
 
   /** Like `refusal`, for new work that has its own limit on what is under way. */
   refusalByDelay(): Overload | undefined {
-    if (this.hasRoom()) return undefined;
-    return this.refuse(
-      'queueing',
-      `this node has work for more than ${this.options.maxQueueingMs} ms (maxQueueingMs)`,
+    if (this.trial === undefined) this.promptInterval = this.interval;
+    const place = this.trial?.place ?? 'new';
+    if (place === 'admitted' || (place === 'new' && this.hasRoom())) {
+      this.trial = undefined;
+      return undefined;
+    }
+    return (
+      this.deferred() ??
+      this.refuse(
+        'queueing',
+        `this node has work for more than ${this.options.maxQueueingMs} ms (maxQueueingMs)`,
+      )
     );
+  }
+
+  /** See `Gate` in `waiting-callers.ts`. `start` must ask the gate before it returns. */
+  tentatively<Done>(place: Place, start: () => Done): { readonly done: Done; readonly isRefused: boolean } {
+    const trial = { place, isRefused: false };
+    this.trial = trial;
+    try {
+      return { done: start(), isRefused: trial.isRefused };
+    } finally {
+      this.trial = undefined;
+    }
+  }
+
+  /** The refusal of a tentative request, which no caller gets; undefined for any other request. */
+  private deferred(): Overload | undefined {
+    if (this.trial === undefined) return undefined;
+    this.trial.isRefused = true;
+    this.trial = undefined;
+    this.ended.refused += 1;
+    return { reason: `overloaded: ${NOTHING.executed}`, retryAfterMs: INTERVAL_MS };
+  }
+
+  capacity(): number {
+    this.advance(performance.now());
+    const least = this.interval - this.promptInterval > PROMPT_INTERVALS ? PATIENT_CAPACITY : 0;
+    return Math.min(Math.max(this.limit.value, least), this.options.maxRequestsUnderWay);
+  }
+
+  /** Whether new work would be refused, or would overtake waiting requests. @param underWay as for `refusal`. */
+  isCrowded(underWay: number): boolean {
+    return underWay >= this.options.maxRequestsUnderWay || !this.waiting.isEmpty || !this.hasRoom();
   }
 
   /** Whether the queueing delay allows new work. */

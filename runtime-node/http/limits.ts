@@ -29,7 +29,7 @@ export const CLIENT_LIMITS = {
     default: 100,
     least: 0,
     about:
-      'A node without idle time is overloaded when its answers take three times this long. It then takes only as many requests as it answers in this time, and tells the other clients to retry. 0 for no such limit; the node then also begins requests whose callers have left.',
+      'A node without idle time is overloaded when its answers take three times this long. It then takes only as many requests as it answers in this time, and tells the other clients to retry. Callers without the header `Prefer: wait=0` first wait for up to 250 times this long. 0 for no such limit; nobody waits then, and the node also begins requests whose callers have left.',
   },
   maxBatchRowsUnderWay: {
     // Measured with 512: single requests waited six times as long, and batches were no faster.

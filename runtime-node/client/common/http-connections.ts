@@ -10,6 +10,7 @@ import {
   type ConnectionOptions as NodeTlsOptions,
 } from 'node:tls';
 
+import { PROMPT_REFUSAL } from '../../support/prompt-refusal.js';
 import { readCertificates, trustedPem } from '../../tls/pem-files.js';
 import { problemWithToken } from '../../support/token-text.js';
 import { AVOIDED_MS } from './healthy-node.js';
@@ -225,7 +226,7 @@ export function openConnections(options: ConnectionOptions = {}): Connections {
   }
 
   return {
-    headers: headersOf(options),
+    headers: { ...headersOf(options), prefer: PROMPT_REFUSAL },
     ask(url, request, done, streaming) {
       const connection = connectionTo(url);
       connection.done = done;

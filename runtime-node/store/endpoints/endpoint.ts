@@ -7,12 +7,13 @@ import type { Json } from '../../http/json-pieces.js';
 import { sendJson } from '../../http/send.js';
 import type { Protection, Route, RouteTable } from '../../security/routes.js';
 import { BadRequest } from '../../support/problem.js';
+import { PROMPT_REFUSAL } from '../../support/prompt-refusal.js';
 import type { WriteAnswer } from '../grpc/messages/data.js';
 import { readMessage, type Message } from '../grpc/messages/reader.js';
 import type { JsonCall, RestContext } from '../rest/context.js';
 import { readBody } from '../rest/fields.js';
 import { fieldCheckOf } from '../rest/unknown-fields.js';
-import type { ApiBackend, MaybeRefused } from '../service/backend.js';
+import { gateOf, type ApiBackend, type MaybeRefused } from '../service/backend.js';
 import type { IsWanted } from '../service/calls/batch.js';
 import { ask, askThen, type Answered } from '../service/calls/operation.js';
 import type { RequestReader } from '../service/request-reader.js';
@@ -152,10 +153,15 @@ function dataRoute(run: JsonCall): Pick<Endpoint, 'rest' | 'json'> {
     return (request, reply) => {
       const backend = backendOf(request);
       if (typeof request.body !== 'string') throw new BadRequest(WANTS_JSON, 415);
-      const fields = readBody(request.body, bodies.largeStringsOf(request.raw), check);
+      const large = bodies.largeStringsOf(request.raw);
+      const fields = readBody(request.body, large, check);
+      let bytes = request.body.length;
+      for (const one of large.values()) bytes += one.bytes.length;
       // Fastify keeps the request until the answer.
       request.body = undefined;
-      run(backend, fields, () => !reply.raw.destroyed).then(
+      const isWanted = (): boolean => !reply.raw.destroyed;
+      const isPrompt = request.headers.prefer?.includes(PROMPT_REFUSAL) === true;
+      (isPrompt ? run(backend, fields, isWanted) : patiently(run, backend, fields, isWanted, bytes)).then(
         (json) => send(reply, json),
         (error: unknown) => reply.send(error),
       );
@@ -181,6 +187,21 @@ export function withCheckedFields(rows: RouteTable<Endpoint>): RouteTable<Endpoi
     return [route, { ...row, rest }];
   });
   return Object.fromEntries(checked);
+}
+
+/** Runs the request of a caller that does not read `retryAfterMs`. In the handler, these closures would keep `request` until the answer. */
+function patiently<Done>(
+  run: Run<Done>,
+  backend: ApiBackend,
+  request: RequestReader,
+  isWanted: IsWanted,
+  bytes: number,
+): Promise<Done> {
+  return gateOf(backend).waiting.run({
+    start: () => run(backend, request, isWanted),
+    isWanted,
+    bytes: () => bytes,
+  });
 }
 
 /** The server moves `retryAfterMs` into the trailers, because Kahuna's messages have no such field. */

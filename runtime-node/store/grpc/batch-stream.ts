@@ -10,6 +10,7 @@ import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import { Metadata, type MethodDefinition, type ServerDuplexStream } from '../../libraries/grpc.js';
 import type { PortLimits } from '../../http/client-port.js';
 import type { Reservation } from '../../http/parsing.js';
+import { bytesIn } from '../../http/waiting-callers.js';
 import type { Log } from '../../support/log.js';
 import { AccessRefused } from '../../support/refusal.js';
 import { limitsOf, requestsUnderWay } from '../service/backend.js';
@@ -172,7 +173,7 @@ export function serveBatchStream(
       const request = waiting[next] as Item;
       if (request instanceof HotItem) {
         underWay += 1;
-        request.begin(backend, receiver);
+        request.begin(backend, receiver, isWanted);
       } else if (!(request instanceof RawItem)) begin(request);
       else if (goesDirectly(request)) underWay += 1;
       else begin(request.decode());
@@ -189,8 +190,8 @@ export function serveBatchStream(
   }
 
   function goesDirectly(item: RawItem): boolean {
-    // The general path refuses a request, unless it goes first.
-    if (requestsUnderWay(backend) >= settings.maxRequestsUnderWay || !gate.hasRoom()) return false;
+    // The general path lets a request wait, unless it goes first.
+    if (gate.isCrowded(requestsUnderWay(backend))) return false;
     if (backend.direct?.send(item, directReceiver) !== true) return false;
     directSince.push(gate.begin());
     return true;
@@ -212,8 +213,8 @@ export function serveBatchStream(
     const asked = (request[payload.field] ?? {}) as Message;
     const done = (answer: Message): void => answered(Type, RequestId, payload, answer);
     if (request.isSurplus) return done(surplusAnswer(payload, asked));
-    payload
-      .call(backend, asked, isWanted)
+    gate.waiting
+      .run({ start: () => payload.call(backend, asked, isWanted), isWanted, bytes: () => bytesIn(asked) })
       .then(done, (error: unknown) => done(failure(payload, asked, error)));
   }
 

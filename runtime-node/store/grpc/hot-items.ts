@@ -8,9 +8,10 @@ import protobuf from 'protobufjs';
 
 import type { RunAnswer } from '../../../core/transactions/calls.js';
 import { LARGE_VALUE_BYTES } from '../../http/large-values.js';
+import { bytesIn } from '../../http/waiting-callers.js';
 import type { Point } from '../endpoints/endpoint.js';
-import type { ApiBackend, RouteHint } from '../service/backend.js';
-import { askThen, type Answered, type AnswerReceiver } from '../service/calls/operation.js';
+import { gateOf, requestsUnderWay, type ApiBackend, type RouteHint } from '../service/backend.js';
+import { ask, askThen, type Answered, type AnswerReceiver } from '../service/calls/operation.js';
 import { callScript } from '../service/calls/session.js';
 import type { RequestReader } from '../service/request-reader.js';
 import { readGrpcRun } from '../service/requests/session.js';
@@ -60,19 +61,41 @@ export class HotItem {
     readonly request: RequestReader,
   ) {}
 
-  begin(backend: ApiBackend, receiver: HotReceiver): void {
+  begin(backend: ApiBackend, receiver: HotReceiver, isWanted: () => boolean): void {
     const { point } = this.kind.payload;
     const startedAt = performance.now();
     try {
-      if (point !== undefined)
-        return askThen(backend, point.read(this.request), new PointCall(this, point, receiver, startedAt));
-      callScript(backend, readGrpcRun(this.request))
-        .then((answer) => answerScript(this, receiver, answer, startedAt))
-        .catch((error: unknown) => receiver.failed(this, error));
+      const failed = (error: unknown): void => receiver.failed(this, error);
+      if (point === undefined) {
+        patiently(callScript, backend, readGrpcRun(this.request), isWanted)
+          .then((answer) => answerScript(this, receiver, answer, startedAt))
+          .catch(failed);
+        return;
+      }
+      const call = new PointCall(this, point, receiver, startedAt);
+      const asked = point.read(this.request);
+      if (!gateOf(backend).isCrowded(requestsUnderWay(backend))) return askThen(backend, asked, call);
+      patiently(ask, backend, asked, isWanted)
+        .then((answered) => call.answered(answered))
+        .catch(failed);
     } catch (error) {
       receiver.failed(this, error);
     }
   }
+}
+
+/** The answers of a stream have no `retryAfterMs`, so its requests wait on an overloaded node. */
+function patiently<Asked, Done>(
+  run: (backend: ApiBackend, asked: Asked) => Promise<Done>,
+  backend: ApiBackend,
+  asked: Asked,
+  isWanted: () => boolean,
+): Promise<Done> {
+  return gateOf(backend).waiting.run({
+    start: () => run(backend, asked),
+    isWanted,
+    bytes: () => bytesIn(asked),
+  });
 }
 
 class PointCall implements AnswerReceiver {

@@ -26,6 +26,8 @@ import { NEEDS_ADMIN_KEY, type AdminGuard } from '../../security/admin-guard.js'
 import { isAudited } from '../../security/permissions.js';
 import type { Security } from '../../security/security.js';
 import { ADMIN_KEY_HEADER } from '../../support/admin-key.js';
+import { bytesIn } from '../../http/waiting-callers.js';
+import { PROMPT_REFUSAL } from '../../support/prompt-refusal.js';
 import type { Log } from '../../support/log.js';
 import type { ApiBackend } from '../service/backend.js';
 import { admitRead, doRange } from '../service/calls/range.js';
@@ -207,7 +209,9 @@ function handlerOf(
         gate.abandoned();
         return ended();
       }
-      run(own, call.request, isWanted)
+      const start = (): Promise<Message> => run(own, call.request, isWanted);
+      const isPrompt = call.metadata.get('prefer').some((value) => value.includes(PROMPT_REFUSAL));
+      (isPrompt ? start() : gate.waiting.run({ start, isWanted, bytes: () => bytesIn(call.request) }))
         .then(
           (answer) => respond(null, answer, trailersOf(answer)),
           (error: unknown) => respond(statusOfError(path, error, log)),

@@ -116,11 +116,15 @@ describe.each(Object.keys(BATCH_STREAMS))('the frequent requests of %s', (stream
           (error: unknown) => error,
         );
         const answer = await new Promise((resolve) =>
-          item.begin(hot.backend, {
-            encoded: (ready) => resolve(hexOf(joinAnswers([ready]))),
-            answered: (_, fields) => resolve(encoded(item, fields)),
-            failed: (_, error) => resolve(error),
-          }),
+          item.begin(
+            hot.backend,
+            {
+              encoded: (ready) => resolve(hexOf(joinAnswers([ready]))),
+              answered: (_, fields) => resolve(encoded(item, fields)),
+              failed: (_, error) => resolve(error),
+            },
+            () => true,
+          ),
         );
 
         expect([item.kind.type, item.requestId], hex).toEqual([message.Type, message.RequestId]);

@@ -9,6 +9,7 @@ import { createBrowserClient } from '../../../../runtime-node/browser/index.js';
 import { createReplicatedClient } from '../../../../runtime-node/client/index.js';
 import { DelayGate } from '../../../../runtime-node/http/delay-gate.js';
 import { SILENT_LOG, startMachineServer } from '../../../../runtime-node/index.js';
+import { Metadata } from '../../../../runtime-node/libraries/grpc.js';
 import { AVOID_HEADER } from '../../../../runtime-node/support/avoid-header.js';
 import { defineEntity } from '../../../../runtime-node/wavetank.js';
 import type { AnySystem } from '../../../../sim/index.js';
@@ -28,7 +29,11 @@ function spyOnGate(name: 'hasRoom' | 'isLate' | 'acceptsLate', value: boolean) {
 
 const overload = (): void => spyOnGate('hasRoom', false);
 const post = (url: string, body: object) =>
-  fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) });
+  fetch(url, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', prefer: 'wait=0' },
+    body: JSON.stringify(body),
+  });
 const KNOWN = { isOutcomeUnknown: false, retryAfterMs: expect.any(Number) };
 
 describe('an overloaded node', () => {
@@ -68,25 +73,59 @@ describe('an overloaded node', () => {
     expect(await client.locks.release('l', 'me', { timeoutMs: 120_000 })).toBe(true);
   });
 
-  it('says when to retry in the trailers of gRPC, and takes a renewal on a stream', async () => {
+  it('says when to retry in the trailers of gRPC', async () => {
     const fake = await grpcFake();
+    overload();
+    const { path, encode, decode } = codecs('KeyValuer.TrySetKeyValue');
+    const prompt = new Metadata();
+    prompt.set('prefer', 'wait=0');
+
+    const call = fake.client.makeUnaryRequest(path, encode, decode, { Key: 'k' }, prompt, () => undefined);
+    const [{ metadata }] = await once(call, 'status');
+
+    expect(metadata.get('retry-after-ms')).toEqual(['100']);
+    expect(fake.asked).toEqual([]);
+  });
+
+  it('serves the callers that do not ask for a prompt refusal, over REST and gRPC', async () => {
+    const fake = await grpcFake({}, { maxQueueingMs: 60_000 });
+    fake.answerWith(() => Promise.resolve(refusal(KeyValueCode.set)));
+    overload();
+    const { path, encode, decode } = codecs('KeyValuer.TrySetKeyValue');
+    const body = JSON.stringify({ key: 'rest', value: '', flags: 1 });
+
+    const headers = { 'content-type': 'application/json' };
+    const rest = await fetch(`${fake.url}/v1/kv/try-set`, { method: 'POST', headers, body });
+    const unary = await new Promise((resolve) =>
+      fake.client.makeUnaryRequest(path, encode, decode, { Key: 'unary' }, (_, answer) => resolve(answer)),
+    );
+
+    expect([await rest.json(), unary]).toMatchObject([
+      { type: KeyValueCode.set },
+      { Type: KeyValueCode.set },
+    ]);
+    expect(fake.asked).toMatchObject([{ operation: { key: 'rest' } }, { operation: { key: 'unary' } }]);
+  });
+
+  it('takes a renewal on a stream before a new lock', async () => {
+    const fake = await grpcFake({}, { maxQueueingMs: 60_000 });
     fake.answerWith(({ operation }) =>
       Promise.resolve({ ...refusalOf(operation, 'errored'), code: LockCode.extended } as never),
     );
     overload();
-    const { path, encode, decode } = codecs('KeyValuer.TrySetKeyValue');
+    const capacity = vi.spyOn(DelayGate.prototype, 'capacity').mockReturnValue(0);
+    onTestFinished(() => capacity.mockRestore());
 
-    const call = fake.client.makeUnaryRequest(path, encode, decode, { Key: 'k' }, () => undefined);
-    const [{ metadata }] = await once(call, 'status');
     const locks = fake.batchStream('Locker.BatchClientLockRequests');
     const lock = { Resource: 'l', Owner: Buffer.from('me'), ExpiresMs: 1_000 };
     locks.stream.write({ Type: 1, RequestId: 1, TryLock: lock });
     locks.stream.write({ Type: 2, RequestId: 2, ExtendLock: lock });
-    await locks.take(2);
+    await expect.poll(() => fake.asked.length).toBe(1);
+    capacity.mockRestore();
+    await expect.poll(() => fake.asked.length).toBe(2);
     locks.stream.end();
 
-    expect(metadata.get('retry-after-ms')).toEqual(['100']);
-    expect(fake.asked.map(({ operation }) => operation.type)).toEqual(['ExtendLock']);
+    expect(fake.asked.map(({ operation }) => operation.type)).toEqual(['ExtendLock', 'AcquireLock']);
   });
 
   it('refuses a message to an entity', async () => {

@@ -5,6 +5,22 @@ import { bugsOf, edit, type Bug } from './bug.js';
 const bug = bugsOf('runtime');
 
 export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
+  'test/runtime-node/store/limits/waiting-callers.test.ts': [
+    bug(
+      'hasty-caller-refused',
+      'a caller that does not read the hint is refused at once',
+      edit(
+        'runtime-node/http/waiting-callers.ts',
+        '    if (!isRefused) return done;',
+        '    if (!isRefused || maxWaitMs > 0) return done;',
+      ),
+    ),
+    bug(
+      'oldest-waiter-always-first',
+      'the queue serves the oldest requests although their callers are about to leave',
+      edit('runtime-node/http/waiting-callers.ts', 'performance.now() + NEWEST_FIRST_MS;', '0;'),
+    ),
+  ],
   'test/runtime-node/client/attempts.test.ts': [
     bug(
       'late-answer-dropped',

@@ -130,8 +130,8 @@ export const SERVICES: readonly Bug[] = [
     'a lease is over when the wall clock says so',
     edit(
       EXPIRY,
-      'if (known !== undefined && known.armedAt === armedAt) return known.endsAt;',
-      "if (known !== undefined && known.armedAt === armedAt) return space === 'key' ? known.endsAt : monotonicMs(now + lease.expires.wall - turn.now.wall);",
+      "return space === 'key' ? endOfKey(turn, endsAt, dateOf(turn, lease)) : endsAt;",
+      "return space === 'key' ? endOfKey(turn, endsAt, dateOf(turn, lease)) : monotonicMs(now + lease.expires.wall - turn.now.wall);",
     ),
     edit(EXPIRY, 'if (unseen === undefined && !isAnyOver(leases, now)) return undefined;\n', ''),
   ),
