@@ -180,6 +180,8 @@ export interface LeaderView {
   readonly leases: Leases;
   readonly unseen: { readonly at: MonotonicMs } | undefined;
   readonly sweepAt: MonotonicMs | undefined;
+  /** Only for keys: when the search for expired replies goes on. */
+  readonly replies?: { readonly dueAt: MonotonicMs } | undefined;
 }
 
 export interface MembershipView {

@@ -5,11 +5,13 @@
  * prefix, and those of a type too.
  */
 
+import { SEQUENCE_KEY_PREFIX } from '../operations/sequence-command.js';
+
 export const ENTITY_KEY_PREFIX: string = '__kahuna:entity:';
 /** The prefix of the rows that an entity stores next to its record: the steps of a workflow, and the items of an outbox. */
 export const ROW_PREFIX: string = '__kahuna:row:';
 /**
- * The prefix of the replies that entities keep for idempotency keys. It differs from `ROW_PREFIX`, so that the search for expired
+ * The prefix of the replies that entities and sequences keep for idempotency keys. It differs from `ROW_PREFIX`, so that the search for expired
  * replies reads no other rows.
  */
 export const REPLY_PREFIX: string = '__kahuna:reply:';
@@ -18,6 +20,8 @@ export const REPLY_PREFIX: string = '__kahuna:reply:';
 export const ROWS_AT_ONCE = 1_024;
 
 const END = '~0';
+/** Stands before the name of a sequence. No name of an entity begins with it. */
+const OF_SEQUENCE = ':';
 
 function escaped(text: string): string {
   return text.replaceAll('~', '~1').replaceAll('/', '~2');
@@ -54,12 +58,20 @@ export function replyKey(entityKey: string, requestId: string, expiresAtMs: numb
   return repliesOf(entityKey, requestId) + String(expiresAtMs);
 }
 
+/** The prefix of the replies that a sequence keeps under one id. The expiry time follows, as in `replyKey`. */
+export function repliesOfSequence(name: string, id: string): string {
+  return REPLY_PREFIX + OF_SEQUENCE + escaped(name) + END + escaped(id) + END;
+}
+
 export function expiryOfReply(key: string): number {
   return Number(key.slice(key.lastIndexOf(END) + END.length));
 }
 
-/** The key of the entity that has this row. */
+/** The key of the entity that has this row, or the key by which its sequence is placed. */
 export function ownerOfRow(key: string): string {
   const [name = ''] = key.slice((isReplyKey(key) ? REPLY_PREFIX : ROW_PREFIX).length).split(END);
-  return ENTITY_KEY_PREFIX + name.replaceAll('~2', '/').replaceAll('~1', '~');
+  const plain = name.replaceAll('~2', '/').replaceAll('~1', '~');
+  return plain.startsWith(OF_SEQUENCE)
+    ? SEQUENCE_KEY_PREFIX + plain.slice(OF_SEQUENCE.length)
+    : ENTITY_KEY_PREFIX + plain;
 }

@@ -97,7 +97,8 @@ type Proposals =
   | {
       readonly to: 'consensus';
       readonly type: 'ProposeOwn';
-      readonly from: LeaseOwner | 'entities';
+      /** Absent if the actor needs no answer. */
+      readonly from?: LeaseOwner;
       readonly group: GroupId;
       readonly upkeep: Upkeep;
     }
@@ -216,18 +217,19 @@ export type LeaderWork =
   | { readonly to: 'key-values'; readonly type: 'Sweep'; readonly group: GroupId }
   /** Look for dead entries that can be reclaimed. */
   | { readonly to: 'key-values'; readonly type: 'FindDeadEntries'; readonly group: GroupId }
+  /** Go on with the search for expired replies of idempotency keys. */
+  | { readonly to: 'key-values'; readonly type: 'FindReplies'; readonly group: GroupId }
   /** Look for expired locks. */
   | { readonly to: 'locks'; readonly type: 'Sweep'; readonly group: GroupId }
   /** Look for abandoned transactions. */
-  | { readonly to: 'intent-resolver'; readonly type: 'Resolve'; readonly group: GroupId }
-  | FindReplies;
+  | { readonly to: 'intent-resolver'; readonly type: 'Resolve'; readonly group: GroupId };
 
 /** Resumes a leader's search after the pages that it needs have been loaded. */
 export type SearchGoesOn =
   | { readonly to: 'locks'; readonly type: 'FindLeases'; readonly group: GroupId }
   | {
       readonly to: 'key-values';
-      readonly type: 'FindLeases' | 'FindOldRevisions' | 'FindDeadEntries';
+      readonly type: 'FindLeases' | 'FindOldRevisions' | 'FindDeadEntries' | 'FindReplies';
       readonly group: GroupId;
     }
   | {
@@ -244,25 +246,7 @@ export type SearchGoesOn =
       readonly group: GroupId;
       readonly term: Term;
       readonly from: string;
-    }
-  | FindReplies;
-
-/** Resumes the scan that removes the expired replies of idempotency keys in a partition's entities. */
-export interface FindReplies {
-  readonly to: 'entities';
-  readonly type: 'FindReplies';
-  readonly group: GroupId;
-  readonly term: Term;
-  readonly pass: ReplyPass;
-}
-
-/** The progress of a scan for expired replies of idempotency keys. `from` is the next key; the times are wall-clock milliseconds. */
-export interface ReplyPass {
-  readonly from: string;
-  /** The earliest expiry among the replies that the pass has seen. */
-  readonly firstExpiry: number;
-  readonly lastExpiry: number;
-}
+    };
 
 /** Work that needs keys which are on the disk. */
 export type WaitingWork =

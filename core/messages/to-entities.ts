@@ -25,8 +25,6 @@ export type ToEntities =
       readonly address: EntityAddress;
       readonly result: ForwardResult;
     }
-  /** The answer to `ProposeOwn`. */
-  | { readonly to: 'entities'; readonly type: 'Proposed'; readonly group: GroupId }
   /** The answer to a message that was delivered from an entity's outbox. */
   | ({ readonly to: 'entities'; readonly type: 'Answered' } & AskerAnswer)
   /** From the actor to itself: run the handlers of all messages that have come by now. */

@@ -152,6 +152,7 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
     earlierOf(resolver?.unresolved?.wakeAt, keyValues?.trimming?.at),
   );
   setGroupAlarm(consensus, opened, earlierOf(deadline, keyValues && reclaimAt(keyValues)));
+  setGroupAlarm(consensus, opened, keyValues?.replies?.dueAt);
   setGroupAlarm(consensus, opened, planTick(turn, opened, keyValues, locks));
   if (!turn.isMuted) setGroupAlarm(consensus, opened, opened.paging?.dead?.at);
   setGroupAlarm(consensus, opened, earlierOf(keyValues?.ephemeral.checkAt, locks?.ephemeral.checkAt));

@@ -218,18 +218,23 @@ export interface Expiry {
 }
 
 /** The values of a sequence that a `ReserveSequence` takes, as the leader planned them. @opaque */
-export type SequenceTake =
+export type SequenceTake = {
+  /** The allocation of an idempotency key is kept in a row, and not among the newest 256 in the sequence's entry. */
+  readonly keepsRow?: true;
+} &
   /** A new block of `window` values; the caller gets the first ones. */
-  | { readonly type: 'Block'; readonly window: number }
-  /** Values from the block that the leader has already reserved. They go through the log only to be recorded under an idempotency key. */
-  | {
-      readonly type: 'Part';
-      readonly start: number;
-      readonly revision: number;
-      readonly incarnation: number;
-      /**
-       * When the record was created. A sequence that was deleted and created again may have the same revision and
-       * incarnation.
-       */
-      readonly createdAt: Timestamp;
-    };
+  (
+    | { readonly type: 'Block'; readonly window: number }
+    /** Values from the block that the leader has already reserved. They go through the log only to be recorded under an idempotency key. */
+    | {
+        readonly type: 'Part';
+        readonly start: number;
+        readonly revision: number;
+        readonly incarnation: number;
+        /**
+         * When the record was created. A sequence that was deleted and created again may have the same revision and
+         * incarnation.
+         */
+        readonly createdAt: Timestamp;
+      }
+  );

@@ -3,7 +3,7 @@
 import { compareTimestamps, nextTimestamp, type Timestamp } from '../clock/hybrid-clock.js';
 import type { OrderedMap } from '../collections/ordered-map.js';
 import { wallMs } from '../machine/units.js';
-import type { Outcome } from '../operations/command.js';
+import type { Outcome, RowWrite } from '../operations/command.js';
 import type { KeyEntry, Removed } from '../operations/entries.js';
 import type { LeaseClock } from './lease-clock.js';
 import type { LockEntry } from './lock-entry.js';
@@ -86,6 +86,8 @@ export interface Answer {
 
 export interface Change extends Answer {
   readonly contents: Contents;
+  /** Rows that are still to be written in the same log entry (`entity-rows.ts`). */
+  readonly rows?: readonly RowWrite[];
   /** Pages of archived revisions that the change writes or removes; absent for none. */
   readonly pages?: HistoryChange;
 }

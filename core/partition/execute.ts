@@ -66,8 +66,9 @@ export function executeNamed(
   const { outcome, pages } = change;
   if (outcome.code === KeyValueCode.mustRetry && pages === undefined) return change;
   applying.executed = added(applying.executed, { command, outcome, pages });
-  if (rows === undefined || outcome.code !== KeyValueCode.set) return change;
-  return { contents: writeRows(change.contents, moment, rows, applying), outcome };
+  const written = rows !== undefined && outcome.code === KeyValueCode.set ? rows : change.rows;
+  if (written === undefined) return change;
+  return { contents: writeRows(change.contents, moment, written, applying), outcome };
 }
 
 function execute(contents: Contents, moment: Moment): Change {

@@ -9,7 +9,7 @@
 import type { SequenceEntry } from './sequence-entry.js';
 import type { SequenceAllocation, SequenceRecord } from '../operations/sequence-command.js';
 
-/** The number of allocations that a sequence remembers by idempotency key, so that a repeated request gets the same values. */
+/** The number of allocations that a sequence remembers by idempotency key before cluster version 9. */
 export const MAX_KEYED_ALLOCATIONS = 256;
 export const KEYED_ALLOCATION_MS = 600_000;
 

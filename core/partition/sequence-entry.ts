@@ -5,7 +5,7 @@ import type { SequenceAllocation, SequenceRecord } from '../operations/sequence-
 
 export interface SequenceEntry {
   readonly record: SequenceRecord;
-  /** Recent allocations with their idempotency keys, oldest first. A repeated request gets the same values from here. */
+  /** Recent allocations with their idempotency keys, oldest first. From cluster version 9 on, new ones are rows (`allocation-rows.ts`). */
   readonly keyed: readonly KeyedAllocation[];
 }
 

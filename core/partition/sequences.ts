@@ -13,6 +13,7 @@ import type { LogIndex } from '../machine/units.js';
 import type { SequenceTake } from '../operations/command.js';
 import type { HandledFields } from '../operations/handled-fields.js';
 import type { Stamped } from '../operations/log-entry.js';
+import { allocationRow, keptAllocation } from './allocation-rows.js';
 import { nextStamp, type Answer, type Change, type Contents } from './contents.js';
 import { withRetention } from './contents.js';
 import {
@@ -127,21 +128,34 @@ function reserve(
   const { count, idempotencyKey } = operation;
   const at = nextStamp(contents, stampedAt);
   const keyed = current.keyed.filter((each) => at.wall - each.at.wall <= KEYED_ALLOCATION_MS);
-  const earlier = keyed.find(({ key }) => key === idempotencyKey);
-  if (earlier !== undefined) return replay(contents, count, earlier, current.record);
+  if (idempotencyKey !== undefined) {
+    const earlier =
+      keyed.find(({ key }) => key === idempotencyKey)?.allocation ??
+      keptAllocation(contents, current.record, idempotencyKey, at.wall);
+    if (earlier !== undefined) return replay(contents, count, idempotencyKey, earlier, current.record);
+  }
 
   const part = partOf(current.record, take, count);
   const taken = part ?? takeBlock(current.record, take, count, at);
   if (taken === undefined) return { contents, outcome: outcomeOf(SequenceCode.maxValueExceeded) };
   const { record, allocation } = taken;
-  const entry = { record, keyed: withKeyed(keyed, idempotencyKey, allocation, at) };
-  return withEntry(contents, entry, at, { ...outcomeOf(SequenceCode.success, record), allocation });
+  const outcome = { ...outcomeOf(SequenceCode.success, record), allocation };
+  if (idempotencyKey === undefined || take?.keepsRow !== true)
+    return withEntry(
+      contents,
+      { record, keyed: withKeyed(keyed, idempotencyKey, allocation, at) },
+      at,
+      outcome,
+    );
+  const rows = [allocationRow(record, idempotencyKey, allocation, at.wall)];
+  return { ...withEntry(contents, { record, keyed }, at, outcome), rows };
 }
 
 function replay(
   contents: Contents,
   count: number,
-  { key, allocation }: KeyedAllocation,
+  key: string,
+  allocation: SequenceAllocation,
   record: SequenceRecord,
 ): Change {
   if (allocation.count === count) {

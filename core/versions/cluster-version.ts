@@ -154,6 +154,8 @@ export const CLUSTER_VERSIONS = {
       'locksInBackups',
       // A key also ends by its date, unless it is marked as undated. Probes carry clocks.
       'keyDates',
+      // A sequence keeps the allocation of each idempotency key in a row, for its whole time.
+      'allocationRows',
     ],
   },
 } as const;

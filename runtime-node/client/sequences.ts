@@ -40,7 +40,7 @@ export interface UpdateSequenceOptions extends CallOptions {
 /** The options of `sequences.next` and `sequences.reserve`. */
 export interface ReserveOptions extends CallOptions {
   /**
-   * A call with the same key returns the same values again, for ten minutes and for the newest 256 keys of a sequence. Without a
+   * A call with the same key returns the same values again, for ten minutes or until the sequence is deleted. Without a
    * key, a lost answer may skip values, but no value is ever handed out twice.
    */
   readonly idempotencyKey?: string;

@@ -93,7 +93,8 @@ export function receive(turn: Turn, own: Consensus, message: ToConsensus): void 
     case 'ProposeOwn': {
       const { from, group, upkeep } = message;
       const index = proposeOwn(turn, openGroup(turn, own, group), upkeep);
-      return send(turn, { to: from, type: 'Proposed', group, upkeep, index });
+      if (from !== undefined) send(turn, { to: from, type: 'Proposed', group, upkeep, index });
+      return;
     }
     case 'AdvanceLog': {
       const opened = openGroup(turn, own, message.group);

@@ -107,6 +107,7 @@ function remindActors(turn: Turn, { raft: { group }, before, ledIn, timing }: Op
     send(turn, { to: 'consensus', type: 'Tick', group });
   if (now >= (keyValues?.ephemeral.checkAt ?? Infinity))
     send(turn, { to: 'key-values', type: 'Sweep', group });
+  if (now >= (keyValues?.replies?.dueAt ?? Infinity)) send(turn, { to: 'key-values', type: 'Sweep', group });
   if (now >= (locks?.ephemeral.checkAt ?? Infinity)) send(turn, { to: 'locks', type: 'Sweep', group });
   if (isNew || resolver?.unresolved === undefined || resolver.unresolved.wakeAt !== undefined) {
     send(turn, { to: 'intent-resolver', type: 'Resolve', group });

@@ -151,7 +151,7 @@ function propose(
     call.keepsReply && hasRows && failedAs === undefined
       ? entityNamed(turn.options.entities?.types, parseEntityKey(place.key).name)
       : undefined;
-  const all = entity === undefined ? rows : [...rows, keepReply(turn, own, place, entity, call, head)];
+  const all = entity === undefined ? rows : [...rows, keepReply(turn, place, entity, call, head)];
   if (claim !== undefined) useReserve(own, place.key, claim, bytesOf([write, ...all]));
   submit(
     turn,

@@ -23,7 +23,6 @@ import type { Turn } from '../turn.js';
 import { groupView } from '../views.js';
 import { advance, enqueue, ownRequest } from './calls.js';
 import { searchEndedRuns } from './ended-runs.js';
-import { planFirstPass, removeExpired } from './kept-replies.js';
 import { observe } from './lines.js';
 import { loaded, rowsLoaded } from './loading.js';
 import { countCall, whyNoRoomToWait } from './message-room.js';
@@ -70,13 +69,6 @@ export function receive(turn: Turn, own: Entities, message: ToEntities): void {
       if (radixGet(own.partitions, message.group)?.term === message.term)
         searchEndedRuns(turn, own, message.group, message.from);
       return;
-    case 'FindReplies':
-      if (radixGet(own.partitions, message.group)?.term === message.term)
-        removeExpired(turn, own, message.group, message.pass);
-      return;
-    case 'Proposed':
-      // Nothing to do: if the removal of expired replies was refused, the next search for them finds them again.
-      return;
     case 'Run':
       return runBatch(turn, own);
     case 'TimerDue':
@@ -119,14 +111,12 @@ function leadershipChanged(turn: Turn, own: Entities, group: GroupId, term: Term
     ...(!isEnabled(turn, 'laterKeepMs') && { beganPending: true }),
     epoch: undefined,
     courier: IDLE_COURIER,
-    nextPass: undefined,
   });
   search(turn, own, group, ENTITY_KEY_PREFIX);
 }
 
 function search(turn: Turn, own: Entities, group: GroupId, from: string): void {
   searchTimers(turn, own, group, from);
-  if (ledPartition(own, group).isSearched) planFirstPass(turn, own, group);
   if (ledPartition(own, group).isSearched) searchEndedRuns(turn, own, group, ENTITY_KEY_PREFIX);
 }
 
@@ -232,7 +222,6 @@ function wake(turn: Turn, own: Entities, group: GroupId, wakeUp: WakeUp): void {
   if (wakeUp.type === 'Search') return search(turn, own, group, wakeUp.from);
   if (wakeUp.type === 'Spans') return readTimerSpan(turn, own, group);
   if (wakeUp.type === 'EndedRuns') return searchEndedRuns(turn, own, group, wakeUp.from);
-  if (wakeUp.type === 'Replies') return removeExpired(turn, own, group, wakeUp.pass);
   const place = { group, key: wakeUp.key };
   switch (wakeUp.type) {
     case 'Date':

@@ -26,7 +26,6 @@ import type { Timestamp } from '../../clock/hybrid-clock.js';
 import type { Envelope } from '../../operations/entity-command.js';
 import type { PageItem } from '../../operations/key-value-command.js';
 import type { WholeRecord } from '../../wire/records/entity-rows.js';
-import type { ReplyPass } from '../../messages/to-consensus.js';
 import type { Courier, Outbox, Queue } from './courier-state.js';
 
 /** The state of the entities actor. The id of each alarm is the number of a partition. */
@@ -85,8 +84,6 @@ export interface LedPartition {
   /** The prefix of the ids of this leader's messages (`entities/message-ids.ts`). Undefined until a handler runs. */
   readonly epoch: Timestamp | undefined;
   readonly courier: Courier;
-  /** The next scan that removes expired replies of idempotency keys (`kept-replies.ts`). */
-  readonly nextPass: { readonly at: number; readonly wakeUp: string } | undefined;
 }
 
 export interface ArmedTimer {
@@ -112,7 +109,6 @@ export type WakeUp =
   | { readonly type: 'Spans' }
   /** Look for ended runs without timers (`ended-runs.ts`). */
   | { readonly type: 'EndedRuns'; readonly from: string }
-  | { readonly type: 'Replies'; readonly pass: ReplyPass }
   | { readonly type: 'Unpause'; readonly key: string };
 
 export interface Activation {

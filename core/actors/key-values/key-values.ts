@@ -40,6 +40,7 @@ import { fenced } from '../../partition/ranges/fence.js';
 import { intentsInSpan } from '../../partition/ranges/span-keys.js';
 import { loadOf } from './range-load.js';
 import { beginReclaiming, reclaimIfDue, reclaimNow, reclaimProposed } from './reclaiming.js';
+import { noteReplies, planFirstPass, removeExpiredReplies, removeRepliesIfDue } from './expired-replies.js';
 import { reclaimEphemeralIfDue } from '../dead-ephemeral.js';
 import { isRead } from '../../operations/operation-table.js';
 import { answersIn, isUnrecorded, wasPutOff, withoutPutOff } from '../../operations/joined-writes.js';
@@ -67,6 +68,7 @@ export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void 
     case 'Sweep':
       sweepIfDue(turn, own, 'key-values');
       reclaimIfDue(turn, own);
+      removeRepliesIfDue(turn, own);
       reclaimEphemeralIfDue(turn, own);
       return trimIfDue(turn, own);
     case 'ApplyRetention':
@@ -74,6 +76,8 @@ export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void 
       return beginTrimming(turn, own, message.isUrgent);
     case 'FindDeadEntries':
       return reclaimNow(turn, own);
+    case 'FindReplies':
+      return removeExpiredReplies(turn, own);
     case 'CatchUp':
       return catchUp(turn, own, 'key-values');
     case 'FindLeases':
@@ -99,6 +103,7 @@ function leadershipChanged(
 ): void {
   const lost = own.state?.waiting;
   own.state = term === undefined ? undefined : newKeyValues(term, turn.now.monotonic);
+  if (term !== undefined) planFirstPass(turn, own);
   if (lost === undefined) return;
   const result = tryAgain(
     own.group,
@@ -307,6 +312,7 @@ function applied(
     if (starts !== state.starts) own.state = { ...presentState(own), starts };
   }
   const operation = soleOperationOf(entry);
+  if (operation !== undefined) noteReplies(turn, own, entry);
   if (
     operation?.type === 'CedeRange' &&
     after.ownership !== undefined &&

@@ -23,6 +23,23 @@ export interface KeyValuesState extends LeaderState {
   readonly trimming?: Trimming;
   /** Absent unless the settings reclaim dead entries. */
   readonly reclaiming?: Reclaiming;
+  /** Absent while the partition keeps no replies for idempotency keys. */
+  readonly replies?: ReplySearch | undefined;
+}
+
+/** The progress of a leader in removing expired replies (`expired-replies.ts`). */
+export interface ReplySearch {
+  /** When the next pass begins, or this one continues. */
+  readonly dueAt: MonotonicMs;
+  readonly pass?: ReplyPass;
+}
+
+/** A pass over all replies. `from` is the next key; the times are wall-clock milliseconds. */
+export interface ReplyPass {
+  readonly from: string;
+  /** The earliest expiry among the replies that the pass has seen, or that were written meanwhile. */
+  readonly firstExpiry: number;
+  readonly lastExpiry: number;
 }
 
 /** The progress of a leader in reclaiming dead entries. */

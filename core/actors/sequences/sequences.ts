@@ -38,6 +38,8 @@ import {
   type SequenceRecord,
 } from '../../operations/sequence-command.js';
 import type { SequenceEntry } from '../../partition/sequence-entry.js';
+import { keptAllocation } from '../../partition/allocation-rows.js';
+import { isEnabled } from '../../versions/cluster-version.js';
 import { answer, overloaded, tryAgain } from '../answer.js';
 import { whyFull } from '../mailbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
@@ -114,7 +116,8 @@ function reserve(turn: Turn, own: Sequences, { execution, operation, confirmed }
   const { name, count, idempotencyKey } = operation;
   const blocks = blocksOf(own, name);
   const entry = mapGet(own.group.partition.sequences, name);
-  const isReplay = entry !== undefined && idempotencyKey !== undefined && isKnown(entry, idempotencyKey);
+  const isReplay = entry !== undefined && idempotencyKey !== undefined && isKnown(own, entry, idempotencyKey);
+  const kept = idempotencyKey !== undefined && isEnabled(turn, 'allocationRows') ? KEEPS_ROW : undefined;
   const taken = blocks.held === undefined || isReplay ? undefined : takeFromBlock(blocks.held, count);
   const planned =
     entry === undefined ? undefined : planReservation(entry.record, count, turn.options.sequenceBlockSize);
@@ -134,7 +137,7 @@ function reserve(turn: Turn, own: Sequences, { execution, operation, confirmed }
     }
     const { start, revision } = allocation;
     const { incarnation, createdAt } = entry.record;
-    const take: SequenceTake = { type: 'Part', start, revision, incarnation, createdAt };
+    const take: SequenceTake = { type: 'Part', start, revision, incarnation, createdAt, ...kept };
     setBlocks(turn, own, name, { ...blocks, inFlight: ASKED });
     return send(turn, { to: 'consensus', type: 'ProposeReservation', execution, take });
   }
@@ -145,12 +148,22 @@ function reserve(turn: Turn, own: Sequences, { execution, operation, confirmed }
   // `count` values are reserved.
   const window = isReplay ? count : (planned ?? count);
   setBlocks(turn, own, name, { ...blocks, inFlight: ASKED });
-  send(turn, { to: 'consensus', type: 'ProposeReservation', execution, take: { type: 'Block', window } });
+  send(turn, {
+    to: 'consensus',
+    type: 'ProposeReservation',
+    execution,
+    take: { type: 'Block', window, ...kept },
+  });
 }
 
-/** Whether the sequence remembers an allocation for this idempotency key. It remembers only a few, so a linear search is enough. */
-function isKnown({ keyed }: SequenceEntry, key: string): boolean {
-  return keyed.some((allocation) => allocation.key === key);
+const KEEPS_ROW = { keepsRow: true } as const;
+
+/** Whether the sequence has an allocation for this idempotency key. The log decides whether that has expired. */
+function isKnown({ group }: Sequences, { record, keyed }: SequenceEntry, key: string): boolean {
+  return (
+    keyed.some((allocation) => allocation.key === key) ||
+    keptAllocation(group.partition, record, key, 0) !== undefined
+  );
 }
 
 /**

@@ -116,6 +116,7 @@ type Part = Extract<SequenceTake, { type: 'Part' }>;
 const BLOCK = message<Block>('SequenceBlock', {
   type: 'Block',
   window: unsigned(1, positive), // The number of values.
+  keepsRow: optional(bool(2)), // The allocation of an idempotency key is kept in a row. From cluster version 9 on.
 });
 
 /** Takes values from the block of a sequence that the leader has already reserved. */
@@ -125,6 +126,7 @@ const PART = message<Part>('SequencePart', {
   revision: unsigned(2), // The revision that the sequence got when the block was reserved.
   incarnation: unsigned(3),
   createdAt: needed(timestamp(4)), // The creation time of the record.
+  keepsRow: optional(bool(5)), // The allocation of an idempotency key is kept in a row. From cluster version 9 on.
 });
 
 /**

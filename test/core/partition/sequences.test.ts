@@ -306,7 +306,7 @@ describe('an idempotency key', () => {
     expect(fresh.outcome.allocation?.start).toBe(2);
   });
 
-  it('is forgotten when too many came after it, the oldest first', () => {
+  it('is forgotten when too many came after it, by the rules before cluster version 9', () => {
     const partition = withSequence();
     for (let i = 0; i <= MAX_KEYED_ALLOCATIONS; i += 1) partition.apply(reserve(1, `key ${i}`));
 

@@ -416,10 +416,18 @@ function write(
     case 'UpdateSequence':
     case 'ReserveSequence':
     case 'DeleteSequence': {
-      const { outcome, problem } = writeSequence(reference.sequences, moment, requestId, operation, take);
+      const hasKey = (key: string): boolean => latest(reference.keys, key)?.isRemoved !== true;
+      const { outcome, problem, row } = writeSequence(
+        reference.sequences,
+        moment,
+        requestId,
+        operation,
+        take,
+        hasKey,
+      );
       if (problem !== undefined)
         broken('values are given once', reference, `index ${moment.index}: ${problem}`);
-      return only(outcome);
+      return { outcome, wrote: writeRows(reference.keys, moment, row ? [row] : []).map(({ name }) => name) };
     }
     case 'Prepare':
     case 'CommitAtOnce':

@@ -4,7 +4,9 @@
  */
 
 import { compareTimestamps, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
-import type { SequenceTake } from '../../../../core/operations/command.js';
+import { utf8Bytes } from '../../../../core/data/utf8.js';
+import { repliesOfSequence } from '../../../../core/keys/row-keys.js';
+import type { RowWrite, SequenceTake } from '../../../../core/operations/command.js';
 import type { HandledFields } from '../../../../core/operations/handled-fields.js';
 import {
   SequenceCode,
@@ -20,7 +22,7 @@ import type { SequenceEntry } from '../../../../core/partition/sequence-entry.js
 import type { Moment } from './keys.js';
 import { latest, put, stateAt, type Timeline } from './timeline.js';
 
-/** A sequence remembers allocations by their idempotency keys, to answer retries. These are the limits on their number and age. */
+/** A sequence remembers allocations by their idempotency keys, to answer retries. These are the limits on their age, and on the number of those in its entry. */
 const MAX_KEYED = 256;
 const KEYED_MS = 600_000;
 
@@ -28,6 +30,8 @@ export interface SequenceFact {
   /** The sequence's record; undefined after the sequence was deleted. */
   readonly record: SequenceRecord | undefined;
   readonly keyed: readonly Keyed[];
+  /** The allocations that are kept in rows. */
+  readonly inRows?: readonly (Keyed & { readonly row: string })[];
   /** The index of the creation or update that began this incarnation of the sequence. */
   readonly life: number;
 }
@@ -68,6 +72,7 @@ export interface Written {
   readonly outcome: SequenceOutcome;
   /** Describes what is wrong with the command itself, if anything. */
   readonly problem: string | undefined;
+  readonly row?: RowWrite;
 }
 
 export function writeSequence(
@@ -76,6 +81,7 @@ export function writeSequence(
   requestId: string,
   operation: SequenceWrite,
   take: SequenceTake | undefined,
+  hasKey: (key: string) => boolean,
 ): Written {
   const { facts } = sequences;
   const { name } = operation;
@@ -114,7 +120,7 @@ export function writeSequence(
       return told(SequenceCode.success, updated);
     }
     case 'ReserveSequence':
-      return reserve(sequences, moment, requestId, operation, { ...known, record }, take);
+      return reserve(sequences, moment, requestId, operation, { ...known, record }, take, hasKey);
   }
 }
 
@@ -147,12 +153,15 @@ function reserve(
   { name, count, idempotencyKey }: ReserveSequenceOperation,
   known: SequenceFact & { readonly record: SequenceRecord },
   take: SequenceTake | undefined,
+  hasKey: (key: string) => boolean,
 ): Written {
   const { record, life } = known;
   const { index } = moment;
   const next = moment.next();
-  const keyed = known.keyed.filter(({ at }) => next.wall - at.wall <= KEYED_MS);
-  const earlier = idempotencyKey === undefined ? undefined : keyed.find(({ key }) => key === idempotencyKey);
+  const isKept = ({ at }: Keyed): boolean => next.wall - at.wall <= KEYED_MS;
+  const keyed = known.keyed.filter(isKept);
+  const inRows = (known.inRows ?? []).filter(({ row }) => hasKey(row));
+  const earlier = [...keyed, ...inRows.filter(isKept).reverse()].find(({ key }) => key === idempotencyKey);
   if (earlier !== undefined) {
     if (earlier.allocation.count !== count) return told(SequenceCode.invalidInput);
     return told(SequenceCode.success, record, earlier.allocation);
@@ -176,12 +185,22 @@ function reserve(
   const allocation = { start, end, count, revision };
   const added = idempotencyKey === undefined ? [] : [{ key: idempotencyKey, allocation, at }];
   const now = isPart ? record : { ...record, currentValue: raised, revision, updatedAt: at };
-  put(sequences.facts, name, index, { record: now, keyed: [...keyed, ...added].slice(-MAX_KEYED), life });
+  const { wall, counter, node } = record.createdAt;
+  const row = take?.keepsRow === true &&
+    idempotencyKey !== undefined && {
+      key: `${repliesOfSequence(name, `${wall}.${counter}.${node}:${idempotencyKey}`)}${at.wall + KEYED_MS}`,
+      value: utf8Bytes([start, end, count, revision].join(' ')),
+    };
+  const kept = row
+    ? { keyed, inRows: [...inRows, ...added.map((one) => ({ ...one, row: row.key }))] }
+    : { keyed: [...keyed, ...added].slice(-MAX_KEYED), inRows };
+  put(sequences.facts, name, index, { record: now, ...kept, life });
   const problem = isPart ? notOfABlock(sequences, name, index, { count, allocation }) : undefined;
   if (!isPart) addTo(sequences.blocks, name, { index, life, allocation, end: raised });
   return {
     outcome: outcomeOf(SequenceCode.success, now, allocation),
     problem: problem ?? give(sequences, name, { life, start, end, requestId }),
+    ...(row && { row }),
   };
 }
 

@@ -42,4 +42,9 @@ export const RETRIES: readonly Bug[] = [
     'a call takes a fresh mark although an earlier attempt may have taken effect',
     edit('core/operations/marked-call.ts', 'if (this.inDoubt === 0) this.mark =', 'this.mark ='),
   ),
+  bug(
+    'sequence-row-not-read',
+    'a sequence gives new values for an idempotency key whose allocation is in a row',
+    edit('core/partition/allocation-rows.ts', 'expiryOfReply(row) >= nowMs', 'nowMs < 0'),
+  ),
 ];

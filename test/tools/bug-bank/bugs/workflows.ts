@@ -156,7 +156,7 @@ export const WORKFLOWS: readonly Bug[] = [
     'entity-reply-on-disk-missed',
     'a kept reply in a page on the disk counts as absent',
     edit(
-      'core/actors/entities/kept-replies.ts',
+      'core/partition/paging/key-presence.ts',
       '(mayHave = first < prefix || first.startsWith(prefix))',
       '(mayHave = first === prefix)',
     ),
@@ -165,8 +165,8 @@ export const WORKFLOWS: readonly Bug[] = [
     'entity-reply-never-removed',
     'a new leader does not remove expired replies',
     edit(
-      'core/actors/entities/entities.ts',
-      'if (ledPartition(own, group).isSearched) planFirstPass',
+      'core/actors/key-values/key-values.ts',
+      'if (term !== undefined) planFirstPass',
       'if (group === null) planFirstPass',
     ),
   ),

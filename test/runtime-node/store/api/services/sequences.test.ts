@@ -129,7 +129,7 @@ describe.each(PROTOCOLS)('sequences by %s', (protocol) => {
     }
   });
 
-  long.it('give fresh values for a key that 256 others have come after', async () => {
+  long.it('give the same values for a key that 256 others have come after', async () => {
     const name = await created();
     const keyed = (key: number): Promise<Fields> => next(name, { idempotencyKey: `key-${key}` });
     const startOf = ({ allocation }: Fields): number => (allocation as { readonly start: number }).start;
@@ -138,7 +138,7 @@ describe.each(PROTOCOLS)('sequences by %s', (protocol) => {
     await Promise.all(Array.from({ length: 255 }, (_, index) => keyed(index + 1)));
     expect(startOf(await keyed(0))).toBe(first);
     await keyed(256);
-    expect(startOf(await keyed(0))).toBeGreaterThan(first);
+    expect(startOf(await keyed(0))).toBe(first);
   });
 
   it('still give a small run of what they hold when a large one is too large', async () => {
