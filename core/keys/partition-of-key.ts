@@ -28,6 +28,22 @@ export function bucketNamed(name: string): string {
   return name.endsWith('/') ? name.slice(0, -1) : name;
 }
 
+/** The text with which all keys of that bucket begin. The keys of nested buckets begin with it too. */
+export function prefixOfBucket(name: string): string {
+  // An empty name stays empty, and is refused.
+  return name === '' || name.endsWith('/') ? name : `${name}/`;
+}
+
+/** The fields of a scan that shows exactly the keys of that bucket. */
+export function scanOfBucket(name: string): { readonly prefix: string; readonly inRange: true } {
+  return { prefix: prefixOfBucket(name), inRange: true };
+}
+
+/** Whether the key belongs to the bucket that the prefix names, and not to a nested one. It must begin with the prefix. */
+export function isOfBucket(key: string, prefix: string): boolean {
+  return keySpaceOf(key) === bucketNamed(prefix);
+}
+
 /** The partition of `key` in a cluster of `partitions` data partitions: 1 … partitions. */
 export function partitionOfKey(key: string, partitions: number): GroupId {
   return partitionOfKeySpace(keySpaceOf(key), partitions);

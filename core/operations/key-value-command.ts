@@ -171,7 +171,10 @@ export interface ScanOperation {
    * partition refuses the scan if a later move has brought or taken away keys with the prefix.
    */
   readonly afterMove?: number;
-  /** With `group`: the bounds lie in one range of a registered key space, and only keys of that space are shown. */
+  /**
+   * Only keys of the key space that the prefix names are shown. With `group`, the bounds lie in one range of that space, which is
+   * registered.
+   */
   readonly inRange?: true;
   /**
    * `at` was taken from another partition, not given by a client, so it may be far ahead of this leader's clock. If the version

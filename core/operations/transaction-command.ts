@@ -109,6 +109,8 @@ export interface KeyObservation {
 export interface RangeObservation {
   readonly type: 'Range';
   readonly prefix: string;
+  /** Only the keys of the bucket that the prefix names were read. */
+  readonly inBucket?: true;
   readonly from?: KeyBound;
   readonly to?: KeyBound;
   /** The partition's last modification when it was read (`PageOutcome.at`). */
@@ -326,13 +328,13 @@ export interface KeyLock {
   readonly key: string;
 }
 
-/** An exclusive lock of all keys with a prefix: no other transaction reads or writes them. */
+/** An exclusive lock of all keys of the bucket that the prefix names: no other transaction reads or writes them. */
 export interface PrefixLock {
   readonly type: 'PrefixLock';
   readonly prefix: string;
 }
 
-/** A lock of all keys between the bounds, within the prefix: no other transaction writes them. */
+/** A lock of all keys between the bounds, within that bucket: no other transaction writes them. */
 export interface RangeLock {
   readonly type: 'RangeLock';
   readonly prefix: string;

@@ -126,6 +126,7 @@ export interface ScriptPointRead {
 export interface ScriptPageRead {
   readonly type: 'Bucket' | 'Scan';
   readonly prefix: string;
+  /** With more keys, the script fails. */
   readonly limit: number;
   readonly asOfMs?: number;
   readonly ephemeral?: true;

@@ -36,7 +36,7 @@ export const DEFAULT_SCRIPT_LIMITS: ScriptLimits = {
 /** How many bytes cost as much as one instruction. */
 export const BYTES_PER_STEP = 64;
 
-/** Entries of one bucket or scan, at most. */
+/** A bucket or a scan with more entries fails the script. A node uses its limit `listingRows`. */
 export const MAX_PAGE_ENTRIES = 4_096;
 
 /** The longest `sleep`, in milliseconds. */

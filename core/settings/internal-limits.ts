@@ -131,7 +131,7 @@ const LIMITS = {
   scriptsResumedPerTurn: 4,
   /** Attempts without a session for a script that only sets keys and keeps meeting write intents. */
   blockedScriptRuns: 8,
-  /** Rows of one listing: a bucket, or a scan of all partitions. */
+  /** Rows of a bucket that is read at once, and of a scan in a script. A longer listing is refused. */
   listingRows: 4_096,
 
   // Key ranges

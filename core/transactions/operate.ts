@@ -66,7 +66,7 @@ import {
 } from './session-turn.js';
 import { statementRead } from './statement-snapshot.js';
 import { isRegistered } from '../placement/partition-map.js';
-import { bucketNamed } from '../keys/partition-of-key.js';
+import { bucketNamed, prefixOfBucket } from '../keys/partition-of-key.js';
 import { firstPart, isOutdated } from '../placement/routing.js';
 import { UNREAD } from './fixed-keys.js';
 
@@ -107,7 +107,13 @@ export function operate(turn: SessionTurn, caller: Caller, call: OperateInTransa
   }
   session.operations = mapSet(session.operations, operationId, { digest, callers: [caller] });
   session.pending += 1;
-  advance(turn, operationId, operation, false);
+  advance(turn, operationId, withBucketLocks(operation), false);
+}
+
+/** The prefix of a lock names a bucket, with or without its final slash. The lock of `shelf` must not cover `shelfish`. */
+function withBucketLocks(operation: SessionOperation): SessionOperation {
+  if (!('need' in operation) || operation.need.type === 'KeyLock') return operation;
+  return { ...operation, need: { ...operation.need, prefix: prefixOfBucket(operation.need.prefix) } };
 }
 
 function abortedAnswer(reason: string): SessionAnswer {
@@ -489,7 +495,7 @@ function pageRead(turn: SessionTurn, asked: ForOperation, whole: ScanOperation, 
   const operation = scanned(whole, asked.part);
   const group = groupOfOperation(operation, context.partitions);
   const participant = operation.ephemeral === true ? ({ group, ephemeral: true } as const) : { group };
-  const merged = mergePage(session.keys, participant, operation, page, stampNow(turn));
+  const merged = mergePage(turn, participant, operation, page);
   if (merged.type === 'Moved') return moved(turn, merged.key);
   const { observation, outcome } = merged;
   const { prefix, from, to, at } = observation;

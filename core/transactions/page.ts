@@ -3,7 +3,7 @@
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { OrderedMap } from '../collections/ordered-map.js';
 import type { KeyBound } from '../keys/key-span.js';
-import { bucketNamed, keySpaceOf } from '../keys/partition-of-key.js';
+import { isOfBucket } from '../keys/partition-of-key.js';
 import {
   RESERVED_KEY_PREFIX,
   type PageItem,
@@ -15,7 +15,7 @@ import { forEachWithin } from '../partition/key-range.js';
 import { MAX_PAGE_BYTES, MAX_PAGE_ITEMS } from '../partition/scan.js';
 import { itemOf, sameBase } from './key-view.js';
 import type { KeyView } from './session-state.js';
-import { placeOf } from './session-turn.js';
+import { placeOf, stampNow, type SessionTurn } from './session-turn.js';
 
 export type MergedPage =
   | { readonly type: 'Page'; readonly outcome: PageOutcome; readonly observation: RangeObservation }
@@ -27,12 +27,13 @@ export type MergedPage =
  * writes make it too long; the next page has the rest.
  */
 export function mergePage(
-  keys: OrderedMap<KeyView>,
+  turn: SessionTurn,
   participant: Participant,
   operation: ScanOperation,
   page: PageOutcome,
-  stamp: Timestamp,
 ): MergedPage {
+  const { keys } = turn.session;
+  const stamp = stampNow(turn);
   const { prefix, from, to } = operation;
   const end = page.hasMore ? { key: page.lastKey, inclusive: true } : to;
   const own = viewsWithin(keys, participant, { ...operation, ...(end !== undefined && { to: end }) });
@@ -52,6 +53,7 @@ export function mergePage(
   const observation: RangeObservation = {
     type: 'Range',
     prefix,
+    ...(operation.inRange && turn.context.observesBuckets === true && { inBucket: true }),
     ...(from !== undefined && { from }),
     ...(seenTo !== undefined && { to: seenTo }),
     at: page.at,
@@ -78,8 +80,7 @@ function viewsWithin(
   };
   const views: KeyView[] = [];
   forEachWithin(keys, range, (_, view) => {
-    const isHere =
-      inRange === true ? keySpaceOf(view.key) === bucketNamed(prefix) : view.participant.group === group;
+    const isHere = inRange === true ? isOfBucket(view.key, prefix) : view.participant.group === group;
     if (isHere && !view.key.startsWith(RESERVED_KEY_PREFIX)) views.push(view);
     return true;
   });

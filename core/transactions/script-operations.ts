@@ -18,7 +18,7 @@ import {
 } from '../operations/key-value-command.js';
 import { MAX_PAGE_ITEMS } from '../partition/scan.js';
 import type { LockNeed } from '../operations/transaction-command.js';
-import { partitionOfKey, partitionOfKeySpace } from '../keys/partition-of-key.js';
+import { partitionOfKey, partitionOfKeySpace, scanOfBucket } from '../keys/partition-of-key.js';
 import {
   ScriptCode,
   type Answer,
@@ -30,7 +30,7 @@ import {
 } from '../script/effects.js';
 import { bucketOf } from '../script/independence.js';
 import type { LockInTransaction } from './calls.js';
-import { headOf, isRegistered, mapIn, partitionsOf, type PartitionMap } from '../placement/partition-map.js';
+import { headOf, mapIn, partitionsOf, type PartitionMap } from '../placement/partition-map.js';
 import { routeLock } from '../placement/routing.js';
 
 /** The last timestamp within a millisecond. */
@@ -115,10 +115,9 @@ function setOperation(asked: ScriptSet, compareValue: Value): SetOperation {
 }
 
 function pageCall(asked: ScriptPageRead, map: PartitionMap): StoreCall {
-  if (asked.type === 'Bucket' && asked.ephemeral !== true && isRegistered(map, asked.prefix))
+  if (asked.type === 'Bucket')
     return { asked, next: scanOperation(asked, {}, undefined), groups: [], found: [] };
-  const groups = asked.type === 'Bucket' ? [partitionOfKeySpace(asked.prefix, map.pool)] : partitionsOf(map);
-  const [group, ...others] = groups as [GroupId, ...GroupId[]];
+  const [group, ...others] = partitionsOf(map) as [GroupId, ...GroupId[]];
   const place = { group, afterMove: headOf(map).lastMove };
   return { asked, next: scanOperation(asked, place, undefined), groups: others, found: [] };
 }
@@ -135,7 +134,7 @@ function scanOperation(
   const { type, prefix, asOfMs } = asked;
   return {
     type: 'Scan',
-    prefix: type === 'Bucket' ? `${prefix}/` : prefix,
+    ...(type === 'Bucket' ? scanOfBucket(`${prefix}/`) : { prefix }),
     ...(group !== undefined && { group }),
     ...(afterMove > 0 && { afterMove }),
     limit: MAX_PAGE_ITEMS,
@@ -210,23 +209,26 @@ function pageAnswered(call: StoreCall, page: PageOutcome, reason: string | undef
     const refused = { type: 'Answered', code: page.code, entries: [] } as const;
     return { type: 'Done', answer: reason === undefined ? refused : { ...refused, reason } };
   }
+  // A cluster at the first version also gives the keys of nested buckets.
   const items = page.items.filter(({ key }) => asked.type === 'Scan' || bucketOf(key) === asked.prefix);
   const all = [...found, ...items.map(entryOf)];
-  if (all.length < asked.limit) {
-    const [group, ...others] = groups;
-    if (page.hasMore && page.lastKey !== '') {
-      return {
-        type: 'Ask',
-        call: { ...call, found: all, next: scanOperation(asked, next, page.lastKey) },
-      };
-    }
-    if (group !== undefined) {
-      const there = scanOperation(asked, { ...next, group }, undefined);
-      return { type: 'Ask', call: { asked, found: all, groups: others, next: there } };
-    }
+  if (all.length > asked.limit) {
+    const what = `the ${asked.type === 'Bucket' ? 'bucket' : 'prefix'} "${asked.prefix}"`;
+    const why = `${what} has more than ${asked.limit} keys, which a script cannot read at once: use \`iterate\` of the client, or smaller buckets`;
+    return { type: 'Done', answer: { type: 'Stopped', code: ScriptCode.errored, reason: why } };
   }
-  const entries = all.slice(0, asked.limit);
-  return { type: 'Done', answer: { type: 'Answered', code: ScriptCode.got, entries } };
+  const [group, ...others] = groups;
+  if (page.hasMore && page.lastKey !== '') {
+    return {
+      type: 'Ask',
+      call: { ...call, found: all, next: scanOperation(asked, next, page.lastKey) },
+    };
+  }
+  if (group !== undefined) {
+    const there = scanOperation(asked, { ...next, group }, undefined);
+    return { type: 'Ask', call: { asked, found: all, groups: others, next: there } };
+  }
+  return { type: 'Done', answer: { type: 'Answered', code: ScriptCode.got, entries: all } };
 }
 
 function entryOf({ key, value, revision: at, lastModified, expires }: PageItem): Entry {

@@ -260,6 +260,8 @@ export interface SessionContext {
   readonly shortCommits?: boolean;
   /** Whether a commit may take one round; see `CommitInput.oneRound`. */
   readonly oneRoundCommits?: boolean;
+  /** Whether partitions know `inBucket` of an observation. */
+  readonly observesBuckets?: boolean;
   /** Whether a commit checks the expiry of the keys that were read; see `KeyObservation.expires`. */
   readonly validatesExpiry?: boolean;
   /** The most keys that a session may write, and locks that it may hold; 0 or absent for no limit. */

@@ -17,7 +17,7 @@ import {
 import { groupOfOperation } from '../operations/operation.js';
 import type { Participant, RangeObservation } from '../operations/transaction-command.js';
 import { mergePage } from './page.js';
-import { nameOfParticipant, participantOf, stampNow, viewOf, type SessionTurn } from './session-turn.js';
+import { nameOfParticipant, participantOf, viewOf, type SessionTurn } from './session-turn.js';
 
 /**
  * The result of a read with `statement`: `past`, the committed state at its time, with the transaction's own writes merged in.
@@ -35,7 +35,7 @@ export function statementRead(
   const participant: Participant = operation.ephemeral === true ? { group, ephemeral: true } : { group };
   if (operation.type === 'Scan') {
     assert(past.family === 'page', () => 'a scan was not answered with a page');
-    const merged = mergePage(turn.session.keys, participant, operation, past, stampNow(turn));
+    const merged = mergePage(turn, participant, operation, past);
     assert(merged.type === 'Page', () => 'a statement snapshot was compared with earlier reads');
     observe(turn, participant, merged.observation);
     return merged.outcome;

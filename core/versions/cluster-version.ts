@@ -142,6 +142,8 @@ export const CLUSTER_VERSIONS = {
     features: [
       // Deletions and extensions of keys have conditions.
       'conditionalChanges',
+      // A commit validates the read of a bucket without the keys of nested buckets.
+      'bucketObservations',
       // The expiry of a key is a change that watches deliver.
       'toldExpiries',
       // An extension of a key has a timestamp, and a commit checks the expiry of each key that it has read.

@@ -23,11 +23,11 @@ export interface RowsOptions extends SpaceOptions {
 
 /** The options of `keys.range` and `keys.iterate`. */
 export interface RangeOptions extends RowsOptions {
-  /** The lower bound. Without it, the range begins at the first key with the prefix. */
+  /** The lower bound. Without it, the range begins at the first key of the bucket. */
   readonly start?: string;
   /** Default true. */
   readonly startInclusive?: boolean;
-  /** The upper bound. Without it, the range includes the last key with the prefix. */
+  /** The upper bound. Without it, the range includes the last key of the bucket. */
   readonly end?: string;
   /** Default false. */
   readonly endInclusive?: boolean;
@@ -48,8 +48,8 @@ export interface Page {
  * Reads of many keys, by what their names begin with.
  *
  * A bucket is the text before the last `/` of a key. All keys of a bucket are in one partition, unless the bucket is divided into
- * ranges. `getByBucket`, `range` and `iterate` read only the partitions of one bucket, so their argument must name the bucket:
- * `menu` or `menu/` for the key `menu/mon`. Only `scan` reads all partitions.
+ * ranges. `getByBucket`, `range` and `iterate` give exactly the keys of one bucket: `menu` or `menu/` gives `menu/mon`, and neither
+ * `menus/1` nor `menu/mon/soup`. Only `scan` takes any prefix, and reads all partitions.
  *
  * @example
  * ```ts
@@ -67,9 +67,9 @@ export interface Page {
  * ```
  */
 export interface Ranges {
-  /** All keys of the bucket: those that begin with its name, in its partition. At most 4,096. */
+  /** All keys of the bucket. @throws WavetankError `invalidInput` for more than 4,096 keys or 64 MiB: use `iterate` then. */
   getByBucket(prefix: string, options?: RowsOptions): Promise<readonly Row[]>;
-  /** All keys that begin with the prefix, in the whole cluster. Each partition is read at its own moment. */
+  /** All keys that begin with the prefix, in the whole cluster. Each partition is read at its own moment. @throws WavetankError `invalidInput` if they do not fit into one answer. */
   scan(prefix: string, options?: RowsOptions): Promise<readonly Row[]>;
   /** One page of the keys of the bucket. */
   range(prefix: string, options?: RangeOptions): Promise<Page>;

@@ -1,5 +1,6 @@
 /** The lock and the abort signal that each operation of a session uses. */
 
+import { prefixOfBucket } from '../../core/keys/partition-of-key.js';
 import type { LockNeed } from '../../core/operations/transaction-command.js';
 import type { CallOptions } from './common/call-options.js';
 import type { SpaceOptions } from './key-options.js';
@@ -15,6 +16,12 @@ export function rangeNeed(prefix: string, options: RangeLockOptions) {
     ...(end === undefined ? {} : { to: { key: end, inclusive: endInclusive } }),
     mode: shared ? 'shared' : 'exclusive',
   } as const;
+}
+
+/** The node takes the name of a bucket with and without its final slash for the same lock. */
+export function nameOfLock(need: LockNeed, { ephemeral }: { readonly ephemeral?: boolean }): string {
+  const named = need.type === 'KeyLock' ? need : { ...need, prefix: prefixOfBucket(need.prefix) };
+  return JSON.stringify([named, ephemeral === true]);
 }
 
 /** The lock that a read needs. Writes take their locks on the node. */
@@ -86,11 +93,11 @@ export interface SessionLockOptions extends SpaceOptions {
 
 /** The options of a lock on a range of keys, with its bounds. */
 export interface RangeLockOptions extends SessionLockOptions {
-  /** The lower bound. Without it, the range begins at the first key with the prefix. */
+  /** The lower bound. Without it, the range begins at the first key of the bucket. */
   readonly start?: string;
   /** Default true. */
   readonly startInclusive?: boolean;
-  /** The upper bound. Without it, the range includes the last key with the prefix. */
+  /** The upper bound. Without it, the range includes the last key of the bucket. */
   readonly end?: string;
   /** Default false. */
   readonly endInclusive?: boolean;

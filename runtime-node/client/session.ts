@@ -21,6 +21,7 @@ import { sleepUnlessAborted } from './common/sleep.js';
 import { setAll, type SetAllResult } from './session-batch.js';
 import {
   keysOf,
+  nameOfLock,
   needOf,
   rangeNeed,
   type RangeLockOptions,
@@ -139,7 +140,7 @@ export function createSession(context: SessionContext): Session {
   }
 
   function lockOnce(need: LockNeed, options: SessionLockOptions): Promise<void> {
-    const name = JSON.stringify([need, options.ephemeral === true]);
+    const name = nameOfLock(need, options);
     const known = locks.get(name);
     if (known !== undefined) return known;
     const taken = need.type === 'PrefixLock' ? lockBucketToRead(need, options) : lock(need, options);
@@ -173,7 +174,7 @@ export function createSession(context: SessionContext): Session {
   }
 
   async function unlock(ask: SessionLockRequest, options: CallOptions | undefined): Promise<void> {
-    locks.delete(JSON.stringify([ask.need, ask.ephemeral === true]));
+    locks.delete(nameOfLock(ask.need, ask));
     await changeLock(ask, SessionCode.unlocked, options);
   }
 

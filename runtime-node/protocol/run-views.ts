@@ -39,6 +39,8 @@ export interface RunDescription<In = unknown, Out = unknown> extends ListedRun {
   readonly openSteps: number;
   /** Up to 100 of the run's calls that have failed and are being retried. */
   readonly stuck: readonly OutboxItem[];
+  /** The number of all such calls, if `stuck` does not have all. */
+  readonly stuckCount?: number;
   /** Why the run cannot go on, as when the deployed code does not fit it, or its children wait for it. A timer tries it again. */
   readonly timerError?: string;
   /** Where the run's code may not do what its author expects, each with its remedy. */

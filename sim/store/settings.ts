@@ -121,6 +121,7 @@ export const SIDE_CLIENT_NAMES = [
   'diaries',
   'observers',
   'extensions',
+  'listings',
 ] as const;
 export type SideClientName = (typeof SIDE_CLIENT_NAMES)[number];
 

@@ -93,13 +93,15 @@ export function expireKeysFirst(turn: Turn, { before, raft }: OpenGroup): void {
 }
 
 /**
- * Makes a scan count dead entries towards its limit, as the previous release does, until the cluster is upgraded. A scan may get
- * into the log, and every replica must end it at the same key.
+ * Makes a scan count dead entries towards its limit, as the previous release does, until the cluster is upgraded. The first
+ * release does not know `inRange` either. A scan may get into the log, and every replica must end it at the same key.
  */
 function withRulesInUse(turn: Turn, execution: Execution<Work>): Execution<Work> {
   const { operation } = execution;
   if (operation.type !== 'Scan' || isEnabled(turn, 'deadEntries')) return execution;
-  return { ...execution, operation: { ...operation, countsDead: true } };
+  const { inRange, ...scan } = operation;
+  const isKnown = inRange === true && isEnabled(turn, 'partitionMap');
+  return { ...execution, operation: { ...scan, ...(isKnown && { inRange }), countsDead: true } };
 }
 
 /** If the operation needs keys that are on the disk, queues it until they are loaded, and returns true. */

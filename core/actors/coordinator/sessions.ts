@@ -136,6 +136,7 @@ export function step(
     shortCommits: turn.options.shortCommits === 1,
     oneRoundCommits: commitsInOneRound(turn) && turn.now.monotonic >= (own.contendedUntil ?? 0),
     validatesExpiry: isEnabled(turn, 'validatedExpiry'),
+    observesBuckets: isEnabled(turn, 'bucketObservations'),
     maxMutations: turn.options.maxTransactionMutations,
     appliedOf: (group) => {
       if (isHosted(turn, group)) return groupView(turn, group).partition.applied;

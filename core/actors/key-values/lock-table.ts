@@ -4,6 +4,7 @@
  */
 
 import {
+  forEachOverlapping,
   intersection,
   intervalAdded,
   intervalOfPrefix,
@@ -21,9 +22,16 @@ import {
   mapSet,
   type OrderedMap,
 } from '../../collections/ordered-map.js';
-import type { KeyBound } from '../../keys/key-span.js';
+import type { Bounded, KeyBound } from '../../keys/key-span.js';
+import { bucketNamed, keySpaceOf } from '../../keys/partition-of-key.js';
 import { monotonicMs, type MonotonicMs } from '../../machine/units.js';
 import { LINE_MS, type LockNeed, type TransactionId } from '../../operations/transaction-command.js';
+
+/** The keys of nested buckets lie within the interval of a bucket, but do not belong to it. */
+export interface KeyInterval extends Interval {
+  /** The key space of all its keys; undefined for those of any space. */
+  readonly keySpace?: string | undefined;
+}
 
 export interface LockTable {
   readonly held: IntervalTree<HeldLock>;
@@ -54,7 +62,7 @@ export interface HeldLock {
   readonly number: number;
   readonly transaction: TransactionId;
   readonly type: LockNeed['type'];
-  readonly interval: Interval;
+  readonly interval: KeyInterval;
   readonly shared: boolean;
   /** Set if other writers may take this lock over instead of waiting for it (`yielding-locks.ts`). */
   readonly yields?: true;
@@ -79,7 +87,7 @@ export interface Claim {
   /** Unique among the claims of the table. */
   readonly number: number;
   readonly transaction: TransactionId;
-  readonly interval: Interval;
+  readonly interval: KeyInterval;
   readonly shared: boolean;
 }
 
@@ -113,8 +121,8 @@ function withName(table: LockTable, name: string, sign: 1 | -1): LockTable {
   return bytes === 0 ? table : { ...table, longNameBytes: (table.longNameBytes ?? 0) + sign * bytes };
 }
 
-export function intervalOfKey(key: string): Interval {
-  return { from: key, to: successor(key) };
+export function intervalOfKey(key: string): KeyInterval {
+  return { from: key, to: successor(key), keySpace: keySpaceOf(key) };
 }
 
 /** The keys that begin with the prefix, between the bounds. */
@@ -126,22 +134,35 @@ export function intervalWithin({
   readonly prefix: string;
   readonly from?: KeyBound | undefined;
   readonly to?: KeyBound | undefined;
-}): Interval {
+}): KeyInterval {
   return intersection(intervalOfPrefix(prefix), {
     from: from === undefined ? '' : from.inclusive ? from.key : successor(from.key),
     to: to === undefined ? undefined : to.inclusive ? successor(to.key) : to.key,
   });
 }
 
-export function intervalOf(need: LockNeed): Interval {
-  switch (need.type) {
-    case 'KeyLock':
-      return intervalOfKey(need.key);
-    case 'PrefixLock':
-      return intervalOfPrefix(need.prefix);
-    case 'RangeLock':
-      return intervalWithin(need);
-  }
+export function intervalOf(need: LockNeed): KeyInterval {
+  if (need.type === 'KeyLock') return intervalOfKey(need.key);
+  // A session on a node of release 0.7.0 may lock a plain prefix.
+  return need.prefix.endsWith('/') ? intervalOfBucket(need) : intervalWithin(need);
+}
+
+/** The keys of the bucket that the prefix names, between the bounds. */
+export function intervalOfBucket(bounded: Bounded): KeyInterval {
+  return { ...intervalWithin(bounded), keySpace: bucketNamed(bounded.prefix) };
+}
+
+/** Calls `visit` for the locks or claims that share a key with the interval, until it returns false. */
+export function forEachMeeting<Item extends HeldLock | Claim>(
+  tree: IntervalTree<Item>,
+  interval: KeyInterval,
+  visit: (item: Item) => boolean,
+): void {
+  const { keySpace } = interval;
+  forEachOverlapping(tree, interval, (item) => {
+    const other = item.interval.keySpace;
+    return (keySpace !== undefined && other !== undefined && keySpace !== other) || visit(item);
+  });
 }
 
 export function isShared(need: LockNeed): boolean {
@@ -160,7 +181,7 @@ export function lockName(transaction: TransactionId, need: LockNeed): string {
 
 export interface Need {
   readonly need: LockNeed;
-  readonly interval: Interval;
+  readonly interval: KeyInterval;
   readonly shared: boolean;
 }
 
@@ -197,7 +218,7 @@ export function hold(
   table: LockTable,
   transaction: TransactionId,
   need: LockNeed,
-  interval: Interval,
+  interval: KeyInterval,
   shared: boolean,
   endsAt: MonotonicMs,
   yields?: true,

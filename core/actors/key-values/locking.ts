@@ -6,7 +6,6 @@
  * historical reads, nor reads that a follower answers.
  */
 
-import { forEachOverlapping, type Interval } from '../../collections/interval-tree.js';
 import { NOTHING } from '../../machine/refusals.js';
 import type { Execution } from '../../messages/execution.js';
 import type { Operation, Outcome } from '../../operations/command.js';
@@ -30,11 +29,14 @@ import { ephemeralExpiriesFor, expiriesFor } from '../expiry.js';
 import { hasEnded, withEnded } from './ended-transactions.js';
 import { hasRoomForLocks } from './lock-room.js';
 import {
+  forEachMeeting,
+  intervalOfBucket,
   intervalOfKey,
   intervalWithin,
   NO_LOCKS,
   withoutOver,
   type HeldLock,
+  type KeyInterval,
   type LockTable,
 } from './lock-table.js';
 import type { KeyValues, KeyValuesState, TransactionLocks } from './state.js';
@@ -141,7 +143,7 @@ export function displaceLocks(turn: Turn, own: KeyValues, span: KeySpan): void {
   const state = presentState(own);
   let { displaced } = state;
   for (const { from, before } of stretchesOf(span)) {
-    forEachOverlapping(state.locks?.persistent?.held, { from, to: before }, (lock) => {
+    forEachMeeting(state.locks?.persistent?.held, { from, to: before }, (lock) => {
       if (lock.type !== 'KeyLock' || isInSpan(span, lock.interval.from))
         displaced = withEnded(displaced, lock.transaction, turn.limits.endedTransactions);
       return true;
@@ -205,8 +207,9 @@ export function refusedByLock(
 
 const PUT_OFF = { family: 'transaction', code: TransactionCode.mustRetry } as const;
 
-function shownBy(operation: KeyRead | ScanOperation): Interval {
-  return operation.type === 'Scan' ? intervalWithin(operation) : intervalOfKey(operation.key);
+function shownBy(operation: KeyRead | ScanOperation): KeyInterval {
+  if (operation.type !== 'Scan') return intervalOfKey(operation.key);
+  return operation.inRange === true ? intervalOfBucket(operation) : intervalWithin(operation);
 }
 
 function refusalBy(operation: Operation, lock: HeldLock | undefined): Answer | undefined {

@@ -10,11 +10,11 @@
  * dropped along the way.
  */
 
-import { forEachOverlapping, type Interval } from '../../collections/interval-tree.js';
 import { mapForEach, mapGet, mapSet } from '../../collections/ordered-map.js';
 import { monotonicMs, type MonotonicMs } from '../../machine/units.js';
 import { LINE_MS, type LockNeed, type TransactionId } from '../../operations/transaction-command.js';
 import {
+  forEachMeeting,
   hold,
   intervalOf,
   intervalOfKey,
@@ -27,6 +27,7 @@ import {
   withoutOver,
   withoutPlace,
   type HeldLock,
+  type KeyInterval,
   type LockTable,
   type Need,
   type Place,
@@ -125,7 +126,7 @@ export function lockAgainstWrite(
 /** The other transaction that has locked a prefix with keys that are to be read; undefined for none. */
 export function lockAgainstRead(
   table: LockTable,
-  interval: Interval,
+  interval: KeyInterval,
   by: TransactionId | undefined,
   now: MonotonicMs,
 ): HeldLock | undefined {
@@ -156,11 +157,11 @@ function firstOf(
 
 function firstHeld(
   table: LockTable,
-  interval: Interval,
+  interval: KeyInterval,
   matches: (lock: HeldLock) => boolean,
 ): HeldLock | undefined {
   let found: HeldLock | undefined;
-  forEachOverlapping(table.held, interval, (lock) => {
+  forEachMeeting(table.held, interval, (lock) => {
     if (matches(lock)) found = lock;
     return found === undefined;
   });
@@ -189,7 +190,7 @@ function aheadOf(
   now: MonotonicMs,
 ): TransactionId | undefined {
   let found: TransactionId | undefined;
-  forEachOverlapping(table.line, interval, (claim) => {
+  forEachMeeting(table.line, interval, (claim) => {
     if (claim.transaction === transaction || claim.arrival >= arrival) return true;
     if (shared && claim.shared) return true;
     const place = mapGet(table.places, claim.place);

@@ -6,7 +6,6 @@
  * but under a new number, so the loss is still detected.
  */
 
-import { forEachOverlapping, type Interval } from '../../collections/interval-tree.js';
 import { mapGet } from '../../collections/ordered-map.js';
 import { monotonicMs, type MonotonicMs } from '../../machine/units.js';
 import type { Operation } from '../../operations/command.js';
@@ -16,6 +15,7 @@ import type {
   TransactionId,
 } from '../../operations/transaction-command.js';
 import {
+  forEachMeeting,
   hold,
   intervalOf,
   intervalOfKey,
@@ -23,6 +23,7 @@ import {
   withoutLock,
   withoutOver,
   type HeldLock,
+  type KeyInterval,
   type LockTable,
 } from './lock-table.js';
 import { acquireLocks, type Acquired } from './transaction-locks.js';
@@ -73,7 +74,7 @@ export function takenOver(table: LockTable, operation: Operation): LockTable {
   if (table.hasYielding !== true) return table;
   const found = new Set<HeldLock>();
   for (const interval of claimedBy(operation)) {
-    forEachOverlapping(table.held, interval, (lock) => {
+    forEachMeeting(table.held, interval, (lock) => {
       if (lock.yields === true) found.add(lock);
       return true;
     });
@@ -81,7 +82,7 @@ export function takenOver(table: LockTable, operation: Operation): LockTable {
   return [...found].reduce(withoutLock, table);
 }
 
-function claimedBy(operation: Operation): readonly Interval[] {
+function claimedBy(operation: Operation): readonly KeyInterval[] {
   if (operation.type === 'AcquireTransactionLocks') return operation.needs.map(intervalOf);
   return keysToWrite(operation).map(intervalOfKey);
 }

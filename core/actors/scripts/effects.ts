@@ -284,7 +284,10 @@ function operated(
     if (full !== undefined)
       return answered(turn, own, site, { type: 'Stopped', code: ScriptCode.mustRetry, reason: full });
   }
-  if (next.type === 'Ask') return callStore(turn, own, site, next.call);
+  if (next.type === 'Ask') {
+    const isAlone = run.handle === undefined && outcome.family === 'page';
+    return callStore(turn, own, site, isAlone ? atTimeOf(outcome, next.call) : next.call);
+  }
   const { handle, evaluation } = run;
   if (evaluation.plan.mode.type === 'Transaction' || handle === undefined) {
     return answered(turn, own, site, next.answer);
@@ -292,6 +295,13 @@ function operated(
   // The script is a single command that has opened a session for itself. Commit that session before answering.
   saveWait(own, run, site, { single: next.answer });
   send(turn, { to: 'coordinator', type: 'CallSession', site, call: { type: 'CommitTransaction', handle } });
+}
+
+/** No commit validates the pages of a single command, so the later pages of a partition are read at the time of its first. */
+function atTimeOf({ at }: PageOutcome, call: StoreCall): StoreCall {
+  const { next } = call;
+  const isLaterPage = next.type === 'Scan' && next.from !== undefined && at.node !== 0;
+  return isLaterPage ? { ...call, next: { ...next, at } } : call;
 }
 
 // Committing and rolling back the transactions of scripts.

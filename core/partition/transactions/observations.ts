@@ -10,6 +10,7 @@
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
 import { mapGet } from '../../collections/ordered-map.js';
+import { isOfBucket } from '../../keys/partition-of-key.js';
 import type { KeyEntry } from '../../operations/entries.js';
 import type {
   KeyObservation,
@@ -103,16 +104,17 @@ const REMOVED_SINCE: Conflict = { reason: 'keys have died and were removed since
 function checkRange(contents: Contents, transaction: TransactionId, range: RangeObservation): Checked {
   const { keys, transactions } = contents;
   if (hasRemovedAfter(contents, range.at, range)) return broken(REMOVED_SINCE);
+  const wasRead = (key: string): boolean => range.inBucket !== true || isOfBucket(key, range.prefix);
   let conflict: Conflict | undefined;
   if (transactions.intents.size > 0) {
     forEachWithin(transactions.intents, range, (key, holder) => {
-      if (holder !== transaction) conflict = intendedBy(key, holder);
+      if (holder !== transaction && wasRead(key)) conflict = intendedBy(key, holder);
       return conflict === undefined;
     });
     if (conflict !== undefined) return broken(conflict);
   }
   forEachNotDead(keys, range, range.at, (key, entry) => {
-    if (compareTimestamps(lastChange(entry), range.at) > 0) {
+    if (compareTimestamps(lastChange(entry), range.at) > 0 && wasRead(key)) {
       conflict = { reason: `the key "${key}" was written, extended or ended since its range was read` };
     }
     return conflict === undefined;

@@ -102,7 +102,7 @@ const SCAN = message<Omit<ScanOperation, 'countsDead'>>('Scan', {
   prefix: text(1, checkedKey),
   group: optional(unsigned(2)), // The partition; 0 for the one that the prefix, as a key space, belongs to.
   afterMove: optional(unsigned(7)), // In a scan of all partitions: the number of the last range move in the reader's partition map.
-  inRange: optional(bool(8)), // The bounds lie in one range of a registered key space.
+  inRange: optional(bool(8)), // Shows only the key space that the prefix names. With `group`, the bounds lie in one range of it.
   isOwnTime: optional(bool(9)), // `at` was taken from another partition, not given by a client.
   from: optionalPart(3, KEY_BOUND),
   to: optionalPart(4, KEY_BOUND),

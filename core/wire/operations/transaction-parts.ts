@@ -81,6 +81,7 @@ interface ObservationFields {
   readonly exists?: boolean;
   readonly revision?: Revision;
   readonly prefix?: string;
+  readonly inBucket?: true;
   readonly from?: KeyBound;
   readonly to?: KeyBound;
   readonly at?: Timestamp;
@@ -93,6 +94,7 @@ const OBSERVATION_FIELDS = hotMessage<ObservationFields>('Observation', {
   exists: optional(bool(2)),
   revision: optional(signed(3)), // -1 for a key that was never written.
   prefix: optional(text(4)), // Needed, not empty, for a range; absent for a key.
+  inBucket: optional(bool(13)), // For a range: without the keys of nested buckets. From cluster version 9 on.
   from: optionalPart(5, KEY_BOUND),
   to: optionalPart(6, KEY_BOUND),
   /**
@@ -111,7 +113,7 @@ function readObservation(reader: Reader): Observation {
   const fields = OBSERVATION_FIELDS.read(reader);
   const { key, exists = false, revision = 0 as Revision, prefix, at = ZERO_TIMESTAMP } = fields;
   if (key === undefined && prefix !== undefined) {
-    return { type: 'Range', prefix, ...boundsOf(fields), at };
+    return { type: 'Range', prefix, ...(fields.inBucket && { inBucket: true }), ...boundsOf(fields), at };
   }
   if (key === undefined || prefix !== undefined) {
     malformed(reader, 'an Observation is neither of a key nor of a range, or of both');

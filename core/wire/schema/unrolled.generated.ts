@@ -334,8 +334,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'Observation key?:10 exists?:16 revision?:24 prefix?:34 from?:42 to?:50 at?:58 expires?:98':
-  ({ key, exists, revision, prefix, from, to, at, expires }: Columns<'key' | 'exists' | 'revision' | 'prefix' | 'from' | 'to' | 'at' | 'expires'>, rule) => ({
+  'Observation key?:10 exists?:16 revision?:24 prefix?:34 inBucket?:104 from?:42 to?:50 at?:58 expires?:98':
+  ({ key, exists, revision, prefix, inBucket, from, to, at, expires }: Columns<'key' | 'exists' | 'revision' | 'prefix' | 'inBucket' | 'from' | 'to' | 'at' | 'expires'>, rule) => ({
     write(writer, it) {
       if (it.key !== undefined) key.write(writer, 10, it.key);
       if (it.exists !== undefined) exists.write(writer, 16, it.exists);
@@ -345,15 +345,17 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if (it.to !== undefined) to.write(writer, 50, it.to);
       if (it.at !== undefined) at.write(writer, 58, it.at);
       if (it.expires !== undefined) expires.write(writer, 98, it.expires);
+      if (it.inBucket !== undefined) inBucket.write(writer, 104, it.inBucket);
     },
     read(reader) {
-      let $key = key.initial, $exists = exists.initial, $revision = revision.initial, $prefix = prefix.initial, $from = from.initial, $to = to.initial, $at = at.initial, $expires = expires.initial;
+      let $key = key.initial, $exists = exists.initial, $revision = revision.initial, $prefix = prefix.initial, $inBucket = inBucket.initial, $from = from.initial, $to = to.initial, $at = at.initial, $expires = expires.initial;
       while (reader.pos < reader.len) {
         const tag = (reader.buf[reader.pos] as number) < 0x80 ? (reader.buf[reader.pos++] as number) : reader.tag();
         if (tag === 10) $key = key.read(reader, key.what, $key);
         else if (tag === 16) $exists = exists.read(reader, exists.what, $exists);
         else if (tag === 24) $revision = revision.read(reader, revision.what, $revision);
         else if (tag === 34) $prefix = prefix.read(reader, prefix.what, $prefix);
+        else if (tag === 104) $inBucket = inBucket.read(reader, inBucket.what, $inBucket);
         else if (tag === 42) $from = from.read(reader, from.what, $from);
         else if (tag === 50) $to = to.read(reader, to.what, $to);
         else if (tag === 58) $at = at.read(reader, at.what, $at);
@@ -365,6 +367,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ($exists !== exists.initial) made.exists = $exists;
       if ($revision !== revision.initial) made.revision = $revision;
       if ($prefix !== prefix.initial) made.prefix = $prefix;
+      if ($inBucket !== inBucket.initial) made.inBucket = $inBucket;
       if ($from !== from.initial) made.from = $from;
       if ($to !== to.initial) made.to = $to;
       if ($at !== at.initial) made.at = $at;

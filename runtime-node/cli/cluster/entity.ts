@@ -186,7 +186,7 @@ async function stuck(flags: AskFlags): Promise<void> {
   const count = answers.reduce((sum, answer) => sum + answer.count, 0);
   if (flags.json === true) return print(jsonOf({ stuck: items, count, unchecked }));
   if (count > 0) print(tableOf(stuckTable(items)));
-  print(`${count} stuck`);
+  print(items.length < count ? `${count} stuck, of which ${items.length} are shown` : `${count} stuck`);
   if (unchecked.length > 0)
     print(`not checked, because no node of --endpoints leads them: partitions ${unchecked.join(', ')}`);
 }

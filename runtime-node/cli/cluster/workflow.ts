@@ -259,6 +259,7 @@ async function show(handle: Run, { last, open }: ShowFlags): Promise<CommandResu
     steps.length > 0 && `\n${tableOf(stepTable(run.steps))}`,
     earlierSteps > 0 && `${earlierSteps} earlier steps are not shown: raise --last`,
     run.stuck.length > 0 && `\n${tableOf(outboxTable({ outbox: run.stuck }))}`,
+    run.stuckCount !== undefined && `${run.stuckCount - run.stuck.length} more stuck calls are not shown`,
   ];
   return done(lines.filter(Boolean).join('\n'), 'got', { run });
 }

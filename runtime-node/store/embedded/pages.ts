@@ -3,9 +3,14 @@
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import type { PartitionMap } from '../../../core/placement/partition-map.js';
 import type { AnswerTo, RangeReadRequest, RowsRequest } from '../../client/port.js';
-import { orNoBucket, readAllRows, readRows, type AskPage, type RowsDone } from '../service/calls/range.js';
+import {
+  readAllRows,
+  readBucketRows,
+  readRows,
+  type AskPage,
+  type RowsDone,
+} from '../service/calls/range.js';
 import { resume } from '../service/requests/cursor.js';
-import { MAX_BUCKET_ROWS } from '../service/requests/range.js';
 import { EPHEMERAL, PERSISTENT, type InSession } from '../service/requests/request.js';
 
 /** A request that is part of a transaction if it has `session`. */
@@ -13,12 +18,12 @@ interface PerhapsInSession {
   readonly session?: InSession;
 }
 
-/** Reads all keys with the prefix from the bucket that the prefix names. */
+/** Reads all keys of the bucket that the prefix names. */
 export async function bucketRows(
   ask: AskPage,
   asked: RowsRequest & PerhapsInSession,
 ): Promise<AnswerTo<RowsRequest>> {
-  return rowsOf(orNoBucket(await readRows(ask, { ...asked, limit: MAX_BUCKET_ROWS, isWhole: true })));
+  return rowsOf(await readBucketRows(ask, asked));
 }
 
 /** All keys with the prefix. Each partition is read at its own moment. */

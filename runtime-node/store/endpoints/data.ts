@@ -215,7 +215,7 @@ export const DATA_ENDPOINTS: RouteTable<Endpoint> = {
 };
 
 /**
- * The rows of a scan exceed the size limit. The gRPC message for rows has no field for a reason, so a unary call reports this
+ * The rows of a scan exceed a limit. Kahuna's clients read no reason in the gRPC message for rows, so a unary call reports this
  * error in its status, and a batch stream as `invalidInput`.
  */
 export class AnswerTooLarge extends Error {

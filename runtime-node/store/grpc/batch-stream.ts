@@ -238,7 +238,7 @@ export function serveBatchStream(
   function failure(payload: Payload, asked: Message, error: unknown): Message {
     const { method: call, failed } = payload;
     if (error instanceof AccessRefused) return refusedAnswer(payload, asked, error.message);
-    if (error instanceof AnswerTooLarge) return { Type: KeyValueCode.invalidInput };
+    if (error instanceof AnswerTooLarge) return { Type: KeyValueCode.invalidInput, Reason: error.message };
     log.error(
       { call, stack: error instanceof Error ? error.stack : undefined },
       `a request of a batch stream failed unexpectedly: ${String(error)}`,

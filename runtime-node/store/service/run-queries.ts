@@ -111,7 +111,7 @@ async function describeRun(node: EntityNode, query: Query): Promise<RunAnswer> {
   const open = all.filter(({ endedAt }) => endedAt === undefined);
   const wanted = (asked.open === 'true' ? open : all).slice(0, before);
   const steps = newestOf(wanted, count);
-  const stuck = (record.outbox ?? []).filter(({ error }) => error !== undefined).slice(0, MAX_STUCK);
+  const stuck = (record.outbox ?? []).filter(({ error }) => error !== undefined);
   // Releases up to 0.4.0 store the error of a timer only in the record that its failure has made.
   const timerError =
     stored.timers.find(({ error }) => error !== undefined)?.error ?? (stored.timer === 0 ? '' : stored.error);
@@ -126,7 +126,8 @@ async function describeRun(node: EntityNode, query: Query): Promise<RunAnswer> {
       steps,
       earlierSteps: wanted.length - steps.length,
       openSteps: open.length,
-      stuck: stuck.map((item) => outboxItemOf(item, item.error)),
+      stuck: stuck.slice(0, MAX_STUCK).map((item) => outboxItemOf(item, item.error)),
+      ...(stuck.length > MAX_STUCK && { stuckCount: stuck.length }),
       ...(timerError !== '' && { timerError }),
       ...(state.warnings && { warnings: Object.values(state.warnings) }),
     },

@@ -190,9 +190,10 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   admission: {
     bases: ['hot-transactions'],
-    sideClients: ['statements'],
+    sideClients: ['statements', 'listings'],
     node: { maxConcurrentSessions: 3, maxSessions: 100_000 },
     limits: [
+      'listingRows',
       'reservedSlots',
       'priorityAgingMs',
       'maxQueuedAdmissions',

@@ -78,8 +78,6 @@ const OWN_VALUES: Readonly<Partial<Record<LimitName, readonly number[]>>> = {
   drainTimeoutMs: [100, 1_000],
   maxPartitions: [3, 4],
   rangeMaxRangesPerKeySpace: [2],
-  // The listings of scripts are still cut at this limit.
-  listingRows: [4_096],
 };
 
 export function tinyValuesOf(name: LimitName): readonly number[] {

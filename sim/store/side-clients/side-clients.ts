@@ -19,6 +19,7 @@ import { erasures } from './erasures.js';
 import { extensions } from './extensions.js';
 import { historyHolds } from './history-holds.js';
 import { inquiries } from './inquiries.js';
+import { listings } from './listings.js';
 import { names } from './names.js';
 import { namesakes } from './namesakes.js';
 import { observers } from './observers.js';
@@ -40,6 +41,7 @@ export const SIDE_CLIENTS: Readonly<Record<SideClientName, SideClient>> = {
   diaries,
   observers,
   extensions,
+  listings,
 };
 
 const US_PER_MS = 1_000;

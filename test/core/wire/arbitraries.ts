@@ -238,7 +238,7 @@ const observation: fc.Arbitrary<Observation> = fc.oneof(
   ),
   withOptional(
     { type: fc.constant('Range' as const), prefix: key, at: timestamp },
-    { from: bound, to: bound },
+    { from: bound, to: bound, inBucket: fc.constant(true as const) },
   ),
 );
 const need: fc.Arbitrary<LockNeed> = fc.oneof(

@@ -54,14 +54,10 @@ function rowJson(kind: BatchKind, { key, durability, answer, routeIndex }: RowDo
   return isRead ? joinJson(`${begin},"value":`, valueJson(value), end) : begin + end;
 }
 
-/** The answer with the keys of a prefix. Unlike Kahuna's answer, it has `hasMore` if the limit on rows has cut the list. */
-export function rowsJson({ code, reason, items, hasMore }: RowsDone): Json {
+/** The answer with the keys of a prefix. */
+export function rowsJson({ code, reason, items }: RowsDone): Json {
   if (code === KeyValueCode.mustRetry) return retryJson(code, reason);
-  return joinJson(
-    `{"servedFrom":null,"type":${code},"items":[`,
-    itemsJson(items),
-    `]${hasMore ? ',"hasMore":true' : ''}${reasonJson(reason)}}`,
-  );
+  return joinJson(`{"servedFrom":null,"type":${code},"items":[`, itemsJson(items), `]${reasonJson(reason)}}`);
 }
 
 /** One page of a range. */

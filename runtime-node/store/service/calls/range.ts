@@ -1,8 +1,9 @@
-/** Reads many keys by their prefix: one partition page by page, or all partitions at once. */
+/** Reads many keys: a bucket page by page or at once, or a prefix in all partitions. An answer without a cursor is whole, or refused. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { ZERO_TIMESTAMP, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
+import { isOfBucket, scanOfBucket } from '../../../../core/keys/partition-of-key.js';
 import type { ClientAnswer } from '../../../../core/operations/command.js';
 import type { HandledFields } from '../../../../core/operations/handled-fields.js';
 import {
@@ -13,6 +14,7 @@ import {
 import { refusalOf } from '../../../../core/operations/operation.js';
 import { MAX_PAGE_BYTES } from '../../../../core/partition/scan.js';
 import { headOf, partitionsOf, type PartitionMap } from '../../../../core/placement/partition-map.js';
+import { DEFAULT_LIMITS } from '../../../../core/settings/internal-limits.js';
 import { ROW_OBJECT_BYTES } from '../../../http/heap.js';
 import { CLIENT_LIMITS } from '../../../http/limits.js';
 import type { Read } from '../../../http/reading.js';
@@ -74,17 +76,19 @@ export type AskPage = (operation: ScanOperation) => Promise<ClientAnswer | Sessi
  * Reads one page of rows, with as many scans as needed. Outside a transaction, all scans read at the same timestamp. In a
  * transaction, each scan reads the present, and the commit checks that the result still holds. The page ends when the answer reaches its size limit; a read
  * with `isWhole` is then refused.
+ *
+ * @param place the partition in which all keys with the prefix are read. Without it, the prefix names a bucket.
  */
 export async function readRows(
   ask: AskPage,
   range: Range,
   space: AnswerSpace = answerSpace(),
-  place: Pick<ScanOperation, 'group' | 'afterMove'> = {},
+  place?: Pick<ScanOperation, 'group' | 'afterMove'>,
 ): Promise<RowsDone> {
   const items: PageItem[] = [];
   const { prefix, to, ephemeral, mode, statement, session } = range;
   const kind = {
-    ...place,
+    ...(place === undefined ? scanOfBucket(prefix) : { prefix, ...place }),
     ...(to === undefined ? {} : { to }),
     ...(ephemeral === undefined ? {} : { ephemeral }),
     ...(mode === undefined ? {} : { mode }),
@@ -95,7 +99,6 @@ export async function readRows(
     const limit = Math.min(range.limit - items.length, PAGE_ROWS);
     const operation: ScanOperation = {
       type: 'Scan',
-      prefix,
       limit,
       ...kind,
       ...(from === undefined ? {} : { from }),
@@ -105,9 +108,11 @@ export async function readRows(
     if (typeof answer === 'string') return noRows(KeyValueCode.mustRetry, answer);
     if (answer.family !== 'page') throw new Error('a scan was not answered with a page');
     if (answer.code !== KeyValueCode.got) return noRows(answer.code, answer.reason);
-    const isFull = !takeRows(items, answer.items, space);
-    if (isFull && range.isWhole === true)
-      return { ...noRows(KeyValueCode.invalidInput, tooManyBytes(space)), isTooLarge: true };
+    // A cluster at the first version also gives the keys of nested buckets.
+    const found =
+      'inRange' in kind ? answer.items.filter(({ key }) => isOfBucket(key, prefix)) : answer.items;
+    const isFull = !takeRows(items, found, space);
+    if (isFull && range.isWhole === true) return tooLarge(tooManyBytes(space));
     if (session === undefined) at ??= answer.at;
     if (!answer.hasMore && !isFull)
       return { code: KeyValueCode.got, items, hasMore: false, nextCursor: null, next: undefined };
@@ -143,7 +148,25 @@ function tooManyBytes({ most, rowsLeft }: AnswerSpace): string {
     rowsLeft < 1
       ? 'are too many for the memory of this node, unless maxResponseBytes is set'
       : `have more than ${most} bytes, and one answer holds no more (maxResponseBytes)`;
-  return `the keys with this prefix ${excess}: read them in pages, as a range (get-by-range, \`wavetank range\`)`;
+  return `the keys with this prefix ${excess}`;
+}
+
+function tooLarge(excess: string): RowsDone {
+  const reason = `${excess}: read a bucket in pages, with \`iterate\` (get-by-range, \`wavetank range --all\`)`;
+  return { ...noRows(KeyValueCode.invalidInput, reason), isTooLarge: true };
+}
+
+/** Reads all keys of a bucket, or refuses. A bucket without keys is reported as not existing. */
+export async function readBucketRows(
+  ask: AskPage,
+  range: Omit<Range, 'limit'>,
+  listingRows: number = DEFAULT_LIMITS.listingRows,
+  space?: AnswerSpace,
+): Promise<RowsDone> {
+  const done = await readRows(ask, { ...range, limit: listingRows + 1, isWhole: true }, space);
+  if (done.items.length > listingRows) return tooLarge(`the bucket has more than ${listingRows} keys`);
+  const isEmpty = done.code === KeyValueCode.got && done.items.length === 0;
+  return isEmpty ? noRows(KeyValueCode.doesNotExist) : done;
 }
 
 /**
@@ -187,13 +210,14 @@ async function readPartitions(
   const { lastMove } = headOf(map);
   const pin = lastMove === 0 ? {} : { afterMove: lastMove };
   const parts = await Promise.all(
-    partitionsOf(map).map((group) => readRows(ask, { ...range, isWhole: true }, space, { group, ...pin })),
+    partitionsOf(map).map((group) =>
+      readRows(ask, { ...range, limit: Infinity, isWhole: true }, space, { group, ...pin }),
+    ),
   );
   const failed = parts.find(({ code }) => code !== KeyValueCode.got);
   if (failed !== undefined) return failed;
   const items = parts.flatMap((part) => part.items).sort((a, b) => (a.key < b.key ? -1 : 1));
-  const hasMore = parts.some((part) => part.hasMore);
-  return { code: KeyValueCode.got, items, hasMore, nextCursor: null, next: undefined };
+  return { code: KeyValueCode.got, items, hasMore: false, nextCursor: null, next: undefined };
 }
 
 export async function doRange(
@@ -203,21 +227,19 @@ export async function doRange(
 ): Promise<RowsDone> {
   if (asked.type === 'RangeRefused') return noRows(KeyValueCode.invalidInput, asked.reason);
   const { maxPageRows } = limitsOf(backend);
-  let range = withListingRows(backend, asked.range);
-  if (maxPageRows > 0 && range.isWhole !== true) {
+  let { range } = asked;
+  if (maxPageRows > 0) {
     if (range.isNegative)
       return noRows(KeyValueCode.invalidInput, 'limit is negative: send 0 for a full page');
     range = { ...range, limit: Math.min(range.limit, maxPageRows) };
   }
-  const ask: AskPage =
-    range.session === undefined
-      ? (operation) => requestOf(backend, { operation })
-      : pagesOf(backend, range.session);
-  return withSpace(backend, (space) => readRows(whileWanted(ask, isWanted), range, space));
+  return withSpace(backend, (space) => readRows(askerOf(backend, range, isWanted), range, space));
 }
 
-function withListingRows({ listingRows }: ApiBackend, range: Range): Range {
-  return range.isWhole === true && listingRows !== undefined ? { ...range, limit: listingRows } : range;
+function askerOf(backend: ApiBackend, { session }: Range, isWanted: IsWanted | undefined): AskPage {
+  const ask: AskPage =
+    session === undefined ? (operation) => requestOf(backend, { operation }) : pagesOf(backend, session);
+  return whileWanted(ask, isWanted);
 }
 
 /** Begins a read, unless the node is overloaded. A read in a session belongs to earlier work, and always begins. */
@@ -235,18 +257,14 @@ export function admitRead(
     : Promise.resolve({ ...noRows(KeyValueCode.mustRetry), ...refused });
 }
 
-/** Returns at most 4,096 rows. A bucket without rows is reported as not existing. */
 export async function doBucket(
   backend: ApiBackend,
   asked: ParsedRange,
   isWanted?: IsWanted,
 ): Promise<RowsDone> {
-  return orNoBucket(await doRange(backend, asked, isWanted));
-}
-
-export function orNoBucket(done: RowsDone): RowsDone {
-  const isEmpty = done.code === KeyValueCode.got && done.items.length === 0;
-  return isEmpty ? noRows(KeyValueCode.doesNotExist) : done;
+  if (asked.type === 'RangeRefused') return noRows(KeyValueCode.invalidInput, asked.reason);
+  const ask = askerOf(backend, asked.range, isWanted);
+  return withSpace(backend, (space) => readBucketRows(ask, asked.range, backend.listingRows, space));
 }
 
 export async function doScanAll(
@@ -257,12 +275,7 @@ export async function doScanAll(
   if (asked.type === 'RangeRefused') return noRows(KeyValueCode.invalidInput, asked.reason);
   const ask: AskPage = (operation) => requestOf(backend, { operation });
   return withSpace(backend, (space) =>
-    readAllRows(
-      whileWanted(ask, isWanted),
-      withListingRows(backend, asked.range),
-      () => mapOf(backend),
-      space,
-    ),
+    readAllRows(whileWanted(ask, isWanted), asked.range, () => mapOf(backend), space),
   );
 }
 

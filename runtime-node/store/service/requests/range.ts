@@ -23,6 +23,7 @@ export type ParsedRange =
 
 /** The range to read; see `ScanOperation` of the core. */
 export interface Range {
+  /** The name of a bucket, unless all partitions are read. */
   readonly prefix: string;
   readonly from?: KeyBound;
   readonly to?: KeyBound;
@@ -39,9 +40,6 @@ export interface Range {
   /** The transaction that reads the range. Each scan then reads the present, and the commit checks that all results still hold. */
   readonly session?: InSession;
 }
-
-/** The maximum number of rows returned for a bucket, or for each partition in a scan. */
-export const MAX_BUCKET_ROWS = 4_096;
 
 /** @throws BadRequest, like all readers in this file. */
 export function readRange(reader: RequestReader): ParsedRange {
@@ -80,7 +78,7 @@ function rangeOf(reader: RequestReader, asked: number): ParsedRange {
 
 export function readBucket(reader: RequestReader): ParsedRange {
   const at = readReadTimestamp(reader);
-  return finish(reader, reader.text('prefixKey'), { limit: MAX_BUCKET_ROWS, isWhole: true }, at);
+  return finish(reader, reader.text('prefixKey'), { limit: Infinity, isWhole: true }, at);
 }
 
 function finish(

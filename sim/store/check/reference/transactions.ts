@@ -23,6 +23,7 @@ import { isThere, publishKey, unlessRemoved, type Keys, type LeaseStart, type Mo
 import { canValidate, isWritable, ownsAt, type Owner } from './ownership.js';
 import { latest, put, stateAt, type Timeline } from './timeline.js';
 import type { Window } from './window.js';
+import { bucketNamed, keySpaceOf } from '../../../../core/keys/partition-of-key.js';
 
 /** A part of a transaction that is prepared here. */
 export interface PreparedFact {
@@ -299,7 +300,10 @@ function holds(facts: HasFacts, index: number, transaction: string, observation:
   }
   if (isTooOld) return false;
   const { prefix, from, to, at } = observation;
-  const isMeant = (key: string): boolean => isWithin({ prefix, from, to }, key) && ownsAt(facts, key, index);
+  const isNested = (key: string): boolean =>
+    observation.inBucket === true && keySpaceOf(key) !== bucketNamed(prefix);
+  const isMeant = (key: string): boolean =>
+    isWithin({ prefix, from, to }, key) && !isNested(key) && ownsAt(facts, key, index);
   for (const key of transactions.intents.keys()) if (isMeant(key) && isForeign(key)) return false;
   for (const key of keys.keys()) {
     if (!isMeant(key)) continue;

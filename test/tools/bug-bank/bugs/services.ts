@@ -191,8 +191,8 @@ export const SERVICES: readonly Bug[] = [
     'a key whose time to live is over can be deleted',
     edit(
       KEYS,
-      '  if (current === undefined || !isLive(current)) {\n    return { contents, outcome: refusal(KeyValueCode.doesNotExist) };\n  }\n  const fresh',
-      '  if (current === undefined || current.deleted) {\n    return { contents, outcome: refusal(KeyValueCode.doesNotExist) };\n  }\n  const fresh',
+      '  if (current === undefined || !isLive(current)) {\n    return { contents, outcome: refusal(KeyValueCode.doesNotExist) };\n  }\n  if (isRefused(conditions, current)) return { contents, outcome: outcomeOf(KeyValueCode.notSet, current) };\n  const fresh',
+      '  if (current === undefined || current.deleted) {\n    return { contents, outcome: refusal(KeyValueCode.doesNotExist) };\n  }\n  if (isRefused(conditions, current)) return { contents, outcome: outcomeOf(KeyValueCode.notSet, current) };\n  const fresh',
     ),
   ),
   bug(

@@ -37,8 +37,8 @@ export const STATE_MACHINE: readonly Bug[] = [
     'the comparison by value always holds for a key that is there',
     edit(
       CONDITIONS,
-      '!keptEquals(value, operation.compareValue)',
-      '!exists && operation.compareValue !== null',
+      '!keptEquals(value, conditions.compareValue)',
+      '!exists && conditions.compareValue !== null',
     ),
   ),
   bug(
@@ -60,14 +60,14 @@ export const STATE_MACHINE: readonly Bug[] = [
     'the comparison by revision takes a deleted key for one that was never written',
     edit(
       CONDITIONS,
-      'revision === operation.compareRevision',
-      '(exists ? revision : -1) === operation.compareRevision',
+      'revision === conditions.compareRevision',
+      '(exists ? revision : -1) === conditions.compareRevision',
     ),
   ),
   bug(
     'revision-at-least',
     'the comparison by revision holds for any later revision too',
-    edit(CONDITIONS, 'revision === operation.compareRevision', 'revision >= operation.compareRevision'),
+    edit(CONDITIONS, 'revision === conditions.compareRevision', 'revision >= conditions.compareRevision'),
   ),
   bug(
     'delete-keeps-revision',
@@ -107,7 +107,7 @@ export const STATE_MACHINE: readonly Bug[] = [
     'a set that is refused raises the revision all the same',
     edit(
       KEYS,
-      'return { contents, outcome: outcomeOf(KeyValueCode.notSet, current) };',
+      '    return { contents, outcome: outcomeOf(KeyValueCode.notSet, current) };',
       `if (current === undefined) return { contents, outcome: outcomeOf(KeyValueCode.notSet, current) };
     const same = { value: current.value, deleted: current.deleted, lastModified: nextStamp(contents, command.stampedAt) };
     const raised = superseding(contents, current, true, same, current, apart);

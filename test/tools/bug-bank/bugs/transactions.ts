@@ -37,7 +37,7 @@ const MISTAKES: readonly Bug[] = [
     'a range that was read may have got keys since',
     edit(
       OBSERVATIONS,
-      '    if (compareTimestamps(lastChange(entry), range.at) > 0) {',
+      '    if (compareTimestamps(lastChange(entry), range.at) > 0 && wasRead(key)) {',
       '    if (entry.revision < NEVER_WRITTEN) {',
     ),
   ),

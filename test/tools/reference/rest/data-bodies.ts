@@ -189,7 +189,7 @@ export interface ReadManyAnswer extends BatchAnswer, Served {
 }
 
 export interface BucketRequest extends InTransaction, AtTime, WithMode {
-  /** The prefix of the keys. */
+  /** The bucket, with or without its final slash. In a scan, the prefix of the keys. */
   prefixKey: string;
 }
 
@@ -208,8 +208,6 @@ export interface KeyEntry extends WithValue, Version {
 
 export interface RowsAnswer extends Served {
   items: KeyEntry[];
-  /** Present if the limit of 4,096 keys cut the answer. */
-  hasMore?: true;
 }
 
 export interface PageAnswer extends Served {

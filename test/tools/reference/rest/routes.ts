@@ -59,7 +59,7 @@ export interface Routes {
   'POST /v1/kv/try-delete-many': { body: data.DeleteManyRequest; answer: data.DeleteManyAnswer };
   /** Read one page of the keys between two bounds. @example {"prefix":"users","startKey":"users/0","endKey":"users/5","limit":100} */
   'POST /v1/kv/get-by-range': { body: data.RangeRequest; answer: data.PageAnswer };
-  /** Read the keys of one bucket. @example {"prefixKey":"users/"} */
+  /** Read all keys of one bucket. With more than 4,096, the code is 100. @example {"prefixKey":"users/"} */
   'POST /v1/kv/get-by-bucket': { body: data.BucketRequest; answer: data.RowsAnswer };
   /** Read the keys with a prefix from all partitions. @example {"prefixKey":"us"} */
   'POST /v1/kv/scan-all-by-prefix': { body: data.BucketRequest; answer: data.RowsAnswer };

@@ -78,7 +78,7 @@ describe.each(PROTOCOLS)('reads by prefix by %s', (protocol) => {
     ).toEqual(['c', 'd']);
   });
 
-  it('give of deeper buckets only what lies in the same partition', async () => {
+  it('give nothing of deeper buckets, wherever those lie', async () => {
     const bucket = freshName('bucket');
     await fill(driver, bucket, ['x']);
     const home = partitionOfKeySpace(bucket, PARTITIONS);
@@ -90,7 +90,7 @@ describe.each(PROTOCOLS)('reads by prefix by %s', (protocol) => {
     const keys = keysOf(await driver.call('kv/get-by-bucket', { prefixKey: bucket }));
 
     expect([elsewhere.length, beside.length]).not.toContain(0);
-    expect(keys).toEqual([...beside.map((each) => `${each}/y`), `${bucket}/x`].sort());
+    expect(keys).toEqual([`${bucket}/x`]);
   });
 
   it('keep memory and log apart', async () => {

@@ -38,14 +38,16 @@ it('limits=kahuna sets the limits that are not set by name', () => {
   expect(() => parseSettings('limits=1', {})).toThrow('limits=kahuna');
 });
 
-it('a bucket or scan that is cut says so in REST', async () => {
+it('a long bucket is refused in REST and gRPC, and a scan is whole', async () => {
   const driver = await usual.driver('REST');
   const items = itemsOf('large', 4_097).map((item) => ({ ...item, durability: 0 }));
   await driver.call('kv/try-set-many', { items });
 
-  for (const path of ['kv/get-by-bucket', 'kv/scan-all-by-prefix'] as const) {
-    expect((await driver.call(path, { prefixKey: 'large', durability: 0 })).hasMore).toBe(true);
-  }
+  const large = { prefixKey: 'large', durability: 0 };
+  const reason = expect.stringContaining('`iterate`') as string;
+  expect(await driver.call('kv/get-by-bucket', large)).toMatchObject({ type: 100, items: [], reason });
+  await expect((await usual.driver('gRPC')).call('kv/get-by-bucket', large)).rejects.toThrow('`iterate`');
+  expect((await driver.call('kv/scan-all-by-prefix', large)).items).toHaveLength(4_097);
   expect(
     (await driver.call('kv/get-by-range', { prefix: 'large', limit: 0, durability: 0 })).items,
   ).toHaveLength(4_097);
@@ -88,9 +90,10 @@ describe.each(TRANSPORTS)('the limits of the port, by %s,', (protocol) => {
     ['kv/try-acquire-range-lock', 'endKey'],
   ])('refuse %s with a long %s', async (path, field) => {
     const session = await beginSession(driver);
+    const bucket = field === 'key' ? {} : { prefix: 'é' };
 
-    expect((await session.call(path, { prefix: 'é', [field]: text(16_385) })).type).toBe(100);
-    expect((await session.call(path, { prefix: 'é', [field]: text(16_384) })).type).toBe(5);
+    expect((await session.call(path, { ...bucket, [field]: text(16_385) })).type).toBe(100);
+    expect((await session.call(path, { ...bucket, [field]: text(16_384) })).type).toBe(5);
     await session.rollback();
   });
 
