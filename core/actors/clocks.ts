@@ -1,7 +1,7 @@
 /** What this node knows of the wall clocks of the cluster, and what it reports of its own. */
 
-import type { ClockReading, ClockRules } from '../clock/cluster-time.js';
-import { boundsOfMajority, type Bounds } from '../clock/majority-time.js';
+import type { ClockReading } from '../clock/cluster-time.js';
+import { boundsOfMajority, type Bounds, type ClockRules } from '../clock/majority-time.js';
 import { wallMs } from '../machine/units.js';
 import { rosterVoters } from '../placement/roster.js';
 import { isEnabled } from '../versions/cluster-version.js';

@@ -15,21 +15,7 @@
 import { withFields } from '../collections/with-fields.js';
 import { wallMs, type MonotonicMs, type NodeId, type WallMs } from '../machine/units.js';
 import type { Clocks } from '../machine/machine.js';
-import { isFresh, latestOf } from './majority-time.js';
-
-/**
- * The report of another node. Offsets are differences between a wall time and this node's monotonic clock, in
- * milliseconds.
- */
-export interface ClockReport {
-  readonly node: NodeId;
-  readonly offsetMs: number;
-  /** The estimate of that node, if it has reports of a majority; otherwise undefined. */
-  readonly estimateMs: number | undefined;
-  readonly at: MonotonicMs;
-  /** The most that its offset was at some time, as a round trip has shown. @internal */
-  readonly ceiling?: { readonly offsetMs: number; readonly at: MonotonicMs };
-}
+import { isFresh, latestOf, type ClockReport, type ClockRules } from './majority-time.js';
 
 export interface ClusterTime {
   /** In ascending order of nodes. */
@@ -59,17 +45,6 @@ export interface ClockStatus {
   readonly wrong: boolean;
   /** How far the clocks of other nodes are ahead, by their last reports. */
   readonly others: readonly { readonly node: NodeId; readonly aheadMs: number }[];
-}
-
-/** Which clocks count, and how far a clock may be from the estimate. */
-export interface ClockRules {
-  readonly self: NodeId;
-  readonly voters: readonly NodeId[];
-  readonly maxClockErrorMs: number;
-  /** @internal */
-  readonly driftPercent?: number;
-  /** Whether the nodes measure how long their reports take. @internal */
-  readonly hasRoundTrips?: boolean;
 }
 
 /** A node's report of its clock. */

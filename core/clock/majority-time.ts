@@ -3,8 +3,32 @@
  * clock lies between them, as long as a majority of the clocks is right.
  */
 
-import type { NodeId } from '../machine/units.js';
-import type { ClockReport, ClockRules } from './cluster-time.js';
+import type { MonotonicMs, NodeId } from '../machine/units.js';
+
+/**
+ * The report of another node. Offsets are differences between a wall time and this node's monotonic clock, in
+ * milliseconds.
+ */
+export interface ClockReport {
+  readonly node: NodeId;
+  readonly offsetMs: number;
+  /** The estimate of that node, if it has reports of a majority; otherwise undefined. */
+  readonly estimateMs: number | undefined;
+  readonly at: MonotonicMs;
+  /** The most that its offset was at some time, as a round trip has shown. @internal */
+  readonly ceiling?: { readonly offsetMs: number; readonly at: MonotonicMs };
+}
+
+/** Which clocks count, and how far a clock may be from the estimate. */
+export interface ClockRules {
+  readonly self: NodeId;
+  readonly voters: readonly NodeId[];
+  readonly maxClockErrorMs: number;
+  /** @internal */
+  readonly driftPercent?: number;
+  /** Whether the nodes measure how long their reports take. @internal */
+  readonly hasRoundTrips?: boolean;
+}
 
 /** Older reports are ignored. */
 const REPORT_EXPIRES_MS = 10_000;
