@@ -21,6 +21,16 @@ export function isStateLost({ snapshot }: GroupView['raft']): boolean {
   return snapshot?.state.isOutline === true && snapshot.state.applied === 0;
 }
 
+/** Whether a majority of the replicas has another state (`consensus/comparison.ts`). */
+export function isOutvoted({ comparison }: Pick<GroupView, 'comparison'>): boolean {
+  return comparison?.outvotedBy !== undefined;
+}
+
+/** Whether the replica applies and answers nothing until a copy has replaced its state. */
+export function isStateUnusable(view: Pick<GroupView, 'raft' | 'comparison'>): boolean {
+  return isStateLost(view.raft) || isOutvoted(view);
+}
+
 export function damageOf({ published }: Turn, group: GroupId): readonly Damage[] {
   const { values } = published.writer;
   return (values && radixGet(values.groups, group)?.damaged) ?? EMPTY_LIST;
@@ -43,8 +53,8 @@ export function sourceOfCopy(turn: Turn, group: GroupId): NodeId | undefined {
   return undefined;
 }
 
-export function needsCopy(turn: Turn, { raft }: GroupView): boolean {
-  return isStateLost(raft) || sourceOfCopy(turn, raft.group) !== undefined;
+export function needsCopy(turn: Turn, view: GroupView): boolean {
+  return isStateUnusable(view) || sourceOfCopy(turn, view.raft.group) !== undefined;
 }
 
 /**
@@ -53,7 +63,7 @@ export function needsCopy(turn: Turn, { raft }: GroupView): boolean {
  */
 export function cannotLead(turn: Turn, view: GroupView): boolean {
   const meta = radixGet(turn.published.consensus.groups, META_GROUP);
-  if (meta !== undefined && isStateLost(meta.raft)) return true;
+  if (isOutvoted(view) || (meta !== undefined && isStateUnusable(meta))) return true;
   return view.partition.applied < view.raft.commit && needsCopy(turn, view);
 }
 
@@ -67,11 +77,12 @@ const FAILURES_BEFORE_REFUSAL = 4;
  * The answer to a request that needs a damaged record, or a state that could not be read. At first the gateway retries the
  * request, because a repair may be quick. Later `overloaded` is set, which passes the failure to the client.
  */
-export function damageRefusal(
-  turn: Turn,
-  { raft }: GroupView,
-  record?: { readonly index: LogIndex },
-): TryAgain {
+export function damageRefusal(turn: Turn, view: GroupView, record?: { readonly index: LogIndex }): TryAgain {
+  const { raft } = view;
+  if (isOutvoted(view)) {
+    const reason = `the state of partition ${raft.group} on node ${nodeOfMember(raft.self)} differs from that of the others, and is being replaced`;
+    return { type: 'TryAgain', leader: raft.leader, reason, overloaded: false };
+  }
   const failures = damageOf(turn, raft.group).find(({ index }) => index === record?.index)?.failures ?? 0;
   const reason =
     `the request needs a record of partition ${raft.group} that is damaged on the disk of node ${nodeOfMember(raft.self)}. ` +

@@ -48,6 +48,11 @@ export function sendWhenWritten({ outbox }: HasOutbox, to: NodeId, message: Node
   outbox.heldMessages = added(outbox.heldMessages, { to, message });
 }
 
+/** Reports a change of a partition in `Step.notices`. */
+export function notify({ outbox }: HasOutbox, notice: ChangeNotice): void {
+  outbox.notices = added(outbox.notices, notice);
+}
+
 export function reply({ outbox }: HasOutbox, token: number, answer: NodeAnswer): void {
   outbox.replies = added(outbox.replies, { token, answer });
 }

@@ -9,17 +9,14 @@
 import { EMPTY_LIST } from '../collections/list.js';
 import { radixForEach, type RadixArray } from '../collections/radix-array.js';
 import { NO_NODE, type GroupId, type MonotonicMs, type NodeId } from '../machine/units.js';
-import type { PartitionState } from '../partition/partition.js';
 import { hasQuorum, votersOf } from '../raft/configuration.js';
-import type { RaftState } from '../raft/state.js';
 import type { NodeOptions } from '../settings/options.js';
-import type { HeardNode, HostingView, Turn } from './turn.js';
+import type { GroupView, HeardNode, HostingView, Turn } from './turn.js';
 import { groupBefore, isHosted, isServing } from './views.js';
 
 type Timing = Pick<NodeOptions, 'node' | 'electionTimeoutMs'>;
 
-interface Reached {
-  readonly raft: RaftState<PartitionState>;
+interface Reached extends Pick<GroupView, 'raft' | 'comparison'> {
   /** The time from which the silence of peers counts, while the group has no known leader; undefined while it has one. */
   readonly silenceCountsFrom: MonotonicMs | undefined;
 }
@@ -68,7 +65,7 @@ export function whyNotServing(
   const leaderless: GroupId[] = [];
   radixForEach(groups, (group) => {
     const { silenceCountsFrom: from, raft } = group;
-    if (!isServing(hosting, raft)) return;
+    if (!isServing(hosting, group)) return;
     const voters = silentVoters(options, heard, group, now);
     for (const voter of voters) silent.add(voter);
     if (voters.length > 0) cutOff.push(raft.group);

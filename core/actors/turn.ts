@@ -110,7 +110,7 @@ export interface Published {
 export interface WriterView {
   readonly values: Pick<ValueStore, 'groups' | 'heldBytes' | 'unwrittenBytes'> | undefined;
   /** The checkpoints that are being written. */
-  readonly writing: readonly { readonly group: GroupId }[];
+  readonly writing: readonly { readonly group: GroupId; readonly state: Pick<PartitionState, 'applied'> }[];
   /** The snapshots that are arriving. */
   readonly receiving: readonly { readonly group: GroupId; readonly from: NodeId; readonly term: Term }[];
   /** How far the log of each group was written when the turn began. */
@@ -144,6 +144,9 @@ export interface GroupView {
    * passed to `openGroup`.
    */
   readonly away?: Away;
+  /** Whether the state equals that of the other replicas (`consensus/comparison.ts`). */
+  readonly comparison?:
+    { readonly isCopy: boolean; readonly outvotedBy: readonly NodeId[] | undefined } | undefined;
   /** @internal */
   readonly paging?: { readonly packedBefore?: number } | undefined;
 }

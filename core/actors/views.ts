@@ -6,7 +6,7 @@ import { logIndex, NO_NODE, type GroupId, type LogIndex, type NodeId } from '../
 import { foundingRoster, memberOf, META_GROUP, type Roster } from '../placement/roster.js';
 import type { RaftState } from '../raft/state.js';
 import { hasVote } from '../raft/configuration.js';
-import { isStateLost } from './damage.js';
+import { isStateUnusable } from './damage.js';
 import { send, type GroupView, type HostingView, type Route, type StoredView, type Turn } from './turn.js';
 import { mapIn, type PartitionMap } from '../placement/partition-map.js';
 
@@ -105,27 +105,28 @@ export function isAway({ published }: Turn, group: GroupId): boolean {
 export function isHosted(turn: Turn, group: GroupId): boolean {
   const { consensus, hosting } = turn.published;
   const stored = radixGet(consensus.groups, group);
-  if (stored === undefined || hasLostKeys(stored.raft)) return false;
+  if (stored === undefined || hasLostKeys(stored)) return false;
   if (hosting.state === undefined) return true;
-  return isServing(hosting.state, (openView(consensus, group) ?? stored).raft);
+  return isServing(hosting.state, openView(consensus, group) ?? stored);
 }
 
 /** Whether this node's replica may serve. If the map names the replicas of the partition, only the leader and the wanted voters do. */
 export function isServing(
   hosting: Pick<HostingView, 'placed'> | undefined,
-  raft: GroupView['raft'],
+  view: Pick<GroupView, 'raft' | 'comparison'>,
 ): boolean {
-  if (hasLostKeys(raft)) return false;
+  if (hasLostKeys(view)) return false;
+  const { raft } = view;
   const isWanted = hosting === undefined ? undefined : radixGet(hosting.placed, raft.group);
   return isWanted === undefined || raft.role === 'leader' || (isWanted && hasVote(raft.config, raft.self));
 }
 
 /**
- * Whether the state of a data partition's replica was lost to damage, so that requests must go to other replicas. The meta
+ * Whether the state of a data partition's replica is lost or differs, so that requests must go to other replicas. The meta
  * partition is exempt, because there are no routes to it.
  */
-function hasLostKeys(raft: GroupView['raft']): boolean {
-  return raft.group !== META_GROUP && isStateLost(raft);
+function hasLostKeys(view: Pick<GroupView, 'raft' | 'comparison'>): boolean {
+  return view.raft.group !== META_GROUP && isStateUnusable(view);
 }
 
 function routeOf({ published }: Turn, group: GroupId): Route | undefined {

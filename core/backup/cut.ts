@@ -19,6 +19,7 @@
  * Like the feed of watches, a cut follows the steps of a node from outside, and is changed in place.
  */
 
+import { isOutvoted } from '../actors/damage.js';
 import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { radixGet } from '../collections/radix-array.js';
 import { partitionOfKey } from '../keys/partition-of-key.js';
@@ -243,8 +244,10 @@ function advance(cut: Cut): void {
 }
 
 function hasReached({ state, owners, readIndexes, chosen }: Cut, group: GroupId): boolean {
-  const partition = radixGet(state.groups, group)?.partition;
-  if (partition === undefined || partition.applied < (readIndexes.get(group) ?? Infinity)) return false;
+  const view = radixGet(state.groups, group);
+  if (view === undefined || isOutvoted(view)) return false;
+  const { partition } = view;
+  if (partition.applied < (readIndexes.get(group) ?? Infinity)) return false;
   if (group === META_GROUP) return true;
   if (!agreesWithMap(owners, group, partition)) return false;
   if (chosen !== undefined) return compareTimestamps(watermarkOf(partition), chosen.at) >= 0;

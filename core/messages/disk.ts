@@ -90,6 +90,8 @@ export interface SnapshotRecords {
    * be rewritten without their dead versions. A restart continues that work. Absent for none.
    */
   readonly superseded?: readonly LogIndex[];
+  /** The state came from a peer, and does not count in a comparison yet (`actors/consensus/comparison.ts`). */
+  readonly isCopy?: true;
 }
 
 /** A part of a snapshot. */

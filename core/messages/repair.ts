@@ -4,7 +4,7 @@ import type { Page } from '../collections/tree-node.js';
 import { term, type GroupId, type LogIndex, type Term } from '../machine/units.js';
 import type { NodeMessage } from './node-message.js';
 
-export type RepairMessage = RecordAsk | RecordAnswer | CopyAsk;
+export type RepairMessage = RecordAsk | RecordAnswer | CopyAsk | DigestNote;
 
 /** Asks for a separated value, a record of history, or a page of keys. */
 export interface RecordAsk {
@@ -35,6 +35,18 @@ export interface CopyAsk {
   /** The last entry of the sender's snapshot. A copy of an older state would be useless to the sender. */
   readonly index: LogIndex;
   readonly term: Term;
+}
+
+/** The digest of the sender's state after the entry at `index` (`actors/consensus/comparison.ts`). */
+export interface DigestNote {
+  readonly type: 'DigestNote';
+  readonly group: GroupId;
+  readonly index: LogIndex;
+  readonly digest: number;
+  /** The sender's state came from a peer, so it does not count towards a majority. */
+  readonly isCopy: boolean;
+  /** It answers a note of the receiver, and gets no answer itself. */
+  readonly isAnswer: boolean;
 }
 
 /**

@@ -18,7 +18,7 @@ import type {
 import type { Roster } from '../placement/roster.js';
 import type { Search } from '../partition/paging/footprint.js';
 import type { PageRecord } from './disk.js';
-import type { CopyAsk } from './repair.js';
+import type { CopyAsk, DigestNote } from './repair.js';
 
 /** The actors that know when leases end. */
 export type LeaseOwner = 'key-values' | 'locks';
@@ -275,8 +275,15 @@ type Other =
       readonly from: NodeId;
       readonly ask: CopyAsk;
     }
+  | {
+      readonly to: 'consensus';
+      readonly type: 'DigestNoted';
+      readonly group: GroupId;
+      readonly from: NodeId;
+      readonly note: DigestNote;
+    }
   | { readonly to: 'consensus'; readonly type: 'TimerDue' }
-  /** This node's replica is deleted at the end of this turn: end its leadership, and refuse the requests that wait for it. */
+  /** This node's replica differs, or is deleted at the end of this turn: end its leadership, and refuse the requests that wait for it. */
   | { readonly to: 'consensus'; readonly type: 'Resign'; readonly group: GroupId }
   | {
       readonly to: 'consensus';

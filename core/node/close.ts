@@ -8,7 +8,7 @@
 
 import { cleanBlocks } from '../actors/background-writer/block-cleaning.js';
 import { checkDamage } from '../actors/background-writer/repair.js';
-import { damageOf, isStateLost } from '../actors/damage.js';
+import { damageOf, isStateUnusable } from '../actors/damage.js';
 import { fifoPush } from '../collections/fifo.js';
 import { added, EMPTY_LIST } from '../collections/list.js';
 import { radixSet } from '../collections/radix-array.js';
@@ -172,7 +172,7 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
         Math.min(MAX_WORK, writesApplied(opened.partition) - writesApplied(before.partition)),
     );
   if (raft.commit > before.raft.commit) closing.committed = added(closing.committed, group);
-  closing.groups = radixSet<GroupState>(closing.groups, group, {
+  const closed: { -readonly [Field in keyof GroupState]: GroupState[Field] } = {
     raft,
     partition: opened.partition,
     waiting: opened.waiting,
@@ -188,11 +188,15 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
     locks,
     sequences: actors === undefined ? before.sequences : actors.sequences.blocks,
     resolver,
-  });
+  };
+  // The states in the traces of earlier releases lack this field.
+  if (opened.comparison !== undefined) closed.comparison = opened.comparison;
+  closing.groups = radixSet(closing.groups, group, closed);
 }
 
-function isRepairing(turn: NodeTurn, { raft }: OpenGroup): boolean {
-  if (isStateLost(raft) || damageOf(turn, raft.group).length > 0) return true;
+function isRepairing(turn: NodeTurn, opened: OpenGroup): boolean {
+  const { raft } = opened;
+  if (isStateUnusable(opened) || damageOf(turn, raft.group).length > 0) return true;
   for (const { group, term } of turn.writer.sending)
     if (group === raft.group && term === COPY_TERM) return true;
   return false;

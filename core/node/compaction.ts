@@ -3,7 +3,7 @@
  * checkpoint and drops its dead records. The host begins each step, and watches the state for its end.
  */
 
-import { isStateLost } from '../actors/damage.js';
+import { isStateUnusable } from '../actors/damage.js';
 import { hasDeadRecords } from '../actors/garbage.js';
 import { send, type Turn } from '../actors/turn.js';
 import { forEachGroup } from '../actors/views.js';
@@ -68,7 +68,7 @@ export function stillCheckpointing(before: NodeState, state: NodeState): readonl
   radixForEach(state.groups, (view, group) => {
     const goal = group === META_GROUP ? 0 : (radixGet(before.groups, group)?.partition.applied ?? 0);
     const isBehind = (view.raft.snapshot?.index ?? 0) < Math.min(goal, view.partition.applied);
-    if (isBehind || isStateLost(view.raft) || hasDeadRecords({ values: state.values }, view))
+    if (isBehind || isStateUnusable(view) || hasDeadRecords({ values: state.values }, view))
       busy.push(groupId(group));
   });
   return busy;

@@ -184,6 +184,8 @@ function messageReceived(turn: NodeTurn, from: NodeId, message: NodeMessage | Re
       });
     case 'CopyAsk':
       return send(turn, { to: 'consensus', type: 'CopyAsked', group: message.group, from, ask: message });
+    case 'DigestNote':
+      return send(turn, { to: 'consensus', type: 'DigestNoted', group: message.group, from, note: message });
     case 'RosterAsk':
     case 'RosterNews':
     case 'SurveyAsk':

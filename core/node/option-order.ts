@@ -13,6 +13,7 @@ const WITHOUT_DEFAULTS: Partial<Record<keyof FullNodeOptions, undefined>> = {
   storages: undefined,
   checksIdentity: undefined,
   namesItsRun: undefined,
+  checksReplicas: undefined,
   bootstrapWithout: undefined,
   zone: undefined,
   entities: undefined,

@@ -4,7 +4,7 @@
  * and of both halves of a joint configuration. Nor is it ready while it replays its log.
  */
 
-import { isStateLost } from '../actors/damage.js';
+import { isStateUnusable } from '../actors/damage.js';
 import { radixGet } from '../collections/radix-array.js';
 import type { GroupId } from '../machine/units.js';
 import { rosterOfPartition } from '../placement/group-roster.js';
@@ -41,7 +41,7 @@ export function groupsToReplay(before: NodeState, state: NodeState): readonly Gr
   return stillApplyingLog(before, state).filter((id) => {
     const group = radixGet(state.groups, id);
     const isDamaged = state.values !== undefined && radixGet(state.values.groups, id)?.damaged !== undefined;
-    return group !== undefined && !isStateLost(group.raft) && !isDamaged;
+    return group !== undefined && !isStateUnusable(group) && !isDamaged;
   });
 }
 

@@ -1,5 +1,6 @@
 /** The state of a node that starts, from what its storage has. */
 
+import { NO_COMPARISON } from '../actors/consensus/comparison-state.js';
 import { isStateLost } from '../actors/damage.js';
 import { startClusterTime } from '../clock/cluster-time.js';
 import { ZERO_TIMESTAMP } from '../clock/hybrid-clock.js';
@@ -78,7 +79,8 @@ export function restoreNode(options: NodeOptions, boot: Boot<Stored>): NodeState
     if (kept !== undefined) values = radixSet(values, id, kept);
     const group = startingGroup(options, boot.now.monotonic, raft, known?.journal ?? emptyJournal(id));
     allKeyBytes += group.keyBytes;
-    groups = radixSet(groups, id, group);
+    const comparison = known?.isCopy && { ...NO_COMPARISON, isCopy: true };
+    groups = radixSet(groups, id, comparison === undefined ? group : { ...group, comparison });
   }
   const hosting = restoreHosting(recovered, boot.now.monotonic);
   // The same fields in the same order as at the end of a turn (`close.ts`), so that all states have one hidden class.

@@ -91,7 +91,7 @@ export function isHostedBy(
   group: GroupId,
 ): boolean {
   const known = radixGet(groups, group);
-  return known !== undefined && isServing(hosting, known.raft);
+  return known !== undefined && isServing(hosting, known);
 }
 
 /** The node that most likely leads a group, hosted here or not; 0 when nothing is known. It is only a hint. */

@@ -34,6 +34,8 @@ export interface NodeOptions extends NodeTuning {
   readonly checksIdentity?: boolean;
   /** The node names its run when it asks for its identity, and ignores answers to its earlier runs. Servers set it. @internal */
   readonly namesItsRun?: boolean;
+  /** The node notices where its replicas differ from those of its peers. Only old scenarios and tests lack it. @internal */
+  readonly checksReplicas?: boolean;
   /**
    * Voters that need not answer when the cluster is created. A silent voter might hold the data of an existing cluster, so by
    * listing it the operator states that it does not.

@@ -158,6 +158,8 @@ export const CLUSTER_VERSIONS = {
       'keyDates',
       // A sequence keeps the allocation of each idempotency key in a row, for its whole time.
       'allocationRows',
+      // Replicas compare the digests of their states, and a snapshot says whether its state came from a peer.
+      'comparedStates',
     ],
   },
 } as const;

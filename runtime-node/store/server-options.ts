@@ -127,7 +127,7 @@ export function nodeOptionsOf(
     ...DEFAULT_NODE_OPTIONS,
     leaseMs: Math.min(DEFAULT_NODE_OPTIONS.leaseMs, electionTimeoutMs),
     checksIdentity: options.tuning?.meta !== false,
-    ...{ namesItsRun: true },
+    ...{ namesItsRun: true, checksReplicas: true },
     ...tuningWithin(memoryLimit(options.memoryBytes)),
     ...shares,
     ...{ limits: { ...shares.limits, ...options.internalLimits } },

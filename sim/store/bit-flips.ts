@@ -6,7 +6,7 @@
 
 import { isStateKey } from '../../core/actors/background-writer/journal.js';
 import { indexInKey, valueKey } from '../../core/actors/background-writer/value-records.js';
-import { isStateLost } from '../../core/actors/damage.js';
+import { isStateUnusable } from '../../core/actors/damage.js';
 import { equalBytes } from '../../core/collections/equal-bytes.js';
 import { radixGet } from '../../core/collections/radix-array.js';
 import { COLD_PREFIX } from '../../core/machine/machine.js';
@@ -119,7 +119,7 @@ function hasGoodRecord({ disk, state }: Node, key: string, written: Stored): boo
  */
 function hasGoodState(other: Node, node: Node, group: number, isShared: (key: string) => boolean): boolean {
   const [theirs, own] = [other, node].map(({ state }) => state && radixGet(state.groups, group));
-  if (theirs === undefined || own === undefined || isStateLost(theirs.raft)) return false;
+  if (theirs === undefined || own === undefined || isStateUnusable(theirs)) return false;
   return (
     Math.min(theirs.partition.applied, theirs.raft.durable.lastIndex) >= own.raft.commit &&
     [...rottenRecords(other.disk).keys()].every(

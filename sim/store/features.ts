@@ -73,8 +73,8 @@ export function withFeatures(storm: KeyValueScenario): KeyValueScenario {
         // A leader spares a follower only within this lag.
         ...(hasFeature(seed, 'appendFallbackMs') && node.maxPromotionLag === 0 && { maxPromotionLag: 100 }),
         ...(checksIdentity && { meta: true, checksIdentity }),
-        // Without it, nodes have a known mistake. So only saved scenarios lack it.
-        ...{ namesItsRun: true },
+        // Without these, nodes have known mistakes. So only saved scenarios lack them.
+        ...{ namesItsRun: true, checksReplicas: true },
       },
     },
     calm: checksIdentity && !node.meta ? { ...calm, limitMs: SLOWER * calm.limitMs } : calm,

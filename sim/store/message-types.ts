@@ -57,6 +57,7 @@ const KINDS: Readonly<Record<Kind, Subject>> = {
   RecordAsk: 'cluster',
   RecordAnswer: 'cluster',
   CopyAsk: 'cluster',
+  DigestNote: 'cluster',
 };
 
 /** An answer does not name its operation. But these codes tell the steps of a transaction apart. */

@@ -62,7 +62,9 @@ const tuning = Object.fromEntries(TUNABLE_NAMES.map((name) => [name, shapeOf(nam
   Shape
 >;
 
-const node: Readonly<Record<keyof NodeSettings | 'ephemeralBytes' | 'namesItsRun', Shape>> = {
+const node: Readonly<
+  Record<keyof NodeSettings | 'ephemeralBytes' | 'namesItsRun' | 'checksReplicas', Shape>
+> = {
   ...tuning,
   ephemeralBytes: count('The memory for ephemeral keys and locks.', 1),
   meta: { type: 'truth', about: 'Whether the cluster keeps its roster, in a meta partition.' },
@@ -70,6 +72,10 @@ const node: Readonly<Record<keyof NodeSettings | 'ephemeralBytes' | 'namesItsRun
     type: 'truth',
     about:
       'Whether nodes make sure that their storage has forgotten nothing before they take part. Needs meta.',
+  },
+  checksReplicas: {
+    type: 'truth',
+    about: 'Replicas compare their states, and one that differs gets a copy.',
   },
   namesItsRun: {
     type: 'truth',
@@ -91,6 +97,7 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     optional: [
       'checksIdentity',
       'namesItsRun',
+      'checksReplicas',
       'ephemeralBytes',
       ...OPTIONAL_TUNABLES,
       ...ABSENT_FROM_OLD_TRACES,

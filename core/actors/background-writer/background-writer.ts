@@ -16,6 +16,7 @@ import type { ToBackgroundWriter } from '../../messages/to-background-writer.js'
 import type { PartitionState } from '../../partition/partition.js';
 import type { RaftWrite } from '../../raft/durability.js';
 import type { Outgoing } from '../../raft/turn.js';
+import { isEnabled } from '../../versions/cluster-version.js';
 import { isStateLost } from '../damage.js';
 import { store } from '../outbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
@@ -181,7 +182,11 @@ export function writeGroup(
     write.snapshot === undefined ? [] : [...stillSuperseded(own, view), ...noteSnapshot(turn, own, view)];
   const records = openRecords(own, group);
   const snapshot = write.snapshot === undefined ? undefined : snapshotRecords(records, write.snapshot.state);
-  const written = snapshot === undefined || superseded.length === 0 ? snapshot : { ...snapshot, superseded };
+  const written = snapshot && {
+    ...snapshot,
+    superseded,
+    ...(view.comparison?.isCopy === true && isEnabled(turn, 'comparedStates') && { isCopy: true as const }),
+  };
   const underWay = own.receiving.find((receiving) => receiving.group === group)?.number;
   const { journal, changes } = recordWrite(records.journal, write, written, underWay);
   records.journal = journal;

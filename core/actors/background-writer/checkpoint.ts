@@ -19,6 +19,7 @@ import type { ValueReference } from '../../operations/entries.js';
 import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
 import { withoutCache } from '../../partition/paging/paged-maps.js';
 import { encodeChunk, FIRST_CHUNK } from '../../wire/records/snapshot-chunk.js';
+import { isOutvoted } from '../damage.js';
 import { isWorthCheckpoint, RECORD_BYTES, shareOfRecords } from '../garbage.js';
 import { store } from '../outbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
@@ -100,11 +101,12 @@ export function checkpointNow(turn: Turn, own: BackgroundWriter, group: GroupId)
 
 /**
  * No checkpoint begins while a copy of the state arrives from another replica (`consensus/state-copy.ts`): the checkpoint would
- * drop log entries that the copy needs.
+ * drop log entries that the copy needs. The same holds while a replica that differs waits for a copy.
  */
-function mayBegin({ options }: Turn, { writing, receiving }: BackgroundWriter, group: GroupId): boolean {
+function mayBegin(turn: Turn, { writing, receiving }: BackgroundWriter, group: GroupId): boolean {
   return (
-    writing.length < options.maxSnapshotsWriting &&
+    writing.length < turn.options.maxSnapshotsWriting &&
+    !isOutvoted(groupView(turn, group)) &&
     !receiving.some((one) => one.group === group && one.term === COPY_TERM)
   );
 }

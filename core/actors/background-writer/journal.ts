@@ -215,6 +215,7 @@ export function recordWrite(
       digest,
       generation,
       superseded = [],
+      isCopy,
     } = present(records, () => `group ${group}: a snapshot that is not on the disk`);
     changes.push({
       type: 'Put',
@@ -230,6 +231,7 @@ export function recordWrite(
         firstSegment,
         ...(generation === undefined || generation === 0 ? {} : { generation }),
         ...(superseded.length === 0 ? {} : { superseded }),
+        ...(isCopy && { isCopy }),
       },
     });
     // Drop from the first snapshot on: a crash may have left chunks of an unfinished one.
@@ -282,6 +284,8 @@ export interface RecoveredGroup {
   readonly generation: number | undefined;
   /** The separated values to which the snapshot no longer refers, but whose records may still be on the disk. */
   readonly superseded: readonly LogIndex[];
+  /** See `SnapshotRecords`. */
+  readonly isCopy?: true;
   /** Absent for a partition that has no record in the partition map. */
   readonly replica?: StoredReplica;
 }
@@ -402,6 +406,7 @@ function recoverGroup(group: GroupId, parts: GroupParts): RecoveredGroup {
     journal: { group, firstSegment, nextSegment, nextSnapshot: unusedNumber(parts), segmentEnds },
     generation: generation ?? (superseded.length > 0 ? 0 : undefined),
     superseded,
+    ...(parts.snapshot?.isCopy && { isCopy: true }),
     ...(parts.replica && { replica: parts.replica }),
   };
 }

@@ -21,9 +21,10 @@ import { compact, hearsLeader, lacksSnapshot, snapshotMoved } from '../../raft/s
 import { receive as raftReceive, tick } from '../../raft/step.js';
 import { afterHardState } from '../../raft/turn.js';
 import { answer, tryAgain } from '../answer.js';
-import { cannotLead, damageOf, damageRefusal, isStateLost } from '../damage.js';
+import { cannotLead, damageOf, damageRefusal, isStateUnusable } from '../damage.js';
 import { send, type Turn } from '../turn.js';
 import { groupBefore, groupView, hasGroup, isAway, isHosted, openView } from '../views.js';
+import { digestNoted } from './comparison.js';
 import { confirm, expireKeysFirst, proposeRead, reserve, submit, write } from './execute.js';
 import { heartbeatsAnswered, heartbeatsReceived } from './heartbeats.js';
 import { wakeToLead } from './leadership.js';
@@ -162,6 +163,10 @@ export function receive(turn: Turn, own: Consensus, message: ToConsensus): void 
       if (hasGroup(turn, message.group))
         copyAsked(turn, openGroup(turn, own, message.group), message.from, message.ask);
       return;
+    case 'DigestNoted':
+      if (hasGroup(turn, message.group))
+        digestNoted(turn, openGroup(turn, own, message.group), message.from, message.note);
+      return;
     case 'TimerDue':
       return timerDue(turn, own);
     case 'WriteCompleted':
@@ -201,10 +206,11 @@ function raftReceived(
  * The log is in memory, so a follower that applies it slowly takes no more entries for now. The leader sends them again, or a
  * snapshot. A damaged replica may be unable to apply anything, and must still count towards a majority.
  */
-function isFarBehind(turn: Turn, { raft, partition }: OpenGroup): boolean {
+function isFarBehind(turn: Turn, opened: OpenGroup): boolean {
+  const { raft, partition } = opened;
   return (
     raft.commit - partition.applied > turn.limits.unappliedEntries &&
-    !isStateLost(raft) &&
+    !isStateUnusable(opened) &&
     damageOf(turn, raft.group).length === 0
   );
 }
@@ -246,7 +252,7 @@ function submitIfHosted(turn: Turn, own: Consensus, execution: Execution<Work>):
       execution.replyTo.type === 'Client' ? { ...result, atLeader: true } : result,
     );
   }
-  if (hasGroup(turn, group) && isStateLost(groupBefore(turn, group).raft))
+  if (hasGroup(turn, group) && isStateUnusable(groupBefore(turn, group)))
     return answer(turn, execution, damageRefusal(turn, groupView(turn, group)));
   if (isHosted(turn, group)) return submit(turn, own, execution);
   const leader = hasGroup(turn, group) ? groupView(turn, group).raft.leader : NO_NODE;

@@ -18,6 +18,7 @@ import { isWorthCheckpoint } from '../garbage.js';
 import { nodeOfAllLeaders } from '../group-rosters.js';
 import { send, type Turn } from '../turn.js';
 import { applyCommitted } from './applying.js';
+import { compareStates } from './comparison.js';
 import { resumeWork, serveReads } from './execute.js';
 import { noticeLeadership } from './leadership.js';
 import { checkLinks } from './liveness.js';
@@ -72,6 +73,7 @@ function settleGroup(turn: Turn, own: Consensus, opened: OpenGroup): void {
   noticeLeadership(turn, opened);
   releaseWaiters(turn, opened);
   applyCommitted(turn, own, opened);
+  compareStates(turn, opened);
   resumeWork(turn, own, opened);
   serveReads(turn, own, opened);
   if (isMeta) {

@@ -1,5 +1,5 @@
 /**
- * Replaces the damaged state of a replica by a copy of another replica's state.
+ * Replaces the damaged or differing state of a replica by a copy of another replica's state.
  *
  * The log stays, so the replica forgets no vote and no entry. An applied state holds only committed entries, so any replica may send it.
  * That matters when the only replica with a state has the shortest log, and cannot be elected. The copy may be older than the damaged
@@ -18,20 +18,22 @@ import { becomeFollower } from '../../raft/role.js';
 import { compact, type SnapshotPlace } from '../../raft/snapshot.js';
 import { AT_ONCE } from '../../raft/turn.js';
 import { isEnabled } from '../../versions/cluster-version.js';
-import { isStateLost, needsCopy, sourceOfCopy } from '../damage.js';
+import { isStateUnusable, needsCopy, sourceOfCopy } from '../damage.js';
 import { sendAtOnce } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
 import type { OpenGroup } from './state.js';
 
 /**
  * If this replica is damaged, asks a peer for a copy of its state: the peer whose copy is already arriving, or else a peer that
- * may have a state.
+ * may have a state. A replica that differs asks a member of the majority.
  */
 export function askForCopy(turn: Turn, opened: OpenGroup): void {
   const { group, config, self } = opened.raft;
   const arriving = turn.published.writer.receiving.find((one) => one.group === group);
   if (!needsCopy(turn, opened) || (arriving !== undefined && arriving.term !== COPY_TERM)) return;
-  const peers = membersOf(config).filter((peer) => peer !== self);
+  const others = membersOf(config).filter((peer) => peer !== self);
+  const witnesses = others.filter((peer) => opened.comparison?.outvotedBy?.includes(peer));
+  const peers = witnesses.length > 0 ? witnesses : others;
   const drawn = peers[(mixNumber(turn.entropy, group) >>> 0) % peers.length];
   const source = arriving?.from ?? sourceOfCopy(turn, group) ?? drawn;
   if (source !== undefined) sendCopyAsk(turn, opened, source);
@@ -51,7 +53,7 @@ export function copyAsked(turn: Turn, opened: OpenGroup, from: NodeId, ask: Copy
   // The request names the last entry of the peer's snapshot, which is committed. Without a leader, this replica has no other way
   // to learn that.
   if (raft.role !== 'leader') noteCommitted(opened, ask);
-  if (isStateLost(raft) || partition.applied < Math.max(ask.index, raft.log.baseIndex, 1)) return;
+  if (isStateUnusable(opened) || partition.applied < Math.max(ask.index, raft.log.baseIndex, 1)) return;
   send(turn, { to: 'background-writer', type: 'SendCopy', group: raft.group, peer: from });
 }
 

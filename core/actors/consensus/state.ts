@@ -18,6 +18,7 @@ import { cannotLead } from '../damage.js';
 import { linkOf } from '../links.js';
 import type { Link, StoredView, Turn } from '../turn.js';
 import { openView } from '../views.js';
+import type { Comparison } from './comparison-state.js';
 import type { PageRecord } from '../../messages/disk.js';
 import { META_GROUP } from '../../placement/roster.js';
 import type { WaitingWork } from '../../messages/to-consensus.js';
@@ -80,6 +81,8 @@ export interface ConsensusGroup {
   readonly paging: Paging | undefined;
   /** When the leader writes the time into the log, for leases and timers (`ticks.ts`). */
   readonly timing?: Timing | undefined;
+  /** The digests of this replica and its peers (`comparison.ts`); undefined before the first. */
+  readonly comparison?: Comparison | undefined;
 }
 
 /** The state of loading a group's key pages from the disk (`page-faults.ts`) and of evicting them (`eviction.ts`). */
@@ -131,6 +134,7 @@ export interface OpenGroup {
   keyBytes: number;
   paging: Paging | undefined;
   timing: Timing | undefined;
+  comparison: Comparison | undefined;
   /** Pages that were loaded, and are not in the state yet. */
   arrived: readonly PageRecord[];
   /** True if a copy of a peer's state has become Raft's snapshot, and must still replace `partition` (`state-copy.ts`). */
@@ -215,6 +219,7 @@ export function openGroup(turn: Turn, own: Consensus, id: GroupId): OpenGroup {
     keyBytes: before.keyBytes,
     paging: before.paging,
     timing: before.timing,
+    comparison: before.comparison,
     arrived: EMPTY_LIST,
     isReplaced: false,
     waitsForDisk: false,

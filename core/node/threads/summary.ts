@@ -10,6 +10,7 @@ import { emptyOrderedMap } from '../../collections/ordered-map.js';
 import { emptyRadixArray } from '../../collections/radix-array.js';
 import { withFields } from '../../collections/with-fields.js';
 import { emptyJournal } from '../../actors/background-writer/journal.js';
+import { isOutvoted } from '../../actors/damage.js';
 import { hasEphemeral, sizeOfGroup } from '../../actors/group-contents.js';
 import type { Away } from '../../actors/turn.js';
 import { present } from '../../machine/assert.js';
@@ -32,7 +33,7 @@ export interface GroupNews {
   readonly lastModified: Timestamp;
   readonly digest: number;
   readonly watermark: Timestamp;
-  readonly standing: Pick<GroupState, 'raft' | 'silenceCountsFrom'> | undefined;
+  readonly standing: Pick<GroupState, 'raft' | 'silenceCountsFrom' | 'comparison'> | undefined;
   readonly owned: Away['owned'] | undefined;
   /** Sent only once in a heartbeat interval. `bytes` is sent even less often, because it is expensive to estimate. */
   readonly contents: (Pick<Away, 'keys' | 'hasEphemeral'> & Partial<Pick<Away, 'bytes'>>) | undefined;
@@ -59,7 +60,8 @@ export function newsSince(before: GroupState, group: GroupState): GroupNews | un
     raft.snapshot === old.snapshot &&
     raft.transfer === old.transfer &&
     raft.leftOutAt === old.leftOutAt &&
-    group.silenceCountsFrom === before.silenceCountsFrom;
+    group.silenceCountsFrom === before.silenceCountsFrom &&
+    isOutvoted(group) === isOutvoted(before);
   const hasMoved =
     raft.log !== old.log ||
     raft.commit !== old.commit ||
@@ -97,7 +99,7 @@ function newsWith(
   };
 }
 
-function standingOf({ raft, silenceCountsFrom }: GroupState): NonNullable<GroupNews['standing']> {
+function standingOf({ raft, silenceCountsFrom, comparison }: GroupState): NonNullable<GroupNews['standing']> {
   const { log, snapshot } = raft;
   return {
     raft: withFields(raft, {
@@ -111,6 +113,7 @@ function standingOf({ raft, silenceCountsFrom }: GroupState): NonNullable<GroupN
       followerReads: NO_FOLLOWER_READS,
     }),
     silenceCountsFrom,
+    ...(comparison?.outvotedAt !== undefined && { comparison }),
   };
 }
 
@@ -121,7 +124,7 @@ function standingOf({ raft, silenceCountsFrom }: GroupState): NonNullable<GroupN
 export function summaryWith(known: GroupState | undefined, thread: number, news: GroupNews): GroupState {
   const { group, commit, lastIndex, lastTerm, nextSegment, applied, lastModified, digest, watermark } = news;
   const missing = (): string => `the main thread has no summary of group ${group}`;
-  const { raft, silenceCountsFrom } = present(news.standing ?? known, missing);
+  const { raft, silenceCountsFrom, comparison } = present(news.standing ?? known, missing);
   const { keys, hasEphemeral: isKept } = present(news.contents ?? known?.away, missing);
   const bytes = present(news.contents?.bytes ?? known?.away?.bytes, missing);
   const owned = present(news.owned ?? known?.away?.owned, missing);
@@ -141,5 +144,6 @@ export function summaryWith(known: GroupState | undefined, thread: number, news:
     sequences: undefined,
     resolver: undefined,
     away: { thread, keys, bytes, hasEphemeral: isKept, watermark, owned },
+    ...(comparison && { comparison }),
   };
 }

@@ -1,9 +1,9 @@
 /** The messages between replicas that repair damage on a disk. */
 
-import type { CopyAsk, RecordAnswer, RecordAsk } from '../../messages/repair.js';
+import type { CopyAsk, DigestNote, RecordAnswer, RecordAsk } from '../../messages/repair.js';
 import { keepable, positive } from '../fields.js';
 import { LEAF_PAGE } from '../records/page-record.js';
-import { unsigned } from '../schema/kinds.js';
+import { bool, digest, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import { optionalPart } from '../schema/parts.js';
 import { bytes, GROUP_OF_ENVELOPE } from '../schema/values.js';
@@ -35,8 +35,19 @@ const COPY_ASK = message<CopyAsk>('CopyAsk', {
   term: unsigned(2),
 });
 
+/** The digest of the sender's state after the entry at an index. From cluster version 9 on. */
+const DIGEST_NOTE = message<DigestNote>('DigestNote', {
+  type: 'DigestNote',
+  group: GROUP_OF_ENVELOPE,
+  index: unsigned(1, positive),
+  digest: digest(2),
+  isCopy: bool(3), // The state came from a peer, and does not count towards a majority.
+  isAnswer: bool(4), // It answers a DigestNote, and gets no answer itself.
+});
+
 export const REPAIR_MESSAGES = {
   RecordAsk: [32, RECORD_ASK],
   RecordAnswer: [33, RECORD_ANSWER],
   CopyAsk: [34, COPY_ASK],
+  DigestNote: [35, DIGEST_NOTE],
 } as const;

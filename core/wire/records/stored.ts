@@ -67,6 +67,8 @@ const SNAPSHOT = message<StoredSnapshot>('StoredSnapshot', {
    * is 1 or more.
    */
   superseded: optional(list(9, eachPositive)),
+  /** The state came from a peer, and all voters have not had the same digest since. From cluster version 9 on. */
+  isCopy: optional(bool(10)),
 });
 
 function eachPositive(reader: Reader, numbers: readonly number[], what: string): readonly number[] {

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { isStateLost } from '../../../core/actors/damage.js';
+import { isStateUnusable } from '../../../core/actors/damage.js';
 import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
 import { hostRequest } from '../../../core/messages/admin.js';
 import type { NodeState } from '../../../core/node/state.js';
@@ -12,6 +12,7 @@ import { reasonOf } from '../../storage/trouble.js';
 import type { Log } from '../../support/log.js';
 import type { DamageStatus, NodeHost } from '../node-host.js';
 import { describeDamage, isDatabaseDamaged } from './damage-text.js';
+import { createDifferenceLog } from './difference-watch.js';
 
 export interface DamageWatch {
   status(): DamageStatus;
@@ -36,6 +37,7 @@ export function watchDamage(
     ...scrubber.status(),
     damagedPartitions: damagedPartitionsOf(host.state()),
   });
+  const logDifferences = createDifferenceLog(log);
   let told = '';
   let known: DamageStatus | undefined;
   let wasDatabaseDamaged = false;
@@ -73,6 +75,7 @@ export function watchDamage(
   }
 
   function tell(): void {
+    logDifferences(host.state());
     const before = known;
     known = status();
     const words = describeDamage(known, hasFeature(host.state().membership, 'repair'));
@@ -106,8 +109,8 @@ function hasGrown(before: DamageStatus, now: DamageStatus): boolean {
 
 function damagedPartitionsOf({ groups, values }: NodeState): readonly number[] {
   const damaged: number[] = [];
-  radixForEach(groups, ({ raft }, group) => {
-    if (isStateLost(raft) || (values && radixGet(values.groups, group)?.damaged) !== undefined)
+  radixForEach(groups, (view, group) => {
+    if (isStateUnusable(view) || (values && radixGet(values.groups, group)?.damaged) !== undefined)
       damaged.push(group);
   });
   return damaged;

@@ -1,7 +1,7 @@
 /** The rules for the groups that a step has changed: their Raft states, and what they have applied. */
 
 import { DISK_POLL_MS } from '../../../core/actors/consensus/applying.js';
-import { isStateLost } from '../../../core/actors/damage.js';
+import { isOutvoted, isStateLost, isStateUnusable } from '../../../core/actors/damage.js';
 import {
   emptyRadixArray,
   radixFirstDifference,
@@ -78,6 +78,7 @@ export function checkGroups(
     checkApplied(historyOf(id), known, group, isCopy);
     if (!after.halted && thread?.has(id) !== false) checkUpToDate(group, after, nowMs);
     checkWaiting(known, group);
+    checkOutvoted(known, group);
     const reference = referenceOf(id);
     catchUp(reference, historyOf(id), retryWindow, transactions, ranges);
     keeping.check(known, group);
@@ -104,11 +105,13 @@ export function checkGroups(
  */
 function tookCopy(
   before: GroupState | undefined,
-  { raft }: GroupState,
+  after: GroupState,
   { values, durableWrite }: NodeState,
 ): boolean {
+  const { raft } = after;
   if (before === undefined || raft.snapshot === undefined || raft.snapshot === before.raft.snapshot)
     return false;
+  if (isOutvoted(before) && !isOutvoted(after)) return true;
   const readableFrom = (values && radixGet(values.groups, raft.group)?.readableFrom) ?? 0;
   return (
     readableFrom > durableWrite &&
@@ -178,12 +181,9 @@ function checkApplied(
  * A turn applies all entries that are committed by its end, unless it waits for keys from the disk or another turn follows at
  * once. Otherwise they would wait for an unrelated event.
  */
-function checkUpToDate(
-  { raft, partition, alarmAt }: GroupState,
-  { values, durableWrite }: NodeState,
-  nowMs: number,
-): void {
-  if (partition.applied === raft.commit || isStateLost(raft)) return;
+function checkUpToDate(group: GroupState, { values, durableWrite }: NodeState, nowMs: number): void {
+  const { raft, partition, alarmAt } = group;
+  if (partition.applied === raft.commit || isStateUnusable(group)) return;
   if ((alarmAt ?? Infinity) <= nowMs + DISK_POLL_MS) return;
   const disk =
     values === undefined || partition.paged === undefined ? undefined : radixGet(values.groups, raft.group);
@@ -196,6 +196,25 @@ function checkUpToDate(
     'what is committed is applied',
     `group ${raft.group}, node ${raft.self}: a turn ends with ${raft.commit} committed and ${partition.applied} applied`,
   );
+}
+
+/**
+ * The states of a simulated cluster never differ, so only member 1 is outvoted, by a forced false alarm. It must then act as if its
+ * state were wrong.
+ */
+function checkOutvoted(before: GroupState | undefined, after: GroupState): void {
+  if (!isOutvoted(after)) return;
+  const { raft, partition } = after;
+  const broken = (detail: string): never => {
+    throw new PropertyBroken(
+      'a replica that differs rests',
+      `group ${raft.group}, node ${raft.self}: ${detail}`,
+    );
+  };
+  if (raft.self !== 1) broken('it is outvoted, although it has the state of the others');
+  if (raft.role !== 'follower') broken(`it is a ${raft.role}`);
+  if (before !== undefined && isOutvoted(before) && partition.applied !== before.partition.applied)
+    broken(`it has applied entry ${partition.applied}`);
 }
 
 /** Requests wait only at the leader that proposed them, in the term in which it did. */

@@ -5,7 +5,7 @@
  * the step sends.
  */
 
-import { isStateLost } from '../../../core/actors/damage.js';
+import { isStateUnusable } from '../../../core/actors/damage.js';
 import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
 import type { Boot, Persist, Step, Turn } from '../../../core/machine/machine.js';
 import type { NodeId } from '../../../core/machine/units.js';
@@ -108,7 +108,7 @@ function appliedByPeer(events: readonly NodeEvent[], group: number): number {
 
 /** Whether the replica waits for a peer to repair its lost or damaged state. Such a replica need not start elections. */
 function awaitsRepair({ groups, values }: NodeState, id: number): boolean {
-  const isLost = (group: GroupState | undefined): boolean => group !== undefined && isStateLost(group.raft);
+  const isLost = (group: GroupState | undefined): boolean => group !== undefined && isStateUnusable(group);
   const damaged = (values && radixGet(values.groups, id)?.damaged) ?? [];
   return (
     isLost(radixGet(groups, id)) ||

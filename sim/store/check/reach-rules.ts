@@ -37,10 +37,10 @@ export function createReachRules(reach: (feature: string) => void): ReachRules {
       reach('a node heard nobody for long');
       radixForEach(after.requests, ({ group, requestId, sentTo, retryAt }) => {
         // A node whose replica is being moved away only forwards. It asks for no votes, so silence tells it nothing.
-        const raft = radixGet(after.groups, group)?.raft;
-        if (raft === undefined || !isServing(after.hosting, raft)) return;
+        const view = radixGet(after.groups, group);
+        if (view === undefined || !isServing(after.hosting, view)) return;
         // The only voter of a group needs no other node. A replica that knows no voters has not started yet.
-        if (sentTo !== NO_NODE || raft.config.voters.length < 2 || retryAt <= now.monotonic) return;
+        if (sentTo !== NO_NODE || view.raft.config.voters.length < 2 || retryAt <= now.monotonic) return;
         throw new PropertyBroken(
           'who is cut off says so',
           `node ${node} has heard nobody for ${silence.silentMs} ms, and request ${requestId} still waits there for a leader`,

@@ -44,7 +44,7 @@ export function monthsScenario({
   const node: NodeSettings = {
     ...defaults,
     checksIdentity: true,
-    ...{ namesItsRun: true },
+    ...{ namesItsRun: true, checksReplicas: true },
     heartbeatIntervalMs: 3 * HOUR_MS,
     electionTimeoutMs: 9 * HOUR_MS,
     placementIntervalMs: 0,

@@ -126,6 +126,8 @@ export function describeMessage(sent: NodeMessage): string {
       return `group ${message.group} ${message.bytes.length === 0 ? 'has no' : 'gives the'} record ${message.index}`;
     case 'CopyAsk':
       return `group ${message.group} asks for a copy of the state at ${message.index} or later`;
+    case 'DigestNote':
+      return `group ${message.group} has the digest ${message.digest >>> 0} at ${message.index}`;
     case 'RouteAsk':
       return `asks who leads ${message.groups.join(', ')}`;
     case 'RouteAnswer':

@@ -96,6 +96,7 @@ const MESSAGE_TYPES: Readonly<
   RecordAsk: true,
   RecordAnswer: true,
   CopyAsk: true,
+  DigestNote: true,
   Forward: true,
   ForwardAnswer: true,
   Heartbeats: true,

@@ -56,22 +56,26 @@ export const DAMAGE_REPAIR: readonly Bug[] = [
   bug(
     'lost-roster-leads',
     'a node without the state of the meta partition leads others',
-    edit(DAMAGE, 'meta !== undefined && isStateLost(meta.raft)', 'false'),
+    edit(DAMAGE, 'meta !== undefined && isStateUnusable(meta)', 'false'),
   ),
   bug(
     'lost-state-answers',
     'a replica without a state answers reads',
-    edit('core/actors/views.ts', 'return raft.group !== META_GROUP && isStateLost(raft);', 'return false;'),
+    edit(
+      'core/actors/views.ts',
+      'return view.raft.group !== META_GROUP && isStateUnusable(view);',
+      'return false;',
+    ),
     edit(
       'core/actors/consensus/consensus.ts',
-      'hasGroup(turn, group) && isStateLost(groupBefore(turn, group).raft)',
+      'hasGroup(turn, group) && isStateUnusable(groupBefore(turn, group))',
       'false',
     ),
   ),
   bug(
     'copy-only-from-leader',
     'only a leader gives a copy of its state',
-    edit(COPY, 'if (isStateLost(raft) || partition', "if (raft.role !== 'leader' || partition"),
+    edit(COPY, 'if (isStateUnusable(opened) || partition', "if (raft.role !== 'leader' || partition"),
   ),
   bug(
     'older-copy-not-installed',

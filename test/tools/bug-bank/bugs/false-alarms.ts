@@ -13,7 +13,7 @@ export const FALSE_ALARMS: readonly Bug[] = [
   falseAlarm(
     'check-asks-leaving-replica',
     'a node whose replica is being moved away is expected to notice that it is cut off from that group',
-    edit('sim/store/check/reach-rules.ts', ' || !isServing(after.hosting, raft)', ''),
+    edit('sim/store/check/reach-rules.ts', ' || !isServing(after.hosting, view)', ''),
   ),
   falseAlarm(
     'check-forgets-unregistering',

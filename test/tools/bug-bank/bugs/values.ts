@@ -111,8 +111,8 @@ export const VALUES: readonly Bug[] = [
     'records that something still referred to when a snapshot was taken are forgotten by a crash',
     edit(
       'core/actors/background-writer/background-writer.ts',
-      'snapshot === undefined || superseded.length === 0 ?',
-      'snapshot === undefined || superseded.length >= 0 ?',
+      '    ...snapshot,\n    superseded,\n',
+      '    ...snapshot,\n',
     ),
   ),
   bug(
