@@ -91,7 +91,7 @@ export interface Applied extends Answer {
   readonly pages?: HistoryChange;
   /** The operations and entity rows that this log entry executed, each with the history pages that it writes or removes. */
   readonly executed?: readonly ExecutedWrite[];
-  /** The keys after the entry's expiries and before its operations. Only for an entry with `tellsExpiries`. @internal */
+  /** The keys after the entry's expiries and before its operations. Only for an entry with `tellsExpiries`. */
   readonly afterExpiries?: Contents['keys'];
 }
 

@@ -91,11 +91,6 @@ export const WATCHES: readonly Bug[] = [
     edit(WATCHER, '!watcher.wantsExpiries', 'false'),
   ),
   bug(
-    'watch-expiry-hides-write',
-    'a client drops the write that follows an expiry in one entry as a repetition',
-    edit(RESUME, '`${frame.kind} ${frame.key}`', 'frame.key'),
-  ),
-  bug(
     'watch-resumes-after-entry',
     'a client that got a part of a transaction resumes after all of it',
     edit(RESUME, 'index: index - 1', 'index: index'),
@@ -150,3 +145,13 @@ export const WATCHES: readonly Bug[] = [
     ),
   ),
 ];
+
+export const WATCHES_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
+  'test/core/watches/expiries.test.ts': [
+    bug(
+      'watch-expiry-hides-write',
+      'a client drops the write that follows an expiry in one entry as a repetition',
+      edit(RESUME, '`${frame.kind} ${frame.key}`', 'frame.key'),
+    ),
+  ],
+};
