@@ -33,6 +33,11 @@ export interface Contents {
   /** The blocks that store archived revisions (`mvcc/version-blocks.ts`). Absent until a log entry sets their size. */
   readonly blocks?: Blocks;
   /**
+   * The state, or one that it was copied from, has applied entries with another `hotRevisions` than 1. From then on, its blocks may
+   * have other versions than the blocks with the same numbers on other replicas.
+   */
+  readonly hasOwnBlocks?: true;
+  /**
    * Counters of the tree leaves that this replica has written to the disk as pages (`paging/paged-maps.ts`). Absent until the
    * first one.
    */
@@ -115,11 +120,12 @@ export function endOfLease(stampedAt: Timestamp, expiresMs: number): Timestamp {
  */
 export function withRetention<T extends object>(
   made: T & OptionalContents,
-  { retention, past, blocks, paged, ownership, removed, clock }: Contents,
+  { retention, past, blocks, hasOwnBlocks, paged, ownership, removed, clock }: Contents,
 ): T {
   if (retention !== undefined) made.retention = retention;
   if (past !== undefined) made.past = past;
   if (blocks !== undefined) made.blocks = blocks;
+  if (hasOwnBlocks !== undefined) made.hasOwnBlocks = hasOwnBlocks;
   if (paged !== undefined) made.paged = paged;
   if (ownership !== undefined) made.ownership = ownership;
   if (removed !== undefined) made.removed = removed;
@@ -145,6 +151,7 @@ interface OptionalContents {
   retention?: Retention;
   past?: ArchivedHistory;
   blocks?: Blocks;
+  hasOwnBlocks?: true;
   paged?: Paged;
   ownership?: Ownership;
   removed?: Removed;

@@ -160,6 +160,8 @@ export const CLUSTER_VERSIONS = {
       'allocationRows',
       // Replicas compare the digests of their states, and a snapshot says whether its state came from a peer.
       'comparedStates',
+      // A state and its blocks of old versions say whether `hotRevisions` has ever had another value than 1.
+      'ownBlocks',
     ],
   },
 } as const;

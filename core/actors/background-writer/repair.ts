@@ -25,6 +25,7 @@ import type { PartitionState } from '../../partition/partition.js';
 import { membersOf } from '../../raft/configuration.js';
 import { isEnabled } from '../../versions/cluster-version.js';
 import { isRecordOf } from '../../wire/records/history-records.js';
+import { sealOf } from '../../wire/records/version-blocks.js';
 import { damageOf } from '../damage.js';
 import { sendAtOnce, store } from '../outbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
@@ -193,9 +194,12 @@ export function recordAnswered(
   const view = groupView(turn, group);
   const reference = referenceOf(view, damage);
   // Only a copy that can be verified is accepted. The state has the digest of a key page, but no digest of a block of old
-  // versions.
+  // versions. The seal of a block tells its origin also if the peer has lost its state.
   const isComparable =
-    reference === undefined ? index < FIRST_BLOCK : isLeafPage(reference) || isShared(turn, index);
+    reference === undefined
+      ? index < FIRST_BLOCK
+      : !isBlock(reference) ||
+        (isShared(turn, view, index) && sealOf(index - FIRST_BLOCK, bytes) === 'shared');
   if (isComparable && isGood(reference, { type: 'Value', bytes })) replace(turn, own, view, damage, bytes);
   else if (!isOnlyInSnapshot(own, view, index)) keep(own, group, { ...damage, lackedBy: from });
 }

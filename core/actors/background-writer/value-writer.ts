@@ -74,7 +74,7 @@ export function applied(
   // removed.
   if (freedBytes > 0) noteFreed(own, group, freedBytes);
   const isSeparated = operation?.type === 'Set' && sizeOf(operation.value) >= turn.options.separateValuesFrom;
-  const records = newRecords(pages);
+  const records = newRecords(pages, after.hasOwnBlocks);
   if (!isSeparated && records.length === 0 && knownValues(own, group) === undefined) return;
   if (isSeparated) {
     const is = mapGet(after.keys, operation.key);

@@ -18,12 +18,15 @@ import { decodeVersions } from './archived-revisions.js';
 import { decodeVersion, encodeBlock, recordWithOnly, slotsInRecord } from './version-blocks.js';
 
 /** The records that the node must store after a change. */
-export function newRecords({ written, sealed = [], separated = [] }: HistoryChange): readonly ValueRecord[] {
+export function newRecords(
+  { written, sealed = [], separated = [] }: HistoryChange,
+  hasOwnBlocks: boolean = false,
+): readonly ValueRecord[] {
   const records = [...separated];
   for (const { page, bytes } of written)
     if (!isInBlocks(page.versions)) records.push({ index: page.versions.index, bytes });
   for (const block of sealed)
-    records.push({ index: logIndex(FIRST_BLOCK + block.number), bytes: encodeBlock(block) });
+    records.push({ index: logIndex(FIRST_BLOCK + block.number), bytes: encodeBlock(block, hasOwnBlocks) });
   return records;
 }
 

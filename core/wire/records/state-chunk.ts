@@ -8,7 +8,7 @@ import { malformed } from '../fields.js';
 import { FLOOR, HOLD_ENTRY } from '../operations/hold-operations.js';
 import { LOCK_ENTRY } from '../operations/lock-operations.js';
 import { MOVED_RETRY } from '../operations/range-operations.js';
-import { digest, unsigned } from '../schema/kinds.js';
+import { bool, digest, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import { optional } from '../schema/optional.js';
 import { optionalPart, repeated } from '../schema/parts.js';
@@ -37,6 +37,7 @@ export interface StateHead {
   readonly clock?: LeaseClock;
   readonly count?: WriteCount;
   readonly blocks?: BlocksHead;
+  readonly hasOwnBlocks?: true;
   /** How many pages of history were ever written. */
   readonly pagesWritten: number;
   /** The counters of `Paged` (`partition/contents.ts`): the leaf pages ever written, and the snapshot records that they save. */
@@ -75,6 +76,8 @@ export const STATE_HEAD = message<StateHead>(
     clock: optionalPart(90, LEASE_CLOCK), // The lease clock; absent until a Tick first advances it.
     count: optionalPart(100, WRITE_COUNT), // Absent until a log entry has a batch of writes.
     blocks: optionalPart(101, BLOCKS_HEAD), // The blocks of archived versions; absent until a command sets their size.
+    /** The blocks may differ from those with the same numbers on other replicas. From cluster version 9 on. */
+    hasOwnBlocks: optional(bool(140)),
   },
   (reader, { applied, holdsChangedAt, floor }) => {
     if (holdsChangedAt === undefined) return;

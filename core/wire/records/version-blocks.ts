@@ -30,7 +30,7 @@ import { KEY_VERSION } from './key-version.js';
 
 /**
  * Superseded versions of any keys. In the record of a sealed block, four bytes follow: a digest of the block's number and of the bytes
- * before them.
+ * before them. From cluster version 9 on, a state with `has_own_blocks` inverts the bits of that digest.
  */
 const BLOCK = message<Block>(
   'VersionBlock',
@@ -81,14 +81,16 @@ export const BLOCK_RUN = message<BlockRun>(
 
 const DIGEST_BYTES = 4;
 
-export function encodeBlock(block: SealedBlock): Uint8Array {
-  return recordOf(block.number, (writer) => BLOCK.write(writer, block));
+/** @param isOwn see `Contents.hasOwnBlocks`. */
+export function encodeBlock(block: SealedBlock, isOwn: boolean = false): Uint8Array {
+  return recordOf(block.number, isOwn, (writer) => BLOCK.write(writer, block));
 }
 
-function recordOf(number: number, write: (writer: Writer) => void): Uint8Array {
+function recordOf(number: number, isOwn: boolean, write: (writer: Writer) => void): Uint8Array {
   return encoded(number, (writer) => {
     write(writer);
-    writer.sfixed32(digestOf(number, writer.buf.subarray(0, writer.pos)));
+    const own = digestOf(number, writer.buf.subarray(0, writer.pos));
+    writer.sfixed32(isOwn ? ~own : own);
   });
 }
 
@@ -96,12 +98,18 @@ function digestOf(number: number, bytes: Uint8Array): number {
   return mixBytes(mixNumber(0, number), bytes);
 }
 
+/** Whether a state with `hasOwnBlocks` has sealed a record; undefined if it is damaged, or of another block. */
+export function sealOf(number: number, record: Uint8Array): 'shared' | 'own' | undefined {
+  const stored = decoded(record.subarray(-DIGEST_BYTES), 'a digest', (reader) => reader.sfixed32());
+  if (!stored.ok) return undefined;
+  const shared = digestOf(number, record.subarray(0, -DIGEST_BYTES));
+  return stored.value === shared ? 'shared' : stored.value === ~shared ? 'own' : undefined;
+}
+
 /** The slots of a record; undefined if it is damaged, or of another block. */
 export function slotsInRecord(number: number, record: Uint8Array): Slots | undefined {
-  const body = record.subarray(0, -DIGEST_BYTES);
-  const stored = decoded(record.subarray(-DIGEST_BYTES), 'a digest', (reader) => reader.sfixed32());
-  if (!stored.ok || stored.value !== digestOf(number, body)) return undefined;
-  const slots = decoded(body, 'a block', readSlots);
+  if (sealOf(number, record) === undefined) return undefined;
+  const slots = decoded(record.subarray(0, -DIGEST_BYTES), 'a block', readSlots);
   return slots.ok ? slots.value : undefined;
 }
 
@@ -113,7 +121,7 @@ export function recordWithOnly(number: number, record: Uint8Array, wanted: Slots
   return decoded(record, 'a block', (reader) => {
     const slots = readSlots(reader);
     if (slots === wanted) return record;
-    return recordOf(number, (writer) => {
+    return recordOf(number, sealOf(number, record) === 'own', (writer) => {
       BLOCK.write(writer, { slots: slots & wanted, versions: [] });
       for (let left = slots; left !== 0; left &= left - 1) {
         const start = reader.pos;

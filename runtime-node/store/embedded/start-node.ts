@@ -241,6 +241,7 @@ function nodeOptionsOf({
     addresses: [''],
     partitions,
     usesBackgroundLane: true,
+    ...{ checksReplicas: true },
   });
 }
 

@@ -215,6 +215,61 @@ it.each([
   expect(valuesOf(leader).generation > 0).toBe(hotRevisions > 1);
 });
 
+describe('after hotRevisions was changed back on one node', () => {
+  const BLOCKS = { ...OFTEN, versionsPerBlock: 2, checksReplicas: true };
+  const ROUNDS = [0, 1, 2, 3, 4, 5];
+  const WRITTEN = KEYS.flatMap((key) => ROUNDS.map((round) => `${key} ${round}`));
+
+  /** The nodes have the same revisions, in other blocks on node 1 than on node 2. */
+  function changedBack() {
+    const cluster = startReadyCluster(2, BLOCKS);
+    const restart = (hotRevisions: number) => {
+      cluster.restart(1, undefined, undefined, { hotRevisions });
+      cluster.pass(3_000);
+    };
+    const write = (rounds: readonly number[]) => {
+      for (const round of rounds) for (const key of KEYS) answerOf(cluster, set(key, `${key} ${round}`));
+      cluster.pass(200);
+    };
+    restart(3);
+    write(ROUNDS.slice(0, 3));
+    restart(1);
+    write(ROUNDS.slice(3));
+    return cluster;
+  }
+
+  const historyOn = (cluster: TestCluster, id: number) =>
+    KEYS.flatMap((key) =>
+      ROUNDS.map((round) => {
+        const request: ClientCall = {
+          operation: { type: 'Get', key, revision: revision(round), mode: 'stale' },
+        };
+        return textOf(answerOf(cluster, request, undefined, cluster.node(id)));
+      }),
+    );
+
+  it.each([1, 2])('node %i gets no wrong revisions for a damaged block', (id) => {
+    const cluster = changedBack();
+
+    report(cluster, cluster.node(id), damage(cluster.node(id), 'b 0'));
+    cluster.pass(5_000);
+
+    expect(damaged(cluster.node(id))).toEqual([]);
+    expect(historyOn(cluster, id)).toEqual(WRITTEN);
+  });
+
+  it('its block is refused although it has lost its state', () => {
+    const cluster = changedBack();
+    loseState(cluster, cluster.node(1));
+
+    const key = damage(cluster.node(2), 'b 0');
+    report(cluster, cluster.node(2), key);
+    cluster.pass(1_000, without('CopyAsk'));
+
+    expect(damaged(cluster.node(2))).toEqual([key]);
+  });
+});
+
 it('a follower gets a whole state if the others have changed the keys of its damaged page', () => {
   const { cluster, leader, follower } = filled(PAGED);
   expect(indexInKey(damage(follower, 'value of b'))).toBeGreaterThanOrEqual(FIRST_LEAF_PAGE);

@@ -269,7 +269,12 @@ export interface TestCluster {
   /** Lets time pass until another node leads the group. The old leader has not yet reported to its clients that it reaches no majority. */
   succeed(group: number, filter: (one: InFlight) => boolean): void;
   /** The node starts anew, from what is on its disk or from something else. */
-  restart(id: number, stored?: readonly StoredRecord<Stored>[], wall?: number): void;
+  restart(
+    id: number,
+    stored?: readonly StoredRecord<Stored>[],
+    wall?: number,
+    changes?: Partial<FullNodeOptions>,
+  ): void;
 }
 
 /** @param joiners run beside the cluster, and know nobody. */
@@ -349,9 +354,10 @@ export function startCluster(
         cluster.pass(10, filter);
       }
     },
-    restart(id, stored = cluster.node(id).stored, wall = START_WALL) {
+    restart(id, stored = cluster.node(id).stored, wall = START_WALL, changes = {}) {
       restarts += 1;
-      const { options, now } = cluster.node(id);
+      const { now } = cluster.node(id);
+      const options = { ...cluster.node(id).options, ...changes };
       const incarnation = `run-${restarts}-of-${id}`;
       nodes.set(id, startNode({ id, voters: options.voters, options, stored, incarnation, now, wall }));
     },
