@@ -8,6 +8,8 @@ import { NODE_HEALTH } from './bugs/node-health.js';
 import { ASSERTIONS } from './bugs/assertions.js';
 import { CHAINS } from './bugs/chains.js';
 import { COMPARISONS } from './bugs/comparisons.js';
+import { DIFFERENCES_BY_TEST } from './bugs/differences.js';
+import { WATCHES_BY_TEST } from './bugs/watches.js';
 import { GRADING } from './bugs/grading.js';
 import { GROUPS } from './bugs/groups.js';
 import { LASTING } from './bugs/lasting.js';
@@ -49,6 +51,8 @@ const ALL = [
     CHAINS,
     HEALTH,
     COMPARISONS,
+    DIFFERENCES_BY_TEST,
+    WATCHES_BY_TEST,
     GRADING,
     GROUPS,
     LASTING,

@@ -5,6 +5,7 @@ import type { Bug } from './bugs/bug.js';
 import { BACKUPS } from './bugs/backups.js';
 import { CLOCKS } from './bugs/clocks.js';
 import { DAMAGE_REPAIR } from './bugs/damage.js';
+import { DIFFERENCES } from './bugs/differences.js';
 import { DISK_SPACES } from './bugs/disk-space.js';
 import { DURABILITY } from './bugs/durability.js';
 import { ELECTIONS } from './bugs/elections.js';
@@ -68,6 +69,7 @@ export const BUGS: readonly Bug[] = [
   ...DURABILITY,
   ...WAL,
   ...DAMAGE_REPAIR,
+  ...DIFFERENCES,
   ...RECOVERY,
   ...SNAPSHOTS,
   ...STATE_MACHINE,
