@@ -74,7 +74,8 @@ export function compareStates(turn: Turn, opened: OpenGroup): void {
     for (const peer of membersOf(raft.config))
       if (peer !== raft.self) tell(turn, opened, peer, newest, false);
   }
-  if (!hasNews) return;
+  const hasApplied = partition.applied > opened.before.partition.applied;
+  if (!hasNews && !(hasApplied && isFalseAlarm(turn, opened))) return;
   change(opened, { hasNews: false });
   for (const mark of own) if (!isStateUnusable(opened)) compareAt(turn, opened, mark);
 }
@@ -138,9 +139,10 @@ function hasLaterSnapshot({ published }: Turn, { raft }: OpenGroup, index: LogIn
   );
 }
 
-/** The simulator lets one member take itself for outvoted. The cluster must not suffer from that. */
+/** The simulator lets one member take itself for outvoted, once after each start. The cluster must not suffer from that. */
 function isFalseAlarm(turn: Turn, { raft, comparison }: OpenGroup): boolean {
-  return raft.self === 1 && comparison?.isCopy === false && buggify(turn.bend, 'a state seems to differ');
+  const mayBe = raft.self === 1 && comparison !== undefined && comparison.outvotedAt === undefined;
+  return mayBe && buggify(turn.bend, 'a state seems to differ');
 }
 
 function stopServing(turn: Turn, opened: OpenGroup, index: LogIndex, witnesses: readonly NodeId[]): void {

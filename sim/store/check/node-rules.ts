@@ -5,7 +5,7 @@
  * the step sends.
  */
 
-import { isStateUnusable } from '../../../core/actors/damage.js';
+import { isOutvoted, isStateUnusable } from '../../../core/actors/damage.js';
 import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
 import type { Boot, Persist, Step, Turn } from '../../../core/machine/machine.js';
 import type { NodeId } from '../../../core/machine/units.js';
@@ -291,10 +291,12 @@ function checkStep(
   if (step.state.halted || (!timerFired && heard.length === 0)) return;
   const places = snapshots?.maxSnapshotsSending ?? Number.POSITIVE_INFINITY;
   const isSending = before.sending.length >= places || step.state.sending.length >= places;
-  radixForEach(step.state.groups, ({ raft }, id) => {
+  radixForEach(step.state.groups, (group, id) => {
     if (thread?.has(id) === false) return;
+    const { raft } = group;
     const known = radixGet(before.groups, id)?.raft;
-    if (timerFired && known !== undefined && heardBy(heard, id) === undefined && !awaitsRepair(before, id)) {
+    const mayLead = !awaitsRepair(before, id) && !isOutvoted(group);
+    if (timerFired && known !== undefined && heardBy(heard, id) === undefined && mayLead) {
       if (isExcused(step.state, known, nowMs, ofNode)) checkKeepsLeader(known, raft);
       else checkAsks(known, raft, nowMs, viewOf(node, id).purgedEnd);
     }
