@@ -49,8 +49,8 @@ export function historyFrom(
   partition: number,
   { applied, lastModified }: Pick<PartitionState, 'applied' | 'lastModified'>,
 ): ChangeHistory {
-  // Extensions of a time to live do not advance `lastModified`, so a watcher whose cursor has exactly that time may have missed
-  // some.
+  // Before cluster version 9, extensions did not advance `lastModified`. So a watcher whose cursor has exactly that time may
+  // have missed some.
   const lost = { partition, index: applied, timestamp: adjacent(lastModified, 1) };
   return {
     changes: [],
@@ -69,9 +69,9 @@ export function reachesBackTo({ lost }: Pick<ChangeHistory, 'lost'>, cursor: Wat
 }
 
 /**
- * Appends a change, and returns it as watchers get it: with a later timestamp than the previous change of its key. Extending a
- * time to live does not advance the partition's time, so under a leader whose clock is behind, the key's next change may have to
- * be given a later timestamp here.
+ * Appends a change, and returns it as watchers get it: with a later timestamp than the previous change of its key. Before cluster
+ * version 9, an extension does not advance the partition's time. So under a leader whose clock is behind, the key's next change
+ * may have to be given a later timestamp here.
  */
 export function appendChange(history: ChangeHistory, applied: KeyChange): KeyChange {
   const { ahead } = history;

@@ -53,7 +53,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
   const stamps = createStamps();
   const pages = createKeyPages();
   const references: Reference[] = [];
-  const watchers = createWatchers(scenario.seed, settings.partitions);
+  const watchers = createWatchers(scenario.seed, settings.partitions, settings.upgrade !== undefined);
   const ranges = createRangeHooks(scenario, references, context);
   const threads = settings.threads && createThreadHooks(scenario, settings.threads, context);
   const backups =

@@ -6,6 +6,7 @@
  */
 
 import { isMuted } from '../../core/actors/identity/state.js';
+import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import {
   closeWatch,
   followStep,
@@ -21,6 +22,7 @@ import { reachedBy } from '../../core/feed/source.js';
 import type { Watcher } from '../../core/feed/watcher.js';
 import type { Step } from '../../core/machine/machine.js';
 import type { ChangeNotice } from '../../core/watches/change.js';
+import { adjacent } from '../../core/watches/cursor.js';
 import { isTerminal, type WatchFrame, type WatchScope } from '../../core/watches/frames.js';
 import { newResumption, receiveFrame, type Resumption } from '../../core/watches/resume.js';
 import { drawBelow, streamOf } from '../world/chance.js';
@@ -44,9 +46,14 @@ interface Client {
   stream: { readonly node: number; readonly feed: Feed; readonly watcher: Watcher } | undefined;
 }
 
-const CLIENTS = 3;
+const CLIENTS = 4;
+/** The clients from this number on often give up a broken watch, and begin a new one. */
+const FIRST_IMPATIENT = 2;
+const CHOOSES_TIME = 3;
+const RECENT_TIMES = 16;
 
-export function createWatchers(seed: number, partitions: number): Watchers {
+/** @param wasPending whether the cluster began at an earlier version, whose extensions have no times of their own. */
+export function createWatchers(seed: number, partitions: number, wasPending: boolean): Watchers {
   const random = streamOf(seed, 'watchers');
   let draws = 0;
   const below = (bound: number): number => drawBelow(random, bound, (draws += 1));
@@ -56,6 +63,9 @@ export function createWatchers(seed: number, partitions: number): Watchers {
   const voters: number[] = [];
   /** By partition: the index of the newest change that any node has applied. */
   const applied: number[] = [];
+  /** The times of the newest changes that any node has applied, and of the newest extension. */
+  const times: Timestamp[] = [];
+  let extendedAt: Timestamp | undefined;
   const histories: WatchHistory[] = [];
   const clients: (Client | undefined)[] = [];
 
@@ -82,12 +92,19 @@ export function createWatchers(seed: number, partitions: number): Watchers {
     ]);
   }
 
+  /** A time of a user's own choice: just before or after a recent change, and often just before an extension. */
+  function drawStart(): Timestamp | undefined {
+    const near = below(2) === 0 ? extendedAt : times[below(times.length || 1)];
+    return near && adjacent(near, near === extendedAt ? -1 : oneOf([-1, 1] as const));
+  }
+
   function newClient(number: number, feed: Feed): Client {
-    const scope = number < 2 ? { prefix: '' } : drawScope(feed);
+    const scope = number !== 2 ? { prefix: '' } : drawScope(feed);
     const history: WatchHistory = {
       scope,
       keysOnly: below(8) === 0,
       knowsIndexes: number !== 1,
+      from: number === CHOOSES_TIME && !wasPending ? drawStart() : undefined,
       received: [],
       committedBefore: [],
       owed: [],
@@ -103,11 +120,13 @@ export function createWatchers(seed: number, partitions: number): Watchers {
   }
 
   function connect(client: Client, node: number, feed: Feed): void {
-    const { scope, keysOnly, knowsIndexes, received } = client.history;
+    const { scope, keysOnly, knowsIndexes, from, received } = client.history;
     const cursors = [...client.resumption.cursors.values()].map((cursor) =>
       knowsIndexes ? cursor : { ...cursor, index: 0 },
     );
+    const resumeFrom = cursors.length === 0 ? from : undefined;
     const watcher = openWatch(feed, {
+      resumeFrom,
       scope,
       keysOnly,
       expiries: knowsIndexes,
@@ -133,8 +152,10 @@ export function createWatchers(seed: number, partitions: number): Watchers {
 
   function noteApplied({ notices }: Step<unknown, unknown>): void {
     for (const notice of (notices ?? []) as readonly ChangeNotice[]) {
-      if (notice.type === 'Change')
-        applied[notice.partition] = Math.max(applied[notice.partition] ?? 0, notice.index);
+      if (notice.type !== 'Change' || notice.index < (applied[notice.partition] ?? 0)) continue;
+      applied[notice.partition] = notice.index;
+      if (times.push(notice.commitTimestamp) > RECENT_TIMES) times.shift();
+      if (notice.kind === 'extended') extendedAt = notice.commitTimestamp;
     }
   }
 
@@ -162,7 +183,7 @@ export function createWatchers(seed: number, partitions: number): Watchers {
       closeWatch(feed, watcher);
       client.stream = undefined;
     }
-    const mayGiveUp = frames.at(-1)?.type === 'HistoryUnavailable' || (breaks && number === CLIENTS - 1);
+    const mayGiveUp = frames.at(-1)?.type === 'HistoryUnavailable' || (breaks && number >= FIRST_IMPATIENT);
     if (mayGiveUp && below(2) === 0) clients[number] = undefined;
   }
 

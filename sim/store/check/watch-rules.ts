@@ -24,6 +24,8 @@ export interface WatchHistory {
    * by timestamps (watermarks) alone.
    */
   readonly knowsIndexes: boolean;
+  /** The time after which the watcher wants all changes; undefined if it begins at the present. */
+  readonly from: Timestamp | undefined;
   readonly received: { readonly node: number; readonly frame: WatchFrame; readonly isGivenOut: boolean }[];
   /** By partition: the newest change that any node had applied when the watch first opened. */
   readonly committedBefore: (number | undefined)[];
@@ -47,8 +49,8 @@ interface Committed {
   readonly fact: KeyFact;
   readonly at: Timestamp;
   /**
-   * Whether this change or an earlier one extended the key's time to live. The change's timestamp may then be later than
-   * `at`.
+   * Whether this change or an earlier one extended the key's time to live before cluster version 9. Such an extension has no
+   * time in the model, and the change's timestamp may be later than `at`.
    */
   readonly wasExtended: boolean;
   readonly mayBeErased: boolean;
@@ -92,8 +94,9 @@ function checkKeys(history: WatchHistory, committed: readonly Committed[], hasRe
     previous.set(change, last.get(change.key));
     last.set(change.key, change);
   }
-  const isOwed = ({ partition, index }: Committed): boolean =>
-    index > (history.committedBefore[partition] ?? 0);
+  const { from, committedBefore } = history;
+  const isOwed = (change: Committed): boolean =>
+    from === undefined ? change.index > (committedBefore[change.partition] ?? 0) : !isBy(change, from);
   const missing = new Set(committed.filter(isOwed));
   const seen = new Set<Committed>();
   const newest = new Map<string, Committed>();
@@ -225,8 +228,7 @@ function checkPartition(
 }
 
 /**
- * Whether the change certainly happened at or before `time`. False for a key that was extended, because the model has no
- * timestamps of extensions.
+ * Whether the change certainly happened at or before `time`. See `wasExtended`.
  */
 function isBy({ at, wasExtended }: Committed, time: Timestamp): boolean {
   return !wasExtended && compareTimestamps(at, time) <= 0;
@@ -262,11 +264,11 @@ function committedIn(reference: Reference, wasPending: boolean): readonly Commit
       const add = (kind: ChangeKind, at: Timestamp): void =>
         void committed.push({ ...place, kind, at, wasExtended, mayBeErased: cluster.erased.has(key) });
       // For a key that has just moved here, assume that its expiry may have been extended in its previous partition.
-      if (arrival?.index === index) wasExtended ||= fact.expiresMs > 0;
+      if (arrival?.index === index) wasExtended ||= wasPending && fact.expiresMs > 0;
       else if (fact.revision !== before?.revision) add(fact.deleted ? 'deleted' : 'set', fact.lastModified);
       else if (isArmedBy(fact, index)) {
-        wasExtended = true;
-        add('extended', fact.lastModified);
+        wasExtended ||= wasPending;
+        add('extended', fact.extendedAt ?? fact.lastModified);
       } else if (fact.lapsedAt.node !== 0 && before.lapsedAt.node === 0 && !(wasPending && untold.has(index)))
         add('expired', fact.lapsedAt);
       before = fact;

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { createClient, type Watch } from '../../../../runtime-node/client/index.js';
 import { startEmbedded, type EmbeddedOptions } from '../../../../runtime-node/embedded/index.js';
 import { startService } from '../api/services/start.js';
+import { defined } from '../../../support/defined.js';
 import { temporaryFolder } from '../../support/temporary-folder.js';
 import { watchedNode } from './protocols.js';
 
@@ -138,6 +139,26 @@ describe('an embedded node', () => {
     await using client = await startEmbedded({ folder });
 
     expect(await take(client.keys.watch('a/', { from }), 1)).toEqual(['a/1']);
+  });
+
+  it('does not skip an extension that its snapshot has covered, for a watch from a time', async () => {
+    const tuning = { snapshotEveryEntries: 1, snapshotPercentOfRecords: 0 };
+    const options = { folder: await temporaryFolder(), partitions: 1, tuning };
+    const first = await startEmbedded(options);
+    const { lastModified } = await first.keys.set('a/1', 'v', { expiresMs: 600_000 });
+    const from = lastModified.wall + 1;
+    await expect.poll(() => Date.now()).toBeGreaterThan(from + 1);
+    await first.keys.extend('a/1', 700_000);
+    const { applied } = defined(first.status().groups.at(-1));
+    await expect.poll(() => first.status().groups.at(-1)?.snapshotIndex).toBeGreaterThanOrEqual(applied);
+    await first.close();
+
+    await using client = await startEmbedded(options);
+    await client.keys.set('a/2', 'v');
+
+    await expect(client.keys.watch('a/', { from }).next()).rejects.toMatchObject({
+      code: 'historyUnavailable',
+    });
   });
 
   it.each(['memory', 'a folder'])('refuses the cursors of other data in %s', async (place) => {

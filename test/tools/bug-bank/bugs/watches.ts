@@ -76,6 +76,11 @@ export const WATCHES: readonly Bug[] = [
     edit(CHANGE, 'outcome.code !== KeyValueCode[kind]', 'false'),
   ),
   bug(
+    'watch-misses-extension',
+    'a history that begins at a snapshot claims to have the extensions just before it',
+    edit(HISTORY, 'timestamp: adjacent(lastModified, 1) }', 'timestamp: adjacent(lastModified, -1) }'),
+  ),
+  bug(
     'watch-omits-expiry',
     'the leader does not mark its expiries, so no watch delivers them',
     edit('core/actors/consensus/proposals.ts', "isEnabled(turn, 'toldExpiries')", 'false'),
