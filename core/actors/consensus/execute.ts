@@ -20,7 +20,7 @@ import { knowsFloor, setFloor } from '../../partition/mvcc/holds.js';
 import { describeOperation, refusalOf } from '../../operations/operation.js';
 import { requestRead } from '../../raft/read-index.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
-import { damageOf, isDamaged } from '../damage.js';
+import { damageOf, damageRefusal, isDamaged, isOutvoted } from '../damage.js';
 import { whyFull } from '../mailbox.js';
 import { addsData } from '../disk-space.js';
 import { fullNode, refusedByHeap } from '../full-heaps.js';
@@ -122,6 +122,7 @@ export function resumeWork(turn: Turn, own: Consensus, opened: OpenGroup): void 
     if (work.type === 'Search') send(turn, work.then);
     else if (work.type === 'Submitted')
       send(turn, { to: 'consensus', type: 'Submit', execution: work.execution });
+    else if (isOutvoted(opened)) answer(turn, work.execution, damageRefusal(turn, opened));
     else if (opened.ledIn === work.term || modeOf(work.execution.operation) === 'follower')
       serveConfirmed(turn, opened, work);
     else answer(turn, work.execution, tryAgain(opened, 'leadership was lost before the keys were loaded'));
@@ -281,6 +282,7 @@ export function serveReads(turn: Turn, own: Consensus, opened: OpenGroup): void 
     const { partition } = opened;
     assert(
       partition.applied >= index ||
+        isOutvoted(opened) ||
         ((partition.paged !== undefined || opened.waitsForDisk) && opened.raft.commit >= index),
       () => `a read at index ${index} would be answered by a state at ${partition.applied}`,
     );
@@ -288,7 +290,8 @@ export function serveReads(turn: Turn, own: Consensus, opened: OpenGroup): void 
       const read = takeRead(own, number);
       const isReady =
         partition.applied >= index && missingForOperation(partition, read.execution.operation).length === 0;
-      if (isReady) serveConfirmed(turn, opened, read);
+      if (isOutvoted(opened)) answer(turn, read.execution, damageRefusal(turn, opened));
+      else if (isReady) serveConfirmed(turn, opened, read);
       else
         send(turn, {
           to: 'consensus',
