@@ -54,6 +54,11 @@ export const GUARDS: readonly Guard[] = [
   },
   { scenario: 'expired-before-hold', mistakes: ['check-expects-expired-value'], breaks: 'the past is held' },
   {
+    scenario: 'forgotten-request-runs-again',
+    mistakes: ['forgotten-request-counts-as-new'],
+    breaks: 'linearizability',
+  },
+  {
     scenario: 'joined-after-deadline',
     mistakes: ['joined-sent-after-deadline'],
     breaks: 'nobody oversleeps',
