@@ -5,8 +5,8 @@
  * prefix, and those of a type too.
  */
 
-import { SEQUENCE_KEY_PREFIX } from '../operations/sequence-command.js';
-
+/** A sequence belongs to the partition of the key with this prefix and its name. */
+export const SEQUENCE_KEY_PREFIX = '__kahuna:sequences:';
 export const ENTITY_KEY_PREFIX: string = '__kahuna:entity:';
 /** The prefix of the rows that an entity stores next to its record: the steps of a workflow, and the items of an outbox. */
 export const ROW_PREFIX: string = '__kahuna:row:';

@@ -11,9 +11,6 @@
  */
 
 import { groupId, logIndex, type GroupId, type LogIndex } from '../machine/units.js';
-import type { Outcome } from './command.js';
-import { KeyValueCode } from './key-value-command.js';
-import { SequenceCode } from './sequence-command.js';
 
 /** A position in the log of a partition, which an answer has told. @opaque */
 export interface Mark {
@@ -37,8 +34,4 @@ export function textOfMark({ group, index }: Mark): string {
 export function parseMark(text: unknown): Mark | undefined {
   const parts = typeof text === 'string' ? /^(\d{1,9})\.(\d{1,15})$/.exec(text) : null;
   return parts === null ? undefined : { group: groupId(Number(parts[1])), index: logIndex(Number(parts[2])) };
-}
-
-export function asksForRetry({ family, code }: Outcome): boolean {
-  return code === (family === 'sequence' ? SequenceCode.mustRetry : KeyValueCode.mustRetry);
 }

@@ -22,8 +22,7 @@ export const SequenceCode = {
 } as const;
 export type SequenceCode = (typeof SequenceCode)[keyof typeof SequenceCode];
 
-/** A sequence belongs to the partition of the key with this prefix and its name. */
-export const SEQUENCE_KEY_PREFIX = '__kahuna:sequences:';
+export { SEQUENCE_KEY_PREFIX } from '../keys/row-keys.js';
 
 /** An operation that changes a sequence. */
 export type SequenceWrite =

@@ -1,9 +1,10 @@
 /** What the gateway knows about a client's write that must be retried, so that the client can keep its mark right (`operations/mark.ts`). */
 
 import type { LogIndex } from '../../machine/units.js';
-import type { ClientAnswer } from '../../operations/command.js';
-import { asksForRetry, basisIn } from '../../operations/mark.js';
+import { KeyValueCode, type ClientAnswer, type Outcome } from '../../operations/command.js';
+import { basisIn } from '../../operations/mark.js';
 import { isRead } from '../../operations/operation-table.js';
+import { SequenceCode } from '../../operations/sequence-command.js';
 import type { ClientRequest } from './state.js';
 
 /** The basis with which a request is sent. A client's mark is earlier than the request, and covers all attempts of its call. */
@@ -38,4 +39,8 @@ export function withAttemptFacts(
 
 export function unexecuted(answer: ClientAnswer): ClientAnswer {
   return { ...answer, isUnexecuted: true };
+}
+
+function asksForRetry({ family, code }: Outcome): boolean {
+  return code === (family === 'sequence' ? SequenceCode.mustRetry : KeyValueCode.mustRetry);
 }
