@@ -17,7 +17,7 @@ import { Attempts, Pacing, type Verdict } from './common/attempts.js';
 import { healthyNodes } from './common/healthy-node.js';
 import { createHttpCalls } from './http-calls.js';
 import { createHttpWatchPort } from './http-watch-port.js';
-import { exchange, openConnections, type ConnectionOptions } from './common/http.js';
+import { exchange, openConnections, type ConnectionOptions, type Connections } from './common/http.js';
 import { COME_BACK, type Reply } from './joined-request.js';
 import type {
   AnswerTo,
@@ -54,9 +54,11 @@ const SLOWEST_BYTES_PER_MS = 10_000;
 const LEAVING_MS = 5_000;
 
 /** @throws TypeError for no endpoint, or one that is no URL. */
-export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: HttpPortOptions): ClientPort {
+export function createHttpPort(
+  { endpoints, tls, routed = true, adminApiKey }: HttpPortOptions,
+  connections: Connections = openConnections(tls),
+): ClientPort {
   checkEndpoints(endpoints);
-  const connections = openConnections(tls);
   const calls = createHttpCalls(connections);
   const closing = new AbortController();
   let preferred = 0;

@@ -100,7 +100,8 @@ export async function startServer(options: ServerOptions): Promise<Server> {
   const monitor = options.page && createMonitor(options.log);
   const monitored = { ...options, log: monitor?.log ?? options.log };
   const asked = nodeOptionsOf(options, [...options.peers.keys()]);
-  const supervisor = supervisorFor(options.entities);
+  // A simulated node must not depend on real processor time.
+  const supervisor = options.platform === undefined ? supervisorFor(options.entities) : undefined;
   monitored.log.info({ event: 'places' }, describePlaces(options));
   warnOfLargeCache(options.tuning, monitored.log);
   return startParts(async (parts) => {

@@ -7,8 +7,11 @@ import { ALL_PROFILES } from '../../../sim/system/choose-profile.js';
 import { RUNTIME_SYSTEM } from '../../modules/trace-source.js';
 import type { SimFlags } from './sim-flags.js';
 
-/** A sweep of the store also tests the real client and server: it runs their seed N if it includes the store's seed 50 * N. */
-export const STORE_SEEDS_PER_RUNTIME_SEED = 50;
+/** A sweep of the store also tests the real client and server: it runs their seed N if it includes the store's seed 10 * N. */
+export const STORE_SEEDS_PER_RUNTIME_SEED = 10;
+
+/** For this many seeds, a second thread or a second run of the first seed would cost nearly as much as all of them. */
+const FEW_SEEDS = 4;
 
 /** After a sweep with `--seconds`, the sweep of the real client and server runs for this share of that time. */
 const RUNTIME_TIME_SHARE = 0.2;
@@ -26,6 +29,7 @@ export function runtimeFlagsOf(flags: SimFlags): SimFlags | undefined {
     system: RUNTIME_SYSTEM,
     from: first,
     seeds: count,
+    ...(count <= FEW_SEEDS && { jobs: 1, recheck: 0 }),
     ...(seconds !== undefined && { seconds: seconds * RUNTIME_TIME_SHARE }),
     ...(report !== undefined && { report: `${report}.runtime` }),
   };

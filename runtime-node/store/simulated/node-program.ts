@@ -4,12 +4,14 @@
  */
 
 import type { NodeProbe } from '../../../sim/store/processes/node-monitor.js';
+import { WALLET } from '../../../sim/store/processes/wallet.js';
 import { probe } from '../../facts/facts.js';
 import type { Log } from '../../support/log.js';
 import { reasonOf } from '../../support/reason.js';
 import type { Platform, ServerOptions } from '../server-options.js';
 import { startServer } from '../server.js';
 import { JOURNAL_DATABASE } from './journal-database.js';
+import type { OwnOptions } from './runtime-settings.js';
 
 const CLIENT_PORT = 2070;
 const PEER_PORT = 2075;
@@ -24,7 +26,15 @@ const platform: Platform = {
   watchMachine: (machine, options) => ({
     ...machine,
     start(boot) {
-      show({ type: 'Started', node: options.node, options, boot });
+      // A probe may go to another thread, so it has no code.
+      const { entities, ...data } = options;
+      show({
+        type: 'Started',
+        node: options.node,
+        options: data,
+        hostsWallets: entities !== undefined,
+        boot,
+      });
       return machine.start(boot);
     },
     step(state, turn) {
@@ -65,6 +75,11 @@ function onFatal(reason: string): void {
   });
 }
 
+const {
+  limits = {},
+  internalLimits = {},
+  hostsWallets = false,
+} = JSON.parse(process.env['WAVETANK_OWN_OPTIONS'] ?? '{}') as OwnOptions;
 const hostOf = (id: number): string => `node${id}`;
 const ids = Array.from({ length: size }, (_, place) => place + 1);
 const server = await startServer({
@@ -82,6 +97,9 @@ const server = await startServer({
     minFreeDiskBytes: 0,
     ...(JSON.parse(process.env['WAVETANK_TUNING'] ?? '{}') as ServerOptions['tuning']),
   },
+  limits,
+  internalLimits,
+  entities: hostsWallets ? [WALLET] : [],
   log: { debug: () => undefined, info: print, warn: print, error: print, fatal: print },
   onFatal,
   platform,

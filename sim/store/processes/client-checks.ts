@@ -4,45 +4,42 @@
  */
 
 import { checkIsolation } from '../../check/isolation/check.js';
-import type { MicroOperation, Transaction } from '../../check/isolation/history.js';
+import type { Transaction } from '../../check/isolation/history.js';
 import { explainAnomalies } from '../../check/isolation/report.js';
 import { checkLinearizable } from '../../check/linearizability/check.js';
-import type { Operation } from '../../check/linearizability/history.js';
-import {
-  casRegisterModel,
-  type CasRegisterInput,
-  type CasRegisterOutput,
-} from '../../check/linearizability/register-model.js';
+import { casRegisterModel } from '../../check/linearizability/register-model.js';
 import { withCounterexample, explainCounterexample } from '../../check/linearizability/report.js';
 import { checkLocks, explainLocks } from '../../check/locks/check.js';
-import type { LockAnswer, LockOperation, LockRequest } from '../../check/locks/history.js';
+import type { LockOperation } from '../../check/locks/history.js';
 import type { Watcher } from '../../processes/watcher.js';
 import type { Verdict } from '../../system/system.js';
 import type { Judgement } from '../../workload/workload.js';
-
-/** The input and the output of each kind of call. */
-export interface Calls {
-  readonly register: readonly [CasRegisterInput, CasRegisterOutput];
-  readonly transaction: readonly [readonly MicroOperation[], readonly MicroOperation[]];
-  readonly lock: readonly [{ readonly owner: string; readonly request: LockRequest }, LockAnswer];
-}
-
-export interface CallInput {
-  readonly kind: keyof Calls;
-  readonly input: unknown;
-}
-
-/** The output of a call that failed, and of which the client says that it had no effect. */
-export const NO_EFFECT = 'no effect';
+import { callsOf, NO_EFFECT, type CallOf, type Calls, type History } from './calls.js';
+import { wrongListing } from './listing-checks.js';
 
 export type ClientFact =
   /**
    * A call has succeeded. The simulator may inject a fault at a fact that has a `type`. This one has none, because the arrival of
    * the call's answer is such an occasion already.
    */
-  | { readonly type?: undefined; readonly done: keyof Calls }
-  /** The client holds the lock by its own clock. A lease that is never extended ends `endsAfterMs` after it was requested. */
-  | { readonly type: 'holds'; readonly token: number; readonly endsAfterMs?: number }
+  | { readonly type?: undefined; readonly done: keyof Calls | 'series' }
+  /** The signal of a lock's handle is not aborted. */
+  | { readonly type: 'holds'; readonly lock: string; readonly owner: string; readonly token: number }
+  /** A new handle counts on this time from when its attempt may have been sent. */
+  | {
+      readonly type: 'counts';
+      readonly leftMs: number;
+      readonly sinceSentMs: number;
+      readonly askedMs: number;
+    }
+  /** A call or a read has shown this of a subject that only the client uses. */
+  | {
+      readonly type: 'finds';
+      readonly subject: string;
+      readonly after: readonly string[];
+      readonly found: string;
+      readonly allowed: readonly string[];
+    }
   | { readonly type: 'watches' }
   /** A write was acknowledged, or a watch has delivered it. */
   | {
@@ -53,34 +50,49 @@ export type ClientFact =
     };
 
 export const PACE_MS = 1_000;
+/** The lease of the lock whose calls are in the history. */
 export const LEASE_MS = 1_000;
-/** No fault lasts beyond this time, so every kind of call must succeed after it. */
-const CALM_MS = 24 * PACE_MS;
-const KINDS = ['register', 'transaction', 'lock', 'watch'] as const;
+/** Each of these must succeed after the faults. */
+const KINDS = ['register', 'transaction', 'lock', 'listing', 'series', 'watch'] as const;
 
 export function watchClients(clients: readonly string[]): Watcher<ClientFact> {
   const open = new Set(clients.flatMap((client) => KINDS.map((kind) => `${kind} of ${client}`)));
   /** By client and key: the last revision that its present watch has delivered. */
   const seen = new Map<string, Map<string, number>>();
   const values = new Map<string, string>();
-  let holder = { process: '', token: -1 };
+  /** By lock: the handle that was last seen live. */
+  const holders = new Map<string, { readonly owner: string; readonly token: number }>();
+  let isCalm = false;
   return {
+    faultsEnded: () => void (isCalm = true),
     note(fact) {
-      const { process, atMs } = fact;
+      const { process } = fact;
       switch (fact.type) {
         case undefined:
-          if (atMs > CALM_MS) open.delete(`${fact.done} of ${process}`);
+          if (isCalm) open.delete(`${fact.done} of ${process}`);
           return undefined;
         case 'holds': {
-          // The client must count its lease from when it sent the request, because a node may start it then. Check that directly:
-          // a client that counts too long would only rarely overlap with the next holder.
-          if (Math.round(fact.endsAfterMs ?? 0) > LEASE_MS)
-            return `a lease counts from its request: ${process} counts on ${fact.endsAfterMs} ms of a lease of ${LEASE_MS} ms`;
-          const last = holder;
-          holder = fact;
-          if (fact.token > last.token || (fact.token === last.token && process === last.process))
-            return undefined;
-          return `one holder at a time: ${process} holds the lock with token ${fact.token}, after ${last.process} with ${last.token}`;
+          const { lock, owner, token } = fact;
+          const last = holders.get(lock) ?? fact;
+          holders.set(lock, fact);
+          if (token > last.token || (token === last.token && owner === last.owner)) return undefined;
+          return `one holder at a time: ${process} has a live handle of ${lock} as ${owner} with token ${token}, after ${last.owner} with token ${last.token}`;
+        }
+        case 'counts': {
+          if (fact.leftMs === 0)
+            return `an acquired lock is live: ${process} has got a handle whose lease is over`;
+          // A node may start the lease as soon as the request is sent. Check that directly, because a client that counts too
+          // long would only rarely overlap with the next holder.
+          const countedMs = Math.round(fact.sinceSentMs + fact.leftMs);
+          return countedMs > fact.askedMs
+            ? `a lease counts from its request: ${process} counts on ${countedMs} ms of a lease of ${fact.askedMs} ms`
+            : undefined;
+        }
+        case 'finds': {
+          const { subject, after, found, allowed } = fact;
+          return allowed.includes(found)
+            ? undefined
+            : `a call takes effect once: after ${after.join(', ')} on ${subject}, ${process} finds "${found}" instead of "${allowed.join('" or "')}"`;
         }
         case 'watches':
           return void seen.set(process, new Map());
@@ -92,7 +104,7 @@ export function watchClients(clients: readonly string[]): Watcher<ClientFact> {
           if (known !== value)
             return `a revision has one value: ${name} is ${known}, and for ${process} ${value}`;
           if (fact.type === 'wrote') return undefined;
-          if (atMs > CALM_MS) open.delete(`watch of ${process}`);
+          if (isCalm) open.delete(`watch of ${process}`);
           const last = seen.get(process)?.get(key) ?? revision - 1;
           seen.get(process)?.set(key, revision);
           return revision === last + 1
@@ -103,15 +115,6 @@ export function watchClients(clients: readonly string[]): Watcher<ClientFact> {
     },
     unfinished: () => (open.size === 0 ? undefined : `no ${[...open].join(', ')} has succeeded`),
   };
-}
-
-type History = readonly Operation<CallInput, unknown>[];
-type CallOf<Kind extends keyof Calls> = Operation<Calls[Kind][0], Calls[Kind][1] | typeof NO_EFFECT>;
-
-function callsOf<Kind extends keyof Calls>(history: History, kind: Kind): readonly CallOf<Kind>[] {
-  return history
-    .filter(({ input }) => input.kind === kind)
-    .map((call) => ({ ...call, input: call.input.input }) as CallOf<Kind>);
 }
 
 export function judgeClients(history: History): Judgement {
@@ -126,10 +129,16 @@ export function judgeClients(history: History): Judgement {
     level: 'strict-serializable',
   });
   const locks = checkLocks(callsOf(history, 'lock').map(asLockOperation), { driftMs: LEASE_MS / 20 });
+  const listing = wrongListing(history);
   const results: readonly (readonly [property: string, verdict: Verdict, explain: () => string])[] = [
     ['linearizability', registers.verdict, () => explainCounterexample(registers)],
     ['strict serializability', transactions.verdict, () => explainAnomalies(transactions)],
     ['locks', locks.verdict, () => explainLocks(locks)],
+    [
+      listing?.property ?? 'listings',
+      listing === undefined ? 'valid' : 'invalid',
+      () => listing?.detail ?? '',
+    ],
   ];
   const atUs = history.reduce((last, { answeredAt = 0 }) => Math.max(last, answeredAt), 0);
   for (const [property, verdict, explain] of results) {

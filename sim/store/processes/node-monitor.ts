@@ -21,9 +21,15 @@ import { createSpaceRules } from '../check/space-rules.js';
 import { withoutDetours } from '../detours.js';
 import { createForgetting, showMembers } from '../identities.js';
 import { createLogModel, type LogModel } from './log-model.js';
+import { WALLET } from './wallet.js';
 
 export type NodeProbe = { readonly node: number } & (
-  | { readonly type: 'Started'; readonly options: NodeOptions; readonly boot: Boot<Stored> }
+  | {
+      readonly type: 'Started';
+      readonly options: NodeOptions;
+      readonly hostsWallets: boolean;
+      readonly boot: Boot<Stored>;
+    }
   | { readonly type: 'Stepped'; readonly turn: Turn<NodeEvent> }
   /** The storage says that this write and all earlier ones are durable; their background Puts only up to `background`. */
   | { readonly type: 'Synced'; readonly write: number; readonly background?: number }
@@ -51,7 +57,7 @@ export function monitorNodes(context: RunContext): (probe: unknown) => void {
     for (const effect of effects) if (effect.type === 'Persist') copy.log.write(effect);
   }
 
-  function start({ options, boot }: Extract<NodeProbe, { type: 'Started' }>): void {
+  function start({ options, hostsWallets, boot }: Extract<NodeProbe, { type: 'Started' }>): void {
     const { node } = options;
     rules ??= rulesFor(options, context);
     const log = copies.get(node)?.log ?? createLogModel(node);
@@ -65,7 +71,7 @@ export function monitorNodes(context: RunContext): (probe: unknown) => void {
       rules.synced(node, survivors);
       rules.crashed(node);
     }
-    const machine = createNode(options);
+    const machine = createNode(hostsWallets ? { ...options, entities: { types: [WALLET] } } : options);
     const step = machine.start(boot);
     const copy = { machine, log, state: step.state };
     copies.set(node, copy);

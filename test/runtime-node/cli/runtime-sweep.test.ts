@@ -7,30 +7,34 @@ import { long } from '../../support/tiers.js';
 const SWEEP: SimFlags = { profile: 'all', from: 1, seeds: 250, jobs: 1, recheck: 2 };
 
 it.each([
-  [{}, { from: 1, seeds: 5 }],
-  [{ from: 251 }, { from: 6, seeds: 5 }],
+  [{}, { from: 1, seeds: 25, recheck: 2 }],
+  [{ from: 251 }, { from: 26, seeds: 25 }],
   [
-    { from: 50, seeds: 1 },
+    { seeds: 20, jobs: 2 },
+    { from: 1, seeds: 2, jobs: 1 },
+  ],
+  [
+    { from: 10, seeds: 1 },
     { from: 1, seeds: 1 },
   ],
   [{ seconds: 100 }, { seconds: 20 }],
   [{ report: 'r.json' }, { report: 'r.json.runtime' }],
-])('the runtime has one seed for every fiftieth of the store: %j', (flags, expected) => {
+])('the runtime has one seed for every tenth of the store: %j', (flags, expected) => {
   expect(runtimeFlagsOf({ ...SWEEP, ...flags })).toMatchObject({ system: 'wavetank:runtime', ...expected });
 });
 
 it.each([
-  { seeds: 49 },
+  { seeds: 9 },
   { system: 'mine.ts' },
   { profile: 'partitions' },
   { threads: 2 },
   { guided: true },
-  { shard: { index: 6, of: 8 } },
+  { shard: { index: 26, of: 30 } },
 ])('a sweep with %j has no seeds of the runtime', (flags) => {
   expect(runtimeFlagsOf({ ...SWEEP, ...flags })).toBeUndefined();
 });
 
-const ONE_SEED = 'wavetank sim --from 50 --seeds 1';
+const ONE_SEED = 'wavetank sim --from 10 --seeds 1';
 
 long.it('the default sweep runs the runtime', async ({ onTestFinished }) => {
   const { run, close } = await openWorkplace();
