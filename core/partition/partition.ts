@@ -41,6 +41,7 @@ import { timeOfExpiry } from './expired.js';
 import { applyJoined, repeated, type JoinedChange } from './joined-writes.js';
 import { endKey } from './keys.js';
 import { afterTick } from './lease-clock.js';
+import { rememberedOutcome } from './remembered-outcome.js';
 import { endLock } from './locks.js';
 import type { HistoryChange } from './mvcc/archived-revisions.js';
 import { releasePages, withBlocks } from './mvcc/archiving.js';
@@ -162,7 +163,12 @@ export function applyEntry(
     ? withOwnership({ before: state, after, index, operation, lapsed, pages })
     : after;
   const { keys, locks, sequences, lastModified } = contents;
-  const record = { requestId, index, operation: describeOperation(storedAs), outcome };
+  const record = {
+    requestId,
+    index,
+    operation: describeOperation(storedAs),
+    outcome: rememberedOutcome(outcome),
+  };
   const parts = named !== undefined || executed.length > 1 ? executed : EMPTY_LIST;
   const next = {
     keys,

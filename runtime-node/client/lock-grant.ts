@@ -52,7 +52,8 @@ export async function askForGrant(
   const claim = randomNumber();
   const suspendedBefore = suspendedMs();
   const { answer, startedAt } = await send({ type: 'AcquireLock', ...target, expiresMs, claim });
-  // A node of an earlier release does not say what it has granted. A named owner may have held the lock, and got no new lease.
+  // Without a claim, a repeated answer does not say what was granted, and no answer of an earlier release does. A named owner may
+  // then have held the lock, and got no new lease.
   const { code, fencingToken, grantedMs = isNamed ? -Infinity : expiresMs, isClaimed } = answer;
   // Without a new lease, the lock belongs to another holder with the same name, who can release it at any time.
   if (code === LockCode.busy || grantedMs === 0) return undefined;

@@ -244,7 +244,7 @@ export interface LockAnswer extends Routed {
 }
 
 export interface GrantAnswer extends LockAnswer {
-  /** The lock lasts at least this long from the first attempt. 0 if the owner held it already, and has got no new lease. */
+  /** The lock lasts at least this long from the first attempt. 0 if the owner held it already, and has got no new lease. Without a claim, a repeated answer lacks it. */
   grantedMs?: number;
   /** The lock has the claim of the request. */
   isClaimed?: boolean;
