@@ -51,6 +51,7 @@ export type {
   ScanOperation,
   SetOperation,
   SpecialReadMode,
+  WriteConditions,
 } from './operations/key-value-command.js';
 export type {
   AcquireLockOperation,

@@ -16,9 +16,10 @@ export interface HostEnvironment {
   until(at: number): number;
 }
 
-/** Random words are fetched in batches of this size, because one call costs much more than one word. */
+/** Reading two clocks takes longer than this only if the process has stood still. */
 const PAUSE_MS = 10;
 
+/** Random words are fetched in batches of this size, because one call costs much more than one word. */
 const WORDS = 256;
 
 /** The `process.hrtime` in milliseconds at which this thread's `performance.now()` was 0. */

@@ -21,11 +21,13 @@ async function filledNode(): Promise<{ readonly endpoint: string; readonly clien
 describe('keys with more bytes than one answer holds', () => {
   it('are refused as a bucket and in a scan, with what to do instead', async () => {
     const { client } = await filledNode();
-    for (const read of [client.keys.getByBucket('photos'), client.keys.scan('photos')]) {
-      const { code, reason } = await failureOf(read);
+    for (const read of [() => client.keys.getByBucket('photos'), () => client.keys.scan('photos')]) {
+      const { code, reason } = await failureOf(read());
 
       expect(code).toBe('invalidInput');
-      expect(reason).toMatch(/more than 2000 bytes, .*\(maxResponseBytes\): read them in pages/);
+      expect(reason).toMatch(
+        /more than 2000 bytes, .*\(maxResponseBytes\): read a bucket in pages, with `iterate`/,
+      );
     }
   });
 

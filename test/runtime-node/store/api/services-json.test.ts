@@ -289,7 +289,7 @@ describe('a page', () => {
       type: 3,
       items,
     });
-    expect(asked[0]?.operation).toMatchObject({ prefix: 'a', to: { key: 'a/5', inclusive: false } });
+    expect(asked[0]?.operation).toMatchObject({ prefix: 'a/', to: { key: 'a/5', inclusive: false } });
   });
 
   it('is put together of as many steps as it takes, also of empty ones', async () => {

@@ -287,7 +287,7 @@ describe.each([
       ...SESSION,
     });
 
-    expect(asked).toMatchObject([{ operation: { type: 'Scan', prefix: 'b', limit: 512 } }]);
+    expect(asked).toMatchObject([{ operation: { type: 'Scan', prefix: 'b/', limit: 512 } }]);
   });
 
   it.each([

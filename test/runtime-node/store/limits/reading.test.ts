@@ -27,14 +27,14 @@ function backendWith(maxBytes: number, request: (call: ClientCall) => Promise<Cl
 
 /** The page of a range with five pages. */
 function pageFor({ operation }: ClientCall, rows: number, value: Uint8Array): ClientAnswer {
-  const number = operation.type === 'Scan' ? Number(operation.from?.key ?? 0) + 1 : 0;
-  const item = { key: `${number}`, value, revision: 0, lastModified: ZERO_TIMESTAMP };
+  const number = operation.type === 'Scan' ? Number(operation.from?.key.slice('b/'.length) ?? 0) + 1 : 0;
+  const item = { key: `b/${number}`, value, revision: 0, lastModified: ZERO_TIMESTAMP };
   const items = Array.from({ length: rows }, () => item);
   const page = { family: 'page', code: KeyValueCode.got, items, hasMore: number < 5, lastKey: item.key };
   return { ...page, at: ZERO_TIMESTAMP } as unknown as ClientAnswer;
 }
 
-const RANGE = { type: 'Range', range: { prefix: '', limit: Infinity } } as const;
+const RANGE = { type: 'Range', range: { prefix: 'b/', limit: Infinity } } as const;
 
 it('reads that need far more than the share together all end, and never hold much more than the share and one answer', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });

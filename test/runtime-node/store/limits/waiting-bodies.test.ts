@@ -51,31 +51,34 @@ it.each([
   expect(quarters.every(({ type }) => type === 'Reserved') ? 'all' : 'less').toBe(part);
 });
 
-it('a batch that waits for its answer keeps neither its text nor its parsed JSON', async () => {
-  let parsed: WeakRef<object> | undefined;
-  let answer = (_json: string): void => undefined;
-  const done = new Promise<string>((resolve) => (answer = resolve));
-  const { rest } = data(
-    (_backend, reader) => {
-      parsed = new WeakRef(reader);
-      return done.then((json) => ({ json }));
-    },
-    ({ json }) => json,
-    () => ({}),
-  );
-  const send = vi.fn();
-  const handle = rest(
-    { backendOf: () => ({}), bodies: { largeStringsOf: () => undefined }, send } as never,
-    '',
-  );
-  const asked = { body: '{"items":[]}' };
+it.each([{}, { prefer: 'wait=0' }])(
+  'a batch that waits for its answer keeps neither its text nor its parsed JSON: %j',
+  async (headers) => {
+    let parsed: WeakRef<object> | undefined;
+    let answer = (_json: string): void => undefined;
+    const done = new Promise<string>((resolve) => (answer = resolve));
+    const { rest } = data(
+      (_backend, reader) => {
+        parsed = new WeakRef(reader);
+        return done.then((json) => ({ json }));
+      },
+      ({ json }) => json,
+      () => ({}),
+    );
+    const send = vi.fn();
+    const handle = rest(
+      { backendOf: () => ({}), bodies: { largeStringsOf: () => new Map() }, send } as never,
+      '',
+    );
+    const asked = { body: '{"items":[]}', headers };
 
-  void handle.call({} as never, asked as never, {} as never);
-  await new Promise((resolve) => setImmediate(resolve));
-  collectAll();
+    void handle.call({} as never, asked as never, {} as never);
+    await new Promise((resolve) => setImmediate(resolve));
+    collectAll();
 
-  expect(parsed).toBeDefined();
-  expect([asked.body, parsed?.deref()]).toEqual([undefined, undefined]);
-  answer('{}');
-  await expect.poll(() => send.mock.calls).toEqual([[{}, '{}']]);
-});
+    expect(parsed).toBeDefined();
+    expect([asked.body, parsed?.deref()]).toEqual([undefined, undefined]);
+    answer('{}');
+    await expect.poll(() => send.mock.calls).toEqual([[{}, '{}']]);
+  },
+);

@@ -79,10 +79,8 @@ it('gives of the bucket `app` only the keys below `app/`', async () => {
   const keysOf = async (user: string, path: string, body: object) =>
     (await post(user, path, body)).items.map(({ key }: { key: string }) => key);
 
-  expect(await keysOf('admin', 'get-by-bucket', { prefixKey: 'app' })).toEqual(
-    expect.arrayContaining(['app', 'app|x/1']),
-  );
   for (const keys of [
+    await keysOf('admin', 'get-by-bucket', { prefixKey: 'app' }),
     await keysOf('reader', 'get-by-bucket', { prefixKey: 'app' }),
     await keysOf('reader', 'get-by-range', { prefix: 'app', startKey: 'a', endKey: 'z' }),
   ]) {

@@ -154,7 +154,11 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'refusal-is-unknown',
       'a refused write has an unknown outcome',
-      edit('runtime-node/client/retry-policy.ts', 'retryAfterMs === undefined && (mayRepeat', '(mayRepeat'),
+      edit(
+        'runtime-node/client/retry-policy.ts',
+        'got.isUnexecuted !== true &&\n        retryAfterMs === undefined &&',
+        '',
+      ),
       edit('runtime-node/client/common/attempts.ts', "verdict === 'overloaded' || (verdict", '(verdict'),
     ),
     bug(

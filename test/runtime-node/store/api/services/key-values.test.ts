@@ -122,14 +122,15 @@ describe.each(PROTOCOLS)('key/values by %s', (protocol) => {
   );
 
   it('were at an earlier time what they were then, however often they were written since', async () => {
-    const key = freshName('key');
+    const bucket = freshName('bucket');
+    const key = `${bucket}/key`;
     await set(key, 'first');
     const { lastModified } = await get(key);
     for (let i = 0; i < 50; i += 1) await set(key, `value ${i}`);
 
     const then = await get(key, { readTimestamp: lastModified });
     const page = await driver.call('kv/get-by-range', {
-      prefix: key,
+      prefix: bucket,
       limit: 10,
       readTimestamp: lastModified,
     });
