@@ -146,6 +146,7 @@ export type Answer =
   /**
    * The effect failed, and the transaction is over. The code is `aborted` (for conflicts, locks that others hold, and writes in a
    * snapshot), `admissionRefused`, `mustRetry` or `errored`. Nothing was written, except perhaps after `errored` for a Commit.
+   * An operation that no repetition can complete has `invalidInput`, which ends the script as `errored`.
    */
   | { readonly type: 'Stopped'; readonly code: ScriptCode; readonly reason: string };
 

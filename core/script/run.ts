@@ -77,7 +77,7 @@ export function abort(run: Run, reason: string): ScriptStep {
 }
 
 /** Discards the writes of the run, and then ends it with this outcome. */
-function discard(run: Run, outcome: ScriptOutcome): ScriptStep {
+export function discard(run: Run, outcome: ScriptOutcome): ScriptStep {
   if (run.before.plan.mode.type !== 'Transaction') return ended(run, outcome);
   run.deadline = undefined;
   return needs(run, { type: 'Discarding', outcome }, [{ type: 'Rollback' }]);

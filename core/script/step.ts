@@ -21,7 +21,7 @@ import { execute } from './execute.js';
 import { DEFAULT_SCRIPT_LIMITS, type ScriptLimits } from './limits.js';
 import { overdrawn } from './meter.js';
 import type { Plan } from './plan.js';
-import { abort, ended, fail, needs, openRun, outcomeOf, takeAnswer, type Run } from './run.js';
+import { abort, discard, ended, fail, needs, openRun, outcomeOf, takeAnswer, type Run } from './run.js';
 import { keyOf } from './statement.js';
 import { sizeOf, stringOf, VALUE_BYTES, type ScriptValue } from './value.js';
 
@@ -197,6 +197,8 @@ function isStop(answer: Answer & Stop): answer is Exclude<typeof answer, Told> {
 }
 
 function interrupted(run: Run, { code, reason = 'The store could not answer' }: Stop): ScriptStep {
+  if (code === ScriptCode.invalidInput)
+    return discard(run, { code: ScriptCode.errored, entries: [], reason });
   if (run.before.plan.mode.type === 'Transaction') return abort(run, reason);
   return ended(run, { code, entries: [], reason });
 }

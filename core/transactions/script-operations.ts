@@ -215,7 +215,7 @@ function pageAnswered(call: StoreCall, page: PageOutcome, reason: string | undef
   if (all.length > asked.limit) {
     const what = `the ${asked.type === 'Bucket' ? 'bucket' : 'prefix'} "${asked.prefix}"`;
     const why = `${what} has more than ${asked.limit} keys, which a script cannot read at once: use \`iterate\` of the client, or smaller buckets`;
-    return { type: 'Done', answer: { type: 'Stopped', code: ScriptCode.errored, reason: why } };
+    return { type: 'Done', answer: { type: 'Stopped', code: ScriptCode.invalidInput, reason: why } };
   }
   const [group, ...others] = groups;
   if (page.hasMore && page.lastKey !== '') {

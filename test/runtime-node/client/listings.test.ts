@@ -115,8 +115,12 @@ describe.each(Object.entries(clients))('a listing of %s', (_, client) => {
     await expect(client.transaction((tx) => tx.getByBucket(bucket), { lifetimeMs })).rejects.toMatchObject(
       NAMES_ITERATE,
     );
-    await expect(script.run({ b: bucket })).rejects.toMatchObject(NAMES_ITERATE);
-    await expect(client.script('scan by prefix @b').run({ b: bucket })).rejects.toMatchObject(NAMES_ITERATE);
+    for (const read of ['get by bucket @b', 'scan by prefix @b']) {
+      for (const text of [read, `let a = ${read} return count(a)`]) {
+        const failure = { ...NAMES_ITERATE, code: 'errored' };
+        await expect(client.script(text).run({ b: bucket })).rejects.toMatchObject(failure);
+      }
+    }
     expect(await keys.scan(bucket)).toHaveLength(LISTING_ROWS + 2);
   });
 });

@@ -45,7 +45,7 @@ export const WHOLE_ANSWERS: readonly Bug[] = [
     'a script gets the first keys of a long listing, as if they were all',
     edit(
       'core/transactions/script-operations.ts',
-      "{ type: 'Stopped', code: ScriptCode.errored, reason: why }",
+      "{ type: 'Stopped', code: ScriptCode.invalidInput, reason: why }",
       "{ type: 'Answered', code: ScriptCode.got, entries: all.slice(0, asked.limit) }",
     ),
   ),
