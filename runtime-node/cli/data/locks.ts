@@ -98,7 +98,7 @@ Example:
           if (isLost) io.held?.gave({ resource, ephemeral });
           throw error;
         });
-        const text = `${JSON.stringify(resource)} is locked for ${ms} ms from now, fencing token ${fencingToken}`;
+        const text = `${JSON.stringify(resource)} is locked for at least ${ms} ms from now, fencing token ${fencingToken}`;
         return done(text, 'extended', { fencingToken });
       });
     });

@@ -64,7 +64,7 @@ export function rangeCommand(io: CommandIo = PROCESS_IO): Command {
   return withRowsOptions(command)
     .option('--start <key>', 'the first key')
     .option('--no-start-inclusive', 'leave out the key of --start')
-    .option('--end <key>', 'the last key')
+    .option('--end <key>', 'the key before which the range ends')
     .option('--end-inclusive', 'include the key of --end')
     .option('--limit <number>', 'the highest number of keys on a page', wholeNumber('--limit', 1), 100)
     .option('--cursor <text>', 'the cursor that the previous page printed')

@@ -110,7 +110,7 @@ describe('a command tells its outcome, and by its exit code too', () => {
     ],
     ['lock r 500', { type: 1 }, 1, /held by somebody else/],
     ['lock r 500 --timeout 100', { type: 101 }, 3, /unknown whether it took effect/],
-    ['extend-lock r 500 --owner me', { type: 2, fencingToken: 4 }, 0, /fencing token 4/],
+    ['extend-lock r 500 --owner me', { type: 2, fencingToken: 4 }, 0, /at least 500 ms.*token 4/],
     ['extend-lock r 500 --owner me', { type: 102 }, 1, /nobody holds it/],
     ['extend-lock r 500 --owner me', { type: 103 }, 1, /somebody else holds it/],
     [`run ${SCRIPT}`, { type: 3, values: [{ value: 'aGk=', revision: -1 }] }, 0, /^hi$/m],
