@@ -11,7 +11,7 @@ import type { Attempt, ClientPort, ClientRequest, OperationId, Settled } from '.
 import { changesSomething, describeAsk, isMustRetry } from './request.js';
 import { describeTroubles } from './common/troubles.js';
 import { FORGOTTEN_CALL } from '../../core/operations/marked-call.js';
-import { isUnknownOutcome } from '../../core/operations/unknown-outcome.js';
+import { isUnknownOutcome, withoutOutcome } from '../../core/operations/unknown-outcome.js';
 import { signalOf, sleepUnlessAborted } from './common/sleep.js';
 
 export interface RetryPolicy extends CallOptions {
@@ -72,7 +72,9 @@ export async function persist<A extends ClientRequest>(
       retryAfterMs,
     });
   const withTroubles = (why: string): string => {
-    const details = describeTroubles(troubles);
+    // A node speaks only of one attempt. Its "nothing was executed" is not true of a call whose other attempts are in doubt.
+    const causes = [...troubles].map(([endpoint, trouble]) => [endpoint, withoutOutcome(trouble)] as const);
+    const details = describeTroubles(isWrite && isInDoubt() ? new Map(causes) : troubles);
     return details === '' ? why : `${why} (${details})`;
   };
   const nobody = (): string => (code === 'unavailable' && !isInDoubt() ? 'no node can be reached: ' : '');

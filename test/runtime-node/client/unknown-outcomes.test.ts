@@ -68,6 +68,15 @@ it.each([
   expect([error.isOutcomeUnknown, asked.length]).toEqual([isUnknown, attempts]);
 });
 
+it('the error of a write that is in doubt does not say that nothing was executed', async () => {
+  const reason = 'the key is locked; nothing was executed: retry it later';
+  const { client } = await told('hang up', { type: 101, reason });
+
+  const { message } = await failureOf(client.keys.set('k', 'v', { timeoutMs: 1_000 }));
+
+  expect(message).toMatch(/the key is locked\); whether it took effect is not known$/);
+});
+
 describe('a transaction', () => {
   const BEGUN = { type: 0, transactionId: STAMP };
 
