@@ -16,6 +16,7 @@ import type { KeyEntry, KeyVersion, Removed } from '../operations/entries.js';
 import { MAX_EXPIRES_MS } from '../operations/key-value-command.js';
 import { endOfLease } from '../partition/contents.js';
 import type { LockEntry } from '../partition/lock-entry.js';
+import { UNKNOWN_OWNER } from '../partition/locks.js';
 import { pageName, type HistoryPage } from '../partition/mvcc/archived-revisions.js';
 import { pageOf } from '../partition/mvcc/archiving.js';
 import { isLive, pagedAfter } from '../partition/mvcc/key-history.js';
@@ -136,15 +137,15 @@ export function* endKey(builder: PartitionBuilder, key: string, forgotten: Revis
   yield* append(builder, STORED_KEYS, builder.keys, key, entry);
 }
 
-/** Adds a lock, whose next grant gets the token after `fencingToken`. A held one has its whole lease again, and no claim. */
+/** Adds a lock, whose next grant gets the token after `fencingToken`. A held one has its whole lease again, and no owner. */
 export function addLock(
   builder: PartitionBuilder,
-  { name, fencingToken, owner, expiresMs }: LockRecord,
+  { name, fencingToken, expiresMs }: LockRecord,
 ): Task<void> {
   const lease =
-    owner === undefined || expiresMs === undefined
+    expiresMs === undefined
       ? { owner: null, expiresMs: 0, armedAt: logIndex(0), expires: ZERO_TIMESTAMP }
-      : { owner, expiresMs, armedAt: logIndex(1), expires: endOfLease(builder.at, expiresMs) };
+      : { owner: UNKNOWN_OWNER, expiresMs, armedAt: logIndex(1), expires: endOfLease(builder.at, expiresMs) };
   return append(builder, STORED_LOCKS, builder.locks, name, {
     ...lease,
     lapsed: false,

@@ -72,7 +72,7 @@ export interface LockRecord {
   readonly type: 'Lock';
   readonly name: string;
   readonly fencingToken: number;
-  /** Both only for a lock that is held. Every backup of a chain has all such locks. */
+  /** Only for a lock that is held; a restored lease has no owner. Every backup of a chain has all such locks. */
   readonly owner?: Uint8Array;
   readonly expiresMs?: number;
 }

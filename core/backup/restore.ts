@@ -365,7 +365,7 @@ function* mergeOther(merge: Merge, builder: PartitionBuilder, links: readonly nu
       // backup's `firstToken`.
       const floor = merge.removed.slice(link + 1).reduce(mergeRemoved, undefined)?.firstToken ?? 0;
       const fencingToken = Math.max(record.fencingToken, floor - 1) + plan.fencingGap;
-      const isHeld = record.owner !== undefined && link === plan.chain.length - 1;
+      const isHeld = record.expiresMs !== undefined && link === plan.chain.length - 1;
       yield* addLock(builder, { ...(isHeld ? record : { type: 'Lock', name: record.name }), fencingToken });
       counts.heldLocks += isHeld ? 1 : 0;
       counts.locks += 1;

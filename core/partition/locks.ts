@@ -14,10 +14,13 @@
  *
  * No clock tells a replica which of two leases ends later. So they run one after the other, and the lock may last for their sum.
  * Requests without a claim follow Kahuna's rules, but they do not shorten the lease of a claim.
+ *
+ * A cluster cannot know who holds a lock after a restore. So a restored lease has no owner (`UNKNOWN_OWNER`), and only blocks.
  */
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapGet, mapSet } from '../collections/ordered-map.js';
+import { utf8Bytes } from '../data/utf8.js';
 import { logIndex, type LogIndex } from '../machine/units.js';
 import type { Expiry } from '../operations/command.js';
 import type { HandledFields } from '../operations/handled-fields.js';
@@ -37,6 +40,12 @@ import {
 import { withLeastToken } from './dead/removed.js';
 import type { LockEntry, NextLease } from './lock-entry.js';
 import { withRetention } from './contents.js';
+
+/** No request has an empty owner, so nobody can extend such a lease, acquire it again or release it by mistake. */
+export const UNKNOWN_OWNER: Uint8Array = new Uint8Array(0);
+
+/** The owner that an operator gives to release a lease of `UNKNOWN_OWNER`. */
+const OPERATOR = utf8Bytes('after-restore');
 
 export function writeLock(
   contents: Contents,
@@ -155,7 +164,7 @@ function release(contents: Contents, command: Stamped, operation: ReleaseLockOpe
     return { contents, outcome: nothing(LockCode.lockDoesNotExist) };
   }
   const isOutdated = claim !== undefined && !current.lapsed && claim !== current.claim;
-  if (!valuesEqual(current.owner, owner) || isOutdated)
+  if (!valuesEqual(isRestored(current) ? OPERATOR : current.owner, owner) || isOutdated)
     return { contents, outcome: nothing(LockCode.invalidOwner) };
   const { fencingToken, expiresMs, armedAt, expires, isInherited } = current;
   const rest =
@@ -168,7 +177,7 @@ function release(contents: Contents, command: Stamped, operation: ReleaseLockOpe
 
 export function readLock(contents: Contents, { resource }: GetLockOperation): Answer {
   const current = mapGet(contents.locks, resource);
-  if (!isHeld(current)) return { outcome: nothing(LockCode.lockDoesNotExist) };
+  if (!isHeld(current) || isRestored(current)) return { outcome: nothing(LockCode.lockDoesNotExist) };
   const { fencingToken, owner } = current;
   return { outcome: { family: 'lock', code: LockCode.got, fencingToken, owner, expires: endOf(current) } };
 }
@@ -188,6 +197,16 @@ export function endLock(
   if (next === undefined)
     return withLock(contents, name, { owner, fencingToken, ...NO_LEASE, lapsed: true, lastModified });
   return withLock(contents, name, { ...held, ...next, armedAt: index, lastModified });
+}
+
+/** Keeps the leases of a held lock, but forgets whose they are. */
+export function withUnknownOwner(entry: LockEntry): LockEntry {
+  const { claim: _claim, serial: _serial, isInherited: _isInherited, ...leases } = entry;
+  return isHeld(entry) ? { ...leases, owner: UNKNOWN_OWNER } : entry;
+}
+
+function isRestored({ owner }: LockEntry): boolean {
+  return owner?.length === 0;
 }
 
 function hasClaims({ claim, isInherited }: LockEntry): boolean {

@@ -5,7 +5,7 @@
 
 import { waitCovering } from '../backup/lock-wait.js';
 import { skipValues } from '../backup/sequence-skip.js';
-import { longestOf } from '../partition/locks.js';
+import { longestOf, withUnknownOwner } from '../partition/locks.js';
 import { mapForEach, mapSet } from '../collections/ordered-map.js';
 import { logIndex } from '../machine/units.js';
 import type { PartitionState } from '../partition/partition.js';
@@ -53,8 +53,8 @@ export function* lockWaitOf(partitions: readonly Replayed[]): Reading<number> {
 }
 
 /**
- * Advances every fencing token and every sequence by `margin`. A lock that is held stays held, so that its owner's lease does not
- * end early.
+ * Advances every fencing token and every sequence by `margin`. A lock that is held stays blocked, so that its lease does not
+ * end early. It loses its owner, because the lost entries may have given it to another one.
  */
 export function skipCounters(state: PartitionState, margin: number): Skipped {
   let { locks, sequences } = state;
@@ -62,7 +62,7 @@ export function skipCounters(state: PartitionState, margin: number): Skipped {
   const skippedSequences: SkippedSequence[] = [];
   mapForEach(state.locks, (name, lock) => {
     const fencingToken = lock.fencingToken + margin;
-    locks = mapSet(locks, name, { ...lock, fencingToken });
+    locks = mapSet(locks, name, { ...withUnknownOwner(lock), fencingToken });
     skippedLocks.push({ name, from: lock.fencingToken, to: fencingToken });
   });
   mapForEach(state.sequences, (name, entry) => {

@@ -204,7 +204,9 @@ function countersOf({
     ),
     ...(heldLocks === 0
       ? []
-      : [`It keeps ${count(heldLocks, 'lock')} held, until the lease ends or the owner releases it.`]),
+      : [
+          `It keeps ${count(heldLocks, 'lock')} blocked, until the lease ends or \`wavetank unlock NAME --owner after-restore\`.`,
+        ]),
     ...(lockWaitMs === 0 ? [] : [`It grants no lock in its first ${lockWaitMs} ms (--lock-wait).`]),
   ];
 }

@@ -257,10 +257,12 @@ function checkCounters(given: Case, reference: Reference, restored: RestoredPart
     const holders = [first, ...later.map(({ state }) => state)].map((fact) =>
       fact === undefined || fact.lapsed ? null : fact.owner,
     );
-    if (lock?.owner && !holders.some((owner) => sameBytes(owner, lock.owner)))
-      fail('restores keep the holders of locks', `the lock "${name}" has a holder that it did not have`);
+    if (lock?.owner && holders.every((owner) => owner === null))
+      fail('restored leases only block', `the lock "${name}" has a lease that it did not have`);
+    if (lock?.owner && lock.owner.length > 0)
+      fail('restored leases only block', `the lock "${name}" has an owner, who may have released it since`);
     if ((restored.state.clock?.locksFromMs ?? 0) < waitCovering(0, lock?.expiresMs ?? 0))
-      fail('restores keep the holders of locks', `locks are granted within the lease of "${name}"`);
+      fail('restored leases only block', `locks are granted within the lease of "${name}"`);
     const last = lock?.fencingToken ?? (restored.state.removed?.firstToken ?? 0) - 1;
     if (token !== undefined && last < token + FENCING_GAP)
       fail('tokens grow through restores', `the lock "${name}" had token ${token}, and has ${last}`);

@@ -349,6 +349,17 @@ describe('fencing tokens and sequences', () => {
     expect(plan(1, 3).map(({ state }) => state.removed?.leastRevision)).toEqual([5_000, 5_000]);
   });
 
+  it('a lease loses its owner without a majority, and only then', () => {
+    const lockAfter = (...nodes: number[]) => {
+      const folders = nodes.map((node) => folder(node, { 1: { lines } }));
+      const plan = perform(planRecovery(folders, { tuning, skip: 0, isAtomic: false }));
+      return mapGet((statesOf(plan, [nodeId(1)])[1]?.state ?? EMPTY_PARTITION).locks, 'l');
+    };
+
+    expect(lockAfter(1)).toMatchObject({ owner: new Uint8Array(0), expiresMs: 1_000 });
+    expect(lockAfter(1, 3)).toMatchObject({ owner: utf8Bytes('o'), expiresMs: 1_000 });
+  });
+
   it('stay as they are with a majority', () => {
     const { report } = recover([folder(1, { 1: { lines } }), folder(3, { 1: { lines } })]);
 

@@ -144,7 +144,38 @@ describe('after a restore', () => {
       await isFree(locks, 'other'),
       await isFree(locks, 'yearly'),
     ]).toEqual([false, true, false]);
-    expect([await locks.release('yearly', 'ada'), await isFree(locks, 'yearly')]).toEqual([true, true]);
+  });
+
+  it('a lease only blocks, also in a backup of the restored cluster, until an operator frees it', async () => {
+    const lease = { owner: 'ada', expiresMs: 365 * 86_400_000 };
+    const old = await backedUp();
+    await old.client.locks.acquire('job', lease);
+    const first = await restore(old, await backUp(old), 'one');
+    const second = await restore(first, await backUp(first), 'two');
+
+    for (const { locks } of [first.client, second.client]) {
+      expect((await failureOf(locks.extend('job', 'ada', 1_000))).code).toBe('invalidOwner');
+      expect((await failureOf(locks.extend('job', 'after-restore', 1_000))).code).toBe('invalidOwner');
+      expect([await locks.release('job', 'ada'), await locks.info('job')]).toEqual([false, undefined]);
+      expect((await locks.acquire('job', lease)).isAcquired).toBe(false);
+      expect(await locks.release('job', 'after-restore')).toBe(true);
+      expect((await locks.acquire('job', lease)).fencingToken).toBeGreaterThan(1e15);
+    }
+  });
+
+  it('an idempotency key of a sequence gives its value again', async () => {
+    const old = await backedUp();
+    await old.client.sequences.create('ids');
+    const next = ({ client }: TestNode, idempotencyKey: string) =>
+      client.sequences.next('ids', { idempotencyKey });
+    await next(old, 'a');
+    const parentBackupId = await backUp(old);
+    await next(old, 'b');
+    const { body } = await old.rest('backups/incremental', { parentBackupId });
+    const node = await restore(old, body.backupId, 'one');
+
+    expect([await next(node, 'b'), await next(node, 'a')]).toEqual([2, 1]);
+    expect(await next(node, 'c')).toBeGreaterThan(1_000_000);
   });
 
   it('the wait for locks ends', async () => {

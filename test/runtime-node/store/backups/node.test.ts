@@ -36,7 +36,7 @@ describe('a restored node', () => {
     await keys.extend('timed', 7_200_000);
     await keys.set('ephemeral', 'x', { ephemeral: true });
     await node.client.entity(counter, 'a').ask(5);
-    const { fencingToken, owner } = await locks.acquire('lock', { expiresMs: 3_600_000 });
+    const { fencingToken } = await locks.acquire('lock', { expiresMs: 3_600_000 });
     const given = await sequences.next('ids');
     const { body } = await node.rest('backups/incremental', {
       parentBackupId: full.body.backupId.toUpperCase(),
@@ -57,7 +57,7 @@ describe('a restored node', () => {
     expect((await client.keys.set('deleted', 'again')).revision).toBeGreaterThan(2);
     expect(await client.entity(counter, 'a').ask(1)).toBe(6);
     expect(await client.sequences.next('ids')).toBeGreaterThan(given);
-    expect(await client.locks.release('lock', owner)).toBe(true);
+    expect(await client.locks.release('lock', 'after-restore')).toBe(true);
     expect((await client.locks.acquire('lock', { expiresMs: 1_000 })).fencingToken).toBeGreaterThan(
       fencingToken + 1_000_000_000,
     );

@@ -85,8 +85,8 @@ export const SERVICES: readonly Bug[] = [
     'a lock whose lease is over may be given back by anybody',
     edit(
       LOCKS,
-      'claim !== current.claim;\n  if (!valuesEqual(current.owner, owner) ||',
-      'claim !== current.claim;\n  if ((!current.lapsed && !valuesEqual(current.owner, owner)) ||',
+      '!valuesEqual(isRestored(current) ? OPERATOR : current.owner, owner) ||',
+      '(!current.lapsed && !valuesEqual(current.owner, owner)) ||',
     ),
   ),
   bug(
