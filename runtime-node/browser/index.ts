@@ -28,6 +28,7 @@ import {
   type Known,
   type Refuse,
 } from '../support/known-options.js';
+import { NUMBER, TEXT } from '../support/value-checks.js';
 
 export type { WorkflowType } from '../protocol/run-handle.js';
 export type { RunFilter } from '../protocol/run-views.js';
@@ -143,19 +144,19 @@ export function createBrowserClient(given: BrowserClientOptions): BrowserClient 
   });
 }
 
-const OPTIONS: Known<BrowserClientOptions> = { endpoints: ANY, token: ANY, timeoutMs: ANY };
+const OPTIONS: Known<BrowserClientOptions> = { endpoints: ANY, token: ANY, timeoutMs: NUMBER };
 
 const CLIENT: Calls<BrowserClient> = {
   workflow: ANY,
   runs: { throws: [ANY, { ...LIMITS, ...RUN_FILTER }] },
   entity: ANY,
-  list: { throws: [ANY, { ...LIMITS, prefix: ANY }] },
+  list: { throws: [ANY, { ...LIMITS, prefix: TEXT }] },
 };
 
 const ENTITY: Calls<ReturnType<BrowserClient['entity']>> = {
-  ask: [ANY, { ...LIMITS, idempotencyKey: ANY }],
+  ask: [ANY, { ...LIMITS, idempotencyKey: TEXT }],
   read: [LIMITS],
-  subscribe: { throws: [{ ...LIMITS, after: ANY }] },
+  subscribe: { throws: [{ ...LIMITS, after: NUMBER }] },
 };
 
 const RUN = runCalls(LIMITS);

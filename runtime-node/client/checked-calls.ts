@@ -1,8 +1,34 @@
-/** The options of each call of the store's client. The client that a program gets refuses all others. */
+/** The arguments and options of each call of the store's client. The client that a program gets refuses all others. */
 
+import { READ_MODES } from '../../core/operations/command.js';
+import { TRANSACTION_PRIORITIES } from '../../core/transactions/calls.js';
 import { runCalls, RUN_FILTER } from '../protocol/run-options.js';
-import { ANY, checkingCalls, problemWithOptions, type Calls, type Known } from '../support/known-options.js';
+import { ANY, checkingCalls, REQUIRED, type Calls, type Known } from '../support/known-options.js';
+import {
+  FILLED_TEXT,
+  FLAG,
+  FUNCTION,
+  NUMBER,
+  oneOf,
+  optional,
+  SIGNAL,
+  TEXT,
+} from '../support/value-checks.js';
 import type { AdminOptions } from './admin-port.js';
+import {
+  ENTITY_TYPE,
+  IF_REVISION,
+  IF_VALUE,
+  item,
+  keyOrItem,
+  MOMENT,
+  NUMBER_OR_NULL,
+  OWNER,
+  PARAMETERS,
+  SCOPE,
+  VALUE,
+  WATCH_START,
+} from './argument-checks.js';
 import type { ApplicationClient } from './client-types.js';
 import { CALL, invalidOption } from './common/call-options.js';
 import type { EntityHandle } from './entities.js';
@@ -19,158 +45,172 @@ import type { RangeLockOptions, SessionKeys, SessionLockOptions } from './sessio
 import type { Session } from './session.js';
 import type { BeginOptions } from './transactions.js';
 
-const SPACE: Known<SpaceOptions> = { ...CALL, ephemeral: ANY };
-const CONDITIONS: Known<SetConditions> = { ifExists: ANY, ifNotExists: ANY, ifValue: ANY, ifRevision: ANY };
-const WRITE: Known<WriteOptions> = { ...CONDITIONS, expiresMs: ANY, noRevision: ANY };
+const PRIORITY = oneOf(TRANSACTION_PRIORITIES);
+const SPACE: Known<SpaceOptions> = { ...CALL, ephemeral: FLAG };
+const CONDITIONS: Known<SetConditions> = {
+  ifExists: FLAG,
+  ifNotExists: FLAG,
+  ifValue: IF_VALUE,
+  ifRevision: IF_REVISION,
+};
+const WRITE: Known<WriteOptions> = { ...CONDITIONS, expiresMs: NUMBER, noRevision: FLAG };
 const SET: Known<SetOptions> = { ...SPACE, ...WRITE };
 const CHANGE: Known<SpaceOptions & SetConditions> = { ...SPACE, ...CONDITIONS };
-const ROWS: Known<RowsOptions> = { ...SPACE, read: ANY, at: ANY };
-const READ: Known<ReadOptions> = { ...ROWS, revision: ANY };
-const BOUNDS = { start: ANY, startInclusive: ANY, end: ANY, endInclusive: ANY } as const;
-const RANGE: Known<RangeOptions> = { ...ROWS, ...BOUNDS, limit: ANY, cursor: ANY };
-const KEY_ITEM: Known<KeyItem> = { key: ANY, ephemeral: ANY };
-const SET_ITEM: Known<SetItem> = { ...KEY_ITEM, ...WRITE, value: ANY };
-const READ_ITEM: Known<ReadItem> = { ...KEY_ITEM, revision: ANY };
+const ROWS: Known<RowsOptions> = { ...SPACE, read: oneOf([...READ_MODES, 'statement']), at: MOMENT };
+const READ: Known<ReadOptions> = { ...ROWS, revision: NUMBER };
+const BOUNDS = { start: TEXT, startInclusive: FLAG, end: TEXT, endInclusive: FLAG } as const;
+const RANGE: Known<RangeOptions> = { ...ROWS, ...BOUNDS, limit: NUMBER, cursor: TEXT };
+const KEY_ITEM: Known<KeyItem> = { key: TEXT, ephemeral: FLAG, [REQUIRED]: ['key'] };
+const SET_ITEM: Known<SetItem> = { ...KEY_ITEM, ...WRITE, value: VALUE, [REQUIRED]: ['key', 'value'] };
+const READ_ITEM: Known<ReadItem> = { ...KEY_ITEM, revision: NUMBER };
 
 const SESSION_KEYS: Calls<SessionKeys> = {
-  set: [ANY, ANY, SET],
-  setJson: [ANY, ANY, SET],
-  get: [ANY, READ],
-  getText: [ANY, READ],
-  getBytes: [ANY, READ],
-  getJson: [ANY, READ],
-  exists: [ANY, READ],
-  stat: [ANY, READ],
-  delete: [ANY, CHANGE],
-  extend: [ANY, ANY, CHANGE],
-  deleteMany: [[{ ...KEY_ITEM, ...CONDITIONS }], SPACE],
-  getByBucket: [ANY, ROWS],
-  range: [ANY, RANGE],
-  iterate: { throws: [ANY, RANGE] },
+  set: [TEXT, VALUE, SET],
+  setJson: [TEXT, ANY, SET],
+  get: [TEXT, READ],
+  getText: [TEXT, READ],
+  getBytes: [TEXT, READ],
+  getJson: [TEXT, READ],
+  exists: [TEXT, READ],
+  stat: [TEXT, READ],
+  delete: [TEXT, CHANGE],
+  extend: [TEXT, NUMBER, CHANGE],
+  deleteMany: [[keyOrItem({ ...KEY_ITEM, ...CONDITIONS })], SPACE],
+  getByBucket: [TEXT, ROWS],
+  range: [TEXT, RANGE],
+  iterate: { throws: [TEXT, RANGE] },
 };
-
-/** A scope has one of three forms, and a field of another form would have no effect. */
-function problemWithScope(scope: object): string | undefined {
-  if ('key' in scope) return problemWithOptions(scope, { key: ANY });
-  if ('prefix' in scope) return problemWithOptions(scope, { prefix: ANY });
-  return problemWithOptions(scope, { keySpace: ANY, start: ANY, end: ANY });
-}
 
 const KEYS: Calls<Keys> = {
   ...SESSION_KEYS,
-  setMany: [[SET_ITEM], CALL],
-  getMany: [[READ_ITEM], { ...CALL, at: ANY }],
-  existsMany: [[READ_ITEM], { ...CALL, at: ANY }],
-  scan: [ANY, ROWS],
-  watch: { throws: [problemWithScope, { ...CALL, keysOnly: ANY, from: ANY, capacity: ANY, resume: ANY }] },
+  setMany: [[item(SET_ITEM)], CALL],
+  getMany: [[keyOrItem(READ_ITEM)], { ...CALL, at: MOMENT }],
+  existsMany: [[keyOrItem(READ_ITEM)], { ...CALL, at: MOMENT }],
+  scan: [TEXT, ROWS],
+  watch: { throws: [SCOPE, { ...CALL, keysOnly: FLAG, from: WATCH_START, capacity: NUMBER, resume: FLAG }] },
 };
 
-const SESSION_LOCK: Known<SessionLockOptions> = { ...SPACE, leaseMs: ANY };
-const RANGE_LOCK: Known<RangeLockOptions> = { ...SESSION_LOCK, ...BOUNDS, shared: ANY };
+const SESSION_LOCK: Known<SessionLockOptions> = { ...SPACE, leaseMs: NUMBER };
+const RANGE_LOCK: Known<RangeLockOptions> = { ...SESSION_LOCK, ...BOUNDS, shared: FLAG };
 
 const SESSION: Calls<Session> = {
   ...SESSION_KEYS,
-  setAll: [[SET_ITEM], CALL],
-  lock: [ANY, SESSION_LOCK],
-  lockBucket: [ANY, SESSION_LOCK],
-  unlockBucket: [ANY, SPACE],
-  lockRange: [ANY, RANGE_LOCK],
-  unlockRange: [ANY, RANGE_LOCK],
+  setAll: [[item(SET_ITEM)], CALL],
+  lock: [TEXT, SESSION_LOCK],
+  lockBucket: [TEXT, SESSION_LOCK],
+  unlockBucket: [TEXT, SPACE],
+  lockRange: [TEXT, RANGE_LOCK],
+  unlockRange: [TEXT, RANGE_LOCK],
   commit: [CALL],
   rollback: [CALL],
 };
 
 const ACQUIRE: Known<AcquireOptions> = {
   ...SPACE,
-  expiresMs: ANY,
-  waitMs: ANY,
-  retryMs: ANY,
-  owner: ANY,
-  autoExtend: ANY,
+  expiresMs: NUMBER,
+  waitMs: NUMBER,
+  retryMs: NUMBER,
+  owner: OWNER,
+  autoExtend: FLAG,
+  [REQUIRED]: ['expiresMs'],
 };
 
 const LOCKS: Calls<Locks> = {
-  acquire: [ANY, ACQUIRE],
-  acquireOrThrow: [ANY, ACQUIRE],
-  extend: [ANY, ANY, ANY, SPACE],
-  release: [ANY, ANY, SPACE],
-  info: [ANY, SPACE],
+  acquire: [TEXT, ACQUIRE],
+  acquireOrThrow: [TEXT, ACQUIRE],
+  extend: [TEXT, OWNER, NUMBER, SPACE],
+  release: [TEXT, OWNER, SPACE],
+  info: [TEXT, SPACE],
 };
 
-const LOCK: Calls<Lock> = { leftMs: ANY, extend: [ANY, SPACE], release: [SPACE], info: [SPACE] };
+const LOCK: Calls<Lock> = { leftMs: ANY, extend: [optional(NUMBER), SPACE], release: [SPACE], info: [SPACE] };
 
-const SEQUENCE = { ...CALL, initialValue: ANY, increment: ANY, maxValue: ANY, blockSize: ANY } as const;
-const ONCE = { ...CALL, idempotencyKey: ANY } as const;
+const SEQUENCE = {
+  ...CALL,
+  initialValue: NUMBER,
+  increment: NUMBER,
+  maxValue: NUMBER,
+  blockSize: NUMBER,
+} as const;
+const ONCE = { ...CALL, idempotencyKey: FILLED_TEXT } as const;
 
 const SEQUENCES: Calls<Sequences> = {
-  create: [ANY, SEQUENCE],
-  update: [ANY, { ...SEQUENCE, currentValue: ANY }],
-  get: [ANY, CALL],
-  next: [ANY, ONCE],
-  reserve: [ANY, ANY, ONCE],
-  delete: [ANY, CALL],
+  create: [TEXT, SEQUENCE],
+  update: [TEXT, { ...SEQUENCE, currentValue: NUMBER, maxValue: NUMBER_OR_NULL, blockSize: NUMBER_OR_NULL }],
+  get: [TEXT, CALL],
+  next: [TEXT, ONCE],
+  reserve: [TEXT, NUMBER, ONCE],
+  delete: [TEXT, CALL],
 };
 
-const HOLD: Known<HoldOptions> = { ...CALL, leaseMs: ANY };
+const HOLD: Known<HoldOptions> = { ...CALL, leaseMs: NUMBER, [REQUIRED]: ['leaseMs'] };
 
 const HOLDS: Calls<Holds> = {
-  acquire: [ANY, ANY, HOLD],
-  renew: [ANY, HOLD],
-  release: [ANY, CALL],
+  acquire: [TEXT, MOMENT, HOLD],
+  renew: [TEXT, HOLD],
+  release: [TEXT, CALL],
   floor: [CALL],
 };
 
 const HISTORY_HOLDS: Calls<HistoryHolds> = {
-  acquire: [ANY, ANY, ANY, HOLD],
-  renew: [ANY, { ...HOLD, to: ANY }],
-  release: [ANY, CALL],
-  list: [ANY, CALL],
+  acquire: [TEXT, [NUMBER], MOMENT, HOLD],
+  renew: [[TEXT], { ...HOLD, to: MOMENT }],
+  release: [[TEXT], CALL],
+  list: [optional(TEXT), CALL],
 };
 
-const SCRIPT: Calls<Script> = { run: [ANY, { ...CALL, priority: ANY }] };
+const SCRIPT: Calls<Script> = { run: [PARAMETERS, { ...CALL, priority: PRIORITY }] };
 
 const ENTITY: Calls<EntityHandle<unknown, unknown, unknown>> = {
   ask: [ANY, ONCE],
-  read: [{ ...CALL, revision: ANY, at: ANY }],
-  subscribe: { throws: [{ after: ANY, signal: ANY }] },
+  read: [{ ...CALL, revision: NUMBER, at: MOMENT }],
+  subscribe: { throws: [{ after: NUMBER, signal: SIGNAL }] },
 };
 
 const RUN = runCalls(CALL);
 
 const BEGIN: Known<BeginOptions> = {
   ...CALL,
-  locking: ANY,
-  lifetimeMs: ANY,
-  lockWaitMs: ANY,
-  admissionWaitMs: ANY,
-  at: ANY,
-  durable: ANY,
-  asyncRelease: ANY,
-  priority: ANY,
-  conflictPolicy: ANY,
-  origin: ANY,
+  locking: oneOf(['pessimistic', 'optimistic']),
+  lifetimeMs: NUMBER,
+  lockWaitMs: NUMBER,
+  admissionWaitMs: NUMBER,
+  at: MOMENT,
+  durable: FLAG,
+  asyncRelease: FLAG,
+  priority: PRIORITY,
+  conflictPolicy: oneOf(['normal', 'yield']),
+  origin: TEXT,
 };
 
-const ADMIN: Known<AdminOptions> = { ...CALL, nodeUrl: ANY };
+const ADMIN: Known<AdminOptions> = { ...CALL, nodeUrl: TEXT };
 
 const CLIENT: Calls<ApplicationClient> = {
   begin: [BEGIN],
-  transaction: [ANY, { ...BEGIN, attempts: ANY }],
-  script: ANY,
+  transaction: [FUNCTION, { ...BEGIN, attempts: NUMBER }],
+  script: { throws: [TEXT] },
   entity: ANY,
-  list: { throws: [ANY, { ...CALL, prefix: ANY }] },
+  list: { throws: [ENTITY_TYPE, { ...CALL, prefix: TEXT }] },
   workflow: ANY,
   runs: { throws: [ANY, { ...CALL, ...RUN_FILTER }] },
-  registerKeyRange: [ANY, ADMIN],
-  removeKeyRange: [ANY, ADMIN],
-  getRanges: [ANY, ADMIN],
-  splitRange: [ANY, ANY, ADMIN],
+  registerKeyRange: [TEXT, ADMIN],
+  removeKeyRange: [TEXT, ADMIN],
+  getRanges: [optional(TEXT), ADMIN],
+  splitRange: [TEXT, TEXT, ADMIN],
   mergeRanges: [ADMIN],
   planRanges: [ADMIN],
   getClusterPlacement: [ADMIN],
-  getPlacementReport: [{ ...ADMIN, dryRun: ANY }],
-  setReplicationFactor: [ANY, ANY, ADMIN],
-  moveReplica: [{ partitionId: ANY, fromNodeId: ANY, toNodeId: ANY }, ADMIN],
+  getPlacementReport: [{ ...ADMIN, dryRun: FLAG }],
+  setReplicationFactor: [NUMBER, NUMBER, ADMIN],
+  moveReplica: [
+    {
+      partitionId: NUMBER,
+      fromNodeId: NUMBER,
+      toNodeId: NUMBER,
+      [REQUIRED]: ['partitionId', 'fromNodeId', 'toNodeId'],
+    },
+    ADMIN,
+  ],
   close: ANY,
 };
 

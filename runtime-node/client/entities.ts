@@ -230,8 +230,6 @@ const ID_BYTES = 6;
 /** Derives the operation id from the idempotency key and the entity's key, so that entities in one partition do not collide. */
 function operationIdOf(key: string, { idempotencyKey }: EntityAskOptions): Pick<RetryPolicy, 'operationId'> {
   if (idempotencyKey === undefined) return {};
-  if (typeof idempotencyKey !== 'string' || idempotencyKey === '')
-    throw new TypeError('idempotencyKey must be a text that is not empty');
   const hash = createHash('sha256')
     .update(JSON.stringify([key, idempotencyKey]))
     .digest();

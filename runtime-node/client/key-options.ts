@@ -21,8 +21,9 @@ export interface SpaceOptions extends CallOptions {
   readonly ephemeral?: boolean;
 }
 
-/** The conditions of `set`, `delete` and `extend`. All that are given must hold. */
+/** The conditions of `set`, `delete` and `extend`. All that are given must hold. An `ifValue` or `ifRevision` that is `undefined` is refused. */
 export interface SetConditions {
+  /** Writes only if the key exists. `false` means no condition: use `ifNotExists` for the opposite. */
   readonly ifExists?: boolean;
   /** Writes only if the key is new, deleted or expired. */
   readonly ifNotExists?: boolean;

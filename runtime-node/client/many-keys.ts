@@ -9,6 +9,7 @@ import {
   type Value,
 } from '../../core/operations/command.js';
 import type { HandledFields } from '../../core/operations/handled-fields.js';
+import { withoutUndefined } from '../support/known-options.js';
 import type { CallOptions } from './common/call-options.js';
 import { isWavetankError } from './common/error.js';
 import {
@@ -181,7 +182,7 @@ function unlessOutOfTime(error: unknown): undefined {
 function keyItem(item: string | (KeyItem & SetConditions), options: SpaceOptions) {
   return typeof item === 'string'
     ? { key: item, ...spaceOf(options) }
-    : changeFields(item.key, { ...options, ...item });
+    : changeFields(item.key, { ...options, ...withoutUndefined(item) });
 }
 
 function readItem(item: string | ReadItem) {

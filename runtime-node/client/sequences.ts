@@ -148,7 +148,7 @@ export function createSequences(port: ClientPort, timeoutMs: number): Sequences 
       if (settled.answer.code !== SequenceCode.success) throw refusal(ask, settled);
       return recordAfter(name, settled.answer.record, options);
     },
-    async update(name, changes) {
+    async update(name, changes = {}) {
       const { currentValue, increment, initialValue, maxValue, blockSize } = changes;
       const ask = {
         type: 'UpdateSequence',

@@ -169,10 +169,6 @@ async function doWork<T>(work: (session: Session) => Promise<T>, session: Sessio
 function beginAsk(options: BeginOptions): BeginRequest {
   const { locking = 'pessimistic', lifetimeMs = LIFETIME_MS, admissionWaitMs = 0, at } = options;
   const { durable = false, asyncRelease = false, priority = 'normal', conflictPolicy, origin } = options;
-  if (![undefined, 'normal', 'yield'].includes(conflictPolicy)) {
-    const reason = `conflictPolicy cannot be ${conflictPolicy}: use "normal" or "yield"`;
-    throw new WavetankError({ operation: 'Begin of a transaction', code: 'invalidInput', reason });
-  }
   return {
     type: 'Begin',
     coordinatorKey: randomUUID(),

@@ -177,8 +177,6 @@ export function startWatch(
 
 function requestOf(wanted: string | WatchScope, { from, keysOnly, capacity }: WatchOptions): WatchRequest {
   const scope = typeof wanted === 'string' ? { prefix: wanted } : { ...wanted };
-  if (typeof nameOfScope(scope) !== 'string')
-    throw new TypeError('a watch needs a prefix, { key }, { prefix } or { keySpace, start, end }');
   const request = { scope, keysOnly, capacity, expiries: true };
   if (from === undefined) return request;
   const start = Array.isArray(from) ? { cursors: from } : { resumeFrom: timestampOf(from as Moment) };

@@ -26,7 +26,8 @@ import { yieldingToAccepts } from '../support/accepting.js';
 import type { Log } from '../support/log.js';
 import { realEnvironment, type HostEnvironment } from './environment.js';
 import { TokenTable } from './token-table.js';
-import { knownByName, refuseUnknown, type Known } from '../support/known-options.js';
+import { knownByName, refuseUnknown, REQUIRED, type Known } from '../support/known-options.js';
+import { StartRefused } from '../support/start-refused.js';
 
 /** The storage that carries out a machine's `Persist` effects. */
 export interface StoragePort<Stored> {
@@ -72,16 +73,10 @@ export interface HostOptions<State, Message, Request, Answer, Stored> {
   readonly watch?: (state: State) => void;
 }
 
-const OPTIONS: Known<HostOptions<never, never, never, never, never>> = knownByName([
-  'machine',
-  'stored',
-  'storage',
-  'transport',
-  'log',
-  'onFatal',
-  'senses',
-  'watch',
-]);
+const OPTIONS: Known<HostOptions<never, never, never, never, never>> = {
+  ...knownByName(['machine', 'stored', 'storage', 'transport', 'log', 'onFatal', 'senses', 'watch']),
+  [REQUIRED]: ['machine', 'stored', 'storage', 'transport', 'log', 'onFatal'],
+};
 
 /** A running machine, as `startHost` returns it. */
 export interface Host<State, Request, Answer> {
@@ -113,12 +108,13 @@ const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
 /**
  * Runs a machine with real timers, and with the given storage and transport.
  *
+ * @throws StartRefused for an unknown or a missing option.
  * @throws whatever the machine throws at its start, such as `ImpossibleState` for records that contradict themselves.
  */
 export function startHost<State, Message, Request, Answer, Stored>(
   options: HostOptions<State, Message, Request, Answer, Stored>,
 ): Host<State, Request, Answer> {
-  refuseUnknown('startHost', options, OPTIONS);
+  refuseUnknown('startHost', options, OPTIONS, StartRefused);
   // No closure may refer to the options or the first state: they would keep all that was read from the disk in memory.
   const { machine, storage, transport, log, watch, onFatal } = options;
   const senses = options.senses ?? realEnvironment();

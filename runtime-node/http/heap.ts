@@ -4,6 +4,7 @@ import { shareOf, type Owner } from '../support/memory-budget.js';
 import { physicalMemory } from '../support/memory-limit.js';
 import { DEFAULT_CLIENT_LIMITS, type ClientLimitName, type ClientLimits } from './limits.js';
 import { ROW_BYTES } from './parsing.js';
+import { withoutUndefined } from '../support/known-options.js';
 
 /**
  * The largest share of the heap that each limit may take. The shares are small because a body is in the heap both as text and
@@ -48,7 +49,7 @@ export function limitsWithin(limitBytes: number, asked: Partial<ClientLimits>): 
     ),
     maxBatchRowsWaiting: within('maxBatchRowsWaiting', 'waitingRows', ROW_BYTES),
     maxSendingBytes: within('maxSendingBytes', 'unreadAnswers'),
-    ...asked,
+    ...withoutUndefined(asked),
     maxParsedBytes: Math.min(maxParsedBytes, shareOf('parsedRequests', limitBytes)),
   };
 }

@@ -8,6 +8,7 @@ import type { Log } from '../support/log.js';
 import type { TlsIdentity } from '../tls/server-certificate.js';
 import type { NodeAuth } from '../transport/node-auth.js';
 import { ANY, type Known } from '../support/known-options.js';
+import { FLAG } from '../support/value-checks.js';
 
 /** A node's identity, its listening addresses, and its data folder. */
 export interface ProcessOptions {
@@ -61,5 +62,16 @@ export const PROCESS: Known<Omit<ProcessOptions, 'limits'>> = {
   dataFolder: ANY,
   log: ANY,
   onFatal: ANY,
-  record: { folder: ANY, maxBytes: ANY, maxAgeMs: ANY, isRedacted: ANY, systemFile: ANY },
+  record: { folder: ANY, maxBytes: ANY, maxAgeMs: ANY, isRedacted: FLAG, systemFile: ANY },
 };
+
+export const REQUIRED_OF_PROCESS: readonly (keyof ProcessOptions)[] = [
+  'cluster',
+  'node',
+  'peers',
+  'clientAddress',
+  'peerAddress',
+  'dataFolder',
+  'log',
+  'onFatal',
+];

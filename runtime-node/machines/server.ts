@@ -28,12 +28,12 @@ import { createMachineApi, type MachineBackups } from './api.js';
 import { fullClusterName } from './cluster-name.js';
 import { ownHosting, replicatedHosting, type AnyHost } from './hosting.js';
 import { watchLowDisk } from './low-disk.js';
-import type { ProcessOptions } from './process-options.js';
+import { REQUIRED_OF_PROCESS, type ProcessOptions } from './process-options.js';
 import { hostOptions, hostSettingsOf } from './settings.js';
 import { upgradeRoutes } from './upgrade-routes.js';
 import { createMachineUpgrade } from './upgrade.js';
 import { withWholeLists } from './whole-lists.js';
-import { refuseUnknown } from '../support/known-options.js';
+import { refuseUnknown, REQUIRED } from '../support/known-options.js';
 
 /** The options of `startMachineServer`. */
 export interface MachineServerOptions extends ProcessOptions {
@@ -49,7 +49,7 @@ export interface MachineServerOptions extends ProcessOptions {
   readonly watch?: ((state: unknown) => void) | undefined;
   /** Starts the processes for the effects of a replicated service. @internal */
   readonly startEffects?: (() => Executor & { readonly stop: () => Promise<void> }) | undefined;
-  /** Settings by name: those of `HostTuning`, and for a replicated service the timeouts and limits of Raft. Others get a warning. */
+  /** Settings by name: those of `HostTuning`, and for a replicated service the timeouts and limits of Raft. Others are refused. */
   readonly tuning?: HostTuning | (HostTuning & Readonly<Record<string, unknown>>);
 }
 
@@ -83,7 +83,7 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
 ): Promise<MachineServer> {
   type Public = Omit<MachineServerOptions, 'hasNoClientPort' | 'openBackups' | 'startEffects' | 'watch'>;
   const known: Record<keyof Public, unknown> = hostOptions(codeIn(system) !== undefined);
-  refuseUnknown('startMachineServer', options, known, StartRefused);
+  refuseUnknown('startMachineServer', options, { ...known, [REQUIRED]: REQUIRED_OF_PROCESS }, StartRefused);
   return serveMachine(system, options);
 }
 

@@ -50,7 +50,7 @@ interface HostedOptions extends ProcessOptions {
 /** The options that all nodes of a machine take. */
 export function hostOptions(isReplicated: boolean): Known<HostedOptions> {
   const tuning = [...OF_HOST, 'minFreeDiskBytes', ...(isReplicated ? OF_REPLICATED.keys() : [])];
-  const only = (path: string, names: readonly string[]) => (given: object) =>
+  const only = (path: string, names: readonly string[]) => (given: unknown) =>
     problemWithOptions(given, knownByName(names), path);
   return {
     ...PROCESS,

@@ -1,24 +1,30 @@
 /** The options of the calls about workflow runs, which all clients share. */
 
 import { ANY, type Calls, type Known } from '../support/known-options.js';
+import { FILLED_TEXT, FLAG, NUMBER, oneOf, optional, SIGNAL, TEXT } from '../support/value-checks.js';
 import type { Limits, RunHandle } from './run-handle.js';
-import type { RunFilter } from './run-views.js';
+import { RUN_STATUSES, type RunFilter } from './run-views.js';
 
-export const LIMITS: Known<Limits> = { signal: ANY };
+export const LIMITS: Known<Limits> = { signal: SIGNAL };
 
-export const RUN_FILTER: Known<RunFilter> = { status: ANY, olderThanMs: ANY, version: ANY, prefix: ANY };
+export const RUN_FILTER: Known<RunFilter> = {
+  status: oneOf(RUN_STATUSES),
+  olderThanMs: NUMBER,
+  version: NUMBER,
+  prefix: TEXT,
+};
 
 /** @param call the options that each call of this client takes. */
 export function runCalls(call: Known<Limits>): Calls<RunHandle<unknown, unknown, unknown>> {
-  const message = { ...call, idempotencyKey: ANY } as const;
+  const message = { ...call, idempotencyKey: FILLED_TEXT } as const;
   return {
     start: [ANY, message],
     signal: [ANY, message],
-    cancel: [ANY, { ...message, again: ANY }],
-    accept: [ANY, message],
-    terminate: [ANY, message],
+    cancel: [optional(TEXT), { ...message, again: FLAG }],
+    accept: [TEXT, message],
+    terminate: [optional(TEXT), message],
     resume: [message],
-    describe: [{ ...call, steps: ANY, before: ANY, open: ANY }],
+    describe: [{ ...call, steps: NUMBER, before: NUMBER, open: FLAG }],
     result: [LIMITS],
   };
 }

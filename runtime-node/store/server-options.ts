@@ -12,7 +12,7 @@ import {
 } from '../../core/settings/options.js';
 import type { StoragePort } from '../host/host.js';
 import type { Supervisor } from '../host/supervisor.js';
-import { ADDRESS, PROCESS, type ProcessOptions } from '../machines/process-options.js';
+import { ADDRESS, PROCESS, REQUIRED_OF_PROCESS, type ProcessOptions } from '../machines/process-options.js';
 import type { PageOptions } from './live/live-server.js';
 import type { DatabaseEngine } from '../storage/database.js';
 import { formatAddress, type Address } from '../support/address.js';
@@ -26,7 +26,7 @@ import type { ThreadOptions } from './threads/options.js';
 import type { AnyEffect } from '../../core/machine/effect.js';
 import { TUNABLE_NAMES } from '../../core/settings/tuning.js';
 import { CLIENT_LIMIT_NAMES } from '../http/limits.js';
-import { ANY, knownByName, type Known } from '../support/known-options.js';
+import { ANY, knownByName, REQUIRED, withoutUndefined, type Known } from '../support/known-options.js';
 
 /** The options of `startServer`. */
 export interface ServerOptions extends ProcessOptions {
@@ -99,6 +99,7 @@ export const SERVER: Known<ServerOptions> = {
   tracing: { url: ANY },
   platform: ANY,
   internalLimits: ANY,
+  [REQUIRED]: [...REQUIRED_OF_PROCESS, 'partitions'],
 };
 
 /**
@@ -131,7 +132,7 @@ export function nodeOptionsOf(
     ...tuningWithin(memoryLimit(options.memoryBytes)),
     ...shares,
     ...{ limits: { ...shares.limits, ...options.internalLimits } },
-    ...options.tuning,
+    ...withoutUndefined(options.tuning ?? {}),
     ...hosting(options.entities, options.tuning, options.log, supervisor),
     bootstrapWithout: (options.bootstrapWithout ?? []).map(nodeId),
     node: nodeId(options.node),

@@ -1,16 +1,18 @@
 /**
- * Refuses unknown options. A program that runs without a type check would otherwise lose a misspelt condition or folder in silence.
+ * Refuses unknown options, and values of a wrong type. A program that runs without a type check would otherwise lose a misspelt condition or folder in silence.
  *
  * The lists of known options are objects, and their types make the compiler demand each option of the public type, and no other.
  */
 
 import { closestName, suggest } from '../../core/machine/spelling.js';
+import { isRecord, typeInWords, type Check } from './value-checks.js';
 
 /** Marks an option or an argument whose value is not examined. */
 export const ANY = true;
 
-/** Returns the problem with a value, if it has one. */
-type Check = (given: object) => string | undefined;
+/** The entry of a table that lists the options that must be given. */
+export const REQUIRED: unique symbol = Symbol('required');
+
 type Rule = typeof ANY | Check | readonly [item: Rule] | { readonly [name: string]: Rule };
 
 type NameIn<Options> = Options extends unknown ? keyof Options : never;
@@ -19,7 +21,7 @@ type OptionIn<Options, Name> = Options extends unknown ? Options[Name & keyof Op
 /** The options of a type, or of any member of a union. One that has options itself may list those. */
 export type Known<Options> = {
   readonly [Name in NameIn<Options>]: RuleOf<OptionIn<Options, Name>>;
-};
+} & { readonly [REQUIRED]?: readonly string[] };
 
 type RuleOf<Value> = typeof ANY | Check | Nested<Extract<Value, object>>;
 type Nested<Value> = [Value] extends [never]
@@ -44,13 +46,13 @@ type Arguments<Given extends readonly unknown[]> = {
 
 type Method = (...given: never) => unknown;
 
-/** A method that returns no promise throws its refusal, and says so with `throws`. A method without options is `ANY`. */
+/** A method that returns no promise throws its refusal, and says so with `throws`. A method without options may be `ANY`. */
 type MethodRule<Of> = Of extends (...given: infer Given) => infer Result
   ? true extends { [At in keyof Given]-?: IsOptions<Given[At]> }[number]
     ? Result extends Promise<unknown>
       ? Arguments<Given>
       : { readonly throws: Arguments<Given> }
-    : typeof ANY
+    : typeof ANY | { readonly throws: Arguments<Given> }
   : never;
 
 /** The rules for all methods of an object. */
@@ -60,43 +62,65 @@ export type Calls<Target> = {
   ]-?: MethodRule<NonNullable<Target[Name]>>;
 };
 
-export function knownByName<Name extends string>(names: readonly Name[]): Readonly<Record<Name, typeof ANY>> {
+export function knownByName<Name extends string>(
+  names: readonly Name[],
+): Readonly<Record<NoInfer<Name>, typeof ANY>> {
   return Object.fromEntries(names.map((name) => [name, ANY])) as Record<Name, typeof ANY>;
 }
 
-/** Describes the first unknown option, with the nearest known one. An option with the value undefined asks for nothing, and passes. */
+/**
+ * Describes the first option that is unknown or of a wrong type, or else those that are missing. An option with the value undefined
+ * counts as absent, unless its check has `seesUndefined`.
+ */
 export function problemWithOptions(given: unknown, known: object, path: string = ''): string | undefined {
-  if (given === undefined) return undefined;
-  if (typeof given !== 'object' || given === null)
-    return `${path === '' ? 'the options' : path.slice(0, -1)} must be an object, not ${given === null ? 'null' : `a ${typeof given}`}`;
+  if (given === undefined) return problemWithRequired(undefined, known, path);
+  if (!isRecord(given))
+    return `${path === '' ? 'the options' : path.slice(0, -1)} must be an object, not ${typeInWords(given)}`;
   for (const name in given) {
     const rule = (known as Readonly<Record<string, Rule | undefined>>)[name];
     if (rule === ANY) continue;
-    const value = (given as Readonly<Record<string, unknown>>)[name];
-    if (value === undefined) continue;
+    const value = given[name];
+    if (value === undefined && (rule as Check | undefined)?.seesUndefined !== true) continue;
     if (rule === undefined || !Object.hasOwn(known, name))
       return `there is no option "${path}${name}". ${adviceOn(name, Object.keys(known))}`;
-    const problem = problemWith(value, rule, `${path}${name}.`);
+    const problem = problemWith(value, rule, path + name);
     if (problem !== undefined) return problem;
   }
-  return undefined;
+  return problemWithRequired(given, known, path);
 }
 
-/** An item of a list, and a value with a check of its own, may also be a plain value such as a key. */
-function problemWith(value: unknown, rule: Rule, path: string): string | undefined {
+function problemWithRequired(
+  given: Readonly<Record<string, unknown>> | undefined,
+  known: { readonly [REQUIRED]?: readonly string[] },
+  path: string,
+): string | undefined {
+  const missing = known[REQUIRED]?.filter((name) => given?.[name] === undefined);
+  if (missing === undefined || missing.length === 0) return undefined;
+  const names = missing.map((name) => `"${path}${name}"`).join(', ');
+  return missing.length === 1 ? `${names} is missing: give it` : `${names} are missing: give them`;
+}
+
+/** @param path precedes the names of the value's own options. By default it is `name` and a dot. */
+export function problemWith(value: unknown, rule: Rule, name: string, path?: string): string | undefined {
   if (rule === ANY) return undefined;
-  if (typeof rule === 'function') return isObject(value) ? rule(value) : undefined;
-  if (!Array.isArray(rule)) return problemWithOptions(value, rule, path);
-  if (!Array.isArray(value)) return undefined;
-  for (const item of value) {
-    const problem = isObject(item) ? problemWith(item, rule[0] as Rule, path) : undefined;
-    if (problem !== undefined) return problem;
+  if (typeof rule === 'function') return rule(value, name);
+  if (!Array.isArray(rule)) return problemWithOptions(value, rule, path ?? `${name}.`);
+  if (!Array.isArray(value)) return `${name} must be an array, not ${typeInWords(value)}`;
+  for (let at = 0; at < value.length; at += 1) {
+    const problem = problemWith(value[at], rule[0] as Rule, 'the item', path ?? `${name}.`);
+    if (problem !== undefined) return `at index ${at} of ${name}, ${problem}`;
   }
   return undefined;
 }
 
-function isObject(value: unknown): value is object {
-  return typeof value === 'object' && value !== null;
+/** Leaves out the options that are undefined, so that they replace no default in a spread. It copies only if there are any. */
+export function withoutUndefined<Options extends object>(options: Options): Options {
+  for (const name in options)
+    if (options[name] === undefined)
+      return Object.fromEntries(
+        Object.entries(options).filter(([, value]) => value !== undefined),
+      ) as Options;
+  return options;
 }
 
 /** A name that begins or ends like the written one, as `folder` for `dataFolder`, is near too. */
@@ -109,7 +133,7 @@ function adviceOn(written: string, names: readonly string[]): string {
     : `Did you mean "${part}"?`;
 }
 
-/** @throws Error of the given class, if `maker` has got an unknown option. */
+/** @throws Error of the given class, if an option of `maker` is unknown, missing or of a wrong type. */
 export function refuseUnknown(
   maker: string,
   given: unknown,
@@ -122,7 +146,9 @@ export function refuseUnknown(
 
 export type Refuse = (method: string, reason: string) => Error;
 
-/** Replaces the methods of `target` by ones that check their options first, and returns it. */
+const ARGUMENTS = ['first', 'second', 'third', 'fourth'].map((place) => `the ${place} argument`);
+
+/** Replaces the methods of `target` by ones that check their arguments first, and returns it. */
 export function checkingCalls<Target extends object>(
   target: Target,
   calls: NoInfer<Calls<Target>>,
@@ -138,10 +164,14 @@ export function checkingCalls<Target extends object>(
     const rules = 'throws' in call ? call.throws : call;
     methods[name] = (...given) => {
       for (let at = 0; at < rules.length; at += 1) {
-        const problem = problemWith(given[at], rules[at] as Rule, '');
-        if (problem === undefined) continue;
-        if (rules !== call) throw refuse(name, problem);
-        return Promise.reject(refuse(name, problem));
+        const rule = rules[at] as Rule;
+        const problem = problemWith(given[at], rule, ARGUMENTS[at] as string, '');
+        if (problem !== undefined) {
+          if (rules !== call) throw refuse(name, problem);
+          return Promise.reject(refuse(name, problem));
+        }
+        if (typeof rule === 'object' && isRecord(given[at]))
+          given[at] = withoutUndefined(given[at] as object);
       }
       return method(...given);
     };

@@ -1,6 +1,7 @@
 /** The options of every call. */
 
-import { ANY, type Known, type Refuse } from '../../support/known-options.js';
+import type { Known, Refuse } from '../../support/known-options.js';
+import { NUMBER, SIGNAL } from '../../support/value-checks.js';
 import { WavetankError } from './error.js';
 
 /** The options that every method of a client takes. */
@@ -11,7 +12,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
 }
 
-export const CALL: Known<CallOptions> = { timeoutMs: ANY, signal: ANY };
+export const CALL: Known<CallOptions> = { timeoutMs: NUMBER, signal: SIGNAL };
 
 export const invalidOption: Refuse = (operation, reason) =>
   new WavetankError({ operation, code: 'invalidInput', reason });

@@ -1,6 +1,7 @@
 /** The options of the clients. Those of machines and replicated services take a part of them. */
 
 import { ANY, type Known } from '../../support/known-options.js';
+import { FLAG, FUNCTION, NUMBER, TEXT } from '../../support/value-checks.js';
 import type { TlsOptions } from './http.js';
 
 /** The options of `createClient`. */
@@ -31,14 +32,14 @@ export interface CommonOptions {
   readonly onBackgroundError?: (error: unknown) => void;
 }
 
-export const COMMON: Known<CommonOptions> = { timeoutMs: ANY, onBackgroundError: ANY };
+export const COMMON: Known<CommonOptions> = { timeoutMs: NUMBER, onBackgroundError: FUNCTION };
 
 /** The options that the clients of all kinds of cluster take. */
 export const CONNECTION: Known<Pick<ClientOptions, 'endpoints' | 'tls' | 'token' | 'timeoutMs'>> = {
   endpoints: ANY,
-  tls: { ca: ANY, insecure: ANY, cert: ANY, key: ANY },
-  token: ANY,
-  timeoutMs: ANY,
+  tls: { ca: ANY, insecure: FLAG, cert: ANY, key: ANY },
+  token: TEXT,
+  timeoutMs: NUMBER,
 };
 
-export const CLIENT: Known<ClientOptions> = { ...CONNECTION, ...COMMON, adminApiKey: ANY, routed: ANY };
+export const CLIENT: Known<ClientOptions> = { ...CONNECTION, ...COMMON, adminApiKey: TEXT, routed: FLAG };

@@ -7,6 +7,7 @@ import { CONNECTION, type ClientOptions } from '../common/client-options.js';
 import { openMachineNodes } from './machine-nodes.js';
 import { askNodes, type Heard } from './machine-request.js';
 import { ANY, checkingCalls, refuseUnknown, type Known } from '../../support/known-options.js';
+import { FLAG } from '../../support/value-checks.js';
 
 /** A client of a cluster of your own machine. */
 export interface MachineClient<Request, Answer> extends AsyncDisposable {
@@ -33,7 +34,7 @@ export function createMachineClient<Settings, State, Message, Request, Answer, S
     readonly followRedirects?: boolean;
   },
 ): MachineClient<Request, Answer> {
-  refuseUnknown('createMachineClient', options, { ...CONNECTION, followRedirects: ANY } satisfies Known<
+  refuseUnknown('createMachineClient', options, { ...CONNECTION, followRedirects: FLAG } satisfies Known<
     typeof options
   >);
   const { name: operation, deployment } = system;

@@ -15,6 +15,7 @@ import { openMachineNodes, type MachineNodes } from './machine-nodes.js';
 import { askNodes, type Heard } from './machine-request.js';
 import { sleepUnlessAborted } from '../common/sleep.js';
 import { ANY, checkingCalls, refuseUnknown, type Calls } from '../../support/known-options.js';
+import { FILLED_TEXT, oneOf, TEXT } from '../../support/value-checks.js';
 
 /** The input of a read, and the options. @opaque */
 export type ReadArguments<Read, Options = CallOptions> = Read extends (
@@ -77,9 +78,9 @@ const LONGEST_WAIT_MS = 20_000;
 const FINAL_OR_BUSY = [401, 403, 429];
 
 const CALLS: Calls<ReplicatedClient<null, null, Record<string, (state: never, input: null) => null>>> = {
-  send: [ANY, { ...CALL, idempotencyKey: ANY }],
-  read: [ANY, ANY, { ...CALL, read: ANY }],
-  watch: { throws: [ANY, ANY, CALL] },
+  send: [ANY, { ...CALL, idempotencyKey: FILLED_TEXT }],
+  read: [TEXT, ANY, { ...CALL, read: oneOf(['linearizable', 'stale']) }],
+  watch: { throws: [TEXT, ANY, CALL] },
   close: ANY,
 };
 
@@ -225,19 +226,13 @@ export function connect<Reads>(
       );
     },
     async read(read, ...[input, call]) {
-      const request = { read, input, version, ...(isStale(operation, call?.read) && { stale: true }) };
+      const request = { read, input, version, ...(call?.read === 'stale' && { stale: true }) };
       return valueOf(operation, await ask(encode(operation, request, 'the read'), call ?? {}, 'read'));
     },
     close: nodes.close,
     [Symbol.asyncDispose]: nodes.close,
   };
   return checkingCalls(client, CALLS as never, invalidOption);
-}
-
-function isStale(operation: string, mode: unknown = 'linearizable'): boolean {
-  if (mode === 'linearizable' || mode === 'stale') return mode === 'stale';
-  const reason = `the option read must be 'linearizable' or 'stale', but is ${JSON.stringify(mode)}`;
-  throw new WavetankError({ operation, code: 'invalidInput', reason });
 }
 
 function encode(operation: string, value: unknown, name: string): string {

@@ -7,12 +7,13 @@ import { MAX_CLAIMS_BYTES } from '../../security/jwt-verifier.js';
 import { hashOfToken } from '../../security/tokens.js';
 import type { Request } from '../service/entity-reads.js';
 import { ANY, refuseUnknown, type Known } from '../../support/known-options.js';
+import { FLAG } from '../../support/value-checks.js';
 
 /** @throws TypeError */
 export function copyOfCaller(caller: Caller): Caller {
   if (typeof caller?.user !== 'string' || caller.user === '')
     throw new TypeError("as takes a caller, such as { user: 'ada' }");
-  refuseUnknown('as', caller, { user: ANY, claims: ANY, isOperator: ANY } satisfies Known<Caller>);
+  refuseUnknown('as', caller, { user: ANY, claims: ANY, isOperator: FLAG } satisfies Known<Caller>);
   const { user, claims, isOperator } = caller;
   const text = encodeCaller({ user, ...(claims && { claims }), ...(isOperator === true && { isOperator }) });
   if (Buffer.byteLength(text) > MAX_CLAIMS_BYTES)

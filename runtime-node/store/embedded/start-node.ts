@@ -41,7 +41,14 @@ import { createMemoryStorage } from './memory-storage.js';
 import { copyOfCaller, withIdsOf } from './named-caller.js';
 import { createInProcessWatchPort } from './watch-port.js';
 import type { AnyEffect } from '../../../core/machine/effect.js';
-import { ANY, knownByName, refuseUnknown, type Known } from '../../support/known-options.js';
+import {
+  ANY,
+  knownByName,
+  refuseUnknown,
+  withoutUndefined,
+  type Known,
+} from '../../support/known-options.js';
+import { FUNCTION, TEXT } from '../../support/value-checks.js';
 
 /** The options of `startEmbedded`. */
 export interface EmbeddedOptions extends CommonOptions {
@@ -68,14 +75,14 @@ export interface EmbeddedOptions extends CommonOptions {
 
 const OPTIONS: Known<EmbeddedOptions> = {
   ...COMMON,
-  folder: ANY,
+  folder: TEXT,
   partitions: ANY,
-  cluster: ANY,
+  cluster: TEXT,
   tuning: knownByName(TUNABLE_NAMES),
   watches: knownByName(Object.keys(WATCH_SETTINGS) as (keyof WatchSettings)[]),
   entities: ANY,
   log: ANY,
-  onFatal: ANY,
+  onFatal: FUNCTION,
 };
 
 /** An embedded node that has started and accepts requests. @opaque */
@@ -234,7 +241,7 @@ function nodeOptionsOf({
     ...ALONE,
     // The heap belongs to the application, which may fill it for its own reasons.
     maxHeapPercent: 0,
-    ...tuning,
+    ...withoutUndefined(tuning ?? {}),
     ...hosting(entities, tuning, log, supervisorFor(entities)),
     node: nodeId(NODE),
     voters: [nodeId(NODE)],

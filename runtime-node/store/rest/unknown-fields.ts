@@ -68,7 +68,8 @@ function check(object: object, fields: Fields, at: string, seen: Seen): void {
     const value = (object as Readonly<Record<string, unknown>>)[name];
     if (items === undefined) {
       const problem =
-        problemWithOption(name.toLowerCase(), value) ?? problemWithSpelling(name, object, fields, seen);
+        problemWithOption(name.toLowerCase(), value, fields) ??
+        problemWithSpelling(name, object, fields, seen);
       if (problem !== undefined) throw new BadRequest(`${at}${name.slice(0, LONGEST_NAME)}: ${problem}`);
     } else if (Array.isArray(value)) {
       for (const item of value as readonly unknown[])
@@ -77,10 +78,12 @@ function check(object: object, fields: Fields, at: string, seen: Seen): void {
   }
 }
 
-function problemWithOption(name: string, value: unknown): string | undefined {
+function problemWithOption(name: string, value: unknown, { names }: Fields): string | undefined {
   if (value === null || value === false) return undefined;
   const remedy = OF_CLIENT.get(name);
   if (remedy !== undefined) return `REST has no such field. Where a route supports it, ${remedy}`;
+  if (name === 'value' && value !== '' && names.includes('compareValue'))
+    return `this route would not compare it: ${OF_CLIENT.get('ifvalue')}`;
   if (!OPTIONS.has(name)) return undefined;
   const asksForNothing = name === 'durability' ? Number(value) === 1 : isZero(value);
   return asksForNothing

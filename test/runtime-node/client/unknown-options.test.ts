@@ -134,6 +134,7 @@ describe('an unknown field of a REST request', () => {
     ['kv/try-set-many', { items: [{ key, durabilty: 0 }] }, 'items[].durabilty'],
     ['kv/try-set-many', { items: [{ key }], durability: 0 }, 'no effect here'],
     ['kv/try-delete', { key, revision: 3 }, 'no effect here'],
+    ['kv/try-delete', { key, value: 'YQ==' }, 'send compareValue'],
     ['kv/get-by-bucket', { prefixKey: 'rest', limit: 3 }, 'no effect here'],
     ['ranges/register', { keySpace: 'rest', dryRun: true }, 'no effect here'],
   ])('is refused by %s in %j', async (path, body, advice) => {

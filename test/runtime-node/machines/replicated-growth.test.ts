@@ -84,7 +84,9 @@ it('nodes tell when they gain and lose the lead, with rising terms, and the last
   await expect(last.read('members', undefined, { timeoutMs: 300 })).rejects.toMatchObject({
     code: 'unavailable',
   });
-  await expect(last.read('members', undefined, { read: 'lease' as never })).rejects.toThrow("or 'stale'");
+  await expect(last.read('members', undefined, { read: 'lease' as never })).rejects.toThrow(
+    'read cannot be "lease"',
+  );
 });
 
 it('a node takes a backup that `wavetank restore` restores', async () => {

@@ -11,6 +11,7 @@ const COMMON_FIELDS = [
   'durability',
   'operationIdHigh',
   'operationIdLow',
+  'mark',
   'transactionId',
   'coordinatorKey',
   'readTimestamp',

@@ -203,9 +203,7 @@ it('bad parameters are refused with the reason', async () => {
 
   await expect(run.describe({ steps: 1_001 })).rejects.toMatchObject(refusal('at most 1000'));
   await expect(run.describe({ before: -1 })).rejects.toMatchObject(refusal('before must be a whole number'));
-  await expect(idsOf(client.runs(review, { status: 'open' as never }))).rejects.toMatchObject(
-    refusal('running, done'),
-  );
+  expect(() => client.runs(review, { status: 'open' as never })).toThrow('status cannot be "open"');
   await expect(idsOf(client.runs(unknown))).rejects.toMatchObject(refusal('it hosts: review, long'));
   expect(() => client.workflow(echo as never, 'a')).toThrow('defineWorkflow');
   expect(() => client.runs(echo)).toThrow('defineWorkflow');

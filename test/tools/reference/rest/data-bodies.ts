@@ -36,7 +36,7 @@ interface Identified {
   operationIdHigh?: number | string;
   /** The lower 64 bits of the operation id. In a transaction the id must not be 0. @default 0 */
   operationIdLow?: number | string;
-  /** With an operation id, outside a transaction: the `mark` of an earlier answer of the partition, or `0.0` to get one. The write is refused if the partition has forgotten writes since then. The answer has the fields of [marks](../retries.md#marks-over-rest). */
+  /** Only for a write with an operation id, outside a transaction: the `mark` of an earlier answer of the partition, or `0.0` to get one. The write is refused if the partition has forgotten writes since then. The answer has the fields of [marks](../retries.md#marks-over-rest). */
   mark?: string;
 }
 

@@ -64,7 +64,7 @@ export interface Routes {
   /** Read the keys with a prefix from all partitions. @example {"prefixKey":"us"} */
   'POST /v1/kv/scan-all-by-prefix': { body: data.BucketRequest; answer: data.RowsAnswer };
 
-  /** Acquire a lock. @group Locks @example {"resource":"jobs/nightly","owner":"d29ya2VyLTE=","expiresMs":600000} */
+  /** Acquire a lock. It lasts at least `grantedMs` from your first attempt. That is 0 if the owner held it already, and has got no new lease. @group Locks @example {"resource":"jobs/nightly","owner":"d29ya2VyLTE=","expiresMs":600000} */
   'POST /v1/locks/try-lock': { body: data.LockRequest; answer: data.GrantAnswer };
   /** Give a lock a new lease. @example {"resource":"jobs/nightly","owner":"d29ya2VyLTE=","expiresMs":600000} */
   'POST /v1/locks/try-extend': { body: data.ExtendLockRequest; answer: data.GrantAnswer };
