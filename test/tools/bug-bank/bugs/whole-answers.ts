@@ -1,8 +1,9 @@
 /** Mistakes by which a node drops a part of a request or of its answer. */
 
-import { bugsOf, edit, type Bug } from './bug.js';
+import { bugsOf, edit, under, type Bug } from './bug.js';
 
 const bug = bugsOf('state machine');
+const ofPort = bugsOf('runtime');
 const ofSessions = bugsOf('transactions');
 
 const PORT = 'runtime-node/store/service/calls/range.ts';
@@ -26,19 +27,25 @@ export const WHOLE_ANSWERS: readonly Bug[] = [
       "const conditions = operation.type === 'Set' ? operation : undefined;",
     ),
   ),
-  bug(
-    'listing-is-cut-in-silence',
-    'the client port cuts the keys of a bucket at its limit, and answers as if they were all',
-    edit(
-      PORT,
-      'return tooLarge(`the bucket has more than ${listingRows} keys`);',
-      'return { ...done, items: done.items.slice(0, listingRows) };',
+  under(
+    'runtime',
+    ofPort(
+      'listing-is-cut-in-silence',
+      'the client port cuts the keys of a bucket at its limit, and answers as if they were all',
+      edit(
+        PORT,
+        'return tooLarge(`the bucket has more than ${listingRows} keys`);',
+        'return { ...done, items: done.items.slice(0, listingRows) };',
+      ),
     ),
   ),
-  bug(
-    'bucket-has-foreign-keys',
-    'the client port reads the name of a bucket as a plain prefix within its partition',
-    edit(PORT, 'place === undefined ? scanOfBucket(prefix) : { prefix, ...place }', '{ prefix, ...place }'),
+  under(
+    'runtime',
+    ofPort(
+      'bucket-has-foreign-keys',
+      'the client port reads the name of a bucket as a plain prefix within its partition',
+      edit(PORT, 'place === undefined ? scanOfBucket(prefix) : { prefix, ...place }', '{ prefix, ...place }'),
+    ),
   ),
   ofSessions(
     'script-listing-is-cut',
