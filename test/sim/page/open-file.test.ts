@@ -43,17 +43,8 @@ describe('a trace', () => {
     expect(replayed.cluster).toEqual(simulated.cluster);
   });
 
-  it.each([
-    [2, 'matches the record'],
-    [3, 'sim --scenario'],
-    [4, 'matches the record'],
-    [6, 'matches the record'],
-    [7, 'matches the record'],
-    [8, 'matches the record'],
-    [9, 'matches the record'],
-    [10, 'matches the record'],
-  ])('of the release with format %i opens', (format, note) => {
-    expect(endOf(readFileSync(`traces/format-${format}.jsonl`)).notes[0]).toContain(note);
+  it.each([2, 3, 4, 6, 7, 8, 9, 10])('of the release with format %i opens', (format) => {
+    expect(endOf(readFileSync(`traces/format-${format}.jsonl`)).notes[0]).toContain('sim --scenario');
   });
 
   it('may be saved by Windows', () => {
