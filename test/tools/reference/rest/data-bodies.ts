@@ -36,6 +36,9 @@ interface Identified {
   operationIdHigh?: number | string;
   /** The lower 64 bits of the operation id. In a transaction the id must not be 0. @default 0 */
   operationIdLow?: number | string;
+}
+
+interface Marked extends Identified {
   /** Only for a write with an operation id, outside a transaction: the `mark` of an earlier answer of the partition, or `0.0` to get one. The write is refused if the partition has forgotten writes since then. The answer has the fields of [marks](../retries.md#marks-over-rest). */
   mark?: string;
 }
@@ -86,7 +89,7 @@ interface Routed extends Served {
   route: RouteHint | null;
 }
 
-export interface KeyRequest extends InTransaction {
+export interface KeyRequest extends InTransaction, Marked {
   /** The key. */
   key: string;
 }
@@ -152,7 +155,7 @@ export interface SetManyRequest {
 
 export interface DeleteManyRequest extends Identified {
   /** The keys. In a transaction, each item has the same `transactionId`. */
-  items: (Stored & Identified & Conditions & Pick<KeyRequest, 'key' | 'transactionId' | 'coordinatorKey'>)[];
+  items: (Stored & Marked & Conditions & Pick<KeyRequest, 'key' | 'transactionId' | 'coordinatorKey'>)[];
   /** The key with which the transaction of the items was started. */
   coordinatorKey?: string;
 }
@@ -216,7 +219,7 @@ export interface PageAnswer extends Served {
   hasMore: boolean;
 }
 
-export interface GetLockRequest extends Stored, Identified {
+export interface GetLockRequest extends Stored, Marked {
   /** The name of the lock. */
   resource: string;
 }
@@ -257,7 +260,7 @@ export interface LockInfoAnswer extends LockAnswer {
   expires: Time;
 }
 
-export interface SequenceRequest extends Identified {
+export interface SequenceRequest extends Marked {
   /** The name of the sequence. */
   name: string;
   /** Must be 1 or omitted: sequences are persistent. @default 1 */
@@ -322,7 +325,7 @@ export interface SequenceAnswer extends Routed {
   revision: number;
 }
 
-export interface AcquireHoldRequest extends Identified {
+export interface AcquireHoldRequest extends Marked {
   /** Identifies the holder. */
   holderId: string;
   /** The time that must stay readable. */
@@ -336,9 +339,9 @@ interface OfHold {
   holdId: string;
 }
 
-export interface RenewHoldRequest extends OfHold, Identified, Pick<AcquireHoldRequest, 'leaseMs'> {}
+export interface RenewHoldRequest extends OfHold, Marked, Pick<AcquireHoldRequest, 'leaseMs'> {}
 
-export interface ReleaseHoldRequest extends OfHold, Identified {}
+export interface ReleaseHoldRequest extends OfHold, Marked {}
 
 export interface RenewHoldAnswer extends Result {
   leaseExpiry: Time;
@@ -502,7 +505,7 @@ export interface ScriptAnswer extends Served, WithValue {
   values: (WithValue & Version & { key: string | null; expires: Time })[];
 }
 
-export interface EntityMessageRequest extends Identified {
+export interface EntityMessageRequest extends Marked {
   /** The entity's key: `__kahuna:entity:NAME:ID`. */
   key: string;
   /** The message, encoded by the entity's codec. @format byte */
