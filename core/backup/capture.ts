@@ -207,7 +207,7 @@ function* captureLocks({ images, after, since, writer }: Capture): Task<void> {
   for (let seen = 1; yield* nextEntry(locks); seen += 1) {
     const lock = locks.value as LockEntry;
     const { fencingToken, lastModified, owner, lapsed } = lock;
-    const held = owner !== null && !lapsed && hasHeldLocks(images) && { owner, expiresMs: longestOf(lock) };
+    const held = owner !== null && !lapsed && hasHeldLocks(images) && { expiresMs: longestOf(lock) };
     if (held || isLater(lastModified, since))
       yield* writeRecord(writer, { type: 'Lock', name: locks.key, fencingToken, ...held });
     if (seen % LOCKS_BETWEEN_PAUSES === 0) yield PAUSE;

@@ -20,7 +20,6 @@ import { message } from '../wire/schema/message.js';
 import { oneOf } from '../wire/schema/one-of.js';
 import { explicitUnsigned, optional } from '../wire/schema/optional.js';
 import { optionalPart, part, repeated } from '../wire/schema/parts.js';
-import { bytes, readKeptValue } from '../wire/schema/values.js';
 import { checkedExpiry, checkedKey } from '../wire/values.js';
 
 export type BackupRecord = PartitionRecord | KeyRecord | VersionRecord | LockRecord | SequenceRecord;
@@ -73,7 +72,6 @@ export interface LockRecord {
   readonly name: string;
   readonly fencingToken: number;
   /** Only for a lock that is held; a restored lease has no owner. Every backup of a chain has all such locks. */
-  readonly owner?: Uint8Array;
   readonly expiresMs?: number;
 }
 
@@ -131,8 +129,7 @@ const RECORD = oneOf<BackupRecord>({
       type: 'Lock',
       name: text(1, checkedKey),
       fencingToken: unsigned(2),
-      owner: optional(bytes(3, readKeptValue)),
-      expiresMs: optional(unsigned(4, checkedExpiry)),
+      expiresMs: optional(unsigned(3, checkedExpiry)),
     }),
   ],
   Sequence: [5, message<SequenceRecord>('Sequence', { type: 'Sequence', entry: part(1, SEQUENCE_ENTRY) })],

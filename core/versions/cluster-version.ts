@@ -152,7 +152,7 @@ export const CLUSTER_VERSIONS = {
       'lockClaims',
       // A write carries its client's mark, and is refused if the retry records since then are gone.
       'marks',
-      // Backups have the owners and leases of held locks.
+      // Backups have the leases of held locks.
       'locksInBackups',
       // A key also ends by its date, unless it is marked as undated. Probes carry clocks.
       'keyDates',
