@@ -113,10 +113,10 @@ function explainCancelling(handling: Handling): void {
   if (replay.branches.outcome === 'cancelled') return handling.host.warn(waitForLoser(handling));
   const steps = [...replay.branches.open.values()];
   // Choose the step to name in the warning. If the cancellation has not reached this run's code yet, look for a cancelled child
-  // run, whose code may have caught it.
-  const step = isCancellationAhead(replay.branches)
-    ? steps.find(({ wanted, stoppedBy }) => wanted.step === 'child' && stoppedBy !== undefined)
-    : steps[0];
+  // run, whose code may have caught it. After an `again`, the code may be in the clean-up of the first cancellation.
+  const isAhead = isCancellationAhead(replay.branches);
+  const child = steps.find(({ wanted, stoppedBy }) => wanted.step === 'child' && stoppedBy !== undefined);
+  const step = isAhead ? (child ?? (handling.run.cancels === undefined ? undefined : steps[0])) : steps[0];
   if (step === undefined) return;
   handling.host.warn(
     `the run was cancelled before, and is now at step ${step.place}, "${describeStep(step.wanted).slice(0, 100).toWellFormed()}". ` +

@@ -113,7 +113,10 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
     const { node, name, lease, atMs, answeredMs, what, overdueBefore = -Infinity } = use;
     if (lease === undefined || lease.expiresMs === 0) return;
     const overdueMs = lease.isUndated === true ? 0 : overdueBefore - (lease.expires?.wall ?? Infinity);
-    if (overdueMs > 0)
+    // A command that is proposed before the key's write is applied is concurrent with that write, and may take effect right after it.
+    const { start, appliedAtMs } = leadership;
+    const isConcurrent = lease.armedAt >= start && (appliedAtMs[lease.armedAt - start] ?? Infinity) >= atMs;
+    if (overdueMs > 0 && !isConcurrent)
       throw new PropertyBroken(
         'no key outlives its date',
         `group ${reference.group}, node ${node}: ${what} ${name}, although the clocks of a majority have been well past its date for ${Math.ceil(overdueMs)} ms`,

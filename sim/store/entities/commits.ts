@@ -21,7 +21,7 @@ import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js'
 import { findStoredRetry as findRetry } from '../../../core/wire/records/retry-blocks.js';
 import { PropertyBroken } from '../../world/state.js';
 import { namedIn, type LogEntry } from '../../../core/operations/log-entry.js';
-import { createReference, effectFor, execute } from '../check/reference/reference.js';
+import { createCluster, createReference, effectFor, execute } from '../check/reference/reference.js';
 import type { Reference } from '../check/reference/state.js';
 
 export interface Commit {
@@ -54,6 +54,8 @@ export function watchCommits(
   tinyWindow?: number,
 ): CommitWatch {
   const references: Reference[] = [];
+  // A range moves from one reference to another.
+  const cluster = createCluster(0, references);
   const applied = new Map<number, number>();
   /** The newest write of each row (a part of a record that is stored under its own key), by the key of the entity and then of the row. */
   const rows = new Map<string, Map<string, RowWrite>>();
@@ -81,7 +83,9 @@ export function watchCommits(
           applied.set(group, index);
           const entry = entryIn(earlier, now, index);
           const reference =
-            tinyWindow === undefined ? undefined : (references[group] ??= createReference(group, true));
+            tinyWindow === undefined
+              ? undefined
+              : (references[group] ??= createReference(group, true, cluster));
           if (reference !== undefined) execute(reference, entry, tinyWindow as number);
           const outcomeOf = (requestId: RequestId): Outcome | undefined => {
             if (reference === undefined) {

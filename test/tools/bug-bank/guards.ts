@@ -290,4 +290,19 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['check-counts-unrecorded-founder'],
     breaks: 'liveness',
   },
+  {
+    scenario: 'cancel-after-again',
+    mistakes: ['cancel-after-again-is-silent'],
+    breaks: 'a cancellation has an effect, or says why not',
+  },
+  {
+    scenario: 'date-of-unapplied-write',
+    mistakes: ['check-dates-unapplied-write'],
+    breaks: 'no key outlives its date',
+  },
+  {
+    scenario: 'range-moves-beside-entities',
+    mistakes: ['check-forgets-source-of-range'],
+    breaks: 'a key has one owner',
+  },
 ];

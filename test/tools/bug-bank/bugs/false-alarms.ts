@@ -164,4 +164,18 @@ export const FALSE_ALARMS: readonly Bug[] = [
     'a cluster counts as founded before the disks of a majority have recorded that',
     edit('sim/store/identities.ts', '(isRecorded || lost.has(folder))', 'true'),
   ),
+  falseAlarm(
+    'check-dates-unapplied-write',
+    'a read is expected to end a key by its date, although it was proposed before the write of that key was applied',
+    edit('sim/store/check/end-rules.ts', 'overdueMs > 0 && !isConcurrent', 'overdueMs > 0'),
+  ),
+  falseAlarm(
+    'check-forgets-source-of-range',
+    'with a tiny retry window, the checks of entities do not know the partition that has ceded a range',
+    edit(
+      'sim/store/entities/commits.ts',
+      'createReference(group, true, cluster)',
+      'createReference(group, true)',
+    ),
+  ),
 ];

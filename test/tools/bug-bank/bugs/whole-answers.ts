@@ -74,4 +74,13 @@ export const WHOLE_ANSWERS: readonly Bug[] = [
       "key !== ''",
     ),
   ),
+  bug(
+    'cancel-after-again-is-silent',
+    'a second cancellation gives no warning while one with `again` waits for the end of a clean-up',
+    edit(
+      'core/workflows/control.ts',
+      'handling.run.cancels === undefined ? undefined : steps[0]',
+      'undefined',
+    ),
+  ),
 ];
