@@ -9,11 +9,16 @@ import type { Connections, Outcome } from '../../../client/common/http-connectio
 import { reach } from '../../../facts/facts.js';
 import { below, oneOf } from './chance.js';
 
+export interface Sent {
+  readonly request: string;
+  readonly at: number;
+}
+
 export interface LateConnections extends Connections {
   /** Resolves when each request that is held back now has been delivered. */
   delivered(): Promise<void>;
-  /** The milliseconds since the client has last sent a request with this text; 0 if that was not lately. */
-  sinceLastSent(text: string): number;
+  /** The client's newest request with this text; undefined if it has sent none lately. */
+  lastSent(text: string): Sent | undefined;
 }
 
 /** A request is held until the client has got this many further answers. */
@@ -29,7 +34,7 @@ export function withLateRequests(connections: Connections, percent: number): Lat
   const unused = new Set(Object.keys(WRITE_ROUTES));
   const waits = new Set<{ left: number; readonly end: () => void }>();
 
-  const sent: { readonly request: string; readonly at: number }[] = [];
+  const sent: Sent[] = [];
 
   function countAnswer(): void {
     for (const wait of waits) if ((wait.left -= 1) === 0) wait.end();
@@ -93,8 +98,7 @@ export function withLateRequests(connections: Connections, percent: number): Lat
   return {
     ...connections,
     delivered: () => Promise.all(held).then(() => undefined),
-    sinceLastSent: (text) =>
-      performance.now() - (sent.findLast(({ request }) => request.includes(text))?.at ?? performance.now()),
+    lastSent: (text) => sent.findLast(({ request }) => request.includes(text)),
     ask(url, request, done, streaming) {
       if (sent.push({ request, at: performance.now() }) > REMEMBERED_REQUESTS) sent.shift();
       // A joined request has the route of each call in its body.

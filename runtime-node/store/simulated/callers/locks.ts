@@ -36,6 +36,18 @@ async function acquire(name: string, options: AcquireOptions): Promise<Lock> {
   return lock;
 }
 
+/** Compares a new handle with the last request for its lease. After late answers, the client asks for more than its caller did. */
+function reportLease(handle: Lock, owner: string): void {
+  const before = `"owner":"${Buffer.from(owner).toString('base64')}","expiresMs":`;
+  const sent = connections.lastSent(before);
+  tell({
+    type: 'counts',
+    leftMs: handle.leftMs(),
+    sinceSentMs: sent === undefined ? 0 : performance.now() - sent.at,
+    askedMs: sent === undefined ? LEASE_MS : Number.parseInt(sent.request.split(before)[1] ?? '', 10),
+  });
+}
+
 /** Each acquisition has an owner of its own, so the history says who held the lock when. */
 export async function holdAsNewOwner(): Promise<void> {
   const owner = unique();
@@ -47,8 +59,7 @@ export async function holdAsNewOwner(): Promise<void> {
   });
   const held = lock;
   if (held?.isAcquired !== true) return;
-  const sinceSentMs = connections.sinceLastSent(Buffer.from(owner).toString('base64'));
-  tell({ type: 'counts', leftMs: held.leftMs(), sinceSentMs, askedMs: LEASE_MS });
+  reportLease(held, owner);
   await sleep(below(2 * LEASE_MS));
   await call('lock', 'job', { owner, request: { type: 'release' } }, async () => ({
     type: (await held.release()) ? 'released' : 'refused',
