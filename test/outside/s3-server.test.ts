@@ -56,7 +56,8 @@ it(
     const admin = new S3Client({
       endpoint,
       region,
-      credentials,
+      // The SDK adds a field to this object.
+      credentials: { ...credentials },
       forcePathStyle: true,
       defaultsMode: 'legacy',
     });
