@@ -8,7 +8,6 @@ import { fifoPop } from '../../collections/fifo.js';
 import { mapDelete, mapSet } from '../../collections/ordered-map.js';
 import { outboxChanges } from '../../entities/outbox-changes.js';
 import type { EntityRecord, Outgoing } from '../../entities/record.js';
-import { repliesOf } from '../../keys/row-keys.js';
 import { entityNamed } from '../../machine/entity.js';
 import { revision } from '../../machine/units.js';
 import { KeyValueCode, SetFlag, type SetOperation } from '../../operations/command.js';
@@ -25,7 +24,7 @@ import { groupView } from '../views.js';
 import type { Claim } from './admission.js';
 import { finish, putOff, skip, submit } from './calls.js';
 import { attemptFailed } from './courier.js';
-import { keepReply } from './kept-replies.js';
+import { keepReply, scanOfReplies } from './kept-replies.js';
 import { noteLackOfVersion } from './lacking.js';
 import { noteUndelivered } from './lines.js';
 import { countItems } from './outbox-room.js';
@@ -106,15 +105,8 @@ export function conclude(
   if (refused !== undefined) return refuse(turn, own, job, refused);
   if (earlier === undefined) return skip(turn, own, place, call);
   if (earlier !== 'kept') return recall(turn, own, place, call, earlier);
-  const prefix = repliesOf(place.key, call.requestId);
-  submit(turn, own, place, 'reply', call, { type: 'Scan', prefix, limit: MAX_REPLIES, mode: 'stale' });
+  submit(turn, own, place, 'reply', call, scanOfReplies(place, call));
 }
-
-/**
- * The maximum number of stored replies that are read for one idempotency key. There can be several: a key that is reused after
- * its expiry may have old replies that are not removed yet.
- */
-const MAX_REPLIES = 64;
 
 function propose(
   turn: Turn,

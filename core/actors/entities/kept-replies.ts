@@ -14,6 +14,7 @@ import { NO_ENTITY_RECORD, type EntityRecord } from '../../entities/record.js';
 import { repliesOf, replyKey } from '../../keys/row-keys.js';
 import type { Entity } from '../../machine/entity.js';
 import type { RowWrite } from '../../operations/command.js';
+import type { ScanOperation } from '../../operations/key-value-command.js';
 import { mayHaveKey } from '../../partition/paging/key-presence.js';
 import { encodeKeptReply } from '../../wire/records/entity-record.js';
 import type { Turn } from '../turn.js';
@@ -21,6 +22,7 @@ import { groupView } from '../views.js';
 import type { Call, EntityPlace } from './state.js';
 
 const DEFAULT_KEY_MS = 86_400_000;
+const REPLIES_AT_ONCE = 64;
 
 export function mayHaveReply(
   turn: Turn,
@@ -30,6 +32,12 @@ export function mayHaveReply(
   return (
     keepsReply === 'unchecked' && mayHaveKey(groupView(turn, group).partition, repliesOf(key, requestId))
   );
+}
+
+/** Reads a page of the replies to one idempotency key. A key that was used again may have many expired ones that are not removed yet. */
+export function scanOfReplies({ key }: EntityPlace, { requestId }: Call, after?: string): ScanOperation {
+  const from = after === undefined ? {} : { from: { key: after, inclusive: false } };
+  return { type: 'Scan', prefix: repliesOf(key, requestId), limit: REPLIES_AT_ONCE, mode: 'stale', ...from };
 }
 
 /** Builds the row that stores the reply to a call with an idempotency key. */

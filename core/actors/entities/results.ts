@@ -19,8 +19,9 @@ import type { Answer } from '../../partition/contents.js';
 import { decodeEntityRecord, decodeKeptReply } from '../../wire/records/entity-record.js';
 import { executed } from '../answer.js';
 import type { Turn } from '../turn.js';
-import { finish, putOff } from './calls.js';
+import { finish, putOff, submit } from './calls.js';
 import { outboxCommitted } from './courier.js';
+import { scanOfReplies } from './kept-replies.js';
 import { noteUndelivered } from './lines.js';
 import { countItems } from './outbox-room.js';
 import {
@@ -134,6 +135,8 @@ export function replyLoaded(
   const page = pageIn(result);
   if (page === undefined) return finish(turn, own, place, call, retryAfter(result));
   const row = page.items.findLast(({ key }) => expiryOfReply(key) >= turn.now.wall);
+  if (row === undefined && page.hasMore)
+    return submit(turn, own, place, 'reply', call, scanOfReplies(place, call, page.lastKey));
   if (row === undefined) {
     const calls = mapSet<Call>(activation.calls, requestId, { ...call, keepsReply: 'new' });
     return changeActivation(own, place, { calls, queue: fifoPush(activation.queue, requestId) });

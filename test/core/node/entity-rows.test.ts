@@ -217,6 +217,27 @@ describe.each([{}, { maxKeyBytesInMemory: 1 }])('an idempotency key, with %o,', 
     expect(app.partition().removed).toBeUndefined();
     expect(deposit(app, 'first')).toMatchObject({ value: dataCodec().encode(200) });
   });
+
+  it('is found behind any number of its expired replies', () => {
+    const meter = defineEntity<{ count: number }, null, number>({
+      name: 'meter',
+      idempotencyKeyMs: 100,
+      initial: { count: 0 },
+      receive: (state, _, { reply }) => reply((state.count += 1)),
+    });
+    const app = startApplication([meter], { retryWindow: 1, ...options }, 1);
+    const tick = () => {
+      // These writes make the retry table forget the key.
+      for (let i = 0; i < 3; i += 1) app.ask('meter/2', null);
+      return app.ask('meter/1', null, { keepsReply: true }, 'tick')?.value;
+    };
+    for (let i = 0; i < 70; i += 1) {
+      tick();
+      app.cluster.pass(101);
+    }
+
+    expect([tick(), tick()]).toEqual([dataCodec().encode(71), dataCodec().encode(71)]);
+  });
 });
 
 it('only idempotency keys get a row', () => {

@@ -27,6 +27,7 @@ import { LEAN_SEEDS } from './bugs/lean-seeds.js';
 import { OVERLOAD } from './bugs/overload.js';
 import { SETTLING_BY_TEST } from './bugs/settling.js';
 import { PROJECT_FILES } from './bugs/project-files.js';
+import { RETRIES_BY_TEST } from './bugs/retries.js';
 import { WRONG_TYPES } from './bugs/wrong-types.js';
 import { READERS } from './bugs/readers.js';
 import { RECORDINGS } from './bugs/recordings.js';
@@ -73,6 +74,7 @@ const ALL = [
     SUPERVISION,
     SETTLING_BY_TEST,
     WRONG_TYPES,
+    RETRIES_BY_TEST,
   ].flatMap((byTest) => Object.values(byTest).flat()),
 ];
 const MOST_SEEDS = 60;

@@ -51,3 +51,13 @@ export const RETRIES: readonly Bug[] = [
     edit('core/partition/allocation-rows.ts', 'expiryOfReply(row) >= nowMs', 'nowMs < 0'),
   ),
 ];
+
+export const RETRIES_BY_TEST: Readonly<Record<string, readonly Bug[]>> = {
+  'test/core/node/entity-rows.test.ts': [
+    bug(
+      'reply-behind-expired-ones',
+      'an entity reads only the first page of the replies to an idempotency key, and handles the message again',
+      edit('core/actors/entities/results.ts', 'row === undefined && page.hasMore', 'page.hasMore === null'),
+    ),
+  ],
+};
