@@ -229,14 +229,15 @@ describe.each([{}, { maxKeyBytesInMemory: 1 }])('an idempotency key, with %o,', 
     const tick = () => {
       // These writes make the retry table forget the key.
       for (let i = 0; i < 3; i += 1) app.ask('meter/2', null);
-      return app.ask('meter/1', null, { keepsReply: true }, 'tick')?.value;
+      return app.ask('meter/1', null, { keepsReply: true }, 'tick');
     };
     for (let i = 0; i < 70; i += 1) {
       tick();
       app.cluster.pass(101);
     }
 
-    expect([tick(), tick()]).toEqual([dataCodec().encode(71), dataCodec().encode(71)]);
+    const value = dataCodec().encode(71);
+    expect([tick(), tick()]).toMatchObject([{ value }, { value }]);
   });
 });
 
