@@ -10,7 +10,9 @@ import { finish, mixWord } from '../data/digest.js';
 import { drafts, withoutDrafts } from '../data/drafts.js';
 import { checkDurability, restore, writeChanges, type ListPlaces } from './actor-records.js';
 import type { Actor, Addressable, ProtocolContext, SendTime } from './actor.js';
-import { carrying, unknownFields } from './definition-fields.js';
+import { problemWithFields } from './definition-fields.js';
+import { ANY, type Known } from './known-options.js';
+import { FLAG, FUNCTION } from './value-checks.js';
 import { offeringLayouts } from './list-layout.js';
 import type {
   HostEffect,
@@ -94,23 +96,24 @@ interface Member {
   readonly splitsLists: boolean;
 }
 
-const ACTOR_FIELDS = [
-  'initial',
-  'durable',
-  'durableFields',
-  'start',
-  'request',
-  'receive',
-  'timeout',
-  'settle',
-];
+const ACTOR_FIELDS: Known<Actor<object, Addressable>> = {
+  initial: ANY,
+  // `checkDurability` has the remedies for a list in `durable`, and for `durableFields`.
+  durable: (given, name) => (Array.isArray(given) ? undefined : FLAG(given, name)),
+  durableFields: ANY,
+  start: FUNCTION,
+  request: FUNCTION,
+  receive: FUNCTION,
+  timeout: FUNCTION,
+  settle: FUNCTION,
+};
 const MAX_DELIVERIES = 100_000;
 const RANDOM_VALUES = 0x1_0000_0000;
 
 /**
  * Builds a machine from actors. It delivers their messages, runs their timers and stores their durable state.
  *
- * @throws TypeError when several actors take requests, or `durableFields` does not fit an actor.
+ * @throws TypeError when an actor has an unknown field, several actors take requests, or `durableFields` does not fit an actor.
  */
 export function createMachine<Given extends Actors>({
   actors,
@@ -119,6 +122,10 @@ export function createMachine<Given extends Actors>({
   neighbours,
 }: MachineOptions<Given>): ActorMachine<Given> {
   const all: readonly (readonly [string, AnyActor])[] = Object.entries(actors);
+  for (const [name, actor] of all) {
+    const problem = problemWithFields(actor, ACTOR_FIELDS);
+    if (problem !== undefined) throw new TypeError(`createMachine: the actor "${name}": ${problem}`);
+  }
   const fronts = all.filter(([, actor]) => actor.request !== undefined).map(([name]) => name);
   if (fronts.length > 1)
     throw new TypeError(
@@ -137,12 +144,7 @@ export function createMachine<Given extends Actors>({
   };
   const whole = machineOf(member);
   const layouts = offeringLayouts({ whole, byEntry: machineOf({ ...member, splitsLists: true }) });
-  // Warn only about unknown functions, which may be misspelt handlers. Other unknown fields are the user's own data, such as
-  // `timeoutMs`.
-  const strays = all
-    .flatMap(([name, actor]) => unknownFields(`the actor "${name}"`, actor, ACTOR_FIELDS))
-    .filter(({ value }) => typeof value === 'function');
-  return { ...whole, ...layouts, ...carrying(strays) } as unknown as ActorMachine<Given>;
+  return { ...whole, ...layouts } as unknown as ActorMachine<Given>;
 }
 
 function machineOf(member: Member): Machine<AnyState, Addressable, unknown, unknown, unknown> {

@@ -1,107 +1,86 @@
-/** Checks that the definitions of entities, effects and workflows have in common. */
+/**
+ * The checks that all definitions have in common. A definition has only known fields of the right types: Wavetank cannot tell a
+ * helper from a misspelt `authorize`, so it takes neither.
+ */
 
-import { isNearly } from './spelling.js';
+import { problemWith, problemWithOptions, type Rule, type Unknown } from './known-options.js';
+import { isRecord, mustBe, typeInWords, withMethods, type Check } from './value-checks.js';
 
 export const ENTITY_NAME: RegExp = /^[\w-]{1,64}$/;
 
-const WARNINGS = Symbol.for('wavetank.warnings');
-const UNKNOWN = Symbol.for('wavetank.unknownFields');
+/** By the text of a remedy: the names of fields that belong to another place. */
+export type Places = Readonly<Record<string, readonly string[]>>;
 
-/** A field of a definition that Wavetank does not know. It may be the user's own, or a misspelt limit or check. */
-export interface UnknownField {
-  readonly owner: string;
-  readonly field: string;
-  readonly known: readonly string[];
-  /** The known fields that the definition does not have. */
-  readonly unused: readonly string[];
-  /** The field's value; undefined if the field is a getter. */
-  readonly value: unknown;
-  /** The definition has other code that can read the field through `this`, so it may be the user's helper or data. */
-  readonly mayBeOwn: boolean;
-  /** The definition has the text `this.NAME`. Release 0.6.0 accepted such a field under any name, and its programs must keep working. */
-  readonly wasAccepted: boolean;
+const OWN_FIELD = 'If it is your own helper or data, move it out of the definition.';
+
+function unknownField(places: Places = {}): Unknown {
+  return (name, advice) => {
+    const place = Object.keys(places).find((remedy) => places[remedy]?.includes(name) === true);
+    return `there is no field "${name}". ${place === undefined ? advice : `${place}.`} ${OWN_FIELD}`;
+  };
 }
 
-/**
- * The fields of a user's definition that are not in `known`. If the definition is an instance of a class, its methods count as fields.
- *
- * @param isThis whether Wavetank calls the definition's functions as its methods.
- */
-export function unknownFields(
-  owner: string,
-  definition: object,
-  known: readonly string[],
-  isThis = true,
-): UnknownField[] {
-  const members = [...new Map([...methodsOf(definition), ...membersOf(definition, Object.keys(definition))])];
-  const unknown = members.filter(([field]) => !known.includes(field));
-  if (unknown.length === 0) return [];
-  const unused = known.filter((field) => !(field in definition));
-  const functions = members.filter(([, value]) => typeof value === 'function');
-  // An arrow function in a field of a class has the instance as its `this`, however it is called.
-  const readers = isThis || isInstance(definition) ? functions : [];
-  return unknown.map(([field, value]) => ({
-    owner,
-    field,
-    known,
-    unused,
-    value,
-    mayBeOwn: readers.some(([name]) => name !== field),
-    wasAccepted: functions.some(([, code]) => usesOfThis(code).includes(`this.${field}`)),
-  }));
+/** Describes the first field that is unknown or of a wrong type, or else those that are missing. @param known a table of `known-options.ts`. */
+export function problemWithFields(definition: unknown, known: object, places?: Places): string | undefined {
+  if (!isRecord(definition)) return `it takes an object, not ${typeInWords(definition)}`;
+  return problemWithOptions(fieldsOf(definition), known, '', unknownField(places));
 }
 
-function usesOfThis(code: unknown): readonly string[] {
-  return String(code).match(/\bthis\.[\w$]+/g) ?? [];
+/** A plain object with all that a definition has. A spread alone would lose the methods of a class. */
+export function fieldsOf<Definition>(definition: Definition): Definition {
+  const inherited = inheritedNames(definition).map((name): [string, unknown] => {
+    const value: unknown = Reflect.get(definition as object, name);
+    return [name, typeof value === 'function' ? value.bind(definition) : value];
+  });
+  return inherited.length === 0 ? definition : { ...Object.fromEntries(inherited), ...definition };
 }
 
-type Member = readonly [name: string, value: unknown];
-
-function membersOf(owner: object, names: readonly string[]): readonly Member[] {
-  return names.map((name) => [name, Object.getOwnPropertyDescriptor(owner, name)?.value]);
-}
-
-/** The methods that an instance has from its classes. */
-export function methodsOf(instance: object): readonly Member[] {
-  if (!isInstance(instance)) return [];
-  const prototype = Object.getPrototypeOf(instance) as object;
+/** The methods and getters that an instance has from its classes. */
+function inheritedNames(value: unknown): readonly string[] {
+  if (!isRecord(value)) return [];
+  const prototype = Object.getPrototypeOf(value) as object | null;
+  if (prototype === null || Object.getPrototypeOf(prototype) === null) return [];
   const names = Object.getOwnPropertyNames(prototype).filter((name) => name !== 'constructor');
-  return [...methodsOf(prototype), ...membersOf(prototype, names)];
+  return [...inheritedNames(prototype), ...names];
 }
 
-/** Whether a value is an instance of a class, and no plain object or list. */
-export function isInstance(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype !== null && Object.getPrototypeOf(prototype) !== null;
+/** For a part of a definition that has functions, and so may be an instance of a class. */
+export function withFields(known: object): Check {
+  return (given, name) => problemWithOptions(fieldsOf(given), known, `${name}.`, unknownField());
 }
 
-export function warningAbout(stray: UnknownField): string {
-  const { owner, field, known } = stray;
-  const meant = meantBy(stray);
-  return `${owner}: unknown field "${field}" is ignored; the fields are ${known.join(', ')}${meant === undefined ? '' : `. Did you mean "${meant}"?`}`;
+/** For an object whose fields the user names, such as `reads`. A Map, a promise or the methods of a class give no such fields. */
+export function byName(wanted: string, rule: Rule): Check {
+  return (given, name) => {
+    if (!hasEntries(given)) return `${name} must be an object with ${wanted}, not ${typeInWords(given)}`;
+    const [method] = inheritedNames(given);
+    if (method !== undefined)
+      return `${name} has "${method}" as a method of a class, which is never called. Write a plain object with ${wanted}`;
+    return Object.entries(given)
+      .map(([entry, value]) => problemWith(value, rule, `${name}.${entry}`, undefined, unknownField()))
+      .find((problem) => problem !== undefined);
+  };
 }
 
-/** The known field that was probably meant. `migrateCommand` and `migrateMessage` are one thing in two forms, so their first word is enough. */
-export function meantBy({ field, unused }: UnknownField): string | undefined {
-  const firstWord = (name: string): string | undefined => /^[a-z]{7,}(?=[A-Z])/.exec(name)?.[0];
-  return (
-    unused.find((name) => isNearly(field, name)) ??
-    unused.find((name) => firstWord(name) !== undefined && firstWord(name) === firstWord(field))
-  );
+export function hasEntries(value: unknown): value is object {
+  return /^\[object (Object|Array|Module)]$/.test(Object.prototype.toString.call(value));
 }
 
-/**
- * Properties that attach warnings to an entity, effect or machine; spread them into that object. The core cannot print, so a host
- * reads the warnings with `warningsOf`.
- */
-export function carrying(fields: readonly UnknownField[], more: readonly string[] = []): object {
-  const warnings = [...fields.map(warningAbout), ...more];
-  return warnings.length === 0 ? {} : { [WARNINGS]: warnings, [UNKNOWN]: fields };
-}
+export const CHECKS: Check = byName(
+  "functions by name, such as { 'no debt': (…) => … }",
+  mustBe('a function', (given) => typeof given === 'function'),
+);
+export const CODEC: Check = withMethods('a codec with encode and decode', 'encode', 'decode');
+export const ARBITRARY: Check = withMethods('an arbitrary of fast-check, such as fc.nat()', 'generate');
+/** An arbitrary, or a function that makes one from a state. */
+export const DRAWN: Check = (given, name) =>
+  typeof given === 'function' ? undefined : ARBITRARY(given, name);
 
-export function unknownFieldsOf(defined: object): readonly UnknownField[] {
-  return (defined as { readonly [UNKNOWN]?: readonly UnknownField[] })[UNKNOWN] ?? [];
+const WARNINGS = Symbol.for('wavetank.warnings');
+
+/** Attaches warnings to a system; spread the result into it. The core cannot print, so a host reads them with `warningsOf`. */
+export function carrying(warnings: readonly string[]): object {
+  return warnings.length === 0 ? {} : { [WARNINGS]: warnings };
 }
 
 export function warningsOf(defined: object): readonly string[] {

@@ -2,14 +2,16 @@
 
 import { isDraftable, type Draft } from 'immer';
 import {
-  carrying,
-  unknownFields,
+  fieldsOf,
   problemWithCount,
+  problemWithFields,
   problemWithTypeName,
-  type UnknownField,
+  withFields,
 } from './definition-fields.js';
+import { ANY, REQUIRED, type Known } from './known-options.js';
 import { OF_THIS_RELEASE } from './release.js';
 import type { Target } from './target.js';
+import { FUNCTION, isRecord, mustBe, NUMBER, TEXT } from './value-checks.js';
 
 /** The global `AbortSignal` type if the user's program declares one. The core is compiled without it. */
 // eslint-disable-next-line no-restricted-globals -- this names only a type
@@ -37,10 +39,13 @@ export interface EffectDefinition<In, Out, Fake> {
   readonly stopMs?: number;
   /**
    * The whole idempotency key of a call, such as ``{ from: ({ invoice }) => `pay-${invoice}` }``. `run` gets it unchanged, also
-   * after a restore. `from` must be pure, and give 1 to 255 characters. Without it, a key is the same only for the attempts of one call.
+   * after a restore. `from` must be pure, and give 1 to 255 characters.
+   *
+   * With `'perCall'`, each call gets its own key, which is the same in all its attempts. After a restore the call may come again with
+   * another key, so use that only where a repetition does no harm.
    */
-  readonly idempotencyKey?: { from(input: NoInfer<In>): string };
-  /** For programs of release 0.5.0: the part of the input from which a workflow guesses a key. Replace it with `idempotencyKey`, which is ignored beside it. */
+  readonly idempotencyKey: { from(input: NoInfer<In>): string } | 'perCall';
+  /** Only with `'perCall'`: the part of the input from which a workflow makes the key. Running workflows need it to keep their keys. */
   identity?(input: NoInfer<In>): unknown;
   /** Runs on a node, after the call is committed. If it throws, it is tried again with the same `key`. */
   run(input: In, attempt: { readonly key: string; readonly signal: Signal }): Promise<Out>;
@@ -89,18 +94,26 @@ export class EffectError extends Error {
 
 const MAX_TIMEOUT_MS = 3_600_000;
 export const MAX_PAUSE_MS = 86_400_000;
-const FIELDS = [
-  'name',
-  'timeoutMs',
-  'concurrency',
-  'attempts',
-  'backoff',
-  'stopMs',
-  'idempotencyKey',
-  'identity',
-  'run',
-  'fake',
-];
+
+const KEY_CHOICE =
+  'Write `idempotencyKey: { from: (input) => … }` with a text that names the action, such as the number of an invoice. ' +
+  "Or write `idempotencyKey: 'perCall'`: each call then has its own key, as before release 0.8.0, and may act again after a restore";
+const NAMED_KEY = withFields({ from: FUNCTION, [REQUIRED]: ['from'] });
+const PER_CALL = mustBe("{ from } or 'perCall'", (given) => given === 'perCall', KEY_CHOICE);
+
+const FIELDS: Known<EffectDefinition<unknown, unknown, unknown>> = {
+  name: TEXT,
+  timeoutMs: NUMBER,
+  concurrency: NUMBER,
+  attempts: NUMBER,
+  backoff: { firstMs: NUMBER, maxMs: NUMBER },
+  stopMs: NUMBER,
+  idempotencyKey: (given, name) => (isRecord(given) ? NAMED_KEY : PER_CALL)(given, name),
+  identity: FUNCTION,
+  run: FUNCTION,
+  fake: withFields({ initial: ANY, receive: FUNCTION, [REQUIRED]: ['initial', 'receive'] }),
+  [REQUIRED]: ['name', 'timeoutMs', 'run', 'fake'],
+};
 
 /**
  * Defines an effect: a call to an outside service that entities and workflows can make.
@@ -110,19 +123,11 @@ const FIELDS = [
 export function defineEffect<In, Out, Fake>(
   definition: EffectDefinition<In, Out, Fake>,
 ): Effect<In, Out, Fake> {
-  const { kind: _, within: __, ...given } = definition as Effect<In, Out, Fake>;
-  const problem = problemWithEffect(given);
+  const { kind: _, within: __, ...given } = { ...fieldsOf(definition) } as Effect<In, Out, Fake>;
+  const problem = problemWithFields(given, FIELDS) ?? problemWithEffect(given);
   if (problem !== undefined) throw new TypeError(`defineEffect ${JSON.stringify(given.name)}: ${problem}`);
   const effect: Effect<In, Out, Fake> = {
     ...given,
-    ...carrying(
-      [
-        ...unknownFields(`effect "${given.name}"`, given, FIELDS).map(asReleased),
-        ...unknownFields(`the fake of "${given.name}"`, given.fake, ['initial', 'receive']),
-        ...unknownFields(`the backoff of "${given.name}"`, given.backoff ?? {}, ['firstMs', 'maxMs']),
-      ],
-      warningsOfKey(given),
-    ),
     // A node of an earlier release would ignore the key. This mark makes it refuse the effect.
     ...(namesItsKey(given) && OF_THIS_RELEASE),
     kind: 'effect',
@@ -136,39 +141,21 @@ export function defineEffect<In, Out, Fake>(
   return effect;
 }
 
-type KeyFields = Pick<EffectDefinition<never, unknown, unknown>, 'name' | 'idempotencyKey' | 'identity'>;
-
-/** An effect of release 0.5.0 may have its own text or function `idempotencyKey`. It keeps its guessed keys. */
-export function namesItsKey({ idempotencyKey, identity }: KeyFields): boolean {
-  return typeof idempotencyKey?.from === 'function' && identity === undefined;
-}
-
-function warningsOfKey(effect: KeyFields): readonly string[] {
-  if (effect.idempotencyKey === undefined || namesItsKey(effect)) return [];
-  const remedy =
-    typeof effect.idempotencyKey?.from === 'function'
-      ? 'remove identity'
-      : 'write it as `idempotencyKey: { from: ({ invoice }) => invoice }`';
-  return [`effect "${effect.name}": idempotencyKey is ignored, so the keys are guessed; ${remedy}`];
-}
-
-/** A sweep refuses a field that is nearly an unused one. But a name like `idempotencyKey` was free in release 0.5.0. */
-function asReleased(field: UnknownField): UnknownField {
-  return { ...field, unused: field.unused.filter((name) => name !== 'idempotencyKey') };
+export function namesItsKey({ idempotencyKey }: Partial<Pick<Effect<never>, 'idempotencyKey'>>): boolean {
+  return typeof idempotencyKey === 'object';
 }
 
 function problemWithEffect<In, Out, Fake>({
   name,
   timeoutMs,
-  run,
   fake,
   concurrency = 1,
   attempts = 1,
   backoff = {},
   stopMs = 0,
+  idempotencyKey,
   identity,
 }: EffectDefinition<In, Out, Fake>): string | undefined {
-  if (typeof backoff !== 'object' || backoff === null) return 'backoff must be { firstMs, maxMs }';
   const problem =
     problemWithCount('timeoutMs', timeoutMs, MAX_TIMEOUT_MS) ??
     problemWithCount('concurrency', concurrency, 100_000) ??
@@ -178,11 +165,10 @@ function problemWithEffect<In, Out, Fake>({
   if (problem !== undefined) return problem;
   if (!Number.isInteger(stopMs) || stopMs < 0 || stopMs > timeoutMs)
     return `stopMs must be a whole number from 0 to timeoutMs, but is ${stopMs}`;
-  if (identity !== undefined && typeof identity !== 'function')
-    return 'identity must be a function that takes the input, such as `({ invoice }) => invoice`';
-  if (typeof run !== 'function') return 'run must be an async function (input, { key, signal })';
-  if (typeof fake?.receive !== 'function' || !isDraftable(fake.initial))
-    return 'fake must be { initial, receive(state, input, key) }, with an object as `initial`';
+  if (!isDraftable(fake.initial)) return 'fake.initial must be a plain object, an array, a Map or a Set';
+  if (idempotencyKey === undefined) return `"idempotencyKey" is missing. ${KEY_CHOICE}`;
+  if (identity !== undefined && idempotencyKey !== 'perCall')
+    return "identity and idempotencyKey.from exclude each other. Remove identity, or keep the keys that it gives with `idempotencyKey: 'perCall'`";
   return problemWithTypeName(name);
 }
 

@@ -5,12 +5,24 @@ import { dataCodec, type DataCodec } from '../data/codec.js';
 import type { Added } from './added.js';
 import type { Arbitrary } from './arbitrary.js';
 import type { Access, Caller } from './caller.js';
-import { carrying, unknownFields, problemWithCount, problemWithTypeName } from './definition-fields.js';
+import {
+  ARBITRARY,
+  CHECKS,
+  CODEC,
+  DRAWN,
+  fieldsOf,
+  problemWithCount,
+  problemWithFields,
+  problemWithTypeName,
+  type Places,
+} from './definition-fields.js';
 import { isEffect, type AnyEffect } from './effect.js';
+import { ANY, REQUIRED, type Known } from './known-options.js';
 import { problemWithRelease } from './release.js';
 import { problemWithSchema, type Schema } from './standard-schema.js';
 import type { Declined, Supervise } from './supervision.js';
 import type { Target, Then } from './target.js';
+import { FUNCTION, NUMBER, TEXT } from './value-checks.js';
 
 /** The argument of `defineEntity`, which takes a `HandlerContext` as `Context`. */
 export interface EntityDefinition<State, Message, Reply, Context = EntityContext<Message, Reply>> {
@@ -174,60 +186,63 @@ export const DEFAULT_MAX_BYTES: number = 256 << 10;
 export function defineEntity<State, Message, Reply = undefined, Event = never>(
   definition: EntityDefinition<State, Message, Reply, HandlerContext<Message, Reply, Event>>,
 ): Entity<State, Message, Reply, Event> {
-  // The definition may be a spread of an existing entity, so drop the fields that `defineEntity` adds.
-  const { kind: _, of: __, ...given } = definition as Entity<State, Message, Reply, Event>;
-  const { version = 1, codec = dataCodec(), maxBytes = DEFAULT_MAX_BYTES } = definition;
+  // The definition may be a spread of an existing entity or workflow, so leave out the fields that Wavetank has added.
+  const { kind: _, of: __, ...given } = { ...fieldsOf(definition) } as Entity;
+  const { version = 1, codec = dataCodec(), maxBytes = DEFAULT_MAX_BYTES } = given;
   const of = (id: string): EntityAtId => ({ entity, id });
-  // A released definition may keep its own data under this name. That is still ignored, with a warning.
-  const isOwnField =
-    'migrateMessage' in given && !['function', 'undefined'].includes(typeof given.migrateMessage);
-  const known = isOwnField ? FIELDS : [...FIELDS, 'migrateMessage'];
-  const unknown = unknownFields(
-    `entity "${given.name}"`,
-    given,
-    'isWorkflow' in given ? [...known, 'isWorkflow'] : known,
-  );
-  const entity = {
-    ...given,
-    ...carrying(unknown),
-    kind: 'entity',
-    version,
-    codec,
-    maxBytes,
-    of,
-  } as AnyEntity as Entity;
-  const problem = problemWithEntity(entity);
+  const entity = { ...given, kind: 'entity', version, codec, maxBytes, of } as AnyEntity as Entity;
+  const problem =
+    problemWithFields({ ...given, isWorkflow: undefined }, FIELDS, OF_ENTITY_SYSTEM) ??
+    problemWithEntity(entity);
   if (problem !== undefined) throw new TypeError(`defineEntity ${JSON.stringify(entity.name)}: ${problem}`);
   return entity as AnyEntity as Entity<State, Message, Reply, Event>;
 }
 
-const FIELDS = [
-  ...['name', 'initial', 'receive', 'schema', 'authorize', 'idempotencyKeyMs', 'version', 'migrate', 'codec'],
-  ...['maxBytes', 'messages', 'callers', 'always', 'invariants'],
-];
+const FIELDS: Known<EntityDefinition<unknown, unknown, unknown>> = {
+  name: TEXT,
+  initial: ANY,
+  receive: FUNCTION,
+  schema: problemWithSchema,
+  authorize: FUNCTION,
+  idempotencyKeyMs: NUMBER,
+  version: NUMBER,
+  migrate: FUNCTION,
+  migrateMessage: FUNCTION,
+  codec: CODEC,
+  maxBytes: NUMBER,
+  messages: DRAWN,
+  callers: ARBITRARY,
+  always: CHECKS,
+  invariants: CHECKS,
+  [REQUIRED]: ['name', 'initial', 'receive'],
+};
+export const OF_ENTITY_SYSTEM: Places = {
+  'Give it to entitySystem, in its second argument': [
+    'eventually',
+    'sometimes',
+    'atEnd',
+    'mayFail',
+    'kinds',
+    'keepGoing',
+    'accept',
+    'cancels',
+  ],
+  'An entity has `always`, and entitySystem takes `always`, `eventually`, `sometimes` and `atEnd`': [
+    'never',
+    'properties',
+    'invariant',
+    'checks',
+  ],
+};
 const YEAR_MS = 366 * 86_400_000;
 
 function problemWithEntity(entity: Entity): string | undefined {
-  const {
-    name,
-    initial,
-    receive,
-    schema,
-    version,
-    codec,
-    maxBytes,
-    authorize,
-    idempotencyKeyMs = 1,
-  } = entity;
+  const { name, initial, version, codec, maxBytes, idempotencyKeyMs = 1 } = entity;
   const problem =
     problemWithTypeName(name) ??
-    problemWithSchema(schema, 'schema') ??
     problemWithCount('maxBytes', maxBytes, MAX_ENTITY_BYTES) ??
     problemWithCount('idempotencyKeyMs', idempotencyKeyMs, YEAR_MS);
   if (problem !== undefined) return problem;
-  if (authorize !== undefined && typeof authorize !== 'function')
-    return 'authorize must be a function (caller, access) that gives true or false';
-  if (typeof receive !== 'function') return 'receive must be a function (state, message, context)';
   if (!Number.isSafeInteger(version) || version < 1)
     return `version must be a whole number of 1 or more, but is ${version}`;
   if (!isDraftable(initial))

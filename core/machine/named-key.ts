@@ -1,20 +1,20 @@
 /** The idempotency key that an effect names for a call. The service gets it unchanged, so it depends on nothing that a restore changes. */
 
-import { namesItsKey, type Effect } from './effect.js';
+import type { Effect } from './effect.js';
 
 /** The limit of the common payment services. */
 export const MAX_NAMED_KEY: number = 255;
 
 /**
- * Undefined for an effect that names no key.
+ * Undefined for an effect with `'perCall'`.
  *
  * @param isEnabled false while the upgrade is pending: a leader of an earlier release would give the call another key.
  * @throws Error
  */
 export function namedKey(effect: Effect, input: unknown, isEnabled: boolean): string | undefined {
-  if (!namesItsKey(effect)) return undefined;
+  if (typeof effect.idempotencyKey !== 'object') return undefined;
   if (!isEnabled) throw new Error(whyNoNamedKey(effect.name));
-  const key: unknown = effect.idempotencyKey?.from(input);
+  const key: unknown = effect.idempotencyKey.from(input);
   if (typeof key === 'string' && key !== '' && key.length <= MAX_NAMED_KEY && key.isWellFormed()) return key;
   const got = typeof key === 'string' ? `a text of ${key.length}` : `a value of the type ${typeof key}`;
   throw new Error(
@@ -25,6 +25,6 @@ export function namedKey(effect: Effect, input: unknown, isEnabled: boolean): st
 export function whyNoNamedKey(effect: string): string {
   return (
     `idempotencyKey of "${effect}" needs a finalized upgrade, because an older leader would ignore it: ` +
-    'run `wavetank upgrade finalize`, or deploy the effect without it until then'
+    "run `wavetank upgrade finalize`, or deploy the effect with 'perCall' until then"
   );
 }

@@ -14,17 +14,6 @@ export function isNearly(written: string, name: string): boolean {
   return steps <= 1 && b.length > 3;
 }
 
-/**
- * Whether a name differs from another only by a slip of the hand, as `recieve` and `atend` do. Unlike `keyOf` beside `key`, nobody
- * chooses such a name on purpose.
- */
-export function isTypo(written: string, name: string): boolean {
-  const [a, b] = [folded(written), folded(name)];
-  if (a === b) return true;
-  if (a.startsWith(b) || b.startsWith(a)) return false;
-  return isNearly(a, b) && distance(a, b) <= (haveSameLetters(a, b) ? 2 : 1);
-}
-
 /** Advice for an unknown name: "Did you mean …?" with the nearest known name, or the list of all known names if none is near. */
 export function suggest(written: string, names: readonly string[]): string {
   const closest = closestName(written, names);

@@ -18,9 +18,8 @@ export interface SchemaIssue {
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
 }
 
-export function problemWithSchema(schema: Schema<unknown> | undefined, field: string): string | undefined {
-  if (schema === undefined) return undefined;
-  const check = schema?.['~standard']?.validate;
+export function problemWithSchema(schema: unknown, field: string): string | undefined {
+  const check = (schema as Partial<Schema<unknown>> | null)?.['~standard']?.validate;
   if (typeof check !== 'function') return `${field} must be a Standard Schema, such as one of Zod or Valibot`;
   return check.constructor.name === 'AsyncFunction'
     ? `${field} always checks asynchronously, as those of Yup do, so it would refuse every message: use a synchronous library, such as Zod or Valibot`

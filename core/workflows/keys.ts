@@ -1,6 +1,6 @@
 /**
- * The guessed idempotency keys of effects that name none (`machine/named-key.ts`). Different calls get different keys. Across a
- * restore the guess can be wrong in both ways, so nothing is promised there. Do not change these rules: released programs and
+ * The idempotency keys of effects with `'perCall'` (`machine/named-key.ts`). Different calls get different keys. A call that a
+ * restored run repeats may get its key again, but that is not promised. Do not change these rules: released programs and
  * stored runs must keep their keys.
  *
  * A key comes from the step's _request_: what it asks for, and how often the run has asked for that before. A run of release 0.4.0

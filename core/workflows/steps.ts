@@ -212,8 +212,8 @@ function perform(handling: Handling, replay: Replay, step: OpenStep): void {
       // These may throw, so they come before the call.
       const named = namedKeyOf(handling, step, wanted.to, wanted.input);
       const identity = identityOf(wanted);
-      const { idempotencyKey: _, ...effect } = wanted.to;
-      context.call(effect as Effect, wanted.input, then);
+      const effect: Effect = { ...wanted.to, idempotencyKey: 'perCall' };
+      context.call(effect, wanted.input, then);
       if (named !== undefined) return host.setKeyOfCall(named);
       const request = requestFor(() => digestOfCall(effect, identity, replay));
       return host.setKeyOfCall(keyOfEffect([code.name, context.id], run, request, effect.name));
@@ -248,7 +248,7 @@ function perform(handling: Handling, replay: Replay, step: OpenStep): void {
   }
 }
 
-/** A step that begins again keeps its first key, named or guessed, whatever code is deployed by now. */
+/** A step that begins again keeps its first key, named or not, whatever code is deployed by now. */
 function namedKeyOf({ host }: Handling, step: OpenStep, effect: Effect, input: unknown): string | undefined {
   if (step.startedAt === undefined && namesItsKey(effect))
     step.key ??= namedKey(effect, keptInput(input).input, host.rules.hasNamedKeys);

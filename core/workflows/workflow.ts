@@ -12,17 +12,27 @@ import {
 import { NO_RUN_RULES } from '../entities/run-rules.js';
 import type { Arbitrary } from '../machine/arbitrary.js';
 import type { Access, Caller } from '../machine/caller.js';
-import { carrying, unknownFields } from '../machine/definition-fields.js';
+import {
+  ARBITRARY,
+  byName,
+  CHECKS,
+  DRAWN,
+  fieldsOf,
+  problemWithFields,
+} from '../machine/definition-fields.js';
 import {
   DEFAULT_MAX_BYTES,
   defineEntity,
   entityNamed,
+  OF_ENTITY_SYSTEM,
   type AnyEntity,
   type Entity,
   type EntityDefinition,
 } from '../machine/entity.js';
+import { REQUIRED, type Known } from '../machine/known-options.js';
 import { OF_THIS_RELEASE } from '../machine/release.js';
 import { problemWithSchema, validate, type Checked, type Schema } from '../machine/standard-schema.js';
+import { FUNCTION, NUMBER, oneOf, TEXT } from '../machine/value-checks.js';
 import { entityKey, parseEntityKey, type AskEntityOperation } from '../operations/entity-command.js';
 import type { WorkflowControl } from './control.js';
 import type { Flow, FlowStep } from './flow.js';
@@ -109,10 +119,24 @@ export interface WorkflowDefinition<In, Out, Signal, Event = never> {
   >;
 }
 
-const FIELDS =
-  'name schema signalSchema authorize idempotencyKeyMs run version previous keepMs maxBytes readInputs messages callers always invariants'.split(
-    ' ',
-  );
+const FIELDS: Known<WorkflowDefinition<unknown, unknown, unknown>> = {
+  name: TEXT,
+  schema: problemWithSchema,
+  signalSchema: problemWithSchema,
+  authorize: FUNCTION,
+  idempotencyKeyMs: NUMBER,
+  run: FUNCTION,
+  version: NUMBER,
+  previous: byName('the generator function of each earlier version', FUNCTION),
+  keepMs: NUMBER,
+  maxBytes: NUMBER,
+  readInputs: oneOf(['whenMade', 'whenBegun']),
+  messages: DRAWN,
+  callers: ARBITRARY,
+  always: CHECKS,
+  invariants: CHECKS,
+  [REQUIRED]: ['name', 'run'],
+};
 
 /**
  * Defines a workflow. It is an entity: `{ start: input }` starts the run with that id once, and `{ signal }` sends it a signal. The reply
@@ -128,17 +152,10 @@ export function defineWorkflow<In, Out, Signal = never, Event = never>(
   Out | undefined,
   { readonly output: Out } | Event
 > {
-  const {
-    name,
-    run,
-    version = 1,
-    previous = {},
-    keepMs,
-    maxBytes = DEFAULT_MAX_BYTES,
-    messages,
-  } = definition;
-  const { authorize, idempotencyKeyMs, callers, always, invariants, readInputs } = definition;
-  const problem = problemWithWorkflow(definition);
+  const given = { ...fieldsOf(definition) };
+  const { name, run, version = 1, previous = {}, keepMs, maxBytes = DEFAULT_MAX_BYTES, messages } = given;
+  const { authorize, idempotencyKeyMs, callers, always, invariants, readInputs } = given;
+  const problem = problemWithFields(given, FIELDS, OF_ENTITY_SYSTEM) ?? problemWithWorkflow(given);
   if (problem !== undefined) throw new TypeError(`defineWorkflow ${JSON.stringify(name)}: ${problem}`);
   const code = {
     name,
@@ -166,7 +183,7 @@ export function defineWorkflow<In, Out, Signal = never, Event = never>(
     isWorkflow: true,
     receive: receiverOf(code),
     schema: {
-      '~standard': { version: 1, validate: (message: unknown) => checkMessage(definition, message) },
+      '~standard': { version: 1, validate: (message: unknown) => checkMessage(given, message) },
     },
     maxBytes,
     ...(authorize !== undefined && { authorize: guardingAccept(authorize as Authorize) }),
@@ -178,7 +195,6 @@ export function defineWorkflow<In, Out, Signal = never, Event = never>(
   } as object as EntityDefinition<object, never, unknown, unknown>);
   return {
     ...entity,
-    ...carrying(unknownFields(`workflow "${name}"`, definition, FIELDS)),
     ...OF_THIS_RELEASE,
     [REPLAY]: replayRows,
     [ERASURE]: erasure,
@@ -243,19 +259,15 @@ const BY_HAND = {
 function problemWithWorkflow<In, Out, Signal, Event>(
   definition: WorkflowDefinition<In, Out, Signal, Event>,
 ): string | undefined {
-  const { run, version = 1, previous = {}, keepMs = 0, schema, signalSchema } = definition;
-  if (typeof run !== 'function' || run.constructor.name.startsWith('Async'))
+  const { run, version = 1, previous = {}, keepMs = 0 } = definition;
+  if (run.constructor.name.startsWith('Async'))
     return 'run must be a generator function: `*run(flow, input) { … }`, with `yield*` for `await`';
-  const wrong = Object.entries(previous).find(
-    ([number, older]) => !(Number(number) < version) || typeof older !== 'function',
-  );
+  const wrong = Object.keys(previous).find((number) => !(Number(number) < version));
   if (wrong !== undefined)
-    return `previous must have generator functions of versions below ${version}, but has "${wrong[0]}"`;
+    return `previous must have generator functions of versions below ${version}, but has "${wrong}"`;
   if (!Number.isSafeInteger(keepMs) || keepMs < 0)
     return `keepMs must be a whole number of 0 or more, but is ${keepMs}`;
-  if (![undefined, 'whenMade', 'whenBegun'].includes(definition.readInputs))
-    return `readInputs must be 'whenMade' or 'whenBegun', but is ${JSON.stringify(definition.readInputs)}`;
-  return problemWithSchema(schema, 'schema') ?? problemWithSchema(signalSchema, 'signalSchema');
+  return undefined;
 }
 
 /**

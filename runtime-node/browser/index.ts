@@ -27,8 +27,8 @@ import {
   type Calls,
   type Known,
   type Refuse,
-} from '../support/known-options.js';
-import { NUMBER, TEXT } from '../support/value-checks.js';
+} from '../../core/machine/known-options.js';
+import { NUMBER, TEXT } from '../../core/machine/value-checks.js';
 
 export type { WorkflowType } from '../protocol/run-handle.js';
 export type { RunFilter } from '../protocol/run-views.js';

@@ -1,7 +1,7 @@
 /** Checks of the types that only the store's client takes: values, moments, conditions, scopes and parameters. */
 
-import { problemWith, problemWithOptions, REQUIRED } from '../support/known-options.js';
-import { isNumber, isRecord, mustBe, NUMBER, TEXT, type Check } from '../support/value-checks.js';
+import { problemWith, problemWithOptions, REQUIRED } from '../../core/machine/known-options.js';
+import { isNumber, isRecord, mustBe, NUMBER, TEXT, type Check } from '../../core/machine/value-checks.js';
 
 /** The tag also finds the bytes of another realm, such as a test runner's sandbox. */
 function isTextOrBytes(given: unknown): boolean {

@@ -3,7 +3,7 @@
 import { READ_MODES } from '../../core/operations/command.js';
 import { TRANSACTION_PRIORITIES } from '../../core/transactions/calls.js';
 import { runCalls, RUN_FILTER } from '../protocol/run-options.js';
-import { ANY, checkingCalls, REQUIRED, type Calls, type Known } from '../support/known-options.js';
+import { ANY, checkingCalls, REQUIRED, type Calls, type Known } from '../../core/machine/known-options.js';
 import {
   FILLED_TEXT,
   FLAG,
@@ -13,7 +13,7 @@ import {
   optional,
   SIGNAL,
   TEXT,
-} from '../support/value-checks.js';
+} from '../../core/machine/value-checks.js';
 import type { AdminOptions } from './admin-port.js';
 import {
   ENTITY_TYPE,

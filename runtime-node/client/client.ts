@@ -1,6 +1,6 @@
 /** The client: locks, key/values, sequences, holds, transactions and scripts, independent of the transport (`ClientPort`). */
 
-import { refuseUnknown } from '../support/known-options.js';
+import { refuseUnknown } from '../../core/machine/known-options.js';
 import { withCheckedOptions } from './checked-calls.js';
 import type { ApplicationClient } from './client-types.js';
 import { createEntities } from './entities.js';

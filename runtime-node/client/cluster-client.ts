@@ -10,7 +10,7 @@ import {
   type Judgement,
 } from './admin-request.js';
 import { refusedAnswer } from '../protocol/retention-answers.js';
-import { ANY, refuseUnknown, type Known } from '../support/known-options.js';
+import { ANY, refuseUnknown, type Known } from '../../core/machine/known-options.js';
 import { CONNECTION } from './common/client-options.js';
 
 /** The nodes, the timeout and the credentials for a request about members or leaders. */

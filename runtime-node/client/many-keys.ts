@@ -9,7 +9,7 @@ import {
   type Value,
 } from '../../core/operations/command.js';
 import type { HandledFields } from '../../core/operations/handled-fields.js';
-import { withoutUndefined } from '../support/known-options.js';
+import { withoutUndefined } from '../../core/machine/known-options.js';
 import type { CallOptions } from './common/call-options.js';
 import { isWavetankError } from './common/error.js';
 import {

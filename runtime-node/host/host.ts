@@ -26,7 +26,7 @@ import { yieldingToAccepts } from '../support/accepting.js';
 import type { Log } from '../support/log.js';
 import { realEnvironment, type HostEnvironment } from './environment.js';
 import { TokenTable } from './token-table.js';
-import { knownByName, refuseUnknown, REQUIRED, type Known } from '../support/known-options.js';
+import { knownByName, refuseUnknown, REQUIRED, type Known } from '../../core/machine/known-options.js';
 import { StartRefused } from '../support/start-refused.js';
 
 /** The storage that carries out a machine's `Persist` effects. */

@@ -4,7 +4,7 @@ import { shareOf, type Owner } from '../support/memory-budget.js';
 import { physicalMemory } from '../support/memory-limit.js';
 import { DEFAULT_CLIENT_LIMITS, type ClientLimitName, type ClientLimits } from './limits.js';
 import { ROW_BYTES } from './parsing.js';
-import { withoutUndefined } from '../support/known-options.js';
+import { withoutUndefined } from '../../core/machine/known-options.js';
 
 /**
  * The largest share of the heap that each limit may take. The shares are small because a body is in the heap both as text and

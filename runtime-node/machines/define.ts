@@ -1,6 +1,7 @@
 /** `defineSystem`, with the defaults that `wavetank serve` has too. */
 
 import { dataCodec } from '../../core/data/codec.js';
+import { fieldsOf } from '../../core/machine/definition-fields.js';
 import { defineSystem as defineForAnyHost, type Definition } from '../../sim/system/define.js';
 import type { System } from '../../sim/system/system.js';
 import { printWarnings } from '../support/definition-warnings.js';
@@ -15,8 +16,8 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
   const system = defineForAnyHost<Settings, State, Message, Request, Answer, Stored, Input>({
     messageCodec: dataCodec(),
     storedCodec: dataCodec(),
-    ...definition,
+    ...fieldsOf(definition),
   });
-  printWarnings([system]);
+  printWarnings(system);
   return system;
 }

@@ -7,8 +7,8 @@ import type { Address } from '../support/address.js';
 import type { Log } from '../support/log.js';
 import type { TlsIdentity } from '../tls/server-certificate.js';
 import type { NodeAuth } from '../transport/node-auth.js';
-import { ANY, type Known } from '../support/known-options.js';
-import { FLAG } from '../support/value-checks.js';
+import { ANY, type Known } from '../../core/machine/known-options.js';
+import { FLAG } from '../../core/machine/value-checks.js';
 
 /** A node's identity, its listening addresses, and its data folder. */
 export interface ProcessOptions {

@@ -33,7 +33,7 @@ import { hostOptions, hostSettingsOf } from './settings.js';
 import { upgradeRoutes } from './upgrade-routes.js';
 import { createMachineUpgrade } from './upgrade.js';
 import { withWholeLists } from './whole-lists.js';
-import { refuseUnknown, REQUIRED } from '../support/known-options.js';
+import { refuseUnknown, REQUIRED } from '../../core/machine/known-options.js';
 
 /** The options of `startMachineServer`. */
 export interface MachineServerOptions extends ProcessOptions {

@@ -4,7 +4,7 @@ import { DEFAULT_RAFT_OPTIONS } from '../../core/raft/defaults.js';
 import type { Tuning } from '../../core/replicated/state.js';
 import type { ClientLimitName } from '../http/limits.js';
 import type { Address } from '../support/address.js';
-import { knownByName, problemWithOptions, type Known } from '../support/known-options.js';
+import { knownByName, problemWithOptions, type Known } from '../../core/machine/known-options.js';
 import { ADDRESS, PROCESS, type ProcessOptions } from './process-options.js';
 
 const OF_CLIENT_PORT: readonly ClientLimitName[] = [

@@ -17,7 +17,7 @@ import type { MachineServer, MachineServerOptions } from './server.js';
 import { reasonOf } from '../support/reason.js';
 import { StartRefused } from '../support/start-refused.js';
 import { printWarnings } from '../support/definition-warnings.js';
-import { ANY, refuseUnknown, type Known } from '../support/known-options.js';
+import { ANY, refuseUnknown, type Known } from '../../core/machine/known-options.js';
 import { hostOptions } from './settings.js';
 
 /** The news that a node has gained or lost the lead. */
@@ -57,7 +57,7 @@ export async function startOwnNode<State, Command, Reply, Reads, Input>(
     throw new StartRefused('startReplicated takes what defineReplicated gave, and then { dataFolder }');
   if (options.onLeadership !== undefined && typeof options.onLeadership !== 'function')
     throw new StartRefused('onLeadership must be a function that takes { isLeader, term }');
-  printWarnings([system]);
+  printWarnings(system);
   const { node = 1, seeds, clientAddress } = options;
   const { peers = new Map(seeds === undefined ? [[node, options.peerAddress ?? ANY_PORT]] : []) } = options;
   if (!(peers instanceof Map))

@@ -18,7 +18,7 @@ export interface Service {
 /** @throws Error that says what is wrong with the file. */
 export async function loadService(file: string): Promise<Service> {
   const service = await readService(file);
-  printWarnings([...(service.system ? [service.system] : []), ...service.entities, ...service.effects]);
+  if (service.system !== undefined) printWarnings(service.system);
   return service;
 }
 

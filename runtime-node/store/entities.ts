@@ -2,7 +2,6 @@
 
 import { ENTITY_GRACE_MS } from '../../core/entities/errors.js';
 import { textOf } from '../../core/machine/error-text.js';
-import { printWarnings } from '../support/definition-warnings.js';
 import { isEffect, type AnyEffect } from '../../core/machine/effect.js';
 import type { AnyEntity } from '../../core/machine/entity.js';
 import { describeEntityKey, parseEntityKey } from '../../core/operations/entity-command.js';
@@ -29,7 +28,6 @@ export function hosting(
   log: Log = SILENT_LOG,
   supervisor?: Supervisor,
 ): Pick<NodeOptions, 'entities'> {
-  printWarnings(parts);
   const types = entitiesIn(parts);
   if (types.length === 0) return {};
   const seldom = saySeldom(LOG_EVERY_MS);

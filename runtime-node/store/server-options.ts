@@ -26,7 +26,13 @@ import type { ThreadOptions } from './threads/options.js';
 import type { AnyEffect } from '../../core/machine/effect.js';
 import { TUNABLE_NAMES } from '../../core/settings/tuning.js';
 import { CLIENT_LIMIT_NAMES } from '../http/limits.js';
-import { ANY, knownByName, REQUIRED, withoutUndefined, type Known } from '../support/known-options.js';
+import {
+  ANY,
+  knownByName,
+  REQUIRED,
+  withoutUndefined,
+  type Known,
+} from '../../core/machine/known-options.js';
 
 /** The options of `startServer`. */
 export interface ServerOptions extends ProcessOptions {

@@ -60,7 +60,7 @@ import type { NodeThreads } from './threads/threads.js';
 import { superviseServer } from './untrusted.js';
 import { createWatchService, type WatchService } from './watches/service.js';
 import { entitiesIn, supervisorFor } from './entities.js';
-import { refuseUnknown } from '../support/known-options.js';
+import { refuseUnknown } from '../../core/machine/known-options.js';
 import { StartRefused } from '../support/start-refused.js';
 
 /** A running node of the store, as `startServer` returns it. */

@@ -1,6 +1,7 @@
 /** `entitySystem`, with the time limit that only Node can give. */
 
 import { printWarnings } from '../support/definition-warnings.js';
+import { fieldsOf } from '../../core/machine/definition-fields.js';
 import type { AnyEntity } from '../../core/machine/entity.js';
 import {
   entitySystem as pureEntitySystem,
@@ -18,7 +19,10 @@ export function entitySystem(
   entities: readonly (AnyEntity | AnyEffect)[],
   options: EntitySystemOptions = {},
 ): EntitySystem {
-  const system = pureEntitySystem(entities, { timeLimit: timeLimitOf(SIMULATED_LIMIT_MS), ...options });
-  printWarnings([system, ...entities, ...(options.previous ?? [])]);
+  const system = pureEntitySystem(entities, {
+    timeLimit: timeLimitOf(SIMULATED_LIMIT_MS),
+    ...fieldsOf(options),
+  });
+  printWarnings(system);
   return system;
 }

@@ -1,8 +1,7 @@
 /** Loads the system that a command tests: the store, or one that a file exports. It loads only the product that the system needs. */
 
 import { ALL_PROFILES, narrowSystem } from '../../sim/system/choose-profile.js';
-import { withMistakes } from '../../sim/system/definition-mistakes.js';
-import { checksAddedTo } from '../../sim/system/lost-checks.js';
+import { checksAddedTo, withMistakes } from '../../sim/system/definition-mistakes.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { RUNTIME_SYSTEM } from '../modules/trace-source.js';
 import { withStepLimit } from '../simulator/sweep/step-limit.js';

@@ -107,7 +107,6 @@ export class Observations {
       // `logLine` always counts as checked, because a property may demand that nothing is logged.
       ...(watcher.has('logLine') && { 'watch.logLine': true }),
       ...watcher.named?.checked(),
-      ...watcher.checkedHelpers(),
       ...(watcher.has('note') && { 'watch.note': this.#hasFacts }),
       ...(watcher.has('mailReceived') && { 'watch.mailReceived': this.#hasMails }),
       ...(watcher.has('requestReceived') && { 'watch.requestReceived': this.#hasServiceRequests }),

@@ -81,7 +81,6 @@ export function outcomeOf(run: ProcessRun): Outcome {
         requests: requests(run),
         warnings: [...warnings, ...(failedStarts?.warnings() ?? []), ...(tally?.warnings() ?? [])],
         notes,
-        remedies: watcher.remedies(),
       },
       { judged: { ...watcher.judged(), ...(judge !== undefined && { judge: answered(run) }) } },
       databases.outcome(),

@@ -6,7 +6,7 @@ import { openContents, type Contents, type OpenState } from '../../core/replicat
 import type { Outcome } from '../../core/replicated/protocol.js';
 import type { Applied } from '../../core/replicated/replica.js';
 import { CheckRunner, type View } from '../system/check-runner.js';
-import { checksIn, type Check } from '../system/checks.js';
+import { checksIn, type Check, type NamedChecks } from '../system/checks.js';
 import { failureBy } from '../world/state.js';
 import type { ReplicatedOutside, TestedCode } from './definition.js';
 import { commandOf } from './model.js';
@@ -17,7 +17,7 @@ export function invariantsOf({ definition }: TestedCode): readonly Check[] {
   return invariantsIn(definition.invariants, definition.always);
 }
 
-function invariantsIn(...fields: readonly unknown[]): readonly Check[] {
+function invariantsIn(...fields: readonly NamedChecks[]): readonly Check[] {
   return checksIn('always', ...fields).map((check) => {
     const what = `the invariant "${check.name}"`;
     return { ...check, what, title: what };

@@ -1,6 +1,6 @@
 /** Makes a system of a user's state machine on Wavetank's Raft. `runtime-node/docs/replicated.md` is its guide. */
 
-import { carrying } from '../../core/machine/definition-fields.js';
+import { carrying, fieldsOf } from '../../core/machine/definition-fields.js';
 import type { Clocks } from '../../core/machine/machine.js';
 import { wallMs } from '../../core/machine/units.js';
 import { carryingCode } from '../../core/replicated/carried.js';
@@ -18,7 +18,7 @@ import type { Scenario } from '../scenario/scenario.js';
 import { failureOptionsOf } from '../system/accept.js';
 import { namesIn } from '../system/checks.js';
 import { defineSystem } from '../system/define.js';
-import { withMistakes } from '../system/definition-mistakes.js';
+import { warningsOfChecks, withMistakes } from '../system/definition-mistakes.js';
 import { formOf } from '../system/form-of.js';
 import { plainSubject } from '../system/plain-subject.js';
 import { SIZED_STORM, type WithSizedStorm } from '../system/storms.js';
@@ -27,7 +27,6 @@ import { EPOCH_MS } from '../world/clock.js';
 import { replicatedAbstraction } from './abstraction.js';
 import {
   codeOf,
-  reviewDefinition,
   type AnyDefinition,
   type ReadsOf,
   type Replicated,
@@ -71,17 +70,16 @@ export function defineReplicated<
   definition: ReplicatedDefinition<State, Command, Reply, Reads, Input>,
 ): Replicated<State, Command, Reply, Reads, Input> {
   const code = codeOf(definition as unknown as AnyDefinition);
-  const { migrate: _, migrateCommand: __, ...inherited } = definition;
+  const { migrate: _, migrateCommand: __, ...inherited } = fieldsOf(definition);
   const untested = [code, code.previous].find(
     (each) => each !== undefined && each.definition.commands === undefined,
   );
-  const mistake =
+  const refusal =
     untested &&
     `version ${untested.version} of "${code.name}" has no \`commands\`, so the simulator has nothing to send. Give it an arbitrary of fast-check`;
-  const { refusal = mistake, uncalled, warnings } = reviewDefinition(code.definition);
   return {
-    ...withMistakes(replicatedSystem(code, false), { refusal, uncalled }),
-    ...carrying([], warnings),
+    ...withMistakes(replicatedSystem(code, false), { refusal }),
+    ...carrying(warningsOfChecks(`defineReplicated "${code.name}"`, code.definition)),
     definition: inherited,
   } as unknown as Replicated<State, Command, Reply, Reads, Input>;
 }

@@ -4,25 +4,27 @@ import type { Draft } from 'immer';
 import type { Arbitrary } from '../../core/machine/arbitrary.js';
 import type { Caller } from '../../core/machine/caller.js';
 import {
+  ARBITRARY,
+  byName,
+  CHECKS,
+  DRAWN,
   problemWithCount,
+  problemWithFields,
   problemWithTypeName,
-  unknownFields,
-  type UnknownField,
 } from '../../core/machine/definition-fields.js';
 import { isEffect, type AnyEffect } from '../../core/machine/effect.js';
 import { problemWithEntities } from '../../core/machine/entity.js';
+import { ANY, REQUIRED, type Known } from '../../core/machine/known-options.js';
 import { problemWithSchema, type Schema } from '../../core/machine/standard-schema.js';
+import { FUNCTION, mustBe, NUMBER, TEXT, type Check } from '../../core/machine/value-checks.js';
 import { codeIn } from '../../core/replicated/carried.js';
 import type { ReplicatedTypes } from '../../core/replicated/client-types.js';
 import type { Code } from '../../core/replicated/code.js';
-import { bytesOf, closeContents, isPlainObject, type OpenState } from '../../core/replicated/contents.js';
+import { bytesOf, closeContents, type OpenState } from '../../core/replicated/contents.js';
 import type { CommandContext } from '../../core/replicated/context.js';
 import { MAX_STATE_BYTES } from '../../core/replicated/limits.js';
-import { FAILURE_OPTIONS, problemWithFailureOptions, type FailureOptions } from '../system/accept.js';
-import { CHECK_KINDS, checksIn } from '../system/checks.js';
-import { warningsOfNames } from '../system/definition-mistakes.js';
-import { reviewCheckFields } from '../system/lost-checks.js';
-import { holdsChecks, reviewAddedKinds, reviewFields, type FieldReview } from '../system/stray-fields.js';
+import { FAILURE_FIELDS, type FailureOptions } from '../system/accept.js';
+import { CHECK_FIELDS } from '../system/checks.js';
 import type { AnySystem } from '../system/system.js';
 
 /** The reads of a replicated state machine, by name. Each may take one input. One that needs the time returns a function, which gets `{ now }`. */
@@ -157,35 +159,52 @@ export interface TestedCode extends Code {
 }
 
 const YEAR_MS = 366 * 86_400_000;
-const ADDED_FIELDS = ['effects', 'idempotencyKeyMs', 'callers'] as const;
-type AddedFields = Pick<AnyDefinition, (typeof ADDED_FIELDS)[number]>;
 
-const FIELDS = [
-  ...[
-    'name',
-    'initial',
-    'apply',
-    'reads',
-    'schema',
-    'maxBytes',
-    'version',
-    'previous',
-    'migrate',
-    'migrateCommand',
+const SYNCHRONOUS: Check = (given, name) =>
+  FUNCTION(given, name) ??
+  ((given as object).constructor.name === 'AsyncFunction'
+    ? `${name} cannot wait: remove \`async\``
+    : undefined);
+
+const FIELDS: Known<AnyDefinition> = {
+  name: TEXT,
+  initial: ANY,
+  apply: SYNCHRONOUS,
+  reads: byName('a function for each read', SYNCHRONOUS),
+  schema: problemWithSchema,
+  effects: [mustBe('what defineEffect gave', isEffect)],
+  idempotencyKeyMs: NUMBER,
+  maxBytes: NUMBER,
+  version: NUMBER,
+  previous: ANY,
+  migrate: SYNCHRONOUS,
+  migrateCommand: SYNCHRONOUS,
+  commands: DRAWN,
+  callers: ARBITRARY,
+  inputs: byName('an arbitrary for each read', DRAWN),
+  ...CHECK_FIELDS,
+  invariants: CHECKS,
+  ...FAILURE_FIELDS,
+  [REQUIRED]: ['name', 'initial', 'apply'],
+};
+const PLACES = {
+  'Its checks are `always`, `eventually`, `sometimes` and `atEnd`': [
+    'never',
+    'properties',
+    'invariant',
+    'checks',
   ],
-  ...[...ADDED_FIELDS, 'commands', 'inputs', ...CHECK_KINDS, 'invariants', ...FAILURE_OPTIONS],
-];
+  'A replicated service has `commands` and `migrateCommand`': ['messages', 'migrateMessage'],
+  'Check `caller` in `apply`, and throw to refuse the command': ['authorize'],
+};
 
 /** @throws TypeError that says what is wrong with the definition. */
 export function codeOf(definition: AnyDefinition): TestedCode {
-  const problem = problemWith(definition);
+  const problem = problemWithFields(definition, FIELDS, PLACES) ?? problemWith(definition);
   if (problem !== undefined)
-    throw new TypeError(`defineReplicated ${JSON.stringify(definition.name)}: ${problem}`);
-  // A node must not start without a misspelt `migrate` or `schema`. The checks matter only to the simulator.
-  const { refusal } = reviewFields(strayFieldsOf(definition).filter((stray) => !holdsChecks(stray)));
-  if (refusal !== undefined) throw new TypeError(refusal);
+    throw new TypeError(`defineReplicated ${JSON.stringify(definition?.name)}: ${problem}`);
   const { name, version = 1, maxBytes = MAX_STATE_BYTES, reads = {}, schema } = definition;
-  const { effects = [], idempotencyKeyMs, callers } = addedFieldsOf(definition);
+  const { effects = [], idempotencyKeyMs, callers } = definition;
   return {
     effects: effects.filter(isEffect),
     idempotencyKeyMs,
@@ -204,39 +223,6 @@ export function codeOf(definition: AnyDefinition): TestedCode {
   };
 }
 
-function ownerOf({ name }: AnyDefinition): string {
-  return `defineReplicated ${JSON.stringify(name)}`;
-}
-
-function strayFieldsOf(definition: AnyDefinition): readonly UnknownField[] {
-  return unknownFields(ownerOf(definition), definition, FIELDS);
-}
-
-/** The mistakes and warnings of a definition that `codeOf` has taken. */
-export function reviewDefinition(definition: AnyDefinition): FieldReview {
-  const owner = ownerOf(definition);
-  const strays = reviewFields(strayFieldsOf(definition));
-  const kinds = reviewAddedKinds(owner, definition, CHECK_KINDS);
-  const checks = [
-    ...checksIn('always', definition.invariants),
-    ...CHECK_KINDS.flatMap((kind) => checksIn(kind, definition[kind])),
-  ];
-  const lost = reviewCheckFields(owner, definition);
-  const ofFailures = problemWithFailureOptions(definition);
-  return {
-    refusal: strays.refusal ?? kinds.refusal,
-    uncalled: [...strays.uncalled, ...lost.uncalled],
-    warnings: [
-      ...strays.warnings,
-      ...kinds.warnings,
-      ...lost.warnings,
-      ...warningsOfAdded(definition),
-      ...warningsOfNames(owner, checks),
-      ...(ofFailures === undefined ? [] : [`${owner}: ${ofFailures}`]),
-    ],
-  };
-}
-
 /** A third argument would reach the optional parameters of programs of release 0.5.0. No read of theirs could return a function. */
 function withTime(
   read: (state: OpenState, input: never) => unknown,
@@ -248,64 +234,19 @@ function withTime(
 }
 
 function problemWith(definition: AnyDefinition): string | undefined {
-  const {
-    name,
-    version = 1,
-    maxBytes = MAX_STATE_BYTES,
-    reads = {},
-    invariants = {},
-    inputs = {},
-  } = definition;
-  for (const [field, value] of Object.entries({ reads, invariants, inputs }))
-    if (!isPlainObject(value)) return `${field} must be an object with a field for each name`;
-  const functions: readonly (readonly [string, unknown])[] = [
-    ...['apply', 'migrate', 'migrateCommand']
-      .map((field) => [field, Reflect.get(definition, field)] as const)
-      .filter(([field, value]) => field === 'apply' || value !== undefined),
-    ...Object.entries(reads).map(([read, value]) => [`reads.${read}`, value] as const),
-    ...Object.entries(invariants).map(
-      ([invariant, value]) => [`the invariant "${invariant}"`, value] as const,
-    ),
-  ];
-  for (const [field, value] of functions) {
-    if (typeof value !== 'function') return `${field} must be a function`;
-    if (value.constructor.name === 'AsyncFunction') return `${field} cannot wait: remove \`async\``;
-  }
+  const { name, version = 1, maxBytes = MAX_STATE_BYTES, idempotencyKeyMs = 1 } = definition;
+  const { reads = {}, inputs = {}, effects = [] } = definition;
   const unread = Object.keys(inputs).find((read) => !Object.hasOwn(reads, read));
   if (unread !== undefined) return `inputs has "${unread}", but reads has not`;
   return (
     problemWithTypeName(name) ??
-    problemWithSchema(definition.schema, 'schema') ??
+    problemWithEntities(effects) ??
+    problemWithCount('idempotencyKeyMs', idempotencyKeyMs, YEAR_MS) ??
     problemWithCount('version', version, Number.MAX_SAFE_INTEGER) ??
     problemWithCount('maxBytes', maxBytes, MAX_STATE_BYTES) ??
     problemWithPrevious(definition) ??
     problemWithInitial(definition.initial, maxBytes)
   );
-}
-
-/** A definition of release 0.5.0 could keep its own data under these names, and still may. */
-function addedFieldsOf(definition: AnyDefinition): AddedFields {
-  const fields = ADDED_FIELDS.map((field) => [field, definition[field]] as const);
-  return Object.fromEntries(
-    fields.filter(([field, value]) => problemWithAdded({ [field]: value }) === undefined),
-  );
-}
-
-function warningsOfAdded(definition: AnyDefinition): readonly string[] {
-  return ADDED_FIELDS.flatMap((field) => {
-    const problem = problemWithAdded({ [field]: definition[field] });
-    return problem === undefined
-      ? []
-      : `${definition.name}: "${field}" is ignored: ${problem}. If the field is your own, rename it`;
-  });
-}
-
-function problemWithAdded({ effects = [], idempotencyKeyMs = 1, callers }: AddedFields): string | undefined {
-  if (!Array.isArray(effects) || !effects.every(isEffect))
-    return 'effects must be a list of what defineEffect gave';
-  if (callers !== undefined && typeof callers?.generate !== 'function')
-    return "callers must be an arbitrary of fast-check, such as fc.constant({ user: 'ada' })";
-  return problemWithEntities(effects) ?? problemWithCount('idempotencyKeyMs', idempotencyKeyMs, YEAR_MS);
 }
 
 function problemWithPrevious({ previous, name, version = 1 }: AnyDefinition): string | undefined {

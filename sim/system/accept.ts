@@ -1,6 +1,7 @@
 /** Known failures. A system file names each with a reason, and a sweep then reports only the others. */
 
 import { distance } from '../../core/machine/spelling.js';
+import { FLAG, type Check } from '../../core/machine/value-checks.js';
 import { inWords } from '../world/authored.js';
 import type { Failure } from '../world/state.js';
 import { LIVENESS } from './stall.js';
@@ -13,7 +14,11 @@ export interface FailureOptions {
   readonly accept?: Readonly<Record<string, string>>;
 }
 
-export const FAILURE_OPTIONS: readonly string[] = ['keepGoing', 'accept'];
+/** The entries for these fields in the table of a definition. */
+export const FAILURE_FIELDS: Readonly<Record<keyof FailureOptions, Check>> = {
+  keepGoing: FLAG,
+  accept: problemWithAccept,
+};
 
 type Named = Pick<Failure, 'property' | 'detail' | 'place'> & { readonly isStall?: true };
 
@@ -95,21 +100,14 @@ export function meantByEntry(entry: string, names: readonly string[]): string | 
 
 const MAX_TYPING_ERRORS = 3;
 
-/**
- * Picks `keepGoing` and `accept` from a definition, to be spread into its system. If `accept` is a function, it is a method of
- * the user and not this option.
- */
+/** Picks `keepGoing` and `accept` from a definition, to be spread into its system. */
 export function failureOptionsOf({ keepGoing, accept }: FailureOptions): FailureOptions {
-  return { ...(keepGoing === true && { keepGoing }), ...(typeof accept === 'object' && { accept }) };
+  return { ...(keepGoing === true && { keepGoing }), ...(accept !== undefined && { accept }) };
 }
 
 const EXAMPLE = "{ 'no program throws: server.js:12': 'the reason, or a ticket' }";
 
-export function problemWithFailureOptions(definition: object): string | undefined {
-  const { keepGoing = false, accept = {} } = definition as Readonly<Record<string, unknown>>;
-  if (typeof keepGoing !== 'boolean')
-    return `keepGoing is ${inWords(keepGoing, 80)}, but must be true or false.`;
-  if (typeof accept === 'function') return undefined;
+function problemWithAccept(accept: unknown): string | undefined {
   if (Object.prototype.toString.call(accept) !== '[object Object]')
     return `accept is ${inWords(accept, 80)}, but must give a reason for each failure, such as ${EXAMPLE}.`;
   const [name] =

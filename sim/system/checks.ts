@@ -1,6 +1,7 @@
 /** What a check is in every form of system, and how a definition lists its checks. `check-runner.ts` calls them. */
 
-import { inWords } from '../world/authored.js';
+import { CHECKS } from '../../core/machine/definition-fields.js';
+import type { Check as FieldCheck } from '../../core/machine/value-checks.js';
 
 export const CHECK_KINDS = ['always', 'eventually', 'sometimes', 'atEnd'] as const;
 export type CheckKind = (typeof CHECK_KINDS)[number];
@@ -17,26 +18,23 @@ export interface Check {
   readonly title?: string;
 }
 
-/** Whether a value has functions by name. A function, a Map or a promise has no entries, so no check in it would be called. */
-export function areChecks(value: unknown): value is object {
-  const hasEntries = /^\[object (Object|Array|Module)]$/.test(Object.prototype.toString.call(value));
-  return hasEntries && Object.values(value as object).every((each) => typeof each === 'function');
-}
+/** The entries for these fields in the table of a definition. */
+export const CHECK_FIELDS: Readonly<Record<CheckKind, FieldCheck>> = {
+  always: CHECKS,
+  eventually: CHECKS,
+  sometimes: CHECKS,
+  atEnd: CHECKS,
+};
 
-/** The checks in these fields of a definition. A field with the user's own data has none. */
-export function checksIn(kind: CheckKind, ...fields: readonly unknown[]): readonly Check[] {
+export type NamedChecks = Readonly<Record<string, Check['holds']>> | undefined;
+
+/** The checks in these fields of a definition. */
+export function checksIn(kind: CheckKind, ...fields: readonly NamedChecks[]): readonly Check[] {
   return fields
-    .filter(areChecks)
-    .flatMap((field) => Object.entries(field as Readonly<Record<string, Check['holds']>>))
+    .flatMap((field) => Object.entries(field ?? {}))
     .map(([name, holds]) => ({ kind, name, holds }));
 }
 
-export function namesIn(...fields: readonly unknown[]): readonly string[] {
-  return fields.filter(areChecks).flatMap((field) => Object.keys(field));
-}
-
-export function problemWithChecks(what: string, checks: unknown): string | undefined {
-  return checks === undefined || areChecks(checks)
-    ? undefined
-    : `${what} is ${inWords(checks, 80)}, but must have functions by name, such as { 'no debt': (…) => … }.`;
+export function namesIn(...fields: readonly NamedChecks[]): readonly string[] {
+  return fields.flatMap((field) => Object.keys(field ?? {}));
 }

@@ -22,7 +22,7 @@ import { PropertyBroken, type MachineOf } from '../world/state.js';
 import { failureOptionsOf, type FailureOptions } from './accept.js';
 import { problemWithLimits, type CostLimits } from './cost-limits.js';
 import { sizeOfData } from './costs.js';
-import { mistakesInDefinition, problemWithList, strayFieldsOf } from './definition-checks.js';
+import { problemWithList, problemWithSystemFields } from './definition-checks.js';
 import { warningsOfNames, withMistakes } from './definition-mistakes.js';
 import { createGuard, NO_COPIES, type Guard } from './guard.js';
 import { guardOutside } from './impurity.js';
@@ -131,6 +131,8 @@ type MachineMaker<Settings, State, Message, Request, Answer, Stored> = (
 export function defineSystem<Settings, State, Message, Request, Answer, Stored, Input = Request>(
   definition: Definition<Settings, State, Message, Request, Answer, Stored, Input>,
 ): System<Settings, State, Message, Request, Answer, Stored> {
+  const wrongField = problemWithSystemFields(definition);
+  if (wrongField !== undefined) throw new TypeError(`defineSystem of "${definition?.name}": ${wrongField}`);
   const { name, machine, laterVersions = [], parcels, variants, assumes = {}, atMost = {} } = definition;
   const problem =
     definition.clients !== undefined && definition.workload !== undefined
@@ -160,9 +162,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
   };
   /** For each scenario that is running, the guard that checks its steps for purity and valid effects. */
   const guards = new WeakMap<Scenario<Settings>, Guard>();
-  const { properties: listed, dropped } = propertiesOf(definition);
-  const { refusal, uncalled } = mistakesInDefinition(definition, listed);
-  const properties = refusal === undefined ? listed : [];
+  const { properties, dropped } = propertiesOf(definition);
   const checks = properties.filter(Boolean).map(checkOf);
   const hasEventually = checks.some(({ kind }) => kind === 'eventually');
   const warnings = warningsOfNames(`defineSystem of "${name}"`, checks);
@@ -276,9 +276,9 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     machineCode: versions,
     ...sizedStorm(plan),
     subject,
-    ...carrying(strayFieldsOf(definition), warnings),
+    ...carrying(warnings),
   };
-  return withMistakes(withProperties(system, properties), { refusal, uncalled: [...uncalled, ...dropped] });
+  return withMistakes(withProperties(system, properties), { uncalled: dropped });
 }
 
 /** The list of properties, and a description of each that was made but is not in it. @throws TypeError when there is no list. */
@@ -306,7 +306,7 @@ function propertiesOf<State, Stored, Input, Answer>(
   });
   const problem = problemWithList(properties);
   if (problem !== undefined) throw new TypeError(`${owner}: ${problem}`);
-  const returned = properties.flat().filter(Boolean);
+  const returned = properties.filter(Boolean);
   // A program may rename a property, or wrap its condition.
   const isReturned = ({ name, holds }: Property<State, Stored>): boolean =>
     returned.some((each) => each.name === name || each.holds === holds);
@@ -348,10 +348,7 @@ function problemWithRecovered({
   readonly recovered?: unknown;
   readonly assumes?: Assumptions;
 }): string | undefined {
-  if (recovered === undefined) return undefined;
-  if (typeof recovered !== 'function')
-    return `\`recovered\` is ${inWords(recovered)}, but must be a function of the state of a node.`;
-  if (assumes?.maxDown !== undefined) return undefined;
+  if (recovered === undefined || assumes?.maxDown !== undefined) return undefined;
   return "`recovered` has no effect without a limit on the nodes that are down. Add `assumes: { maxDown: 'minority' }`.";
 }
 

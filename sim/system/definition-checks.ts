@@ -3,63 +3,103 @@
  * users have none.
  */
 
-import { unknownFields, type UnknownField } from '../../core/machine/definition-fields.js';
+import { byName, CODEC, problemWithFields, withFields } from '../../core/machine/definition-fields.js';
+import { ANY, REQUIRED, type Known } from '../../core/machine/known-options.js';
 import { isPromise } from '../../core/machine/promise.js';
+import { FLAG, FUNCTION, NUMBER, oneOf, TEXT, type Check } from '../../core/machine/value-checks.js';
 import { ASSUMPTION_NAMES } from '../faults/assumptions.js';
+import type { WorkloadSettings } from '../scenario/scenario.js';
+import type { ClientsOf } from '../workload/custom.js';
+import type { Workload } from '../workload/workload.js';
 import { inWords } from '../world/authored.js';
-import { FAILURE_OPTIONS, problemWithFailureOptions } from './accept.js';
+import type { MessageInfo } from '../world/network.js';
+import { FAILURE_FIELDS } from './accept.js';
 import { LIMIT_NAMES } from './cost-limits.js';
-import type { Mistakes } from './definition-mistakes.js';
+import type { Description } from './plain-subject.js';
 import type { Property } from './property.js';
-import { reviewFields } from './stray-fields.js';
+import type { Variant } from './system.js';
 
-const DEFINITION = [
-  ...[
-    'name',
-    'nodes',
-    'settings',
-    'production',
-    'machine',
-    'laterVersions',
-    'variants',
-    'assumes',
-    'atMost',
-    'properties',
-  ],
-  ...[
-    'paceMs',
-    'clients',
-    'workload',
-    'leads',
-    'recovered',
-    'parcels',
-    'messageCodec',
-    'storedCodec',
-    'describe',
-  ],
-  ...FAILURE_OPTIONS,
-];
-const CLIENT_OPTIONS = [
-  'workload',
-  'mayAskAgain',
-  'accepts',
-  'settles',
-  'isProgress',
-  'node',
-  'redirect',
-  'key',
-  'finalReads',
-  'judge',
-];
-const CLIENTS = ['ask', 'next', ...CLIENT_OPTIONS];
-const WORKLOAD = ['checks', 'next', 'toRequest', 'converged', ...CLIENT_OPTIONS];
-const LOAD = [
-  ...['clients', 'operationsPerClient', 'thinkMs', 'clientTimeoutMs', 'giveUpChance', 'skip', 'untilCalm'],
-  ...['operations', 'seed', 'finalRequests'],
-];
+const LOAD: Known<Required<WorkloadSettings>> = {
+  clients: NUMBER,
+  operationsPerClient: NUMBER,
+  thinkMs: NUMBER,
+  clientTimeoutMs: NUMBER,
+  giveUpChance: NUMBER,
+  skip: [TEXT],
+  untilCalm: FLAG,
+  beginMs: NUMBER,
+  logins: NUMBER,
+  burstsAtMs: [NUMBER],
+  operations: [{ client: NUMBER, number: NUMBER, atUs: NUMBER, node: NUMBER }],
+  arrivals: [{ atMs: NUMBER, untilMs: NUMBER, perSecond: NUMBER }],
+  seed: NUMBER,
+  finalRequests: oneOf(['answers and reads', 'reads']),
+};
+const CLIENT_OPTIONS: Known<Omit<ClientsOf<unknown, unknown, unknown>, 'ask'>> = {
+  workload: LOAD,
+  mayAskAgain: FLAG,
+  next: FUNCTION,
+  accepts: FUNCTION,
+  settles: FUNCTION,
+  isProgress: FUNCTION,
+  node: FUNCTION,
+  redirect: FUNCTION,
+  key: FUNCTION,
+  finalReads: FUNCTION,
+  judge: FUNCTION,
+};
+const WORKLOAD: Known<Workload<unknown, unknown, unknown>> = {
+  ...CLIENT_OPTIONS,
+  checks: TEXT,
+  toRequest: FUNCTION,
+  converged: FUNCTION,
+  [REQUIRED]: ['checks', 'next', 'toRequest'],
+};
+const DESCRIPTION: Known<Description<unknown, unknown, unknown, unknown>> = {
+  message: FUNCTION,
+  messageType: FUNCTION,
+  request: FUNCTION,
+  answer: FUNCTION,
+  state: FUNCTION,
+  hide: [TEXT],
+  draw: FUNCTION,
+};
+const PARCELS: Known<MessageInfo> = {
+  kindOf: FUNCTION,
+  bytesOf: FUNCTION,
+  typesOf: FUNCTION,
+  [REQUIRED]: ['kindOf', 'bytesOf'],
+};
+const TEXTS = byName('texts, such as `about`', TEXT);
+/** A variant only describes, and the gallery keeps further texts in it. What differs is decided in `machine`. */
+const VARIANT: Check = (given, name) => TEXTS(given, name) ?? TEXT((given as Variant).about, `${name}.about`);
+/** `assumes` and `atMost` have their own checks. */
+const FIELDS = {
+  name: TEXT,
+  nodes: [NUMBER],
+  settings: FUNCTION,
+  production: ANY,
+  machine: FUNCTION,
+  laterVersions: [FUNCTION],
+  variants: byName("variants by name, such as { bug: { about: '…' } }", VARIANT),
+  assumes: ANY,
+  atMost: ANY,
+  properties: ANY,
+  paceMs: FUNCTION,
+  clients: withFields({ ...CLIENT_OPTIONS, ask: FUNCTION, [REQUIRED]: ['ask'] }),
+  workload: withFields(WORKLOAD),
+  leads: FUNCTION,
+  recovered: FUNCTION,
+  parcels: withFields(PARCELS),
+  messageCodec: CODEC,
+  storedCodec: CODEC,
+  describe: withFields(DESCRIPTION),
+  ...FAILURE_FIELDS,
+  [REQUIRED]: ['name', 'nodes', 'settings', 'machine', 'paceMs'],
+};
 const PLACES = {
   'Return it from `properties`, as in `properties: ({ always }) => [always(NAME, CONDITION)]`': [
-    ...['always', 'never', 'sometimes', 'eventually', 'atEnd', 'invariant', 'invariants', 'properties'],
+    ...['always', 'never', 'sometimes', 'eventually', 'atEnd', 'invariant', 'invariants', 'checks'],
   ],
   'Put it into `clients`': ['ask', 'judge', 'finalReads', 'mayAskAgain'],
   'Put it into `assumes`': ASSUMPTION_NAMES,
@@ -67,50 +107,8 @@ const PLACES = {
   'A machine gets all faults that `assumes` does not rule out': ['faults'],
 };
 
-interface Given {
-  readonly name: string;
-  readonly describe?: { readonly hide?: unknown } | undefined;
-  readonly clients?: { readonly workload?: object } | undefined;
-  readonly workload?: { readonly workload?: object } | undefined;
-}
-
-export function strayFieldsOf(definition: Given): readonly UnknownField[] {
-  const { name, clients, workload } = definition;
-  const owner = `defineSystem of "${name}"`;
-  return [
-    ...unknownFields(owner, definition, DEFINITION),
-    ...unknownFields(`\`clients\` in ${owner}`, clients ?? {}, CLIENTS),
-    ...unknownFields(`\`workload\` in ${owner}`, workload ?? {}, WORKLOAD),
-    ...unknownFields(`the clients' \`workload\` in ${owner}`, (clients ?? workload)?.workload ?? {}, LOAD),
-  ];
-}
-
-export function mistakesInDefinition(definition: Given, properties: readonly unknown[]): Required<Mistakes> {
-  const problem =
-    properties.map(problemWithProperty).find((each) => each !== undefined) ??
-    problemWithHide(definition.describe?.hide) ??
-    problemWithFailureOptions(definition);
-  return problem === undefined
-    ? reviewFields(
-        strayFieldsOf(definition).filter((field) => !isListed(field.value, properties)),
-        { places: PLACES },
-      )
-    : { refusal: `defineSystem of "${definition.name}": ${problem}`, uncalled: [] };
-}
-
-/** Whether `properties` returns all checks of a field, as in `Object.entries(this.checks).map(…)`. */
-function isListed(value: unknown, properties: readonly unknown[]): boolean {
-  const listed = properties.flatMap((each) =>
-    each === false ? [] : [each, (each as Property<never, never>).holds],
-  );
-  const items: readonly unknown[] =
-    typeof value === 'object' && value !== null ? Object.values(value) : [value];
-  return items.length > 0 && items.every((item) => listed.includes(item));
-}
-
-function problemWithHide(hide: unknown = []): string | undefined {
-  if (Array.isArray(hide) && hide.every((name) => typeof name === 'string')) return undefined;
-  return `\`describe.hide\` is ${inWords(hide)}, but must be a list of the names of fields, such as ['heartbeats'].`;
+export function problemWithSystemFields(definition: unknown): string | undefined {
+  return problemWithFields(definition, FIELDS, PLACES);
 }
 
 /** Describes what is wrong with one item of the list of properties. `false` is allowed, because `isOn && always(…)` gives it. */
@@ -127,7 +125,8 @@ export function problemWithProperty(property: unknown): string | undefined {
 
 /** Validates the result of a definition's `properties`. */
 export function problemWithList(properties: unknown): string | undefined {
-  if (Array.isArray(properties)) return undefined;
+  if (Array.isArray(properties))
+    return properties.map(problemWithProperty).find((each) => each !== undefined);
   const given = isPromise(properties) ? 'a promise' : inWords(properties);
   return `\`properties\` returns ${given}, but must return a list, such as [always(NAME, CONDITION)].`;
 }

@@ -3,7 +3,8 @@
  * a trace load the same definition, and still work.
  */
 
-import type { Check } from './checks.js';
+import { CHECKS } from '../../core/machine/definition-fields.js';
+import { CHECK_KINDS, checksIn, type Check, type CheckKind, type NamedChecks } from './checks.js';
 import { formOf } from './form-of.js';
 import { addOutcomes } from './outcome.js';
 import type { AnySystem } from './system.js';
@@ -43,6 +44,33 @@ export function withMistakes<Any extends Pick<AnySystem, 'abstraction'>>(
 
 export function uncalledIn(system: object): readonly string[] {
   return (system as { readonly [UNCALLED]?: readonly string[] })[UNCALLED] ?? [];
+}
+
+/** Describes the checks that a program has added to a finished system, as in `{ ...entitySystem(parts), always }`. */
+export function checksAddedTo(system: { readonly name: string }): readonly string[] {
+  const hasChecks = (value: unknown): boolean =>
+    CHECKS(value, '') === undefined && Object.keys(value as object).length > 0;
+  return CHECK_KINDS.filter((kind) => hasChecks(Reflect.get(system, kind))).map(
+    (kind) =>
+      `"${system.name}": the checks in "${kind}" are never called, because they were added to the finished system. ` +
+      'Give them to the function that defines it.',
+  );
+}
+
+type CheckFields = { readonly [Field in CheckKind | 'invariants']?: NamedChecks };
+
+/** The warnings about the named checks of a definition. A field that is undefined is often a misspelt import. */
+export function warningsOfChecks(owner: string, definition: CheckFields): readonly string[] {
+  const empty = [...CHECK_KINDS, 'invariants' as const].filter(
+    (field) => Object.hasOwn(definition, field) && definition[field] === undefined,
+  );
+  return [
+    ...empty.map((field) => `${owner}: "${field}" is undefined, so it checks nothing`),
+    ...warningsOfNames(owner, [
+      ...checksIn('always', definition.invariants),
+      ...CHECK_KINDS.flatMap((kind) => checksIn(kind, definition[kind])),
+    ]),
+  ];
 }
 
 /** A warning for each name that several checks have. A goal and a property may share one, because no report mixes them. */

@@ -12,7 +12,6 @@
  */
 
 import { ImpossibleState } from '../../core/machine/assert.js';
-import { unknownFieldsOf, warningsOf } from '../../core/machine/definition-fields.js';
 import type { Boot, HostEffect, HostEvent, Machine, Step, Turn } from '../../core/machine/machine.js';
 import { fingerprint } from './fingerprint.js';
 import { inWords, thrownInWords } from '../world/authored.js';
@@ -24,7 +23,6 @@ import { wrongStep } from './effect-check.js';
 import { freezeDeep, thawedCopy } from './freeze.js';
 import { ImpureCall, withoutOutside } from './impurity.js';
 import { VariableCheck, type ModuleVariables } from './module-variables.js';
-import { reviewFields } from './stray-fields.js';
 
 export const INVALID_EFFECT = 'a step gives valid effects';
 export const NOT_CARRIED = 'messages and records are data';
@@ -59,9 +57,9 @@ export interface GuardSettings {
 }
 
 export interface Guard {
-  /** Warnings about fields of the machine's actors that are no known handlers, and about variables outside its state. */
+  /** Warnings about variables outside the machine's state. */
   readonly warnings: ReadonlySet<string>;
-  /** Wraps the machine of `make()` so that its errors fail the run. @throws TypeError for a misspelt handler. */
+  /** Wraps the machine of `make()` so that its errors fail the run. */
   watch<S, M, Q, A, D>(node: number, make: () => Machine<S, M, Q, A, D>): Machine<S, M, Q, A, D>;
   /** Makes `repeatSteps` look for state in these variables too. Call it before the first step. */
   watchVariables(variables: ModuleVariables): void;
@@ -76,11 +74,7 @@ export function createGuard(settings: GuardSettings): Guard {
   return {
     warnings,
     watch(node, make) {
-      const machine = make();
-      const { refusal } = reviewFields(unknownFieldsOf(Object(machine) as object));
-      if (refusal !== undefined) throw new TypeError(refusal);
-      for (const warning of warningsOf(Object(machine) as object)) warnings.add(warning);
-      return watchMachine(settings, node, machine, make, repeats, () => variableCheck);
+      return watchMachine(settings, node, make(), make, repeats, () => variableCheck);
     },
     watchVariables(variables) {
       if (settings.checksPurity) variableCheck = new VariableCheck(variables);

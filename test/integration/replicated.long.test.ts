@@ -148,7 +148,7 @@ it('the registry keeps its sessions and watches through kill -9 of the leader an
 const UNRULY = `
 import { defineEffect, defineReplicated } from 'wavetank';
 const unruly = defineEffect({
-  name: 'unruly', timeoutMs: 600_000, attempts: 1, fake: { initial: {}, receive: () => 0 },
+  name: 'unruly', timeoutMs: 600_000, idempotencyKey: 'perCall', attempts: 1, fake: { initial: {}, receive: () => 0 },
   async run(how) {
     if (how === 'exit') process.exit(3);
     while (how === 'spin');

@@ -18,6 +18,7 @@ import { defineEffect, defineEntity, defineWorkflow, EffectError } from 'wavetan
 export const charge = defineEffect({
   name: 'charge',
   timeoutMs: 5_000,
+  idempotencyKey: 'perCall',
   async run(cents: number): Promise<string> {
     if (cents > 100) throw new EffectError('declined', { isFinal: true });
     return 'paid';

@@ -40,7 +40,7 @@ const { defineEntity, defineEffect, defineWorkflow } = await import(process.argv
 const isMended = !process.argv[1].includes('previous-release');
 const HOUR = 3600000;
 const [pay, payBriefly] = [['pay', HOUR], ['pay-briefly', 3000]].map(([name, timeoutMs]) => defineEffect({
-  name, timeoutMs, fake: { initial: {}, receive: () => '' },
+  name, timeoutMs, idempotencyKey: 'perCall', fake: { initial: {}, receive: () => '' },
   run: async (input, { key, signal }) =>
     (await fetch(${JSON.stringify(serviceUrl)}, { method: 'POST', body: JSON.stringify({ ...input, key }), signal })).json(),
 }));

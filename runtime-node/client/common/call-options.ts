@@ -1,7 +1,7 @@
 /** The options of every call. */
 
-import type { Known, Refuse } from '../../support/known-options.js';
-import { NUMBER, SIGNAL } from '../../support/value-checks.js';
+import type { Known, Refuse } from '../../../core/machine/known-options.js';
+import { NUMBER, SIGNAL } from '../../../core/machine/value-checks.js';
 import { WavetankError } from './error.js';
 
 /** The options that every method of a client takes. */

@@ -1,7 +1,7 @@
 /** The options of the clients. Those of machines and replicated services take a part of them. */
 
-import { ANY, type Known } from '../../support/known-options.js';
-import { FLAG, FUNCTION, NUMBER, TEXT } from '../../support/value-checks.js';
+import { ANY, type Known } from '../../../core/machine/known-options.js';
+import { FLAG, FUNCTION, NUMBER, TEXT } from '../../../core/machine/value-checks.js';
 import type { TlsOptions } from './http.js';
 
 /** The options of `createClient`. */

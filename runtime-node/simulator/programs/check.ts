@@ -3,14 +3,12 @@
  * passing, for compatibility.
  */
 
-import { unknownFields } from '../../../core/machine/definition-fields.js';
+import { problemWithFields } from '../../../core/machine/definition-fields.js';
+import { knownByName } from '../../../core/machine/known-options.js';
 import type { ProcessSystem } from '../../../sim/processes/system.js';
 import { divergenceOf } from '../../../sim/sweep/determinism.js';
 import { narrowSystem, scenarioOfSeed } from '../../../sim/system/choose-profile.js';
-import { withMistakes } from '../../../sim/system/definition-mistakes.js';
-import { reviewFields } from '../../../sim/system/stray-fields.js';
 import type { AnySystem } from '../../../sim/system/system.js';
-import { printable } from '../../support/terminal.js';
 import { mustBeAwaited } from '../check/awaited.js';
 import { checkScenario } from '../check/check.js';
 import { validateOptions } from '../check/options.js';
@@ -43,11 +41,9 @@ export function check(plain: ProcessSystem, options: CheckOptions = {}): Promise
 async function checkPrograms(plain: ProcessSystem, options: CheckOptions): Promise<void> {
   const { seeds = 100, from = 1, shrinkRuns = 300 } = options;
   validateOptions(options.scenario === undefined ? { seeds } : { scenario: options.scenario });
-  const strays = unknownFields('the options of check', options, OPTIONS, false);
-  const { refusal, uncalled, warnings } = reviewFields(strays, { places: PLACES });
-  if (refusal !== undefined) throw new TypeError(refusal);
-  for (const warning of warnings) process.stderr.write(printable(`warning: ${warning}\n`));
-  const system = withMistakes(narrowSystem(plain as unknown as AnySystem, options), { uncalled });
+  const problem = problemWithFields(options, knownByName(OPTIONS), PLACES);
+  if (problem !== undefined) throw new TypeError(`the options of check: ${problem}`);
+  const system = narrowSystem(plain as unknown as AnySystem, options);
   const test = { system, options: { ...options, shrinkRuns } };
   if (options.scenario !== undefined) return checkScenario(test, String(options.scenario));
   const swept = await sweepInTest(test, {

@@ -7,13 +7,13 @@ import type { Watcher } from '../../../sim/processes/watcher.js';
 import { processSystem, type ProcessSystem } from '../../../sim/processes/system.js';
 import { failureOptionsOf, type FailureOptions } from '../../../sim/system/accept.js';
 import { namesIn } from '../../../sim/system/checks.js';
-import { withMistakes } from '../../../sim/system/definition-mistakes.js';
+import { warningsOfChecks } from '../../../sim/system/definition-mistakes.js';
 import type { Judgement } from '../../../sim/workload/workload.js';
 import { withComparison } from '../comparison/system.js';
 import { databaseOf } from '../databases/database.js';
 import { DatabaseHost } from '../databases/host.js';
 import type { Server } from '../databases/real/server.js';
-import { checkFields } from './definition-checks.js';
+import { problemWithProcessFields } from './definition-checks.js';
 import { withDetachedCopy } from './detached-copy.js';
 import { forwardsOf } from './forwarding.js';
 import { clientsAmong } from './http/clients.js';
@@ -80,11 +80,17 @@ const MAX_STEPS = 10_000_000;
 export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input = unknown, Output = unknown>(
   definition: ProcessesDefinition<Noted, Input, Output, readonly string[] | ProgramChecks<Noted>>,
 ): ProcessSystem {
+  const wrongField = problemWithProcessFields(definition);
+  if (wrongField !== undefined)
+    throw new TypeError(`defineProcesses of "${definition?.name}": ${wrongField}`);
   const { name, processes, paceMs = 1_000, sometimes = [], env = () => ({}), variants } = definition;
   const { always, eventually, atEnd, watch, judge, finishWithinMs } = definition as ProcessesDefinition;
   const goals = Array.isArray(sometimes) ? undefined : (sometimes as ProgramChecks);
   const named = { always, eventually, sometimes: goals, atEnd };
-  const { warnings, uncalled } = checkFields(definition);
+  const warnings = warningsOfChecks(`defineProcesses of "${name}"`, {
+    ...definition,
+    sometimes: goals ?? {},
+  });
   const problem = problemWith(processes, paceMs, finishWithinMs);
   if (problem !== undefined) throw new TypeError(`defineProcesses of "${name}": ${problem}`);
   const names = Object.keys(processes);
@@ -103,7 +109,7 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
     return database && ((): Server => (server ??= database.serverFor(names[place] ?? '')));
   });
   const prepare = (): void => servers.forEach((server) => server?.());
-  const plain = processSystem({
+  const system = processSystem({
     ...failureOptionsOf(definition),
     databases,
     postgresHosts: postgres,
@@ -190,7 +196,6 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
       return hostMachine((engine, boot) => engine(bundle, host, boot));
     },
   });
-  const system = withMistakes(plain, { uncalled });
   if (clients === undefined) return withSweepHooks(system);
   const outside = programs.flatMap(({ service }, place) => (service?.faults === undefined ? [] : place + 1));
   const compared = withSweepHooks(

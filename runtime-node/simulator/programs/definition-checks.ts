@@ -1,42 +1,35 @@
 /** Validates the fields of a definition for `defineProcesses`. The types have the same rules, but do not help users of plain JavaScript. */
 
-import { unknownFields } from '../../../core/machine/definition-fields.js';
+import { byName, CHECKS, problemWithFields } from '../../../core/machine/definition-fields.js';
+import { ANY, problemWith, REQUIRED } from '../../../core/machine/known-options.js';
+import { FUNCTION, mustBe, NUMBER, TEXT, type Check } from '../../../core/machine/value-checks.js';
 import { WATCHER_METHODS } from '../../../sim/processes/watcher.js';
-import { FAILURE_OPTIONS, problemWithFailureOptions } from '../../../sim/system/accept.js';
-import { areChecks, CHECK_KINDS, checksIn } from '../../../sim/system/checks.js';
-import { warningsOfNames } from '../../../sim/system/definition-mistakes.js';
-import { reviewCheckFields } from '../../../sim/system/lost-checks.js';
-import { reviewAddedKinds, reviewFields, type FieldReview } from '../../../sim/system/stray-fields.js';
-import { inWords } from '../../../sim/world/authored.js';
-import { isRecordOf, type Rules } from './option-rules.js';
+import { FAILURE_FIELDS } from '../../../sim/system/accept.js';
+import { CHECK_FIELDS } from '../../../sim/system/checks.js';
 
-const isFunction = (value: unknown): boolean => typeof value === 'function';
-const FORMS: Rules = {
-  watch: [
-    (value) => value === null || isFunction(value),
+/** The names that programs pass to `reach`, or checks by name. */
+const GOALS: Check = (given, name) => problemWith(given, Array.isArray(given) ? [TEXT] : CHECKS, name);
+
+const FIELDS = {
+  name: TEXT,
+  processes: byName('a program for each host', ANY),
+  paceMs: NUMBER,
+  finishWithinMs: NUMBER,
+  ...FAILURE_FIELDS,
+  ...CHECK_FIELDS,
+  sometimes: GOALS,
+  watch: mustBe(
     'a function that makes the watcher of one run, such as () => ({ note(fact) { … } })',
-  ],
-  judge: [isFunction, 'a function of the history'],
-  sometimes: [
-    (value) => (Array.isArray(value) ? value.every((goal) => typeof goal === 'string') : areChecks(value)),
-    'a list of the goals that programs pass to `reach`, or functions by name',
-  ],
-  env: [isFunction, "a function such as () => ({ MODE: 'fast' })"],
-  variants: [
-    isRecordOf((variant) => Object(variant) === variant),
-    "variants by name, such as { bug: { about: '…', env: { BUG: '1' } } }",
-  ],
+    (given) => given === null || typeof given === 'function',
+  ),
+  judge: FUNCTION,
+  env: mustBe("a function such as () => ({ MODE: 'fast' })", (given) => typeof given === 'function'),
+  variants: byName("variants by name, such as { bug: { about: '…', env: { BUG: '1' } } }", {
+    about: TEXT,
+    env: byName('variables by name', ANY),
+  }),
+  [REQUIRED]: ['name', 'processes'],
 };
-const ADDED = ['always', 'eventually', 'atEnd'] as const;
-const FIELDS = [
-  'name',
-  'processes',
-  'paceMs',
-  'finishWithinMs',
-  ...FAILURE_OPTIONS,
-  ...Object.keys(FORMS),
-  ...ADDED,
-];
 const PLACES = {
   'Give it to postgres()': ['never', 'observe', 'allow'],
   'Programs are checked by `always`, `eventually`, `sometimes` and `atEnd`': [
@@ -56,38 +49,6 @@ const PLACES = {
   'Give it to `check`, or to the command': ['seeds', 'profile', 'variant'],
 };
 
-interface Given {
-  readonly name: string;
-  readonly variants?: Readonly<Record<string, object>>;
-}
-
-/**
- * Validates a definition, and returns what its unknown fields mean for its runs.
- *
- * @throws TypeError for a field of the wrong type, or a field that is misspelt or belongs elsewhere.
- */
-export function checkFields(definition: Given): Omit<FieldReview, 'refusal'> {
-  const owner = `defineProcesses of "${definition.name}"`;
-  for (const [field, [fits, wanted]] of Object.entries(FORMS)) {
-    const value: unknown = Reflect.get(definition, field);
-    if (value !== undefined && !fits(value))
-      throw new TypeError(`${owner}: ${field} is ${inWords(value, 80)}, but must be ${wanted}.`);
-  }
-  const kinds = reviewAddedKinds('the definition', definition, ADDED, false);
-  const problem = problemWithFailureOptions(definition) ?? kinds.refusal;
-  if (problem !== undefined) throw new TypeError(`${owner}: ${problem}`);
-  const strays = [
-    ...unknownFields(owner, definition, FIELDS, false),
-    ...Object.entries(definition.variants ?? {}).flatMap(([name, variant]) =>
-      unknownFields(`the variant "${name}" in ${owner}`, variant, ['about', 'env']),
-    ),
-  ];
-  const { refusal, uncalled, warnings } = reviewFields(strays, { places: PLACES, added: ADDED });
-  if (refusal !== undefined) throw new TypeError(refusal);
-  const checks = CHECK_KINDS.flatMap((kind) => checksIn(kind, Reflect.get(definition, kind)));
-  const lost = reviewCheckFields(owner, definition);
-  return {
-    uncalled: [...uncalled, ...lost.uncalled],
-    warnings: [...warnings, ...kinds.warnings, ...lost.warnings, ...warningsOfNames(owner, checks)],
-  };
+export function problemWithProcessFields(definition: unknown): string | undefined {
+  return problemWithFields(definition, FIELDS, PLACES);
 }

@@ -1,7 +1,7 @@
 /** Where backups are kept, and for how long. */
 
 import type { RetentionPolicy } from '../../../core/backup/retention.js';
-import { ANY, type Known } from '../../support/known-options.js';
+import { ANY, type Known } from '../../../core/machine/known-options.js';
 
 /** Where backups are stored, and the keys that sign and encrypt them. */
 export interface StoreOptions {

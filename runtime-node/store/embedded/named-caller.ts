@@ -6,8 +6,8 @@ import type { RequestId } from '../../../core/operations/command.js';
 import { MAX_CLAIMS_BYTES } from '../../security/jwt-verifier.js';
 import { hashOfToken } from '../../security/tokens.js';
 import type { Request } from '../service/entity-reads.js';
-import { ANY, refuseUnknown, type Known } from '../../support/known-options.js';
-import { FLAG } from '../../support/value-checks.js';
+import { ANY, refuseUnknown, type Known } from '../../../core/machine/known-options.js';
+import { FLAG } from '../../../core/machine/value-checks.js';
 
 /** @throws TypeError */
 export function copyOfCaller(caller: Caller): Caller {

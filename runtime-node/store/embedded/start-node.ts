@@ -47,8 +47,8 @@ import {
   refuseUnknown,
   withoutUndefined,
   type Known,
-} from '../../support/known-options.js';
-import { FUNCTION, TEXT } from '../../support/value-checks.js';
+} from '../../../core/machine/known-options.js';
+import { FUNCTION, TEXT } from '../../../core/machine/value-checks.js';
 
 /** The options of `startEmbedded`. */
 export interface EmbeddedOptions extends CommonOptions {

@@ -1,4 +1,4 @@
-/** The warnings about the idempotency keys of effects: a key that the author has not named, and one that two different calls share. */
+/** The warning about a named idempotency key that two different calls share. */
 
 import { dataCodec, decodeOrThrow } from '../../../core/data/codec.js';
 import { namesItsKey, type Effect } from '../../../core/machine/effect.js';
@@ -17,11 +17,7 @@ export function createKeyWarnings(effects: readonly Effect[], isDisturbed: () =>
   const calls = new Map<string, { readonly effect: string; readonly digest: string }>();
   return {
     attempted({ effect, input, key }) {
-      if (!effects.some((each) => each.name === effect && namesItsKey(each)))
-        return void warnings.add(
-          `the keys of "${effect}" are guessed, so after a restore a call may act twice, or be skipped: give the effect \`idempotencyKey\``,
-        );
-      if (isDisturbed()) return;
+      if (isDisturbed() || !effects.some((each) => each.name === effect && namesItsKey(each))) return;
       const digest = digestOfData(decodeOrThrow(dataCodec(), input, 'the input'));
       const first = calls.get(key) ?? { effect, digest };
       calls.set(key, first);

@@ -127,7 +127,7 @@ export function createRunLaws(around: LawSurroundings): RunLaws {
     const step = `step ${place}, the call of ${to} with ${showEncoded(codeOf(to), message)},`;
     if ((keyOfStep.get(name) ?? key) !== key)
       throw new PropertyBroken(SAME_KEY, `${step} begins again with another key, so it acts twice`);
-    if ((stepOfKey.get(key) ?? name) !== name && !namesItsKey(effectNamed(to) ?? { name: to }))
+    if ((stepOfKey.get(key) ?? name) !== name && !namesItsKey(effectNamed(to) ?? {}))
       throw new PropertyBroken(SAME_KEY, `${step} has the key of another step, so it does not act`);
     keyOfStep.set(name, key);
     stepOfKey.set(key, name);

@@ -21,7 +21,7 @@ import { isReference } from '../../../core/partition/value-reference.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import { failureOptionsOf, type FailureOptions } from '../../system/accept.js';
 import { namesIn } from '../../system/checks.js';
-import { withMistakes } from '../../system/definition-mistakes.js';
+import { warningsOfChecks } from '../../system/definition-mistakes.js';
 import { guardOutside } from '../../system/impurity.js';
 import { runSystem } from '../../system/run.js';
 import type { AnySystem, System } from '../../system/system.js';
@@ -46,7 +46,7 @@ import {
 import { carrying } from '../../../core/machine/definition-fields.js';
 import { isEffect, type AnyEffect } from '../../../core/machine/effect.js';
 import type { WorldProperties } from './application.js';
-import { reviewChecks, strayOptions } from './definition-checks.js';
+import { problemWithSystemOptions } from './definition-checks.js';
 import { beginWithoutCluster } from './driver.js';
 import { countEarlierVersions, firstEntities, problemWithPrevious } from './earlier-versions.js';
 import { problemWithKinds } from './expected-kinds.js';
@@ -96,6 +96,8 @@ export function entitySystem(
   parts: readonly (AnyEntity | AnyEffect)[],
   options: EntitySystemOptions = {},
 ): EntitySystem {
+  const wrongOption = problemWithSystemOptions(options);
+  if (wrongOption !== undefined) throw new TypeError(`entitySystem: ${wrongOption}`);
   const previous = (options.previous ?? []) as readonly Entity[];
   const entities = parts.filter(isEntity);
   const effects = parts.filter(isEffect);
@@ -148,10 +150,12 @@ export function entitySystem(
             cleanUps,
           }) as never)
         : beginOnCluster(scenario, context, { versions: versionsOf(scenario), effects, options, cleanUps });
-  const review = reviewChecks(parts, previous, options);
   const system: EntitySystem = {
     ...keyValueSystem(),
-    ...carrying(strayOptions(options), review.warnings),
+    ...carrying([
+      ...entities.flatMap((entity) => warningsOfChecks(`"${entity.name}"`, entity)),
+      ...warningsOfChecks('entitySystem', options),
+    ]),
     ...failureOptionsOf(options),
     name,
     storm: (seed) => entityStorm(shape, seed),
@@ -218,7 +222,7 @@ export function entitySystem(
         runAgain: (cleanUps) => runSystem({ ...system, begin: beginWith(cleanUps) }, scenario),
       }),
   };
-  return withMistakes(system, review);
+  return system;
 }
 
 const MAX_OPERATIONS = 10_000;

@@ -12,6 +12,7 @@ import type { WorldProperties } from '../entities/application.js';
 const book: Effect<string, string, Map<string, Set<string>>> = defineEffect({
   name: 'book',
   timeoutMs: 300,
+  idempotencyKey: 'perCall',
   concurrency: 2,
   run(step: string): never {
     throw new Error(`only the fake may book ${step}`);

@@ -12,7 +12,6 @@ import {
   type EntityInput,
   type EntityRecord,
 } from '../../../core/index.js';
-import { warningsOf } from '../../../core/machine/definition-fields.js';
 import { plainEnvelope } from '../../../core/operations/entity-command.js';
 import { defined } from '../../support/defined.js';
 
@@ -20,6 +19,7 @@ const { encode } = dataCodec();
 const pay = defineEffect({
   name: 'pay',
   timeoutMs: 1_000,
+  idempotencyKey: 'perCall',
   run: () => Promise.resolve(0),
   fake: { initial: {}, receive: () => 0 },
 });
@@ -74,11 +74,4 @@ it.each([
 
   expect(failed).toMatchObject({ version: 1, error: expect.stringContaining(error) });
   expect(stateInRecord(newer, after(newer, ['timer'], failed))).toEqual({ got: [{ cents: 700, from: 1 }] });
-});
-
-it('data of a released program under that name only gets a warning', () => {
-  const own = entityOf(2, 'a note');
-
-  expect(warningsOf(own)).toEqual([expect.stringContaining('"migrateMessage" is ignored')]);
-  expect(stateInRecord(own, after(own, ['timer']))).toEqual({ got: [{ amount: 7 }] });
 });

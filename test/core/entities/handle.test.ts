@@ -127,7 +127,7 @@ it.each([
   [{ initial: { at: /a/ } }, 'initial cannot be stored'],
   [{ version: 0 }, 'version must be'],
   [{ maxBytes: 1e9 }, 'maxBytes must be'],
-  [{ receive: undefined }, 'receive must be'],
+  [{ receive: undefined }, '"receive" is missing'],
 ])('the definition %j is refused', (changes, problem) => {
   expect(() => entityOf(changes as Definition)).toThrow(problem);
 });

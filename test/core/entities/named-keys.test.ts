@@ -2,9 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { defineEffect, defineEntity, type Flow } from '../../../core/index.js';
-import { unknownFieldsOf, warningsOf } from '../../../core/machine/definition-fields.js';
 import { MAX_NAMED_KEY } from '../../../core/machine/named-key.js';
-import { reviewFields } from '../../../sim/system/stray-fields.js';
 import { a, runOf, started, workflow, type TestRun } from './run-driver.js';
 
 const naming = (from: (input: unknown) => unknown) =>
@@ -101,21 +99,13 @@ it.each([undefined, 7, '', '\ud800', 'x'.repeat(MAX_NAMED_KEY + 1)])('the key %j
 });
 
 it.each([
-  [{ idempotencyKey: 'X-Request-Id' }, {}, '{ from: '],
-  [{ idempotencyKey: String }, {}, '{ from: '],
-  [{ idempotencyKey: null }, {}, '{ from: '],
-  [{ idempotencyKey: { from: String } }, { identity: String }, 'remove identity'],
-  [{ idempotency: true }, {}, 'unknown field'],
-])('an effect of 0.5.0 with its own field %o keeps its keys, and gets a warning', (own, rest, warning) => {
-  const plain = defineEffect({ ...a, ...rest } as never);
-  const effect = defineEffect({ ...a, ...rest, ...own } as never);
-  const entity = runOf(till(effect), { isBeforeFourthRules: true });
-
-  entity.ask(7);
-
-  expect(effect).toMatchObject(own);
-  expect(entity.open()).toHaveLength(2);
-  expect(keysOf(started(paying(effect)))).toEqual([keysOf(started(paying(plain)))[0]]);
-  expect(warningsOf(effect)).toEqual([expect.stringContaining(warning)]);
-  expect(reviewFields(unknownFieldsOf(effect)).refusal).toBeUndefined();
+  [{ idempotencyKey: undefined }, /is missing.*from: .*'perCall'/],
+  [{ idempotencyKey: 'X-Request-Id' }, /from: .*'perCall'/],
+  [{ idempotencyKey: String }, /from: .*'perCall'/],
+  [{ idempotencyKey: null }, /from: .*'perCall'/],
+  [{ idempotencyKey: {} }, '"idempotencyKey.from" is missing'],
+  [{ idempotencyKey: { form: String } }, 'Did you mean "from"?'],
+  [{ idempotencyKey: { from: String }, identity: String }, 'Remove identity'],
+])('an effect with %o is refused, and the error has the line to write', (fields, remedy) => {
+  expect(() => defineEffect({ ...a, ...fields } as never)).toThrow(remedy);
 });

@@ -13,7 +13,8 @@ import type { Run } from '../../../core/workflows/run-state.js';
 import { stepsOfRun } from '../../../core/workflows/run-view.js';
 
 const fake = { initial: {}, receive: (): unknown => 0 };
-const effectOf = (name: string) => defineEffect({ name, timeoutMs: 1, run: async (n: unknown) => n, fake });
+const effectOf = (name: string) =>
+  defineEffect({ name, timeoutMs: 1, idempotencyKey: 'perCall', run: async (n: unknown) => n, fake });
 export const [a, b, undo] = [effectOf('a'), effectOf('b'), effectOf('undo')];
 const { encode } = dataCodec();
 export const decode = (bytes: Uint8Array | null | undefined): unknown =>

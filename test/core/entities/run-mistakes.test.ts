@@ -60,7 +60,9 @@ describe('a step keeps the input that it was given', () => {
   );
 
   it('and refuses an unknown readInputs', () => {
-    expect(() => workflow(({ sleep }) => sleep(1), { readInputs: 'late' })).toThrow("must be 'whenMade' or");
+    expect(() => workflow(({ sleep }) => sleep(1), { readInputs: 'late' })).toThrow(
+      'Known are whenMade, whenBegun',
+    );
   });
 
   it('but not by the first rules', () => {

@@ -8,7 +8,8 @@ import { dataCodec, defineEffect, defineWorkflow, type Entity, type Flow } from 
 import { plainEnvelope } from '../../../core/operations/entity-command.js';
 
 const fake = { initial: {}, receive: () => 0 };
-const effectOf = (name: string) => defineEffect({ name, timeoutMs: 1, run: async (n: number) => n, fake });
+const effectOf = (name: string) =>
+  defineEffect({ name, timeoutMs: 1, idempotencyKey: 'perCall', run: async (n: number) => n, fake });
 const [a, b] = [effectOf('a'), effectOf('b')];
 const { encode } = dataCodec();
 

@@ -17,6 +17,7 @@ const effect = (name: string, options = {}) =>
   defineEffect({
     name,
     timeoutMs: 600_000,
+    idempotencyKey: 'perCall',
     run: (_: number) => Promise.resolve(0),
     fake: { initial: {}, receive: () => 0 },
     ...options,

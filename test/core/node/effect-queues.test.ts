@@ -22,6 +22,7 @@ const effect = (name: string, options = {}) =>
   defineEffect({
     name,
     timeoutMs: 600_000,
+    idempotencyKey: 'perCall',
     run: async (_: unknown): Promise<unknown> => 0,
     fake: { initial: {}, receive: () => 0 },
     ...options,

@@ -20,6 +20,7 @@ import { DEFAULT_LIMITS } from '../../../core/settings/internal-limits.js';
 const slow = defineEffect({
   name: 'slow',
   timeoutMs: 60_000,
+  idempotencyKey: 'perCall',
   run: async () => 0,
   fake: { initial: {}, receive: () => 0 },
 });

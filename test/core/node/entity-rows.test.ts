@@ -37,6 +37,7 @@ import { startApplication } from './application.js';
 const work = defineEffect({
   name: 'work',
   timeoutMs: 600_000,
+  idempotencyKey: 'perCall',
   run: async (n: number) => n,
   fake: { initial: {}, receive: () => 0 },
 });

@@ -19,6 +19,7 @@ const HOUR = 3_600_000;
 const pay = defineEffect({
   name: 'pay',
   timeoutMs: HOUR,
+  idempotencyKey: 'perCall',
   run: async (_: string) => true,
   fake: { initial: {}, receive: () => true },
 });

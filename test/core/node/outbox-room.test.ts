@@ -22,6 +22,7 @@ import { limited } from './support.js';
 const pay = defineEffect({
   name: 'pay',
   timeoutMs: 3_600_000,
+  idempotencyKey: 'perCall',
   run: async (_: number) => true,
   fake: { initial: {}, receive: () => true },
 });

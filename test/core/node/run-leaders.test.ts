@@ -8,7 +8,8 @@ import { defineEffect, defineWorkflow, type Flow } from '../../../core/index.js'
 import { startApplication } from './application.js';
 
 const fake = { initial: {}, receive: (): number => 0 };
-const effectOf = (name: string) => defineEffect({ name, timeoutMs: 20_000, run: async () => 0, fake });
+const effectOf = (name: string) =>
+  defineEffect({ name, timeoutMs: 20_000, idempotencyKey: 'perCall', run: async () => 0, fake });
 const [charge, refund] = [effectOf('charge'), effectOf('refund')];
 const order = defineWorkflow({
   name: 'order',
@@ -103,7 +104,7 @@ it('until the upgrade is finalized a run stores and takes only what release 0.3.
 
 describe('a call that has lost a race', () => {
   function afterRace(more = {}, options = {}) {
-    const build = defineEffect({ ...charge, timeoutMs: 3_600_000, ...more });
+    const build = defineEffect({ ...charge, timeoutMs: 3_600_000, idempotencyKey: 'perCall', ...more });
     const job = defineWorkflow({
       name: 'job',
       *run(flow: Flow<null>) {

@@ -20,6 +20,7 @@ function supervised() {
   const charge = defineEffect({
     name: 'charge',
     timeoutMs: 600_000,
+    idempotencyKey: 'perCall',
     run: (_: string) => Promise.resolve(1),
     fake: { initial: {}, receive: () => 1 },
   });

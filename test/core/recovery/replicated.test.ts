@@ -64,6 +64,7 @@ it('keeps the key of an open call, and gives new calls other keys than any clust
   const mail = defineEffect({
     name: 'mail',
     timeoutMs: 60_000,
+    idempotencyKey: 'perCall',
     run: (_: null) => Promise.resolve(0),
     fake: { initial: {}, receive: () => 0 },
   });

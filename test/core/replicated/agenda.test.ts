@@ -15,6 +15,7 @@ import { ALL, finalizedCluster, handCluster, restart, type Cluster } from './clu
 const pay = defineEffect({
   name: 'pay',
   timeoutMs: 1_000,
+  idempotencyKey: 'perCall',
   concurrency: 2,
   attempts: 3,
   run: (amount: number) => Promise.resolve(amount),

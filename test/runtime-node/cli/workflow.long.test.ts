@@ -26,6 +26,7 @@ const echo = defineEntity<object, number, string>({
 const down = defineEffect({
   name: 'down',
   timeoutMs: HOUR_MS,
+  idempotencyKey: 'perCall',
   run: (n: number) =>
     n === 0 ? Promise.reject(new Error('it is down')) : new Promise<null>(() => undefined),
   fake: { initial: {}, receive: () => null },

@@ -158,6 +158,7 @@ it('after a stop, no effect of this process begins, and one that had begun has n
   const effect = defineEffect({
     name: 'count',
     timeoutMs: 1_000,
+    idempotencyKey: 'perCall',
     run() {
       runs += 1;
       PROCESS_TRUST.lost = 'a loop';

@@ -26,6 +26,7 @@ interface Command {
 const pay = defineEffect({
   name: 'pay',
   timeoutMs: 3_600_000,
+  idempotencyKey: 'perCall',
   run: (amount: number) => Promise.resolve(amount),
   fake: { initial: {}, receive: (_, amount) => amount },
 });
@@ -249,7 +250,9 @@ describe('an open call', () => {
 
   it('of an effect that has changed asks for `previous`', () => {
     const cluster = open();
-    const effects = [defineEffect({ name: 'pay', timeoutMs: 1, run: pay.run, fake: pay.fake })];
+    const effects = [
+      defineEffect({ name: 'pay', timeoutMs: 1, idempotencyKey: 'perCall', run: pay.run, fake: pay.fake }),
+    ];
     const changed = defineReplicated({ ...first.definition, version: 2, previous: first, effects });
     cluster.set('call');
 

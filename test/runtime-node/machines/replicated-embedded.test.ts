@@ -22,6 +22,7 @@ function serviceWith(run: (key: string, signal: AbortSignal) => Promise<number> 
   const fetching = defineEffect({
     name: 'fetch',
     timeoutMs: 600_000,
+    idempotencyKey: 'perCall',
     run: (_: null, { key, signal }) => run(key, signal),
     fake: { initial: {}, receive: () => 0 },
   });

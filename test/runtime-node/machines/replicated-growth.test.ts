@@ -22,6 +22,7 @@ import { temporaryFolder } from '../support/temporary-folder.js';
 const hook = defineEffect({
   name: 'hook',
   timeoutMs: 600_000,
+  idempotencyKey: 'perCall',
   backoff: { firstMs: 3_600_000 },
   run: (_: null): Promise<null> => Promise.reject(new Error('status 503')),
   fake: { initial: {}, receive: () => null },

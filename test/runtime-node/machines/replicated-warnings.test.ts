@@ -36,6 +36,7 @@ it('names an effect whose call has failed', () => {
   const pay = defineEffect({
     name: 'pay',
     timeoutMs: 1_000,
+    idempotencyKey: 'perCall',
     run: (amount: number) => Promise.resolve(amount),
     fake: { initial: {}, receive: (_, amount) => amount },
   });

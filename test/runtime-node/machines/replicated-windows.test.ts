@@ -27,6 +27,7 @@ const effect = (name: string) =>
   defineEffect({
     name,
     timeoutMs: 5_000,
+    idempotencyKey: 'perCall',
     run: (number: number) => Promise.resolve(number),
     fake: { initial: {}, receive: () => 0 },
   });

@@ -1,6 +1,5 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { warningsOf } from '../../../core/machine/definition-fields.js';
 import { codeIn } from '../../../core/replicated/carried.js';
 import { runSystem, shrinkRun, type AnySystem } from '../../../sim/index.js';
 import { defineReplicated, replicatedSystem } from '../../../sim/replicated/define.js';
@@ -156,21 +155,18 @@ it.each<[object, string]>([
   [{ migarte: () => 1 }, 'Did you mean "migrate"?'],
   [{ initial: [] }, 'the state must be a plain object'],
   [{ apply: async () => 1 }, 'apply cannot wait'],
-  [{ invariants: [] }, 'invariants must be an object'],
+  [{ invariants: new Map() }, 'invariants must be an object'],
   [{ inputs: { cuont: fc.nat() } }, 'inputs has "cuont"'],
   [{ previous: first }, 'this version must be higher'],
   [{ version: 2, previous: base }, 'what defineReplicated gave'],
   [{ maxBytes: 2 ** 30 }, 'maxBytes must be'],
-])('a wrong definition is refused (%#)', (more, message) => {
-  expect(() => defineReplicated({ ...base, ...more })).toThrow(message);
-});
-
-it.each<[object, string]>([
   [{ effects: [{}] }, 'what defineEffect gave'],
   [{ idempotencyKeyMs: 0 }, 'idempotencyKeyMs must be'],
   [{ callers: ['ada'] }, 'callers must be an arbitrary'],
-])('a field that release 0.5.0 left to the user only gets a warning (%#)', (more, message) => {
-  expect(warningsOf(defineReplicated({ ...base, ...more }))).toEqual([expect.stringContaining(message)]);
+  [{ authorize: () => true }, 'Check `caller` in `apply`'],
+  [{ reads: { total: async () => 1 } }, 'reads.total cannot wait'],
+])('a wrong definition is refused (%#)', (more, message) => {
+  expect(() => defineReplicated({ ...base, ...more })).toThrow(message);
 });
 
 it('a report numbers each command with its line in the trace, and has the same clock for faults', () => {

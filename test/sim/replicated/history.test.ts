@@ -20,6 +20,7 @@ const payWith = (receive: () => number) =>
   defineEffect({
     name: 'pay',
     timeoutMs: 1_000,
+    idempotencyKey: 'perCall',
     run: () => Promise.resolve(0),
     fake: { initial: {}, receive },
   });

@@ -17,6 +17,7 @@ import { runs } from '../../support/tiers.js';
 const charge = defineEffect({
   name: 'charge',
   timeoutMs: 200,
+  idempotencyKey: 'perCall',
   run: (id: number) => Promise.resolve(id),
   fake: { initial: new Set<string>(), receive: (keys, _id, key) => keys.add(key).size },
 });

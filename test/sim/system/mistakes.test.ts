@@ -3,8 +3,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createMachine, defineEffect, defineEntity } from '../../../core/index.js';
-import { warningsOf } from '../../../core/machine/definition-fields.js';
 import type { ProtocolContext } from '../../../core/machine/actor.js';
+import { nodeId } from '../../../core/machine/units.js';
 import { DEFAULT_SYSTEM_BOUND, systemModel } from '../../../sim/explore/system-model.js';
 import { entitySystem } from '../../../sim/store/entities/system.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
@@ -50,16 +50,18 @@ describe('a machine', () => {
     [{ client: { ask } }, 'Did you mean "clients"?'],
     [{ clients: { ask, jugde: ask } }, 'Did you mean "judge"?'],
     [{ clients: { ask, workload: { client: 2 } } }, 'Did you mean "clients"?'],
+    [{ clients: { ask, keys: ['a'] } }, 'no field "clients.keys"'],
+    [{ clients: { ask, mayAskAgain: 'yes' } }, 'clients.mayAskAgain must be true or false'],
+    [{ describe: { mesage: ask } }, 'Did you mean "message"?'],
+    [{ variants: { bug: { about: '', machine: ask } } }, 'variants.bug.machine must be a string'],
+    [{ variants: { bug: { abuot: '' } } }, 'variants.bug.about must be a string'],
+    [{ nodes: 3 }, 'nodes must be an array'],
     [{ properties: () => [[always('p', () => false)]] }, 'Spread that'],
     [{ properties: () => [() => false] }, 'Make each with always'],
     [{ properties: () => [undefined] }, 'Make each with always'],
     [{ properties: () => [sometimes('p', true as never)] }, 'a name and a function'],
-  ])('with %o can be served, but neither run nor explored', (parts, remedy) => {
-    const system = machineWith(parts);
-
-    expect(system.deployment?.accepts(1)).toBe(true);
-    expect(() => calmRun(system)).toThrow(remedy);
-    expect(() => systemModel(system, { ...DEFAULT_SYSTEM_BOUND, nodes: 1 })).toThrow(remedy);
+  ])('with %o is refused', (parts, remedy) => {
+    expect(() => machineWith(parts)).toThrow(remedy);
   });
 
   it('refuses properties that are no list', () => {
@@ -68,11 +70,8 @@ describe('a machine', () => {
     expect(() => withProperties(machineWith({}), [[]] as never)).toThrow('Spread that');
   });
 
-  it('keeps a field of the user with a warning, and a property that is switched off', () => {
-    const system = machineWith({ team: 'storage', properties: () => [false] });
-
-    expect(calmRun(system).verdict).toBe('valid');
-    expect(warningsOf(system)).toEqual([expect.stringContaining('unknown field "team"')]);
+  it('takes a property that is switched off', () => {
+    expect(calmRun(machineWith({ properties: () => [false] })).verdict).toBe('valid');
   });
 
   it.each<[string, object]>([
@@ -89,26 +88,16 @@ describe('a machine', () => {
     expect(calmRun(machineWith(parts)).failure?.detail).toContain(words);
   });
 
-  it('refuses a misspelt handler of an actor, and warns of any other unknown one', () => {
-    const system = machineWith({}, { recieve: ask });
+  it.each([
+    [{ recieve: ask }, 'Did you mean "receive"?'],
+    [{ durabel: true }, 'Did you mean "durable"?'],
+    [{ durable: 'yes' }, 'durable must be true or false'],
+  ])('refuses an actor with %o, also on a real node', (actor, remedy) => {
+    const system = machineWith({}, actor);
 
-    expect(() => calmRun(system)).toThrow('Did you mean "receive"?');
-    expect(() => systemModel(system, { ...DEFAULT_SYSTEM_BOUND, nodes: 1 })).toThrow('"recieve"');
-    expect(calmRun(machineWith({}, { onMessage: ask, settleMs: 5 }))).toMatchObject({
-      verdict: 'valid',
-      warnings: [expect.stringContaining('the actor "ticker": unknown field "onMessage"')],
-    });
-  });
-
-  it('keeps a field that is nearly a known one, if a method can read it', () => {
-    const clients = {
-      keys: ['a'],
-      ask(): unknown {
-        return this.keys[0];
-      },
-    };
-
-    expect(calmRun(machineWith({ clients })).verdict).toBe('valid');
+    expect(() => calmRun(system)).toThrow(remedy);
+    expect(() => systemModel(system, { ...DEFAULT_SYSTEM_BOUND, nodes: 1 })).toThrow(remedy);
+    expect(() => system.deployment?.machine(nodeId(1), 1)).toThrow(remedy);
   });
 
   it('warns of a judge that returns nothing', () => {
@@ -187,36 +176,21 @@ describe('entities', () => {
     return runSystem(system, system.storm(1));
   };
   const never = { p: (): boolean => false };
-  const effect = defineEffect({
-    name: 'e',
-    timeoutMs: 1,
-    run: ask,
-    fake: { initial: {}, receive: ask },
-    invariants: never,
-  } as never);
 
-  it.each<[string, readonly object[], object]>([
-    ['An entity has `always`', [entity({ invariant: never })], {}],
-    ['An entity has `always`', [entity({ properties: never })], {}],
-    ['Did you mean "authorize"?', [entity({ authorise: ask })], {}],
-    ['Give it to entitySystem', [entity({ eventually: never })], {}],
-    ['Only entities and workflows have checks', [entity(), effect], {}],
-    ['functions by name', [entity({ invariants: never.p })], {}],
-    ['functions by name', [entity()], { always: new Map(Object.entries(never)) }],
-    ['Did you mean "eventually"?', [entity()], { eventualy: never }],
-    ['Put it into the definition', [entity()], { invariants: never }],
-    ['must be true or false', [entity()], { mayFail: 'no' }],
-  ])('are refused with: %s (%#)', (remedy, parts, options) => {
-    const abstraction = entitySystem(parts as never, options).abstraction as AnySystem;
-
-    expect(() => runOf(parts, options)).toThrow(remedy);
-    expect(() => systemModel(abstraction, { ...DEFAULT_SYSTEM_BOUND, nodes: 1 })).toThrow(remedy);
+  it.each<[string, object]>([
+    ['functions by name', { always: new Map(Object.entries(never)) }],
+    ['Did you mean "eventually"?', { eventualy: never }],
+    ['Put it into the definition', { invariants: never }],
+    ['must be true or false', { mayFail: 'no' }],
+  ])('are refused with: %s (%#)', (remedy, options) => {
+    expect(() => entitySystem([entity()], options)).toThrow(remedy);
   });
 
   it('fail if something returns a promise, although handlers may fail', () => {
     const effect = defineEffect({
       name: 'e',
       timeoutMs: 10,
+      idempotencyKey: 'perCall',
       run: promised,
       fake: { initial: {}, receive: promised as never },
     });
@@ -232,17 +206,14 @@ describe('entities', () => {
       expect(runOf([entity(more), effect], { mayFail: true }).failure?.detail).toContain('a promise');
   });
 
-  it('keep a field of the user, and count what each property has judged', () => {
+  it('count what each property has judged', () => {
     const holds = (): boolean => true;
     const idle = entity({ name: 'b', messages: undefined, invariants: { idle: holds } });
 
-    const { verdict, judged, answered } = runOf(
-      [entity({ properties: { team: 'x' }, invariants: { i: holds } }), idle],
-      {
-        always: { a: holds },
-        eventually: { e: holds },
-      },
-    );
+    const { verdict, judged, answered } = runOf([entity({ invariants: { i: holds } }), idle], {
+      always: { a: holds },
+      eventually: { e: holds },
+    });
 
     expect([verdict, judged]).toEqual(['valid', { i: answered, a: answered, e: 1, idle: 0 }]);
   });

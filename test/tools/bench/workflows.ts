@@ -42,7 +42,7 @@ const sourceOf = (checkout: string): string => `
 import { randomBytes } from 'node:crypto';
 import { defineEffect, defineWorkflow } from ${JSON.stringify(pathToFileURL(join(checkout, 'dist/core/index.js')).href)};
 export const work = defineEffect({
-  name: 'work', timeoutMs: 60000, fake: { initial: {}, receive: () => '' },
+  name: 'work', timeoutMs: 60000, idempotencyKey: 'perCall', fake: { initial: {}, receive: () => '' },
   run: async () => randomBytes(${(RESULT_CHARACTERS * 3) / 4}).toString('base64'),
 });
 export const job = defineWorkflow({

@@ -52,6 +52,7 @@ export const second = defineEntity<{ total: bigint }, Message, number>({
 const echo = defineEffect({
   name: 'echo',
   timeoutMs: 300,
+  idempotencyKey: 'perCall',
   run: (hops: number) => Promise.resolve(hops),
   fake: { initial: {}, receive: (_state, hops) => hops },
 });
@@ -60,6 +61,7 @@ const echo = defineEffect({
 const book = defineEffect({
   name: 'book',
   timeoutMs: 300,
+  idempotencyKey: 'perCall',
   run: (step: string) => Promise.resolve(step),
   fake: {
     initial: new Map<string, Set<string>>(),

@@ -7,6 +7,7 @@ import { entitySystem } from '../../../sim/arbitraries/index.js';
 export const payments = defineEffect({
   name: 'payments',
   timeoutMs: 500,
+  idempotencyKey: 'perCall',
   run: (request: string) => Promise.resolve(request),
   fake: { initial: {}, receive: (_state, request) => request },
 });

@@ -26,6 +26,7 @@ export type Mistake = keyof typeof MISTAKES;
 export const hazard = defineEffect({
   name: 'hazard',
   timeoutMs: 20_000,
+  idempotencyKey: 'perCall',
   backoff: { maxMs: 10_000 },
   async run(id: string, { signal }) {
     const answer = await fetch(`${process.env['HAZARDS']}/${id}/${process.pid}`, { signal });

@@ -6,9 +6,8 @@ import { join } from 'node:path';
 import { defineEffect, defineWorkflow, type Flow } from '../../../runtime-node/wavetank.js';
 import { payments as named } from './application-system.js';
 
-const { idempotencyKey: _, ...guessing } = named;
 /** It names no key, so that the service sees a step that is taken twice. */
-export const payments = defineEffect(guessing);
+export const payments = defineEffect({ ...named, idempotencyKey: 'perCall' });
 
 const DAY_MS = 86_400_000;
 

@@ -20,7 +20,13 @@ export function programOf(
   deployed: Deployed,
 ): readonly [Core.Entity, Core.Entity] {
   const fake = { initial: {}, receive: (): unknown => 0 };
-  const pay = core.defineEffect({ name: 'pay', timeoutMs: 1, run: async (input: unknown) => input, fake });
+  const pay = core.defineEffect({
+    name: 'pay',
+    timeoutMs: 1,
+    idempotencyKey: 'perCall',
+    run: async (input: unknown) => input,
+    fake,
+  });
   const stock = core.defineEntity<object, null>({ name: 'stock', initial: {}, receive: () => undefined });
 
   function* valueOf(step: Core.FlowStep<Core.Result<unknown>>): Steps {

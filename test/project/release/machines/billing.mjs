@@ -8,6 +8,7 @@ export function versionsOf(isOpen = () => true) {
   const bank = defineEffect({
     name: 'bank',
     timeoutMs: 60_000,
+    idempotencyKey: 'perCall',
     backoff: { maxMs: 200 },
     run: async () => (isOpen() ? 'paid' : Promise.reject(new Error('the bank is closed'))),
     fake: { initial: {}, receive: () => 'paid' },

@@ -5,6 +5,7 @@ const tried = new Set();
 const hook = defineEffect({
   name: 'hook',
   timeoutMs: 60_000,
+  idempotencyKey: 'perCall',
   backoff: { firstMs: 500, maxMs: 500 },
   run: async (_, { key }) => (tried.has(key) ? 'sent' : Promise.reject(new Error(`${tried.add(key).size} have failed`))),
   fake: { initial: {}, receive: () => 'sent' },

@@ -19,6 +19,7 @@ import { check } from 'wavetank/test';
 const double = defineEffect({
   name: 'double',
   timeoutMs: 60_000,
+  idempotencyKey: 'perCall',
   run: async (number: number) => 2 * number,
   fake: { initial: {}, receive: (_state: object, number: number) => 2 * number },
 });

@@ -5,12 +5,13 @@ import type { EntityClient, WavetankClient } from 'wavetank/client';
 import type { ServerOptions } from 'wavetank/runtime-node';
 import { always, eventually, sometimes, type Definition } from 'wavetank/sim';
 
+const ceiling = 5;
+
 class Capped {
   name = 'capped';
   initial = { n: 0 };
-  ceiling = 5;
   receive = (state: { n: number }, amount: number, { reply }: EntityContext<number, number>): void =>
-    reply((state.n = Math.min(this.ceiling, amount)));
+    reply((state.n = Math.min(ceiling, amount)));
 }
 
 function wrapped<S, M, R>(inner: Entity<S, M, R>): Entity<S, M, R> {

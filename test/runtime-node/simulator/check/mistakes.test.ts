@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { defineEntity, defineWorkflow } from '../../../../core/index.js';
 import { warningsOf } from '../../../../core/machine/definition-fields.js';
-import { check, defineProcesses } from '../../../../runtime-node/processes/index.js';
+import { defineProcesses } from '../../../../runtime-node/processes/index.js';
 import { describeSweep } from '../../../../runtime-node/simulator/sweep/sweep-text.js';
 import { runSweep } from '../../../../runtime-node/simulator/sweep/sweep.js';
 import { loadSystem } from '../../../../runtime-node/systems/load-system.js';
@@ -142,11 +142,10 @@ async function sweepOf(define: () => unknown): Promise<{ result: Result; text: s
       profile,
       quiet: true,
     });
-    const parts = [system, ...(system.entities ?? [])];
     const details = report.failures.map(({ property, detail }) => `broken ${property}: ${detail}`);
     return {
       result: verdictOf(report),
-      text: [...parts.flatMap(warningsOf), ...details, describeSweep(report, () => '')].join('\n'),
+      text: [...warningsOf(system), ...details, describeSweep(report, () => '')].join('\n'),
     };
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
@@ -157,8 +156,7 @@ async function sweepOf(define: () => unknown): Promise<{ result: Result; text: s
 interface Mistake {
   readonly mistake: string;
   readonly fields: (form: Form) => Fields;
-  /** The result in all forms, or in each. */
-  readonly result: Result | Readonly<Record<FormName, Result>>;
+  readonly result: Result;
   readonly says: string | RegExp;
 }
 
@@ -168,14 +166,6 @@ const throws = (): never => {
   throw new RangeError('out of bounds');
 };
 const FAILING_KINDS: readonly CheckKind[] = ['always', 'eventually', 'atEnd'];
-/** A form refuses the misspellings that its releases have refused. */
-const refusedBy = (...forms: readonly FormName[]): Readonly<Record<FormName, Result>> => ({
-  machine: 'unknown',
-  replicated: 'unknown',
-  entities: 'unknown',
-  programs: 'unknown',
-  ...Object.fromEntries(forms.map((form) => [form, 'refused'])),
-});
 
 function inEach(
   kinds: readonly CheckKind[],
@@ -192,11 +182,11 @@ function inEach(
   }));
 }
 
-function stray(field: string, value: unknown, result: Mistake['result'], says: Mistake['says']): Mistake {
+function stray(field: string, value: unknown, says: Mistake['says']): Mistake {
   return {
     mistake: `the field "${field}" with ${typeof value === 'function' ? 'a function' : JSON.stringify(Object.keys(Object(value) as object))}`,
     fields: ({ fine }) => ({ always: { fine }, [field]: value }),
-    result,
+    result: 'refused',
     says,
   };
 }
@@ -270,55 +260,16 @@ const MISTAKES: readonly Mistake[] = [
     says: 'broken toString: ',
   },
 
-  stray('alwys', { no }, 'unknown', /"alwys".*Did you mean "always"\?/),
-  stray('eventualy', { no }, refusedBy('replicated', 'entities'), /"eventualy".*Did you mean "eventually"\?/),
-  stray('Eventually', no, refusedBy('replicated', 'entities'), /"Eventually".*Did you mean "eventually"\?/),
-  stray('sometime', { no }, refusedBy('replicated', 'programs'), /"sometime".*Did you mean "sometimes"\?/),
-  stray('atend', { no }, refusedBy('replicated'), /"atend".*Did you mean "atEnd"\?/),
-  stray('at_end', new Map([['no', no]]), refusedBy('replicated'), /"at_end".*Did you mean "atEnd"\?/),
-  stray('checks', { no }, refusedBy('programs'), /"checks".*always/),
-  stray('never', { no }, refusedBy('machine', 'entities', 'programs'), /"never"/),
-  stray('rules', { 'no debt': no }, 'unknown', /"rules" are never called.*always/),
-  stray('extra', [always('it', no)], 'unknown', /"extra" are never called.*always/),
-  stray('helpers', { format: String, 'GET /a': String }, 'valid', 'unknown field "helpers"'),
-  stray('format', String, 'valid', 'unknown field "format"'),
-  stray('team', { name: 'storage' }, 'valid', 'unknown field "team"'),
-  stray('endMs', 5, 'valid', 'unknown field "endMs"'),
-  {
-    mistake: 'a misspelt kind stands beside a check that fails',
-    fields: () => ({ always: { it: no }, rules: { 'no debt': no } }),
-    result: 'invalid',
-    says: 'broken it: ',
-  },
-  {
-    mistake: 'a helper of a released program has the name of a check',
-    fields: ({ fine }) => ({
-      always: { fine },
-      invariant: no,
-      about(this: { invariant(): boolean }) {
-        return this.invariant();
-      },
-    }),
-    result: 'valid',
-    says: /unknown field "invariant"|checked: /,
-  },
-  {
-    mistake: 'the source text mentions a misspelt kind',
-    fields: ({ fine }) => ({ always: { fine }, atend: { no }, about: () => 'this.atend' }),
-    result: refusedBy('replicated'),
-    says: 'Did you mean "atEnd"?',
-  },
-
-  {
-    ...stray('acept', { it: reason }, 'valid', /"acept".*Did you mean "accept"\?/),
-    result: { machine: 'valid', replicated: 'valid', entities: 'refused', programs: 'refused' },
-  },
-  {
-    mistake: '`accept` is a list',
-    fields: ({ fine }) => ({ always: { fine }, accept: ['it'] }),
-    result: { machine: 'refused', replicated: 'valid', entities: 'refused', programs: 'refused' },
-    says: 'must give a reason for each failure',
-  },
+  stray('alwys', { no }, /no field "alwys"/),
+  stray('eventualy', { no }, /no field "eventualy"/),
+  stray('checks', { no }, /"checks".*always/),
+  stray('never', { no }, /"never"/),
+  stray('extra', [always('it', no)], /no field "extra"/),
+  stray('format', String, /"format".*move it out of the definition/),
+  stray('team', { name: 'storage' }, /"team".*move it out of the definition/),
+  stray('acept', { it: reason }, /"acept".*Did you mean "accept"\?/),
+  stray('accept', ['it'], 'must give a reason for each failure'),
+  stray('keepGoing', 'yes', 'keepGoing must be true or false'),
   {
     mistake: 'an entry of `accept` misspells a failure',
     fields: () => ({ atEnd: { 'no debt': no }, accept: { 'no dept': reason } }),
@@ -357,11 +308,11 @@ const MISTAKES: readonly Mistake[] = [
   },
 ];
 
-describe.each(Object.entries(FORMS) as [FormName, Form][])('%s', (name, form) => {
+describe.each(Object.entries(FORMS) as [FormName, Form][])('%s', (_name, form) => {
   it.each(MISTAKES)('$mistake', async ({ fields, result, says }) => {
     const swept = await sweepOf(() => form.define(fields(form)));
 
-    expect(swept.result, swept.text).toBe(typeof result === 'string' ? result : result[name]);
+    expect(swept.result, swept.text).toBe(result);
     expect(swept.text).toMatch(says);
   });
 });
@@ -391,43 +342,21 @@ it('an `eventually` of programs may rely on an earlier one', async () => {
   expect((await sweepOf(() => define({ processes: { late }, eventually }))).result).toBe('valid');
 });
 
-it.each(['machine', 'replicated', 'entities'] as const)(
-  'the exploration of %s is `unknown` if a check is never called',
-  (name) => {
-    const entity = defineEntity({ ...counting, always: { fine: FORMS.replicated.fine } });
-    const resultWith = (fields: Fields) => {
-      const system = (
-        name === 'entities'
-          ? entitySystem([entity], fields)
-          : FORMS[name].define({ always: { fine: FORMS[name].fine }, ...fields })
-      ) as AnySystem;
-      return explore(
-        systemModel(system.abstraction ?? system, { ...DEFAULT_SYSTEM_BOUND, nodes: 1, requests: 1 }),
-        { order: 'breadth' },
-      );
-    };
-
-    expect(resultWith({}).verdict).toBe('holds');
-    expect(resultWith({ rules: { 'no debt': no } })).toMatchObject({
-      verdict: 'unknown',
-      checks: { uncalled: [expect.stringContaining('"rules" are never called')] },
+it('an exploration is `unknown` if a check is never called', () => {
+  const resultWith = (returned: number) => {
+    const properties = (make: PropertyMakers<Counter, never, null, null>) =>
+      [make.always('kept', () => true), make.always('lost', () => true)].slice(0, returned);
+    const system = machine({ properties }) as AnySystem;
+    return explore(systemModel(system, { ...DEFAULT_SYSTEM_BOUND, nodes: 1, requests: 1 }), {
+      order: 'breadth',
     });
-  },
-);
+  };
 
-it('a machine may keep its checks in a field of its own, if `properties` returns them all', async () => {
-  const { fine } = FORMS.machine;
-  const resultWith = async (checks: Fields) =>
-    (await sweepOf(() => machine({ always: { fine }, checks }))).result;
-
-  expect(await resultWith({ 'it is fine': fine })).toBe('valid');
-  expect(await resultWith({ 'it is fine': fine, 'no debt': no })).toBe('unknown');
-});
-
-it('a test of programs fails if a check is never called', async () => {
-  const system = defineProcesses({ name: 'count', processes: { counter }, ...{ atend: { no } } });
-
-  await expect(check(system, { seeds: 1 })).rejects.toThrow(/no verdict.*Did you mean "atEnd"\?/);
+  expect(resultWith(2).verdict).toBe('holds');
+  expect(resultWith(1)).toMatchObject({
+    verdict: 'unknown',
+    checks: { uncalled: [expect.stringContaining('"lost" is never called')] },
+  });
 });
 
 it('checks that a file adds to its finished system make the sweep `unknown`', async () => {
@@ -457,9 +386,6 @@ describe('mistakes that only one form allows', () => {
   const idle = defineEntity({ name: 'idle', initial, receive: add, always: { no } });
   const helped = {
     step: 1,
-    atEnd: 5,
-    migrateRow: String,
-    check: String,
     apply(this: { readonly step: number }, state: Counter): void {
       const { step } = this;
       state.count += step;
@@ -485,17 +411,12 @@ describe('mistakes that only one form allows', () => {
       'unknown',
       '"lost" is never called',
     ],
-    ['an entity misspells `always`', ofEntity({ alwys: { no } }), 'unknown', 'Did you mean "always"?'],
-    [
-      'an entity has a misspelt `atEnd`',
-      ofEntity({ atend: { no } }),
-      'unknown',
-      /"atEnd"\? Give it to entitySystem/,
-    ],
+    ['an entity misspells `always`', ofEntity({ alwys: { no } }), 'refused', 'Did you mean "always"?'],
+    ['an entity has `atEnd`', ofEntity({ atEnd: { no } }), 'refused', 'Give it to entitySystem'],
     [
       'a workflow misspells `always`',
       () => entitySystem([defineWorkflow(workflow as never)]),
-      'unknown',
+      'refused',
       'Did you mean "always"?',
     ],
     [
@@ -532,13 +453,13 @@ describe('mistakes that only one form allows', () => {
     [
       'an entity misspells `migrateMessage`',
       ofEntity({ migrateMesage: String }),
-      'valid',
+      'refused',
       'Did you mean "migrateMessage"?',
     ],
     [
       'an entity has `migrateCommand`',
       ofEntity({ migrateCommand: String }),
-      'valid',
+      'refused',
       'Did you mean "migrateMessage"?',
     ],
     ['a service misspells `migrate`', ofService({ migarte: String }), 'refused', 'Did you mean "migrate"?'],
@@ -551,34 +472,29 @@ describe('mistakes that only one form allows', () => {
     [
       'a service has `migrateCommands`',
       ofService({ migrateCommands: String }),
-      'valid',
+      'refused',
       'Did you mean "migrateCommand"?',
     ],
-    [
-      'a service has `migrateMessage`',
-      ofService({ migrateMessage: String }),
-      'valid',
-      'Did you mean "migrateCommand"?',
-    ],
-    ['a service has checks as methods', ofService({ always: new Methods() }), 'unknown', 'as checks: "no"'],
-    ['an entity has checks as methods', ofEntity({ always: new Methods() }), 'unknown', 'as checks: "no"'],
+    ['a service has `migrateMessage`', ofService({ migrateMessage: String }), 'refused', '`migrateCommand`'],
+    ['a service has checks as methods', ofService({ always: new Methods() }), 'refused', '"no" as a method'],
+    ['an entity has checks as methods', ofEntity({ always: new Methods() }), 'refused', '"no" as a method'],
     [
       'entities have checks as methods',
       () => FORMS.entities.define({ atEnd: new Methods() }),
-      'unknown',
-      'as checks: "no"',
+      'refused',
+      '"no" as a method',
     ],
     [
       'programs have checks as methods',
       () => FORMS.programs.define({ always: new Methods() }),
-      'unknown',
-      'as checks: "no"',
+      'refused',
+      '"no" as a method',
     ],
     [
       'a class has a method beside its checks',
       ofService({ always: Object.assign(new Methods(), { fine }) }),
-      'valid',
-      'as checks: "no"',
+      'refused',
+      '"no" as a method',
     ],
     [
       'a kind is undefined',
@@ -601,14 +517,9 @@ describe('mistakes that only one form allows', () => {
       'invalid',
       'give the entity or effect itself',
     ],
-    ['a service has helpers and data', ofService(helped), 'valid', 'unknown field "step"'],
-    [
-      'a watcher misspells a method',
-      ofWatcher({ onEnd: () => 'broken' }),
-      'unknown',
-      /"onEnd" of `watch`. Did you mean "ended"\?/,
-    ],
-    ['a watcher has a helper with such a name', ofWatcher(ending), 'valid', 'unknown field "end"'],
+    ['a service has helpers and data', ofService(helped), 'refused', 'no field "step"'],
+    ['a watcher misspells a method', ofWatcher({ onEnd: () => 'broken' }), 'refused', 'no field "onEnd"'],
+    ['a watcher has a helper with such a name', ofWatcher(ending), 'refused', 'no field "end"'],
   ])('%s', async (_mistake, define, result, says) => {
     const swept = await sweepOf(define);
 

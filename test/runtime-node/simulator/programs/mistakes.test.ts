@@ -23,11 +23,15 @@ const above =
     n > most && `small: ${n}`;
 
 class WithHelper {
+  readonly notes: number[] = [];
+
   note(): void {
-    this.end();
+    this.#add();
   }
 
-  end(): void {}
+  #add(): void {
+    this.notes.push(1);
+  }
 }
 
 class Misspelt {
@@ -41,12 +45,14 @@ const collectingInto = (seen: number[]) => (fact: { n: number }) => fact.n < 0 &
 it.each<[object, string]>([
   [{ never: {} }, 'Give it to postgres()'],
   [{ faults: [] }, 'Give it to each program'],
-  [{ atEnd: nothing }, 'must have functions by name'],
+  [{ atEnd: nothing }, 'with functions by name'],
   [{ unfinished: nothing }, 'a method of what `watch` returns'],
   [{ wacth: nothing }, 'Did you mean "watch"?'],
   [{ watcher: nothing }, 'Did you mean "watch"?'],
+  [{ patch: 3 }, 'no field "patch"'],
+  [{ watch: () => ({ rules: { 'no debt': nothing } }) }, 'no field "rules"'],
   [{ watch: {} }, 'must be a function'],
-  [{ sometimes: { goal: 'a' } }, 'must be a list'],
+  [{ sometimes: { goal: 'a' } }, 'sometimes.goal must be a function'],
   [{ variants: { bug: { about: '', envs: {} } } }, 'Did you mean "env"?'],
   [{ watch: nothing }, '`watch` returns undefined'],
   [{ watch: promised }, '`watch` returns a promise'],
@@ -99,8 +105,6 @@ it.each([promised, () => true, () => ({ ok: false })])(
 );
 
 it.each<[object, string]>([
-  [{ patch: 3 }, 'unknown field "patch"'],
-  [{ watch: () => ({ notes: [], atEnd: nothing }) }, 'unknown field "notes"'],
   [{ watch: () => ({ note: () => true }) }, 'watch.note returns a value that is ignored'],
   [
     { watch: () => ({ note: () => new Set(), atEnd: nothing }) },
@@ -109,8 +113,6 @@ it.each<[object, string]>([
   [{ watch: () => ({ note: (fact: object) => fact, atEnd: nothing }) }, 'returns a value that is ignored'],
   [{ watch: () => ({ note: above(2), atEnd: null }) }, "watch.note returns false from `… && 'text'`"],
   [{ watch: () => ({ note: collectingInto([]), atEnd: nothing }) }, 'returns a value that is ignored'],
-  [{ watch: () => new WithHelper() }, 'unknown field "end"'],
-  [{ watch: () => ({ judge: nothing }), judge: () => ({ verdict: 'valid' }) }, 'unknown field "judge"'],
   [{ judge: nothing }, 'judge returned nothing'],
   [{ judge: () => null }, 'judge returned nothing'],
 ])('%o passes with a warning: %s', async (fields, words) => {
@@ -134,6 +136,13 @@ it('a run counts the calls of each method', async () => {
   });
 
   expect(judged).toEqual({ 'watch.note': 2, 'watch.mailReceived': 0, 'watch.atEnd': 1 });
+});
+
+it('a watcher may keep data in its fields, and have private methods', async () => {
+  expect(await runWith({ watch: () => new WithHelper() })).toMatchObject({
+    verdict: 'valid',
+    judged: { 'watch.note': 2 },
+  });
 });
 
 it('`watch: null` is no watcher', async () => {

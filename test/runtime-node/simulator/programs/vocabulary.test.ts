@@ -122,19 +122,10 @@ it.each([
   ['replicated', 'atend', 'atEnd'],
   ['entities', 'alwys', 'always'],
   ['programs', 'sometime', 'sometimes'],
-])('a misspelling that release 0.5.0 refused is an error: %s, %s', async (form, written, meant) => {
+])('a misspelt kind is an error: %s, %s', async (form, written, meant) => {
   await expect(async () => run(FORMS[form]?.(written, () => true))).rejects.toThrow(
     new RegExp(`"${written}".*${meant}`),
   );
-});
-
-it.each([
-  ['entities', 'atend'],
-  ['entities', 'sometime'],
-  ['programs', 'alwys'],
-  ['programs', 'end'],
-])('a misspelling that release 0.5.0 accepted still runs, but is no pass: %s, %s', async (form, written) => {
-  expect((await run(FORMS[form]?.(written, () => false))).verdict).toBe('unknown');
 });
 
 describe('a released name and its new one find the same', () => {
@@ -201,9 +192,8 @@ describe('a released name and its new one find the same', () => {
   });
 });
 
-it('a kind needs functions by name, and own data with a similar name stays allowed', () => {
+it('a kind needs functions by name', () => {
   expect(() => defineProcesses({ ...programs, always: (() => true) as never })).toThrow('functions by name');
-  expect(() => defineProcesses({ ...programs, ...{ endMs: 5 } })).not.toThrow();
 });
 
 it.each(['always', 'invariants'])('an entity has its `%s` checked beside the other', async (field) => {

@@ -66,6 +66,7 @@ it('an effect takes and gives a date', async () => {
   const next = defineEffect({
     name: 'next',
     timeoutMs: 60_000,
+    idempotencyKey: 'perCall',
     run,
     fake: { initial: {}, receive: () => DAY },
   });

@@ -20,6 +20,7 @@ function paying(
   const pay = defineEffect({
     name: 'pay',
     timeoutMs,
+    idempotencyKey: 'perCall',
     run: (_: null, { key, signal }) => run(key, signal),
     fake,
   });

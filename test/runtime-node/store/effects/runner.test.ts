@@ -14,7 +14,13 @@ import { recordingLog } from '../../support/recording-log.js';
 import { temporaryFolder } from '../../support/temporary-folder.js';
 
 function effectOf(run: (input: unknown, attempt: { signal: AbortSignal }) => Promise<unknown>, name = 'pay') {
-  return defineEffect({ name, timeoutMs: 600_000, run, fake: { initial: {}, receive: () => null } });
+  return defineEffect({
+    name,
+    timeoutMs: 600_000,
+    idempotencyKey: 'perCall',
+    run,
+    fake: { initial: {}, receive: () => null },
+  });
 }
 
 function application(run: Parameters<typeof effectOf>[0]) {

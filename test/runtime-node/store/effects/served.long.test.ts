@@ -51,7 +51,7 @@ const ACTS: Record<string, (signal: AbortSignal) => unknown> = {
   hang: (signal) => new Promise(() => signal.addEventListener('abort', () => note('aborted'))),
 };
 const effect = (name: string, timeoutMs: number) => defineEffect({
-  name, timeoutMs, fake: { initial: {}, receive: () => null },
+  name, timeoutMs, idempotencyKey: 'perCall', fake: { initial: {}, receive: () => null },
   async run(what: string, { signal }) { note(what); return ACTS[what](signal); },
 });
 export const act = effect('act', 600_000);

@@ -16,8 +16,8 @@ const LONG_TIMEOUT = { timeout: 120_000 };
 const SOURCE = `
 import { defineEffect, defineEntity, defineWorkflow } from '${new URL('../wavetank.js', pathToFileURL(MAIN)).href}';
 const fake = { initial: {}, receive: () => '' };
-export const echo = defineEffect({ name: 'echo', timeoutMs: 60000, run: async (text) => text.toUpperCase(), fake });
-export const down = defineEffect({ name: 'down', timeoutMs: 3600000, run: () => new Promise(() => {}), fake });
+export const echo = defineEffect({ name: 'echo', timeoutMs: 60000, idempotencyKey: 'perCall', run: async (text) => text.toUpperCase(), fake });
+export const down = defineEffect({ name: 'down', timeoutMs: 3600000, idempotencyKey: 'perCall', run: () => new Promise(() => {}), fake });
 export const user = defineEntity({ name: 'user', initial: { notes: [] },
   receive(state, note, { reply, after, destroy }) {
     if (note === 'forget') return destroy();

@@ -12,6 +12,7 @@ type Old = { type: string; amount: number };
 const pay = defineEffect({
   name: 'pay',
   timeoutMs: 1_000,
+  idempotencyKey: 'perCall',
   run: () => Promise.resolve(0),
   fake: { initial: {}, receive: () => 0 },
 });

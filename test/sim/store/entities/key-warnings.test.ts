@@ -11,6 +11,7 @@ const effectOf = (name: string, more: object) =>
   defineEffect({
     name,
     timeoutMs: 100,
+    idempotencyKey: 'perCall',
     run: async (_: Payment) => true,
     fake: { initial: {}, receive: () => true },
     ...more,
@@ -22,13 +23,7 @@ const whole = (name: string) => ({
 it.each([
   ['no-cluster', whole('pay'), whole('tip'), []],
   ['cluster', whole('pay'), whole('tip'), []],
-  ['no-cluster', {}, whole('tip'), ['the keys of "pay" are guessed']],
-  [
-    'no-cluster',
-    whole('pay'),
-    { identity: ({ order }: Payment) => order },
-    ['the keys of "tip" are guessed'],
-  ],
+  ['no-cluster', {}, whole('tip'), []],
   ['no-cluster', whole('pay'), whole('pay'), ['calls of "pay" and "tip" share a key']],
   [
     'no-cluster',

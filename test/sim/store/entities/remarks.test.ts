@@ -79,6 +79,7 @@ it('names a signal that never came, an effect that was never called, and a type 
   const mail = defineEffect({
     name: 'mail',
     timeoutMs: 1,
+    idempotencyKey: 'perCall',
     run: async () => 0,
     fake: { initial: {}, receive: () => 0 },
   });

@@ -15,6 +15,7 @@ function shopWith(isMailBroken: boolean, inWorld?: string, inEntity: string | fa
   const mail = defineEffect({
     name: 'mail',
     timeoutMs: 100,
+    idempotencyKey: 'perCall',
     run: (_text: string) => Promise.resolve(true),
     fake: {
       initial: { letters: 0 },

@@ -14,6 +14,7 @@ import { entitySystem } from '../../../../sim/arbitraries/index.js';
 const stamp = defineEffect({
   name: 'stamp',
   timeoutMs: 300,
+  idempotencyKey: 'perCall',
   concurrency: 8,
   run: (step: string) => Promise.resolve(step),
   fake: {

@@ -32,6 +32,7 @@ it.each([
 const hold = defineEffect({
   name: 'hold',
   timeoutMs: 1_000,
+  idempotencyKey: 'perCall',
   run: async (_: { id: string; isHeld: boolean }) => true,
   fake: {
     initial: { held: new Set<string>(), released: new Set<string>() },
@@ -107,6 +108,7 @@ it('a fake ends its call with a final error, and calls wait for their turn', () 
   const strict = defineEffect({
     name: 'strict',
     timeoutMs: 1_000,
+    idempotencyKey: 'perCall',
     concurrency: 1,
     run: async () => 0,
     fake: {
@@ -131,6 +133,7 @@ it('a fake that changes a date leaves its initial state alone', () => {
   const clock = defineEffect({
     name: 'clock',
     timeoutMs: 1_000,
+    idempotencyKey: 'perCall',
     run: async () => 0,
     fake: { initial, receive: ({ at }) => at.setTime(5) },
   });

@@ -54,11 +54,6 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/simulator/programs/vocabulary.test.ts': [
     bug(
-      'free-name-refused',
-      'a field that a release accepted is refused as a misspelt kind of check',
-      edit('sim/system/stray-fields.ts', 'rules.added?.includes(name) !== true && ', ''),
-    ),
-    bug(
       'check-not-called-again',
       'a check of programs keeps its first result',
       edit('sim/processes/due-checks.ts', 'this.#changed(list);', ''),
@@ -101,15 +96,6 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/explore/explore.ts', ' || checks?.uncalled !== undefined', ''),
     ),
     bug(
-      'methods-never-called',
-      'checks that are methods of a class are dropped, and the run is valid',
-      edit(
-        'sim/system/lost-checks.ts',
-        'hasEntries ? warnings : uncalled',
-        'hasEntries ? warnings : warnings',
-      ),
-    ),
-    bug(
       'added-checks-never-called',
       'checks that a file adds to its finished system are dropped in silence',
       edit(
@@ -117,21 +103,6 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
         'uncalled: checksAddedTo(system)',
         'uncalled: checksAddedTo(system).slice(1)',
       ),
-    ),
-    bug(
-      'helpers-taken-for-checks',
-      'any field with functions counts as checks',
-      edit('sim/system/stray-fields.ts', 'names.some(isSentence)', 'names.length > 0'),
-    ),
-    bug(
-      'released-helper-refused',
-      'a helper named `invariant` is taken for a check',
-      edit('sim/system/stray-fields.ts', 'return wasAccepted && (', 'return false && ('),
-    ),
-    bug(
-      'mentioned-checks-excused',
-      'checks that nothing calls pass if the source mentions them',
-      edit('sim/system/stray-fields.ts', " && (typeof value === 'function' || !hasCode(value))", ''),
     ),
     bug(
       'accepted-hides-next',
@@ -152,11 +123,6 @@ export const FORMS: Readonly<Record<string, readonly Bug[]>> = {
       'checks-share-facts',
       'a check of programs changes what the others see',
       edit('sim/processes/due-checks.ts', 'thawedCopy(item)', 'item'),
-    ),
-    bug(
-      'unused-method-passes',
-      'a misspelt method of a watcher counts as a helper',
-      edit('sim/processes/watcher.ts', 'isUsed: false', 'isUsed: true'),
     ),
   ],
   'test/runtime-node/simulator/sweep/failure-names.test.ts': [

@@ -39,13 +39,6 @@ export const LEAN_SEEDS: Readonly<Record<string, readonly Bug[]>> = {
       edit('sim/shrink/small-storms.ts', '    mayAddEvents: true,\n', ''),
     ),
   ],
-  'test/runtime-node/simulator/check/mistakes.test.ts': [
-    bug(
-      'one-listed-check-excuses-all',
-      'a field counts as used although `properties` returns only one of its checks',
-      edit('sim/system/definition-checks.ts', 'items.every((item)', 'items.some((item)'),
-    ),
-  ],
   'test/sim/why/why.test.ts': [
     bug(
       'stream-shared-between-runs',

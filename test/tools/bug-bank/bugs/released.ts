@@ -37,10 +37,5 @@ export const RELEASED: Readonly<Record<string, readonly Bug[]>> = {
     ),
   ],
   'test/core/entities/named-keys.test.ts': [
-    bug(
-      'own-field-names-key',
-      'an own field of a released effect is taken for its key',
-      edit('core/machine/named-key.ts', '!namesItsKey(effect)', 'effect.idempotencyKey === undefined'),
-    ),
   ],
 };

@@ -4,7 +4,7 @@
  * The lists of known options are objects, and their types make the compiler demand each option of the public type, and no other.
  */
 
-import { closestName, suggest } from '../../core/machine/spelling.js';
+import { closestName, suggest } from './spelling.js';
 import { isRecord, typeInWords, type Check } from './value-checks.js';
 
 /** Marks an option or an argument whose value is not examined. */
@@ -13,7 +13,7 @@ export const ANY = true;
 /** The entry of a table that lists the options that must be given. */
 export const REQUIRED: unique symbol = Symbol('required');
 
-type Rule = typeof ANY | Check | readonly [item: Rule] | { readonly [name: string]: Rule };
+export type Rule = typeof ANY | Check | readonly [item: Rule] | { readonly [name: string]: Rule };
 
 type NameIn<Options> = Options extends unknown ? keyof Options : never;
 type OptionIn<Options, Name> = Options extends unknown ? Options[Name & keyof Options] : never;
@@ -68,11 +68,21 @@ export function knownByName<Name extends string>(
   return Object.fromEntries(names.map((name) => [name, ANY])) as Record<Name, typeof ANY>;
 }
 
+/** Words the problem of an unknown name. `advice` has the nearest known one. */
+export type Unknown = (name: string, advice: string) => string;
+
+const UNKNOWN_OPTION: Unknown = (name, advice) => `there is no option "${name}". ${advice}`;
+
 /**
  * Describes the first option that is unknown or of a wrong type, or else those that are missing. An option with the value undefined
  * counts as absent, unless its check has `seesUndefined`.
  */
-export function problemWithOptions(given: unknown, known: object, path: string = ''): string | undefined {
+export function problemWithOptions(
+  given: unknown,
+  known: object,
+  path: string = '',
+  unknown: Unknown = UNKNOWN_OPTION,
+): string | undefined {
   if (given === undefined) return problemWithRequired(undefined, known, path);
   if (!isRecord(given))
     return `${path === '' ? 'the options' : path.slice(0, -1)} must be an object, not ${typeInWords(given)}`;
@@ -82,8 +92,8 @@ export function problemWithOptions(given: unknown, known: object, path: string =
     const value = given[name];
     if (value === undefined && (rule as Check | undefined)?.seesUndefined !== true) continue;
     if (rule === undefined || !Object.hasOwn(known, name))
-      return `there is no option "${path}${name}". ${adviceOn(name, Object.keys(known))}`;
-    const problem = problemWith(value, rule, path + name);
+      return unknown(path + name, adviceOn(name, Object.keys(known)));
+    const problem = problemWith(value, rule, path + name, undefined, unknown);
     if (problem !== undefined) return problem;
   }
   return problemWithRequired(given, known, path);
@@ -101,13 +111,19 @@ function problemWithRequired(
 }
 
 /** @param path precedes the names of the value's own options. By default it is `name` and a dot. */
-export function problemWith(value: unknown, rule: Rule, name: string, path?: string): string | undefined {
+export function problemWith(
+  value: unknown,
+  rule: Rule,
+  name: string,
+  path?: string,
+  unknown?: Unknown,
+): string | undefined {
   if (rule === ANY) return undefined;
   if (typeof rule === 'function') return rule(value, name);
-  if (!Array.isArray(rule)) return problemWithOptions(value, rule, path ?? `${name}.`);
+  if (!Array.isArray(rule)) return problemWithOptions(value, rule, path ?? `${name}.`, unknown);
   if (!Array.isArray(value)) return `${name} must be an array, not ${typeInWords(value)}`;
   for (let at = 0; at < value.length; at += 1) {
-    const problem = problemWith(value[at], rule[0] as Rule, 'the item', path ?? `${name}.`);
+    const problem = problemWith(value[at], rule[0] as Rule, 'the item', path ?? `${name}.`, unknown);
     if (problem !== undefined) return `at index ${at} of ${name}, ${problem}`;
   }
   return undefined;

@@ -1,6 +1,7 @@
 /** Checks of the type of one argument or option, for the tables of `known-options.ts`. The node checks ranges and lengths. */
 
-import { suggest } from '../../core/machine/spelling.js';
+import { isDate } from '../data/date.js';
+import { suggest } from './spelling.js';
 
 /** Returns the problem with a value, if it has one. `name` says where the value was given. */
 export interface Check {
@@ -14,7 +15,7 @@ export function typeInWords(given: unknown): string {
   if (given === undefined || given === null || Number.isNaN(given)) return String(given);
   if (given === '') return 'an empty string';
   if (typeof given !== 'object') return `a ${typeof given}`;
-  if (given instanceof Date && Number.isNaN(given.getTime())) return 'an invalid Date';
+  if (isDate(given) && Number.isNaN(given.getTime())) return 'an invalid Date';
   const tag = Object.prototype.toString.call(given).slice('[object '.length, -1);
   const type = tag === 'Object' || tag === 'Array' ? tag.toLowerCase() : tag;
   return `${/^[aeio]/i.test(type) ? 'an' : 'a'} ${type}`;
@@ -30,6 +31,7 @@ export function mustBe(wanted: string, fits: (given: unknown) => boolean, remedy
 /** Whether a value can hold options. The fields of an array, a Date or a Map are not its content. */
 export function isRecord(given: unknown): given is Readonly<Record<string, unknown>> {
   if (typeof given !== 'object' || given === null) return false;
+  // eslint-disable-next-line no-restricted-globals -- it reads no clock, and each call of a client comes here
   return !(Array.isArray(given) || given instanceof Date || given instanceof Map);
 }
 
@@ -56,6 +58,14 @@ export function oneOf(names: readonly string[]): Check {
     if (typeof given !== 'string') return wrongType(given, name);
     return names.includes(given) ? undefined : `${name} cannot be "${given}". ${suggest(given, names)}`;
   };
+}
+
+/** For a value of any class that has these methods, such as a codec. */
+export function withMethods(wanted: string, ...methods: readonly string[]): Check {
+  return mustBe(
+    wanted,
+    (given) => isRecord(given) && methods.every((name) => typeof given[name] === 'function'),
+  );
 }
 
 /** For an argument that may be left out. */
