@@ -6,7 +6,7 @@ import { messageIn } from '../../client/common/json-body.js';
 import type { ReloadAnswer, SelfAnswer } from '../../security/access-routes.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { withServiceOptions, type ServiceFlags } from '../shared/service.js';
-import { tlsOf } from '../shared/tls-options.js';
+import { connectionsOf } from '../shared/tls-options.js';
 import {
   requestNode,
   type AdminRefusal,
@@ -62,7 +62,7 @@ async function askEach<Answer>(
     endpoints.map(async (endpoint): Promise<NodeResult & { readonly endpoint: string }> => {
       const result = await requestNode(
         endpoint,
-        { timeoutMs, connections: tlsOf(flags) },
+        { timeoutMs, connections: connectionsOf(flags) },
         { method, path, judge },
       );
       if (result.type === 'Answered') return { endpoint, ...result.answer };

@@ -14,7 +14,7 @@ import { runTask } from '../../store/backups/run-task.js';
 import { openStore, type BackupStore } from '../../store/backups/store.js';
 import type { AdminKeyFlags } from '../shared/admin-key-flag.js';
 import { ExitCode } from '../shared/exit-codes.js';
-import { tlsOf, type TlsFlags } from '../shared/tls-options.js';
+import { connectionsOf, type TlsFlags } from '../shared/tls-options.js';
 import { requestAdmin, type Judgement } from '../../client/admin-request.js';
 
 export interface NodeFlags extends AdminKeyFlags, TlsFlags {
@@ -62,7 +62,7 @@ const OF_ONE_NODE: readonly unknown[] = ['PartitionCaptureFailed', 'CutUnverifie
 export async function askNode<Answer>(flags: NodeFlags, path: string, body?: object): Promise<Answer> {
   const { endpoints, timeout: timeoutMs, adminApiKeyFile } = flags;
   const result = await requestAdmin<Answer>(
-    { endpoints, timeoutMs, connections: tlsOf(flags), adminApiKey: adminApiKeyFile?.keys[0] },
+    { endpoints, timeoutMs, connections: connectionsOf(flags), adminApiKey: adminApiKeyFile?.keys[0] },
     {
       method: body === undefined ? 'GET' : 'POST',
       path,

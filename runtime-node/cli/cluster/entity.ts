@@ -120,12 +120,12 @@ async function reporting(work: Promise<void>): Promise<void> {
 }
 
 async function get<Answer>(flags: AskFlags, path: string): Promise<Answer> {
-  const { tls = {}, ...target } = askOf(flags);
+  const { tls, token, ...target } = askOf(flags);
   const result = await requestAdmin<{
     readonly status: number;
     readonly fields: Readonly<Record<string, unknown>>;
   }>(
-    { ...target, connections: tls },
+    { ...target, connections: { ...tls, token } },
     {
       method: 'GET',
       path,

@@ -11,7 +11,7 @@ import { endpointList } from '../shared/addresses.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { refuseArguments } from '../shared/refuse.js';
-import { tlsOf, withTlsOptions, type TlsFlags } from '../shared/tls-options.js';
+import { connectionsOf, withTlsOptions, type TlsFlags } from '../shared/tls-options.js';
 
 interface MayStopFlags extends TlsFlags {
   readonly wait: number;
@@ -52,7 +52,7 @@ Examples:
 
 async function check(endpoint: string, flags: MayStopFlags): Promise<void> {
   const deadline = performance.now() + flags.wait;
-  const target = { timeoutMs: flags.timeout, connections: tlsOf(flags) };
+  const target = { timeoutMs: flags.timeout, connections: connectionsOf(flags) };
   for (;;) {
     const result = await requestNode(endpoint, target, {
       method: 'GET',

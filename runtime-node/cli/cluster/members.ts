@@ -20,7 +20,7 @@ import { pc } from '../../support/colours.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { rewriteLine } from '../../support/terminal.js';
-import { tlsOf, withTlsOptions, type TlsFlags } from '../shared/tls-options.js';
+import { credentialsOf, withTlsOptions, type TlsFlags } from '../shared/tls-options.js';
 
 export interface AskFlags extends AdminKeyFlags, TlsFlags {
   readonly endpoints: readonly string[];
@@ -204,7 +204,12 @@ Example:
 }
 
 export function askOf({ endpoints, timeout, ...flags }: AskFlags): ClusterRequest {
-  return { endpoints, timeoutMs: timeout, tls: tlsOf(flags), adminApiKey: flags.adminApiKeyFile?.keys[0] };
+  return {
+    endpoints,
+    timeoutMs: timeout,
+    ...credentialsOf(flags),
+    adminApiKey: flags.adminApiKeyFile?.keys[0],
+  };
 }
 
 async function list({ json, ...flags }: AskFlags): Promise<void> {

@@ -16,7 +16,7 @@ import { pc } from '../../support/colours.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { reportIfAny } from './ranges.js';
 import { table, tables } from '../../support/table.js';
-import { tlsOf, withTlsOptions, type TlsFlags } from '../shared/tls-options.js';
+import { connectionsOf, credentialsOf, withTlsOptions, type TlsFlags } from '../shared/tls-options.js';
 
 interface StatusFlags extends TlsFlags {
   readonly endpoints: readonly string[];
@@ -49,7 +49,7 @@ Examples:
 }
 
 async function status({ endpoints, timeout, json, ...flags }: StatusFlags): Promise<void> {
-  const reports = await askStatus(endpoints, timeout, tlsOf(flags));
+  const reports = await askStatus(endpoints, timeout, connectionsOf(flags));
   const partitions = viewPartitions(reports);
   const placement = await placementOf(reports, timeout, flags);
   const more =
@@ -76,7 +76,7 @@ async function placementOf(
     one.type === 'Reached' && (one.status.mapVersion ?? 0) > 0 ? one.endpoint : [],
   );
   if (endpoints.length === 0) return undefined;
-  await using client = createClient({ endpoints, tls: tlsOf(flags) });
+  await using client = createClient({ endpoints, ...credentialsOf(flags) });
   return await reportIfAny(client, timeoutMs);
 }
 

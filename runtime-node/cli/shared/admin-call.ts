@@ -16,7 +16,7 @@ import {
   type CommandResult,
   type ServiceFlags,
 } from './service.js';
-import { tlsOf } from './tls-options.js';
+import { credentialsOf } from './tls-options.js';
 
 export const EXIT_CODES = `
 Exit codes: 0 done, or nothing to do; 1 refused, with the reason; 2 bad arguments; 3 unknown whether it was done; 69 the
@@ -56,7 +56,7 @@ export function runAdmin(
       await using client = createClient({
         endpoints,
         timeoutMs,
-        tls: tlsOf(flags),
+        ...credentialsOf(flags),
         adminApiKey: adminApiKeyFile?.keys[0],
       });
       return await use(client);

@@ -15,7 +15,7 @@ import { pc } from '../../support/colours.js';
 import { ExitCode } from './exit-codes.js';
 import type { HeldLocks } from './held-locks.js';
 import { nameText } from '../../support/terminal.js';
-import { tlsOf, withTlsOptions, type TlsFlags } from './tls-options.js';
+import { connectionsOf, credentialsOf, withTlsOptions, type TlsFlags } from './tls-options.js';
 import { withJsonOption } from './json-option.js';
 import { UNKNOWN_OUTCOME } from '../../../core/machine/refusals.js';
 
@@ -61,7 +61,7 @@ const NOTICE_AFTER_MS = 1_000;
 /** Prints which nodes the command is waiting for. A command retries like any client, which would otherwise look like a hang. */
 async function reportWhoIsAwaited({ endpoints, timeout, ...flags }: ServiceFlags): Promise<void> {
   if (!process.stderr.isTTY) return;
-  const reports = await askStatus(endpoints, NOTICE_AFTER_MS, tlsOf(flags));
+  const reports = await askStatus(endpoints, NOTICE_AFTER_MS, connectionsOf(flags));
   if (reports.some(({ type }) => type === 'Reached')) return;
   const nodes = endpoints.join(', ');
   process.stderr.write(
@@ -70,7 +70,7 @@ async function reportWhoIsAwaited({ endpoints, timeout, ...flags }: ServiceFlags
 }
 
 export function clientFor({ endpoints, timeout, ...flags }: ServiceFlags): WavetankClient {
-  return createClient({ endpoints, timeoutMs: timeout, tls: tlsOf(flags) });
+  return createClient({ endpoints, timeoutMs: timeout, ...credentialsOf(flags) });
 }
 
 /** Adds the options for the endpoints and the timeout. */

@@ -5,7 +5,7 @@ import { createSecureContext } from 'node:tls';
 
 import { InvalidArgumentError, Option, type Command } from 'commander';
 
-import type { ConnectionOptions } from '../../client/common/http-connections.js';
+import type { ConnectionOptions, TlsOptions } from '../../client/common/http-connections.js';
 import { reasonOf } from '../../support/reason.js';
 import { secretsIn, wholeSecret } from '../../support/secret-file.js';
 import { readTextFile } from '../../support/text-file.js';
@@ -55,16 +55,24 @@ export function withTlsOptions(command: Command): Command {
     });
 }
 
-/** The options for `openConnections`, including the token. */
-export function tlsOf(flags: TlsFlags): ConnectionOptions {
+/** The options `tls` and `token` of a client. */
+export function credentialsOf(flags: TlsFlags): {
+  readonly tls: TlsOptions;
+  readonly token: string | undefined;
+} {
   const { ca, insecure, cert, certKey: key } = flags;
-  const token = tokenOf(flags);
-  return {
+  const tls = {
     ...(ca === undefined ? {} : { ca }),
     ...(cert === undefined || key === undefined ? {} : { cert, key }),
-    ...(token === undefined ? {} : { token }),
     insecure: insecure === true,
   };
+  return { tls, token: tokenOf(flags) };
+}
+
+/** The options for `openConnections`. */
+export function connectionsOf(flags: TlsFlags): ConnectionOptions {
+  const { tls, token } = credentialsOf(flags);
+  return { ...tls, token };
 }
 
 function tokenOf({ tokenFile }: TlsFlags): string | undefined {

@@ -34,13 +34,12 @@ export interface CommonOptions {
 
 export const COMMON: Known<CommonOptions> = { timeoutMs: NUMBER, onBackgroundError: FUNCTION };
 
-/** The commands give their token together with the options of TLS, and every connection sends it. */
-const OF_CONNECTIONS = { ca: ANY, insecure: FLAG, cert: ANY, key: ANY, token: TEXT } as const;
+const TLS: Known<TlsOptions> = { ca: ANY, insecure: FLAG, cert: ANY, key: ANY };
 
 /** The options that the clients of all kinds of cluster take. */
 export const CONNECTION: Known<Pick<ClientOptions, 'endpoints' | 'tls' | 'token' | 'timeoutMs'>> = {
   endpoints: ANY,
-  tls: OF_CONNECTIONS,
+  tls: TLS,
   token: TEXT,
   timeoutMs: NUMBER,
 };

@@ -90,6 +90,7 @@ describe('an unknown option', () => {
       '"security.accesFile". Did you mean "accessFile"?',
       () => startServer({ ...loneOptions('unused'), security: untyped({ accesFile: 'a' }) }),
     ],
+    ['no option "tls.token"', () => createClient({ endpoints, tls: untyped({ token: 'a' }) })],
     ['"tls.cA". Did you mean "ca"?', () => createClient({ endpoints, tls: untyped({ cA: 'a' }) })],
     ['"routed"', () => createReplicatedClient(untyped({ endpoints, version: 1, routed: true }))],
     ['"timeout". Did you mean "timeoutMs"?', () => createBrowserClient(untyped({ endpoints, timeout: 1 }))],

@@ -13,6 +13,7 @@ import { parseAccessFile } from '../../../runtime-node/security/access-file.js';
 import { peerPortTls } from '../../../runtime-node/tls/port-tls.js';
 import { hashOfToken } from '../../../runtime-node/security/tokens.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
+import { startSecureNode, tokenOf } from './secure-node.js';
 
 async function inFolder() {
   const folder = await temporaryFolder();
@@ -175,6 +176,31 @@ it('a client command refuses credentials that cannot be used, without showing th
   });
   const { code, output } = await run('get', 'a', '--token-file', path('ca.key'));
   expect([code, output.includes('holds no token'), output.includes('PRIVATE')]).toEqual([2, true, false]);
+});
+
+it.each([
+  'set a 1',
+  'status',
+  'members',
+  'ranges',
+  'retention',
+  'upgrade status',
+  'entity stuck',
+  'access whoami',
+])('`%s` sends its token', async (line) => {
+  const { path, run } = await inFolder();
+  const node = await startSecureNode({});
+  onTestFinished(() => node.stop());
+  onTestFinished(() => void (process.exitCode = undefined));
+  const args = [...line.split(' '), '--endpoints', node.url, '--ca', node.files.nodeCa, '--timeout', '60000'];
+  async function isRefused(user: string): Promise<boolean> {
+    process.exitCode = undefined;
+    writeFileSync(path('user.token'), tokenOf(user));
+    const { code } = await run(...args, '--token-file', path('user.token'));
+    return code !== 0 || (process.exitCode ?? 0) !== 0;
+  }
+
+  expect([await isRefused('admin'), await isRefused('stranger')]).toEqual([false, true]);
 });
 
 it('every command that asks nodes takes a token and a client certificate', async () => {
