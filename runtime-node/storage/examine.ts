@@ -16,6 +16,7 @@ import { checkDatabase } from './leveldb-check.js';
 import { LEVELDB } from './leveldb.js';
 import { LOG_NAMES, readLogIdentity, recoverLog } from './log-folder.js';
 import { peek, PEEK_FOLDER, type LevelDatabase } from './peek.js';
+import { makePrivate } from './private-folder.js';
 import { IDENTITY_KEY, unsealRecord } from './record.js';
 import { isSetAside } from './set-aside.js';
 import { codeOf, reasonOf, refusalFor } from './trouble.js';
@@ -32,7 +33,7 @@ const FIRST_FILES = /^(LOCK|LOG|LOG\.old|MANIFEST-000001|000001\.dbtmp)$/;
 const DATABASE_FILES = /^(records|LOCK|LOG|LOG\.old|CURRENT(\.tmp)?|MANIFEST-\d+|\d+\.(log|ldb|sst|dbtmp))$/;
 
 /**
- * Examines the folder. If it does not exist, it is created durably.
+ * Examines the folder. If it does not exist, it is created durably. A folder that is accepted becomes private.
  *
  * @throws StartRefused
  */
@@ -43,7 +44,9 @@ export async function examineFolder(
 ): Promise<Found> {
   const names = await prepareFolder(folder);
   try {
-    return await examine(folder, names, expected, engine);
+    const found = await examine(folder, names, expected, engine);
+    makePrivate(folder);
+    return found;
   } catch (error) {
     // Reading while another process writes can show false damage.
     if (error instanceof FolderDamaged && (await engine.isInUse(folder))) throw folderInUse(folder);
