@@ -3,7 +3,7 @@
 /** The caller of an entity: a user of the access file, or the subject of a JWT. */
 export interface Caller {
   readonly user: string;
-  /** The verified claims of the JWT. Absent for a user of the access file. */
+  /** The claims of the JWT that the access file lists in `jwt.claims`. Absent for a user of the access file. */
   readonly claims?: Readonly<Record<string, unknown>>;
   /** The caller has the permission `authorize:skip`, so `authorize` is not asked. */
   readonly isOperator?: true;

@@ -17,7 +17,7 @@ export type Credential =
   | { readonly type: 'None' }
   | { readonly type: 'Unreadable' };
 
-/** A JWT. The gate verifies it, and does so again when the rules change. */
+/** A JWT. The gate verifies it, and does so again when the rules or the issuer's keys change. */
 export interface JwtCredential {
   readonly type: 'Jwt';
   readonly token: string;

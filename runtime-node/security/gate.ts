@@ -63,8 +63,11 @@ export function createGate(
   audit: Audit,
 ): Gate {
   const followers = new Set<() => void>();
-  /** The verifier that last checked each credential. */
-  const verifiers = new WeakMap<Credential, JwtVerifier>();
+  /** The verifier that last checked each credential, and its keys at that time. */
+  const checks = new WeakMap<
+    Credential,
+    { readonly verifier: JwtVerifier; readonly keys: object | undefined }
+  >();
   const refusals = { unauthenticated: 0, permissionDenied: 0 };
 
   function follow(check: () => void): () => void {
@@ -75,14 +78,18 @@ export function createGate(
   /** Verifies a JWT; returns undefined if the verdict is available at once. The old verdict applies until the new one arrives. */
   function verify(credential: Credential): Promise<void> | undefined {
     const verifier = rules().jwt?.verifier;
-    if (credential.type !== 'Jwt' || verifier === undefined || verifiers.get(credential) === verifier)
-      return undefined;
-    verifiers.set(credential, verifier);
+    if (credential.type !== 'Jwt' || verifier === undefined) return undefined;
+    const [last, keys] = [checks.get(credential), verifier.keys()];
+    // An outage of the issuer withdraws no key, so it ends no stream.
+    if (last?.verifier === verifier && (keys === undefined || keys === last.keys)) return undefined;
+    const check = { verifier, keys };
+    checks.set(credential, check);
     const verdict = verifier.verify(credential.token);
     if (!(verdict instanceof Promise)) return void (credential.verdict = verdict);
-    return verdict.then(
-      (given) => void (verifiers.get(credential) === verifier && (credential.verdict = given)),
-    );
+    return verdict.then((given) => {
+      const isOutdated = checks.get(credential) !== check;
+      if (!isOutdated) credential.verdict = given;
+    });
   }
 
   function callerOf(credential: Credential, from: string, operation: string): Caller {

@@ -27,8 +27,8 @@ export interface JwtEntry {
   readonly secretFile?: string;
   /** The roles of every caller with such a JWT. */
   readonly roles: readonly string[];
-  /** The names of the claims that are passed to entities. Default: all claims except those that describe the token itself. */
-  readonly claims?: readonly string[];
+  /** The names of the claims that are passed to entities, and stored with each message. It may be empty. */
+  readonly claims: readonly string[];
 }
 
 type ClaimValue = string | number | boolean;
@@ -82,6 +82,12 @@ export function readJwtEntry(
     fail(`with ${source}, jwt.algorithms must list some of ${known.join(', ')}`);
   const roles = readRoles(fields['roles'], 'jwt.roles');
   if (roles.length === 0) fail('jwt.roles must name a role, or these callers may do nothing');
+  // A default of all claims would store private data, and a default of none would change what `authorize` decides.
+  if (!has('claims'))
+    fail(
+      'jwt.claims is missing. List the claims that your code reads from `caller.claims`, such as "claims": ["email"], ' +
+        'or add "claims": [] for none. They are stored with each message',
+    );
   return {
     issuer: text('issuer', 'the claim "iss" of the tokens'),
     ...((has('audience') || !has('clientId')) && {
@@ -100,7 +106,7 @@ export function readJwtEntry(
     [source]: place,
     ...(has('keepKeysMs') && { keepKeysMs: count('keepKeysMs', MIN_KEEP_KEYS_MS, MAX_KEEP_KEYS_MS) }),
     roles,
-    ...(has('claims') && { claims: textsOf(fields['claims'], 'jwt.claims') }),
+    claims: textsOf(fields['claims'], 'jwt.claims'),
   };
 }
 

@@ -27,6 +27,8 @@ export interface ValidJwt {
 export interface JwtVerifier {
   /** Never rejects. */
   verify(token: string): JwtVerdict | Promise<JwtVerdict>;
+  /** The keys in use. It is the same object until they change, and undefined while the issuer's keys are missing. */
+  keys(): object | undefined;
 }
 
 /** The claims are stored with every message, so their size is limited. */
@@ -37,7 +39,6 @@ const DEFAULT_TOKEN_LENGTH = 8_192;
 const REMEMBER_MS = 60_000;
 /** The tolerance for `nbf`. `exp` is checked exactly, at each use. */
 const CLOCK_TOLERANCE_S = 30;
-const ABOUT_THE_TOKEN = ['iss', 'aud', 'exp', 'nbf', 'iat', 'jti'];
 
 type KeySet = readonly unknown[];
 
@@ -104,6 +105,7 @@ export function createJwtVerifier(entry: JwtEntry, keys: JwtKeys): JwtVerifier {
   }
 
   return {
+    keys: currentKeys,
     verify(token) {
       if (token.length > maxTokenLength) {
         const reason = `it has more than ${maxTokenLength} characters: raise jwt.maxTokenLength, or have the issuer send fewer claims`;
@@ -163,13 +165,11 @@ function validOf(payload: JWTPayload, { claims: wanted }: JwtEntry): ValidJwt {
     !subject.isWellFormed()
   )
     throw new Error(`the claim "sub" must be a text of 1 to ${MAX_SUBJECT_LENGTH} characters`);
-  const claims = Object.fromEntries(
-    Object.entries(payload).filter(([name]) => wanted?.includes(name) ?? !ABOUT_THE_TOKEN.includes(name)),
-  );
+  const claims = Object.fromEntries(Object.entries(payload).filter(([name]) => wanted.includes(name)));
   const bytes = Buffer.byteLength(writeValue({ claims }, 'its'));
   if (bytes > MAX_CLAIMS_BYTES)
     throw new Error(
-      `its claims have ${bytes} bytes, and ${MAX_CLAIMS_BYTES} are allowed; list those that entities need in jwt.claims`,
+      `its claims have ${bytes} bytes, and ${MAX_CLAIMS_BYTES} are allowed; list fewer in jwt.claims`,
     );
   return { type: 'Valid', subject, claims, expiresMs: exp * 1_000 };
 }

@@ -7,8 +7,10 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
+import type { Caller } from '../../../runtime-node/security/gate.js';
 import { createJwksSource, MAX_SOUGHT } from '../../../runtime-node/security/jwks-source.js';
 import { openSecurity } from '../../../runtime-node/security/security.js';
+import { refusalBy, type AccessRefused } from '../../../runtime-node/support/refusal.js';
 import { recordingLog } from '../support/recording-log.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { ISSUER, newIssuer } from './jwts.js';
@@ -115,6 +117,33 @@ it.each([{}, { kid: undefined }])(
     expect([await statusOf(old), await statusOf(old), issuer.fetches]).toEqual([401, 401, 3]);
   },
 );
+
+it('an admitted caller outlasts an outage and a new key, and ends when the issuer has removed its key', async () => {
+  const { issuer, security, pass, statusOf } = await start();
+  const asking = { operation: 'it', authorization: `Bearer ${await first.sign(ADA)}`, socket: undefined };
+  const caller = await new Promise<Caller>((resolve, reject) =>
+    security.gate?.admit(asking, 'data', (given) =>
+      given instanceof Error ? reject(given) : resolve(given),
+    ),
+  );
+  let refusal: AccessRefused | undefined;
+  caller.follow(() => (refusal ??= refusalBy(caller.user)));
+  async function publish(status: number, ...keys: object[]): Promise<void> {
+    Object.assign(issuer, { status, body: { keys } });
+    await pass(3_600_000);
+    await security.gate?.rules().jwt?.source?.lookFor('');
+    await pass(0);
+  }
+
+  await publish(500);
+  await publish(200, first.jwk, second.jwk);
+  expect(await statusOf(second.sign(ADA))).toBe(200);
+  await pass(0);
+  expect(refusal).toBeUndefined();
+  await publish(200, second.jwk);
+
+  await expect.poll(() => pass(0).then(() => refusal?.status)).toBe(401);
+});
 
 it('a token that no new key can help is refused at once', async () => {
   const { statusOf } = await start();

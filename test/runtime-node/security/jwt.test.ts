@@ -28,7 +28,14 @@ const signWith = (secret: string) =>
 
 async function gateWith(fields: object | undefined = {}, key = issuer.pem) {
   const folder = await temporaryFolder();
-  const jwt = { ...ISSUER, algorithms: ['ES256'], keyFile: 'key', roles: ['app'], ...fields };
+  const jwt = {
+    ...ISSUER,
+    claims: ['more'],
+    algorithms: ['ES256'],
+    keyFile: 'key',
+    roles: ['app'],
+    ...fields,
+  };
   writeFileSync(join(folder, 'key'), key);
   writeFileSync(join(folder, 'access.json'), accessJson({ app: ['entities:*'] }, {}, { jwt }));
   const log = recordingLog();
@@ -51,13 +58,13 @@ async function gateWith(fields: object | undefined = {}, key = issuer.pem) {
   };
 }
 
-it('a JWT gives its subject and claims, and the permissions of the roles', async () => {
+it('a JWT gives its subject and the listed claims, and the permissions of the roles', async () => {
   const token = issuer.sign({ sub: 'auth0|ada', plan: 'pro', email: 'ada@example.com', iat: 1 });
   const caller = await (await gateWith()).admit(token);
   const narrowed = await (await gateWith({ claims: ['plan'] })).admit(token);
 
   expect(caller.user()).toMatchObject({ name: 'auth0|ada', permissions: ['entities:*'] });
-  expect(caller.user().claims).toEqual({ sub: 'auth0|ada', plan: 'pro', email: 'ada@example.com' });
+  expect(caller.user().claims).toEqual({});
   expect(narrowed.user().claims).toEqual({ plan: 'pro' });
   expect(() => caller.require('keys:read', 'a')).toThrow('lacks keys:read');
   expect(() => caller.require('authorize:skip', 'a')).toThrow('lacks authorize:skip');
@@ -153,6 +160,10 @@ it.each<[object, object, object, string]>([
 
   expect((await admit(issuer.sign({ sub: 'ada', ...right }))).user().name).toBe('ada');
   await expect(admit(issuer.sign({ sub: 'ada', ...wrong }))).rejects.toThrow(words);
+});
+
+it('an access file must say which claims are stored', async () => {
+  await expect(gateWith({ claims: undefined })).rejects.toThrow(/jwt.claims is missing.*"claims": \[\]/);
 });
 
 it('an access file can require a type', async () => {

@@ -3,7 +3,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { SignJWT } from 'jose';
 
-export const ISSUER = { issuer: 'https://login.example', audience: 'app' };
+export const ISSUER = { issuer: 'https://login.example', audience: 'app', claims: [] };
 
 export function newIssuer(kid = 'one', alg: 'ES256' | 'RS256' = 'ES256') {
   const { publicKey, privateKey } =

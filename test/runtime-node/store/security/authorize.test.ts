@@ -44,7 +44,14 @@ await node.setAccess(
   {},
   {},
   {
-    jwt: { ...ISSUER, algorithms: ['ES256'], keyFile: 'issuer.pem', maxTokenLength: 32_768, roles: ['ada'] },
+    jwt: {
+      ...ISSUER,
+      algorithms: ['ES256'],
+      keyFile: 'issuer.pem',
+      claims: ['email', 'padding'],
+      maxTokenLength: 32_768,
+      roles: ['ada'],
+    },
   },
 );
 const embedded = await startEmbedded({ entities: [club] });
