@@ -101,7 +101,7 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
     schemaController: NO_SCHEMAS,
     serverFactory: sharedPort.createServer,
   });
-  if (security.gate === undefined) refuseForeignPages(app, []);
+  refuseForeignPages(app, security.hostGate, security.gate !== undefined);
   const callerOf = guardRoutes(app, security);
   const bodies = acceptJsonBodies(app, limits);
   const send = createSend(limits.sending, settings.maxSendingBytes);

@@ -1,5 +1,6 @@
 /** The options of every node process, whether it runs the store or a machine of the user. */
 
+import { isHostName } from '../http/foreign-pages.js';
 import type { ClientLimits } from '../http/limits.js';
 import type { RecordOptions } from '../recorder/options.js';
 import type { SecurityFiles } from '../security/security.js';
@@ -8,7 +9,7 @@ import type { Log } from '../support/log.js';
 import type { TlsIdentity } from '../tls/server-certificate.js';
 import type { NodeAuth } from '../transport/node-auth.js';
 import { ANY, type Known } from '../../core/machine/known-options.js';
-import { FLAG } from '../../core/machine/value-checks.js';
+import { FLAG, type Check } from '../../core/machine/value-checks.js';
 
 /** A node's identity, its listening addresses, and its data folder. */
 export interface ProcessOptions {
@@ -21,12 +22,23 @@ export interface ProcessOptions {
   readonly peerAddress: Address;
   /** The certificate and key. If given, clients must use TLS. */
   readonly tls?: TlsIdentity;
-  /** Changes of the cluster by REST and gRPC need one of these keys. Without this option, anybody may change the cluster. */
+  /** Changes of the cluster by REST and gRPC need one of these keys. They add to the permissions of an access file. */
   readonly adminApiKeys?: readonly string[] | undefined;
-  /** How nodes authenticate each other; not at all by default. */
+  /** How nodes authenticate each other without the authority `security.nodeCa`. */
   readonly nodeAuth?: NodeAuth | undefined;
   /** Certificates that are renewed from their files, access control, and the audit log. */
   readonly security?: SecurityFiles;
+  /**
+   * Lets the node listen beyond loopback although it does not authenticate its clients or its peers. Anybody who reaches such a
+   * port can read, write and erase all data. Without this option, the node refuses to start.
+   */
+  readonly allowUnauthenticated?: boolean | undefined;
+  /**
+   * More host names under which the node answers requests without credentials, such as that of a proxy. It always answers under
+   * IP addresses, `localhost`, and the names in its own addresses and its certificate.
+   */
+  readonly allowedHosts?: readonly string[] | undefined;
+  /** The node makes this folder private to its user. */
   readonly dataFolder: string;
   readonly log: Log;
   /** Called when the node cannot continue; it has stopped by then. */
@@ -39,6 +51,10 @@ export interface ProcessOptions {
 
 export const ADDRESS: Known<Address> = { host: ANY, port: ANY };
 const IDENTITY: Known<TlsIdentity> = { cert: ANY, key: ANY, pfx: ANY, passphrase: ANY };
+const HOST_NAME: Check = (given, name) =>
+  isHostName(given)
+    ? undefined
+    : `${name} must be a host name without a scheme, a port or a *, such as db.example`;
 const TLS_FILES = { type: ANY, cert: ANY, key: ANY, pfx: ANY, passphraseFile: ANY } as const;
 
 /** The limits that have an effect depend on what the process hosts. */
@@ -59,6 +75,8 @@ export const PROCESS: Known<Omit<ProcessOptions, 'limits'>> = {
     nodeTls: TLS_FILES,
     auditLog: ANY,
   },
+  allowUnauthenticated: FLAG,
+  allowedHosts: [HOST_NAME],
   dataFolder: ANY,
   log: ANY,
   onFatal: ANY,

@@ -14,7 +14,7 @@ import { createDriver, type PageRequest } from './driver.js';
 import { MAX_FILE_BYTES } from './limits.js';
 import { withStoreOnDemand } from './store-on-demand.js';
 import { readPage } from '../http/page-file.js';
-import { whyForeign } from '../security/same-origin.js';
+import { createHostGate, whyForeign } from '../http/foreign-pages.js';
 
 /** Each browser tab has a session. Beyond this number, the least recently used session is dropped. */
 const MAX_SESSIONS = 8;
@@ -27,10 +27,11 @@ export function createViewServer(
   reader?: SourceReader,
 ): Server {
   const page = readPage(system === undefined ? 'view' : 'system');
+  const hostGate = createHostGate();
   const drivers = new Map<string, ReturnType<typeof createDriver>>();
 
   const answer = async (request: IncomingMessage): Promise<Answer> => {
-    const foreign = whyForeign(request.headers, []);
+    const foreign = whyForeign(hostGate, request);
     if (foreign !== undefined) return [403, 'text/plain', foreign];
     const [path = ''] = (request.url ?? '').split('?');
     if (path === '/') return [200, 'text/html; charset=utf-8', page];

@@ -13,8 +13,12 @@ import type { JwksSource } from './jwks-source.js';
 import { loadJwtKeys } from './jwt-keys.js';
 import { reloading, type Reloading } from '../tls/reloading.js';
 
-/** @throws StartRefused */
-export function followAccessFile(path: string, audit: Audit): Reloading<AccessRules> {
+/** @param whyRefused judges each version of the file, also the first. @throws StartRefused */
+export function followAccessFile(
+  path: string,
+  audit: Audit,
+  whyRefused?: (rules: AccessRules) => string | undefined,
+): Reloading<AccessRules> {
   let source: JwksSource | undefined;
   const rules = reloading([path], (read) => {
     const bytes = readNamedFile(path, '--access-file', read);
@@ -23,6 +27,8 @@ export function followAccessFile(path: string, audit: Audit): Reloading<AccessRu
       const beside = (name: string, field: string): Buffer =>
         readNamedFile(resolve(dirname(path), name), field, read, Error);
       const loaded = rulesOf(file, file.jwt && loadJwtKeys(file.jwt, beside, source));
+      const refusal = whyRefused?.(loaded);
+      if (refusal !== undefined) throw new Error(refusal);
       if (loaded.jwt?.source !== source) source?.close();
       source = loaded.jwt?.source;
       source?.keepFor(file.jwt?.keepKeysMs);

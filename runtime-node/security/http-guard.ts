@@ -1,9 +1,8 @@
 /** Access control and auditing for all routes of a fastify application. Without an access file, only the audited routes get a hook. */
 
-import type { IncomingHttpHeaders } from 'node:http';
-
 import type { FastifyInstance, FastifyRequest, RouteOptions } from 'fastify';
 
+import { isFromOtherSite } from '../http/foreign-pages.js';
 import type { Actor, Audit } from './audit.js';
 import type { Caller, Gate } from './gate.js';
 import { AccessRefused } from '../support/refusal.js';
@@ -36,14 +35,14 @@ export function guardRoutes(
 
   // This hook runs before the body is read.
   app.addHook('onRequest', (request, _reply, done) => {
-    const { method, headers, socket } = request;
+    const { headers, socket } = request;
     const { url, config } = request.routeOptions;
     // Only authenticated users learn that a route does not exist.
     const rule = url === undefined ? 'user' : ruleIn(config);
     const asking = { operation: operationOf(request), authorization: headers.authorization, socket };
     gate.admit(asking, rule, (caller) => {
       if (caller instanceof Error) return done(caller);
-      if (method !== 'GET' && method !== 'HEAD' && isFromOtherSite(headers))
+      if (borrowsCredentials(request))
         return done(caller.deny('a page of another site may not use the credentials of this browser'));
       callers.set(request, caller);
       done();
@@ -91,7 +90,8 @@ function operationOf({ method, routeOptions }: FastifyRequest): string {
 }
 
 /** A browser adds its password or certificate to a form that any site submits, but never a bearer token. */
-function isFromOtherSite({ origin, host, authorization = '' }: IncomingHttpHeaders): boolean {
-  if (origin === undefined || /^bearer /i.test(authorization)) return false;
-  return origin !== `https://${host}` && origin !== `http://${host}`;
+function borrowsCredentials(request: FastifyRequest): boolean {
+  const { method, headers } = request;
+  if (method === 'GET' || method === 'HEAD') return false;
+  return isFromOtherSite(request) && !/^bearer /i.test(headers.authorization ?? '');
 }

@@ -2,15 +2,18 @@
 
 import type { X509Certificate } from 'node:crypto';
 
+import { createHostGate, type HostGate } from '../http/foreign-pages.js';
 import type { TlsFiles, TlsIdentity } from '../tls/server-certificate.js';
 import type { Address } from '../support/address.js';
 import { StartRefused } from '../support/start-refused.js';
 import type { Log } from '../support/log.js';
 import type { NodeAuth } from '../transport/node-auth.js';
 import { ANONYMOUS } from './access-file.js';
+import type { AccessRules } from './access-rules.js';
 import { followAccessFile } from './access-source.js';
 import { openAudit, type Audit } from './audit.js';
-import type { Port } from './exposure.js';
+import { credentialOf } from './credentials.js';
+import { whyTooOpen, type Port } from './exposure.js';
 import { createGate, type Gate } from './gate.js';
 import type { JwksSource } from './jwks-source.js';
 import { clientPortTls, expiringOf, fixedTls, peerPortTls, type PortTls } from '../tls/port-tls.js';
@@ -38,6 +41,11 @@ export interface SecuredNode {
   readonly clientAddress: Address;
   readonly peerAddress: Address;
   readonly page?: { readonly address: Address };
+  readonly peers?: ReadonlyMap<number, Address>;
+  readonly advertised?: Address;
+  readonly clientUrl?: string;
+  readonly allowedHosts?: readonly string[] | undefined;
+  readonly allowUnauthenticated?: boolean | undefined;
   readonly tls?: TlsIdentity;
   readonly nodeAuth?: NodeAuth | undefined;
   readonly security?: SecurityFiles;
@@ -51,6 +59,8 @@ export interface Security {
   readonly nodeAuth: NodeAuth | undefined;
   /** Undefined without an access file. */
   readonly gate: Gate | undefined;
+  /** Refuses a request without credentials under a host name that is not the node's own. */
+  readonly hostGate: HostGate;
   readonly audit: Audit;
   /** Reads the files again now. @returns the reason for each file that is refused. */
   reload(): Promise<readonly string[]>;
@@ -66,7 +76,7 @@ const NO_AUTHORITIES: readonly X509Certificate[] = [];
 /**
  * Loads a node's certificates and access file, and opens its audit log. It opens no port.
  *
- * @throws StartRefused that names the file and what is wrong with it.
+ * @throws StartRefused that names the file and what is wrong with it, or the ports that would be open to the network.
  */
 export function openSecurity(options: SecuredNode, log: Log): Security {
   const files = options.security ?? {};
@@ -74,8 +84,20 @@ export function openSecurity(options: SecuredNode, log: Log): Security {
   const peerTls = peerTlsOf(options, files);
   const nodeAuth: NodeAuth | undefined =
     peerTls === undefined ? options.nodeAuth : { mode: 'Authority', tls: peerTls };
+  const portsWith = (rules: AccessRules | undefined): readonly Port[] =>
+    portsOf(options, { hasTls: tls !== undefined, hasNodeAuth: nodeAuth !== undefined, rules });
+  const whyRefused = (ports: readonly Port[]): string | undefined =>
+    options.allowUnauthenticated === true ? undefined : whyTooOpen(ports);
   const audit = openAudit(files.auditLog, options.node, log);
-  const access = files.accessFile === undefined ? undefined : followAccessFile(files.accessFile, audit);
+  // An edit of the file must not open a port either.
+  const access =
+    files.accessFile === undefined
+      ? undefined
+      : followAccessFile(files.accessFile, audit, (rules) =>
+          whyRefused(portsWith(rules).filter(({ name }) => name !== 'peer')),
+        );
+  const refusal = whyRefused(portsWith(access?.current()));
+  if (refusal !== undefined) throw new StartRefused(`${refusal}.`);
   const gate =
     access && createGate(access.current, () => tls?.current().authorities ?? NO_AUTHORITIES, audit);
   const sources = [
@@ -92,23 +114,8 @@ export function openSecurity(options: SecuredNode, log: Log): Security {
   const issuerKeys = (): JwksSource | undefined => access?.current().jwt?.source;
 
   function state(): SecurityState {
-    const open = access?.current().users.get(ANONYMOUS)?.grants.keys() ?? [];
-    const hasAuthentication =
-      access !== undefined && [...open].every((action) => action === 'monitoring:read');
-    const hasTls = tls !== undefined;
-    const ports: Port[] = [
-      { name: 'client', address: options.clientAddress, hasTls, hasAuthentication },
-      {
-        name: 'peer',
-        address: options.peerAddress,
-        hasTls: nodeAuth !== undefined,
-        hasAuthentication: nodeAuth !== undefined,
-      },
-    ];
-    if (options.page !== undefined)
-      ports.push({ name: 'page', address: options.page.address, hasTls, hasAuthentication });
     return {
-      ports,
+      ports: portsWith(access?.current()),
       certificates: [
         ...certificatesOf(tls, 'client-port', 'client-ca'),
         ...certificatesOf(peerTls, 'peer-port', 'node-ca'),
@@ -160,6 +167,7 @@ export function openSecurity(options: SecuredNode, log: Log): Security {
     tls,
     nodeAuth,
     gate,
+    hostGate: hostGateOf(options, tls, gate),
     audit,
     async reload() {
       await check(false);
@@ -176,6 +184,49 @@ export function openSecurity(options: SecuredNode, log: Log): Security {
       issuerKeys()?.close();
     },
   };
+}
+
+function portsOf(
+  { clientAddress, peerAddress, page }: SecuredNode,
+  { hasTls, hasNodeAuth, rules }: { hasTls: boolean; hasNodeAuth: boolean; rules: AccessRules | undefined },
+): readonly Port[] {
+  const open = rules?.users.get(ANONYMOUS)?.grants.keys() ?? [];
+  const hasAuthentication = rules !== undefined && [...open].every((action) => action === 'monitoring:read');
+  const ports: Port[] = [
+    { name: 'client', address: clientAddress, hasTls, hasAuthentication },
+    { name: 'peer', address: peerAddress, hasTls: hasNodeAuth, hasAuthentication: hasNodeAuth },
+  ];
+  return page === undefined
+    ? ports
+    : [...ports, { name: 'page', address: page.address, hasTls, hasAuthentication }];
+}
+
+function hostGateOf(options: SecuredNode, tls: PortTls | undefined, gate: Gate | undefined): HostGate {
+  const {
+    node,
+    clientAddress,
+    peerAddress,
+    advertised,
+    page,
+    peers,
+    clientUrl = '',
+    allowedHosts = [],
+  } = options;
+  const addresses = [clientAddress, peerAddress, advertised, page?.address, peers?.get(node)];
+  return createHostGate({
+    names: [
+      ...addresses.flatMap((address) => address?.host ?? []),
+      ...(URL.canParse(clientUrl) ? [new URL(clientUrl).hostname] : []),
+      ...allowedHosts,
+    ],
+    certificate: () => tls?.current().certificate,
+    needsCredentials({ authorization }) {
+      const rules = gate?.rules();
+      if (rules === undefined) return false;
+      return !rules.users.has(ANONYMOUS) || credentialOf(authorization, undefined, rules).type !== 'None';
+    },
+    remedy: (name) => `start the node with --allow-host ${name} (the option allowedHosts)`,
+  });
 }
 
 function clientTlsOf({ tls }: SecuredNode, files: SecurityFiles): PortTls | undefined {

@@ -15,7 +15,7 @@ import { acceptJsonBodies, declaredLength, type Bodies } from '../http/body.js';
 import { openLimits } from '../http/client-port.js';
 import type { Load } from '../http/delay-gate.js';
 import { answerError } from '../http/errors.js';
-import { refuseForeignPages } from '../http/foreign-pages.js';
+import { createHostGate, refuseForeignPages } from '../http/foreign-pages.js';
 import { dropLeftCallers } from '../http/left-callers.js';
 import type { ClientLimits } from '../http/limits.js';
 import { listenForClients, type Api } from '../http/listening.js';
@@ -68,8 +68,6 @@ export interface ApiOptions {
   readonly hosted?: HostedEntities | undefined;
   /** The origins of web pages that may use the routes for entities and watches (CORS). */
   readonly allowedOrigins?: readonly string[] | undefined;
-  /** The host names under which web pages that the node itself serves may call the API without TLS. */
-  readonly hostNames?: readonly string[];
   /** With `false`, gRPC is not loaded, and connections with HTTP/2 are closed. */
   readonly hasGrpc?: boolean | undefined;
 }
@@ -100,7 +98,6 @@ export async function createApi(
     freeHeap,
     load,
     allowedOrigins = [],
-    hostNames = [],
     hasGrpc = true,
   }: ApiOptions = {},
 ): Promise<NodeApi> {
@@ -122,8 +119,16 @@ export async function createApi(
   const open = security?.gate === undefined ? withoutCaller(backend) : backend;
   const serve: RequestListener = (request, response) => void app.server.emit('request', request, response);
   const rest = restOnHttp2(serve);
+  const hostGate = security?.hostGate ?? createHostGate();
   const grpc = hasGrpc
-    ? (await import('./grpc/server.js')).createGrpc(open, log, limits, rest, guard, security)
+    ? (await import('./grpc/server.js')).createGrpc(
+        open,
+        log,
+        limits,
+        { takeOther: rest, hostGate },
+        guard,
+        security,
+      )
     : NO_GRPC;
   const sharedPort = createSharedPort(
     security?.tls ?? (tls && fixedTls(tls)),
@@ -144,7 +149,7 @@ export async function createApi(
   });
   backend.tracing?.traceRest(app);
   allowOrigins(app, allowedOrigins, PAGE_PATHS);
-  if (security?.gate === undefined) refuseForeignPages(app, hostNames);
+  refuseForeignPages(app, hostGate, security?.gate !== undefined);
   const callerOf = security === undefined ? (): undefined => undefined : guardRoutes(app, security);
   const backendOf = (request: FastifyRequest, operation?: string): ApiBackend => {
     const caller = callerOf(request);

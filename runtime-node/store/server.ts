@@ -247,7 +247,6 @@ async function openServices(opened: Opened): Promise<Services> {
     entities: entitiesIn(options.entities),
     hosted: nodeOptions.entities,
     allowedOrigins: options.allowedOrigins,
-    hostNames: hostNamesOf(options),
     adminApiKeys: options.adminApiKeys,
     memoryBytes: options.memoryBytes,
     load: { busyMs: threads?.busyMs, isPeerBusy: () => isPeerBusy(late.host?.state().membership.health) },
@@ -407,11 +406,6 @@ function logStart(
     `node ${node} waits to be taken into the cluster; on a computer that reaches it: ` +
       `wavetank members add ${node} --address ${address}`,
   );
-}
-
-function hostNamesOf({ clientAddress, clientUrl = '', page }: ServerOptions): readonly string[] {
-  const named = URL.canParse(clientUrl) ? [new URL(clientUrl).hostname] : [];
-  return [clientAddress.host, ...named, ...(page === undefined ? [] : [page.address.host])];
 }
 
 function describePlaces({ node, dataFolder, backups, record }: ServerOptions): string {

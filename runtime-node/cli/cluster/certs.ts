@@ -1,4 +1,4 @@
-/** `wavetank certs`: an authority, and certificates for the nodes and clients of a test cluster. */
+/** `wavetank certs`: an authority, and certificates for the nodes and clients of a cluster. */
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
@@ -33,7 +33,7 @@ const MAX_NODES = 100;
 
 export function certsCommand(): Command {
   return withJsonOption(new Command('certs'))
-    .description('create an authority, and certificates for the nodes and clients of a test cluster')
+    .description('create an authority, and certificates for the nodes and clients of a cluster')
     .option('--dir <folder>', 'where the files go', 'certs')
     .option('--nodes <number>', 'for the nodes 1 to this number', wholeNumber('--nodes', 0), 3)
     .option(

@@ -12,6 +12,7 @@ import { nodeList, wholeNumber } from '../shared/arguments.js';
 import type { Flag, FlagTable, FlagValues } from '../shared/flag-table.js';
 import { parseSettings, settingTexts } from './settings.js';
 import { originOf } from '../../http/allowed-origins.js';
+import { isHostName } from '../../http/foreign-pages.js';
 
 export const DEFAULT_PARTITIONS = 8;
 export const DAY_SECONDS = 86_400;
@@ -237,6 +238,15 @@ export const NODE_FLAGS = {
     parser: () => parseOrigins,
     up: true,
   },
+  '--allow-host <names>': {
+    about: 'also answer requests without credentials under these host names, separated by commas',
+    parser: () => parseHostNames,
+    up: true,
+  },
+  '--allow-unauthenticated': {
+    about:
+      'listen beyond loopback although clients or peers need not authenticate; anybody there can erase all data',
+  },
   '--admin-api-key-file <file>': {
     ...ADMIN_KEY_FLAG,
     about: 'changes of the cluster need one of the keys in this file (one on each line)',
@@ -299,6 +309,14 @@ function clientUrl(text: string): string {
   if (url !== undefined && isBase && /^https?:$/.test(url.protocol)) return baseOf(url);
   throw new InvalidArgumentError(
     '--advertise-client wants a base URL, for example --advertise-client https://10.0.0.7:2070.',
+  );
+}
+
+function parseHostNames(text: string, previous: readonly string[] = []): readonly string[] {
+  const names = text.split(',').map((each) => each.trim());
+  if (names.every(isHostName)) return [...previous, ...names];
+  throw new InvalidArgumentError(
+    '--allow-host wants host names without a scheme, a port or a *, for example db.example.',
   );
 }
 

@@ -183,8 +183,8 @@ function howToStart(same: readonly string[], { to, nodes, id: node }: Flags): re
   return [
     ...(node === undefined && nodes % 2 === 1 ? ['Start the cluster on this computer:', `  ${up}`] : []),
     node === undefined
-      ? 'To run it elsewhere, move each folder to its computer, and start its node like this:'
-      : 'Start the node:',
+      ? 'To run it elsewhere, move each folder to its computer, and start its node with --client and your other flags, such as --certs and --access-file:'
+      : 'Start the node with --client and your other flags, such as --certs and --access-file:',
     `  ${serve}`,
   ];
 }

@@ -41,6 +41,8 @@ A cluster begins with the nodes in --peers. One that comes later is started with
 A new cluster is created when all nodes of --peers answer and have empty folders. A node whose data is gone, or is an
 older copy, rejoins by itself, as long as a majority of the others has its data.
 
+Beyond loopback, a node needs --access-file for its clients and --certs for its peers, or else --allow-unauthenticated.
+
 Exit codes: 0 stopped, 1 cannot start (port or data folder), 2 bad arguments, 70 stopped by itself: its state or its
 disk is not sound.
 
@@ -50,7 +52,7 @@ Example:
   wavetank serve --id 4 --client 127.0.0.1:2100 --data data/node-4 \\
     --listen 127.0.0.1:2105 --join 127.0.0.1:2075,127.0.0.1:2085
   wavetank serve --id 1 --client 0.0.0.0:2070 --advertise-client https://10.0.0.7:2070 \\
-    --tls-cert node.crt --tls-key node.key --peers "1=10.0.0.7:2075"`,
+    --certs certs --access-file access.json --peers "1=10.0.0.7:2075"`,
     )
     .action(serve);
   return addFlags(command, NODE_FLAGS);
@@ -112,6 +114,8 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
       security,
       nodeAuth: nodeAuthOf(flags, tls),
       allowedOrigins: flags.allowOrigin,
+      allowedHosts: flags.allowHost,
+      allowUnauthenticated: flags.allowUnauthenticated,
       adminApiKeys: flags.adminApiKeyFile?.keys,
       peerAddress: listening,
       dataFolder: flags.data ?? `${dataFolderFor(service)}/node-${flags.id}`,

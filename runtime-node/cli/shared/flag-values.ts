@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs';
 
 import type { Command, Option } from 'commander';
 
+import { refuseLostProtection } from './empty-variables.js';
 import { refuseArguments } from './refuse.js';
 
 const OFF = /^(?:false|0|no|off|)$/i;
@@ -33,6 +34,9 @@ export function cleanValues(command: Command, environment: NodeJS.ProcessEnv): v
 }
 
 function cleanCommand(command: Command, environment: NodeJS.ProcessEnv): void {
+  const empty = command.options.filter(
+    ({ envVar = '' }) => cleanValue(environment[envVar] ?? 'unset') === '',
+  );
   for (const option of command.options) {
     if (option.envVar !== undefined) cleanVariable(command, option, option.envVar, environment);
     const isPlace = /[<[](?:file|folder|store|url)[>\]]/.test(option.flags);
@@ -49,6 +53,7 @@ function cleanCommand(command: Command, environment: NodeJS.ProcessEnv): void {
       const name = option.attributeName();
       if (command.getOptionValue(name) === IS_OFF) command.setOptionValue(name, option.defaultValue);
     }
+    refuseLostProtection(command, empty);
   });
   command.hook('preSubcommand', (_parent, inner) => cleanCommand(inner, environment));
 }

@@ -21,7 +21,6 @@ import {
 } from '../../libraries/grpc.js';
 import type { PortLimits } from '../../http/client-port.js';
 import type { Connections } from '../../http/connections.js';
-import type { TakeStream } from '../../http/rest-on-http2.js';
 import { NEEDS_ADMIN_KEY, type AdminGuard } from '../../security/admin-guard.js';
 import { isAudited } from '../../security/permissions.js';
 import type { Security } from '../../security/security.js';
@@ -43,7 +42,7 @@ import { joiningWrites } from './joined-writes.js';
 import { guardMessages } from './message-guard.js';
 import { readMessage, type Message } from './messages/reader.js';
 import { decodingWithin } from './message-size.js';
-import { divertOtherStreams } from './other-streams.js';
+import { divertOtherStreams, type OtherStreams } from './other-streams.js';
 import { reflectionServices } from './reflection.js';
 import { definitionOf, loadSchema, SERVICE_FILES } from './schema.js';
 import { serveWatchStream } from './watch-stream.js';
@@ -74,7 +73,7 @@ export function createGrpc(
   node: DirectBackend,
   log: Log,
   limits: PortLimits,
-  takeOther: TakeStream,
+  others: OtherStreams,
   guard?: AdminGuard,
   security?: Security,
 ): GrpcService {
@@ -112,7 +111,7 @@ export function createGrpc(
         };
         const row = GRPC_METHODS.get(path);
         const rule = row?.access;
-        const isChecked = gate !== undefined && rule === 'data';
+        const isChecked = gate !== undefined && (rule === 'data' || rule === 'user');
         let handler = handlerOf({ backend, isChecked }, path, streams, log, limits);
         if (handler === undefined) continue;
         if (security !== undefined && isAudited(rule))
@@ -126,7 +125,7 @@ export function createGrpc(
   for (const { definition, handlers } of reflectionServices()) server.addService(definition, handlers);
   const health = healthService(backend);
   server.addService(health.definition, health.handlers);
-  divertOtherStreams(server, takeOther);
+  divertOtherStreams(server, others);
   // If the connection uses TLS, it is already decrypted.
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
 
@@ -167,7 +166,7 @@ type BackendOf = (call: { readonly metadata: Metadata }) => ApiBackend;
 /**
  * Returns undefined for a method that is not implemented; grpc-js then reports that.
  *
- * @param isChecked whether each operation needs a permission of its caller.
+ * @param isChecked whether the answer depends on the permissions of its caller.
  */
 function handlerOf(
   { backend, isChecked }: { readonly backend: DirectBackend; readonly isChecked: boolean },

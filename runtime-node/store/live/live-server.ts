@@ -8,6 +8,7 @@ import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http
 
 import type { LiveReport } from '../../../sim/page/live-report.js';
 import { openLimits } from '../../http/client-port.js';
+import { whyForeign } from '../../http/foreign-pages.js';
 import type { ClientLimits } from '../../http/limits.js';
 import { createSharedPort } from '../../http/shared-port.js';
 import { isLoopback } from '../../security/exposure.js';
@@ -16,9 +17,8 @@ import type { Security } from '../../security/security.js';
 import { formatAddress, type Address } from '../../support/address.js';
 import { listen } from '../../support/listen.js';
 import { SILENT_LOG } from '../../support/log.js';
-import { problemJson, type BadRequest } from '../../support/problem.js';
+import { BadRequest, problemJson } from '../../support/problem.js';
 import { readPage } from '../../http/page-file.js';
-import { whyForeign } from '../../security/same-origin.js';
 
 /** Where a node serves its live page. */
 export interface PageOptions {
@@ -63,29 +63,21 @@ export async function serveLivePage(
   { address, file }: PageOptions,
   {
     clientAddress,
-    clientUrl,
     limits: asked,
   }: {
     readonly clientAddress: Address;
-    readonly clientUrl?: string;
     readonly limits?: Partial<ClientLimits>;
   },
   { report, api }: LiveNode,
-  { tls, gate }: Pick<Security, 'tls' | 'gate'>,
+  { tls, gate, hostGate }: Pick<Security, 'tls' | 'gate' | 'hostGate'>,
 ): Promise<LiveServer> {
   const html = Buffer.from(readPage('live', file));
-  const names = [address.host, ...(clientUrl === undefined ? [] : [new URL(clientUrl).hostname])];
   const showsEntities = mayShowEntities({ page: address, api: clientAddress }, gate !== undefined);
 
   const isOfWorkflow = (url: string): boolean =>
     report()?.workflowTypes?.some((name) => url.startsWith(`/v1/entities/${name}/`)) === true;
 
-  function answer(
-    { headers, method, url = '' }: IncomingMessage,
-    refusal?: BadRequest,
-  ): Answer | 'by the API' {
-    const foreign = whyForeign(headers, names);
-    if (foreign !== undefined) return problem(403, foreign);
+  function answer({ method, url = '' }: IncomingMessage, refusal?: BadRequest): Answer | 'by the API' {
     if (refusal !== undefined) return problem(refusal.status, refusal.message);
     if (ENTITY_REQUESTS.test(`${method} ${url}`) || (method === 'POST' && isOfWorkflow(url)))
       return showsEntities ? 'by the API' : problem(403, TOO_OPEN);
@@ -105,7 +97,9 @@ export async function serveLivePage(
   const sharedPort = createSharedPort(tls, (http2) => http2.destroy(), limits);
   const server = sharedPort.createServer((request, response) => {
     const { headers, socket } = request;
-    if (gate === undefined || whyForeign(headers, names) !== undefined) return respond(request, response);
+    const foreign = whyForeign(hostGate, request);
+    if (foreign !== undefined) return respond(request, response, new BadRequest(foreign, 403));
+    if (gate === undefined) return respond(request, response);
     const asking = { operation: 'the live page', authorization: headers.authorization, socket };
     gate.admit(asking, 'monitoring:read', (caller) =>
       respond(request, response, caller instanceof Error ? caller : undefined),

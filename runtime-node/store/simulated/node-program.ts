@@ -88,6 +88,7 @@ const server = await startServer({
   peers: new Map(ids.map((id) => [id, { host: hostOf(id), port: PEER_PORT }])),
   peerAddress: { host: hostOf(node), port: PEER_PORT },
   clientAddress: { host: hostOf(node), port: CLIENT_PORT },
+  allowUnauthenticated: true,
   dataFolder: '/data',
   partitions: Number(process.env['WAVETANK_PARTITIONS'] ?? 2),
   tuning: {

@@ -60,6 +60,23 @@ describe('a variable or a flag', () => {
     });
   });
 
+  it.each([
+    ...['ACCESS_FILE', 'CERTS', 'NODE_CA', 'NODE_SECRET_FILE', 'NODE_THUMBPRINTS', 'TLS_CERT', 'TLS_PFX'],
+    ...['ADMIN_API_KEY_FILE', 'BACKUP_ENCRYPTION_KEY_FILE', 'BACKUP_KEY_FILE'],
+  ])('is refused if it is empty and would turn a protection off: %s', (name) => {
+    expect(() => flagsOf({ [name]: '""\r' }, '--allow-unauthenticated')).toThrow(`WAVETANK_${name} is empty`);
+  });
+
+  it('may be empty if another one gives the protection', () => {
+    const flags = flagsOf(
+      { ACCESS_FILE: '', TLS_PFX: '', NODE_CA: '', CERTS: 'certs' },
+      '--access-file',
+      'a',
+    );
+
+    expect(flags).toMatchObject({ accessFile: 'a', certs: 'certs' });
+  });
+
   it('loses quotes, blanks and a carriage return', () => {
     const variables = {
       BACKUP_STORE: '"s3://a/b"\r',

@@ -23,25 +23,30 @@ const [{ services, volumes }] = documentsOf('compose.yaml');
 const plan = planCluster({ data: '.wavetank', ...flagsOf(['up'], upCommand()) } as PlanOptions);
 
 it('has a service for each node of `npm start`', () => {
-  expect(Object.keys(services)).toEqual(plan.map(({ id }) => `node-${id}`));
+  expect(Object.keys(services)).toEqual(['setup', ...plan.map(({ id }) => `node-${id}`)]);
 });
 
 it.each(plan)(
-  'runs node $id as `npm start` does, but for host names and folders',
+  'runs node $id as `npm start` does, but for TLS, host names and folders',
   ({ id, args, endpoint, client, peer }) => {
     const service = services[`node-${id}`];
+    const secure = endpoint.replace('http:', 'https:');
 
     expect(flagsOf(service.command)).toEqual({
       ...flagsOf(args),
       client: { host: '0.0.0.0', port: client.port },
       listen: { host: '0.0.0.0', port: peer.port },
       peers: new Map(plan.map((node) => [node.id, { host: `node-${node.id}`, port: node.peer.port }])),
-      advertiseClient: endpoint,
+      advertiseClient: secure,
       data: `/data/node-${id}`,
     });
     expect(service.ports).toEqual([`${client.host}:${client.port}:${client.port}`]);
-    expect(service.healthcheck.test.at(-1)).toContain(`${endpoint}/readyz`);
-    expect(service.volumes).toEqual([`node-${id}:/data`]);
+    expect(service.healthcheck.test.at(-1)).toContain(`${secure}/readyz`);
+    expect(service.volumes).toEqual([
+      `node-${id}:/data`,
+      `certs-${id}:/etc/wavetank/certs:ro`,
+      'access:/etc/wavetank/access:ro',
+    ]);
     expect(volumes).toHaveProperty(`node-${id}`);
     expect(readFileSync(join(ROOT, 'README.md'), 'utf8')).toContain(`node ${id}   clients ${endpoint}`);
   },

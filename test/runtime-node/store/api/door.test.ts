@@ -62,7 +62,7 @@ describe('one port without TLS', () => {
         : connect({ host: HOST, port });
     onTestFinished(() => void socket.destroy());
 
-    socket.write('GET / HTTP/1.1\r\nhost: x\r\n\r\n');
+    socket.write('GET / HTTP/1.1\r\nhost: localhost\r\n\r\n');
 
     expect((await firstBytes(socket)).toString()).toMatch(/^keep-alive: timeout=130\r$/im);
   });
@@ -93,7 +93,7 @@ describe('one port without TLS', () => {
 
     socket.write('P');
     await new Promise((resolve) => setImmediate(resolve));
-    socket.write('ROPFIND / HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n');
+    socket.write('ROPFIND / HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n');
 
     expect((await all).toString()).toContain('/ takes GET, not PROPFIND');
   });
@@ -165,7 +165,7 @@ describe('one port with TLS', () => {
     const socket = connect({ host: HOST, port });
     const all = received(socket);
 
-    socket.write('GET / HTTP/1.1\r\nhost: x\r\n\r\n');
+    socket.write('GET / HTTP/1.1\r\nhost: localhost\r\n\r\n');
 
     // The node answers instead of hanging up, which would look like a lost answer.
     const text = (await all).toString();

@@ -54,7 +54,9 @@ function talk(port: number): Talk {
 }
 
 const head = (path: string, ...more: readonly string[]): string =>
-  [`POST ${path} HTTP/1.1`, 'host: x', 'content-type: application/json', ...more, '', ''].join('\r\n');
+  [`POST ${path} HTTP/1.1`, 'host: localhost', 'content-type: application/json', ...more, '', ''].join(
+    '\r\n',
+  );
 const GET_K = '{"key":"k"}';
 const getK = head('/v1/kv/try-get', `content-length: ${GET_K.length}`) + GET_K;
 

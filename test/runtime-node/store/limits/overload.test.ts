@@ -204,7 +204,7 @@ describe('a client', () => {
 describe('a late node does not begin a request whose caller has left', () => {
   const setOf = (key: string): string => {
     const body = JSON.stringify({ key, value: '', flags: 1, durability: 1 });
-    return `POST /v1/kv/try-set HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
+    return `POST /v1/kv/try-set HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
   };
 
   async function lateNode() {

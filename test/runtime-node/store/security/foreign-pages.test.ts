@@ -9,7 +9,7 @@ import { backedUp } from '../backups/backed-up.js';
 const APP = 'https://app.example';
 
 async function started() {
-  const node = await backedUp({}, { allowedOrigins: [APP] });
+  const node = await backedUp({}, { allowedOrigins: [APP], allowedHosts: ['proxy.example'] });
   await node.client.keys.set('a', '1');
   const ask = (route: string, headers: OutgoingHttpHeaders) => {
     const [method, path] = route.split(' ');

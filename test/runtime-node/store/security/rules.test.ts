@@ -205,6 +205,7 @@ describe('a node', () => {
       ),
     };
   }
+  const OPEN = { allowUnauthenticated: true };
   const SILENT = { logged: [], warnings: [], insecure: [] };
 
   it.each(['127.0.0.1', '127.9.9.9', '::1', 'localhost'])('on %s needs no configuration', (host) => {
@@ -214,7 +215,7 @@ describe('a node', () => {
   it.each(['0.0.0.0', '::', '192.0.2.1', '127.example.com'])(
     'on %s warns of each port in log, status and metrics',
     (host) => {
-      const { logged, warnings, insecure } = opened(host);
+      const { logged, warnings, insecure } = opened(host, OPEN);
 
       expect(warnings).toEqual(
         ['client', 'peer', 'page'].map((port) =>
@@ -229,7 +230,7 @@ describe('a node', () => {
   it('warns only of what is missing; anonymous access to data is no authentication', async () => {
     const security = await writeFiles(await temporaryFolder(), { anonymous: ['monitoring:read'] });
     expect(opened('0.0.0.0', { security })).toEqual(SILENT);
-    expect(opened('0.0.0.0', { security: { accessFile: security.accessFile } }).insecure).toEqual([
+    expect(opened('0.0.0.0', { ...OPEN, security: { accessFile: security.accessFile } }).insecure).toEqual([
       'client tls',
       'peer tls',
       'peer authentication',
@@ -245,7 +246,7 @@ describe('a node', () => {
       Buffer.from(`\ufeff${AUTHORITY.cert.replaceAll('\n', '\r\n')}`, 'utf16le'),
     );
 
-    expect(opened('0.0.0.0', { security }).insecure).toEqual([
+    expect(opened('0.0.0.0', { ...OPEN, security }).insecure).toEqual([
       'client authentication',
       'page authentication',
     ]);
