@@ -87,7 +87,7 @@ export function isInSpan({ from, before }: Span, key: string): boolean {
 }
 
 /** The lowest text above all that have this prefix; null if there is none. */
-function endOfPrefix(prefix: string): string | null {
+export function endOfPrefix(prefix: string): string | null {
   let last = prefix.length - 1;
   while (prefix[last] === '\uffff') last -= 1;
   return last < 0 ? null : prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1);

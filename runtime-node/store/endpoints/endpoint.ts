@@ -129,17 +129,23 @@ export function admin<Answer extends object, Backend = ApiBackend>(
   {
     status,
     message,
-  }: { readonly status?: (answer: Answer) => number; readonly message?: (answer: Answer) => Message } = {},
+    dependsOnCaller = false,
+  }: {
+    readonly status?: (answer: Answer) => number;
+    readonly message?: (answer: Answer) => Message;
+    /** `run` gets the backend of the caller. */
+    readonly dependsOnCaller?: boolean;
+  } = {},
 ): AdminHandlers<Backend> {
   const execute = async (backend: ApiBackend, request: RequestReader): Promise<Answer> =>
     run(backend as Backend, request);
   return {
     run,
     rest:
-      ({ backend }) =>
+      ({ backend, backendOf }) =>
       async (request, reply) => {
         const fields = readBody(source === 'body' ? jsonOf(request) : JSON.stringify(request.query));
-        const answer = await execute(backend, fields);
+        const answer = await execute(dependsOnCaller ? backendOf(request) : backend, fields);
         return sendJson(reply.code(status?.(answer) ?? 200), JSON.stringify(answer));
       },
     ...(message && { call: unaryCall(execute, message) }),

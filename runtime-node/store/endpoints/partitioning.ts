@@ -26,7 +26,7 @@ export const PARTITIONING_ENDPOINTS: RouteTable<Endpoint & AdminHandlers<Placeme
   'GET /v1/ranges': {
     grpc: '/Cluster/GetRanges',
     ...needs('user'),
-    ...admin('query', rangeMap, { message: rangeMapMessage }),
+    ...admin('query', rangeMap, { message: rangeMapMessage, dependsOnCaller: true }),
   },
   'GET /v1/ranges/plan': {
     ...needs('members:read'),

@@ -58,7 +58,7 @@ export const ENDPOINTS: RouteTable<Endpoint> = {
   'GET /v1/cluster/routing': {
     grpc: '/Cluster/GetRoutingMetadata',
     ...needs('user'),
-    ...admin('query', routingMap, { message: routingMessage }),
+    ...admin('query', routingMap, { message: routingMessage, dependsOnCaller: true }),
   },
   'GET /v1/cluster/membership': {
     grpc: '/Cluster/GetMembership',

@@ -18,17 +18,28 @@ import type {
   SplitAnswer,
   UnregisterAnswer,
 } from '../../protocol/range-answers.js';
+import type { Caller } from '../../security/gate.js';
 import { mapOf } from '../ranges/service.js';
 import type { PlacementBackend } from './placement.js';
 import type { RequestReader } from './request-reader.js';
+import { visibleRanges } from './visible-ranges.js';
 
 export function rangeMap(backend: PlacementBackend, reader: RequestReader): RangeMap {
-  const keySpaces = keySpacesOf(mapOf(backend), reader.text('keySpace'));
+  const keySpaces = keySpacesFor(backend, reader.text('keySpace'));
   return {
     initialized: backend.health().initialized,
     localEndpoint: backend.status().peerAddress,
     keySpaces,
   };
+}
+
+/** The key spaces as the backend's caller may see them. A node without an access file has no callers, and shows all. */
+export function keySpacesFor(
+  backend: PlacementBackend & { readonly caller?: Caller },
+  only: string,
+): readonly KeySpaceRanges[] {
+  const spaces = keySpacesOf(mapOf(backend), only);
+  return backend.caller === undefined ? spaces : visibleRanges(spaces, backend.caller.user().grants);
 }
 
 /** The registered key spaces with their ranges. @param only the name of one key space, or empty for all. */

@@ -8,7 +8,7 @@ import { xxHash32 } from '../../../core/keys/xxhash32.js';
 import type { RangeDescriptor, RoutingMode } from '../../protocol/range-answers.js';
 import { mapOf } from '../ranges/service.js';
 import type { ApiBackend } from './backend.js';
-import { keySpacesOf } from './ranges.js';
+import { keySpacesFor } from './ranges.js';
 import type { RequestReader } from './request-reader.js';
 
 export interface RoutingMap {
@@ -52,10 +52,12 @@ export function routingMap(backend: ApiBackend, reader: RequestReader): RoutingM
     partitionId: group,
     endpoint: backend.routeOf(group)?.endpoint ?? '',
   }));
-  const keySpaces = keySpacesOf(map, reader.text('keySpace')).map(({ descriptors: ranges, ...space }) => ({
-    ...space,
-    ranges,
-  }));
+  const keySpaces = keySpacesFor(backend, reader.text('keySpace')).map(
+    ({ descriptors: ranges, ...space }) => ({
+      ...space,
+      ranges,
+    }),
+  );
   const content = leaders.map(({ endpoint }) => endpoint).join('\n');
   return {
     initialized: backend.health().initialized,
