@@ -84,8 +84,14 @@ spec:
               value: removeDeadEntriesAfterMs=7200000
             - name: WAVETANK_DATA
               value: /data/node
-            - name: WAVETANK_CERTS
-              value: /etc/wavetank/certs
+            - name: WAVETANK_TLS_CERT
+              value: /etc/wavetank/node/node.crt
+            - name: WAVETANK_TLS_KEY
+              value: /etc/wavetank/node/node.key
+            - name: WAVETANK_NODE_CA
+              value: /etc/wavetank/ca/ca.crt
+            - name: WAVETANK_CLIENT_CA
+              value: /etc/wavetank/ca/ca.crt
             - name: WAVETANK_ACCESS_FILE
               value: /etc/wavetank/access/access.json
             - name: WAVETANK_BACKUP_KEEP_DAYS
@@ -124,7 +130,7 @@ spec:
                 command:
                   - sh
                   - -c
-                  - wavetank may-stop "$WAVETANK_ADVERTISE_CLIENT" --ca "$WAVETANK_CERTS/ca.crt" --wait 240000; sleep 5
+                  - wavetank may-stop "$WAVETANK_ADVERTISE_CLIENT" --ca "$WAVETANK_NODE_CA" --wait 240000; sleep 5
           # The caches are sized by the memory limit. There is no CPU limit: throttling delays heartbeats.
           resources:
             requests:
@@ -137,16 +143,29 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
-          # No subPath: Kubernetes would not renew such files.
           volumeMounts:
             - { name: data, mountPath: /data }
-            - { name: certs, mountPath: /etc/wavetank/certs, readOnly: true }
+            # All pods of a StatefulSet have the same volumes, so each mounts only its own two files.
+            # Kubernetes renews such files only in a new pod.
+            - name: certs
+              mountPath: /etc/wavetank/node/node.crt
+              subPathExpr: node-$(WAVETANK_ID).crt
+              readOnly: true
+            - name: certs
+              mountPath: /etc/wavetank/node/node.key
+              subPathExpr: node-$(WAVETANK_ID).key
+              readOnly: true
+            - { name: ca, mountPath: /etc/wavetank/ca, readOnly: true }
             - { name: access, mountPath: /etc/wavetank/access, readOnly: true }
       volumes:
         - name: certs
           secret:
             secretName: wavetank-certs
             defaultMode: 288 # 0440
+        - name: ca
+          secret:
+            secretName: wavetank-certs
+            items: [{ key: ca.crt, path: ca.crt }]
         - name: access
           secret:
             secretName: wavetank-access

@@ -5,11 +5,11 @@
 
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
@@ -56,16 +56,6 @@ async function followGuide(): Promise<void> {
 
 function processOf(pod: Parsed, name: string, id: number) {
   const [container] = pod.containers;
-  for (const mount of container.volumeMounts) {
-    const path = join(folder, name, mount.mountPath);
-    mkdirSync(path, { recursive: true });
-    const secret = pod.volumes.find((volume: Parsed) => volume.name === mount.name)?.secret;
-    for (const file of secret === undefined ? [] : secretNamed(secret.secretName).files) {
-      const item = secret.items?.find(({ key }: Parsed) => key === basename(file));
-      if (secret.items === undefined || item !== undefined)
-        copyFileSync(join(folder, file), join(path, item?.path ?? basename(file)));
-    }
-  }
   const fields: Record<string, string> = {
     "metadata.labels['apps.kubernetes.io/pod-index']": String(id),
     'metadata.namespace': NAMESPACE,
@@ -73,10 +63,24 @@ function processOf(pod: Parsed, name: string, id: number) {
   const env: Record<string, string> = {};
   for (const { secretRef } of container.envFrom ?? [])
     Object.assign(env, secretNamed(secretRef.name).literals);
+  const expand = (text: Parsed) =>
+    text?.replaceAll(/\$\((\w+)\)/g, (_: string, earlier: string) => env[earlier]);
   for (const { name: key, value, valueFrom } of container.env)
-    env[key] =
-      value?.replaceAll(/\$\((\w+)\)/g, (_: string, earlier: string) => env[earlier]) ??
-      fields[valueFrom.fieldRef.fieldPath];
+    env[key] = expand(value) ?? fields[valueFrom.fieldRef.fieldPath];
+  for (const mount of container.volumeMounts) {
+    const path = join(folder, name, mount.mountPath);
+    const only = expand(mount.subPathExpr);
+    mkdirSync(only === undefined ? path : dirname(path), { recursive: true });
+    const secret = pod.volumes.find((volume: Parsed) => volume.name === mount.name)?.secret;
+    for (const file of secret === undefined ? [] : secretNamed(secret.secretName).files) {
+      const inVolume =
+        secret.items === undefined
+          ? basename(file)
+          : secret.items.find(({ key }: Parsed) => key === basename(file))?.path;
+      if (inVolume !== undefined && (only ?? inVolume) === inVolume)
+        copyFileSync(join(folder, file), only === undefined ? join(path, inVolume) : path);
+    }
+  }
   const podName = new RegExp(
     `${set.metadata.name}-(\\d)\\.${set.spec.serviceName}(?:\\.${NAMESPACE}\\.svc)?:(\\d+)`,
     'g',
@@ -151,6 +155,16 @@ it('the probes need no credentials, and all else does', async () => {
   for (const { httpGet } of [startupProbe, livenessProbe])
     expect((await ask(1, httpGet.path)).status).toBe(200);
   expect((await ask(1, '/metrics')).status).toBe(401);
+});
+
+it.each(ids)('pod %i has no private key but its own', (id) => {
+  const files = readdirSync(join(folder, `pod-${id}/etc`), { recursive: true, withFileTypes: true });
+
+  const texts = files.flatMap((file) =>
+    file.isFile() ? readFileSync(join(file.parentPath, file.name), 'utf8') : [],
+  );
+
+  expect(texts.filter((text) => text.includes('PRIVATE KEY'))).toEqual([read(`certs/node-${id}.key`)]);
 });
 
 it('the hook before a stop asks its node whether it may stop', async () => {
