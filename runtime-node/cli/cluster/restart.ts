@@ -3,6 +3,8 @@
  *
  * The first process stays, because operators know its id. It runs the same command as a child, again after each further stop. It passes
  * signals and messages on, and ends as the child does. The child kills itself if its parent is gone.
+ *
+ * systemd signals every process of a unit, so the child may get one request twice. Only the parent can tell a second request from that.
  */
 
 import { fork, type ChildProcess, type Serializable } from 'node:child_process';
@@ -10,12 +12,18 @@ import { isNotedCall } from '../../host/noted-calls.js';
 import { PROCESS_TRUST } from '../../host/supervisor.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { endBy, STOP_SIGNALS } from '../shared/first-process.js';
+import { expectSignalTwice } from '../shared/signals.js';
 
 /** In a child it holds the calls that have hung, as JSON. Without them, a caller's retry would stop a lone node again. */
 const HUNG_CALLS = '_WAVETANK_HUNG_CALLS';
 
-/** The user's file may change it later. */
-const cwd = process.cwd();
+/** How this process was started. The user's file may change each of these later. */
+const FIRST_START = {
+  cwd: process.cwd(),
+  env: { ...process.env },
+  execArgv: [...process.execArgv],
+  argv: process.argv.slice(1),
+};
 let isChild = false;
 
 /** Call it before the user's file is loaded. */
@@ -23,6 +31,7 @@ export function resumeAfterRestart(): void {
   const given = process.env[HUNG_CALLS];
   if (given === undefined || process.send === undefined) return;
   isChild = true;
+  expectSignalTwice();
   Reflect.deleteProperty(process.env, HUNG_CALLS);
   for (const call of (JSON.parse(given) as unknown[]).filter(isNotedCall)) PROCESS_TRUST.hung.add(call);
   process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
@@ -36,16 +45,17 @@ export function restartInNewProcess(): void {
 }
 
 function becomeParent(firstHungCalls: string): void {
-  let isStopping = false;
+  let stopRequests = 0;
   let child = start(firstHungCalls);
 
   function start(hungCalls: string): ChildProcess {
-    const [main = '', ...args] = process.argv.slice(1);
+    const { argv, env, ...how } = FIRST_START;
+    const [main = '', ...args] = argv;
     // The child gets its own process group, so that Ctrl-C reaches it only once.
     const started = fork(main, args, {
-      cwd,
+      ...how,
       detached: true,
-      env: { ...process.env, [HUNG_CALLS]: hungCalls },
+      env: { ...env, [HUNG_CALLS]: hungCalls },
     });
     let next: string | undefined;
     started.on('message', (message) => {
@@ -58,7 +68,8 @@ function becomeParent(firstHungCalls: string): void {
     });
     // Unlike 'exit', this comes after the child's last message.
     started.on('close', (code, signal) => {
-      if (next !== undefined && !isStopping) child = start(next);
+      if (next !== undefined && stopRequests === 0) child = start(next);
+      else if (stopRequests > 1) process.exit(ExitCode.interrupted);
       else if (signal !== null) endBy(signal);
       else process.exit(next === undefined ? (code ?? ExitCode.fatal) : ExitCode.ok);
     });
@@ -66,8 +77,8 @@ function becomeParent(firstHungCalls: string): void {
   }
 
   function passOn(signal: NodeJS.Signals): void {
-    isStopping = true;
-    child.kill(signal);
+    stopRequests += 1;
+    child.kill(stopRequests === 1 ? signal : 'SIGKILL');
   }
 
   // The earlier listeners belong to the closed node, and would keep its state in memory.

@@ -3,6 +3,13 @@
 import { onStopSignal } from './command-thread.js';
 import { ExitCode } from './exit-codes.js';
 
+let spareSignals = 0;
+
+/** For a process that may get one request twice: from its sender, and again from a parent that passes it on. */
+export function expectSignalTwice(): void {
+  spareSignals = 1;
+}
+
 /**
  * Runs `stop` on SIGINT, SIGTERM, SIGHUP, or when the process that started this one over an IPC channel is gone; then exits with
  * 0.
@@ -14,13 +21,14 @@ export function stopOnSignals(
   stop: (othersGoOn: boolean) => Promise<void>,
   atOnce: () => void = () => undefined,
 ): void {
-  let stopping = false;
+  let signals = 0;
   const asked = (signal: string): void => {
-    if (stopping) {
+    signals += 1;
+    if (signals > 1 + spareSignals) {
       atOnce();
       process.exit(ExitCode.interrupted);
     }
-    stopping = true;
+    if (signals > 1) return;
     stop(signal === 'SIGTERM').then(
       () => process.exit(ExitCode.ok),
       (error: unknown) => {
