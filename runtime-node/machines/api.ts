@@ -30,6 +30,7 @@ import { BadRequest, Overloaded } from '../support/problem.js';
 import { processFamilies } from '../support/process-metrics.js';
 import { withRefusal } from '../transport/refusal.js';
 import type { Transport } from '../transport/transport.js';
+import { readyFamily } from '../host/common-metrics.js';
 
 export interface MachineContext extends AccessContext {
   readonly ask: (request: unknown) => Promise<unknown>;
@@ -146,9 +147,12 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
     return transport.whyRefused();
   }
 
-  function metrics(): string {
+  const whyNoRequests = async (): Promise<string | undefined> => own.whyBusy?.() ?? (await whyNotReady());
+
+  async function metrics(): Promise<string> {
     const samples = [...statuses].map(([code, value]) => ({ labels: { code }, value }));
     return renderMetrics([
+      readyFamily((await whyNoRequests()) === undefined),
       {
         name: 'wavetank_requests_total',
         help: 'Requests that this node has answered, by HTTP status.',
@@ -203,17 +207,17 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
     },
     'GET /metrics': {
       ...needs('monitoring:read'),
-      rest: () => (_request, reply) =>
+      rest: () => async (_request, reply) =>
         reply
           .type(METRICS_TYPE)
-          .send(metrics() + limits.metrics() + security.metrics() + (backups?.metrics() ?? '')),
+          .send((await metrics()) + limits.metrics() + security.metrics() + (backups?.metrics() ?? '')),
     },
     'GET /v1/node-id': { ...needs('open'), rest: () => () => `${options.node}\n` },
     'GET /livez': { ...needs('open'), rest: () => () => 'ok\n' },
     'GET /readyz': {
       ...needs('open'),
       rest: () => async (_request, reply) => {
-        const reason = own.whyBusy?.() ?? (await whyNotReady());
+        const reason = await whyNoRequests();
         return reply.code(reason === undefined ? 200 : 503).send(`${reason ?? 'ok'}\n`);
       },
     },

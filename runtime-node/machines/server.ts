@@ -34,6 +34,8 @@ import { upgradeRoutes } from './upgrade-routes.js';
 import { createMachineUpgrade } from './upgrade.js';
 import { withWholeLists } from './whole-lists.js';
 import { refuseUnknown, REQUIRED } from '../../core/machine/known-options.js';
+import { stallFamilies } from '../host/common-metrics.js';
+import { createWriteWait } from './write-wait.js';
 
 /** The options of `startMachineServer`. */
 export interface MachineServerOptions extends ProcessOptions {
@@ -173,10 +175,12 @@ export async function serveMachine<Settings, State, Message, Request, Answer, St
     const members = hosting.follow?.(transport, () => host, effects);
     parts.add('observers', members?.close);
     const machine = refusingBadRequests(hosting.machineAt(clusterVersion));
+    const writeWait = createWriteWait();
+    const data = { stored, storage: writeWait.around(storage) };
     let afterTurn = (): void => undefined;
     const host: AnyHost = startHost({
       machine: recorder?.around(machine) ?? machine,
-      ...(hasWholeLists ? withWholeLists({ stored, storage }) : { stored, storage }),
+      ...(hasWholeLists ? withWholeLists(data) : data),
       transport: upgrade.around(transport),
       log,
       onFatal,
@@ -223,7 +227,12 @@ export async function serveMachine<Settings, State, Message, Request, Answer, St
       transport,
       common: {
         routes: upgradeRoutes({ node, upgrade, transport, hosting, patienceMs: requestTimeoutMs / 4 }),
-        metrics: () => [...upgradeFamilies(upgrade.version()), ...heapFamilies(heap.status())],
+        metrics: () => [
+          ...upgradeFamilies(upgrade.version()),
+          ...heapFamilies(heap.status()),
+          ...stallFamilies(writeWait.stall()),
+          ...(disk?.metrics() ?? []),
+        ],
       },
       requestTimeoutMs,
     });

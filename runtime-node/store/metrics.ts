@@ -5,7 +5,13 @@ import { processFamilies } from '../support/process-metrics.js';
 import { heapFamilies, type HeapStatus } from '../host/heap-watch.js';
 import { healthFamilies, type HealthReport } from '../host/node-health.js';
 import type { DamageStatus, NodeHost } from './node-host.js';
-import type { DiskReading } from './observe/disk-watch.js';
+import {
+  diskFamilies,
+  readyFamily,
+  stallFamilies,
+  type DiskReading,
+  type Stall,
+} from '../host/common-metrics.js';
 import { entityFamilies } from './observe/entity-metrics.js';
 import { lackingOn } from './observe/lacking-code.js';
 import { nodeFamilies, type NodeReadings } from './observe/node-metrics.js';
@@ -33,11 +39,6 @@ export interface Readings {
   readonly health?: HealthReport | undefined;
 }
 
-interface Stall {
-  readonly silenceMs: number;
-  readonly isStalled: boolean;
-}
-
 export function metricsPage({
   requests,
   node,
@@ -52,7 +53,7 @@ export function metricsPage({
   health,
 }: Readings): string {
   return renderMetrics([
-    gauge('wavetank_ready', 'Whether this node takes requests.', isReady ? 1 : 0),
+    readyFamily(isReady),
     ...requests.families(),
     ...(node === undefined
       ? []
@@ -119,41 +120,6 @@ function damageFamilies(damage: DamageStatus): readonly MetricFamily[] {
       'wavetank_scrub_passes_total',
       'Background checks that have reached the end of the data folder.',
       damage.passes,
-    ),
-  ];
-}
-
-function stallFamilies({ silenceMs, isStalled }: Stall): readonly MetricFamily[] {
-  return [
-    gauge(
-      'wavetank_disk_wait_seconds',
-      'Time for which the disk has had work and completed none.',
-      silenceMs / 1_000,
-    ),
-    gauge(
-      'wavetank_disk_stalled',
-      'Whether the disk has completed no work for diskStallMs.',
-      isStalled ? 1 : 0,
-    ),
-  ];
-}
-
-function diskFamilies(
-  { freeBytes, totalBytes, fullInSeconds }: DiskReading,
-  isLow: boolean,
-): readonly MetricFamily[] {
-  return [
-    gauge('wavetank_disk_free_bytes', 'Free space on the disk of the data folder.', freeBytes),
-    gauge('wavetank_disk_size_bytes', 'Size of the disk of the data folder.', totalBytes),
-    gauge(
-      'wavetank_disk_full_in_seconds',
-      'Time until the disk is full at the rate of the last six hours; +Inf if it does not fill, and in the first ten minutes.',
-      fullInSeconds ?? Infinity,
-    ),
-    gauge(
-      'wavetank_disk_low',
-      'Whether new writes are refused because the disk has too little free space.',
-      isLow ? 1 : 0,
     ),
   ];
 }

@@ -5,7 +5,7 @@ import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /**
- * The path of a program of a package of conda-forge.
+ * The path of a program of a package of conda-forge, or of one that was unpacked from Debian.
  *
  * @throws Error that says how to get it.
  */

@@ -43,13 +43,17 @@ groups:
         expr: >-
           max by (job) (max by (job, group) (wavetank_raft_term) - max by (job, group) (wavetank_raft_term
           offset 15m)) > 10
+          or max by (job) (wavetank_replicated_term) - max by (job) (wavetank_replicated_term offset 15m) > 10
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'A partition had {{ $value }} elections in 15 minutes.'
+          summary: 'A partition or a service had {{ $value }} elections in 15 minutes.'
 
       - alert: WavetankNodeAvoided
-        expr: wavetank_node_avoided{reason!="silent"} == 1 or wavetank_detours > 0
+        # A node that keeps failing is `silent` during each outage. Without the range, that would begin the ten minutes again.
+        expr: >-
+          max by (job, instance) (max_over_time(wavetank_node_avoided{reason!="silent"}[2m])) == 1
+          or max by (job, instance) (max_over_time(wavetank_detours[2m])) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -73,7 +77,7 @@ groups:
 
       - alert: WavetankRequestsFailing
         expr: >-
-          sum by (job) (rate(wavetank_requests_total{code=~"mustRetry|errored|error|stopped"}[5m])) / sum by
+          sum by (job) (rate(wavetank_requests_total{code=~"mustRetry|errored|error|stopped|5.."}[5m])) / sum by
           (job) (rate(wavetank_requests_total[5m])) > 0.05
         for: 10m
         labels: { severity: warning }

@@ -7,12 +7,9 @@ import type { NodeAnswer, NodeRequest } from '../../../core/messages/admin.js';
 import type { NodeState } from '../../../core/node/state.js';
 import type { Host } from '../../host/host.js';
 import { diskSpaceOf, type DiskSpace } from '../../storage/disk-space.js';
-import { createDiskForecast } from './disk-forecast.js';
+import type { DiskReading } from '../../host/common-metrics.js';
+import { createDiskForecast } from '../../host/disk-forecast.js';
 import type { Log } from '../../support/log.js';
-
-export interface DiskReading extends DiskSpace {
-  readonly fullInSeconds?: number;
-}
 
 export interface DiskWatch {
   /** The last reading; undefined before the first one, and if the system provides none. */

@@ -44,8 +44,8 @@ export async function metricsPage(): Promise<string> {
           escaped(help),
         ]),
     ),
-    'A node that runs [a machine of your own](../../../sim/docs/own-machine.md) has only the metrics of requests, upgrades, the heap and the process. ' +
-      'There, `code` is the HTTP status, and there is no `kind`. A [replicated state machine](../replicated.md) also has these gauges:',
+    'A node that runs [a machine of your own](../../../sim/docs/own-machine.md) has only the metrics of readiness, requests, upgrades, a stalled disk, the heap and the process. ' +
+      'There, `code` is the HTTP status, and there is no `kind`. A [replicated state machine](../replicated.md) also has those of free disk space, and these gauges:',
     table(['Name', 'Meaning'], replicatedRows()),
   ]);
 }
