@@ -104,6 +104,8 @@ export type Event =
   | DumpEvent
   /** A statement of a request needs this table. */
   | { readonly type: 'uses'; readonly key: string }
+  /** Values that statements have sent or got. `tables` are those of the statements, if a request was open. */
+  | { readonly type: 'values'; readonly tables: readonly string[]; readonly values: readonly string[] }
   /** Rows have changed while these requests were open. With `isTraced`, the statement had the asynchronous context of one of them. */
   | {
       readonly type: 'wrote';

@@ -33,3 +33,11 @@ export function rowOf(columns: readonly string[], record: string): Row {
   };
   return Object.fromEntries(columns.map((column) => [column, field()]));
 }
+
+/** The opposite of `rowOf`. */
+export function recordOf(columns: readonly string[], row: Row): string {
+  const fields = columns
+    .map((column) => row[column] ?? null)
+    .map((text) => (text === null ? '' : `"${text.replace(/["\\]/g, '$&$&')}"`));
+  return `(${fields.join(',')})`;
+}

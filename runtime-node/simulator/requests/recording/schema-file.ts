@@ -11,6 +11,7 @@ import { MIGRATIONS, type DumpEvent } from './events.js';
 import { rowOf } from './rows.js';
 import { schemaTextOf, type SchemaParts } from './schema-parts.js';
 import type { TableState } from './table-lines.js';
+import { notesOnSecrets, type ReplacedColumns } from './unused-secrets.js';
 
 /** The lines of a dump that differ from run to run, are only headings or hints for the planner, or hold a password. */
 const LEFT_OUT = [
@@ -33,6 +34,7 @@ export class CopiedSchema {
     readonly dump: DumpEvent,
     readonly privateValues: PrivateValues,
     readonly isCommon: (value: string) => boolean = () => false,
+    readonly replaced: ReplacedColumns = new Map(),
   ) {}
 
   /** The tables whose rows the file has. */
@@ -77,9 +79,11 @@ export class CopiedSchema {
         .map((each) => each.replace(/=.*/s, '')),
     );
     this.text(startTables, withheld);
+    const ofRows = notesOnSecrets(this.replaced, startTables, SCHEMA_FILE);
     return withheld.size === 0
-      ? []
+      ? ofRows
       : [
+          ...ofRows,
           `${SCHEMA_FILE} lacks these values, which may be private. If the service needs one, give it in \`settings\` or \`schema\` of postgres(): ${listed(withheld)}`,
         ];
   }

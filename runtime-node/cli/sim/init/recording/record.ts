@@ -20,6 +20,11 @@ import { nativePrismaOf } from '../prisma.js';
 import { localPath, type Project } from '../project.js';
 import type { Requests } from '../request-files.js';
 import { settle } from './settings.js';
+import {
+  notesOnSecrets,
+  withoutUnusedSecrets,
+} from '../../../../simulator/requests/recording/unused-secrets.js';
+import { REQUESTS_FILE } from '../../../../simulator/requests/format.js';
 
 export interface TestCommand {
   readonly command: string;
@@ -62,11 +67,9 @@ export async function record(
       )),
     });
   }
-  const recording = assemble(
-    project.folder,
-    withOneSchema(runs.flatMap(({ threads }) => threads)),
-    codeOf(project),
-  );
+  const code = codeOf(project);
+  const { threads, replaced } = withoutUnusedSecrets(withOneSchema(runs.flatMap((run) => run.threads)), code);
+  const recording = assemble(project.folder, threads, code);
   const { lines, settings, notes, privateValues, isCommon } = settle(project, recording, process.env);
   const failures = runs.flatMap(({ command, failure }) =>
     failure === undefined ? [] : `\`${command}\` has failed with ${failure}`,
@@ -101,13 +104,14 @@ export async function record(
       },
     },
     rowCounts,
-    schema: database?.dump && new CopiedSchema(database, database.dump, privateValues, isCommon),
+    schema: database?.dump && new CopiedSchema(database, database.dump, privateValues, isCommon, replaced),
     notes: [
       ...skipped,
       ...failures.map((text) => `${text}. The requests that it sent are kept`),
       ...recording.notes,
       ...notesOnVersion(database?.dump?.major),
       ...notes,
+      ...notesOnSecrets(replaced, rowCounts.keys(), REQUESTS_FILE),
       ...tables
         .filter((key) => !rowCounts.has(key))
         .map(

@@ -9,7 +9,12 @@ import { textOf } from './connections.js';
 import { READY, Statements } from './statements.js';
 import type { TableReader } from './tables.js';
 
-type Messages = readonly { readonly name: string; readonly text?: string; readonly status?: string }[];
+type Messages = readonly {
+  readonly name: string;
+  readonly text?: string;
+  readonly status?: string;
+  readonly fields?: readonly unknown[];
+}[];
 type Execute<Result> = (data: Uint8Array, options?: object) => Promise<Result>;
 
 interface Pglite {
@@ -64,6 +69,11 @@ function follow(database: Pglite, reader: TableReader): void {
       statements.sent(text.charAt(0), text.slice(HEAD));
       try {
         const result = await original(data, options);
+        statements.sawValues(
+          messagesOf(result)
+            .flatMap(({ name, fields = [] }) => (name === 'dataRow' ? fields : []))
+            .map((field) => (typeof field === 'string' ? toBytes(field) : null)),
+        );
         for (const { name, text: tag = '', status } of messagesOf(result))
           if (name === 'commandComplete') statements.received(message('C', `${tag}\0`));
           else if (name === 'readyForQuery') session.isInTransaction = status !== 'I';

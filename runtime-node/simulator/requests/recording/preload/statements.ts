@@ -5,7 +5,14 @@ import {
   type Answer,
   type Statement,
 } from '../../../../../sim/protocols/postgres-statements.js';
-import { fromBytes, message, MessageReader } from '../../../../../sim/protocols/postgres-wire.js';
+import {
+  fromBytes,
+  message,
+  MessageReader,
+  toBytes,
+  valuesOf,
+  type Row,
+} from '../../../../../sim/protocols/postgres-wire.js';
 import { targetsOf } from '../targets.js';
 import type { OpenRequest } from './journal.js';
 import type { Session } from './session.js';
@@ -28,11 +35,13 @@ export class Statements {
   readonly #protocol = new PostgresReader();
   /** Gets a Sync after each message, because the SQL is needed before its statement is whole. */
   readonly #preview = new PostgresReader();
+  readonly #answers = new MessageReader();
   readonly #origins = new WeakMap<Statement, Origin>();
   /** The driver has sent a part of an extended query, but not its Sync. */
   #isUnsynced = false;
   #latest: Origin;
   #isTransactionOfRequest = false;
+  #latestTables: readonly string[] = [];
 
   constructor(
     readonly reader: TableReader,
@@ -76,19 +85,33 @@ export class Statements {
   sent(type: string, body: string): void {
     const sql = this.#sqlOf(type, body);
     if (sql !== undefined) this.#begin(sql);
+    if (sql !== undefined)
+      this.sawValues((toBytes(sql).match(/'[^']*'/g) ?? []).map((text) => text.slice(1, -1)));
     this.#isUnsynced ||= /[PBDEC]/.test(type);
     for (const statement of this.#protocol.fromClient(message(type, body))) {
       this.#origins.set(statement, this.#latest);
+      this.sawValues(statement.parts.flatMap(({ values }) => values));
       this.#isUnsynced = false;
     }
   }
 
   /** Takes the server's bytes, without its answers to the recorder. */
   received(data: string): void {
+    this.#answers.add(data);
+    const rows: Row[] = [];
+    for (let next; (next = this.#answers.next()) !== undefined;)
+      if (next.type === 'D') rows.push(valuesOf(next.body));
+    this.sawValues(rows.flat());
     this.#protocol.fromServer(data, {
       answered: (answer, statement) =>
         statement && this.reader.journal.guarded(() => this.#noteWrites(statement, answer)),
     });
+  }
+
+  /** Takes values that the newest statement has sent or got, with one character for each byte. */
+  sawValues(values: Row): void {
+    if (values.length > 0)
+      this.reader.journal.guarded(() => this.reader.values.note(this.#latestTables, values));
   }
 
   #begin(sql: string): void {
@@ -97,7 +120,11 @@ export class Statements {
     journal.sawStatement(cause);
     if (!this.session.isInTransaction) this.#isTransactionOfRequest = senders.length > 0;
     let mayWrite = this.#isUnsynced && this.#latest.mayWrite;
-    journal.guarded(() => (mayWrite = this.reader.sent(sql) || mayWrite));
+    journal.guarded(() => {
+      const usage = this.reader.sent(sql);
+      mayWrite ||= usage.mayWrite;
+      this.#latestTables = [...usage.tables];
+    });
     this.#latest = { senders, cause, mayWrite };
   }
 

@@ -9,11 +9,12 @@ import { reasonOf } from '../../../../support/reason.js';
 import { identifier } from '../../../databases/postgres/sql-script.js';
 import { MAX_TABLE_BYTES, MAX_TABLE_ROWS, MIGRATIONS, type TableDelta } from '../events.js';
 import { difference } from '../rows.js';
-import { Definitions, type Definition } from '../usage.js';
+import { Definitions, type Definition, type Usage } from '../usage.js';
 import { DEFINITIONS, IDENTITY, TABLES, type CatalogTable, type Identity } from './catalog.js';
 import type { Journal } from './journal.js';
 import type { SchemaCopier } from './schemas.js';
 import { ask, askJson, readOnly, type Session } from './session.js';
+import { SeenValues } from './seen-values.js';
 
 interface Known {
   readonly digest: string;
@@ -26,6 +27,7 @@ const SMALL_BYTES = { each: 128 << 10, inAll: 2 << 20 };
 const ATTEMPTS = 2;
 
 export class TableReader {
+  readonly values: SeenValues;
   readonly #known = new Map<string, Known>();
   readonly #large = new Set<string>();
   readonly #used = new Set<string>();
@@ -39,7 +41,9 @@ export class TableReader {
   constructor(
     readonly journal: Journal,
     readonly copySchema: SchemaCopier,
-  ) {}
+  ) {
+    this.values = new SeenValues(journal);
+  }
 
   /** Whether `readLacking` must run before this statement is sent. */
   lacksTablesOf(sql: string): boolean {
@@ -50,16 +54,16 @@ export class TableReader {
     if (this.#used.size < this.#used.add(key).size) this.journal.write({ type: 'uses', key });
   }
 
-  /** Notes the tables of a statement that is now sent. Returns whether it may write. */
-  sent(sql: string): boolean {
-    if (this.journal.open.length === 0) return false;
+  /** Notes the tables of a statement that is now sent. Outside a request, it has none. */
+  sent(sql: string): Usage {
+    if (this.journal.open.length === 0) return { tables: new Set(), mayWrite: false };
     const { tables, mayWrite } = this.#definitions.usageOf(sql);
     for (const key of tables) {
       this.use(key);
       // After a write, the table no longer has the rows from before the request.
       if (mayWrite) this.#unread.delete(key);
     }
-    return mayWrite;
+    return { tables, mayWrite };
   }
 
   /** Records the state before the requests that have begun. A failure is recorded as a problem; this never rejects. */
