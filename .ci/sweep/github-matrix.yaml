@@ -28,7 +28,7 @@ jobs:
           name: part-${{ matrix.shard }}
           path: |
             part-*.json
-            wavetank-failure-*
+            wavetank-failure-files/
   merge:
     needs: shard
     if: always()

@@ -1,7 +1,9 @@
 /** The story of a failed stage, and the files with which a student opens it in the other commands. */
 
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { dirname, relative, sep } from 'node:path';
+import { FAILURE_FOLDER, LOCAL_FOLDER } from '../support/ignored-folder.js';
+import { writeOutput } from '../support/output-file.js';
 import type { Scenario } from '../../sim/scenario/scenario.js';
 import { failureText } from '../../sim/story/report-text.js';
 import { labelled } from '../../sim/story/rows.js';
@@ -32,13 +34,13 @@ const LEFTOVER_HINT =
 
 /** Writes a module that exports the stage as `system`, for `--system` and for traces to refer to. Returns its path. */
 export function writeStageFile(stage: string, { exercise, solution }: Files): string {
-  const file = `.wavetank/stages/${slugOf(stage)}.ts`;
+  const file = `${LOCAL_FOLDER}/stages/${slugOf(stage)}.ts`;
   const from = (target: string): string =>
     JSON.stringify(
       `./${relative(dirname(file), target).split(sep).join('/')}`.replace(/^\.\/(?=\.\.\/)/, ''),
     );
   mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(
+  writeOutput(
     file,
     `// Written by \`wavetank grade\`. Give this file to --system.
 import { exercise } from ${from(exercise)};
@@ -72,7 +74,7 @@ export function explainStage(stage: string, system: AnySystem, failed: FailedSta
       ...(!shrinks && { shrinkSeconds: 0 }),
     };
     const pinned = { ...finding, scenario: pinFaults(system, withPlainEnd(system, finding)) };
-    const { report, run } = explainFailure(pinned, system, options, `wavetank-failure-${slugOf(stage)}`);
+    const { report, run } = explainFailure(pinned, system, options, `${FAILURE_FOLDER}/${slugOf(stage)}`);
     // The rerun has broken another property, because the solution kept state from the first run. Its report would describe the
     // wrong mistake, so only a hint is given.
     if (report.property !== failure.property) return storyOf(stage, { ...failure, hint: LEFTOVER_HINT });

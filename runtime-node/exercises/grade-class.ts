@@ -3,7 +3,7 @@
  * others get their marks.
  */
 
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -18,6 +18,7 @@ import { checkFrom, gradeWithin, PROCESS_LIMITS, type GradeOptions, type Process
 import { marksCsv, type Mark } from './marks-table.js';
 import { gradeOf, rowsOf, storyOf, type Grade } from './result.js';
 import { submissionsIn, unpack, type Submission } from './submissions.js';
+import { writeOutput } from '../support/output-file.js';
 
 export interface ClassOptions extends Omit<GradeOptions, 'explain'> {
   /** The folder for the table and the reports. */
@@ -52,7 +53,7 @@ export async function gradeClass(
   const reports = reportNames(submissions);
   const marks: Mark[] = [];
   // The table is always up to date, so an interrupted command keeps the marks so far.
-  const saveTable = (): void => writeFileSync(join(out, MARKS_FILE), marksCsv(exercise.stages, marks.flat()));
+  const saveTable = (): void => writeOutput(join(out, MARKS_FILE), marksCsv(exercise.stages, marks.flat()));
   mkdirSync(out, { recursive: true });
   saveTable();
 
@@ -66,7 +67,7 @@ export async function gradeClass(
         signal,
       });
       const mark = { student: submission.student, report: reports[place] as string, ...result };
-      writeFileSync(join(out, mark.report), `${printable(text)}\n`);
+      writeOutput(join(out, mark.report), `${printable(text)}\n`);
       marks[place] = mark;
       saveTable();
       onMark?.(mark);

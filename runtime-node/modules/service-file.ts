@@ -6,6 +6,7 @@ import type { AnySystem } from '../../sim/system/system.js';
 import { importFile } from './load-module.js';
 import { isEffect, type AnyEffect } from '../../core/machine/effect.js';
 import { codeIn } from '../../core/replicated/carried.js';
+import { LOCAL_FOLDER } from '../support/ignored-folder.js';
 
 export interface Service {
   /** The system that the file exports for the simulator; undefined if it exports only entities. */
@@ -67,5 +68,5 @@ export function machineIn(service: Service | undefined): AnySystem | undefined {
  */
 export function dataFolderFor(service: Service | undefined): string {
   const name = machineIn(service)?.name;
-  return name === undefined ? '.wavetank' : `.wavetank/${name.replace(/[^\w-]+/g, '-')}`;
+  return name === undefined ? LOCAL_FOLDER : `${LOCAL_FOLDER}/${name.replace(/[^\w-]+/g, '-')}`;
 }

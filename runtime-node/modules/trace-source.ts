@@ -7,6 +7,7 @@ import type { Scenario } from '../../sim/scenario/scenario.js';
 import { STORE_SYSTEM } from '../../sim/system/forms.js';
 import type { SystemSource } from '../../sim/trace/record.js';
 import { localFilesOf } from './local-imports.js';
+import { FAILURE_FOLDER } from '../support/ignored-folder.js';
 
 /** The name of the system that runs our own client and nodes as programs. `--system` takes it in place of a file. */
 export const RUNTIME_SYSTEM = 'wavetank:runtime';
@@ -43,7 +44,9 @@ export function systemFileOf(traceFile: string, { scenario, source }: Origin): s
     );
   }
   const file = fromHere(traceFile, source);
-  if (existsSync(file)) return file;
+  // A trace may have been copied out of the folder of failures, or downloaded from a CI job.
+  const found = [file, fromHere(`${FAILURE_FOLDER}/trace`, source)].find((each) => existsSync(each));
+  if (found !== undefined) return found;
   throw new Error(
     `${traceFile} is of the system "${scenario.system}" in ${file}, and there is no such file. If it is elsewhere now, ` +
       'name it with --system FILE',

@@ -8,6 +8,7 @@ import type { Session } from '../../sim/page/session.js';
 import type { SourceReader } from '../../sim/page/source.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { decodeText } from '../support/decode-text.js';
+import { filledInRun, hidden } from '../support/hiding.js';
 
 export interface PageRequest {
   readonly command?: Command | { readonly type: 'Save' } | undefined;
@@ -32,11 +33,15 @@ export function createDriver(
   reader?: SourceReader,
 ): (question: PageRequest, store: () => StoreViews) => Reply {
   let session: Session | undefined;
+  // Without the user's system nothing is replayed, so the marks of private values can stay.
+  const decode: typeof decodeText =
+    own === undefined ? decodeText : (bytes) => filledInRun(decodeText(bytes));
   let progress: string | undefined;
   const answer = ({ command, view, isIdle }: PageRequest, store: () => StoreViews): Reply => {
-    if (command?.type === 'Open') session = openSession(command, decodeText, store, own, gallery, reader);
+    if (command?.type === 'Open') session = openSession(command, decode, store, own, gallery, reader);
     if (session === undefined) throw new Error('Nothing is open. Load the page again.');
-    if (command?.type === 'Save') return { saved: `${JSON.stringify(session.scenario(), null, 2)}\n` };
+    if (command?.type === 'Save')
+      return { saved: hidden(`${JSON.stringify(session.scenario(), null, 2)}\n`) };
     const moveTo = command?.type === 'Open' ? session.start : command && session.handle(command);
     const position = moveTo ?? view.position;
     const endsAt = performance.now() + WORK_MS;

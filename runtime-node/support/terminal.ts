@@ -4,15 +4,16 @@
  */
 
 import { pc } from './colours.js';
+import { hidden } from './hiding.js';
 
 /** Control characters but the line feed and the tab, and the marks that reorder text. */
 const CONTROLS = /(?![\n\t])[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu;
 /** The colour sequences that `pc` produces. */
 const COLOURS = /(\u001b\[(?:[0-4]|2[2-4]|3[1-69]|90)m)/;
 
-/** Replaces control characters by `\uXXXX`, so that JSON keeps its meaning. */
+/** Hides private values, and replaces control characters by `\uXXXX`, so that JSON keeps its meaning. */
 export function printable(text: string): string {
-  return text.replace(CONTROLS, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  return hidden(text).replace(CONTROLS, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
 /** Formats a key, an owner or a name for one line. It is quoted if it is empty or has a control character. */

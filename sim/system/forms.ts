@@ -92,8 +92,8 @@ interface SweepSteps {
   readonly seedsPerTask?: (usual: number) => number;
   /** What a report says of the shrinking, given what has happened. */
   readonly shrinkingOf?: (done: Shrinking) => Shrinking;
-  /** What to tell the user before a file with a run is shared; by default nothing. */
-  readonly cautionAbout?: (file: 'in git' | 'exported') => string;
+  /** What to tell the user before an exported run is shared; by default nothing. */
+  readonly cautionOfExport?: string;
 }
 
 export interface Shrinking {

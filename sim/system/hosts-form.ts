@@ -12,12 +12,6 @@ import { messageLines } from './message-lines.js';
 const MAX_OPEN = 2;
 const MAX_CALL_CHARS = 120;
 
-const CAUTIONS = {
-  'in git': 'these files can hold rows and tokens. Add wavetank-failure-* to .gitignore',
-  exported:
-    'the file holds the requests, rows and log lines of the run, with any tokens and secrets in them. Read it before you share it.',
-};
-
 export const HOSTS_FORM: Form = {
   name: 'hosts',
   wording: ({ names = [] }) => ofHosts(names),
@@ -48,7 +42,7 @@ export const HOSTS_FORM: Form = {
   seedsPerTask: () => 1,
   // The report selects its rows, however well the run was shrunk.
   shrinkingOf: (done) => ({ ...done, unfinished: false }),
-  cautionAbout: (file) => CAUTIONS[file],
+  cautionOfExport: 'the file holds the requests, rows and log lines of the run. Read it before you share it.',
 };
 
 /** Lists the unanswered calls newest first, because older ones may belong to a process that has ended. */

@@ -149,7 +149,7 @@ it("the first screen of a student's failure has the selected step, its source, t
   const system = join(cwd, '.wavetank/stages/rival-candidates.ts');
   const { url } = await served(
     'view',
-    join(cwd, 'wavetank-failure-rival-candidates-small.jsonl'),
+    join(cwd, 'wavetank-failure-files/rival-candidates-small.jsonl'),
     '--system',
     system,
   );

@@ -275,7 +275,7 @@ describe('wavetank view', () => {
     for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
     await wavetank('sim', '--system', 'system.mjs', '--seed', '1', '--profile', 'calm');
 
-    await visit(page, await served('wavetank-failure-1.jsonl'));
+    await visit(page, await served('wavetank-failure-files/1.jsonl'));
 
     expect(await panel(page, 'Broken: no program throws').innerText()).toMatch(
       /the total is wrong\n +at shop\.ts:3:15/,

@@ -38,7 +38,7 @@ it(
       const edit = (name: string, from: string, to: string) =>
         writeFileSync(join(cwd, name), readFileSync(join(cwd, name), 'utf8').replace(from, to));
       const TEST = 'node_modules/vitest/vitest.mjs run system.test.ts';
-      const SMALL = 'wavetank-failure-1-small';
+      const SMALL = 'wavetank-failure-files/1-small';
 
       expect(await run('node_modules/typescript/bin/tsc')).toBe('exit 0');
       expect(await run(TEST)).toMatch(/1 passed.*exit 0$/s);

@@ -131,10 +131,38 @@ it('the service gets the schema, the role, the variables and the prefix, and no 
   expect(await wavetank(cwd, 'sim', '--seeds', '1', '--jobs', '1', '--shrink-seconds', '0')).toMatch(
     /^broken +race/m,
   );
-  expect(readFileSync(join(cwd, 'wavetank-failure-1.json'), 'utf8')).toContain('<private:DOOR>');
+  expect(readFileSync(join(cwd, 'wavetank-failure-files/1.json'), 'utf8')).toContain('<private:DOOR>');
   expect(
-    await wavetank(cwd, 'sim', '--scenario', 'wavetank-failure-1.json', '--shrink-seconds', '0'),
+    await wavetank(cwd, 'sim', '--scenario', 'wavetank-failure-files/1.json', '--shrink-seconds', '0'),
   ).toMatch(/^broken +race/m);
+});
+
+it('the secrets of rows that the tests have not used get stand-ins', async () => {
+  const [ofAnn, ofBob] = ['Zq7rT2mX9pLw4VbK8sNd', 'hY3nC8vR5dM0xS7aLq9E'];
+  await sql('postgres', 'create database with_secrets');
+  await sql(
+    'with_secrets',
+    `create table wallets as select 9 as cents;
+    create table users (name text, token text unique, password text);
+    insert into users values ('ann', '${ofAnn}', 'word of ann'), ('bob', '${ofBob}', 'letmein please')`,
+  );
+  const cwd = projectOf(
+    `'/pay': async (q, { token }) => {
+      if ((await q('select * from users where token = $1', token)).length === 0) return 401; ${RACE} }`,
+    {
+      '.env': `STORE=${urlOf('postgres', 'with_secrets')}`,
+      'server.js': `const app = require('./app.cjs'); app.build(app.connect()).listen(3000);`,
+      'test.js': `const app = require('./app.cjs'); const pool = app.connect();
+        require('./send.cjs')(app.build(pool), ['/pay'], { token: '${ofAnn}' }).finally(() => pool.end());`,
+    },
+  );
+
+  const report = await wavetank(cwd, 'init', '--test-command', 'node --env-file=.env test.js');
+
+  expect(report).toMatch(/stand-ins for the secrets.*users\.password,\s+\S*users\.token/s);
+  expect(report).toContain('replayed 1 of 1 routes that write');
+  expect(committed(cwd)).toMatch(/word of ann.*"bob"/);
+  expect(committed(cwd)).not.toMatch(new RegExp(`${ofBob}|letmein`));
 });
 
 it('a service that would make default rows at its start gets those of the tests', async () => {

@@ -14,7 +14,7 @@ import { MAIN, projectIn } from './project.js';
 
 vi.setConfig({ testTimeout: 900_000 });
 const folder = useFolder();
-const SCRIPT = 'wavetank-failure-1.mjs';
+const SCRIPT = 'wavetank-failure-files/1.mjs';
 const SECRET = 'a-private-key-4711';
 
 beforeAll(async () => {

@@ -9,6 +9,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../support/free-ports.js';
 import { productOf, type Product } from './folders.js';
 import { ROOT, smallProject } from './small-project.js';
+import { FAILURE_FOLDER } from '../../runtime-node/support/ignored-folder.js';
 
 const MAIN = join(ROOT, 'dist/runtime-node/cli/main.js');
 const example = (name: string): string => readFileSync(join(ROOT, 'runtime-node/examples', name), 'utf8');
@@ -66,7 +67,8 @@ function openProject() {
     expect([0, 1, 3], output()).toContain(code);
   };
   const shrunk = () =>
-    readdirSync(project.folder)
+    readdirSync(join(project.folder, FAILURE_FOLDER))
+      .map((name) => `${FAILURE_FOLDER}/${name}`)
       .sort()
       .find((name) => name.endsWith('-small.json')) ?? 'none';
   return { start, run, loaded, shrunk };

@@ -134,7 +134,7 @@ it(
 
       const sweep = `--from ${recordedOf('lock-worker').first} --seeds 10 --jobs 1 --shrink-seconds 0 --json`;
       const [failure] = JSON.parse(sim(...sweep.split(' ')).output).failures;
-      const file = `wavetank-failure-${failure.seed}.json`;
+      const file = `wavetank-failure-files/${failure.seed}.json`;
       // The default budget ends at three faults. With this one, the shrinker finishes.
       const shrunk = node(
         lock,
@@ -231,7 +231,7 @@ it.for([
     expect(reports.map(storyOf)).toEqual(commandReports.map(storyOf));
     // The first trace names its system, and the later failures of its seed have not replaced it.
     expect(
-      node(place, join(installed, MAIN), 'sim', '--scenario', 'wavetank-failure-1-small.jsonl').output,
+      node(place, join(installed, MAIN), 'sim', '--scenario', 'wavetank-failure-files/1-small.jsonl').output,
     ).toContain('one seat stays free');
   },
 );

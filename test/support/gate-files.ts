@@ -77,6 +77,7 @@ export const SLOW: readonly string[] = [
   'test/runtime-node/simulator/programs/determinism.test.ts',
   'test/runtime-node/simulator/programs/guards.test.ts',
   'test/runtime-node/simulator/programs/http-clients.test.ts',
+  'test/runtime-node/simulator/programs/private-data.test.ts',
   'test/runtime-node/simulator/programs/http-evidence.test.ts',
   'test/runtime-node/simulator/programs/network.test.ts',
   'test/runtime-node/simulator/programs/patches.test.ts',

@@ -1,7 +1,7 @@
 /** `wavetank certs`: an authority, and certificates for the nodes and clients of a cluster. */
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 
@@ -17,6 +17,7 @@ import { quoted } from '../../support/quoted.js';
 import { refuse, refuseArguments } from '../shared/refuse.js';
 import { replaceFile } from '../shared/replace-file.js';
 import { printResult, withJsonOption, type JsonFlag } from '../shared/json-option.js';
+import { makeIgnoredFolder } from '../../support/ignored-folder.js';
 
 interface CertsFlags extends JsonFlag {
   readonly dir: string;
@@ -182,7 +183,8 @@ function remarkOn(old: X509Certificate | undefined, authority: Issued, hosts: re
 
 function save(dir: string, name: string, issued: Issued): void {
   try {
-    mkdirSync(dir, { recursive: true });
+    // An existing folder may be the project itself.
+    if (!existsSync(dir)) makeIgnoredFolder(dir);
     replaceFile(join(dir, `${name}.key`), issued.key, 0o600);
     replaceFile(join(dir, `${name}.crt`), issued.cert, 0o644);
   } catch (error) {

@@ -25,6 +25,7 @@ import { logStrayRejections } from './stray-promises.js';
 import { threadCountOf } from './thread-flags.js';
 import { tracingOf } from './tracing-flags.js';
 import { finishEffectsWhenAsked } from './up-effects.js';
+import { keptOutOfGit } from '../../support/ignored-folder.js';
 
 export function serveCommand(): Command {
   const command = new Command('serve')
@@ -118,7 +119,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
       allowUnauthenticated: flags.allowUnauthenticated,
       adminApiKeys: flags.adminApiKeyFile?.keys,
       peerAddress: listening,
-      dataFolder: flags.data ?? `${dataFolderFor(service)}/node-${flags.id}`,
+      dataFolder: keptOutOfGit(flags.data ?? `${dataFolderFor(service)}/node-${flags.id}`),
       entities: [...(service?.entities ?? []), ...(service?.effects ?? [])],
       effectProcesses:
         flags.system === undefined ? undefined : { file: flags.system, memoryBytes: effectBytes },

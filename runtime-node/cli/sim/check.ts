@@ -3,7 +3,6 @@
  * (`sim/check/history-files`); this file handles the files and the exit codes.
  */
 
-import { writeFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { judgeHistory, type JudgedModel, type Judgement } from '../../../sim/check/history-files/judge.js';
 import type { HistoryFormat } from '../../../sim/check/history-files/read.js';
@@ -15,6 +14,7 @@ import { readTextFile } from '../../support/text-file.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { pc } from '../../support/colours.js';
 import { refuseArguments } from '../shared/refuse.js';
+import { writeOutput } from '../../support/output-file.js';
 
 interface CheckFlags {
   readonly model: JudgedModel;
@@ -147,7 +147,7 @@ function readText(file: string, command: Command): string {
 function draw(judgement: Judgement, { svg }: CheckFlags, command: Command): string | undefined {
   if (svg === undefined || judgement.picture === undefined) return undefined;
   try {
-    writeFileSync(svg, judgement.picture);
+    writeOutput(svg, judgement.picture);
     return svg;
   } catch (error) {
     return refuseArguments(command, `cannot write ${svg}: ${reasonOf(error)}`);

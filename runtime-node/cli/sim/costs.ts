@@ -19,6 +19,7 @@ import { loadSystem } from '../../systems/load-system.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { trySystem, variantOption } from './system-file.js';
+import { FAILURE_FOLDER } from '../../support/ignored-folder.js';
 
 interface CostFlags {
   readonly system: string;
@@ -119,7 +120,7 @@ function problemLines(
   flags: CostFlags,
 ): readonly string[] {
   const { nodes, seed, problem = '' } = worst;
-  const file = `wavetank-failure-${seed}-of-${nodes}-nodes.json`;
+  const file = `${FAILURE_FOLDER}/${seed}-of-${nodes}-nodes.json`;
   writeScenario(file, costScenario(system, { nodes, seed, profile: flags.profile }));
   const leftOut = rows.filter(({ isLeftOut }) => isLeftOut === true).length;
   const count = rows.filter((row) => row.problem !== undefined).length;

@@ -1,6 +1,5 @@
 /** `wavetank explore`: checks every schedule within a bound, instead of many random ones, and reports whether all properties hold. */
 
-import { writeFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { explore, type ExploreResult, type ExploreVerdict } from '../../../sim/explore/explore.js';
 import { follow, parseSchedule, SCHEDULE_FORMAT, type Schedule } from '../../../sim/explore/schedule.js';
@@ -23,6 +22,7 @@ import { loadSystem } from '../../systems/load-system.js';
 import { describeBreach, type ExploreFlags, type Subject } from './explore-subject.js';
 import { trySystem, variantOption } from './system-file.js';
 import type { AnySystem } from '../../../sim/system/system.js';
+import { writeOutput } from '../../support/output-file.js';
 
 /** 0: all holds within the bound. 1: a property failed. 2: bad arguments. 3: a limit came first, or nothing was checked. */
 const EXIT_CODES: Readonly<Record<ExploreVerdict, number>> = { holds: 0, broken: 1, unknown: 3 };
@@ -278,7 +278,7 @@ function writeCounterexample(
   const { breach, counterexample = [] } = result;
   const trace = breach === undefined ? undefined : subject.traceText?.(counterexample, breach, file);
   const text = trace ?? `${JSON.stringify(schedule, undefined, 2)}\n`;
-  writeFileSync(file, text);
+  writeOutput(file, text);
 }
 
 function jsonOf(result: ExploreResult<unknown>, { model, settings, steps, seconds, peakMb }: Report): string {

@@ -1,6 +1,6 @@
 /** `wavetank gallery`: finds a known bug with an ordinary sweep, and shows it with its code. */
 
-import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Command, Option } from 'commander';
@@ -20,6 +20,8 @@ import { readViewFiles } from './view-files.js';
 import { servePage } from './view.js';
 import { printResult, type JsonFlag } from '../shared/json-option.js';
 import { SIM_EXIT_CODES } from '../../simulator/sweep/report-text.js';
+import { writeOutput } from '../../support/output-file.js';
+import { readTextFile } from '../../support/text-file.js';
 
 const NOT_FOUND = 3;
 
@@ -120,10 +122,10 @@ function pointToRecording({ id, needs }: BugNotes): readonly string[] {
 async function save(bug: ListedBug, found: string): Promise<void> {
   const { systemFile, scenarioFile, reportFile } = bug;
   mkdirSync(dirname(scenarioFile), { recursive: true });
-  copyFileSync(found, scenarioFile);
+  writeOutput(scenarioFile, readTextFile(found));
   if (reportFile === undefined) return;
   const report = await recordFailure(await loadSystem(systemFile), bug);
-  writeFileSync(reportFile, `${JSON.stringify(report, null, 2)}\n`);
+  writeOutput(reportFile, `${JSON.stringify(report, null, 2)}\n`);
 }
 
 /** Runs a sweep as `wavetank sim` does. Returns the name of the shrunk failure's files, without an extension. */

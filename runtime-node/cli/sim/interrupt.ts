@@ -9,8 +9,9 @@ import { reasonOf } from '../../support/reason.js';
 import { printable } from '../../support/terminal.js';
 import { endBy } from '../shared/first-process.js';
 import type { SimFlags } from './sim-flags.js';
+import { FAILURE_FOLDER } from '../../support/ignored-folder.js';
 
-const REPORT_FILE = 'wavetank-failure-interrupted.json';
+const REPORT_FILE = `${FAILURE_FOLDER}/interrupted.json`;
 
 export function endInterrupted(report: SweepReport, again: Again, flags: SimFlags): never {
   const resume = saveForResume(report, flags);

@@ -1,6 +1,5 @@
 /** `wavetank merge`: combines the reports of a sweep's shards. */
 
-import { writeFileSync } from 'node:fs';
 import { Command } from 'commander';
 import { mergeSweeps, remainingSeeds, verdictOf, type SweepFailure } from '../../../sim/sweep/report.js';
 import { STORE_SYSTEM } from '../../../sim/system/forms.js';
@@ -9,6 +8,7 @@ import { SIM_EXIT_CODES } from '../../simulator/sweep/report-text.js';
 import { againBySeed } from '../../simulator/sweep/reproduce.js';
 import { describeCoverage, describeSweep, sweepJson } from '../../simulator/sweep/sweep-text.js';
 import { readSweep } from '../../simulator/sweep/report-file.js';
+import { writeOutput } from '../../support/output-file.js';
 
 interface MergeFlags {
   readonly out?: string;
@@ -48,7 +48,7 @@ Example:
           variant: merged.variant,
         });
       const missing = remainingSeeds(merged).length;
-      if (flags.out !== undefined) writeFileSync(flags.out, `${JSON.stringify(merged)}\n`);
+      if (flags.out !== undefined) writeOutput(flags.out, `${JSON.stringify(merged)}\n`);
       const verdict = missing > 0 && verdictOf(merged) === 'valid' ? 'unknown' : verdictOf(merged);
       if (flags.json === true) {
         process.stdout.write(

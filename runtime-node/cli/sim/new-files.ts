@@ -67,7 +67,7 @@ export function ownManifest(): {
 export function commonFiles(): Readonly<Record<string, string>> {
   return {
     'tsconfig.json': json({ compilerOptions: COMPILER_OPTIONS }),
-    '.gitignore': 'node_modules/\ndist/\n.wavetank/\nwavetank-failure-*\nwavetank.*.old\n',
+    '.gitignore': 'node_modules/\ndist/\nwavetank.*.old\n',
   };
 }
 
@@ -190,9 +190,9 @@ const STEPS = {
       - if: github.event_name == 'pull_request'
         run: |
           git fetch --depth 1 origin "$GITHUB_BASE_REF"
-          npx wavetank sim --since FETCH_HEAD --sarif wavetank-failure-all.sarif
+          npx wavetank sim --since FETCH_HEAD --sarif wavetank-failure-files/all.sarif
       - if: github.ref_name == github.event.repository.default_branch
-        run: npx wavetank sim --sarif wavetank-failure-all.sarif`,
+        run: npx wavetank sim --sarif wavetank-failure-files/all.sarif`,
 };
 
 const workflowOf = (steps: string): string => `name: CI
@@ -211,7 +211,7 @@ ${steps}
         uses: actions/upload-artifact@v4
         with:
           name: failures
-          path: wavetank-failure-*
+          path: wavetank-failure-files/
 `;
 
 const README = `

@@ -1,6 +1,6 @@
 /** What a sweep does for a pull request: `--since`, `--sarif`, and the annotations of GitHub Actions. */
 
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { SweepReport } from '../../../sim/sweep/report.js';
@@ -13,6 +13,7 @@ import type { Findings } from '../../simulator/sweep/findings.js';
 import { sweepHooksOf } from '../../simulator/sweep/hooks.js';
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import type { SimFlags } from './sim-flags.js';
+import { writeOutput } from '../../support/output-file.js';
 
 /** Refuses a bad revision or file before the sweep, which takes minutes. Returns the changes for `--since`. */
 export async function preparePullRequest(
@@ -31,7 +32,7 @@ export async function preparePullRequest(
       since === undefined ? undefined : differenceFrom(since, [sarif ?? [], report ?? []].flat(), ofSystem);
     if (sarif !== undefined) {
       mkdirSync(dirname(sarif), { recursive: true });
-      writeFileSync(sarif, '');
+      writeOutput(sarif, '');
     }
     return difference;
   } catch (error) {
@@ -52,5 +53,5 @@ export function annotate(report: SweepReport, findings: Findings, { system, sari
   const all = annotationsOf(report, findings, system, repositoryRoot() ?? '.');
   // The runner reads both streams, and `--json` needs the other one.
   if (isInActions) for (const line of workflowCommands(all)) process.stderr.write(`${line}\n`);
-  if (sarif !== undefined) writeFileSync(sarif, `${JSON.stringify(sarifOf(report, all), null, 2)}\n`);
+  if (sarif !== undefined) writeOutput(sarif, `${JSON.stringify(sarifOf(report, all), null, 2)}\n`);
 }

@@ -3,7 +3,6 @@
  * for inspecting a trace: the debugger, causes, comparisons and exports.
  */
 
-import { writeFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { openRecordingOfMachines } from '../../../sim/recording/of-machines.js';
 import type { OpenedRecording } from '../../../sim/recording/open.js';
@@ -17,7 +16,7 @@ import { parseTrace, walkTrace, type Trace, type Walk } from '../../../sim/trace
 import type { SystemSubject } from '../../../sim/trace/subject.js';
 import { describeInput, describeNode } from '../../../sim/trace/line-text.js';
 import { buildTimeline, lastLine, type Timeline } from '../../../sim/trace/timeline.js';
-import { hasChanged, systemFileOf } from '../../modules/trace-source.js';
+import { hasChanged } from '../../modules/trace-source.js';
 import { readRecording } from '../../recorder/files.js';
 import { readTextFile } from '../../support/text-file.js';
 import { packageVersion } from '../../support/version.js';
@@ -43,6 +42,9 @@ import {
 import { loadRecordedSystem, loadSystem } from '../../systems/load-system.js';
 import { trySystem } from './system-file.js';
 import { withStoryWords } from '../../../sim/story/debugger-words.js';
+import { writeOutput } from '../../support/output-file.js';
+import { filledInRun } from '../../support/hiding.js';
+import { systemFileFor } from './scenario-file.js';
 
 interface ReplayFlags {
   readonly system?: string;
@@ -132,12 +134,12 @@ from the record (the traces diverge, an invariant is broken), 2 the file is no t
 understood), 3 the condition never holds (--check had nothing to check).
 
 Examples:
-  wavetank replay wavetank-failure-42.jsonl
-  wavetank replay wavetank-failure-42.jsonl --to 1200 --state
-  wavetank replay wavetank-failure-42.jsonl --debug
-  wavetank replay wavetank-failure-42.jsonl --break 'count(role, leader) > 1' --state
-  wavetank replay wavetank-failure-42.jsonl --why 1200
-  wavetank replay wavetank-failure-42.jsonl --export svg --from 1100 --to 1200 --out storm.svg
+  wavetank replay wavetank-failure-files/42.jsonl
+  wavetank replay wavetank-failure-files/42.jsonl --to 1200 --state
+  wavetank replay wavetank-failure-files/42.jsonl --debug
+  wavetank replay wavetank-failure-files/42.jsonl --break 'count(role, leader) > 1' --state
+  wavetank replay wavetank-failure-files/42.jsonl --why 1200
+  wavetank replay wavetank-failure-files/42.jsonl --export svg --from 1100 --to 1200 --out storm.svg
   wavetank replay data/node-1-recording data/node-2-recording --debug`,
     )
     .action(async (file: string, more: readonly string[], flags: ReplayFlags, command: Command) => {
@@ -206,11 +208,15 @@ async function openPaths(
 
 /** @param named the file that exports the system. Default: the file that the trace names. */
 async function openTrace(file: string, named: string | undefined, command: Command): Promise<OpenTrace> {
-  const trace = orRefuse(file, command, () => parseTrace(readTextFile(file)));
+  const text = orRefuse(file, command, () => readTextFile(file));
+  const marked = orRefuse(file, command, () => parseTrace(text));
+  const systemFile = named ?? systemFileFor(file, undefined, command).system;
+  const whole = await loadSystem(systemFile).catch((error: unknown) => refuseCaught(command, error));
+  // Only the loaded system knows the values for the marks.
+  const filled = orRefuse(file, command, () => filledInRun(text));
+  const trace = filled === text ? marked : parseTrace(filled);
   const { header } = trace;
   try {
-    const systemFile = named ?? systemFileOf(file, header);
-    const whole = await loadSystem(systemFile);
     const { abstraction } = formOf(whole).exploring;
     const system = abstraction?.name === header.scenario.system ? abstraction : whole;
     if (system.name !== header.scenario.system) {
@@ -326,7 +332,7 @@ async function viewOf(timeline: Timeline, flags: ReplayFlags, command: Command):
 function showView({ text, exitCode }: View, { out }: ReplayFlags): number {
   if (out === undefined) process.stdout.write(text);
   else {
-    writeFileSync(out, text);
+    writeOutput(out, text);
     process.stdout.write(`written    ${out} (${Math.ceil(text.length / 1_024)} KiB)\n`);
   }
   return exitCode;

@@ -1,6 +1,6 @@
 /** `wavetank reproduce`: writes a script that shows a finding of the comparison without Wavetank. */
 
-import { writeFileSync } from 'node:fs';
+import { basename, dirname, resolve } from 'node:path';
 import { Command } from 'commander';
 import { quoted } from '../../support/quoted.js';
 import { loadSystem } from '../../systems/load-system.js';
@@ -8,6 +8,8 @@ import { printResult, withJsonOption, type JsonFlag } from '../shared/json-optio
 import { refuseArguments, refuseCaught } from '../shared/refuse.js';
 import { chosenSystem, readScenario } from './scenario-file.js';
 import { trySystem } from './system-file.js';
+import { writeOutput } from '../../support/output-file.js';
+import { FAILURE_FOLDER } from '../../support/ignored-folder.js';
 
 interface ReproduceFlags extends JsonFlag {
   readonly system?: string;
@@ -35,7 +37,7 @@ Valkey, SMTP or caches, and schemas with policies. The script cannot run a nativ
 Exit codes: 0 written, 2 bad input, or the finding is not covered.
 
 Examples:
-  wavetank reproduce wavetank-failure-1.json`,
+  wavetank reproduce wavetank-failure-files/1.json`,
     )
     .action(reproduce);
 }
@@ -61,7 +63,7 @@ async function reproduce(file: string, given: ReproduceFlags, command: Command):
   const script = `${file.replace(/\.jsonl?$/, '')}.mjs`;
   try {
     // The script of an earlier finding may be replaced, but no file of the user.
-    writeFileSync(script, text, { flag: /(^|\/)wavetank-failure-[^/]*$/.test(script) ? 'w' : 'wx' });
+    writeOutput(script, text, { isNew: basename(dirname(resolve(script))) !== FAILURE_FOLDER });
   } catch (error) {
     refuseCaught(command, error);
   }

@@ -50,7 +50,7 @@ Exit codes: 0 shrunk, 2 bad input, 4 the scenario does not fail.
 
 Examples:
   wavetank shrink --seed 42 --out small.json --trace small.jsonl
-  wavetank shrink wavetank-failure-42.jsonl --out small.json
+  wavetank shrink wavetank-failure-files/42.jsonl --out small.json
   wavetank shrink --seed 7 --profile partitions --max-runs 1000
   wavetank shrink --seed 7 --system ./my-system.ts
 

@@ -26,6 +26,7 @@ import { endInterrupted } from './interrupt.js';
 import { annotate, preparePullRequest } from './pull-request.js';
 import { runtimeFlagsOf } from './runtime-sweep.js';
 import { profilesUsed, systemOf, type SimFlags } from './sim-flags.js';
+import { hidden } from '../../support/hiding.js';
 
 /** @param onShrunk gets the name of the shrunk failure's files, without an extension. */
 export async function sweep(
@@ -148,7 +149,7 @@ function lastWordsOf(report: SweepReport, flags: SimFlags, again: Again): LastWo
   const text = flags.json === true ? JSON.stringify(sweepJson(report, again)) : describeSweep(report, again);
   return {
     stdout: printable(`${text}\n`),
-    files: flags.report === undefined ? [] : [[flags.report, sweepFileText(report)]],
+    files: flags.report === undefined ? [] : [[flags.report, hidden(sweepFileText(report))]],
     exitCode: SIM_EXIT_CODES[verdictOf(report)],
   };
 }

@@ -1,12 +1,11 @@
 /** `wavetank view`: serves the page, with a file or a system of the user. */
 
-import { writeFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import type { GivenFile } from '../../../sim/page/protocol.js';
 import type { SourceReader } from '../../../sim/page/source.js';
 import { isRecording } from '../../../sim/recording/format.js';
 import { RUNTIME_SYSTEM } from '../../modules/trace-source.js';
-import { exportedPage } from '../../page/exported-page.js';
+import { exportedRun, pageWith } from '../../page/exported-page.js';
 import { createSourceReader, type Viewed } from '../../page/source-reader.js';
 import { withStoreOnDemand } from '../../page/store-on-demand.js';
 import { createViewServer } from '../../page/view-server.js';
@@ -22,6 +21,7 @@ import { loadRecordedSystem, loadSystem } from '../../systems/load-system.js';
 import { variantOption } from './system-file.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { readViewFiles } from './view-files.js';
+import { writeOutput } from '../../support/output-file.js';
 
 interface ViewFlags {
   readonly system?: string;
@@ -49,9 +49,9 @@ export function viewCommand(): Command {
       `
 Examples:
   wavetank view
-  wavetank view wavetank-failure-42.jsonl
+  wavetank view wavetank-failure-files/42.jsonl
   wavetank view --system service.ts
-  wavetank view wavetank-failure-42.jsonl --export failure.html`,
+  wavetank view wavetank-failure-files/42.jsonl --export failure.html`,
     )
     .action(view);
 }
@@ -72,7 +72,7 @@ async function view(paths: readonly string[], flags: ViewFlags, command: Command
   if (flags.export !== undefined && (paths.length === 0 || !/\.html?$/i.test(flags.export)))
     refuseArguments(
       command,
-      '--export needs a run to read and an HTML file to write, as in `wavetank view wavetank-failure-42.jsonl --export failure.html`',
+      '--export needs a run to read and an HTML file to write, as in `wavetank view wavetank-failure-files/42.jsonl --export failure.html`',
     );
   if (flags.withSource === true && flags.export === undefined)
     refuseArguments(
@@ -107,7 +107,9 @@ async function view(paths: readonly string[], flags: ViewFlags, command: Command
   if (file === undefined) return servePage(files, system, flags.port, command, '', reader);
   const warn = (text: string): void => void process.stderr.write(`warning: ${text}\n`);
   await orRefuse(async () =>
-    writeFileSync(file, await withStoreOnDemand((store) => exportedPage(files, system, store, warn, reader))),
+    writeOutput(file, await withStoreOnDemand((store) => exportedRun(files, system, store, warn, reader)), {
+      wrap: pageWith,
+    }),
   );
   const source = reader === undefined ? '' : ' It holds parts of your source.';
   process.stdout.write(

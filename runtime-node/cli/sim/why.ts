@@ -38,7 +38,7 @@ runs, so give it a shrunk scenario.
 Exit codes: 0 explained, 2 bad input, 4 the scenario does not fail.
 
 Examples:
-  wavetank why wavetank-failure-42-small.jsonl
+  wavetank why wavetank-failure-files/42-small.jsonl
   wavetank why small.json --system service.ts --runs 100`,
     )
     .action(why);

@@ -1,5 +1,7 @@
 /** Detects a test that does not await `check`. Such a test ends before the simulations do, and passes whatever they would find. */
 
+import { hideInError } from '../../support/hiding.js';
+
 const NOT_AWAITED =
   'nothing waits for check(), so the test can pass before the sweep has ended. Write `await check(…)`, or return its promise';
 /**
@@ -29,9 +31,17 @@ interface VitestWorker {
   };
 }
 
-/** Under Vitest, the test fails if it ends and nothing has awaited the result. Other runners have no such hook, and get a warning. */
+/**
+ * Under Vitest, the test fails if it ends and nothing has awaited the result. Other runners have no such hook, and get a warning.
+ * Every error of `check` passes here, so its private values are hidden here too.
+ */
 export function mustBeAwaited(sweep: Promise<void>): Promise<void> {
-  const result = new WatchedPromise((resolve) => resolve(sweep));
+  const result = new WatchedPromise((resolve, reject) => {
+    sweep.then(resolve, (error: Error) => {
+      hideInError(error);
+      reject(error);
+    });
+  });
   const { current } = (Reflect.get(globalThis, '__vitest_worker__') ?? {}) as VitestWorker;
   // Among concurrent tests, Vitest's current test may not be the caller.
   if (current?.concurrent !== true && current?.context?.onTestFinished !== undefined)

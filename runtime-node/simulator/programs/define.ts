@@ -25,6 +25,8 @@ import { stopInProgram } from './run/inspection.js';
 import { hostMachine, surround } from './run/machine.js';
 import { demandWorkingNode } from './self-test/self-test.js';
 import { withSweepHooks } from './sweep-hooks.js';
+import { KNOWN_VALUES } from '../requests/known-values.js';
+import { notePrivateFiles, notePrivateVariables } from './private-settings.js';
 
 /** The argument of `defineProcesses`. `Noted` is the type of the facts that the programs note. */
 export interface ProcessesDefinition<
@@ -101,6 +103,10 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
   const loading = programs.map(({ bundle, options }, place) =>
     databases[place] === undefined ? loadingSettings(bundle.file, options) : undefined,
   );
+  for (const each of loading) if (each !== undefined) notePrivateFiles(each);
+  for (const each of [...programs.map(({ options }) => options), ...Object.values(variants ?? {})])
+    notePrivateVariables(each.env);
+  KNOWN_VALUES.publish(`the system ${name}`, [name, ...names, ...Object.keys(variants ?? {})].join('\n'));
   const mockedHosts = names.filter(
     (_, place) => programs[place]?.options.files?.[OWN_ANSWERS_FILE] !== undefined,
   );

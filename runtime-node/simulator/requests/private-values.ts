@@ -16,7 +16,7 @@ import { isRecord } from './text.js';
 export type PrivateValues = ReadonlyMap<string, string>;
 
 const json = (value: string): string => JSON.stringify(value).slice(1, -1);
-const FORMS = new Map<string, (value: string) => string>([
+export const FORMS: ReadonlyMap<string, (value: string) => string> = new Map([
   ['', String],
   [':json', json],
   [':text', withoutLinks],
@@ -34,11 +34,11 @@ const SIGNATURES = [
 ];
 /** The signed part of a JWT, or of a cookie after its `s:`. */
 const SIGNED = String.raw`(?<![\w-])((?:(?<=%)3A)?)(eyJ[\w-]+\.[\w-]+|[\w-]+)\.`;
-const SIGNATURE = new RegExp(String.raw`${SIGNED}((?:[\w+/-]|%2[BF]){43,86})`, 'g');
+export const SIGNATURE: RegExp = new RegExp(String.raw`${SIGNED}((?:[\w+/-]|%2[BF]){43,86})`, 'g');
 const SIGNATURE_MARK = new RegExp(String.raw`${SIGNED}<private:([\w~#]+):(${SIGNATURES.join('|')})>`, 'g');
 const VALUE_MARK = /<private:([\w~#]+)(:[a-z]+)?>/g;
 const ENCODED_MARK = /<private-(base64(?:url)?):([\w-]*)>/g;
-const ANY_MARK = /(<private[:-][\w~#:-]*>)/;
+export const ANY_MARK: RegExp = /(<private[:-][\w~#:-]*>)/;
 const ENCODED = { base64: /[A-Za-z\d+/]{8,}={0,2}/g, base64url: /[\w-]{8,}/g } as const;
 /** A value shorter than `word` is not searched for. One shorter than `anywhere` could be a part of another word by chance. */
 const MIN_LENGTH = { word: 4, anywhere: 12 };
@@ -47,7 +47,7 @@ const PART = /[\w+-]{8,}/g;
 const MAX_PARTS = 16;
 
 /** The values with their parts, and in lower case, as an e-mail address is stored. */
-function withParts(values: PrivateValues): PrivateValues {
+export function withParts(values: PrivateValues): PrivateValues {
   const parts = [...values].flatMap(([name, value]) =>
     [value.toLowerCase(), ...(value.match(PART) ?? []).slice(0, MAX_PARTS)].map(
       (part, place) => [`${name}#${place}`, part] as const,

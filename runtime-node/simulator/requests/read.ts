@@ -25,6 +25,7 @@ import { readOrigins } from './origins.js';
 import { mapTexts, revealed, type PrivateValues } from './private-values.js';
 import { TableHistory } from './table-history.js';
 import { BadFile, isRecord, readText, shown } from './text.js';
+import { KNOWN_VALUES } from './known-values.js';
 
 /** A link names a request that does not come before it. */
 export class UnknownRequest extends Error {}
@@ -127,6 +128,8 @@ export function parseRequestFile(text: string, file: string): RequestFile {
       if (header === undefined) {
         header = checkedHeader(fields);
         values = readOrigins(header.private ?? {}, file, 'run `wavetank init --record`');
+        KNOWN_VALUES.add(values, 'marked');
+        KNOWN_VALUES.publish(file, text);
       } else if ('sequence' in fields) {
         check(fields, 'the start of a sequence', { sequence: TEXT });
         sequences.push({ name: String(fields['sequence']), requests: [] });

@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { Settings } from './format.js';
 import { readOrigins } from './origins.js';
 import { readRequestFile } from './read.js';
+import { KNOWN_VALUES } from './known-values.js';
 
 /**
  * The variables in the first line of a request file, such as the secret that signs its tokens. Put them into `env` of the service.
@@ -20,5 +21,7 @@ export function recordedEnv(file: string | URL): Record<string, string> {
  * its folder.
  */
 export function variablesOf({ env, envFrom = {} }: Settings, file: string): Record<string, string> {
-  return { ...env, ...Object.fromEntries(readOrigins(envFrom, file, 'remove it from "envFrom"')) };
+  const values = readOrigins(envFrom, file, 'remove it from "envFrom"');
+  KNOWN_VALUES.add(values, 'private');
+  return { ...env, ...Object.fromEntries(values) };
 }

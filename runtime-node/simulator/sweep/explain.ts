@@ -20,7 +20,6 @@ import { quoted } from '../../support/quoted.js';
 import { createEarlyStory } from './early-story.js';
 import { writeScenario, writeTrace, type Finding, type WrittenTrace } from './failure-files.js';
 import { sweepHooksOf } from './hooks.js';
-import { cautionAboutGit } from './private-data.js';
 import { createShrinkProgress } from './shrink-progress.js';
 import { againByFile, shrinkOf, type Tried } from './reproduce.js';
 import { STEPS_END } from './step-limit.js';
@@ -103,11 +102,15 @@ export function explainFailure(
     ...report.commands,
     ...(scenario.comparison === undefined
       ? []
-      : [{ label: 'as a test', command: `await check(system, { scenario: ${inspect(`${told}.json`)} });` }]),
+      : [
+          {
+            label: 'as a test',
+            command: `await check(system, { scenario: ${inspect(`${told}.json`)} }); // commit a copy`,
+          },
+        ]),
     ...(canShrink && shrunk?.unfinished !== false
       ? [{ label: 'shrink', command: shrinkOf(`${told}.json`, options) }]
       : []),
-    ...cautionAboutGit(trace.file, system),
   ];
   const shrinking = shrunk && { shrinking: shrinkingOf(shrunk, system) };
   return { name: told, report: { ...report, ...shrinking, commands }, run: trace.run };

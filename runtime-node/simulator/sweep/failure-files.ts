@@ -1,6 +1,5 @@
 /** Files that outlive a failing run: its scenario, and a trace of it. */
 
-import { writeFileSync } from 'node:fs';
 import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { watchRun, type WatchedRun } from '../../../sim/story/watch.js';
 import type { SweepFailure } from '../../../sim/sweep/report.js';
@@ -10,6 +9,8 @@ import { RUNTIME_SYSTEM, sourceFor } from '../../modules/trace-source.js';
 import { reasonOf } from '../../support/reason.js';
 import { packageVersion } from '../../support/version.js';
 import type { AnySystem } from '../../../sim/system/system.js';
+import { writeOutput } from '../../support/output-file.js';
+import { FAILURE_FOLDER } from '../../support/ignored-folder.js';
 
 export interface WrittenTrace {
   readonly file: string;
@@ -41,7 +42,7 @@ export function writeTrace(
     lines,
   } = run.timeline.trace;
   const about = `seed ${scenario.seed}: ${failure?.property ?? 'all holds'}`;
-  writeFileSync(
+  writeOutput(
     file,
     traceText({ about, scenario: pinned, failure, ...sourceFor(file, options.system) }, lines),
   );
@@ -54,7 +55,7 @@ export function traceText(about: Omit<TraceAbout<Scenario>, 'version'>, lines: r
 }
 
 export function writeScenario(file: string, scenario: Scenario): void {
-  writeFileSync(file, scenarioText(scenario));
+  writeOutput(file, scenarioText(scenario));
 }
 
 export function scenarioText(scenario: Scenario): string {
@@ -72,5 +73,5 @@ export interface Finding {
 export type OnWarning = (name: string, scenario: Scenario) => string | undefined;
 
 export function nameOf({ seed, system }: Scenario): string {
-  return `wavetank-failure-${system === RUNTIME_SYSTEM ? 'runtime-' : ''}${seed}`;
+  return `${FAILURE_FOLDER}/${system === RUNTIME_SYSTEM ? 'runtime-' : ''}${seed}`;
 }

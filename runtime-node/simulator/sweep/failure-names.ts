@@ -1,9 +1,11 @@
 /** Names the files of a failure, so that they replace those of no other failure in the folder. */
 
-import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { pinFaults } from '../../../sim/system/pin.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { nameOf, scenarioText, type Finding } from './failure-files.js';
+import { writeOutput } from '../../support/output-file.js';
+import { hidden } from '../../support/hiding.js';
 
 /** How many failures of one seed keep their files. Each further one replaces the last of these. */
 export const MAX_NAMES = 20;
@@ -22,8 +24,8 @@ export function claimName(
 ): string {
   let text: string | undefined;
   const isSame = (name: string): boolean =>
-    readFileSync(`${name}.json`, 'utf8') === (text ??= scenarioText(pinFaults(system, scenario))) &&
-    (propertyInTrace(`${name}.jsonl`) ?? failure.property) === failure.property;
+    readFileSync(`${name}.json`, 'utf8') === (text ??= hidden(scenarioText(pinFaults(system, scenario)))) &&
+    [undefined, hidden(failure.property)].includes(propertyInTrace(`${name}.jsonl`));
   for (let number = 1; ; number += 1) {
     const name = number === 1 ? plain : `${plain}-${number}`;
     if (!taken.has(name) && (create(`${name}.json`) || number >= MAX_NAMES || isSame(name))) return name;
@@ -33,7 +35,7 @@ export function claimName(
 /** False if the file exists. */
 function create(file: string): boolean {
   try {
-    closeSync(openSync(file, 'wx'));
+    writeOutput(file, '', { isNew: true });
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;

@@ -10,6 +10,7 @@ import { nameOf, writeScenario, type Finding } from './failure-files.js';
 import { claimName } from './failure-names.js';
 import { FirstFindings, type Placed } from './first-findings.js';
 import { againByFile, againByGuide, againBySeed } from './reproduce.js';
+import { FAILURE_FOLDER } from '../../support/ignored-folder.js';
 
 export interface Told extends Explained {
   readonly failure: SweepFailure;
@@ -55,7 +56,7 @@ export function createFindings(system: AnySystem, sweep: FindingsOptions): Findi
    * run without faults also uses the first seed.
    */
   function nameFor({ finding, place }: Placed): string {
-    const plain = guided ? `wavetank-failure-guided-${sweep.from}-${place}` : nameOf(finding.scenario);
+    const plain = guided ? `${FAILURE_FOLDER}/guided-${sweep.from}-${place}` : nameOf(finding.scenario);
     const name = claimName(system, finding, plain, names);
     names.add(name);
     if (guided || finding.failure.isBehindThrow === true || finding.scenario.comparison !== undefined)

@@ -2,7 +2,7 @@
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { basename, join, relative, resolve } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { BadFile } from './bad-file.js';
 
 export interface ChangedFile {
@@ -48,8 +48,7 @@ export function differenceFrom(
     throw new BadFile(
       `--since: git cannot compare with "${revision}". Check the name, and fetch it if this clone is shallow`,
     );
-  const isOutput = (path: string): boolean =>
-    basename(path).startsWith('wavetank-failure-') || outputs.some((each) => resolve(each) === resolve(path));
+  const isOutput = (path: string): boolean => outputs.some((each) => resolve(each) === resolve(path));
   const files = (changed + added)
     .split('\0')
     .slice(0, -1)

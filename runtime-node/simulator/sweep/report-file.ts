@@ -1,11 +1,13 @@
 /** The report of a sweep in a file, from which the sweep can be resumed. */
 
-import { existsSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, renameSync } from 'node:fs';
 import { parseJsonFile } from '../../../core/data/json-file.js';
 import { differenceInPlan, SWEEP_FORMAT, type SweepReport } from '../../../sim/sweep/report.js';
 import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
 import { BadFile } from './bad-file.js';
+import { writeOutput } from '../../support/output-file.js';
+import { filledIn } from '../../support/hiding.js';
 
 /** The saved report of the same sweep, or `fresh` if there is no such file. @throws BadFile */
 export function resumeSweep(file: string, fresh: SweepReport): SweepReport {
@@ -22,7 +24,7 @@ export function resumeSweep(file: string, fresh: SweepReport): SweepReport {
 /** @throws BadFile */
 export function readSweep(file: string): SweepReport {
   try {
-    const value = parseJsonFile(readTextFile(file)) as Partial<SweepReport>;
+    const value = parseJsonFile(filledIn(readTextFile(file))) as Partial<SweepReport>;
     if (value.wavetank !== 'sweep') throw new Error('it does not say {"wavetank":"sweep", …}');
     if (value.format !== 1 && value.format !== SWEEP_FORMAT) {
       throw new Error(
@@ -37,7 +39,7 @@ export function readSweep(file: string): SweepReport {
 
 /** Writes a temporary file and renames it, so that a killed sweep leaves a complete report. */
 export function saveSweep(file: string, report: SweepReport): void {
-  writeFileSync(`${file}.new`, sweepFileText(report));
+  writeOutput(`${file}.new`, sweepFileText(report));
   renameSync(`${file}.new`, file);
 }
 

@@ -10,6 +10,7 @@ import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { BadFile } from './bad-file.js';
+import { filledIn } from '../../support/hiding.js';
 
 const PROBLEMS_SHOWN = 10;
 
@@ -28,7 +29,7 @@ export function loadScenario(
 ): Scenario {
   let json: unknown;
   try {
-    json = scenarioIn(readTextFile(file));
+    json = scenarioIn(filledIn(readTextFile(file)));
   } catch (error) {
     throw new BadFile(`cannot read ${file}: ${reasonOf(error)}`, { cause: error });
   }

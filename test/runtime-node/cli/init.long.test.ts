@@ -113,7 +113,7 @@ it('the lines in comments find a bug, whose scenario and trace repeat it', () =>
   writeFileSync(file, readFileSync(file, 'utf8').replace(/(?<=\n *)\/\/ (?!`)/g, ''));
 
   const { text } = node(MAIN, 'sim', ...SYSTEM, '--seeds', '10', '--jobs', '1', '--shrink-seconds', '2');
-  const [small] = /wavetank-failure-\d+-small/.exec(text) ?? [];
+  const [small] = /wavetank-failure-files\/\d+-small/.exec(text) ?? [];
 
   expect(node(MAIN, 'sim', ...SYSTEM, '--scenario', `${small}.json`).text).toMatch(
     /^broken +no item is lost/m,

@@ -181,21 +181,21 @@ describe('wavetank sim', () => {
 
     expect(exitCode).toBe(1);
     expect(output).toContain('broken     counts are not negative');
-    expect(existsSync(join(folder, 'wavetank-failure-1.json'))).toBe(true);
+    expect(existsSync(join(folder, 'wavetank-failure-files/1.json'))).toBe(true);
   });
 
   it('keeps the files of an earlier failure of the seed, and replaces those of the same one', async () => {
     const sweep = (...more: readonly string[]): Promise<Ran> =>
       wavetank('sim', '--system', writeSystem('unsound'), '--jobs', '1', '--shrink-seconds', '0', ...more);
-    const first = join(folder, 'wavetank-failure-1.json');
+    const first = join(folder, 'wavetank-failure-files/1.json');
     await sweep();
     const saved = readFileSync(first, 'utf8');
 
     const other = await sweep('--seed', '1', '--profile', 'crashes');
     const same = await sweep();
 
-    expect(other.output).toContain('--scenario wavetank-failure-1-2.json');
-    expect(same.output).toContain('--scenario wavetank-failure-1.json');
+    expect(other.output).toContain('--scenario wavetank-failure-files/1-2.json');
+    expect(same.output).toContain('--scenario wavetank-failure-files/1.json');
     expect(readFileSync(first, 'utf8')).toBe(saved);
   });
 
@@ -212,7 +212,7 @@ describe('wavetank sim', () => {
     expect(again).toEqual([
       'sim',
       '--scenario',
-      'wavetank-failure-3.json',
+      'wavetank-failure-files/3.json',
       '--recheck',
       '100',
       '--system',
@@ -323,7 +323,7 @@ describe('wavetank sim', () => {
     writeFileSync(join(folder, 'wavetank.system.mjs'), text);
 
     const swept = await wavetank('sim', '--jobs', '1', '--shrink-seconds', '0');
-    const again = await json('sim', '--scenario', 'wavetank-failure-1.json');
+    const again = await json('sim', '--scenario', 'wavetank-failure-files/1.json');
     writeFileSync(join(folder, 'wavetank.system.ts'), text);
     const refused = await wavetank('sim');
 

@@ -47,7 +47,9 @@ it('the workers of a sweep run the variant, and its report and trace record it',
 
   expect([hot.code, plain.code]).toEqual([1, 0]);
   expect(hot.text).toMatch(/^again .* --system lamp.mjs --variant hot$/m);
-  expect((await wavetank('replay wavetank-failure-1.jsonl')).text).toMatch(/^variant +hot$[^]*^matches/m);
+  expect((await wavetank('replay wavetank-failure-files/1.jsonl')).text).toMatch(
+    /^variant +hot$[^]*^matches/m,
+  );
   expect((await wavetank(`${sweep} --report hot.json --resume`)).text).toContain('its variant is hot');
   expect((await wavetank('merge hot.json plain.json')).text).toContain('its variant is not set');
   expect((await wavetank('merge hot.json')).text).toContain('--variant hot');

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { STORE_VIEWS } from '../../../sim/page/store-views.js';
 import type { Actor } from '../../../core/index.js';
-import { exportedPage } from '../../../runtime-node/page/exported-page.js';
+import { exportedRun, pageWith } from '../../../runtime-node/page/exported-page.js';
 import { decodeText } from '../../../runtime-node/support/decode-text.js';
 import { formatTrace, recordSystem, type AnySystem } from '../../../sim/index.js';
 import { exportRun } from '../../../sim/page/export/export-run.js';
@@ -48,7 +48,7 @@ it('an exported run shows at each event what the run with its code shows', () =>
 it('the page has the run as data, in which text of the user is no markup, and names no folder', () => {
   const [, json = ''] =
     /<script type="application\/json" id="run">(.*?)<\/script>/s.exec(
-      exportedPage(files, system, () => STORE_VIEWS),
+      pageWith(exportedRun(files, system, () => STORE_VIEWS)),
     ) ?? [];
 
   const { title, run } = view({ type: 'Exported', text: json }).at({}, 3);

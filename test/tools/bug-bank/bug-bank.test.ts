@@ -24,6 +24,7 @@ import { APPEND_QUORUM } from './bugs/append-quorum.js';
 import { HEALTH } from './bugs/health.js';
 import { ONE_ROUND_BY_TEST } from './bugs/one-round.js';
 import { LEAN_SEEDS } from './bugs/lean-seeds.js';
+import { OUTPUTS } from './bugs/outputs.js';
 import { OVERLOAD } from './bugs/overload.js';
 import { SETTLING_BY_TEST } from './bugs/settling.js';
 import { PROJECT_FILES } from './bugs/project-files.js';
@@ -62,6 +63,7 @@ const ALL = [
     MEMORY_BY_TEST,
     ONE_ROUND_BY_TEST,
     LEAN_SEEDS,
+    OUTPUTS,
     OVERLOAD,
     PROJECT_FILES,
     READERS,

@@ -49,10 +49,7 @@ export function reasonsOf({ entry }: Project, guess: Guess): readonly Reason[] {
     ...(services.postgres === undefined ? [] : [['schema', describeSchema(guess.schema)] as const]),
     ['runner', `${runner === 'node' ? 'node:test' : runner}, ${guess.runnerSource}`],
     ...[...guess.envFiles, ...(services.postgres === undefined ? [] : loadingOfSchema(guess).envFiles)].map(
-      (name): Reason => [
-        'note',
-        `the test reads ${name.replace(/^\.\//, '')}, whose values can get into traces`,
-      ],
+      (name): Reason => ['note', `the test reads ${name.replace(/^\.\//, '')}, so CI needs that file too`],
     ),
     ...guess.notes.map((text): Reason => ['note', text]),
   ];

@@ -7,8 +7,8 @@ import { reportFailure } from '../../../../sim/story/report.js';
 import { fingerprint } from '../../../../sim/system/fingerprint.js';
 import type { AnySystem } from '../../../../sim/system/system.js';
 import { writeScenario, type OnWarning } from '../../sweep/failure-files.js';
-import { cautionAboutGit } from '../../sweep/private-data.js';
 import { againByFile, type Tried } from '../../sweep/reproduce.js';
+import { FAILURE_FOLDER } from '../../../support/ignored-folder.js';
 
 export const MAX_WARNING_FILES = 100;
 
@@ -18,7 +18,7 @@ export function saveWarnings(system: AnySystem, tried: Tried, tell?: (story: str
   return (name, scenario) => {
     if ((count += 1) > MAX_WARNING_FILES) return undefined;
     // All shards and later sweeps give a warning the same file.
-    const file = `wavetank-failure-warning-${(fingerprint(name) >>> 0).toString(36)}.json`;
+    const file = `${FAILURE_FOLDER}/warning-${(fingerprint(name) >>> 0).toString(36)}.json`;
     try {
       writeScenario(file, scenario);
     } catch {
@@ -26,19 +26,18 @@ export function saveWarnings(system: AnySystem, tried: Tried, tell?: (story: str
       return undefined;
     }
     const again = againByFile(file, { property: name }, tried);
-    tell?.(storyOf(system, scenario, name, file, again));
+    tell?.(storyOf(system, scenario, name, again));
     return again;
   };
 }
 
-function storyOf(system: AnySystem, scenario: Scenario, name: string, file: string, again: string): string {
+function storyOf(system: AnySystem, scenario: Scenario, name: string, again: string): string {
   const report = reportFailure(system, scenario);
   const entry = inspect(name, { breakLength: Infinity });
   if (report === undefined)
     return `no story   ${entry} does not show after a fresh start. Earlier trials have probably caused it`;
   const commands = [
     { label: 'again', command: again },
-    ...cautionAboutGit(file, system),
     { label: 'if known', command: `accept: { ${entry}: 'the reason' }` },
     { label: 'if a bug', command: `give httpClients  failOn: [${entry}]` },
   ];

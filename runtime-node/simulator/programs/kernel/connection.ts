@@ -10,6 +10,7 @@ import type { Alarm } from './alarms.js';
 import type { ErrorCode, KernelBasics } from './basics.js';
 import type { Causes } from './causes.js';
 import { splitPlace, type Cut, type NetworkFaults } from './network-faults.js';
+import { KNOWN_VALUES } from '../../requests/known-values.js';
 
 export interface Wire {
   readonly kernel: KernelBasics;
@@ -271,6 +272,7 @@ export class Connection {
     this.#outgoing = '';
     this.writes += 1;
     let at = splitsWrites && data.length > 1 ? splitPlace(data.slice(0, SEGMENT_BYTES), kernel.random) : 0;
+    if (at > 0 || data.length > SEGMENT_BYTES) KNOWN_VALUES.noteCut(data);
     if (at > 0) this.#send('Data', data.slice(0, at));
     for (; at < data.length; at += SEGMENT_BYTES) this.#send('Data', data.slice(at, at + SEGMENT_BYTES));
     if (cut !== undefined) this.break(cut.how);

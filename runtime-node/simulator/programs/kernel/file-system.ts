@@ -100,9 +100,14 @@ export class FileSystem {
   read(file: Inode): Buffer {
     const isFirst = file.bytes === undefined && file.imageSize > 0 && !this.#stored.image.given.has(file.id);
     if (isFirst) this.readPaths.add(file.id);
-    if (isFirst && SECRETS.test(file.id)) {
+    // `private-settings.ts` has found the files in the working directory and above it.
+    if (
+      isFirst &&
+      SECRETS.test(file.id) &&
+      !`${this.host.project.cwd}/`.startsWith(`${posix.dirname(file.id)}/`)
+    ) {
       const name = posix.relative(this.host.project.cwd, file.id);
-      const text = `the program reads the real file ${name}, so its secrets can get into traces and stories. To hide it, give the program the option exclude: ['${name}'].`;
+      const text = `the program reads the real file ${name}, whose values are hidden in traces and reports only if the option envFiles names it. To keep it from the program, write exclude: ['${name}'].`;
       this.host.notify({ type: 'Warning', text });
     }
     return (file.bytes ??= this.#stored.bytesOf(file)).subarray(0, file.size);

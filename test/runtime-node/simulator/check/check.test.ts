@@ -77,19 +77,23 @@ it('rejects with the report, and leaves the files of the command', async () => {
     report: { seed: 1, property: 'linearizability' },
   });
 
-  expect(readdirSync('.')).toEqual(
-    ['-small.json', '-small.jsonl', '.json', '.jsonl'].map((end) => `wavetank-failure-1${end}`),
-  );
+  expect(readdirSync('wavetank-failure-files')).toEqual([
+    '.gitignore',
+    '1-small.json',
+    '1-small.jsonl',
+    '1.json',
+    '1.jsonl',
+  ]);
 });
 
 it('keeps the files of another failure of the seed, and replaces its own', async () => {
-  await expect(check(echo(1))).rejects.toThrow('failure-1-small.json');
-  await expect(check(echo(1, 'other'))).rejects.toThrow('failure-1-2-small.json');
-  await expect(check(echo(1))).rejects.toThrow('failure-1-small.json');
+  await expect(check(echo(1))).rejects.toThrow('files/1-small.json');
+  await expect(check(echo(1, 'other'))).rejects.toThrow('files/1-2-small.json');
+  await expect(check(echo(1))).rejects.toThrow('files/1-small.json');
 });
 
 it('tells a failure whose files cannot be written', async () => {
-  mkdirSync('wavetank-failure-1.jsonl');
+  mkdirSync('wavetank-failure-files/1.jsonl', { recursive: true });
 
   await expect(check(echo(1))).rejects.toThrow(/breaks "linearizability".*files +none: EISDIR/s);
 });
@@ -98,10 +102,10 @@ it('fails a saved scenario or trace until the bug is fixed', async () => {
   await check(echo(1)).catch(() => undefined);
   writeFileSync(
     'bug.json',
-    `\uFEFF${readFileSync('wavetank-failure-1-small.json', 'utf8').replaceAll('\n', '\r\n')}`,
+    `\uFEFF${readFileSync('wavetank-failure-files/1-small.json', 'utf8').replaceAll('\n', '\r\n')}`,
   );
 
-  for (const scenario of ['bug.json', pathToFileURL('wavetank-failure-1-small.jsonl')]) {
+  for (const scenario of ['bug.json', pathToFileURL('wavetank-failure-files/1-small.jsonl')]) {
     await expect(check(echo(1), { scenario })).rejects.toThrow('breaks "linearizability"');
     await expect(check(echo(0), { scenario })).resolves.toBeUndefined();
     await expect(check(echo(0, 'other'), { scenario })).rejects.toThrow('"echo", not of "other"');

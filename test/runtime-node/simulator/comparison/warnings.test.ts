@@ -103,6 +103,8 @@ it('the files of warnings have a bound, and one that cannot be written does no h
   process.chdir('../gone');
   rmdirSync(join(folder.path, 'gone'));
 
-  expect(readdirSync(join(folder.path, 'many'))).toHaveLength(MAX_WARNING_FILES);
+  expect(
+    readdirSync(join(folder.path, 'many/wavetank-failure-files')).filter((name) => name.endsWith('.json')),
+  ).toHaveLength(MAX_WARNING_FILES);
   expect(saver()('a', {} as never)).toBeUndefined();
 });

@@ -1,38 +1,123 @@
-import { execFileSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+/** The built commands on a service with made-up secrets. */
+
+import { execFileSync, spawnSync } from 'node:child_process';
+import { copyFileSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { STORE_VIEWS } from '../../../../sim/page/store-views.js';
-import { exportedPage } from '../../../../runtime-node/page/exported-page.js';
 import { defineProcesses } from '../../../../runtime-node/processes/index.js';
-import { cautionAboutGit } from '../../../../runtime-node/simulator/sweep/private-data.js';
+import { exportedRun } from '../../../../runtime-node/page/exported-page.js';
 import { inOwnTask } from '../../../../runtime-node/support/own-task.js';
 import type { AnySystem } from '../../../../sim/index.js';
+import { STORE_VIEWS } from '../../../../sim/page/store-views.js';
 import { programIn, writeProject } from './projects.js';
+import { ROOT } from './support.js';
 
-async function readerOfSecrets(): Promise<AnySystem> {
-  const app = await programIn({ 'main.js': `require('fs').readFileSync('.env');`, '.env': 'KEY=1' });
-  return defineProcesses({ name: 'shop', processes: { app } }) as unknown as AnySystem;
+const OF_SHELL = 'Ue74GfJ1oA58wQ2kTz6B';
+const OF_FILE = 'hY3nC8vR5dM0xS7aLq9E';
+const FOLDER = 'wavetank-failure-files';
+
+function project() {
+  const cwd = writeProject({
+    '.env': `DOOR=${OF_FILE}`,
+    '.gitignore': '.env\nnode_modules',
+    'node_modules/wavetank': `-> ${ROOT}`,
+    'server.cjs': `process.loadEnvFile();
+      let count = 0;
+      require('node:http').createServer((request, response) => {
+        require('node:fs').appendFileSync('log', process.env.DOOR, { flush: true });
+        console.log('got', request.headers.key);
+        if (++count === 20) throw new Error('the keys are ' + request.headers.key + ' and ' + process.env.DOOR);
+        response.end(process.env.DOOR);
+      }).listen(80);`,
+    'client.cjs': `setInterval(() => fetch('http://server/', { headers: { key: process.env.KEY } }).then((r) => r.text()).catch(() => {}), 50);`,
+    'wavetank.system.mjs': `import { defineProcesses, program } from 'wavetank/processes';
+      export const system = defineProcesses({ name: 'shop', processes: {
+        server: await program('server.cjs', { faults: [] }),
+        client: await program('client.cjs', { env: { KEY: process.env.API_KEY ?? 'none' }, faults: [] }),
+      } });`,
+    'shop.test.mjs': `import { test } from 'node:test';
+      import { check } from 'wavetank/test';
+      import { system } from './wavetank.system.mjs';
+      test('the shop', () => check(system, { seeds: 1, shrinkSeconds: 0 }));
+      test('an error', () => check({ ...system, storm() { throw new Error('no ' + process.env.API_KEY); } }, { seeds: 1 }));`,
+  });
+  const node = (args: readonly string[], env: object = { API_KEY: OF_SHELL }) => {
+    const { stdout, stderr } = spawnSync(process.execPath, args, {
+      cwd,
+      encoding: 'utf8',
+      env: { ...process.env, ...env },
+    });
+    return stdout + stderr;
+  };
+  const wavetank = (line: string, env?: object) =>
+    node([join(ROOT, 'dist/runtime-node/cli/main.js'), ...line.split(' ')], env);
+  const read = (file: string) => readFileSync(join(cwd, file), 'utf8');
+  return { cwd, node, wavetank, read };
 }
 
-it('the files of a failure get a caution only where git would commit them', async () => {
-  const [cwd, system] = [writeProject({}), await readerOfSecrets()];
-  const caution = () => cautionAboutGit(join(cwd, 'wavetank-failure-1.jsonl'), system);
+/** Pieces of the secrets, also in base64. */
+function leaksIn(text: string): readonly string[] {
+  return [OF_SHELL, OF_FILE]
+    .flatMap((secret) => Array.from({ length: secret.length - 8 }, (_, from) => secret.slice(from, from + 9)))
+    .flatMap((piece) => [piece, btoa(piece)])
+    .filter((piece) => text.includes(piece));
+}
 
-  expect(caution()).toEqual([]);
-  execFileSync('git', ['init', '--quiet'], { cwd });
-  expect(caution()).toMatchObject([{ label: 'caution' }]);
-  writeFileSync(join(cwd, '.gitignore'), 'wavetank-failure-*');
-  expect(caution()).toEqual([]);
+it('no report and no file has a private value, and a replay fills the marks in', () => {
+  const { cwd, wavetank, read } = project();
+  const sweep = 'sim --seeds 1 --jobs 1 --shrink-seconds 0';
+  const trace = `${FOLDER}/1.jsonl`;
+
+  const printed = [
+    wavetank(`${sweep} --sarif all.sarif --report report.json`),
+    wavetank(`${sweep} --json`),
+    wavetank(`replay ${trace} --state`),
+    wavetank(`replay ${trace} --export perfetto --out perfetto.json`),
+    wavetank(`view ${trace} --export page.html`),
+  ];
+
+  const files = [
+    'all.sarif',
+    'report.json',
+    'perfetto.json',
+    'page.html',
+    ...readdirSync(join(cwd, FOLDER)).map((name) => `${FOLDER}/${name}`),
+  ];
+  expect(printed[0]).toContain('the keys are <private:KEY> and <private:DOOR>');
+  expect(printed[2]).toMatch(/^matches/m);
+  expect(printed.flatMap(leaksIn)).toEqual([]);
+  expect(files.filter((file) => leaksIn(read(file)).length > 0)).toEqual([]);
+  expect(read('page.html')).toContain('private:DOOR');
+
+  copyFileSync(join(cwd, trace), join(cwd, 'downloaded.jsonl'));
+  expect(wavetank('replay downloaded.jsonl')).toMatch(/^matches/m);
+  rmSync(join(cwd, '.env'));
+  expect(wavetank(`replay ${trace}`, {})).toMatch(/lacks (KEY, DOOR|DOOR, KEY)\. Set each such variable/);
 });
 
-it('an export warns that a program has read secrets', async () => {
-  const system = await readerOfSecrets();
+it("a test's JUnit report has no private value, and git ignores its files", () => {
+  const { cwd, node } = project();
+  execFileSync('git', ['init', '--quiet'], { cwd });
+
+  const report = node(['--test', '--test-reporter=junit', 'shop.test.mjs']);
+
+  expect(report).toMatch(/the keys are \S*private:KEY[^]*no \S*private:KEY/);
+  expect(leaksIn(report)).toEqual([]);
+  expect(readdirSync(join(cwd, FOLDER))).toContain('1.jsonl');
+  expect(execFileSync('git', ['status', '--short'], { cwd, encoding: 'utf8' })).not.toContain(FOLDER);
+});
+
+it('an export warns of a .env whose values are not hidden', async () => {
+  const app = await programIn({
+    'main.js': `require('fs').readFileSync('config/.env');`,
+    'config/.env': 'KEY=1',
+  });
+  const system = defineProcesses({ name: 'shop', processes: { app } }) as unknown as AnySystem;
   const files = [{ name: 'run.json', bytes: Buffer.from(JSON.stringify(system.storm(1))) }];
   const warnings: string[] = [];
 
   await inOwnTask(() =>
-    exportedPage(
+    exportedRun(
       files,
       system,
       () => STORE_VIEWS,
@@ -40,5 +125,5 @@ it('an export warns that a program has read secrets', async () => {
     ),
   );
 
-  expect(warnings.join()).toMatch(/reads the real file \.env.*before you share it/);
+  expect(warnings.join()).toMatch(/reads the real file config\/\.env.*before you share it/);
 });

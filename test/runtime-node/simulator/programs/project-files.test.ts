@@ -13,7 +13,7 @@ const HEAD = `import fs from 'node:fs';
 
 function useProject(): Folder {
   const made = useFolder();
-  for (const name of ['data/a', 'data/b', 'data/deep/c', '.env.local']) {
+  for (const name of ['data/a', 'data/b', 'data/deep/c', '.env.local', 'config/.env.local']) {
     mkdirSync(dirname(join(made.path, name)), { recursive: true });
     writeFileSync(join(made.path, name), name, { mode: 0o600 });
   }
@@ -86,17 +86,21 @@ describe('the files of the project', () => {
   });
 
   it.each([
-    [{}, true],
-    [{ exclude: ['.env.local'] }, false],
-    [{ files: { '.env.local': 'A=1' } }, false],
-  ])('give a warning only when a real .env is read (%j)', async (options, warns) => {
-    const a = await folder.program(`${HEAD} read('.env.local'); throw new Error('tell');`, options);
+    ['config/.env.local', {}, true],
+    ['config/.env.local', { exclude: ['config/.env.local'] }, false],
+    ['config/.env.local', { files: { 'config/.env.local': 'A=1' } }, false],
+    ['.env.local', {}, false],
+  ])(
+    'give a warning only for a real .env whose values are not hidden (%s, %j)',
+    async (file, options, warns) => {
+      const a = await folder.program(`${HEAD} read('${file}'); throw new Error('tell');`, options);
 
-    const story = await check(defineProcesses({ name: 'env', processes: { a } }), {
-      seeds: 1,
-      shrinkRuns: 1,
-    }).then(() => '', String);
+      const story = await check(defineProcesses({ name: 'env', processes: { a } }), {
+        seeds: 1,
+        shrinkRuns: 1,
+      }).then(() => '', String);
 
-    expect(/real file \.env\.local.*exclude/s.test(story)).toBe(warns);
-  });
+      expect(/real file \S*\.env\.local.*exclude/s.test(story)).toBe(warns);
+    },
+  );
 });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { TESTED_NODES } from '../../../../runtime-node/simulator/programs/node-internals/tested-versions.js';
 import { ROOT, smallProject, type SmallProject } from '../../../project/small-project.js';
+import { FAILURE_FOLDER } from '../../../../runtime-node/support/ignored-folder.js';
 
 const MAIN = join(ROOT, 'dist/runtime-node/cli/main.js');
 const SIM = [MAIN, 'sim', '--system', 'system.mjs', '--seeds', '2'];
@@ -75,7 +76,10 @@ it('a pass is kept, and without one a replay gives no verdict', () => {
   const project = projectOnOtherNode();
   vi.stubEnv('FAILS', 'it is silent');
   expect(project.node(...SIM, '--jobs', '1', '--shrink-seconds', '0').status).toBe(1);
-  const trace = readdirSync(project.folder).find((name) => name.endsWith('.jsonl')) ?? 'no trace';
+  const trace =
+    readdirSync(join(project.folder, FAILURE_FOLDER))
+      .map((name) => `${FAILURE_FOLDER}/${name}`)
+      .find((name) => name.endsWith('.jsonl')) ?? 'no trace';
   vi.stubEnv('BROKEN', '1');
 
   const withPass = project.node('run.mjs');

@@ -51,7 +51,7 @@ it('a failure without the cluster is shrunk and replays, with the line of the ha
     '--shrink-seconds',
     '5',
   );
-  const trace = /wavetank-failure-\d+-small\.jsonl/.exec(stdout)?.[0] ?? '';
+  const trace = /wavetank-failure-files\/\d+-small\.jsonl/.exec(stdout)?.[0] ?? '';
 
   expect(stdout).toMatch(/service\.ts:\d+/);
   expect(run('replay', trace).stdout).toContain('bit for bit');

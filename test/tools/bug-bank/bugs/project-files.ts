@@ -154,11 +154,6 @@ export const PROJECT_FILES: Readonly<Record<string, readonly Bug[]>> = {
   ],
   'test/runtime-node/simulator/programs/private-data.test.ts': [
     bug(
-      'failure-files-untold',
-      'files that git would commit get no caution',
-      edit('runtime-node/simulator/sweep/private-data.ts', 'status === NOT_IGNORED', 'false'),
-    ),
-    bug(
       'export-without-warning',
       'an export gives no warning',
       edit('runtime-node/page/exported-page.ts', 'warn?.(text)', 'void text'),

@@ -121,7 +121,7 @@ export function settle(
     notes: [
       ...note(
         read.map(([key]) => key.replace(/~.*/, '')),
-        `these values stay private. Each run reads them from ${listed(read.map(([, from]) => (from === FROM_SHELL ? 'the shell' : from)))}, so they can get into traces`,
+        `these values stay private. Each run reads them from ${listed(read.map(([, from]) => (from === FROM_SHELL ? 'the shell' : from)))}`,
       ),
       ...note(
         [...computed.keys()],

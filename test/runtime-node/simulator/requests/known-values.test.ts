@@ -1,0 +1,102 @@
+import { createHmac } from 'node:crypto';
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { KnownValues } from '../../../../runtime-node/simulator/requests/known-values.js';
+
+const KEY = 'Zq7rT2mX9pLw4VbK8sNd';
+
+function knowing(values: Record<string, string>): KnownValues {
+  const known = new KnownValues();
+  known.add(Object.entries(values), 'private');
+  return known;
+}
+
+/** The longest piece of the secret that the text has outside its marks. */
+function longestPiece(secret: string, text: string): number {
+  const plain = text.replace(/<private[^>]*>/g, ' ');
+  let longest = 0;
+  for (let from = 0; from < secret.length; from += 1)
+    while (from + longest < secret.length && plain.includes(secret.slice(from, from + longest + 1)))
+      longest += 1;
+  return longest;
+}
+
+it.each([
+  ['as it is', KEY],
+  ['in hexadecimal', Buffer.from(KEY).toString('hex')],
+  ['in a Basic login', btoa(`ann:${KEY}`).slice(8)],
+])('a value %s is hidden wherever it is cut', (_, secret) => {
+  const known = knowing({ KEY });
+
+  for (let cut = 0; cut <= secret.length; cut += 1)
+    for (const text of [
+      `"x: ${secret.slice(0, cut)}"`,
+      `x: ${secret.slice(0, cut)}…`,
+      `"${secret.slice(cut)} y"`,
+    ]) {
+      const hidden = known.hide(text);
+
+      expect(longestPiece(secret, hidden), hidden).toBeLessThan(secret === KEY ? 4 : 10);
+      expect(known.reveal(hidden)).toBe(text);
+    }
+});
+
+it('a signature is hidden when the network cuts its token', () => {
+  const data = `eyJhbGciOiJIUzI1NiJ9.${Buffer.from('{"sub":"ann"}').toString('base64url')}`;
+  const signature = createHmac('sha256', KEY).update(data).digest('base64url');
+  const request = `Bearer ${data}.${signature}\r\n`;
+  const known = knowing({ KEY });
+  known.noteCut(request);
+
+  for (let cut = 1; cut < request.length; cut += 1)
+    for (const text of [request.slice(0, cut), request.slice(cut)]) {
+      const hidden = known.hide(text);
+
+      expect(longestPiece(signature, hidden), hidden).toBeLessThan(7);
+      expect(knowing({ KEY }).reveal(hidden)).toBe(text);
+    }
+});
+
+it('filling in the marks gives the text again', () => {
+  const forms = (value: string) => [
+    value,
+    JSON.stringify(value),
+    encodeURIComponent(value),
+    Buffer.from(`a${value}`).toString('base64'),
+  ];
+  const piece = fc.tuple(fc.nat(3), fc.nat(12), fc.nat(60), fc.constantFrom('', ' ', '"', '…', 'x', '\n'));
+
+  fc.assert(
+    fc.property(fc.string({ minLength: 4, maxLength: 40, size: 'max' }), fc.array(piece), (value, pieces) => {
+      const known = knowing({ VALUE: value });
+      const text = pieces
+        .map(([form, from, to, gap]) => `${forms(value)[form]?.slice(from, to)}${gap}`)
+        .join('');
+
+      expect(known.reveal(known.hide(text))).toBe(text);
+    }),
+  );
+});
+
+it('ordinary and published values stay, unless a request file has marks for them', () => {
+  const known = knowing({
+    LEVEL: 'debug',
+    PORT: '3000',
+    HOST: '127.0.0.1',
+    API: 'https://api.example.com',
+    NAME: 'my-shop-2',
+  });
+  known.publish('package.json', '{ "name": "my-shop-2" }');
+  const text = 'debug 3000 127.0.0.1 https://api.example.com my-shop-2 hunter';
+
+  expect(known.hide(text)).toBe(text);
+  known.add([['PASSWORD', 'hunter']], 'marked');
+  expect(known.hide(text)).toBe(text.replace('hunter', '<private:PASSWORD>'));
+});
+
+it('a mark does not depend on the other systems of its process', () => {
+  const both = knowing({ KEY: 'another-key-1234' });
+  both.add([['KEY', KEY]], 'private');
+
+  expect(knowing({ KEY }).reveal(both.hide(KEY))).toBe(KEY);
+});

@@ -1,0 +1,79 @@
+/** Mistakes in what leaves the computer, and in the restart of `serve`. No sweep reaches them, so each is listed under its test. */
+
+import { bugsOf, edit, type Bug } from './bug.js';
+
+const bug = bugsOf('runtime');
+
+export const OUTPUTS: Readonly<Record<string, readonly Bug[]>> = {
+  'test/runtime-node/simulator/programs/private-data.test.ts': [
+    bug(
+      'file-has-private-value',
+      'a file is written with its private values',
+      edit('runtime-node/support/output-file.ts', 'hidden(text)', 'text'),
+    ),
+    bug(
+      'report-has-private-value',
+      'a report is printed with its private values',
+      edit('runtime-node/support/terminal.ts', 'hidden(text)', 'text'),
+    ),
+    bug(
+      'error-has-private-value',
+      'the error of a test has private values',
+      edit('runtime-node/simulator/check/awaited.ts', 'hideInError(error);', ''),
+    ),
+    bug(
+      'replay-keeps-marks',
+      'a replay gives the marks to the programs',
+      edit('runtime-node/cli/sim/replay.ts', 'filledInRun(text)', 'text'),
+    ),
+    bug(
+      'failure-files-in-git',
+      'git commits the files of a failure',
+      edit('runtime-node/support/ignored-folder.ts', '!existsSync(file)', 'false'),
+    ),
+  ],
+  'test/runtime-node/simulator/requests/known-values.test.ts': [
+    bug(
+      'cut-value-shown',
+      'a private value is shown where it was cut',
+      edit(
+        'runtime-node/simulator/requests/known-values.ts',
+        'hidePieces(hideWhole(text))',
+        'hideWhole(text)',
+      ),
+    ),
+    bug(
+      'cut-signature-shown',
+      'the signature of a token is shown where it was cut',
+      edit('runtime-node/simulator/requests/known-values.ts', ', ...signatures]', ']'),
+    ),
+  ],
+  'test/runtime-node/simulator/requests/recording/unused-secrets.test.ts': [
+    bug(
+      'unused-secret-copied',
+      'init copies the secrets of unused rows',
+      edit(
+        'runtime-node/simulator/requests/recording/unused-secrets.ts',
+        'if (isUsed(secret))',
+        'if (secret)',
+      ),
+    ),
+    bug(
+      'compared-secret-replaced',
+      'init replaces a secret that the database compares',
+      edit('runtime-node/simulator/requests/recording/unused-secrets.ts', 'cells.some(namesRow)', 'false'),
+    ),
+  ],
+  'test/integration/self-restart.long.test.ts': [
+    bug(
+      'restart-changed-environment',
+      "a restart gets the environment that the user's file has changed",
+      edit('runtime-node/cli/cluster/restart.ts', '{ ...env, [HUNG', '{ ...process.env, [HUNG'),
+    ),
+    bug(
+      'restart-counts-signal-twice',
+      'a signal to all processes stops a restarted node at once',
+      edit('runtime-node/cli/shared/signals.ts', 'spareSignals = 1', 'spareSignals = 0'),
+    ),
+  ],
+};
