@@ -72,16 +72,18 @@ long.it('a sweep with a time reports the seeds that it ran, without a gap', asyn
   expect(inShards).toEqual({ code: 2, output: expect.stringContaining('need --seeds') });
 });
 
-long.it(
-  'a node may use the number of a snapshot again whose chunk a crash has lost',
-  async ({ onTestFinished }) => {
+for (const [title, name] of [
+  ['a node may use the number of a snapshot again whose chunk a crash has lost', 'lost-chunk'],
+  ['a listing beyond the limit of the client port is an error', 'cut-listing'],
+  ['a handle counts only the lease that it has got', 'two-live-handles'],
+] as const)
+  long.it(title, async ({ onTestFinished }) => {
     const { run, close } = await openWorkplace();
     onTestFinished(close);
 
     const printed = await run(
-      'wavetank sim --system wavetank:runtime --scenario traces/runtime/lost-chunk.json',
+      `wavetank sim --system wavetank:runtime --scenario traces/runtime/${name}.json`,
     );
 
     expect(printed).toEqual({ code: 0, output: expect.stringMatching(/^verdict +valid$/m) });
-  },
-);
+  });
