@@ -32,9 +32,10 @@ export function whyNotHosted({ entities, node }: NodeOptions, operation: Operati
 export function admitted(turn: Turn, operation: Operation): Operation | string {
   if (operation.type !== 'AskEntity' || operation.envelope !== undefined) return operation;
   const entity = entityNamed(turn.options.entities?.types, parseEntityKey(operation.key).name);
-  if (entity?.schema === undefined) return operation;
+  if (entity === undefined) return operation;
   const message = admitMessage(entity, operation.message);
   if (typeof message === 'string') return message;
+  if (entity.schema === undefined) return operation;
   if (!isEnabled(turn, 'sentDigests')) return { ...operation, message };
   return { ...operation, message, sentDigest: digestOfMessage(entity, operation.message) };
 }

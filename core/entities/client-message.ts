@@ -2,17 +2,20 @@
 
 import { equalBytes } from '../collections/equal-bytes.js';
 import { sha256 } from '../collections/sha256.js';
-import { decodeOrThrow } from '../data/codec.js';
+import { decodeOrThrow, isDefaultCodec } from '../data/codec.js';
 import { isDate } from '../data/date.js';
+import { utf8Text } from '../data/utf8.js';
 import type { Entity } from '../machine/entity.js';
 import { storedReason, textOf } from '../machine/error-text.js';
+import { FORGED_RESULT, hasResult } from '../machine/forged-results.js';
 import { describeIssues, validate } from '../machine/standard-schema.js';
 import { encodeWithin } from './encoding.js';
 
 /** The message as the entity's schema gives it, or why it is refused. Never throws. */
 export function admitMessage(entity: Entity, message: Uint8Array): Uint8Array | string {
   const { schema, codec, name } = entity;
-  if (schema === undefined) return message;
+  if (schema === undefined)
+    return isForged(entity, message) ? `"${name}" refuses the message: ${FORGED_RESULT}` : message;
   let reason: string;
   try {
     const checked = validate(schema, decodeOrThrow(codec, message, 'it'));
@@ -22,6 +25,19 @@ export function admitMessage(entity: Entity, message: Uint8Array): Uint8Array | 
     reason = textOf(error);
   }
   return storedReason(`the schema of "${name}" refuses the message: ${reason}`);
+}
+
+/** JSON can write the name of a field only with its letters or with escapes. So most messages need no decoding here. */
+const MAY_HAVE_RESULT = /"result"|\\u/;
+
+function isForged({ codec }: Entity, message: Uint8Array): boolean {
+  if (isDefaultCodec(codec) && !MAY_HAVE_RESULT.test(utf8Text(message) ?? '')) return false;
+  try {
+    return hasResult(decodeOrThrow(codec, message, 'it'));
+  } catch {
+    // The leader cannot decode it either, and fails the message.
+    return false;
+  }
 }
 
 /** 128 bits. */

@@ -11,6 +11,7 @@ import { entityKey } from '../operations/entity-command.js';
 import type { Value } from '../operations/key-value-command.js';
 import { problemWithEntityKey } from '../operations/validate-entity.js';
 import { encodeWithin } from './encoding.js';
+import type { Origin } from './input.js';
 import { messageId } from './message-ids.js';
 import { isOwnItem, type EntityEvent, type EntityTimer, type Outgoing } from './record.js';
 
@@ -50,6 +51,7 @@ export interface Surroundings {
   readonly isLimited: boolean;
   /** Whether effects may name their keys. False until the upgrade of the cluster is finalized. */
   readonly hasNamedKeys: boolean;
+  readonly origin: Origin;
 }
 
 /** A handler fails if it would make its outbox longer than this. Clients are refused much earlier. */
@@ -59,7 +61,7 @@ export const MAX_OUTBOX_BYTES: number = 16 << 20;
 export function contextOf(
   entity: Entity,
   asked: Asked,
-  { id, now, caller, clockMs, ids, isLimited, hasNamedKeys }: Surroundings,
+  { id, now, caller, origin, clockMs, ids, isLimited, hasNamedKeys }: Surroundings,
 ): HandlerContext<unknown, unknown, unknown> {
   const whileRunning =
     <Given extends unknown[]>(act: (...given: Given) => void) =>
@@ -109,6 +111,7 @@ export function contextOf(
   return {
     id,
     now,
+    origin,
     caller: caller === undefined ? undefined : (readValue(caller) as Caller),
     reply: whileRunning((value) => {
       if (asked.reply !== null) throw new Error('reply was called twice; write `return reply(…)`');

@@ -18,10 +18,11 @@ import { checkSize, encodeWithin, type Encoding } from './encoding.js';
 import { outboxAfterErasure } from './erasure.js';
 import { ASYNC_ERRORS } from './errors.js';
 import { isHandled, withHandled } from './handled.js';
-import type { EntityInput } from './input.js';
+import { originOf, type EntityInput } from './input.js';
 import { messageId } from './message-ids.js';
 import { isStopped, NO_ENTITY_RECORD, type EntityRecord, type EntityTimer, type Outgoing } from './record.js';
 import { runRulesOf } from './run-rules.js';
+import { checkShape } from './shape.js';
 import { keepReplay, WORKFLOW_HOST, workflowHostOf, takeReplay } from './workflow-host.js';
 
 /** The bytes that a timer counts towards `maxBytes`, besides its message and its name. */
@@ -212,10 +213,20 @@ function receive(entity: Entity, before: EntityRecord, input: EntityInput, outbo
   // `stored` is already a new copy. Workflows use the framework's own handler, so they skip the immer draft, which would double
   // the cost of a step.
   const stored = stateInRecord(entity, before) as object;
+  const shape = entity.isWorkflow || input.isBeforeShapes ? undefined : checkShape(entity, before, stored);
   const draft = entity.isWorkflow ? stored : drafts.createDraft(stored);
   const isLimited = !entity.isWorkflow || input.hasRows !== true;
   const { hasNamedKeys } = runRulesOf(input);
-  const context = contextOf(entity, asked, { id, now, caller, clockMs, ids, isLimited, hasNamedKeys });
+  const context = contextOf(entity, asked, {
+    id,
+    now,
+    caller,
+    origin: originOf(input),
+    clockMs,
+    ids,
+    isLimited,
+    hasNamedKeys,
+  });
   if (entity.isWorkflow)
     Object.assign(context, { [WORKFLOW_HOST]: workflowHostOf(entity, asked, before, input) });
   const returned: unknown = entity.receive(
@@ -253,6 +264,7 @@ function receive(entity: Entity, before: EntityRecord, input: EntityInput, outbo
     timer: timer?.number ?? 0,
     reply,
     error: '',
+    ...(shape && !destroys && { shape }),
     ...(envelope && { envelope }),
     ...(caller && { caller }),
     ...(outbox.length > 0 && { outbox }),

@@ -1,6 +1,6 @@
 /** The input of a handler for one message. */
 
-import type { AnyEntity } from '../machine/entity.js';
+import type { AnyEntity, HandlerContext } from '../machine/entity.js';
 import type { Envelope } from '../operations/entity-command.js';
 import type { EntityTimer } from './record.js';
 
@@ -10,6 +10,8 @@ export interface EntityInput {
   /** The timer that has fired, or where else the message comes from. Both are absent for a client's message. */
   readonly timer?: EntityTimer | undefined;
   readonly envelope?: Envelope | undefined;
+  /** For the simulator, which repeats the handler of a result without its envelope. */
+  readonly origin?: Origin;
   /** The verified client that sent the message, as `encodeCaller` encodes it. */
   readonly caller?: string | undefined;
   readonly wallMs: number;
@@ -28,6 +30,8 @@ export interface EntityInput {
   readonly isBeforeThirdRules?: boolean;
   /** True while the cluster lacks `namedKeys`: until the upgrade from release 0.5.0 is finalized. */
   readonly isBeforeFourthRules?: boolean;
+  /** True while the cluster lacks `entityShapes`: until the upgrade from release 0.7.0 is finalized. */
+  readonly isBeforeShapes?: boolean;
   /** The message is the result of a call that a workflow has stopped. */
   readonly isOfStoppedCall?: boolean;
   /** The hosted entity types. Their codecs decode the replies to this entity's calls. */
@@ -38,4 +42,16 @@ export interface EntityInput {
   readonly onWarning?: (text: string) => void;
   /** Called when a run goes on without its cached replay, so that its journal must be replayed before the next message. */
   readonly onReplayLost?: () => void;
+}
+
+export type Origin = NonNullable<HandlerContext<never, never>['origin']>;
+
+export function originOf({
+  origin,
+  timer,
+  envelope,
+}: Pick<EntityInput, 'origin' | 'timer' | 'envelope'>): Origin {
+  if (origin !== undefined) return origin;
+  if (envelope === undefined) return timer === undefined ? 'client' : 'self';
+  return envelope.kind === 'send' || envelope.kind === 'call' ? 'entity' : 'self';
 }

@@ -8,6 +8,8 @@ export interface EntityRecord {
   readonly version: number;
   /** Null until a message was handled without an error, and after `destroy`. */
   readonly state: Value;
+  /** The digest of the shape of that code's `initial` (`shape.ts`). Absent for a workflow, and before cluster version 9. */
+  readonly shape?: number;
   readonly timers: readonly EntityTimer[];
   /** How many timers were ever set. They are numbered from 1. */
   readonly timersSet: number;

@@ -32,7 +32,7 @@ export interface EntityDefinition<State, Message, Reply, Context = EntityContext
   readonly initial: State;
   /** Handles one message by changing the draft. It must be pure, and it cannot wait. If it throws, nothing changes. */
   receive(state: Draft<State>, message: Message, context: Context): void;
-  /** Validates the messages of clients. The handler gets the schema's output. Messages of timers and entities are not checked. */
+  /** Validates the messages of clients. The handler gets the schema's output. Messages of timers and entities are not checked. Without it, clients may send anything that has no field `result`. */
   readonly schema?: Schema<NoInfer<Message>>;
   /** Whether a client may send, read, subscribe or list. It must be pure. Without it, the permissions of the access file alone decide. */
   authorize?(caller: Caller | undefined, access: Access<NoInfer<State>, NoInfer<Message>>): boolean;
@@ -78,6 +78,8 @@ export interface EntityContext<Message, Reply> {
 
 /** The last argument of an entity's `receive`: its id, the time, and what it can do. All of that is committed with the new state. */
 export interface HandlerContext<Message, Reply, Event = never> extends EntityContext<Message, Reply> {
+  /** Who has made the message: `self` for a timer or the result of a call, and `entity` for a handler's `send` or `call`. A node always gives it. */
+  readonly origin?: 'client' | 'self' | 'entity';
   /** The sender of the message. Undefined for timers and entities, and in a cluster without an access file. */
   readonly caller?: Caller | undefined;
   /** Sets a timer. It replaces a timer of that name. */

@@ -1,6 +1,7 @@
 /** Calls a user's functions on the stored state. Whatever they throw becomes a refusal. */
 
 import type { Effect } from '../machine/effect.js';
+import { FORGED_RESULT, hasResult } from '../machine/forged-results.js';
 import { isPromise } from '../machine/promise.js';
 import { describeIssues, validate, type Schema } from '../machine/standard-schema.js';
 import { bytesOfAgenda, type Agenda, type Ask } from './agenda.js';
@@ -75,6 +76,9 @@ export function admitCommand(
   command: unknown,
   { version, isOwn = false, leader }: Pick<Call, 'version' | 'isOwn' | 'leader'>,
 ): unknown {
+  // No effect runs under an entry of release 0.5.0.
+  const isGuarded = !isOwn && leader !== undefined && code.schema === undefined && hasEffects(code);
+  if (isGuarded && hasResult(command)) throw new InvalidCommand(FORGED_RESULT);
   let current = command;
   let from = version;
   for (const next of versionsAfter(code, version)) {
@@ -86,15 +90,18 @@ export function admitCommand(
     current = migrateCommand(current, from);
     from = next.version;
   }
+  if (isGuarded && hasResult(current)) throw new InvalidCommand(FORGED_RESULT);
   if (code.schema === undefined || isOwn) return current;
   const checked = validate(code.schema, current);
   if (checked.issues === undefined) return checked.value;
   throw new InvalidCommand(`the command does not fit the schema: ${describeIssues(checked.issues)}`);
 }
 
+function hasEffects({ effects, previous }: Code): boolean {
+  return effects.length > 0 || (previous !== undefined && hasEffects(previous));
+}
+
 export interface Call extends Surroundings {
-  /** The command is of a timer or a result, which the schema does not check. */
-  readonly isOwn?: boolean;
   /** The version of the client, the timer or the call. */
   readonly version: number;
   readonly maxBytes: number;

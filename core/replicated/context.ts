@@ -30,12 +30,16 @@ export interface CommandContext<Command = unknown> extends Added<{
 }> {
   /** Milliseconds since 1970, as the clocks of a majority had reached them. Only `wavetank reset-clock` takes it back. */
   readonly now: number;
+  /** Who has made the command: `self` for a timer or the result of a call. A node always gives it. */
+  readonly origin?: 'client' | 'self';
   /** The sender of the command. Undefined for timers and results, and without an access file. */
   readonly caller?: Caller | undefined;
 }
 
 export interface Surroundings {
   readonly now: number;
+  /** The command is of a timer or a result, which the schema does not check. */
+  readonly isOwn?: boolean;
   /** Encoded. */
   readonly caller?: string | undefined;
   /** The cluster may still go back to release 0.6.0, so the agenda keeps its limit and its fields. */
@@ -60,10 +64,10 @@ export interface Asked {
 
 export function openContext(
   { version, effects }: { readonly version: number; readonly effects: readonly AnyEffect[] },
-  { now, caller, leader, hasOldAgenda = false }: Surroundings,
+  { now, caller, leader, isOwn = false, hasOldAgenda = false }: Surroundings,
 ): { readonly context: CommandContext; readonly asked: Asked } {
   const asked: Asked = { asks: [], agenda: leader?.agenda ?? EMPTY_AGENDA, readsCaller: false };
-  const { clockMs = 0, name: origin = '' } = leader ?? {};
+  const { clockMs = 0, name: keyPrefix = '' } = leader ?? {};
 
   function ask(what: Ask): void {
     if (leader === undefined)
@@ -109,7 +113,7 @@ export function openContext(
       type: 'Call',
       id: nextCallId(asked.agenda),
       to,
-      key: namedKey(effect, input, true) ?? `${origin}-${asked.agenda.asked}`,
+      key: namedKey(effect, input, true) ?? `${keyPrefix}-${asked.agenda.asked}`,
       input: encode(input, `the input of "${to}"`),
       version,
       ...(command && { command }),
@@ -130,19 +134,22 @@ export function openContext(
   const send = (effect: unknown, input: unknown): void => post(effect, input);
   // A program of release 0.5.0 may store, clone or compare its context. So it is a plain object that lists only `now`.
   const context = { now };
-  Object.defineProperty(context, ADDED, { value: { after, at, cancel, send, call, getCaller } });
+  Object.defineProperty(context, ADDED, { value: { after, at, cancel, send, call, getCaller, isOwn } });
   for (const [name, accessor] of ACCESSORS) Object.defineProperty(context, name, accessor);
   return { context, asked };
 }
 
 const ADDED = Symbol('added fields');
 const FUNCTIONS = ['after', 'at', 'cancel', 'send', 'call'] as const;
-type AddedFields = Readonly<Record<(typeof FUNCTIONS)[number] | 'getCaller', () => unknown>>;
+type AddedFields = Readonly<
+  Record<(typeof FUNCTIONS)[number] | 'getCaller', () => unknown> & { isOwn: boolean }
+>;
 
 /** All contexts share these. With accessors of its own, V8 would keep each context until the next full collection. */
 const ACCESSORS = [
   ...FUNCTIONS.map((name) => hidden(name, (added) => added[name])),
   hidden('caller', (added) => added.getCaller()),
+  hidden('origin', (added) => (added.isOwn ? 'self' : 'client')),
 ];
 
 /** A field that is not listed. If the user's code assigns to its name, that makes an ordinary field. */

@@ -52,6 +52,29 @@ export function mayLackVersions(code: Code, version: number): boolean {
   return code.previous === undefined ? code.version > version + 1 : mayLackVersions(code.previous, version);
 }
 
+/**
+ * Why a client's command must not run. It runs only if each conversion from its version is known: a definition that has dropped both
+ * `previous` and `migrateCommand` no longer says whether the commands have changed.
+ *
+ * @param version undefined if the client has named none.
+ */
+export function whyNotUnderstood(
+  code: Code,
+  agenda: Agenda,
+  version: number | undefined,
+): string | undefined {
+  if ((version ?? 1) >= code.version) return undefined;
+  if (version === undefined)
+    return `the service has version ${code.version}, so a command must name the version for which it was written: add "version": ${code.version} beside "command", or that of your older client`;
+  const oldest = versionsAfter(code, 0)[0] ?? code;
+  if (version < oldest.version - (oldest.migrateCommand === undefined ? 0 : 1))
+    return `the service has version ${code.version}, and cannot convert a command of version ${version}: upgrade the client, or give the definition its \`previous\` back`;
+  const { convertedBy = 0 } = agenda;
+  return whyNotConvertible(code, {
+    unconverted: { version, needs: convertedBy > version ? [convertedBy] : [] },
+  });
+}
+
 /** Why the command of a timer or a result must not run: the definition lacks a `migrateCommand` that it waits for. */
 export function whyNotConvertible(
   code: Code,

@@ -12,7 +12,7 @@ import type { Enter } from '../machine/supervision.js';
 import { lastWriterOf, newTimer, withAsk, withoutItem, type EffectCall, type Timer } from './agenda.js';
 import { runCommand, type Call, type Code, type Ran } from './code.js';
 import type { Contents } from './contents.js';
-import { whyNotConvertible } from './converting.js';
+import { whyNotConvertible, whyNotUnderstood } from './converting.js';
 import type { Ahead, Queued } from './lead.js';
 import { refused, type Refused } from './protocol.js';
 import { encodeAnswer, encodeBatch, whyNotRun, type Service } from './replica.js';
@@ -60,7 +60,7 @@ const REPLY_DROPPED = encodeAnswer({
 const KEYS_FULL = encodeAnswer(
   refused(
     'limitReached',
-    'the cluster has no room for another idempotency key: send the command later, or lower idempotencyKeyMs',
+    'the cluster has no room for another idempotency key: send the command later, or give the definition a lower idempotencyKeyMs',
   ),
 );
 
@@ -97,7 +97,9 @@ function beginRequest(decider: Decider, replica: Served, request: Queued): Handl
     last !== undefined && (last.number === known?.number || last.number === ofUser(request)?.number);
   const refusal = isRetry
     ? undefined
-    : (whyNotRun(replica, decider.index, request, last) ?? whyNotKey(decider, replica, request));
+    : (whyNotRun(replica, decider.index, request, last) ??
+      whyNotKey(decider, replica, request) ??
+      whyNotVersion(decider, replica, request));
   if (refusal !== undefined) return refusal;
   const outcomes = isRetry ? last.outcomes : '';
   const place = (JSON.parse(`[${outcomes}]`) as readonly unknown[]).length;
@@ -118,7 +120,12 @@ function whyNotKey(
 ): string | undefined {
   if (known?.id.startsWith(KEY_PREFIX) !== true) return undefined;
   if (valueIn(keys.table, known.id) !== undefined) return REPLY_DROPPED;
-  return heading.keyMs !== undefined && keys.table.bytes > heading.maxKeyBytes ? KEYS_FULL : undefined;
+  return keys.table.bytes > heading.maxKeyBytes ? KEYS_FULL : undefined;
+}
+
+function whyNotVersion({ code }: Decider, { service }: Served, { version }: Queued): string | undefined {
+  const reason = whyNotUnderstood(code, service.agenda, version);
+  return reason && encodeAnswer(refused('invalidInput', reason));
 }
 
 function answerOf({ index, node }: Decider, { isBatch }: Queued, outcomes: string): string {

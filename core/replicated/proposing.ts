@@ -56,6 +56,7 @@ import { shapeOf } from './shape.js';
 import type { Work } from './state.js';
 import { valueIn } from './table.js';
 import { runLimited, tooSlow } from './time-limits.js';
+import { DEFAULT_KEY_MS } from './used-keys.js';
 
 /** What a waiting request counts besides its text. */
 const REQUEST_BYTES = 512;
@@ -223,7 +224,8 @@ function deciderOf(work: Work, tip: Replica, clock: Clock): Decider {
       .join('-'),
     maxSessionBytes,
     maxKeyBytes,
-    keyMs: code.idempotencyKeyMs,
+    // The default costs bytes in each entry, and matters only for keys that are in the table.
+    keyMs: code.idempotencyKeyMs ?? (tip.service?.keys.table.rows.size ? DEFAULT_KEY_MS : undefined),
     ...(tip.service === undefined && { shape: shapeOf(code) }),
   };
   const { node, isForDebugger } = work;

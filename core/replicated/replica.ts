@@ -19,7 +19,7 @@ import type { Surroundings } from './context.js';
 import { refused, retry, type Answer, type Request, type Session } from './protocol.js';
 import { changeRoster, nodeOf, type RosterChange, type RosterMember } from './roster.js';
 import { lastRequestOf, remember, type LastRequest, type Sessions } from './sessions.js';
-import type { Shape } from './shape.js';
+import type { Shape } from '../machine/shape.js';
 import { EMPTY_TABLE, type Table } from './table.js';
 import { KEY_PREFIX, type UsedKeys } from './used-keys.js';
 
@@ -43,7 +43,7 @@ export interface Replica {
 export interface Service {
   /** The time in which the cluster had a leader, as far as entries have told it. */
   readonly clockMs: number;
-  /** The cluster has run commands as release 0.5.0 does. It keeps a longer time limit, and another shape only gets a warning. */
+  /** The cluster has run commands as release 0.5.0 does. It keeps a longer time limit. */
   readonly isLenient: boolean;
   readonly shape: Shape;
   readonly agenda: Agenda;

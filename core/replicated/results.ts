@@ -15,7 +15,7 @@ import { bytesOfEdit, patched, type Edit, type Patch } from './patch.js';
 import type { Session } from './protocol.js';
 import { applyProposal, type Applier, type Replica, type Result, type Service } from './replica.js';
 import { lastRequestOf, remember } from './sessions.js';
-import type { Shape } from './shape.js';
+import type { Shape } from '../machine/shape.js';
 import { EMPTY_TABLE, rowsOf, withRow, type Table } from './table.js';
 import { KEY_PREFIX, withoutEnded, type KeyLimits } from './used-keys.js';
 

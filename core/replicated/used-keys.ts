@@ -19,7 +19,7 @@ export interface UsedKeys {
 
 export interface KeyLimits {
   readonly maxKeyBytes: number;
-  /** If the definition states it, a full table refuses new keys. Otherwise the oldest go, because release 0.5.0 refused none. */
+  /** A full table refuses new keys. Only an entry of a release before 0.8.0 lacks this time while there are keys, and the oldest then go instead. */
   readonly keyMs?: number | undefined;
 }
 

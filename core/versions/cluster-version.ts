@@ -162,6 +162,8 @@ export const CLUSTER_VERSIONS = {
       'comparedStates',
       // A state and its blocks of old versions say whether `hotRevisions` has ever had another value than 1.
       'ownBlocks',
+      // The record of an entity has the digest of the shape of `initial`.
+      'entityShapes',
     ],
   },
 } as const;

@@ -10,7 +10,6 @@ import type { Refused } from '../../core/replicated/protocol.js';
 import { bytesOfState } from '../../core/replicated/replica.js';
 import { roomOf, type Room } from '../../core/replicated/room.js';
 import { nodeOf } from '../../core/replicated/roster.js';
-import { problemWithShape, type Shape } from '../../core/replicated/shape.js';
 import type { ReplicatedState } from '../../core/replicated/state.js';
 import { healthFamilies, reportOfHealth, warningsOfHealth, type HealthReport } from '../host/node-health.js';
 import { gauge, type MetricFamily } from '../support/exposition.js';
@@ -96,8 +95,6 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
   const loggedAt = new Map<string, number>();
   const said = { leader: NO_NODE, version: 0 };
   let ownRefusal: Lead['ownRefusal'];
-  let shape: Shape | undefined;
-  let droppedEarly: number | undefined;
   let clocks = { at: 0, event: '' };
   const report: Report = (level, event, text) => {
     if (performance.now() - (loggedAt.get(event) ?? -Infinity) < REPEAT_MS) return;
@@ -132,9 +129,6 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
     const waiting = replica.version === said.version ? undefined : warningOfAgenda(code, replica);
     if (waiting !== undefined) report('warn', 'old-commands-wait', waiting);
     said.version = replica.version;
-    const otherShape = replica.service?.shape === shape ? undefined : problemWithShape(code, replica);
-    if (otherShape !== undefined) report('warn', 'other-shape', otherShape);
-    shape = replica.service?.shape;
     if (state.lead?.ownRefusal !== undefined && state.lead.ownRefusal !== ownRefusal)
       report(
         'error',
@@ -142,13 +136,6 @@ export function createHealthLog(code: Code, log: Log): (state: ReplicatedState) 
         `the command of a timer or a result was refused, and is tried again: ${(JSON.parse(state.lead.ownRefusal.outcome) as Refused).reason}`,
       );
     ownRefusal = state.lead?.ownRefusal;
-    if ((replica.service?.keys.droppedEarly ?? 0) > (droppedEarly ?? Infinity))
-      report(
-        'warn',
-        'keys-dropped-early',
-        'the room for idempotency keys is full, so the oldest last less than 24 hours, and a late retry would run again. Give the definition an `idempotencyKeyMs`',
-      );
-    droppedEarly = replica.service?.keys.droppedEarly;
   };
 }
 

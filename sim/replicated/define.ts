@@ -117,6 +117,7 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
     clients: {
       ask: (_client, _number, below) => ({
         command: drawCommand(definition, definition.initial, below(SEEDS, 0)),
+        version: code.version,
       }),
       settles: ({ type }) => type !== 'Retry',
     },

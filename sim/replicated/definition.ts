@@ -54,7 +54,7 @@ export interface ReplicatedDefinition<State, Command, Reply, Reads, Input = neve
   ): Reply;
   /** Pure functions of the state. They are linearizable, and write nothing to the log. */
   readonly reads?: Reads & ReadsOf<NoInfer<State>>;
-  /** Validates commands. Clients may send the schema's `Input`, and `apply` gets its output. */
+  /** Validates commands. Clients may send the schema's `Input`, and `apply` gets its output. Without it, a service with `effects` refuses a client's command that has a field `result`. */
   readonly schema?: Schema<Command> & {
     readonly '~standard': { readonly types?: { readonly input: Input } | undefined };
   };
@@ -62,7 +62,7 @@ export interface ReplicatedDefinition<State, Command, Reply, Reads, Input = neve
   readonly effects?: readonly AnyEffect[];
   /**
    * The minimum time for which a command with a repeated idempotency key does not run again; at most a year. If the room for keys is
-   * full, new ones are refused. By default a key lasts 24 hours, but the oldest then go early, with a warning in the log.
+   * full, new ones are refused. Default 24 hours.
    */
   readonly idempotencyKeyMs?: number;
   /** The limit of the encoded state, with its timers and open calls. Default and maximum: 256 MiB. */

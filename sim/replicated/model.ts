@@ -6,7 +6,7 @@
 import { readValue, writeValue } from '../../core/data/tagged-json.js';
 import { admitCommand, encodeDone, runMigration } from '../../core/replicated/code.js';
 import { openContents, type Contents, type OpenState } from '../../core/replicated/contents.js';
-import { openContext } from '../../core/replicated/context.js';
+import { openContext, type CommandContext } from '../../core/replicated/context.js';
 import { NotStorable } from '../../core/replicated/limits.js';
 import type { Outcome, ReadRequest } from '../../core/replicated/protocol.js';
 import type { Applied } from '../../core/replicated/replica.js';
@@ -121,7 +121,7 @@ export function followCall(code: TestedCode, before: OpenState, call: Applied): 
     attempt(what, state, (copy) =>
       call.type === 'Migration'
         ? [code.migrate(copy, call.from), undefined]
-        : [copy, code.apply(copy, commandOf(code, call), openContext(code, call).context)],
+        : [copy, code.apply(copy, commandOf(code, call), contextOf(code, call))],
     );
   const expected = run(before);
   if (call.type === 'Migration' && call.after === call.before)
@@ -172,9 +172,7 @@ export function checkNothingLost(state: OpenState, seen: string): void {
 /** What the command throws by itself on the stored state; undefined if it does not. */
 export function thrownBy(code: TestedCode, call: AppliedCommand): { readonly thrown: unknown } | undefined {
   try {
-    withoutOutside(() =>
-      code.apply(openContents(call.before), commandOf(code, call), openContext(code, call).context),
-    );
+    withoutOutside(() => code.apply(openContents(call.before), commandOf(code, call), contextOf(code, call)));
     return undefined;
   } catch (thrown) {
     return thrown instanceof ImpureCall || thrown instanceof NotStorable ? undefined : { thrown };
@@ -183,6 +181,10 @@ export function thrownBy(code: TestedCode, call: AppliedCommand): { readonly thr
 
 export function doneOf(outcome: Outcome): string | undefined {
   return outcome.type === 'Done' ? encodeDone(outcome.value, Infinity) : undefined;
+}
+
+function contextOf(code: TestedCode, call: AppliedCommand): CommandContext {
+  return openContext(code, { ...call, isOwn: call.ends !== undefined }).context;
 }
 
 export function commandOf(

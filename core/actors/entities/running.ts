@@ -361,6 +361,7 @@ function inputOf(
     isBeforeRunRules: !isEnabled(turn, 'recordedInputs'),
     isBeforeThirdRules: !isEnabled(turn, 'keysFromInputs'),
     isBeforeFourthRules: !isEnabled(turn, 'namedKeys'),
+    isBeforeShapes: !isEnabled(turn, 'entityShapes'),
     types,
     onThrown,
     onWarning: (text) => onWarning?.(place.key, text),

@@ -145,6 +145,7 @@ export const ENTITY_RECORD = hotMessage<Omit<EntityRecord, 'journal'>>('EntityRe
   failure: optional(text(18)), // Why a workflow run has failed, or why the handler failed on a result that the outbox keeps.
   rows: optionalPart(19, ROW_COUNTS),
   follows: explicitUnsigned(20), // The revision before this one, if revisions have jumped.
+  shape: optional(unsigned(21, positive)), // The digest of the shape of `initial` in the code that wrote the state.
 });
 
 /** The value of the row that an entity keeps for an idempotency key. */

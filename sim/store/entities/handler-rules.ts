@@ -87,7 +87,7 @@ export function createHandlerRules(
     const outbox = codesOf(key).some((code) => hasOldMessages(code, stored))
       ? kept.map((item) => ({ ...item, next: stored.outbox?.find(({ id }) => id === item.id)?.next ?? null }))
       : kept;
-    const { version, state, timers, timersSet, journal } = stored;
+    const { version, state, timers, timersSet, journal, shape } = stored;
     const before = {
       ...NO_ENTITY_RECORD,
       version,
@@ -97,6 +97,7 @@ export function createHandlerRules(
       now: stored.now,
       outbox,
       ...(journal && { journal }),
+      ...(shape && { shape }),
     };
     const isSent = envelope?.kind === 'call' || envelope?.kind === 'send';
     const answered = isSent ? undefined : stored.outbox?.find(({ id }) => id === envelope?.id);
@@ -109,6 +110,7 @@ export function createHandlerRules(
       clockMs: record.timers.find(({ number }) => number > before.timersSet)?.setAtMs ?? 0,
       timer: before.timers.find(({ number }) => number === record.timer),
       envelope: isSent ? envelope : undefined,
+      ...(envelope !== undefined && !isSent && { origin: 'self' as const }),
       isOfStoppedCall: answered !== undefined && isStopped(answered),
       hasRows: true,
       ids: idsOf(stored, record),

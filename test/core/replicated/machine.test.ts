@@ -283,7 +283,7 @@ describe.each(FORMATS)('a new version in a log of %s', (_, open) => {
     expect(cluster.ask({ command: ['a', 1] })).toEqual(done(1));
 
     roll(cluster, ALL, defineReplicated({ ...second, previous: map, version: 3 }));
-    expect(cluster.ask({ command: ['a', 1] })).toEqual(done(101));
+    expect(cluster.ask({ command: ['a', 1], version: 3 })).toEqual(done(101));
   });
 });
 

@@ -262,15 +262,17 @@ describe('the upgrade from release 0.5.0', () => {
     expect([cluster.ask(keyed)?.type, cluster.ask(keyed)]).toEqual(['Retry', done(1)]);
   });
 
-  it('leaves a longer time limit, and lets another shape start', () => {
+  it('leaves a longer time limit, but lets no other shape start', () => {
     const cluster = pending();
     cluster.ask(keyed);
     cluster.begin({ host: { clusterVersion: 7 } });
     cluster.run(2_000);
-    restart(cluster, ALL, defineReplicated({ name: 'map', initial: { more: 0 }, apply: () => 0 }));
+    const changed = defineReplicated({ name: 'map', initial: { more: 0 }, apply: () => 0 });
+    restart(cluster, ALL);
     cluster.interrupted = { interruptions: { commands: 0, slowCommand: 0 } };
 
     expect(cluster.ask({ command: 1 })).toMatchObject({ reason: expect.stringContaining('within 30000 ms') });
+    expect(() => cluster.start(2, changed)).toThrow('more is new');
   });
 });
 
@@ -308,14 +310,17 @@ describe('an idempotency key whose reply was dropped', () => {
     expect(cluster.state(1).replica?.service?.keys.table.bytes).toBeLessThan(200);
   });
 
-  it('makes room for new keys if no time is stated', () => {
+  it('is not forgotten for a new key if no time is stated', () => {
     const cluster = finalizedCluster(map, SMALL);
     const answers = Array.from({ length: 30 }, (_, key) => send(cluster, key));
     const { table, droppedEarly } = defined(cluster.state(1).replica?.service).keys;
 
-    expect([answers.at(-1), send(cluster, 22)]).toMatchObject([done(30), { isOutcomeUnknown: true }]);
-    expect(table.bytes).toBeLessThan(600);
-    expect(droppedEarly).toBeGreaterThan(0);
+    expect([answers.at(-1), send(cluster, 0)]).toMatchObject([
+      { reason: expect.stringContaining('a lower idempotencyKeyMs') },
+      { isOutcomeUnknown: true },
+    ]);
+    expect(table.bytes).toBeLessThan(1_000);
+    expect(droppedEarly).toBe(0);
   });
 });
 
@@ -368,7 +373,7 @@ describe('a migration in batches', () => {
 
   it('lets reads go on and commands wait, and survives the restart of a follower', () => {
     const { cluster, second, follower } = halfMigrated();
-    const answer = cluster.begin({ command: ['new', 1] });
+    const answer = cluster.begin({ command: ['new', 1], version: 1 });
     cluster.start(follower, second);
 
     expect([cluster.ask({ read: 'keys' }), answer()]).toEqual([done(KEYS), undefined]);

@@ -64,9 +64,13 @@ const thirdAlone = versionOf(3);
 function open(clusterVersion: 6 | 7 | 8 = 8) {
   const more = { host: hostAt(clusterVersion) };
   const cluster = handCluster(first, { snapshotAfterBytes: 1, partBytes: 100 }, 3, {}, more);
+  /** As a client of the version that the cluster runs. */
+  const send = (command: object) =>
+    cluster.ask({ command, version: cluster.state(cluster.leader()).replica?.version ?? 1 });
   return {
     ...cluster,
-    set: (set: string, name?: string) => cluster.ask({ command: { set, command: { amount: 7 }, name } }),
+    send,
+    set: (set: string, name?: string) => send({ set, command: { amount: 7 }, name }),
     deploy(...systems: unknown[]) {
       for (const system of systems) {
         restart(cluster, ALL, system);
@@ -103,7 +107,7 @@ describe('a timer', () => {
     for (const name of [undefined, 'kept', 'cancelled']) cluster.set('timer', name);
 
     cluster.deploy(...systems);
-    cluster.ask({ command: { cancel: 'cancelled' } });
+    cluster.send({ cancel: 'cancelled' });
 
     expect(cluster.warnings(systems.at(-1))).toEqual([]);
     expect(booked(cluster)).toEqual([{ cents: 700 }, { cents: 700 }]);

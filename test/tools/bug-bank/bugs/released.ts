@@ -36,6 +36,4 @@ export const RELEASED: Readonly<Record<string, readonly Bug[]>> = {
       edit('runtime-node/http/client-port.ts', 'asked.maxParsedBytes === undefined', 'true'),
     ),
   ],
-  'test/core/entities/named-keys.test.ts': [
-  ],
 };

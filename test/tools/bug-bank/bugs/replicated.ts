@@ -229,7 +229,7 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-shape-unchecked',
       'another shape starts without a version',
-      edit('core/replicated/shape.ts', 'changes.length === 0', 'true'),
+      edit('core/machine/shape.ts', 'changes.length === 0', 'true'),
     ),
     bug(
       'replicated-command-in-migration',
