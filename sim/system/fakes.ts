@@ -64,6 +64,8 @@ export interface Fakes {
   /** Returns true for the last failing attempt of a long outage. The next attempt should then come after all deadlines. */
   attempt(attempt: FakeAttempt): boolean;
   stateOf(name: string): unknown;
+  /** The present state of each fake, by its name. Later attempts do not change it. */
+  states(): ReadonlyMap<string, unknown>;
   /** Whether no attempt is on its way to a fake. */
   isQuiet(): boolean;
 }
@@ -92,7 +94,9 @@ export function createFakes(effects: readonly Effect[], around: FakeSurroundings
   const stream = streamOf(around.seed, 'effects');
   // The state of each fake. Every run copies the initial state, because the copy-on-write drafts do not protect a `Date` in it
   // from changes.
-  const states = new Map(effects.map(({ name, fake }) => [name, thawedCopy(fake.initial)]));
+  let states: ReadonlyMap<string, unknown> = new Map(
+    effects.map(({ name, fake }) => [name, thawedCopy(fake.initial)]),
+  );
   const calls = new Map<string, { readonly number: number; attempts: number }>();
   let underWay = 0;
 
@@ -119,7 +123,7 @@ export function createFakes(effects: readonly Effect[], around: FakeSurroundings
       throw new PropertyBroken(around.properties.succeeds, `the fake of "${name}" ${RETURNS_A_PROMISE}`);
     const outcome = stored(result);
     const shown = outcome instanceof Uint8Array ? outcome : outcome.reason;
-    states.set(name, drafts.finishDraft(draft));
+    states = new Map(states).set(name, drafts.finishDraft(draft));
     around.narrator?.received(attempt, before, states.get(name), shown, again);
     around.changed(
       `${name} gets ${utf8Text(input)} with the key …${key.slice(-KEY_SHOWN)} -> ${typeof shown === 'string' ? shown : utf8Text(shown)}`,
@@ -162,6 +166,7 @@ export function createFakes(effects: readonly Effect[], around: FakeSurroundings
 
   return {
     stateOf: (name) => states.get(name),
+    states: () => states,
     isQuiet: () => underWay === 0,
     attempt(attempt) {
       const { effect: name, key } = attempt;

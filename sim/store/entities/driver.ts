@@ -24,6 +24,7 @@ import { createAsks } from './load.js';
 import { createDeadlines } from './deadlines.js';
 import { createEffectCalls, MAX_FAILURES } from './effect-calls.js';
 import { createEntityRules, type EntityRuleSettings } from './rules.js';
+import { createShortRestore } from './short-restore.js';
 import type { EntityScenario } from './scenario.js';
 import type { HandlerAnswer, HandlerRequest, Handlers, HandlerStep } from './without-cluster.js';
 
@@ -88,6 +89,7 @@ export function beginWithoutCluster(
   let commits: Commit[] = [];
   let backup: readonly Commit[] = [];
   let restores = 0;
+  const shortRestore = createShortRestore(scenario.settings.restoreFrom);
   let isDeployed = false;
   /** By the key of a workflow: the time from which it runs code with an injected bug. */
   const bugs = new Map<string, number>();
@@ -169,6 +171,13 @@ export function beginWithoutCluster(
     busy += 1;
     later(ms, () => {
       if (since !== restores) return void (busy -= 1);
+      if (message.action === undefined && shortRestore.takesBackup())
+        ask(
+          world,
+          nodeId(1),
+          requestOf({ key: message.key, message: NO_BYTES, action: 'back up' }),
+          () => undefined,
+        );
       ask(world, nodeId(1), requestOf(message), (reason) => {
         busy -= 1;
         if (since === restores) then(reason);
@@ -261,6 +270,9 @@ export function beginWithoutCluster(
       else if (item.id === record.envelope?.id) handleKept(key, item.id, 0);
     }
     for (const item of added) post(key, item);
+    const isOfClient = record.timer === 0 && record.envelope === undefined;
+    if (!isOfClient && added.some(({ kind }) => kind === 'effect') && shortRestore.restores())
+      perform('restore', key);
   }
 
   return {

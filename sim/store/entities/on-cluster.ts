@@ -148,7 +148,11 @@ export function beginOnCluster(
       checkRestores(
         run,
         rules.histories,
-        rules.operator.isDisturbed() ? { versions, options: {} } : settings,
+        {
+          versions,
+          options: rules.operator.isDisturbed() ? {} : settings.options,
+          outsideAt: rules.outsideAt,
+        },
         !isTimeForgotten,
       ),
   };

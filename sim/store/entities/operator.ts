@@ -3,7 +3,7 @@
  *
  * Most actions may legitimately break the user's properties: for example, a terminated run does not clean up. We say that they
  * **disturb** the application. After the first such action, only Wavetank's own guarantees are checked. A message that is lost,
- * or that leaves its run unchanged, disturbs nothing.
+ * or that leaves its run unchanged, disturbs nothing. A restore disturbs only until its lost calls are made again (`lost-calls.ts`).
  */
 
 import { dataCodec } from '../../../core/data/codec.js';
@@ -31,6 +31,7 @@ export interface OperatorHost {
   /** Sends a message to a workflow without delay. It may be lost. @returns the id of the message's envelope. */
   command(key: string, message: Uint8Array): string;
   perform(type: HostAction, key: string): void;
+  hasLostCalls(): boolean;
 }
 
 export interface Operator {
@@ -64,7 +65,7 @@ interface PlannedRun {
   messages: number;
 }
 
-const HARMLESS: readonly ActionType[] = ['back up', 'deploy', 'transfer leadership'];
+const HARMLESS: readonly ActionType[] = ['back up', 'restore', 'deploy', 'transfer leadership'];
 /**
  * Once the operator has interfered, a workflow is terminated after this number of messages, because a parent may restart a
  * terminated child for ever.
@@ -77,8 +78,10 @@ export function createOperator(actions: readonly OperatorAction[], host: Operato
   const ids = new Map<string, number>();
   const counts: Record<string, number> = {};
   const commands = new Set<string>();
-  let isDisturbed = false;
+  let hasInterfered = false;
   let sent = 0;
+  const hasGivenUp = (): boolean => sent > MAX_MESSAGES_SENT;
+  const isDisturbed = (): boolean => hasInterfered || hasGivenUp() || host.hasLostCalls();
 
   function runOf(key: string): PlannedRun {
     const known = runs.get(key);
@@ -95,7 +98,7 @@ export function createOperator(actions: readonly OperatorAction[], host: Operato
   function take(type: ActionType, key: string): void {
     counts[type] = (counts[type] ?? 0) + 1;
     if (isMessage(type)) return void commands.add(host.command(key, dataCodec().encode(MESSAGES[type])));
-    isDisturbed ||= !HARMLESS.includes(type);
+    hasInterfered ||= !HARMLESS.includes(type);
     host.perform(type, key);
   }
 
@@ -111,24 +114,24 @@ export function createOperator(actions: readonly OperatorAction[], host: Operato
 
   return {
     changesLeader: (key) => runs.get(key)?.changesLeader === true,
-    isDisturbed: () => isDisturbed,
-    hasGivenUp: () => sent > MAX_MESSAGES_SENT,
+    isDisturbed,
+    hasGivenUp,
     counts: () => counts,
     notice(before, { envelope, state }) {
       const isOwn = envelope?.kind === 'send' && envelope.from === '' && commands.has(envelope.id);
-      isDisturbed ||= isOwn && !valuesEqual(before.state, state);
+      hasInterfered ||= isOwn && !valuesEqual(before.state, state);
     },
     terminate: (key) => take('terminate', key),
     refused: (key) => goOn(key, true),
     sent({ kind, to }) {
-      if (isDisturbed) sent += 1;
+      if (isDisturbed()) sent += 1;
       if (actions.length > 0 && kind !== 'effect' && !runs.has(to)) goOn(to, false);
     },
     handled(key, status) {
       if (actions.length === 0) return;
       const run = runOf(key);
       run.messages += 1;
-      if (isDisturbed && status === 'running' && run.messages % MAX_MESSAGES_OF_RUN === 0)
+      if (isDisturbed() && status === 'running' && run.messages % MAX_MESSAGES_OF_RUN === 0)
         take('terminate', key);
       else goOn(key, status !== undefined && status !== 'running');
     },

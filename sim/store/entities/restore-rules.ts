@@ -19,6 +19,7 @@ import { CheckRunner } from '../../system/check-runner.js';
 import { createApplication, worldChecksIn, type WorldProperties } from './application.js';
 import type { Commit } from './commits.js';
 import type { Histories } from './histories.js';
+import type { LostCalls } from './lost-calls.js';
 import { sentBy } from './mail-rules.js';
 
 export const CONSISTENT = 'a restore loses and repeats no message between entities';
@@ -33,6 +34,7 @@ export interface RestoreSettings {
   /** The entities of each version of the nodes, the oldest first. */
   readonly versions: readonly (readonly Entity[])[];
   readonly options: { readonly always?: WorldProperties };
+  readonly outsideAt: LostCalls['outsideAt'];
 }
 
 export interface RestoreRules {
@@ -51,26 +53,29 @@ type Cut = ReadonlyMap<string, Commit>;
 
 export function createRestoreRules(
   histories: Histories,
-  { versions, options: { always = {} } }: RestoreSettings,
+  { versions, options: { always = {} }, outsideAt }: RestoreSettings,
   reach: (feature: string) => void,
 ): RestoreRules {
   const messages = messagesIn(histories);
 
   /**
-   * Checks the user's `always` properties on the restored entities. A property that reads the state of a fake service is skipped,
-   * because outside services are not restored.
+   * Checks the user's `always` properties on the restored entities. They see the fakes of the backup's time, unless those had
+   * got a call that the backup lacks (`lost-calls.ts`). Then a property that reads a fake cannot be judged.
    */
   function checkProperties(cut: Cut, isQuiet: boolean): void {
-    let usesFake = false;
-    const application = createApplication(versions.at(-1) ?? [], () => void (usesFake = true));
+    const outside = outsideAt(cut);
+    let lacksFake = false;
+    const application = createApplication(versions.at(-1) ?? [], (name) =>
+      outside === undefined ? void (lacksFake = true) : outside.states.get(name),
+    );
     for (const [key, { record }] of cut) application.committed(histories.codeOf(key, record), key, record);
     const hasTimers = [...cut.values()].some(({ record }) => record.timers.length > 0);
     for (const check of worldChecksIn('always', always)) {
-      usesFake = false;
+      lacksFake = false;
       try {
-        new CheckRunner().demand([check], application.view(isQuiet, hasTimers));
+        new CheckRunner().demand([check], application.view(isQuiet && outside?.isQuiet !== false, hasTimers));
       } catch (error) {
-        if (!usesFake) throw error;
+        if (!lacksFake) throw error;
       }
     }
   }

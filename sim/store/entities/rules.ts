@@ -18,7 +18,7 @@ import { LIVENESS } from '../../system/stall.js';
 import type { RunContext, Verdict } from '../../system/system.js';
 import { failureBy, PropertyBroken, type Failure } from '../../world/state.js';
 import { createAnswerRules, type AnswerRules } from './answer-rules.js';
-import { createApplication, worldChecksIn, type WorldChecks } from './application.js';
+import { createApplication, worldChecksIn, type Application, type WorldChecks } from './application.js';
 import { createCallerRules, type CallerRules } from './caller-rules.js';
 import { createCallers, type Callers } from './callers.js';
 import type { Commit } from './commits.js';
@@ -27,6 +27,7 @@ import { createHandlerRules, type HandlerRules, type HandlerSettings } from './h
 import { invariantsOf, PURE, showStep, SUCCEEDS } from './handlers.js';
 import { createHistories, STEPS_SHOWN, type Histories } from './histories.js';
 import { createKeyWarnings } from './key-warnings.js';
+import { createLostCalls, type LostCalls } from './lost-calls.js';
 import { createMailRules, sentBy, type MailRules } from './mail-rules.js';
 import { createNarrator } from './narrator.js';
 import { createOperator, type HostAction, type Operator } from './operator.js';
@@ -55,6 +56,7 @@ export interface EntityRules {
   readonly histories: Histories;
   readonly answers: AnswerRules;
   readonly operator: Pick<Operator, 'isDisturbed' | 'hasGivenUp' | 'terminate'>;
+  readonly outsideAt: LostCalls['outsideAt'];
   readonly line: MailRules['line'];
   readonly callers: Callers;
   readonly refused: CallerRules['refused'];
@@ -108,6 +110,7 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
   const operator = createOperator(settings.actions, {
     command: (key, message) => command(key, message, true),
     perform: settings.perform,
+    hasLostCalls: () => lostCalls.hasSome(),
   });
   const isDisturbed = (): boolean => operator.isDisturbed();
   const handlers = createHandlerRules(settings, histories, isDisturbed, runner, (again) =>
@@ -142,7 +145,10 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
     reach: (feature) => context.reach(feature),
     changed: noteStep,
   });
-  const application = createApplication(versions.at(-1) ?? [], (name) => fakes.stateOf(name));
+  const lostCalls = createLostCalls(histories, fakes);
+  const newApplication = (): Application =>
+    createApplication(versions.at(-1) ?? [], (name) => fakes.stateOf(name));
+  let application = newApplication();
   const isQuiet = (): boolean => mail.isQuiet() && fakes.isQuiet();
 
   function noteStep(step: Commit | string): void {
@@ -182,6 +188,7 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
     answers,
     operator,
     callers,
+    outsideAt: (cut) => lostCalls.outsideAt(cut),
     line: (from, to) => mail.line(from, to),
     unfinished,
     refused(asked, reason) {
@@ -211,19 +218,24 @@ export function createEntityRules(settings: EntityRuleSettings, context: RunCont
     restore(commits) {
       histories.clear();
       laws.forget();
+      lostCalls.restored(commits.length);
+      application = newApplication();
       mail = createMailRules();
       timers = createTimerRules(settings, () => context.nowUs());
       for (const commit of commits) {
         const before = histories.add(commit);
         const item = mail.committed(commit, before);
         if (hasRunHandler(commit.record) || commit.isErasure === true) timers.committed(commit, before);
-        if (codeOf(commit.key, commit.record).isWorkflow) laws.replay(commit, before, item);
+        const code = codeOf(commit.key, commit.record);
+        if (hasRunHandler(commit.record)) application.committed(code, commit.key, commit.record);
+        if (code.isWorkflow) laws.replay(commit, before, item);
       }
     },
     committed(commit) {
       const { key, record, isErasure = false } = commit;
       if (histories.codesOf(key).length === 0) throw new PropertyBroken(SUCCEEDS, record.error);
       const before = histories.add(commit);
+      lostCalls.committed(commit);
       operator.notice(before, record);
       const hasMessage = hasRunHandler(record);
       if (hasMessage || record.failure !== undefined) narrator?.handled(key, before, record);

@@ -34,6 +34,7 @@ export interface EntitySettings extends KeyValueSettings {
   readonly withoutCluster?: boolean;
   readonly versionsBack?: number;
   readonly operator?: readonly OperatorAction[];
+  readonly restoreFrom?: number;
   readonly full?: Fullness;
 }
 
@@ -72,9 +73,13 @@ const shapes: SystemRules = {
         1,
       ),
       operator: ACTIONS,
+      restoreFrom: count(
+        'Without the cluster: from this timer, result or message between entities on, the first that calls an effect is undone by a restore.',
+        1,
+      ),
       full: FULLNESS,
     },
-    optional: [...(ours.optional ?? []), 'withoutCluster', 'versionsBack', 'operator', 'full'],
+    optional: [...(ours.optional ?? []), 'withoutCluster', 'versionsBack', 'operator', 'restoreFrom', 'full'],
   },
 };
 
@@ -125,6 +130,7 @@ export interface EntityShape {
   readonly earlierVersions?: number;
   readonly operations?: number | undefined;
   readonly workflows: readonly string[];
+  readonly hasEffects?: boolean;
   /** Whether an operator acts on the workflows. By default the seed decides. */
   readonly isOperated?: boolean;
 }
@@ -245,6 +251,8 @@ export function stormWithoutCluster(shape: EntityShape, seed: number): EntitySce
   // The operator acts on the first workflow runs, and little is checked after that, so fewer operations suffice.
   const operations = (shape.operations ?? OPERATIONS) * (operated.operator ? 1 : pick('length', [2, 5, 10]));
   const operationsPerClient = Math.ceil(operations / clients);
+  const isRestored =
+    shape.hasEffects === true && !operated.operator && pick('restored', [false, false, true]);
   const { linger: _, ...plain } = storm;
   const { backups: __, full: ___, ...settings } = storm.settings;
   return {
@@ -253,6 +261,7 @@ export function stormWithoutCluster(shape: EntityShape, seed: number): EntitySce
     settings: {
       ...settings,
       ...operated,
+      ...(isRestored && { restoreFrom: pick('restore from', [1, 4, 16, 64]) }),
       withoutCluster: true,
       speedUp: 1,
       readPercent: 0,

@@ -10,6 +10,8 @@ export function* smallerEntities(scenario: EntityScenario): Iterable<EntityScena
   const { settings } = scenario;
   for (const operator of fewerActions(settings.operator ?? []))
     yield { ...scenario, settings: { ...settings, operator } };
+  const { restoreFrom, ...unrestored } = settings;
+  if (restoreFrom !== undefined) yield { ...scenario, settings: unrestored };
   const { full, ...roomy } = settings;
   if (full !== undefined) yield { ...scenario, settings: roomy };
   if (settings.withoutCluster !== true) yield* smallerKeyValue(scenario) as readonly EntityScenario[];

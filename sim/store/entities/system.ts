@@ -115,6 +115,7 @@ export function entitySystem(
     earlierVersions: countEarlierVersions(previous),
     operations: options.operations,
     workflows,
+    hasEffects: effects.length > 0,
   };
   const sweepStormOf = (of: EntityShape, seed: number): EntityScenario =>
     needsCluster(seed) ? entityStorm(of, seed) : stormWithoutCluster(of, seed);

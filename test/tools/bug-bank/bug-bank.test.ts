@@ -12,6 +12,7 @@ import { DIFFERENCES_BY_TEST } from './bugs/differences.js';
 import { WATCHES_BY_TEST } from './bugs/watches.js';
 import { GRADING } from './bugs/grading.js';
 import { GROUPS } from './bugs/groups.js';
+import { GUESSES } from './bugs/guesses.js';
 import { LASTING } from './bugs/lasting.js';
 import { MIGRATIONS } from './bugs/migrations.js';
 import { REPLICATED } from './bugs/replicated.js';
@@ -58,6 +59,7 @@ const ALL = [
     WATCHES_BY_TEST,
     GRADING,
     GROUPS,
+    GUESSES,
     LASTING,
     MACHINE_CHECKS,
     MEMORY_BY_TEST,

@@ -11,6 +11,7 @@ import type { Entity, EntityRecord, RequestId } from '../../../../core/index.js'
 import { plainEnvelope } from '../../../../core/operations/entity-command.js';
 import type { WorldProperties } from '../../../../sim/store/entities/application.js';
 import { createHistories } from '../../../../sim/store/entities/histories.js';
+import { createLostCalls } from '../../../../sim/store/entities/lost-calls.js';
 import { createRestoreRules } from '../../../../sim/store/entities/restore-rules.js';
 
 const purse = defineEntity<{ cents: number }, number>({
@@ -40,6 +41,12 @@ function restore(a: number, b: number, always: WorldProperties = {}, change = {}
   const sent = handle(-5, {});
   const got = handle(5, { envelope: { ...plainEnvelope('send', sent.outbox?.[0]?.id ?? ''), from: A } });
   const histories = createHistories([[code]], 1);
+  // The fake counts the commits so far.
+  let count = 0;
+  const lostCalls = createLostCalls(histories, {
+    states: () => new Map([['x', count]]),
+    isQuiet: () => true,
+  });
   const commits = [
     [A, 0, sent],
     [B, 0, { ...got, ...change }],
@@ -47,7 +54,7 @@ function restore(a: number, b: number, always: WorldProperties = {}, change = {}
   ] as const;
   commits.forEach(([key, revision, record], i) => {
     const entry = { group: 1, index: i + 1, timeMs: 0 };
-    histories.add({
+    const commit = {
       key,
       revision,
       record,
@@ -55,7 +62,10 @@ function restore(a: number, b: number, always: WorldProperties = {}, change = {}
       requestId: '' as RequestId,
       value: Uint8Array.of(revision),
       proposedAtUs: 0,
-    });
+    };
+    count += 1;
+    histories.add(commit);
+    lostCalls.committed(commit);
   });
   const restored = [
     [A, a],
@@ -66,7 +76,11 @@ function restore(a: number, b: number, always: WorldProperties = {}, change = {}
       revision < 0 ? [] : [[key, { revision, value: Uint8Array.of(revision) }]],
     ),
   );
-  const rules = createRestoreRules(histories, { versions: [[code]], options: { always } }, () => undefined);
+  const rules = createRestoreRules(
+    histories,
+    { versions: [[code]], options: { always }, outsideAt: (cut) => lostCalls.outsideAt(cut) },
+    () => undefined,
+  );
   return () => rules.check(entities, committed);
 }
 
@@ -92,8 +106,25 @@ it("the user's properties see the restored states, and whether a message is unde
   expect(restore(0, -1, { busy: ({ isQuiet }) => !isQuiet })).not.toThrow();
 });
 
-it('a property that looks at a fake does not count', () => {
-  expect(
-    restore(0, 0, { outside: ({ fake }) => fake({ name: 'x', fake: { initial: false } }) }),
-  ).not.toThrow();
+const fakeHas = (count: number): WorldProperties => ({
+  outside: ({ fake }) => fake({ name: 'x', fake: { initial: 0 } }) === count,
+});
+
+it('a property sees the fakes as they were at the newest restored commit', () => {
+  expect(restore(0, 0, fakeHas(2))).not.toThrow();
+  expect(restore(0, 0, fakeHas(3))).toThrow('the property does not hold');
+});
+
+it('the fakes are unknown if the backup lacks a call that was made by then', () => {
+  const histories = createHistories([[code]], 1);
+  const lostCalls = createLostCalls(histories, { states: () => new Map(), isQuiet: () => true });
+  const call = { kind: 'effect', id: 'z', to: 'x', message: new Uint8Array(), next: null } as const;
+  const commitOf = (key: string, record: EntityRecord) =>
+    ({ key, revision: 0, record, requestId: '' as RequestId, value: null, proposedAtUs: 0 }) as const;
+  const [calling, later] = [commitOf(A, withOutbox(NO_ENTITY_RECORD, [call])), commitOf(B, NO_ENTITY_RECORD)];
+
+  for (const commit of [calling, later]) lostCalls.committed(commit);
+
+  expect(lostCalls.outsideAt(new Map([[B, later]]))).toBeUndefined();
+  expect(lostCalls.outsideAt(new Map([[A, calling]]))).toBeDefined();
 });

@@ -68,13 +68,14 @@ type Picky = { type: 'Call' | 'Mend' } | { type: 'Called'; result: Result<unknow
 const picky = defineEntity<{ open: number; isBroken: boolean; calls: number }, Picky>({
   name: 'picky',
   initial: { open: 0, isBroken: false, calls: 0 },
-  receive(state, message, { id, call, after }) {
+  receive(state, message, { id, now, call, after }) {
     if (message.type === 'Called' && state.isBroken) throw new Error('as asked');
     if (message.type === 'Called') state.open -= 1;
     if (message.type === 'Mend') state.isBroken = false;
     if (message.type !== 'Call') return;
     Object.assign(state, { open: state.open + 2, isBroken: true, calls: state.calls + 1 });
-    call(stamp, `picky ${id} ${state.calls}`, { type: 'Called' });
+    // After a restore this is another step, because a key of `perCall` need not come again.
+    call(stamp, `picky ${id} ${now} ${state.calls}`, { type: 'Called' });
     call(tally.of(id), 0, { type: 'Called' });
     after(1_000, { type: 'Mend' }, 'mend');
   },
