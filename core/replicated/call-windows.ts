@@ -15,18 +15,15 @@ import {
   type OrderedMap,
 } from '../collections/ordered-map.js';
 import { sortable, type EffectCall } from './agenda.js';
+import { limitOf, type InternalLimits } from './internal-limits.js';
 import { ascending } from './key-ranges.js';
 import type { Backlog, OpenCall } from './lead.js';
-import { CALL_WINDOW } from './limits.js';
 import { valueIn, type Table } from './table.js';
 
 export interface Windows {
   readonly calls: readonly OpenCall[];
   readonly backlog: Backlog | undefined;
 }
-
-/** A new leader looks at this many rows in a turn, so that it goes on sending heartbeats. */
-const ROWS_IN_A_TURN = 2 * CALL_WINDOW;
 
 /** The name of an effect has no space. */
 function placeInQueue({ to, id }: EffectCall): string {
@@ -64,7 +61,9 @@ export function fillWindows(
   committed: Table,
   now: number,
   windowOf: (effect: string) => number,
+  limits: Partial<InternalLimits>,
 ): Windows {
+  const mostRows = limitOf(limits, 'callsReadPerTurn');
   const calls = [...before.calls];
   let backlog: Backlog = before.backlog ?? {
     lastId: calls.at(-1)?.call.id ?? '',
@@ -88,7 +87,7 @@ export function fillWindows(
   // These end at once. They leave `calls` with the commit of their results, which makes room for the next.
   let expired = backlog.deadlines.size === 0 ? 0 : calls.filter(({ phase }) => phase.type === 'Ended').length;
   mapForEach(backlog.deadlines, (key, id) => {
-    if (key >= sortable(now + 1) || expired >= CALL_WINDOW) return false;
+    if (key >= sortable(now + 1) || expired >= limitOf(limits, 'expiredCalls')) return false;
     expired += 1;
     take(id);
     return true;
@@ -117,11 +116,11 @@ export function fillWindows(
         if (call.deadline !== undefined) deadlines = mapSet(deadlines, sortable(call.deadline) + id, id);
       }
       rows += 1;
-      return rows < ROWS_IN_A_TURN;
+      return rows < mostRows;
     },
     lastId,
   );
-  if (queued.size > 0 || rows === ROWS_IN_A_TURN) return { calls, backlog: { lastId, queued, deadlines } };
+  if (queued.size > 0 || rows === mostRows) return { calls, backlog: { lastId, queued, deadlines } };
   if (before.backlog !== undefined) calls.sort((a, b) => ascending(a.call.id, b.call.id));
   return { calls, backlog: undefined };
 }

@@ -8,9 +8,9 @@ import { DEFAULT_CONCURRENCY, pauseAfter, whyGivenUp, type AttemptFailure } from
 import type { EffectCall, Times } from './agenda.js';
 import { countKnown, fillWindows, type Windows } from './call-windows.js';
 import type { Code } from './code.js';
+import { DEFAULT_LIMITS } from './internal-limits.js';
 import type { Lead, OpenCall } from './lead.js';
 import { changeLead, leadOf } from './leading.js';
-import { CALL_WINDOW } from './limits.js';
 import type { AttemptReport } from './protocol.js';
 import type { Work } from './state.js';
 import { valueIn, type Table } from './table.js';
@@ -39,10 +39,10 @@ export function advanceCalls(work: Work, committed: Table, times: Times, isDue: 
   const windowOf = (name: string): number =>
     work.state.tuning.callWindow ??
     Math.max(
-      CALL_WINDOW,
+      DEFAULT_LIMITS.callWindow,
       ...effectsFrom(work.code).map((each) => (each.name === name && each.concurrency) || 0),
     );
-  const { calls, backlog } = fillWindows({ calls: kept, backlog: known }, committed, times.now, windowOf);
+  const { calls, backlog } = fillWindows({ calls: kept, backlog: known }, committed, times.now, windowOf, work.state.tuning);
   const running = new Map<string, number>();
   const count = (name: string): void => void running.set(name, (running.get(name) ?? 0) + 1);
   for (const { call, phase } of calls) if (phase.type === 'Running') count(call.to);

@@ -6,6 +6,7 @@
 import { fifoToArray } from '../collections/fifo.js';
 import { assert } from '../machine/assert.js';
 import type { Draft } from './deciding.js';
+import { limitOf } from './internal-limits.js';
 import type { LargeResult } from './lead.js';
 import { bytesOfPatch, type Edit } from './patch.js';
 import type { Replica } from './replica.js';
@@ -19,9 +20,6 @@ import {
 } from './results.js';
 import type { Tuning } from './state.js';
 import { EMPTY_TABLE } from './table.js';
-
-/** A batch becomes a row, so it must not exceed the part of a snapshot. An entry has this many. */
-const BATCHES = 4;
 
 /** A command that writes more is large. */
 export function largeBytesOf({ partBytes }: Tuning): number {
@@ -52,15 +50,15 @@ export function largeResultOf(draft: Draft, heading: Heading, tuning: Tuning): L
   };
 }
 
-/** The batches for the next entry. */
+/** The batches for the next entry. A batch becomes a row, so it must not exceed the part of a snapshot. */
 export function stagesOf(
   edits: readonly Edit[],
   staged: number,
-  { partBytes }: Tuning,
+  tuning: Tuning,
 ): readonly MigrationStep[] {
   const steps: MigrationStep[] = [];
-  for (let from = staged; from < edits.length && steps.length < BATCHES;) {
-    const step = stageOf(edits, from, partBytes);
+  for (let from = staged; from < edits.length && steps.length < limitOf(tuning, 'batchesPerEntry');) {
+    const step = stageOf(edits, from, tuning.partBytes);
     steps.push(step);
     from += step.edits.length;
   }

@@ -12,10 +12,6 @@ export const MAX_READ_BYTES: number = 16 << 20;
 export const MAX_ASK_BYTES: number = 16 << 20;
 /** Before cluster version 8, because a leader of release 0.6.0 works on all of them in each turn. */
 export const MAX_OPEN_CALLS: number = 4_096;
-/** The calls of one effect on which a leader works, unless its `concurrency` is higher. */
-export const CALL_WINDOW: number = MAX_OPEN_CALLS;
-/** Half of the requests that a node takes by default, so that watches leave room for commands. */
-export const MAX_WATCHES: number = 1_024;
 export const MAX_WATCH_WAIT_MS: number = 60_000;
 export const MAX_BATCH: number = 64;
 export const MAX_KEY_LENGTH: number = 256;

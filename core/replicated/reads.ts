@@ -3,6 +3,7 @@
 import { readValue, writeValue } from '../data/tagged-json.js';
 import { UNTRUSTED, type Declined } from '../machine/supervision.js';
 import { codeAt, runRead } from './code.js';
+import { limitOf } from './internal-limits.js';
 import type { OpenRead } from './lead.js';
 import {
   changeLead,
@@ -24,7 +25,6 @@ import { answerAtOnce, beginWatch, checkWatches, isKnownUnchanged, tagOf, type R
 
 /** In election timeouts. The client of a read that hangs has left when the time is up, so its next try gets the refusal. */
 const HUNG_FOR = 20;
-const MAX_SLOW_READS = 4_096;
 const NO_TIME = encodeAnswer(retry('other reads have used up the time'));
 
 /** @param ready stale reads, and those for which Raft has confirmed the leadership. */
@@ -40,8 +40,9 @@ export function serveReads(
   const left = serveWithin(work, 'reads', ready, answerOwn);
   if (left.length > 0) {
     const all = [...leadOf(work).slowReads, ...left];
-    changeLead(work, { slowReads: all.slice(0, MAX_SLOW_READS) });
-    turnAway(all.slice(MAX_SLOW_READS));
+    const most = limitOf(work.state.tuning, 'slowReads');
+    changeLead(work, { slowReads: all.slice(0, most) });
+    turnAway(all.slice(most));
   }
   const { slowReads } = leadOf(work);
   if (slowReads.length === 0 || !mayRunLong(work, 'slowReads')) return;
@@ -125,7 +126,7 @@ function readAll(
           return now;
         },
       };
-      const used = watched.has(key) && hasFeature(work, 'selectiveWatches') ? collectUses() : undefined;
+      const used = watched.has(key) && hasFeature(work, 'selectiveWatches') ? collectUses(work.state.tuning) : undefined;
       const answer = runRead(code, contents, name, input, context, work.isForDebugger, used);
       return [key, { answer, readsTime, ...(used && { uses: used.uses() }) }, bytes + answer.length];
     },

@@ -18,6 +18,7 @@ import type { Pause } from '../raft/pause.js';
 import type { RaftOptions, RaftState } from '../raft/state.js';
 import type { RaftTurn } from '../raft/turn.js';
 import type { Heap, HostFacts } from './host-facts.js';
+import type { InternalLimits } from './internal-limits.js';
 import type { Lead, OpenRead } from './lead.js';
 import type { Mark, Marks } from './marks.js';
 import type { Cursor, Part } from './parts.js';
@@ -28,7 +29,7 @@ import type { Applier, Replica } from './replica.js';
 import type { RosterMember } from './roster.js';
 import type { Limiter } from './time-limits.js';
 
-export interface Tuning extends RaftOptions {
+export interface Tuning extends RaftOptions, Partial<InternalLimits> {
   /** A snapshot begins when the log since the last one has this size, and half the size of the state. */
   readonly snapshotAfterBytes: number;
   readonly keepEntries: number;
@@ -38,8 +39,6 @@ export interface Tuning extends RaftOptions {
   /** As the store's setting, with its default. */
   readonly healthyAfterMs?: number;
   readonly maxSessionBytes: number;
-  /** For the simulator: a tiny one in place of `CALL_WINDOW`. */
-  readonly callWindow?: number;
   /** The operator lets the node start and lead although its state is not the one that clients have seen. */
   readonly acceptsOtherState: boolean;
 }

@@ -7,6 +7,7 @@ import { countBelow, isBranch, type Leaf, type TreeNode } from '../collections/t
 import { readValue } from '../data/tagged-json.js';
 import type { Contents, OpenState } from './contents.js';
 import { isUnchanged } from './copies.js';
+import { limitOf, type InternalLimits } from './internal-limits.js';
 import { ascending, isInSpan, type Span } from './key-ranges.js';
 import type { Row, Table } from './table.js';
 import type { Observer } from './touches.js';
@@ -22,11 +23,8 @@ export interface Use {
   readonly spans: readonly Span[];
 }
 
-/** A read that uses more of one `Map` counts as a scan. */
-export const MAX_USED_KEYS: number = 1_024;
-export const MAX_USED_SPANS: number = 64;
-
-export function collectUses(): Observer & { readonly uses: () => readonly Use[] } {
+export function collectUses(limits: Partial<InternalLimits>): Observer & { readonly uses: () => readonly Use[] } {
+  const [mostKeys, mostSpans] = [limitOf(limits, 'usedKeys'), limitOf(limits, 'usedSpans')];
   const all = new Map<string, { isWhole: boolean; hasSize: boolean; keys: Set<string>; spans: Span[] }>();
   return {
     seesFields: true,
@@ -37,7 +35,7 @@ export function collectUses(): Observer & { readonly uses: () => readonly Use[] 
       if (touch.type === 'Key') use.keys.add(touch.key);
       if (touch.type === 'Range') use.spans.push(touch.span);
       if (touch.type === 'Size') use.hasSize = true;
-      const isTooMuch = use.keys.size > MAX_USED_KEYS || use.spans.length > MAX_USED_SPANS;
+      const isTooMuch = use.keys.size > mostKeys || use.spans.length > mostSpans;
       use.isWhole = isTooMuch || touch.type === 'Scan' || touch.type === 'Field';
     },
     uses: () =>

@@ -10,9 +10,10 @@
 import { mapDelete, mapForEach, mapGet, mapSet } from '../collections/ordered-map.js';
 import { finish, mixText } from '../data/digest.js';
 import { assert } from '../machine/assert.js';
+import { limitOf } from './internal-limits.js';
 import type { Watch } from './lead.js';
 import { changeLead, hasFeature, leadOf, replicaOf, respond } from './leading.js';
-import { MAX_WATCH_WAIT_MS, MAX_WATCHES } from './limits.js';
+import { MAX_WATCH_WAIT_MS } from './limits.js';
 import type { Asker, ReadRequest } from './protocol.js';
 import { answerRead, hasRoomFor } from './read-answers.js';
 import { encodeAnswer } from './replica.js';
@@ -77,7 +78,7 @@ export function beginWatch(
 ): void {
   const answer = reading === undefined ? UNCHANGED : answerAtOnce(reading, request.seen);
   // Beyond the limit, clients poll.
-  const waits = answer === UNCHANGED && leadOf(work).watchers < MAX_WATCHES;
+  const waits = answer === UNCHANGED && leadOf(work).watchers < limitOf(work.state.tuning, 'watches');
   if (reading?.uses !== undefined) markStale(work);
   if (!waits) {
     if (reading?.uses !== undefined) setWatch(work, key, withReading(work, key, reading));
@@ -130,7 +131,7 @@ function setWatch(work: Work, key: string, { keptUntil: _, ...watch }: Watch): v
   const { watches, watchers } = leadOf(work);
   const isOfUse = watch.uses !== undefined && watch.isStale !== true && !watch.readsTime;
   const keptUntil = work.now.monotonic + KEPT_FOR * work.state.tuning.electionTimeoutMs;
-  const idle = isOfUse && watches.size <= MAX_WATCHES ? { ...watch, keptUntil } : undefined;
+  const idle = isOfUse && watches.size <= limitOf(work.state.tuning, 'watches') ? { ...watch, keptUntil } : undefined;
   const next = watch.waiting.length > 0 ? watch : idle;
   changeLead(work, {
     watches: next === undefined ? mapDelete(watches, key) : mapSet(watches, key, next),

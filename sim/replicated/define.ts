@@ -108,7 +108,7 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
     nodes: [3, 3, 3, 5],
     ...failureOptionsOf(definition),
     ...values,
-    settings: (below) => drawSettings(below, { earlierVersions: earlier, mayBeginOld: checksNode }),
+    settings: (below) => drawSettings(below, { earlierVersions: earlier, checksNode }),
     paceMs: () => PACE_MS,
     assumes: { disks: 'empty or older', maxClockErrorMs: PACE_MS },
     machine: nodeAfter(0),

@@ -9,6 +9,7 @@ import { drawMemberChanges } from '../faults/member-plan.js';
 import type { Fault, Scenario } from '../scenario/scenario.js';
 import { withoutFaults } from '../system/run.js';
 import { drawBelow, drawBetween, streamOf } from '../world/chance.js';
+import { drawTinyLimits } from './tiny-limits.js';
 
 export interface Settings {
   /** The user's code sees the time pass this much faster, so that its leases and deadlines end within a run. */
@@ -48,21 +49,21 @@ const SPARES = 2;
 
 export function drawSettings(
   below: (name: string, n: number) => number,
-  { earlierVersions, mayBeginOld }: { readonly earlierVersions: number; readonly mayBeginOld: boolean },
+  { earlierVersions, checksNode }: { readonly earlierVersions: number; readonly checksNode: boolean },
 ): Settings {
   const one = (name: string, values: readonly number[]): number =>
     values[below(name, values.length)] as number;
   const isUpgrade = earlierVersions > 0 && below('isUpgrade', 3) > 0;
   // Half of the upgrades begin at `previous`.
   const beginsEarlier = isUpgrade && earlierVersions > 1 && below('beginsEarlier', 2) > 0;
-  const resultsAtMs = mayBeginOld ? one('resultsAtMs', [0, 0, 3_000, 8_000]) : 0;
+  const resultsAtMs = checksNode ? one('resultsAtMs', [0, 0, 3_000, 8_000]) : 0;
   return {
     timeScale: one('timeScale', [1, 10, 100, 3_000, 100_000, 3_000_000]),
     isUpgrade,
     ...(beginsEarlier && { upgrades: 2 + below('upgrades', earlierVersions - 1) }),
     maxBatch: one('maxBatch', [1, 3]),
     resultsAtMs,
-    finalizedAtMs: resultsAtMs + (mayBeginOld ? one('finalizedAtMs', [0, 0, 8_000]) : 0),
+    finalizedAtMs: resultsAtMs + (checksNode ? one('finalizedAtMs', [0, 0, 8_000]) : 0),
     hasStaleReads: below('hasStaleReads', 2) === 0,
     modelledCommands: 300,
     tuning: {
@@ -76,7 +77,7 @@ export function drawSettings(
       appendFallbackMs: one('appendFallbackMs', [0, 20]),
       minAppendFallbackMs: one('minAppendFallbackMs', [0, 2, 2, 2]),
       healthyAfterMs: one('healthyAfterMs', [0, 2 * PACE_MS, 5 * PACE_MS, 5 * PACE_MS]),
-      ...(below('hasTinyWindows', 4) === 0 && { callWindow: one('callWindow', [1, 3]) }),
+      ...drawTinyLimits(below, checksNode),
     },
   };
 }

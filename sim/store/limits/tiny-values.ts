@@ -6,6 +6,7 @@
 import type { Tunable } from '../../../core/machine/tunable.js';
 import { INTERNAL_LIMIT_NAMES, type InternalLimitName } from '../../../core/settings/internal-limits.js';
 import { NODE_TUNING, TUNABLE_NAMES, type TunableName } from '../../../core/settings/tuning.js';
+import { tinyValuesByUnit } from '../../faults/tiny-values.js';
 
 export type LimitName = TunableName | InternalLimitName;
 
@@ -81,10 +82,7 @@ const OWN_VALUES: Readonly<Partial<Record<LimitName, readonly number[]>>> = {
 };
 
 export function tinyValuesOf(name: LimitName): readonly number[] {
-  return (
-    OWN_VALUES[name] ??
-    (name.includes('Bytes') ? [1, 100, 1_000] : name.endsWith('Ms') ? [1, 30] : [1, 1, 2, 3])
-  );
+  return OWN_VALUES[name] ?? tinyValuesByUnit(name);
 }
 
 export function isSetting(name: LimitName): name is TunableName {

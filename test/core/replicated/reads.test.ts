@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { MAX_WATCHES } from '../../../core/replicated/limits.js';
+import { DEFAULT_LIMITS } from '../../../core/replicated/internal-limits.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { done, finalizedCluster, isolate, type Cluster } from './cluster.js';
 
@@ -77,7 +77,7 @@ it('an optional parameter of a read keeps its default', () => {
 it('watches beyond the limit are answered at once, and none is kept after its time', () => {
   const cluster = finalizedCluster();
   const watch = watchOf(cluster, 'count');
-  const answers = Array.from({ length: MAX_WATCHES + 1 }, () => cluster.begin(watch));
+  const answers = Array.from({ length: DEFAULT_LIMITS.watches + 1 }, () => cluster.begin(watch));
   cluster.run(100);
 
   expect(answers.flatMap((answer) => answer() ?? [])).toEqual([{ type: 'Unchanged' }]);

@@ -6,9 +6,9 @@ import { codeIn } from '../../../core/replicated/carried.js';
 import { runRead } from '../../../core/replicated/code.js';
 import { closeContents, openContents } from '../../../core/replicated/contents.js';
 import { entriesIn } from '../../../core/replicated/key-ranges.js';
-import { MAX_WATCHES } from '../../../core/replicated/limits.js';
+import { DEFAULT_LIMITS } from '../../../core/replicated/internal-limits.js';
 import { problemWithRequest } from '../../../core/replicated/protocol.js';
-import { changesBetween, collectUses, isConcerned, MAX_USED_KEYS } from '../../../core/replicated/uses.js';
+import { changesBetween, collectUses, isConcerned } from '../../../core/replicated/uses.js';
 import { defineReplicated } from '../../../sim/replicated/define.js';
 import { defined } from '../../support/defined.js';
 import { done, handCluster, hostAt, isolate, restart, ALL, type Cluster } from './cluster.js';
@@ -36,7 +36,7 @@ const READS: Record<string, (state: State, key: string) => NonNullable<unknown> 
   extra: ({ extra }) => extra,
   deletes: ({ values }, key) => values.delete(key),
   whole: (state) => state,
-  many: ({ values }) => Array.from({ length: 2 * MAX_USED_KEYS }, (_, n) => values.get(`${n}`)).join(''),
+  many: ({ values }) => Array.from({ length: 2 * DEFAULT_LIMITS.usedKeys }, (_, n) => values.get(`${n}`)).join(''),
 };
 
 function service() {
@@ -88,7 +88,7 @@ it('a change that gives a read another answer concerns its uses', () => {
       const changes = changesBetween(before, next);
       for (const name of Object.keys(READS))
         for (const input of ['1', second[0]?.[0] ?? '']) {
-          const used = collectUses();
+          const used = collectUses({});
           const answer = runRead(code, before, name, input, { now: 0 }, false, used);
           if (runRead(code, next, name, input, { now: 0 }, false) !== answer)
             expect(isConcerned(used.uses(), changes), name).toBe(true);
@@ -173,9 +173,9 @@ it('a watch of the time needs no command', () => {
 
 it('the watches for which nobody waits are bounded, and go after a while', () => {
   const { cluster } = open();
-  for (let i = 0; i < 2 * MAX_WATCHES; i += 1) cluster.begin({ read: 'get', input: `${i}`, seen: '' });
+  for (let i = 0; i < 2 * DEFAULT_LIMITS.watches; i += 1) cluster.begin({ read: 'get', input: `${i}`, seen: '' });
   cluster.run(100);
-  expect(cluster.state(1).lead?.watches.size).toBe(MAX_WATCHES + 1);
+  expect(cluster.state(1).lead?.watches.size).toBe(DEFAULT_LIMITS.watches + 1);
 
   cluster.run(5_000);
 

@@ -4,7 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { defineEffect } from '../../../core/machine/effect.js';
 import type { Result } from '../../../core/machine/target.js';
 import { runningAttempts } from '../../../core/replicated/calls.js';
-import { CALL_WINDOW, MAX_OPEN_CALLS } from '../../../core/replicated/limits.js';
+import { DEFAULT_LIMITS } from '../../../core/replicated/internal-limits.js';
+import { MAX_OPEN_CALLS } from '../../../core/replicated/limits.js';
 import { listStuck } from '../../../core/replicated/mending.js';
 import type { AttemptReport, Mend } from '../../../core/replicated/protocol.js';
 import type { Tuning } from '../../../core/replicated/state.js';
@@ -131,13 +132,13 @@ describe('the window of an effect', () => {
 
   it('is found by a new leader behind more rows than it reads in a turn', () => {
     const cluster = open({}, 1);
-    send(cluster, { type: 'call', to: 'hook', count: 2 * CALL_WINDOW + 10 });
+    send(cluster, { type: 'call', to: 'hook', count: 2 * DEFAULT_LIMITS.callWindow + 10 });
     send(cluster, { type: 'call', to: 'pay', count: 1 });
 
     restart(cluster, [1]);
     cluster.run(20);
 
-    expect(leadOf(cluster).calls).toHaveLength(CALL_WINDOW + 1);
+    expect(leadOf(cluster).calls).toHaveLength(DEFAULT_LIMITS.callWindow + 1);
     expect(inputs(cluster).at(-1)).toMatch(/^pay/);
   });
 

@@ -261,7 +261,7 @@ export const OVERLOAD: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-short-answer-refused',
       'large answers keep a short one from its caller',
-      edit('core/replicated/read-answers.ts', 'answer.length < SHORT_ANSWER || ', ''),
+      edit('core/replicated/read-answers.ts', 'isShort(work, answer) || ', ''),
     ),
     bug(
       'replicated-readings-unbounded',

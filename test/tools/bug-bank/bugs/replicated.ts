@@ -350,7 +350,7 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-watches-unbounded',
       'any number of watches wait',
-      edit('core/replicated/watches.ts', 'watchers < MAX_WATCHES', 'watchers >= 0'),
+      edit('core/replicated/watches.ts', "watchers < limitOf(work.state.tuning, 'watches')", 'watchers >= 0'),
     ),
   ],
   'test/runtime-node/machines/replicated-embedded.test.ts': [
