@@ -2,7 +2,7 @@
 
 import { utf8Bytes, utf8Text } from './utf8.js';
 import type { Decoded } from './decoded.js';
-import { readValue, writeValue } from './tagged-json.js';
+import { readValue, writeValue, writeWithin } from './tagged-json.js';
 
 /** Encodes values as bytes, and decodes them again. */
 export interface DataCodec<Value = unknown> {
@@ -37,6 +37,12 @@ Object.defineProperty(DEFAULT, IS_DEFAULT, { value: true });
 /** Also true for the default codec of another copy of this code: an entity of `wavetank-client` brings its own. */
 export function isDefaultCodec(codec: object): boolean {
   return codec === DEFAULT || Object.hasOwn(codec, IS_DEFAULT);
+}
+
+/** The bytes of the default codec; undefined if they would be far more than `maxBytes`. @throws Error for what is not data. */
+export function encodeData(value: unknown, maxBytes: number): Uint8Array | undefined {
+  const text = writeWithin(value, 'value', maxBytes);
+  return text === undefined ? undefined : utf8Bytes(text);
 }
 
 /** @throws Error that begins with `what`, when the bytes hold no value. */

@@ -6,6 +6,7 @@
  */
 
 import { fromBase64, toBase64 } from './base64.js';
+import { budgetFor, OverBudget, spend, type Budget } from './budget.js';
 import { dateOfText, isDate, textOfDate } from './date.js';
 
 const DEEPEST = 500;
@@ -13,11 +14,23 @@ const LONGEST_PATH = 12;
 /** The text of a big integer. Its length is limited, because parsing takes more than linear time. */
 const BIG_INTEGER = /^-?\d{1,10000}$/;
 
+/** A tag adds at least this many characters, as in `{"$set":…}`. */
+const TAG_BYTES = 9;
+
 /** @throws Error for what is not data, such as a function or an instance of a class. It says where that is in `name`. */
 export function writeValue(value: unknown, name: string = 'it'): string {
+  return writeWithin(value, name, Infinity) as string;
+}
+
+/**
+ * Like `writeValue`, but undefined as soon as the text is known to be far longer than `maxBytes`. A value that holds one text or
+ * object many times is small, but its JSON may not fit into the heap. The caller must still check the length of the text.
+ */
+export function writeWithin(value: unknown, name: string, maxBytes: number): string | undefined {
   try {
-    return JSON.stringify(toJson(value, 0));
+    return JSON.stringify(toJson(value, 0, budgetFor(maxBytes)));
   } catch (error) {
+    if (error instanceof OverBudget) return undefined;
     if (!(error instanceof NotData)) throw error;
     const path = error.path.toReversed().slice(0, LONGEST_PATH).join('');
     throw new Error(
@@ -51,36 +64,45 @@ class NotData extends Error {
   readonly path: string[] = [];
 }
 
-function toJson(value: unknown, depth: number): unknown {
+/** It spends a lower bound of the characters. */
+function toJson(value: unknown, depth: number, budget: Budget): unknown {
+  spend(budget, typeof value === 'string' ? value.length + 2 : 1);
   switch (typeof value) {
     case 'string':
     case 'boolean':
       return value;
     case 'number':
-      if (Object.is(value, -0)) return { $number: '-0' };
-      return Number.isFinite(value) ? value : { $number: String(value) };
+      if (Number.isFinite(value) && !Object.is(value, -0)) return value;
+      spend(budget, TAG_BYTES);
+      return { $number: value === 0 ? '-0' : String(value) };
     case 'bigint': {
       const digits = String(value);
       if (!BIG_INTEGER.test(digits)) throw new NotData('an integer of more than 10,000 digits');
+      spend(budget, TAG_BYTES + digits.length);
       return { $bigint: digits };
     }
     case 'undefined':
+      spend(budget, TAG_BYTES);
       return { $undefined: true };
     case 'object':
-      return value === null ? null : objectToJson(value, depth + 1);
+      return value === null ? null : objectToJson(value, depth + 1, budget);
     default:
       throw new NotData(`a ${typeof value}`);
   }
 }
 
-function objectToJson(value: object, depth: number): unknown {
+function objectToJson(value: object, depth: number, budget: Budget): unknown {
   if (depth > DEEPEST) throw new NotData('nested too deeply, or contains itself');
-  if (Array.isArray(value)) return listToJson(value, depth);
-  if (value instanceof Uint8Array) return { $bytes: toBase64(value) };
-  if (value instanceof Map) return { $map: listToJson([...value], depth) };
-  if (value instanceof Set) return { $set: listToJson([...value], depth) };
+  if (Array.isArray(value)) return listToJson(value, depth, budget);
+  if (value instanceof Uint8Array) {
+    spend(budget, TAG_BYTES + value.length);
+    return { $bytes: toBase64(value) };
+  }
+  if (value instanceof Map) return { $map: itemsToJson(value, depth, budget) };
+  if (value instanceof Set) return { $set: itemsToJson(value, depth, budget) };
   const prototype: unknown = Object.getPrototypeOf(value);
   if (prototype !== null && Object.getPrototypeOf(prototype) !== null) {
+    spend(budget, TAG_BYTES);
     if (isDate(value)) return { $date: textOfDate(value) };
     if (Object.prototype.toString.call(value) === '[object Generator]')
       throw new NotData('a generator: a step of a workflow needs `yield*` before it');
@@ -90,19 +112,28 @@ function objectToJson(value: object, depth: number): unknown {
   // Copy by a spread, which keeps a field named `__proto__` as an own field. The assignments below then do not set the prototype.
   const record: Record<string, unknown> = { ...value };
   const names = Object.keys(record);
-  for (const name of names) record[name] = partToJson(record[name], name, depth);
+  for (const name of names) record[name] = partToJson(record[name], name, depth, budget);
   return names.length === 1 && names[0]?.startsWith('$') === true ? { $record: record } : record;
 }
 
-function listToJson(items: readonly unknown[], depth: number): readonly unknown[] {
+function listToJson(items: readonly unknown[], depth: number, budget: Budget): readonly unknown[] {
   const list: unknown[] = [];
-  for (let i = 0; i < items.length; i += 1) list.push(partToJson(items[i], i, depth));
+  for (let i = 0; i < items.length; i += 1) list.push(partToJson(items[i], i, depth, budget));
   return list;
 }
 
-function partToJson(value: unknown, name: string | number, depth: number): unknown {
+/** It takes one item at a time, because a `Map` of a replicated state decodes each entry that it gives. */
+function itemsToJson(items: Iterable<unknown>, depth: number, budget: Budget): readonly unknown[] {
+  spend(budget, TAG_BYTES);
+  const list: unknown[] = [];
+  for (const item of items) list.push(partToJson(item, list.length, depth, budget));
+  return list;
+}
+
+function partToJson(value: unknown, name: string | number, depth: number, budget: Budget): unknown {
+  budget.left -= typeof name === 'string' ? name.length + 4 : 1;
   try {
-    return toJson(value, depth);
+    return toJson(value, depth, budget);
   } catch (error) {
     if (error instanceof NotData) error.path.push(typeof name === 'number' ? `[${name}]` : `.${name}`);
     throw error;

@@ -1,5 +1,6 @@
 /** The context of one run of a handler. It collects the handler's requests. */
 
+import { COUNTED_EXCESS, sizeAndLimit } from '../data/budget.js';
 import { dataCodec } from '../data/codec.js';
 import { readValue } from '../data/tagged-json.js';
 import type { Caller } from '../machine/caller.js';
@@ -10,8 +11,8 @@ import { namedKey } from '../machine/named-key.js';
 import { entityKey } from '../operations/entity-command.js';
 import type { Value } from '../operations/key-value-command.js';
 import { problemWithEntityKey } from '../operations/validate-entity.js';
-import { encodeWithin } from './encoding.js';
 import type { Origin } from './input.js';
+import { encodeWithin, tooLarge } from './encoding.js';
 import { messageId } from './message-ids.js';
 import { isOwnItem, type EntityEvent, type EntityTimer, type Outgoing } from './record.js';
 
@@ -57,12 +58,20 @@ export interface Surroundings {
 /** A handler fails if it would make its outbox longer than this. Clients are refused much earlier. */
 export const MAX_OUTBOX = 4_096;
 export const MAX_OUTBOX_BYTES: number = 16 << 20;
+/** The bytes that a timer counts towards `maxBytes`, besides its message and its name. */
+const TIMER_BYTES = 24;
 
 export function contextOf(
   entity: Entity,
   asked: Asked,
   { id, now, caller, origin, clockMs, ids, isLimited, hasNamedKeys }: Surroundings,
 ): HandlerContext<unknown, unknown, unknown> {
+  /**
+   * The bytes that this handler has added. Far beyond a limit, nothing more is encoded. The handler fails when it returns, also if
+   * it catches that error. A workflow stays within the limits by itself.
+   */
+  const added = { timers: 0, events: 0, outbox: 0 };
+  const isFarBeyond = (bytes: number, limit: number): boolean => isLimited && bytes > limit + COUNTED_EXCESS;
   const whileRunning =
     <Given extends unknown[]>(act: (...given: Given) => void) =>
     (...given: Given): void =>
@@ -84,7 +93,11 @@ export function contextOf(
     later: unknown,
     name: string | undefined,
   ): void {
+    // Timers may have been cancelled or replaced since.
+    if (isFarBeyond(added.timers, entity.maxBytes)) added.timers = bytesOfTimers(asked.timers);
+    if (isFarBeyond(added.timers, entity.maxBytes)) throw tooLarge(entity, undefined, 'the state with its timers');
     const message = encodeWithin(entity, later, 'the message of a timer');
+    added.timers += TIMER_BYTES + message.length;
     if (name !== undefined) cancel(name);
     asked.timersSet += 1;
     asked.timers.push({
@@ -98,6 +111,7 @@ export function contextOf(
 
   function post(to: unknown, input: unknown, next: Value): void {
     const prefix = needUpgrade('a message to an entity or an effect');
+    if (isFarBeyond(added.outbox, MAX_OUTBOX_BYTES)) throw outboxTooLarge(undefined);
     const key = isEffect(to) ? namedKey(to, input, hasNamedKeys) : undefined;
     const item = { ...addressed(entity, to, input, next !== null, now), next, ...(key && { key }) };
     if (asked.outbox.length >= MAX_OUTBOX && isLimited && asked.outbox.filter(isOwnItem).length >= MAX_OUTBOX)
@@ -105,6 +119,7 @@ export function contextOf(
         `its outbox has ${MAX_OUTBOX} messages and calls: send fewer at once, or drop stuck ones`,
       );
     asked.sent += 1;
+    added.outbox += item.message.length + (next?.length ?? 0);
     asked.outbox.push({ ...item, id: messageId(prefix, asked.sent) });
   }
 
@@ -134,7 +149,10 @@ export function contextOf(
     }),
     publish: whileRunning((event) => {
       needUpgrade('publish');
-      asked.events.push({ bytes: encodeWithin(entity, event, 'the event') });
+      if (isFarBeyond(added.events, entity.maxBytes)) throw tooLarge(entity, undefined, 'the list of its events');
+      const bytes = encodeWithin(entity, event, 'the event');
+      added.events += bytes.length;
+      asked.events.push({ bytes });
     }),
     destroy: whileRunning(() => {
       needUpgrade('destroy');
@@ -169,8 +187,15 @@ function addressed(
 export function checkOutbox({ outbox, sent }: Asked): void {
   if (sent === 0) return;
   const bytes = outbox.reduce((sum, item) => sum + bytesOfItem(item), 0);
-  if (bytes > MAX_OUTBOX_BYTES)
-    throw new Error(`its outbox has ${bytes} bytes, and the limit is ${MAX_OUTBOX_BYTES}: send less at once`);
+  if (bytes > MAX_OUTBOX_BYTES) throw outboxTooLarge(bytes);
+}
+
+function outboxTooLarge(bytes: number | undefined): Error {
+  return new Error(`its outbox has ${sizeAndLimit(bytes, MAX_OUTBOX_BYTES)}: send less at once`);
+}
+
+export function bytesOfTimers(timers: readonly EntityTimer[]): number {
+  return timers.reduce((sum, { message, name = '' }) => sum + TIMER_BYTES + message.length + name.length, 0);
 }
 
 export function bytesOfItem(item: Outgoing): number {

@@ -1,6 +1,7 @@
 /** The values of a handler as bytes, within the limits of their entity. */
 
-import { isDefaultCodec, type DataCodec } from '../data/codec.js';
+import { sizeAndLimit } from '../data/budget.js';
+import { encodeData, isDefaultCodec, type DataCodec } from '../data/codec.js';
 import { withoutDrafts } from '../data/drafts.js';
 import { textOf } from '../machine/error-text.js';
 
@@ -12,21 +13,26 @@ export interface Encoding {
 
 /** @throws Error that begins with `what`. */
 export function encodeWithin(encoding: Encoding, value: unknown, what: string): Uint8Array {
-  const { codec } = encoding;
+  const { codec, maxBytes } = encoding;
   let bytes: unknown;
   try {
-    bytes = codec.encode(isDefaultCodec(codec) ? value : withoutDrafts(value));
+    bytes = isDefaultCodec(codec) ? encodeData(value, maxBytes) : codec.encode(withoutDrafts(value));
   } catch (error) {
     throw new Error(`${what} cannot be stored: ${textOf(error)}`, { cause: error });
   }
+  if (bytes === undefined && isDefaultCodec(codec)) throw tooLarge(encoding, undefined, what);
   if (!(bytes instanceof Uint8Array)) throw new Error('codec.encode must return a Uint8Array');
   checkSize(encoding, bytes.length, what);
   return bytes;
 }
 
-export function checkSize({ maxBytes }: Encoding, bytes: number, what: string): void {
-  if (bytes <= maxBytes) return;
-  throw new Error(
-    `${what} has ${bytes} bytes, and the limit is ${maxBytes}: keep less in one entity, or raise its maxBytes`,
+export function checkSize(encoding: Encoding, bytes: number, what: string): void {
+  if (bytes > encoding.maxBytes) throw tooLarge(encoding, bytes, what);
+}
+
+/** @param bytes undefined if they are far beyond the limit, and were not all counted. */
+export function tooLarge({ maxBytes }: Encoding, bytes: number | undefined, what: string): Error {
+  return new Error(
+    `${what} has ${sizeAndLimit(bytes, maxBytes)}: keep less in one entity, or raise its maxBytes`,
   );
 }

@@ -12,7 +12,7 @@ import { storedReason, textOf } from '../machine/error-text.js';
 import { isPromise } from '../machine/promise.js';
 import { plainEnvelope, type Envelope } from '../operations/entity-command.js';
 import { messageForResult, resultIn, withResultKept } from './call-results.js';
-import { checkOutbox, contextOf, type Asked } from './context.js';
+import { bytesOfTimers, checkOutbox, contextOf, type Asked } from './context.js';
 import { convertedCall, convertedTimers, hasOldMessages } from './converting.js';
 import { checkSize, encodeWithin, type Encoding } from './encoding.js';
 import { outboxAfterErasure } from './erasure.js';
@@ -25,8 +25,6 @@ import { runRulesOf } from './run-rules.js';
 import { checkShape } from './shape.js';
 import { keepReplay, WORKFLOW_HOST, workflowHostOf, takeReplay } from './workflow-host.js';
 
-/** The bytes that a timer counts towards `maxBytes`, besides its message and its name. */
-const TIMER_BYTES = 24;
 /** So many failed timers of an entity keep their error, and are listed as stuck. */
 export const MAX_TIMER_ERRORS = 8;
 const RUN_BYTES = 1 << 20;
@@ -245,7 +243,7 @@ function receive(entity: Entity, before: EntityRecord, input: EntityInput, outbo
   const state = destroys
     ? null
     : encodeWithin(limits, draft === stored ? stored : drafts.finishDraft(draft), 'the state');
-  const bytes = timers.reduce((sum, each) => sum + bytesOfTimer(each), state?.length ?? 0);
+  const bytes = bytesOfTimers(timers) + (state?.length ?? 0);
   checkSize(limits, bytes, `the state with its ${timers.length} timers`);
   const eventBytes = events.reduce((sum, event) => sum + event.bytes.length, events.length);
   checkSize(limits, eventBytes, `the list of its ${events.length} events`);
@@ -282,10 +280,6 @@ function receive(entity: Entity, before: EntityRecord, input: EntityInput, outbo
  */
 function limitsOfRun({ codec, maxBytes }: Entity): Encoding {
   return { codec, maxBytes: 3 * maxBytes + RUN_BYTES };
-}
-
-function bytesOfTimer({ message, name = '' }: EntityTimer): number {
-  return TIMER_BYTES + message.length + name.length;
 }
 
 function timeOf(before: EntityRecord, { wallMs, timer }: EntityInput): number {

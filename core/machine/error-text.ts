@@ -1,12 +1,13 @@
 /** The text of whatever a user's code has thrown. */
 
 const NO_TEXT = 'it threw a value that has no text';
+const EXACT_JSON = 64 << 10;
 
 /** The error text for a thrown value; never empty. An object without its own `toString` is shown as JSON. */
 export function textOf(thrown: unknown): string {
   try {
     const text = lacksText(thrown)
-      ? JSON.stringify(thrown, withBigIntegers)
+      ? jsonOfThrown(thrown)
       : String(thrown).replace(/^Error: /, '');
     if (text === '{}') return NO_TEXT;
     return text === '' ? 'it threw an empty text' : text;
@@ -20,8 +21,14 @@ function lacksText(thrown: unknown): boolean {
   return Object.getPrototypeOf(thrown) === null || String(thrown as unknown) === '[object Object]';
 }
 
-function withBigIntegers(_name: string, value: unknown): unknown {
-  return typeof value === 'bigint' ? String(value) : value;
+/** Only the beginning is exact, because nobody shows more, and the whole may not fit into the heap. @throws Error for a cycle. */
+export function jsonOfThrown(thrown: unknown): string {
+  let left = EXACT_JSON;
+  return JSON.stringify(thrown, (_name, value: unknown) => {
+    if (left < 0) return undefined;
+    left -= typeof value === 'string' ? value.length + 1 : 1;
+    return typeof value === 'bigint' ? String(value) : value;
+  });
 }
 
 const LONGEST_ERROR = 1_000;

@@ -1,14 +1,16 @@
 /** Calls a user's functions on the stored state. Whatever they throw becomes a refusal. */
 
+import { budgetFor, OverBudget } from '../data/budget.js';
 import type { Effect } from '../machine/effect.js';
 import { FORGED_RESULT, hasResult } from '../machine/forged-results.js';
+import { jsonOfThrown } from '../machine/error-text.js';
 import { isPromise } from '../machine/promise.js';
 import { describeIssues, validate, type Schema } from '../machine/standard-schema.js';
 import { bytesOfAgenda, type Agenda, type Ask } from './agenda.js';
 import { bytesOf, entriesOf, openContents, type Contents, type OpenState } from './contents.js';
-import { openContext, type CommandContext, type Surroundings } from './context.js';
+import { checkAsked, openContext, type CommandContext, type Surroundings } from './context.js';
 import { beginMetering, type Meter } from './costs.js';
-import { encodeWithin, MAX_ASK_BYTES, MAX_READ_BYTES, MAX_REPLY_BYTES, NotStorable } from './limits.js';
+import { encodeWithin, MAX_READ_BYTES, MAX_REPLY_BYTES, NotStorable } from './limits.js';
 import { bytesOfPatch, closeWithPatch, type Patch } from './patch.js';
 import { refused, type Refused } from './protocol.js';
 import { bothObservers, type Observer } from './touches.js';
@@ -107,6 +109,8 @@ export interface Call extends Surroundings {
   readonly maxBytes: number;
   /** A heap has lowered `maxBytes` (`room.ts`). */
   readonly isHeapLimit?: boolean;
+  /** By the smallest heap: the size of the rows that a command may write, unless the state is larger already. */
+  readonly safeBytes?: number | undefined;
   readonly isForDebugger: boolean;
 }
 
@@ -136,14 +140,9 @@ export function runCommand(code: Code, before: Contents, command: unknown, call:
     const reply = code.apply(state, admitCommand(code, command, call), context);
     metering?.returned();
     const outcome = encodeDone(reply, MAX_REPLY_BYTES);
-    const { contents, patch } = closeWithPatch(before, state);
-    const { asks, agenda, readsCaller } = asked;
-    const askBytes = asks.reduce((sum, ask) => sum + JSON.stringify(ask).length, 0);
-    if (askBytes > MAX_ASK_BYTES)
-      throw new NotStorable(
-        `the timers and calls of the command have ${askBytes} bytes, and the limit is ${MAX_ASK_BYTES}: set fewer at once`,
-        true,
-      );
+    checkAsked(asked);
+    const { contents, patch } = closeWithPatch(before, state, budgetFor(writableBytes(call, bytesBefore)));
+    const { asks, agenda, readsCaller, bytes: askBytes } = asked;
     const bytes = bytesOf(contents) + bytesOfAgenda(agenda);
     const allowed = call.maxBytes * (entriesOf(contents) > entriesOf(before) ? 1 : RESERVE);
     // The user's code may keep its context, and ask for more later.
@@ -154,17 +153,33 @@ export function runCommand(code: Code, before: Contents, command: unknown, call:
         readsCaller,
         changes: { patch, asks: [...asks], agenda, bytes: askBytes + bytesOfPatch(patch) },
       };
-    const limit =
-      call.isHeapLimit === true
-        ? `the heap of a node has room for ${call.maxBytes}: give each node a larger heap, or`
-        : `maxBytes is ${call.maxBytes}:`;
-    throw new NotStorable(
-      `the state would have ${bytes} bytes, and ${limit} send commands that remove data`,
-      true,
-    );
+    throw stateTooLarge(call, String(bytes));
   } catch (thrown) {
-    return { contents: before, outcome: encodeRefusal(refusalOf(thrown)), readsCaller: asked.readsCaller };
+    const cause = thrown instanceof OverBudget ? tooMuchWritten(call, bytesBefore) : thrown;
+    return { contents: before, outcome: encodeRefusal(refusalOf(cause)), readsCaller: asked.readsCaller };
   }
+}
+
+/** The changed rows are part of the next state, so its limit bounds them too. */
+function writableBytes({ maxBytes, safeBytes = Infinity }: Call, bytesBefore: number): number {
+  return Math.max(bytesBefore, Math.min(Math.ceil(RESERVE * maxBytes), safeBytes));
+}
+
+function tooMuchWritten(call: Call, bytesBefore: number): NotStorable {
+  const bytes = writableBytes(call, bytesBefore);
+  if (bytes >= RESERVE * call.maxBytes) return stateTooLarge(call, `more than ${bytes}`);
+  return new NotStorable(
+    `the command writes more than ${bytes} bytes, which is too much for the heap of a node: write less at once, or give each node a larger heap (NODE_OPTIONS=--max-old-space-size=MB)`,
+    true,
+  );
+}
+
+function stateTooLarge({ maxBytes, isHeapLimit }: Call, bytes: string): NotStorable {
+  const limit =
+    isHeapLimit === true
+      ? `the heap of a node has room for ${maxBytes}: give each node a larger heap, or`
+      : `maxBytes is ${maxBytes}:`;
+  return new NotStorable(`the state would have ${bytes} bytes, and ${limit} send commands that remove data`, true);
 }
 
 /** The encoded `Done` or `Refused`. */
@@ -234,7 +249,7 @@ function refusalOf(thrown: unknown): Refused {
         : 'handlerFailed';
   try {
     const reason: unknown =
-      thrown instanceof Error ? thrown.message : typeof thrown === 'object' ? JSON.stringify(thrown) : thrown;
+      thrown instanceof Error ? thrown.message : typeof thrown === 'object' ? jsonOfThrown(thrown) : thrown;
     return refused(code, String(reason).slice(0, REFUSAL_LENGTH));
   } catch {
     return refused(code, 'it threw a value that has no text');

@@ -3,6 +3,7 @@
  * and a command that throws leaves no trace. Each `Map` at its top is a table, and all other fields are one text.
  */
 
+import type { Budget } from '../data/budget.js';
 import { mixText, mixWord } from '../data/digest.js';
 import { readValue } from '../data/tagged-json.js';
 import { encodeWithin, MAX_VALUE_BYTES, NotStorable } from './limits.js';
@@ -40,8 +41,8 @@ export function openContents(
   return state;
 }
 
-/** @param changes collects what has changed in each map. @throws NotStorable */
-export function closeContents(state: unknown, changes?: Closed[]): Contents {
+/** @param changes collects what has changed in each map. @throws NotStorable, OverBudget */
+export function closeContents(state: unknown, changes?: Closed[], budget?: Budget): Contents {
   if (!isPlainObject(state))
     throw new NotStorable('the state must be a plain object, such as { jobs: new Map() }');
   const fields = { ...state };
@@ -49,7 +50,7 @@ export function closeContents(state: unknown, changes?: Closed[]): Contents {
   for (const name of Object.keys(fields)) {
     const value = fields[name];
     if (!(value instanceof Map)) continue;
-    const closed = StoredMap.close(value, name);
+    const closed = StoredMap.close(value, name, budget);
     changes?.push(closed);
     maps.push({ name, table: closed.table });
     fields[name] = null;

@@ -8,7 +8,7 @@ import { isEffect, type AnyEffect } from '../machine/effect.js';
 import { namedKey } from '../machine/named-key.js';
 import type { Target, Then } from '../machine/target.js';
 import { EMPTY_AGENDA, newTimer, nextCallId, withAsk, type Agenda, type Ask, type Timer } from './agenda.js';
-import { encodeWithin, MAX_OPEN_CALLS, MAX_REPLY_BYTES, NotStorable } from './limits.js';
+import { encodeWithin, MAX_ASK_BYTES, MAX_OPEN_CALLS, MAX_REPLY_BYTES, NotStorable } from './limits.js';
 
 /** The last argument of `apply`. What it is asked to do is committed with the new state. Pass it on whole: a spread copies only `now`. */
 export interface CommandContext<Command = unknown> extends Added<{
@@ -58,6 +58,8 @@ export interface Surroundings {
 /** What one call of `apply` has done with its context so far. */
 export interface Asked {
   readonly asks: Ask[];
+  /** The size of `asks`, and of those that were refused for it. */
+  bytes: number;
   agenda: Agenda;
   readsCaller: boolean;
 }
@@ -66,12 +68,14 @@ export function openContext(
   { version, effects }: { readonly version: number; readonly effects: readonly AnyEffect[] },
   { now, caller, leader, isOwn = false, hasOldAgenda = false }: Surroundings,
 ): { readonly context: CommandContext; readonly asked: Asked } {
-  const asked: Asked = { asks: [], agenda: leader?.agenda ?? EMPTY_AGENDA, readsCaller: false };
   const { clockMs = 0, name: keyPrefix = '' } = leader ?? {};
+  const asked: Asked = { asks: [], bytes: 0, agenda: leader?.agenda ?? EMPTY_AGENDA, readsCaller: false };
 
   function ask(what: Ask): void {
     if (leader === undefined)
       throw new Error('timers and effects need a finalized upgrade: run `wavetank upgrade finalize`');
+    asked.bytes += JSON.stringify(what).length;
+    checkAsked(asked);
     asked.asks.push(what);
     asked.agenda = withAsk(asked.agenda, what);
   }
@@ -137,6 +141,15 @@ export function openContext(
   Object.defineProperty(context, ADDED, { value: { after, at, cancel, send, call, getCaller, isOwn } });
   for (const [name, accessor] of ACCESSORS) Object.defineProperty(context, name, accessor);
   return { context, asked };
+}
+
+/** `apply` may catch the error, so it is checked again afterwards. @throws NotStorable */
+export function checkAsked({ bytes }: Asked): void {
+  if (bytes <= MAX_ASK_BYTES) return;
+  throw new NotStorable(
+    `the timers and calls of the command have at least ${bytes} bytes, and the limit is ${MAX_ASK_BYTES}: set fewer at once`,
+    true,
+  );
 }
 
 const ADDED = Symbol('added fields');

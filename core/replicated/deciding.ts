@@ -22,7 +22,7 @@ import { valueIn } from './table.js';
 import { KEY_PREFIX } from './used-keys.js';
 
 /** What stays the same within an entry. */
-export interface Decider extends Pick<Call, 'maxBytes' | 'isForDebugger' | 'hasOldAgenda'> {
+export interface Decider extends Pick<Call, 'maxBytes' | 'safeBytes' | 'isForDebugger' | 'hasOldAgenda'> {
   readonly isHeapLimit: boolean;
   readonly code: Code;
   readonly node: number;
@@ -219,7 +219,7 @@ export function decideOwn(decider: Decider, draft: Draft, item: OwnItem): Draft 
 }
 
 function decideCommand(
-  { code, heading, refusal, enter, maxBytes, isHeapLimit, isForDebugger, hasOldAgenda }: Decider,
+  { code, heading, refusal, enter, maxBytes, safeBytes, isHeapLimit, isForDebugger, hasOldAgenda }: Decider,
   before: Served,
   { now, clientVersion: version, caller, ends }: Handled,
   command: string,
@@ -231,6 +231,7 @@ function decideCommand(
     leader,
     version,
     maxBytes,
+    safeBytes,
     isHeapLimit,
     isForDebugger,
     hasOldAgenda,

@@ -1,6 +1,7 @@
 /** The limits of a replicated state machine. A size is the length of the tagged JSON. Those that decide a command's answer must never change. */
 
-import { writeValue } from '../data/tagged-json.js';
+import { sizeAndLimit } from '../data/budget.js';
+import { writeWithin } from '../data/tagged-json.js';
 
 export const MAX_STATE_BYTES: number = 256 << 20;
 /** For one entry of a `Map` at the top of the state, and for all other fields together. */
@@ -30,12 +31,12 @@ export class NotStorable extends Error {
 
 /** @throws NotStorable */
 export function encodeWithin(value: unknown, name: string, maxBytes: number, remedy: string): string {
-  let text: string;
+  let text: string | undefined;
   try {
-    text = writeValue(value, name);
+    text = writeWithin(value, name, maxBytes);
   } catch (error) {
     throw new NotStorable((error as Error).message);
   }
-  if (text.length <= maxBytes) return text;
-  throw new NotStorable(`${name} has ${text.length} bytes, and the limit is ${maxBytes}: ${remedy}`, true);
+  if (text !== undefined && text.length <= maxBytes) return text;
+  throw new NotStorable(`${name} has ${sizeAndLimit(text?.length, maxBytes)}: ${remedy}`, true);
 }

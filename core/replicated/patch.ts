@@ -1,5 +1,6 @@
 /** What a call of the user's code has changed in the state. Other nodes apply it without that code. */
 
+import type { Budget } from '../data/budget.js';
 import { mixText } from '../data/digest.js';
 import { closeContents, type Contents } from './contents.js';
 import type { Closed } from './stored-map.js';
@@ -24,13 +25,14 @@ const SHORT_FIELDS = 1_024;
 /** What an edit or a piece counts besides its texts. */
 const EDIT_BYTES = 16;
 
-/** @param state what `openContents` gave for `before`, or any other state. @throws NotStorable */
+/** @param state what `openContents` gave for `before`, or any other state. @throws NotStorable, OverBudget */
 export function closeWithPatch(
   before: Contents,
   state: unknown,
+  budget?: Budget,
 ): { readonly contents: Contents; readonly patch: Patch } {
   const changes: Closed[] = [];
-  const contents = closeContents(state, changes);
+  const contents = closeContents(state, changes, budget);
   const maps = contents.maps.map(({ name }, i) => [name, (changes[i] as Closed).base] as const);
   const hasSameMaps =
     maps.length === before.maps.length &&

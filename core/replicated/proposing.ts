@@ -213,7 +213,7 @@ function ownItems(work: Work, due: Times): NextOwn {
 
 function deciderOf(work: Work, tip: Replica, clock: Clock): Decider {
   const { raft } = work.group;
-  const { maxBytes, maxSessionBytes, maxKeyBytes } = roomOf(work.code, work.state, work.now.monotonic);
+  const { maxBytes, maxSessionBytes, maxKeyBytes, safeBytes } = roomOf(work.code, work.state, work.now.monotonic);
   const code = codeAt(work.code, tip.version);
   const heading: Heading = {
     now: Math.max(tip.now, clock.due.now, wallOfMajority(work)),
@@ -235,6 +235,7 @@ function deciderOf(work: Work, tip: Replica, clock: Clock): Decider {
     index: raft.log.lastIndex + 1,
     heading,
     maxBytes,
+    safeBytes,
     isHeapLimit: maxBytes < work.code.maxBytes,
     hasOldAgenda: !hasFeature(work, 'mendedAgendas'),
     isForDebugger,

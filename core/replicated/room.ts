@@ -4,7 +4,8 @@
  * Every member must apply all that the leader commits. So each message says whether its sender's heap is full, and the leader writes
  * the resulting limits into each entry. All replicas then refuse the same commands, whatever their own heaps are.
  *
- * The size of a heap alone only causes a warning: a state may run well with less room than it would need at worst.
+ * The size of a heap alone only causes a warning: a state may run well with less room than it would need at worst. But it bounds what
+ * one command writes, because no node can report a full heap in the middle of a command.
  */
 
 import type { Code } from './code.js';

@@ -3,6 +3,7 @@
  * entries that it touches. The base class holds the decoded entries, where a debugger shows them.
  */
 
+import { spend, type Budget } from '../data/budget.js';
 import { readValue, writeValue } from '../data/tagged-json.js';
 import { Scan, valueOf, type Cell } from './cells.js';
 import { isObject, isUnchanged } from './copies.js';
@@ -74,8 +75,8 @@ export class StoredMap extends Map<unknown, unknown> {
     if (this.size <= count) super.delete(NOT_CLONED);
   }
 
-  /** Stores the present entries of any `Map`. @throws NotStorable */
-  static close(map: ReadonlyMap<unknown, unknown>, name: string): Closed {
+  /** Stores the present entries of any `Map`. The changed rows spend the budget. @throws NotStorable, OverBudget */
+  static close(map: ReadonlyMap<unknown, unknown>, name: string, budget?: Budget): Closed {
     const stored = #table in map ? map : new StoredMap(EMPTY_TABLE, name);
     let table = stored.#table;
     const rows: Closed['rows'][number][] = [...(stored.#removed ?? [])].map((key) => [key, null]);
@@ -89,7 +90,9 @@ export class StoredMap extends Map<unknown, unknown> {
         'split it into several entries',
       );
       const next = withRow(table, text, encoded);
-      if (next !== table) rows.push([text, encoded]);
+      if (next === table) return;
+      if (budget !== undefined) spend(budget, text.length + encoded.length);
+      rows.push([text, encoded]);
       table = next;
     };
     for (const { cell, copy } of stored.#loans.values())

@@ -1,14 +1,13 @@
 /** Copies, measures and digests the input of a workflow step, all without encoding it as text. */
 
 import { equalBytes } from '../collections/equal-bytes.js';
+import { budgetFor, COUNTED_EXCESS, spend, type Budget } from '../data/budget.js';
 import { decodeOrThrow, isDefaultCodec, type DataCodec } from '../data/codec.js';
 import { dateAt, isDate } from '../data/date.js';
-import type { EntityAtId } from '../machine/entity.js';
+import { MAX_ENTITY_BYTES, type EntityAtId } from '../machine/entity.js';
 
 /** The maximum depth of the default codec. */
 const DEEPEST = 500;
-/** A value that exceeds its limit by less than this number of bytes is still encoded, so that the error has its exact size. */
-const ENCODED_EXCESS = 256 << 10;
 
 /** The codec of the target, unless that is the default one. */
 export function ownCodecOf(to: unknown): DataCodec | undefined {
@@ -23,7 +22,7 @@ export function ownCodecOf(to: unknown): DataCodec | undefined {
 export function keptInput(input: unknown, to?: unknown): { readonly input: unknown; readonly isCopy?: true } {
   try {
     const codec = ownCodecOf(to);
-    if (codec === undefined) return { input: copyOfData(input, 0), isCopy: true };
+    if (codec === undefined) return { input: copyOfData(input, 0, budgetFor(MAX_ENTITY_BYTES)), isCopy: true };
     const bytes = codec.encode(input).slice();
     const copy = decodeOrThrow(codec, bytes, 'it');
     return equalBytes(codec.encode(copy), bytes) ? { input: copy, isCopy: true } : { input };
@@ -32,19 +31,23 @@ export function keptInput(input: unknown, to?: unknown): { readonly input: unkno
   }
 }
 
-function copyOfData(value: unknown, depth: number): unknown {
+/** It spends less than the size in the default codec. Texts are not copied, and so are free. */
+function copyOfData(value: unknown, depth: number, budget: Budget): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (depth > DEEPEST) throw new Error('it is nested too deeply');
-  if (Array.isArray(value)) return value.map((item) => copyOfData(item, depth + 1));
+  spend(budget, Array.isArray(value) || value instanceof Uint8Array ? 1 + value.length : 1);
+  if (Array.isArray(value)) return value.map((item) => copyOfData(item, depth + 1, budget));
   if (isRecord(value)) {
     const copy: Record<string, unknown> = { ...value };
-    for (const name of Object.keys(copy))
-      if (typeof copy[name] === 'object') copy[name] = copyOfData(copy[name], depth + 1);
+    for (const name of Object.keys(copy)) {
+      budget.left -= name.length;
+      if (typeof copy[name] === 'object') copy[name] = copyOfData(copy[name], depth + 1, budget);
+    }
     return copy;
   }
   if (value instanceof Uint8Array) return new Uint8Array(value);
-  if (value instanceof Map) return new Map(copyOfData([...value], depth) as [unknown, unknown][]);
-  if (value instanceof Set) return new Set(copyOfData([...value], depth) as unknown[]);
+  if (value instanceof Map) return new Map(copyOfData([...value], depth, budget) as [unknown, unknown][]);
+  if (value instanceof Set) return new Set(copyOfData([...value], depth, budget) as unknown[]);
   return isDate(value) ? dateAt(value.getTime()) : value;
 }
 
@@ -107,8 +110,8 @@ export function leastBytes(data: unknown, enough: number): number {
  * @throws Error that begins with `what`.
  */
 export function refuseHuge(value: unknown, maxBytes: number, what: string): void {
-  const bytes = leastBytes(value, maxBytes + ENCODED_EXCESS);
-  if (bytes > maxBytes + ENCODED_EXCESS)
+  const bytes = leastBytes(value, maxBytes + COUNTED_EXCESS);
+  if (bytes > maxBytes + COUNTED_EXCESS)
     throw new Error(
       `${what} has at least ${bytes} bytes, and the limit is ${maxBytes}: pass less, such as a key of the data, or raise maxBytes`,
     );

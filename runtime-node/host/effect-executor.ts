@@ -1,6 +1,7 @@
 /** One attempt of an effect, in whichever process runs it: from the bytes of its input to its outcome. */
 
-import { dataCodec, decodeOrThrow } from '../../core/data/codec.js';
+import { sizeAndLimit } from '../../core/data/budget.js';
+import { dataCodec, decodeOrThrow, encodeData } from '../../core/data/codec.js';
 import type { Effect } from '../../core/machine/effect.js';
 import { MAX_ENTITY_BYTES } from '../../core/machine/entity.js';
 import { storedReason, textOf } from '../../core/machine/error-text.js';
@@ -84,9 +85,9 @@ export async function perform(effects: readonly Effect[], task: Task, signal: Ab
 function encoded(effect: string, result: unknown): Outcome {
   let why: string;
   try {
-    const bytes = dataCodec().encode(result);
-    if (bytes.length <= MAX_ENTITY_BYTES) return bytes;
-    why = `it has ${bytes.length} bytes, and the limit is ${MAX_ENTITY_BYTES}; keep the data elsewhere, and return its address`;
+    const bytes = encodeData(result, MAX_ENTITY_BYTES);
+    if (bytes !== undefined && bytes.length <= MAX_ENTITY_BYTES) return bytes;
+    why = `it has ${sizeAndLimit(bytes?.length, MAX_ENTITY_BYTES)}; keep the data elsewhere, and return its address`;
   } catch (error) {
     why = textOf(error);
   }
