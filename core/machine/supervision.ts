@@ -13,6 +13,10 @@ export type Declined =
   | 'slow'
   /** An equal call had to be stopped, on this node or on another. It is to be refused. */
   | 'hung'
+  /** An equal call is running long on another node, and may be endless. This one can run when that has ended. */
+  | 'elsewhere'
+  /** Another node fell silent in an equal call, which may have ended its process. It is to be refused. */
+  | 'fatal'
   /** This process has stopped a call. Another process must run this one. */
   | 'untrusted';
 
@@ -38,6 +42,11 @@ export const UNTRUSTED =
 
 /** The last sentence of the refusal of a call that has hung. */
 export const HUNG = 'Equal calls are refused for a while, or until all nodes are restarted';
+
+export const ELSEWHERE = 'another node is running an equal call, which takes long: try again';
+
+export const FATAL =
+  'another node fell silent while it ran an equal call, which may have filled its heap. Look at the log of that node, and do less at once. Equal calls are refused for a while';
 
 const DECLINED = new Error('the host has declined a call');
 

@@ -18,7 +18,7 @@ import { emptyFifo, fifoPeek, fifoPush, fifoToArray } from '../collections/fifo.
 import { finish, mixText } from '../data/digest.js';
 import { writeValue } from '../data/tagged-json.js';
 import { assert } from '../machine/assert.js';
-import { UNTRUSTED } from '../machine/supervision.js';
+import { FATAL, UNTRUSTED } from '../machine/supervision.js';
 import { entryAt } from '../raft/log.js';
 import { propose } from '../raft/replication.js';
 import { dueTimer, type EffectCall, type Timer, type Times } from './agenda.js';
@@ -40,7 +40,7 @@ import { changeLead, hasFeature, leadOf, replicaOf, respond, turnAway, wallOfMaj
 import { mayRunLong } from './long-turns.js';
 import { endOrders } from './mending.js';
 import { nextMigrationSteps } from './migration.js';
-import { retry, type Asker } from './protocol.js';
+import { refused, retry, type Asker } from './protocol.js';
 import { encodeAnswer, identityOf, type Applier, type Commands, type Replica } from './replica.js';
 import {
   applyEntry,
@@ -323,11 +323,11 @@ function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOw
   );
   // `declined` says why not even the first command has a result. After a stop of the user's code, this process must run no more of it.
   if (declined === 'untrusted') return refuseQueue(work, UNTRUSTED);
-  // The command has not failed: it gets a long turn.
-  if (declined === 'late' || declined === 'slow')
+  // The command has not failed: it gets a long turn, and further ones while a former leader still runs it.
+  if (declined === 'late' || declined === 'slow' || declined === 'elsewhere')
     return changeLead(work, { hasSlowCommand: true, hasBacklog: true });
   // A command that has hung is refused in the entry, so that the queue moves on and a retry gets the same answer.
-  const last = items.at(-1) ?? decideNext({ ...decider, refusal: tooSlow(limiter, kind) }, first);
+  const last = items.at(-1) ?? decideNext({ ...decider, refusal: declined === 'fatal' ? refused('handlerFailed', FATAL) : tooSlow(limiter, kind) }, first);
   const draft = closeRequest(decider, last ?? first);
   const decisions = fifoToArray(draft.decisions);
   const large = largeResultOf(draft, heading, state.tuning);
@@ -338,7 +338,7 @@ function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOw
     return;
   const hasBacklog =
     large !== undefined || fifoPeek(draft.queue) !== undefined || nextOwn(draft.replica) !== undefined;
-  const refused = decisions
+  const failed = decisions
     .flatMap(({ ends, commands }) => (ends === undefined ? [] : commands))
     .find(({ patch }) => patch === undefined);
   changeLead(work, {
@@ -348,7 +348,7 @@ function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOw
     hasSlowCommand: false,
     large,
     isOwnFirst: hasBacklog && !isOwnFirst,
-    ownRefusal: refused === undefined ? ownRefusal : { outcome: refused.outcome },
+    ownRefusal: failed === undefined ? ownRefusal : { outcome: failed.outcome },
   });
 }
 

@@ -1,7 +1,7 @@
 /** Runs the user's reads, always on the committed state. `watches.ts` keeps those that wait for another answer. */
 
 import { readValue, writeValue } from '../data/tagged-json.js';
-import { UNTRUSTED, type Declined } from '../machine/supervision.js';
+import { ELSEWHERE, FATAL, UNTRUSTED, type Declined } from '../machine/supervision.js';
 import { codeAt, runRead } from './code.js';
 import { limitOf } from './internal-limits.js';
 import type { OpenRead } from './lead.js';
@@ -15,7 +15,7 @@ import {
   wallOfMajority,
 } from './leading.js';
 import { mayRunLong } from './long-turns.js';
-import { retry, type Answer, type Request } from './protocol.js';
+import { refused, retry, type Answer, type Request } from './protocol.js';
 import { answerBytesOfTurn, answerRead, hasRoomFor } from './read-answers.js';
 import { encodeAnswer, tooNew } from './replica.js';
 import type { Work } from './state.js';
@@ -92,6 +92,8 @@ function serveWithin(
     else if (isHung(key)) respond(work, asker, encodeAnswer(tooSlow(work.limiter, 'slowReads')));
     else if (declined === 'untrusted') respond(work, asker, encodeAnswer(retry(UNTRUSTED)));
     else if (isKnown) beginWatch(work, asker, request, key, undefined);
+    else if (key === keys[0] && declined === 'elsewhere') respond(work, asker, encodeAnswer(retry(ELSEWHERE)));
+    else if (key === keys[0] && declined === 'fatal') respond(work, asker, encodeAnswer(refused('handlerFailed', FATAL)));
     else if (reading === undefined || !hasRoomFor(work, reading.answer)) left.push(open);
     else if (request.seen === undefined) answerRead(work, asker, reading.answer);
     else if (seen === undefined) answerRead(work, asker, answerAtOnce(reading, request.seen));

@@ -42,6 +42,8 @@ export interface BatchTimes {
   readonly limitMs: number;
   /** The peers already expect a silence, so the host admits a call that it knows to be slow. */
   readonly isAnnounced: boolean;
+  /** No command runs until a migration has ended, so the next leader must run it whatever has become of this one. */
+  readonly isUnnamed: boolean;
 }
 
 export interface Limiter {
@@ -83,7 +85,8 @@ export function runLimited<Item>(
     return { items, declined: most === 0 ? cause : undefined };
   }
   const shareMs = Math.ceil(SHARE * electionTimeoutMs);
-  const cause = runSupervised(supervisorOf({ shareMs, limitMs: limitMsOf(limiter, kind), isAnnounced }), run);
+  const times = { shareMs, limitMs: limitMsOf(limiter, kind), isAnnounced, isUnnamed: kind === 'migration' };
+  const cause = runSupervised(supervisorOf(times), run);
   if (cause !== undefined) {
     const causes = { ...limiter.noted?.causes, [kind]: cause };
     limiter.noted = { ...limiter.noted, [kind]: items.length, causes };

@@ -3,10 +3,13 @@
 import { createHash } from 'node:crypto';
 import type { CallIdentity } from '../../core/machine/supervision.js';
 
-/** As nodes send it to each other, and as a process gives it to its successor. */
-export interface NotedCall {
+export interface NamedCall {
   readonly kind: string;
   readonly digest: string;
+}
+
+/** As nodes send it to each other, and as a process gives it to its successor. */
+export interface NotedCall extends NamedCall {
   /** The time for which it is still noted, and the whole time. */
   readonly leftMs: number;
   readonly forMs: number;
@@ -31,9 +34,7 @@ export function createNotedCalls(now: () => number = () => performance.now()): N
   let kinds = new Map<string, number>();
 
   function add({ kind, digest, leftMs, forMs }: NotedCall): void {
-    calls.delete(digest);
-    calls.set(digest, { kind, until: now() + Math.min(leftMs, LONGEST_NOTE_MS), forMs });
-    for (const oldest of calls.keys()) if (calls.size > MAX_NOTED_CALLS) calls.delete(oldest);
+    setNewest(calls, digest, { kind, until: now() + Math.min(leftMs, LONGEST_NOTE_MS), forMs });
     const byExpiry = [...calls.values()].sort((a, b) => a.until - b.until);
     kinds = new Map(byExpiry.map((call) => [call.kind, call.until]));
   }
@@ -43,11 +44,11 @@ export function createNotedCalls(now: () => number = () => performance.now()): N
     has(kind, identity) {
       const until = kinds.get(kind);
       if (until === undefined || until <= now()) return false;
-      return now() < (calls.get(digestOf(kind, identity()))?.until ?? -Infinity);
+      return now() < (calls.get(digestOfCall(kind, identity()))?.until ?? -Infinity);
     },
     note(kind, identity) {
-      const digest = digestOf(kind, identity);
-      const forMs = Math.min(Math.max(FIRST_NOTE_MS, 2 * (calls.get(digest)?.forMs ?? 0)), LONGEST_NOTE_MS);
+      const digest = digestOfCall(kind, identity);
+      const forMs = nextNoteMs(calls.get(digest)?.forMs ?? 0);
       const call = { kind, digest, leftMs: forMs, forMs };
       add(call);
       return call;
@@ -62,13 +63,30 @@ export function createNotedCalls(now: () => number = () => performance.now()): N
   };
 }
 
-function digestOf(kind: string, identity: CallIdentity): string {
+/** @param lastMs 0 for a call that was never noted. */
+export function nextNoteMs(lastMs: number): number {
+  return Math.min(Math.max(FIRST_NOTE_MS, 2 * lastMs), LONGEST_NOTE_MS);
+}
+
+/** Drops the oldest call of a full table. */
+export function setNewest<Value>(calls: Map<string, Value>, key: string, value: Value): void {
+  calls.delete(key);
+  calls.set(key, value);
+  for (const oldest of calls.keys()) if (calls.size > MAX_NOTED_CALLS) calls.delete(oldest);
+}
+
+export function digestOfCall(kind: string, identity: CallIdentity): string {
   const hash = createHash('sha256');
   for (const part of [kind, ...identity]) hash.update(`${part.length} `).update(part);
   return hash.digest('base64url');
 }
 
+export function isNamedCall(value: unknown): value is NamedCall {
+  const { kind, digest } = Object(value) as Record<string, unknown>;
+  return typeof kind === 'string' && typeof digest === 'string';
+}
+
 export function isNotedCall(value: unknown): value is NotedCall {
-  const { kind, digest, leftMs, forMs } = Object(value) as Record<string, unknown>;
-  return typeof kind === 'string' && typeof digest === 'string' && [leftMs, forMs].every(Number.isFinite);
+  const { leftMs, forMs } = Object(value) as Record<string, unknown>;
+  return isNamedCall(value) && [leftMs, forMs].every(Number.isFinite);
 }

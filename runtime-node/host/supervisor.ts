@@ -7,7 +7,8 @@
 
 import type { Admit, CallIdentity, Declined, Supervise } from '../../core/machine/supervision.js';
 import { StartRefused } from '../support/start-refused.js';
-import { createNotedCalls, type NotedCall, type NotedCalls } from './noted-calls.js';
+import { createNotedCalls, digestOfCall, type NamedCall, type NotedCall, type NotedCalls } from './noted-calls.js';
+import { createRunningCalls } from './running-calls.js';
 import { isDebugged } from './time-limit.js';
 import { startWatchdog, type Watchdog } from './watchdog.js';
 
@@ -15,6 +16,9 @@ import { startWatchdog, type Watchdog } from './watchdog.js';
 export interface CallNews {
   /** It may be silent for this long. */
   readonly busyMs?: number;
+  /** With `busyMs`: the call that keeps it busy, until it has `ended` (`running-calls.ts`). Release 0.7.0 ignores both. */
+  readonly running?: NamedCall;
+  readonly ended?: NamedCall;
   readonly slow?: NotedCall;
   readonly hung?: NotedCall;
 }
@@ -28,14 +32,16 @@ export interface BatchOptions {
   readonly declinesSlow?: boolean;
   /** After a slow call, its kind rests for as long. So it takes at most half of the node's time. */
   readonly rests?: boolean;
+  /** The peers are not told which call runs, so they run an equal one whatever becomes of this node. */
+  readonly isUnnamed?: boolean;
 }
 
 export interface Peers {
   /**
-   * Returns a function that sends the news at once, without the event loop. That may interrupt the user's code at any instruction. So it
-   * must not allocate a `Buffer`: small ones share a pool, of which the user's code may just have filled a part.
+   * Sends the news at once, without the event loop. That may interrupt the user's code at any instruction. So
+   * it must not use the pool of small `Buffer`s, of which the user's code may just have filled a part.
    */
-  prepare(news: CallNews): () => void;
+  tell(news: CallNews): void;
   /** False if only the first news of a batch leaves before the batch ends, as with TLS. */
   readonly canRepeat: boolean;
   /** Tells the node's own machine that this node, or the given peer, may be silent for this long. */
@@ -75,6 +81,8 @@ const SHORT_SILENCE_MS = 2_000;
 const LONG_SILENCE_MS = 1_000;
 /** Only new notes are repeated, so that a node which restarts later with corrected code does not learn them again. */
 const REPEAT_FOR_MS = 10_000;
+/** An announcement names a call that has run this long. A batch of quick calls is announced too, but none of them is to blame. */
+const NAMED_AFTER_MS = 25;
 
 export interface SupervisorOptions {
   readonly trust?: Trust;
@@ -93,33 +101,33 @@ export function createSupervisor(options: SupervisorOptions = {}): Supervisor {
   /** By kind. The user's definitions bound their number. */
   const restsUntil = new Map<string, number>();
   let peers: Peers | undefined;
-  let announcement: { readonly busyMs: number; readonly send: () => void } | undefined;
   let lastNote: { readonly news: CallNews; readonly at: number } | undefined;
+  let lastEnded: NamedCall | undefined;
+  const ofPeers = createRunningCalls(now);
 
-  const tell = (news: CallNews): void => peers?.prepare(news)();
+  const tell = (news: CallNews): void => peers?.tell(news);
 
   function tellNote(news: CallNews): void {
     lastNote = { news, at: now() };
     tell(news);
   }
 
-  function prepareAnnouncement(limitMs: number): void {
-    const busyMs = SHORT_SILENCE_MS + (peers?.canRepeat === true ? 0 : limitMs);
-    if (peers !== undefined && announcement?.busyMs !== busyMs)
-      announcement = { busyMs, send: peers.prepare({ busyMs }) };
-  }
-
   function runBatch(times: BatchOptions, batch: (admit: Admit) => void): boolean {
-    const { shareMs, limitMs, declinesSlow = false, rests = false } = times;
+    const { shareMs, limitMs, declinesSlow = false, rests = false, isUnnamed = false } = times;
     const startedAt = now();
     const cpuBefore = cpuMs();
-    let last: { readonly kind: string; readonly identity: () => CallIdentity } | undefined;
+    let last: { readonly kind: string; readonly identity: () => CallIdentity; readonly at: number } | undefined;
+    let running: NamedCall | undefined;
     let isAnnounced = false;
     let isSending = false;
 
     function announce(): void {
       isAnnounced = true;
-      if (!isSending) announcement?.send();
+      if (isSending) return;
+      if (last !== undefined && !isUnnamed && now() - last.at >= NAMED_AFTER_MS)
+        running ??= { kind: last.kind, digest: digestOfCall(last.kind, last.identity()) };
+      const busyMs = SHORT_SILENCE_MS + (peers?.canRepeat === true ? 0 : limitMs);
+      tell({ busyMs, ...(running && { running }) });
     }
 
     /** The watchdog cannot announce a long native call. */
@@ -133,20 +141,26 @@ export function createSupervisor(options: SupervisorOptions = {}): Supervisor {
     function admit(kind: string, identity: () => CallIdentity): Declined | undefined {
       if (trust.hung.has(kind, identity)) return 'hung';
       if (trust.lost !== undefined) return 'untrusted';
-      if (last !== undefined && now() - startedAt >= shareMs) return 'late';
+      const at = now();
+      // The peers must soon learn that a named call has ended, and under TLS that news leaves only after the batch.
+      if (running !== undefined || (last !== undefined && at - startedAt >= shareMs)) return 'late';
+      const ofPeer = ofPeers.whyNotHere(kind, identity);
+      if (ofPeer !== undefined) return ofPeer;
       if (startedAt < (restsUntil.get(kind) ?? startedAt)) return 'late';
       if (trust.slow.has(kind, identity)) {
         if (declinesSlow) return 'slow';
         announceAhead();
       }
-      last = { kind, identity };
+      last = { kind, identity, at };
       return undefined;
     }
 
-    prepareAnnouncement(limitMs);
     const hasReturned = watchdog(() => batch(admit), limitMs, announce);
     const tookMs = now() - startedAt;
-    if (isAnnounced) tell({ busyMs: SHORT_SILENCE_MS });
+    // The end of a stopped call is told by its note, or a peer could begin it between the two.
+    const ended = hasReturned ? running : undefined;
+    lastEnded = ended ?? lastEnded;
+    if (isAnnounced) tell({ busyMs: SHORT_SILENCE_MS, ...(ended && { ended }) });
     if (tookMs >= LONG_SILENCE_MS) peers?.report(SHORT_SILENCE_MS);
     if (!hasReturned) loseTrust(last?.kind ?? 'a call', limitMs);
     if (last === undefined) return hasReturned;
@@ -179,12 +193,16 @@ export function createSupervisor(options: SupervisorOptions = {}): Supervisor {
     connect(given) {
       peers = given;
       return {
-        heard(peer, { busyMs, slow, hung }) {
+        heard(peer, { busyMs, running, ended, slow, hung }) {
           if (busyMs !== undefined) given.report(busyMs, peer);
+          if (running !== undefined) ofPeers.runs(peer, running, busyMs ?? 0);
+          if (ended !== undefined) ofPeers.ended(peer, ended, true);
+          if (hung !== undefined) ofPeers.ended(peer, hung, false);
           if (slow !== undefined) trust.slow.add(slow);
           if (hung !== undefined) trust.hung.add(hung);
         },
         connected() {
+          if (lastEnded !== undefined) tell({ ended: lastEnded });
           if (lastNote !== undefined && now() - lastNote.at < REPEAT_FOR_MS) tell(lastNote.news);
         },
       };

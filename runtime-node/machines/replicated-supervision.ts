@@ -30,8 +30,8 @@ export interface Supervision {
 export function createSupervision(self: number, log: Log): Supervision {
   const supervisor = createSupervisor();
   return {
-    supervisorOf: ({ shareMs, limitMs, isAnnounced }) =>
-      supervisor.supervise({ shareMs, limitMs, declinesSlow: !isAnnounced }),
+    supervisorOf: ({ shareMs, limitMs, isAnnounced, isUnnamed }) =>
+      supervisor.supervise({ shareMs, limitMs, declinesSlow: !isAnnounced, isUnnamed }),
     attach({ host, transport, handOver, stopFor }) {
       const state = (): ReplicatedState => host.state() as ReplicatedState;
       transport.connectSupervisor(supervisor, (forMs, node = self) => {

@@ -207,12 +207,12 @@ export function receiveInbound(socket: Socket, options: InboundOptions): Inbound
     refuse(why, mine) {
       if (socket.writableEnded) return;
       if (mine !== undefined) greet(mine);
-      else if (isWelcome) write(noticeFrame(performance.now(), { closing: why }));
+      else if (isWelcome) writeFrame(noticeFrame(performance.now(), { closing: why }));
       options.refused(inbound, why);
       // Data that was written is still delivered, so that the other side learns whom it has reached.
       socket.destroySoon();
     },
-    notify: (notice) => write(noticeFrame(performance.now(), notice)),
+    notify: (notice) => writeFrame(noticeFrame(performance.now(), notice)),
     sendNotice: writeFrame,
     probe(answered) {
       beat();

@@ -48,8 +48,8 @@ export function createIncoming(options: IncomingOptions): {
   closeOutdated(): void;
   /** Closes all connections. The peers connect again, and get the current hello. */
   renew(): void;
-  /** Returns a function that sends this notice to all peers. */
-  prepareNotice(notice: Notice): () => void;
+  /** Sends this notice to all peers. */
+  tellAll(notice: Notice): void;
   close(): Promise<void>;
 } {
   const { log } = options;
@@ -176,11 +176,9 @@ export function createIncoming(options: IncomingOptions): {
     renew() {
       for (const inbound of inbounds) inbound.close();
     },
-    prepareNotice(notice) {
-      const frame = Buffer.concat(noticeFrame(performance.now(), notice));
-      return () => {
-        for (const inbound of inbounds) if (inbound.isWelcome()) inbound.sendNotice(frame);
-      };
+    tellAll(notice) {
+      const frame = noticeFrame(performance.now(), notice);
+      for (const inbound of inbounds) if (inbound.isWelcome()) inbound.sendNotice(frame);
     },
     close: () =>
       new Promise((resolve) => {

@@ -11,7 +11,7 @@
 
 import { crc32 } from 'node:zlib';
 
-import { isNotedCall } from '../host/noted-calls.js';
+import { isNamedCall, isNotedCall } from '../host/noted-calls.js';
 import type { CallNews } from '../host/supervisor.js';
 import { HEADER_BYTES, putWord, wordAt, writeHeader } from './frame.js';
 
@@ -91,8 +91,15 @@ export function messageFrames(nowMs: number, bodies: readonly Uint8Array[], byte
   return frames;
 }
 
-export function noticeFrame(nowMs: number, notice: Notice): readonly Uint8Array[] {
-  return packetFrame(PacketKind.notice, nowMs, [], [Buffer.from(JSON.stringify(notice))]);
+/** It does not use the pool of small buffers, so it may interrupt other code (`host/supervisor.ts`). */
+export function noticeFrame(nowMs: number, notice: Notice): Buffer {
+  const text = JSON.stringify(notice);
+  const frame = Buffer.alloc(HEADER_BYTES + PREFIX_BYTES + Buffer.byteLength(text));
+  frame[HEADER_BYTES] = PacketKind.notice;
+  putWord(frame, HEADER_BYTES + 1, wireTime(nowMs));
+  frame.write(text, HEADER_BYTES + PREFIX_BYTES);
+  writeHeader(frame, 0, frame.subarray(HEADER_BYTES));
+  return frame;
 }
 
 /** Parses the packet in the body of a frame, or returns the reason why it is invalid. It never throws. */
@@ -139,11 +146,13 @@ function readNotice(bytes: Uint8Array): Notice | undefined {
     return undefined;
   }
   if (typeof parsed !== 'object' || parsed === null) return undefined;
-  const { closing, twin, busyMs, slow, hung } = parsed as Record<string, unknown>;
+  const { closing, twin, busyMs, running, ended, slow, hung } = parsed as Record<string, unknown>;
   return {
     ...(typeof closing === 'string' ? { closing } : {}),
     ...(typeof twin === 'string' ? { twin } : {}),
     ...(typeof busyMs === 'number' && Number.isSafeInteger(busyMs) && busyMs >= 0 && { busyMs }),
+    ...(isNamedCall(running) && { running }),
+    ...(isNamedCall(ended) && { ended }),
     ...(isNotedCall(slow) && { slow }),
     ...(isNotedCall(hung) && { hung }),
   };

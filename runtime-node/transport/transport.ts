@@ -188,7 +188,7 @@ export async function openTransport<Message>(
     connectSupervisor(supervisor, report) {
       // A socket with TLS takes the next write only after the event loop has run.
       supervision = supervisor.connect({
-        prepare: incoming.prepareNotice,
+        tell: incoming.tellAll,
         canRepeat: handshake === undefined,
         report,
       });

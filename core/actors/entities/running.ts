@@ -19,6 +19,7 @@ import { present } from '../../machine/assert.js';
 import { entityNamed, type Entity, type HandlerBatch } from '../../machine/entity.js';
 import {
   ENTER_FREELY,
+  FATAL,
   runSupervised,
   UNTRUSTED,
   type Declined,
@@ -375,10 +376,13 @@ function inputOf(
 /** @param cause undefined if a plain `TimeLimit` has interrupted the job. */
 function firstInterrupted(turn: Turn, own: Entities, job: Job, cause: Declined | undefined): void {
   if (cause === undefined || cause === 'hung') return timedOut(turn, own, job, cause === 'hung');
+  const { record } = headOf(own, job.place);
+  const input = cause === 'fatal' && job.call.message !== 0 ? inputOf(turn, job, record) : undefined;
+  if (input !== undefined) return conclude(turn, own, job, resultOf(record, failMessage(record, input, FATAL)));
   if (cause !== 'untrusted' || job.call.message === 0 || job.replays !== undefined)
     return pause(own, job.place, turn.now.monotonic + turn.options.entityTimeLimitMs);
   const refused = { code: KeyValueCode.mustRetry, reason: UNTRUSTED };
-  conclude(turn, own, job, { record: headOf(own, job.place).record, refused, isHeldBack: true });
+  conclude(turn, own, job, { record, refused, isHeldBack: true });
 }
 
 /** @param hasHung the host is sure of the loop. Otherwise the job may only have been slow, and a long run gets further tries. */

@@ -6,7 +6,7 @@
 import { authorizeFailed, encodeCaller, whyRefused } from '../../../core/entities/authorize.js';
 import type { Access, Caller } from '../../../core/machine/caller.js';
 import type { Entity, HostedEntities } from '../../../core/machine/entity.js';
-import { ENTER_FREELY, runSupervised, UNTRUSTED, type Enter } from '../../../core/machine/supervision.js';
+import { ENTER_FREELY, FATAL, runSupervised, UNTRUSTED, type Enter } from '../../../core/machine/supervision.js';
 import { BadRequest } from '../../support/problem.js';
 
 export interface Authorizer {
@@ -43,6 +43,7 @@ export function createAuthorizer(hosted: HostedEntities | undefined): Authorizer
       const declined = supervise && runSupervised(supervise, judge);
       if (declined === undefined) return reason;
       if (declined === 'untrusted') throw new BadRequest(UNTRUSTED, 503);
+      if (declined === 'fatal') return authorizeFailed(entity, FATAL);
       if (declined !== 'hung') throw new BadRequest(`${name} pauses after a slow call: try again`, 503);
       tell(`\`authorize\`: ${LOOPS}`);
       return authorizeFailed(entity, LOOPS);

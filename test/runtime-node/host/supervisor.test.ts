@@ -39,7 +39,7 @@ function startNode(canRepeat = true, trust = createTrust()) {
     },
   });
   const peer = supervisor.connect({
-    prepare: (news) => () => void told.push(news),
+    tell: (news) => void told.push(news),
     canRepeat,
     report: (...report) => void reports.push(report),
   });

@@ -6,7 +6,7 @@ import { HEADER_BYTES } from '../../../runtime-node/transport/frame.js';
 import { noticeFrame, readPacket } from '../../../runtime-node/transport/packet.js';
 
 function through(notice: object) {
-  const packet = readPacket(Buffer.concat(noticeFrame(0, notice)).subarray(HEADER_BYTES));
+  const packet = readPacket(noticeFrame(0, notice).subarray(HEADER_BYTES));
   return typeof packet !== 'string' && packet.type === 'Notice' ? packet.notice : expect.unreachable();
 }
 

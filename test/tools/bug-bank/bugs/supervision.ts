@@ -14,7 +14,7 @@ export const SUPERVISION: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'batch-never-ends',
       'a batch of quick calls takes any time',
-      edit('runtime-node/host/supervisor.ts', 'now() - startedAt >= shareMs', 'false'),
+      edit('runtime-node/host/supervisor.ts', 'at - startedAt >= shareMs', 'false'),
     ),
     bug(
       'hung-call-not-shared',
