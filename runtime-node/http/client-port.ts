@@ -69,7 +69,19 @@ export function openLimits(
     limits.maxParsedBytes,
     asked.maxParsedBytes === undefined ? freeHeap : undefined,
   );
-  const sending = createTransfers({ maxBytes: maxSendingBytes, timeoutMs });
+  const sending = createTransfers({
+    maxBytes: maxSendingBytes,
+    timeoutMs,
+    onAbort: (reason) =>
+      seldom.about(`reader ${reason}`, (repeats) =>
+        log.warn(
+          { event: 'reader-cut-off', repeats },
+          reason === 'full'
+            ? `more than ${maxSendingBytes} bytes of answers and changes are unread, so the slowest reader was cut off: let clients read faster, or raise maxSendingBytes`
+            : `a client has hardly read its answer for ${timeoutMs} ms, and was cut off: look at that client, or raise transferTimeoutMs`,
+        ),
+      ),
+  });
   const turns = createTurns({ maxRows: limits.maxBatchRowsUnderWay, maxWaiting: limits.maxBatchRowsWaiting });
   const gate = new DelayGate({
     ...limits,

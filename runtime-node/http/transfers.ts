@@ -35,6 +35,7 @@ export interface TransferOptions {
   readonly maxBytes: number;
   readonly timeoutMs: number;
   readonly now?: () => number;
+  readonly onAbort?: (reason: AbortReason) => void;
 }
 
 interface Entry {
@@ -60,6 +61,7 @@ export function createTransfers({
   maxBytes,
   timeoutMs,
   now = () => performance.now(),
+  onAbort,
 }: TransferOptions): Transfers {
   const entries = new Set<Entry>();
   let held = 0;
@@ -81,6 +83,7 @@ export function createTransfers({
     release(entry);
     aborted += 1;
     entry.abort(reason);
+    onAbort?.(reason);
   }
 
   function release(entry: Entry): void {

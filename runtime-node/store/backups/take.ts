@@ -27,6 +27,8 @@ export interface BackupRequest {
   readonly kind: BackupKind;
   /** The parent of an incremental backup. Default: the newest backup of this cluster. */
   readonly parent?: string | undefined;
+  /** For a replicated service: in place of the node's option. */
+  readonly cutTimeoutMs?: number | undefined;
 }
 
 /** What a node backs up: the store, or a replicated service. */
@@ -34,7 +36,7 @@ export interface BackupSubject {
   clusterId(): string;
   nowMs(): number;
   /** Fixes a consistent state, then calls `planOf`, and writes the parts. */
-  capture(planOf: () => BackupPlan, surroundings: Surroundings): Promise<Manifest>;
+  capture(planOf: () => BackupPlan, surroundings: Surroundings, request: BackupRequest): Promise<Manifest>;
 }
 
 export interface Taker {
@@ -81,7 +83,7 @@ export async function takeBackup(taker: Taker, request: BackupRequest): Promise<
         },
       };
     };
-    manifest = await subject.capture(planOf, { store: noting, signal });
+    manifest = await subject.capture(planOf, { store: noting, signal }, request);
     await checkStillThere(store, manifest, signal);
   } catch (error) {
     // Parts that cannot be deleted now are garbage-collected later.

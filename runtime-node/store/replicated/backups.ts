@@ -19,6 +19,7 @@ import type { BackupSubject } from '../backups/take.js';
 import { BACKUP_ENDPOINTS } from '../endpoints/backups.js';
 
 const LOOK_EVERY_MS = 20;
+const LONGEST_ASK_MS = 60_000;
 const ONLY_FULL = 'a replicated service has no incremental backups';
 
 /** Without `backups`, the routes say how to get them. @throws StartRefused */
@@ -31,12 +32,12 @@ export async function openReplicatedBackups(
   const subject: BackupSubject = {
     clusterId,
     nowMs: () => Date.now(),
-    async capture(planOf, surroundings) {
+    async capture(planOf, surroundings, { cutTimeoutMs }) {
       const timeMs = Date.now();
       const current = await currentReplica(
         host,
         surroundings.signal,
-        options.backups?.cutTimeoutMs ?? DEFAULT_CUT_TIMEOUT_MS,
+        cutTimeoutMs ?? options.backups?.cutTimeoutMs ?? DEFAULT_CUT_TIMEOUT_MS,
       );
       const plan = planOf();
       const substitution = plan.requested === 'Incremental' ? ONLY_FULL : null;
@@ -77,9 +78,7 @@ export async function currentReplica(
   let committed = Infinity;
   for (;;) {
     if (committed === Infinity) {
-      // The request fails only if the node is stopping.
-      const answer = (await host.request({ position: true }, signal).catch(() => undefined)) as
-        Answer | undefined;
+      const answer = await askPosition(host, signal, deadline - performance.now());
       if (answer?.type === 'Batch') committed = answer.index;
     }
     if (signal.aborted) throw cancelled(signal);
@@ -90,8 +89,20 @@ export async function currentReplica(
     if (performance.now() >= deadline)
       throw new BackupError(
         'PartitionCaptureFailed',
-        why ?? 'this node lags behind the leader: ask another node',
+        why ?? (committed === Infinity ? `no majority has answered within ${timeoutMs} ms` : 'this node lags behind the leader: ask another node'),
       );
     await sleep(LOOK_EVERY_MS);
   }
+}
+
+/** Undefined if the time is up, or the node is stopping. A node waits for a silent leader for longer than a caller may want to. */
+async function askPosition(host: Pick<AnyHost, 'request'>, signal: AbortSignal, leftMs: number): Promise<Answer | undefined> {
+  const end = new AbortController();
+  const abort = (): void => end.abort();
+  const timer = setTimeout(abort, Math.min(leftMs, LONGEST_ASK_MS));
+  signal.addEventListener('abort', abort);
+  const answer = await host.request({ position: true }, end.signal).catch(() => undefined);
+  clearTimeout(timer);
+  signal.removeEventListener('abort', abort);
+  return answer as Answer | undefined;
 }

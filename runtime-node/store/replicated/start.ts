@@ -2,12 +2,15 @@
 
 import type { Added } from '../../../core/machine/added.js';
 import type { Replicated } from '../../../sim/replicated/definition.js';
+import { invalidOption } from '../../client/common/call-options.js';
 import { WavetankError } from '../../client/common/error.js';
 import type { ReplicatedClient } from '../../client/machines/replicated-client.js';
 import type { MachineServerOptions } from '../../machines/server.js';
 import { startOwnNode, type Leadership } from '../../machines/start-replicated.js';
+import { problemWithOptions } from '../../support/known-options.js';
 import { reasonOf } from '../../support/reason.js';
 import { StartRefused } from '../../support/start-refused.js';
+import { NUMBER } from '../../support/value-checks.js';
 import { BACKUPS, type BackupOptions } from '../backups/options.js';
 import type { BackupJobs } from '../backups/service.js';
 
@@ -16,8 +19,11 @@ export interface ReplicatedNode<Command, Reply, Reads>
   extends
     ReplicatedClient<Command, Reply, Reads>,
     Added<{
-      /** Takes a backup with every command that was acknowledged before this call. It needs the option `backups`, and a majority. */
-      backup(): Promise<{ readonly backupId: string; readonly sizeBytes: number }>;
+      /**
+       * Takes a backup with every command that was acknowledged before this call. It needs the option `backups`, and a majority.
+       * `timeoutMs` limits the wait for that majority, and not the writing. Default: that of the node, or else 30 s.
+       */
+      backup(options?: { readonly timeoutMs?: number }): Promise<{ readonly backupId: string; readonly sizeBytes: number }>;
     }> {}
 
 /**
@@ -56,11 +62,14 @@ export async function startReplicated<State, Command, Reply, Reads, Input>(
       }),
   });
 
-  async function backup(): ReturnType<ReplicatedNode<Command, Reply, Reads>['backup']> {
+  async function backup(call?: { readonly timeoutMs?: number }): ReturnType<ReplicatedNode<Command, Reply, Reads>['backup']> {
     const operation = `the backup of ${system.name}`;
+    const problem = problemWithOptions(call, { timeoutMs: NUMBER });
+    if (problem !== undefined) throw invalidOption(operation, problem);
+    const cutTimeoutMs = call?.timeoutMs ?? backups?.cutTimeoutMs ?? options.timeoutMs;
     const reason = "this node has no place for backups: start it with { backups: { store: 'FOLDER' } }";
     if (jobs === undefined) throw new WavetankError({ operation, code: 'invalidInput', reason });
-    const { backupId, sizeBytes } = await jobs.take({ kind: 'Full' }).catch((cause: unknown) => {
+    const { backupId, sizeBytes } = await jobs.take({ kind: 'Full', cutTimeoutMs }).catch((cause: unknown) => {
       throw new WavetankError({ operation, code: 'errored', reason: reasonOf(cause), cause });
     });
     return { backupId, sizeBytes };
