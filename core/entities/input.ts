@@ -3,6 +3,7 @@
 import type { AnyEntity, HandlerContext } from '../machine/entity.js';
 import type { Envelope } from '../operations/entity-command.js';
 import type { EntityTimer } from './record.js';
+import type { RunLimits } from './run-limits.js';
 
 export interface EntityInput {
   readonly id: string;
@@ -34,6 +35,8 @@ export interface EntityInput {
   readonly isBeforeShapes?: boolean;
   /** The message is the result of a call that a workflow has stopped. */
   readonly isOfStoppedCall?: boolean;
+  /** Absent for the defaults. */
+  readonly limits?: RunLimits | undefined;
   /** The hosted entity types. Their codecs decode the replies to this entity's calls. */
   readonly types?: readonly AnyEntity[];
   /** Called with each exception of the user's code. The record has only its text, because a stack differs between computers. */

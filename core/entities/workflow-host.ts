@@ -12,12 +12,14 @@ import { MAX_OUTBOX, MAX_OUTBOX_BYTES, bytesOfItem, type Asked } from './context
 import type { EntityInput } from './input.js';
 import { messageId } from './message-ids.js';
 import { LOST, STOPPED, type EntityRecord, type EntityTimer, type Outgoing } from './record.js';
+import { RUN_LIMITS, type RunLimits } from './run-limits.js';
 import { runRulesOf, type RunRules } from './run-rules.js';
 
 export interface WorkflowHost {
   /** Whether the cluster has the feature `entityRows`, which journals need. False until that upgrade is finalized. */
   readonly hasRows: boolean;
   readonly rules: RunRules;
+  readonly limits: RunLimits;
   /** The message is the result of a call that the run has stopped. */
   readonly isOfStoppedCall: boolean;
   /** The key of the entity that has sent the message, and the id of the message. Undefined for a client's. */
@@ -109,6 +111,7 @@ export function workflowHostOf(
   return {
     hasRows,
     rules: runRulesOf(input),
+    limits: input.limits ?? RUN_LIMITS,
     isOfStoppedCall: input.isOfStoppedCall === true,
     sentAs: envelope === undefined || envelope.from === '' ? undefined : [envelope.from, envelope.id],
     isAnswered: envelope === undefined || envelope.kind === 'call',

@@ -5,6 +5,9 @@
  * A bound that all replicas must share is part of a format, and stays a constant beside its rule.
  */
 
+import { RUN_LIMITS, type RunLimits } from '../entities/run-limits.js';
+import { SESSION_LIMITS, type SessionLimits } from '../transactions/session-limits.js';
+
 const LIMITS = {
   // Shares of the memory. A server takes them from its budget (`runtime-node/support/memory-budget.ts`).
   /** The leases of all partitions, if this node leads them all. Further leases stay in their pages. */
@@ -155,6 +158,10 @@ const LIMITS = {
   fullOutbox: 256,
   /** Messages in flight for each partition. */
   deliveries: 1_024,
+  /** The messages of one handler beyond this number are a fan-out, and have a queue of their own. */
+  fanOutFrom: 32,
+  /** Messages of fan-outs in flight for each partition. With more, the turns of the targets get so long that elections begin. */
+  fanOutDeliveries: 128,
   /** Timers of one partition that one turn fires or finds. */
   wakeUpsPerTurn: 64,
   /** Keys of one partition that one turn searches for timers. */
@@ -163,15 +170,17 @@ const LIMITS = {
   unloadedEntities: 256,
   /** Kept replies that one turn examines for their expiry. */
   replySearchKeys: 4_096,
+  /** Pages that this search loads at a time. */
+  replySearchPages: 32,
   /** Expired replies that one command removes. */
   repliesRemovedAtOnce: 1_024,
 };
 
-export type InternalLimits = Readonly<typeof LIMITS>;
+export type InternalLimits = Readonly<typeof LIMITS> & RunLimits & SessionLimits;
 export type InternalLimitName = keyof InternalLimits;
 
-export const DEFAULT_LIMITS: InternalLimits = LIMITS;
-export const INTERNAL_LIMIT_NAMES = Object.keys(LIMITS) as readonly InternalLimitName[];
+export const DEFAULT_LIMITS: InternalLimits = { ...LIMITS, ...RUN_LIMITS, ...SESSION_LIMITS };
+export const INTERNAL_LIMIT_NAMES = Object.keys(DEFAULT_LIMITS) as readonly InternalLimitName[];
 
 /** Steps ask for the limits many times. */
 const COMPLETED = new WeakMap<object, InternalLimits>();

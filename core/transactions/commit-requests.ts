@@ -13,6 +13,7 @@ import type {
   TransactionOperation,
 } from '../operations/transaction-command.js';
 import type { Commit, Job, Part } from './commit-state.js';
+import { SESSION_LIMITS, type SessionLimits } from './session-limits.js';
 
 /**
  * Whether the commit can be short (`CommitInput.isShort`). Reads of keys that are not written must be validated after all write
@@ -27,12 +28,9 @@ export function mayBeShort(parts: readonly Part[], anchorMayRead: boolean): bool
   return parts.length > 1 && parts.every((part) => part.participant.ephemeral !== true && fits(part));
 }
 
-/** Each participant of a one-round commit lists all others, and may have to ask them all. */
-const MAX_ONE_ROUND_PARTS = 16;
-
 /** Whether the commit can take one round (`CommitInput.oneRound`). Like a short commit, it has no step that validates reads. */
-export function mayTakeOneRound(parts: readonly Part[]): boolean {
-  return parts.length <= MAX_ONE_ROUND_PARTS && mayBeShort(parts, false);
+export function mayTakeOneRound(parts: readonly Part[], { oneRoundParts }: SessionLimits = SESSION_LIMITS): boolean {
+  return parts.length <= oneRoundParts && mayBeShort(parts, false);
 }
 
 /** One job (a request to send) for each participant or lock check that the commit's present step concerns. */

@@ -26,6 +26,7 @@ import {
   type SessionTurn,
 } from './session-turn.js';
 import { firstLocks, PART_MARK, type LockParts, type NamedNeed } from './lock-parts.js';
+import { SESSION_LIMITS } from './session-limits.js';
 
 type Wanted = Pick<LockInTransaction, 'need' | 'also' | 'leaseMs' | 'once' | 'ephemeral'>;
 
@@ -137,6 +138,7 @@ export function lockGranted(
   for (const each of here) recordLock(turn, each, leaseMs, participant, granted);
   if (keys.length === 0) return;
   const { session } = turn;
+  const { shownValues } = turn.context.limits ?? SESSION_LIMITS;
   const shown = session.nextAsk;
   session.nextAsk = shown + 1;
   for (const { key, outcome } of keys) {
@@ -148,7 +150,7 @@ export function lockGranted(
       continue;
     }
     const view = { key, participant, base: baseOf(outcome), observed: false, shown };
-    const isTold = outcome.code === KeyValueCode.got && session.keys.size < MAX_SHOWN_VALUES;
+    const isTold = outcome.code === KeyValueCode.got && session.keys.size < shownValues;
     saveView(turn, isTold ? { ...view, committed: outcome.value } : view);
   }
 }
@@ -160,9 +162,6 @@ export function lockGranted(
 function dependsOnCommitted({ observed, staged }: KeyView): boolean {
   return observed && staged === undefined;
 }
-
-/** A session caches the values that come with lock grants only while it has used fewer than this number of keys. */
-const MAX_SHOWN_VALUES = 1_024;
 
 const NO_KEYS: readonly CommittedKey[] = [];
 

@@ -37,6 +37,7 @@ import type {
 import type { PartitionMap } from '../placement/partition-map.js';
 import type { LockParts } from './lock-parts.js';
 import type { Commit, CommitEffect, FinalizingStep, Verdict } from './commit-state.js';
+import type { SessionLimits } from './session-limits.js';
 
 /** The highest number of concurrent operations in a session, and of operations in total. */
 export const MAX_PENDING_OPERATIONS = 4_096;
@@ -266,6 +267,8 @@ export interface SessionContext {
   readonly validatesExpiry?: boolean;
   /** The most keys that a session may write, and locks that it may hold; 0 or absent for no limit. */
   readonly maxMutations?: number;
+  /** Absent for the defaults. */
+  readonly limits?: SessionLimits;
   /** A partition's applied index, as far as this node knows. */
   readonly appliedOf?: (group: GroupId) => LogIndex;
 }

@@ -47,17 +47,11 @@ export interface Handling {
   hasLost?: boolean;
 }
 
-/**
- * Handling one message begins at most this number of steps, and stops after `BYTES_AT_ONCE` of inputs. So it stays within the
- * time limit of a handler.
- */
-const STEPS_AT_ONCE = 128;
-const BYTES_AT_ONCE = 256 << 10;
+/** In place of `stepsAtOnce`, until the upgrade from release 0.3.0 is finalized. */
 const STEPS_WITHOUT_INPUTS = 512;
 const MAX_STEPS = 100_000;
 export const MAX_JOURNAL_BYTES: number = 64 << 20;
-/** The steps move from the run's state into its journal when there are more than this, or when a result exceeds `SMALL_BYTES`. */
-const STEPS_IN_STATE = 12;
+/** A larger result moves the steps from the run's state into its journal. */
 const SMALL_BYTES = 512;
 /** The size of a result without its value. */
 const RESULT_BYTES = 20;
@@ -90,7 +84,7 @@ export function takeSteps(handling: Handling, replay: Replay): { readonly input:
   );
   delete run.hasUnseenEnds;
   let mayBegin = testToBegin(run, replay);
-  const most = host.rules.recordsInputs ? STEPS_AT_ONCE : STEPS_WITHOUT_INPUTS;
+  const most = host.rules.recordsInputs ? host.limits.stepsAtOnce : STEPS_WITHOUT_INPUTS;
   for (let begun = 0, bytes = 0; ; begun += 1) {
     for (const step of replay.interrupted.splice(0))
       if (maySpare(handling, step)) replay.spared.push(step);
@@ -113,7 +107,7 @@ export function takeSteps(handling: Handling, replay: Replay): { readonly input:
         throw new Error('continueAsNew cannot be inside `all`, `race` or `uncancellable`');
       return step.wanted;
     }
-    if (host.hasRows && (begun >= most || bytes >= BYTES_AT_ONCE || !host.hasOutboxSpace())) {
+    if (host.hasRows && (begun >= most || bytes >= host.limits.stepBytesAtOnce || !host.hasOutboxSpace())) {
       // A signal does not need capacity in the outbox.
       if (begun < most && giveSignal(handling, replay)) continue;
       goOnLater(handling, host.hasOutboxSpace() ? 0 : FULL_OUTBOX_MS);
@@ -353,7 +347,7 @@ export function recordEnd(handling: Handling, place: string, end: Recorded): Rec
 /** Moves the steps of the state into a row of the journal, if they are many or large. */
 export function archiveSteps({ run, host, isLarge }: Handling, replay: Replay | undefined): void {
   const { steps = {} } = run;
-  if (!host.hasRows || (!isLarge && Object.keys(steps).length <= STEPS_IN_STATE)) return;
+  if (!host.hasRows || (!isLarge && Object.keys(steps).length <= host.limits.stepsInState)) return;
   const row = dataCodec().encode(steps);
   host.append(row);
   run.journalBytes = (run.journalBytes ?? 0) + row.length;

@@ -137,6 +137,7 @@ export function step(
     oneRoundCommits: commitsInOneRound(turn) && turn.now.monotonic >= (own.contendedUntil ?? 0),
     validatesExpiry: isEnabled(turn, 'validatedExpiry'),
     observesBuckets: isEnabled(turn, 'bucketObservations'),
+    limits: turn.limits,
     maxMutations: turn.options.maxTransactionMutations,
     appliedOf: (group) => {
       if (isHosted(turn, group)) return groupView(turn, group).partition.applied;

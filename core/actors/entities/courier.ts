@@ -193,7 +193,7 @@ export function deliveryAnswered(turn: Turn, own: Entities, { asker, answer }: A
   if (asker.type !== 'Courier' || radixGet(own.partitions, asker.group)?.term !== asker.term) return;
   const { group, id } = asker;
   const place = { group, key: asker.key };
-  addRunning(own, queueOfDelivery(group, id), -1);
+  addRunning(own, queueOfDelivery(turn, group, id), -1);
   const progress = progressOf(own, place, id);
   const isSet = answer.family === undefined && answer.code === KeyValueCode.set;
   if (isSet) observe(turn, answer.lastModified);
@@ -205,7 +205,7 @@ export function deliveryAnswered(turn: Turn, own: Entities, { asker, answer }: A
     const isStuck = answer.code === KeyValueCode.notSet;
     backOff(turn, own, place, progress, { reason: answer.reason ?? 'no answer came', isStuck });
   }
-  serveQueue(turn, own, queueOfDelivery(group, id));
+  serveQueue(turn, own, queueOfDelivery(turn, group, id));
   planUpkeep(turn, own, place);
 }
 

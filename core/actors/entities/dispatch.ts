@@ -30,11 +30,6 @@ import {
 } from './state.js';
 import { wakeAt } from './timers.js';
 
-/**
- * The maximum number of messages in flight for each partition that belong to fan-outs (handlers that send many messages at once).
- * With more, the turns of the target nodes get so long that elections begin.
- */
-const MAX_OF_FAN_OUTS = 128;
 /** A message is reported as stuck after this number of deliveries that failed because of the cluster, not because of the user's code. */
 const STUCK_AFTER = 3;
 const EARLIER_ATTEMPT =
@@ -46,7 +41,7 @@ function optionsOf({ options }: Turn, queue: string): RetryOptions {
 }
 
 function limitOf(turn: Turn, queue: string): number {
-  if (queue.startsWith('*')) return MAX_OF_FAN_OUTS;
+  if (queue.startsWith('*')) return turn.limits.fanOutDeliveries;
   return queue.startsWith('#')
     ? turn.limits.deliveries
     : (optionsOf(turn, queue).concurrency ?? DEFAULT_CONCURRENCY);
@@ -55,7 +50,7 @@ function limitOf(turn: Turn, queue: string): number {
 export function dispatch(turn: Turn, own: Entities, place: EntityPlace, progress: Progress): void {
   if (hasEnded(turn, own, place, progress)) return;
   const { item } = progress;
-  const name = queueOfItem(place.group, item);
+  const name = queueOfItem(turn, place.group, item);
   const { running, waiting } = queueOf(own, name);
   if (waiting.size === 0 && running < limitOf(turn, name)) return begin(turn, own, place, progress);
   const { rounds } = outboxOf(own, place) as Outbox;
@@ -134,7 +129,7 @@ function begin(turn: Turn, own: Entities, place: EntityPlace, progress: Progress
   const { group, key } = place;
   const { item } = progress;
   const { kind, id, to, message, call, timeoutMs = 0, deadline = Infinity } = item;
-  addRunning(own, queueOfItem(group, item), 1);
+  addRunning(own, queueOfItem(turn, group, item), 1);
   if (kind === 'effect') {
     const wakeUp = wakeIn(turn, own, place, id, Math.min(timeoutMs, deadline - turn.now.wall));
     enter(own, place, progress, { phase: 'running', wakeUp });

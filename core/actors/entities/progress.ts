@@ -5,6 +5,7 @@ import { placeOfId } from '../../entities/message-ids.js';
 import type { Outgoing } from '../../entities/record.js';
 import type { GroupId } from '../../machine/units.js';
 import type { Outbox, Progress } from './courier-state.js';
+import type { Turn } from '../turn.js';
 import { addRunning, leaveQueue } from './queues.js';
 import { changeCourier, courierOf, outboxOf, setOutbox, type Entities, type EntityPlace } from './state.js';
 import { cancelWakeUp } from './timers.js';
@@ -14,20 +15,17 @@ export function progressOf(own: Entities, place: EntityPlace, id: string): Progr
   return outbox && mapGet(outbox.progress, id);
 }
 
-/** The messages of one handler beyond this number count as a fan-out, and use a queue with a lower limit. */
-const FAN_OUT = 32;
-
 /** The names of a partition's two queues for deliveries. They cannot clash with the queues of effects, which are named after the effect. */
 export function queuesOfDeliveries(group: GroupId): readonly [plain: string, fanOuts: string] {
   return [`#${group}`, `*${group}`];
 }
 
-export function queueOfDelivery(group: GroupId, id: string): string {
-  return queuesOfDeliveries(group)[placeOfId(id) > FAN_OUT ? 1 : 0];
+export function queueOfDelivery({ limits }: Turn, group: GroupId, id: string): string {
+  return queuesOfDeliveries(group)[placeOfId(id) > limits.fanOutFrom ? 1 : 0];
 }
 
-export function queueOfItem(group: GroupId, { kind, id, to }: Outgoing): string {
-  return kind === 'effect' ? to : queueOfDelivery(group, id);
+export function queueOfItem(turn: Turn, group: GroupId, { kind, id, to }: Outgoing): string {
+  return kind === 'effect' ? to : queueOfDelivery(turn, group, id);
 }
 
 export function changeOutbox(own: Entities, place: EntityPlace, change: Partial<Outbox>): void {
@@ -62,7 +60,9 @@ export function storeProgress(own: Entities, place: EntityPlace, next: Progress)
  */
 export function leavePhase(own: Entities, group: GroupId, { item, phase, wakeUp, ticket }: Progress): void {
   cancelWakeUp(own, group, wakeUp);
-  if (ticket !== undefined) leaveQueue(own, queueOfItem(group, item), ticket);
+  // No two calls have the same ticket.
+  if (ticket !== undefined)
+    for (const queue of item.kind === 'effect' ? [item.to] : queuesOfDeliveries(group)) leaveQueue(own, queue, ticket);
   if (item.kind !== 'effect' || phase !== 'running') return;
   addRunning(own, item.to, -1);
   const { attempts, aborted } = courierOf(own, group);

@@ -363,6 +363,7 @@ function inputOf(
     isBeforeThirdRules: !isEnabled(turn, 'keysFromInputs'),
     isBeforeFourthRules: !isEnabled(turn, 'namedKeys'),
     isBeforeShapes: !isEnabled(turn, 'entityShapes'),
+    limits: turn.limits,
     types,
     onThrown,
     onWarning: (text) => onWarning?.(place.key, text),

@@ -107,7 +107,7 @@ function evaluate(
       return true;
     }
   }
-  const isOneRound = commitsInOneRound(turn) && mayTakeOneRound(parts);
+  const isOneRound = commitsInOneRound(turn) && mayTakeOneRound(parts, turn.limits);
   const input: CommitInput = {
     // This commit writes a transaction record, which needs an id that is never used again, even if the clock goes back.
     transaction: transactionIdOf(stamp, `${turn.incarnation}.s${newNumber(own)}`),

@@ -11,6 +11,7 @@ import {
   type EntityTimer,
   type Outgoing,
 } from '../../../core/entities/record.js';
+import type { RunLimits } from '../../../core/entities/run-limits.js';
 import { entityNamed, type Entity } from '../../../core/machine/entity.js';
 import type { Result } from '../../../core/machine/target.js';
 import { describeEntityKey, parseEntityKey } from '../../../core/operations/entity-command.js';
@@ -41,6 +42,8 @@ export interface HandlerSettings {
   /** The entities of each version of the nodes, the oldest first. */
   readonly versions: readonly (readonly Entity[])[];
   readonly speedUp: number;
+  /** Those of the nodes; absent for the defaults. */
+  readonly limits?: RunLimits;
   readonly options: { readonly mayFail?: boolean };
   /** Wraps an entity type as the simulated nodes run it, for example with a faster clock. */
   readonly hosted: (entity: Entity) => Entity;
@@ -65,7 +68,7 @@ export interface HandlerRules {
  * @param tell gets a call that runs the handler of the checked record again.
  */
 export function createHandlerRules(
-  { versions, speedUp, options, hosted }: HandlerSettings,
+  { versions, speedUp, limits, options, hosted }: HandlerSettings,
   { codesOf, codeOf, about }: Histories,
   isDisturbed: () => boolean,
   runner: CheckRunner,
@@ -113,6 +116,7 @@ export function createHandlerRules(
       ...(envelope !== undefined && !isSent && { origin: 'self' as const }),
       isOfStoppedCall: answered !== undefined && isStopped(answered),
       hasRows: true,
+      limits,
       ids: idsOf(stored, record),
       onThrown: (what: unknown) => void (thrown = what),
     };

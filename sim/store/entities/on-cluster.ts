@@ -3,6 +3,7 @@
 import { changedAttempts, idempotencyKeyOf, reportOf } from '../../../core/actors/entities/attempts.js';
 import type { EffectAttempt } from '../../../core/actors/entities/courier-state.js';
 import { radixGet } from '../../../core/collections/radix-array.js';
+import { RUN_LIMITS } from '../../../core/entities/run-limits.js';
 import type { AttemptFailure } from '../../../core/machine/retries.js';
 import { nodeId, type NodeId } from '../../../core/machine/units.js';
 import type { NodeAnswer, NodeRequest } from '../../../core/messages/admin.js';
@@ -55,6 +56,7 @@ export function beginOnCluster(
       })),
       seed,
       speedUp: scenario.settings.speedUp,
+      limits: { ...RUN_LIMITS, ...scenario.settings.internalLimits },
       usPerMs: US_PER_MS,
       areClocksSound: keepsToDrift(scenario),
       wallErrorMs: () => wallErrorOf(scenario, context.nowUs()),

@@ -60,6 +60,8 @@ export const LIMIT_NAMES: readonly LimitName[] = [
 const OWN_VALUES: Readonly<Partial<Record<LimitName, readonly number[]>>> = {
   // A request is refused if this number of writes comes between its start and its entry.
   retryWindow: [6, 12, 16, 24],
+  // A commit of one round has at least two.
+  oneRoundParts: [1, 2],
   maxUncommittedBytes: [400, 1_000],
   snapshotEveryEntries: [2, 5],
   snapshotChunkBytes: [80, 400],
