@@ -91,7 +91,8 @@ function serveWithin(
       respond(work, asker, tooNew(replica, request.version));
     else if (isHung(key)) respond(work, asker, encodeAnswer(tooSlow(work.limiter, 'slowReads')));
     else if (declined === 'untrusted') respond(work, asker, encodeAnswer(retry(UNTRUSTED)));
-    else if (isKnown) beginWatch(work, asker, request, key, undefined);
+    // If another request of this turn has run the same read, that may have removed the kept watch from a full table.
+    else if (isKnown) beginWatch(work, asker, request, key, reading);
     else if (key === keys[0] && declined === 'elsewhere') respond(work, asker, encodeAnswer(retry(ELSEWHERE)));
     else if (key === keys[0] && declined === 'fatal') respond(work, asker, encodeAnswer(refused('handlerFailed', FATAL)));
     else if (reading === undefined || !hasRoomFor(work, reading.answer)) left.push(open);

@@ -16,15 +16,15 @@ import type { Settings } from './storms.js';
 
 /** Each command copies the fields that are no `Map`, and each batch the state. A long run shrinks the batches that would copy more than this. */
 const BATCH_BYTES = 192 << 10;
-const SALT = { read: 0, input: 1, count: 2, commands: 3, caller: 100, watch: 101, stale: 102, first: 103 };
+/** A command makes the kept watches useless, so a crowd sends few. */
+const CROWD_WRITES_ONE_OF = 16;
+const SALT = { read: 0, input: 1, count: 2, commands: 3, caller: 100, watch: 101, stale: 102, first: 103, write: 104 };
 
 export function createRequests(
   { settings, workload, calm }: Scenario<Settings>,
   oracle: Oracle,
 ): (client: ClientContext<Settings, unknown, Answer>) => Request {
-  const { script, maxBatch, isLong = false, resultsAtMs } = settings;
-  /** A table of watches fills only if most requests are watches. */
-  const isCrowded = settings.tuning.watches !== undefined && resultsAtMs === 0;
+  const { script, maxBatch, isLong = false, isCrowded = false, resultsAtMs } = settings;
   /** The first client stays one version behind. Its generator gets the last state of its own version. */
   let old = oracle.latest;
 
@@ -59,10 +59,12 @@ export function createRequests(
     const open = (): OpenState => stateAt(point);
     const { definition, version } = point.code;
     const reads = drawnReads(definition);
-    const read = reads[below(Math.ceil((isLong ? 12 : isCrowded ? 1.5 : 4) * reads.length) || 1, SALT.read)];
+    const choices = (isLong ? 12 : isCrowded ? 1 : 4) * reads.length || 1;
+    const read = isCrowded && below(CROWD_WRITES_ONE_OF, SALT.write) === 0 ? undefined : reads[below(choices, SALT.read)];
     if (read !== undefined) {
       const request = drawRead(definition, read, open, below(SEEDS, SALT.input));
-      if (isCrowded) return below(2, SALT.first) === 0 ? { ...request, seen: '' } : watching(request);
+      // A short wait soon leaves its place to the next watcher.
+      if (isCrowded) return below(2, SALT.first) === 0 ? { ...request, seen: '' } : { ...watching(request), waitMs: 1 };
       if (settings.hasStaleReads === true && below(4, SALT.stale) === 0) return { ...request, stale: true };
       // A watch waits on purpose, so the laws of a lasting condition would take it for a slow answer.
       return resultsAtMs === 0 && calm.lasting === undefined && below(2, SALT.watch) === 0

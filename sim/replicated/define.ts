@@ -33,13 +33,14 @@ import {
   type ReplicatedDefinition,
   type TestedCode,
 } from './definition.js';
-import { drawCommand, SEEDS } from './draw.js';
+import { drawCommand, drawnReads, SEEDS } from './draw.js';
 import { earlierVersions, versionsOfRun } from './history.js';
 import { beginReplicated } from './hooks.js';
 import { withoutClocks } from './model.js';
 import { simulatedMember } from './orders.js';
 import { scriptedStorms, timeOfNext, withClock } from './script.js';
 import {
+  crowdedRun,
   drawSettings,
   lastingRun,
   loneStorms,
@@ -83,6 +84,8 @@ export function defineReplicated<
     definition: inherited,
   } as unknown as Replicated<State, Command, Reply, Reads, Input>;
 }
+
+const CROWDED_ONE_OF = 20;
 
 /** @param checksNode whether Wavetank's own part of each step is checked for purity and for its encoding too. Some runs
  * then begin with the entries of release 0.5.0, in which timers and effects do not work. */
@@ -137,6 +140,7 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
     sweepStorm(seed) {
       // A program may copy the system, and give it storms of its own.
       if (seed % 4 === 1 || this.storm !== system.storm) return this.storm(seed);
+      if (seed % CROWDED_ONE_OF === CROWDED_ONE_OF - 1 && drawnReads(definition).length > 0) return crowdedRun(base.storm(seed));
       const hasLasting = seed > 0 && seed % LASTING_ONE_OF === 0;
       return hasLasting ? lastingRun(base.storm(seed), seed / LASTING_ONE_OF - 1) : longRun(base.storm(seed));
     },

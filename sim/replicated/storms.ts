@@ -6,9 +6,10 @@ import { APPEND_FALLBACK_MS, MIN_APPEND_FALLBACK_MS } from '../../core/raft/defa
 import { smooth } from '../faults/generic-profiles.js';
 import { lastingOfServers } from '../faults/lasting-of-servers.js';
 import { drawMemberChanges } from '../faults/member-plan.js';
+import { tinyValuesByUnit } from '../faults/tiny-values.js';
 import type { Fault, Scenario } from '../scenario/scenario.js';
 import { withoutFaults } from '../system/run.js';
-import { drawBelow, drawBetween, streamOf } from '../world/chance.js';
+import { drawBelow, drawBetween, drawOne, streamOf } from '../world/chance.js';
 import { drawTinyLimits } from './tiny-limits.js';
 
 export interface Settings {
@@ -29,6 +30,8 @@ export interface Settings {
   readonly modelledCommands?: number;
   /** A long run: the commands of a batch are drawn together, and reads are rare. */
   readonly isLong?: true;
+  /** Most requests are watches, and half of those are the first of their client. */
+  readonly isCrowded?: true;
   readonly tuning: Partial<Tuning>;
   /** Between the commands of `script`, the clocks of timers have the time of the next one. */
   readonly hasScriptedClock?: boolean;
@@ -132,6 +135,23 @@ export function longRun(storm: Scenario<Settings>): Scenario<Settings> {
       version: i + 1,
     })),
     calm: { ...quiet.calm, atMs },
+    minimumMs: atMs,
+  };
+}
+
+const CROWD = { clients: 8, operationsPerClient: 20, thinkMs: 1 };
+
+/** The clients of a storm seldom meet in one turn. These ask without a pause, at a leader that has room for only a few watches. */
+export function crowdedRun(storm: Scenario<Settings>): Scenario<Settings> {
+  const { spares: _, linger: __, ...quiet } = smooth(withoutFaults(storm));
+  const { seed, settings, calm } = quiet;
+  const watches = drawOne(streamOf(seed, 'size', 'watches'), tinyValuesByUnit('watches'), 0);
+  const atMs = READY_MS + 2 * PACE_MS;
+  return {
+    ...quiet,
+    settings: { ...settings, isUpgrade: false, resultsAtMs: 0, finalizedAtMs: 0, isCrowded: true, tuning: { ...settings.tuning, watches } },
+    workload: { ...CROWD, clientTimeoutMs: PACE_MS, giveUpChance: 0, skip: [], beginMs: READY_MS },
+    calm: { ...calm, atMs },
     minimumMs: atMs,
   };
 }
