@@ -95,7 +95,8 @@ export function contextOf(
   ): void {
     // Timers may have been cancelled or replaced since.
     if (isFarBeyond(added.timers, entity.maxBytes)) added.timers = bytesOfTimers(asked.timers);
-    if (isFarBeyond(added.timers, entity.maxBytes)) throw tooLarge(entity, undefined, 'the state with its timers');
+    if (isFarBeyond(added.timers, entity.maxBytes))
+      throw tooLarge(entity, undefined, 'the state with its timers');
     const message = encodeWithin(entity, later, 'the message of a timer');
     added.timers += TIMER_BYTES + message.length;
     if (name !== undefined) cancel(name);
@@ -149,7 +150,8 @@ export function contextOf(
     }),
     publish: whileRunning((event) => {
       needUpgrade('publish');
-      if (isFarBeyond(added.events, entity.maxBytes)) throw tooLarge(entity, undefined, 'the list of its events');
+      if (isFarBeyond(added.events, entity.maxBytes))
+        throw tooLarge(entity, undefined, 'the list of its events');
       const bytes = encodeWithin(entity, event, 'the event');
       added.events += bytes.length;
       asked.events.push({ bytes });

@@ -6,9 +6,7 @@ const EXACT_JSON = 64 << 10;
 /** The error text for a thrown value; never empty. An object without its own `toString` is shown as JSON. */
 export function textOf(thrown: unknown): string {
   try {
-    const text = lacksText(thrown)
-      ? jsonOfThrown(thrown)
-      : String(thrown).replace(/^Error: /, '');
+    const text = lacksText(thrown) ? jsonOfThrown(thrown) : String(thrown).replace(/^Error: /, '');
     if (text === '{}') return NO_TEXT;
     return text === '' ? 'it threw an empty text' : text;
   } catch {

@@ -42,7 +42,13 @@ export function advanceCalls(work: Work, committed: Table, times: Times, isDue: 
       DEFAULT_LIMITS.callWindow,
       ...effectsFrom(work.code).map((each) => (each.name === name && each.concurrency) || 0),
     );
-  const { calls, backlog } = fillWindows({ calls: kept, backlog: known }, committed, times.now, windowOf, work.state.tuning);
+  const { calls, backlog } = fillWindows(
+    { calls: kept, backlog: known },
+    committed,
+    times.now,
+    windowOf,
+    work.state.tuning,
+  );
   const running = new Map<string, number>();
   const count = (name: string): void => void running.set(name, (running.get(name) ?? 0) + 1);
   for (const { call, phase } of calls) if (phase.type === 'Running') count(call.to);

@@ -179,7 +179,10 @@ function stateTooLarge({ maxBytes, isHeapLimit }: Call, bytes: string): NotStora
     isHeapLimit === true
       ? `the heap of a node has room for ${maxBytes}: give each node a larger heap, or`
       : `maxBytes is ${maxBytes}:`;
-  return new NotStorable(`the state would have ${bytes} bytes, and ${limit} send commands that remove data`, true);
+  return new NotStorable(
+    `the state would have ${bytes} bytes, and ${limit} send commands that remove data`,
+    true,
+  );
 }
 
 /** The encoded `Done` or `Refused`. */

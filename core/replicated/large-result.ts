@@ -51,11 +51,7 @@ export function largeResultOf(draft: Draft, heading: Heading, tuning: Tuning): L
 }
 
 /** The batches for the next entry. A batch becomes a row, so it must not exceed the part of a snapshot. */
-export function stagesOf(
-  edits: readonly Edit[],
-  staged: number,
-  tuning: Tuning,
-): readonly MigrationStep[] {
+export function stagesOf(edits: readonly Edit[], staged: number, tuning: Tuning): readonly MigrationStep[] {
   const steps: MigrationStep[] = [];
   for (let from = staged; from < edits.length && steps.length < limitOf(tuning, 'batchesPerEntry');) {
     const step = stageOf(edits, from, tuning.partBytes);

@@ -213,7 +213,11 @@ function ownItems(work: Work, due: Times): NextOwn {
 
 function deciderOf(work: Work, tip: Replica, clock: Clock): Decider {
   const { raft } = work.group;
-  const { maxBytes, maxSessionBytes, maxKeyBytes, safeBytes } = roomOf(work.code, work.state, work.now.monotonic);
+  const { maxBytes, maxSessionBytes, maxKeyBytes, safeBytes } = roomOf(
+    work.code,
+    work.state,
+    work.now.monotonic,
+  );
   const code = codeAt(work.code, tip.version);
   const heading: Heading = {
     now: Math.max(tip.now, clock.due.now, wallOfMajority(work)),
@@ -327,7 +331,15 @@ function proposeCommands(work: Work, tip: Replica, clock: Clock, nextOwn: NextOw
   if (declined === 'late' || declined === 'slow' || declined === 'elsewhere')
     return changeLead(work, { hasSlowCommand: true, hasBacklog: true });
   // A command that has hung is refused in the entry, so that the queue moves on and a retry gets the same answer.
-  const last = items.at(-1) ?? decideNext({ ...decider, refusal: declined === 'fatal' ? refused('handlerFailed', FATAL) : tooSlow(limiter, kind) }, first);
+  const last =
+    items.at(-1) ??
+    decideNext(
+      {
+        ...decider,
+        refusal: declined === 'fatal' ? refused('handlerFailed', FATAL) : tooSlow(limiter, kind),
+      },
+      first,
+    );
   const draft = closeRequest(decider, last ?? first);
   const decisions = fifoToArray(draft.decisions);
   const large = largeResultOf(draft, heading, state.tuning);

@@ -93,8 +93,10 @@ function serveWithin(
     else if (declined === 'untrusted') respond(work, asker, encodeAnswer(retry(UNTRUSTED)));
     // If another request of this turn has run the same read, that may have removed the kept watch from a full table.
     else if (isKnown) beginWatch(work, asker, request, key, reading);
-    else if (key === keys[0] && declined === 'elsewhere') respond(work, asker, encodeAnswer(retry(ELSEWHERE)));
-    else if (key === keys[0] && declined === 'fatal') respond(work, asker, encodeAnswer(refused('handlerFailed', FATAL)));
+    else if (key === keys[0] && declined === 'elsewhere')
+      respond(work, asker, encodeAnswer(retry(ELSEWHERE)));
+    else if (key === keys[0] && declined === 'fatal')
+      respond(work, asker, encodeAnswer(refused('handlerFailed', FATAL)));
     else if (reading === undefined || !hasRoomFor(work, reading.answer)) left.push(open);
     else if (request.seen === undefined) answerRead(work, asker, reading.answer);
     else if (seen === undefined) answerRead(work, asker, answerAtOnce(reading, request.seen));
@@ -129,7 +131,8 @@ function readAll(
           return now;
         },
       };
-      const used = watched.has(key) && hasFeature(work, 'selectiveWatches') ? collectUses(work.state.tuning) : undefined;
+      const used =
+        watched.has(key) && hasFeature(work, 'selectiveWatches') ? collectUses(work.state.tuning) : undefined;
       const answer = runRead(code, contents, name, input, context, work.isForDebugger, used);
       return [key, { answer, readsTime, ...(used && { uses: used.uses() }) }, bytes + answer.length];
     },

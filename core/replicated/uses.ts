@@ -23,7 +23,9 @@ export interface Use {
   readonly spans: readonly Span[];
 }
 
-export function collectUses(limits: Partial<InternalLimits>): Observer & { readonly uses: () => readonly Use[] } {
+export function collectUses(
+  limits: Partial<InternalLimits>,
+): Observer & { readonly uses: () => readonly Use[] } {
   const [mostKeys, mostSpans] = [limitOf(limits, 'usedKeys'), limitOf(limits, 'usedSpans')];
   const all = new Map<string, { isWhole: boolean; hasSize: boolean; keys: Set<string>; spans: Span[] }>();
   return {

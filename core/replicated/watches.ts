@@ -131,7 +131,8 @@ function setWatch(work: Work, key: string, { keptUntil: _, ...watch }: Watch): v
   const { watches, watchers } = leadOf(work);
   const isOfUse = watch.uses !== undefined && watch.isStale !== true && !watch.readsTime;
   const keptUntil = work.now.monotonic + KEPT_FOR * work.state.tuning.electionTimeoutMs;
-  const idle = isOfUse && watches.size <= limitOf(work.state.tuning, 'watches') ? { ...watch, keptUntil } : undefined;
+  const idle =
+    isOfUse && watches.size <= limitOf(work.state.tuning, 'watches') ? { ...watch, keptUntil } : undefined;
   const next = watch.waiting.length > 0 ? watch : idle;
   changeLead(work, {
     watches: next === undefined ? mapDelete(watches, key) : mapSet(watches, key, next),

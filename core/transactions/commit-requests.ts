@@ -29,7 +29,10 @@ export function mayBeShort(parts: readonly Part[], anchorMayRead: boolean): bool
 }
 
 /** Whether the commit can take one round (`CommitInput.oneRound`). Like a short commit, it has no step that validates reads. */
-export function mayTakeOneRound(parts: readonly Part[], { oneRoundParts }: SessionLimits = SESSION_LIMITS): boolean {
+export function mayTakeOneRound(
+  parts: readonly Part[],
+  { oneRoundParts }: SessionLimits = SESSION_LIMITS,
+): boolean {
   return parts.length <= oneRoundParts && mayBeShort(parts, false);
 }
 

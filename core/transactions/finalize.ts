@@ -86,7 +86,8 @@ function freeze(turn: SessionTurn, waiters: readonly Waiter[]): void {
   // Writes that are neither locked nor read need not fail in a conflict. But prepared at once, they would block each other.
   const isLocked = session.options.locking === 'pessimistic' && onlySets !== 'blind';
   const isBlind = !isLocked && parts.some(({ reads, writes }) => reads.length < writes.length);
-  const isOneRound = turn.context.oneRoundCommits === true && !isBlind && mayTakeOneRound(parts, turn.context.limits);
+  const isOneRound =
+    turn.context.oneRoundCommits === true && !isBlind && mayTakeOneRound(parts, turn.context.limits);
   const commit = commitFrom({
     transaction: session.id,
     parts,

@@ -22,7 +22,8 @@ export function ownCodecOf(to: unknown): DataCodec | undefined {
 export function keptInput(input: unknown, to?: unknown): { readonly input: unknown; readonly isCopy?: true } {
   try {
     const codec = ownCodecOf(to);
-    if (codec === undefined) return { input: copyOfData(input, 0, budgetFor(MAX_ENTITY_BYTES)), isCopy: true };
+    if (codec === undefined)
+      return { input: copyOfData(input, 0, budgetFor(MAX_ENTITY_BYTES)), isCopy: true };
     const bytes = codec.encode(input).slice();
     const copy = decodeOrThrow(codec, bytes, 'it');
     return equalBytes(codec.encode(copy), bytes) ? { input: copy, isCopy: true } : { input };

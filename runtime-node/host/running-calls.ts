@@ -12,7 +12,10 @@ export interface RunningCalls {
   runs(peer: number, call: NamedCall, busyMs: number): void;
   /** @param hasReturned false if the peer had to stop it. */
   ended(peer: number, call: NamedCall, hasReturned: boolean): void;
-  whyNotHere(kind: string, identity: () => CallIdentity): Extract<Declined, 'elsewhere' | 'fatal'> | undefined;
+  whyNotHere(
+    kind: string,
+    identity: () => CallIdentity,
+  ): Extract<Declined, 'elsewhere' | 'fatal'> | undefined;
 }
 
 interface Run extends NamedCall {

@@ -7,7 +7,13 @@
 
 import type { Admit, CallIdentity, Declined, Supervise } from '../../core/machine/supervision.js';
 import { StartRefused } from '../support/start-refused.js';
-import { createNotedCalls, digestOfCall, type NamedCall, type NotedCall, type NotedCalls } from './noted-calls.js';
+import {
+  createNotedCalls,
+  digestOfCall,
+  type NamedCall,
+  type NotedCall,
+  type NotedCalls,
+} from './noted-calls.js';
 import { createRunningCalls } from './running-calls.js';
 import { isDebugged } from './time-limit.js';
 import { startWatchdog, type Watchdog } from './watchdog.js';
@@ -116,7 +122,8 @@ export function createSupervisor(options: SupervisorOptions = {}): Supervisor {
     const { shareMs, limitMs, declinesSlow = false, rests = false, isUnnamed = false } = times;
     const startedAt = now();
     const cpuBefore = cpuMs();
-    let last: { readonly kind: string; readonly identity: () => CallIdentity; readonly at: number } | undefined;
+    let last:
+      { readonly kind: string; readonly identity: () => CallIdentity; readonly at: number } | undefined;
     let running: NamedCall | undefined;
     let isAnnounced = false;
     let isSending = false;

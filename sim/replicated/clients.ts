@@ -18,7 +18,17 @@ import type { Settings } from './storms.js';
 const BATCH_BYTES = 192 << 10;
 /** A command makes the kept watches useless, so a crowd sends few. */
 const CROWD_WRITES_ONE_OF = 16;
-const SALT = { read: 0, input: 1, count: 2, commands: 3, caller: 100, watch: 101, stale: 102, first: 103, write: 104 };
+const SALT = {
+  read: 0,
+  input: 1,
+  count: 2,
+  commands: 3,
+  caller: 100,
+  watch: 101,
+  stale: 102,
+  first: 103,
+  write: 104,
+};
 
 export function createRequests(
   { settings, workload, calm }: Scenario<Settings>,
@@ -60,11 +70,15 @@ export function createRequests(
     const { definition, version } = point.code;
     const reads = drawnReads(definition);
     const choices = (isLong ? 12 : isCrowded ? 1 : 4) * reads.length || 1;
-    const read = isCrowded && below(CROWD_WRITES_ONE_OF, SALT.write) === 0 ? undefined : reads[below(choices, SALT.read)];
+    const read =
+      isCrowded && below(CROWD_WRITES_ONE_OF, SALT.write) === 0
+        ? undefined
+        : reads[below(choices, SALT.read)];
     if (read !== undefined) {
       const request = drawRead(definition, read, open, below(SEEDS, SALT.input));
       // A short wait soon leaves its place to the next watcher.
-      if (isCrowded) return below(2, SALT.first) === 0 ? { ...request, seen: '' } : { ...watching(request), waitMs: 1 };
+      if (isCrowded)
+        return below(2, SALT.first) === 0 ? { ...request, seen: '' } : { ...watching(request), waitMs: 1 };
       if (settings.hasStaleReads === true && below(4, SALT.stale) === 0) return { ...request, stale: true };
       // A watch waits on purpose, so the laws of a lasting condition would take it for a slow answer.
       return resultsAtMs === 0 && calm.lasting === undefined && below(2, SALT.watch) === 0

@@ -140,7 +140,8 @@ export function replicatedSystem(code: TestedCode, checksNode: boolean): Replica
     sweepStorm(seed) {
       // A program may copy the system, and give it storms of its own.
       if (seed % 4 === 1 || this.storm !== system.storm) return this.storm(seed);
-      if (seed % CROWDED_ONE_OF === CROWDED_ONE_OF - 1 && drawnReads(definition).length > 0) return crowdedRun(base.storm(seed));
+      if (seed % CROWDED_ONE_OF === CROWDED_ONE_OF - 1 && drawnReads(definition).length > 0)
+        return crowdedRun(base.storm(seed));
       const hasLasting = seed > 0 && seed % LASTING_ONE_OF === 0;
       return hasLasting ? lastingRun(base.storm(seed), seed / LASTING_ONE_OF - 1) : longRun(base.storm(seed));
     },

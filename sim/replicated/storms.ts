@@ -149,7 +149,14 @@ export function crowdedRun(storm: Scenario<Settings>): Scenario<Settings> {
   const atMs = READY_MS + 2 * PACE_MS;
   return {
     ...quiet,
-    settings: { ...settings, isUpgrade: false, resultsAtMs: 0, finalizedAtMs: 0, isCrowded: true, tuning: { ...settings.tuning, watches } },
+    settings: {
+      ...settings,
+      isUpgrade: false,
+      resultsAtMs: 0,
+      finalizedAtMs: 0,
+      isCrowded: true,
+      tuning: { ...settings.tuning, watches },
+    },
     workload: { ...CROWD, clientTimeoutMs: PACE_MS, giveUpChance: 0, skip: [], beginMs: READY_MS },
     calm: { ...calm, atMs },
     minimumMs: atMs,

@@ -12,18 +12,19 @@ const PATIENT = { timeout: 600_000, interval: 300 };
 const CODE = `
 import { defineEntity, defineReplicated } from 'wavetank';
 let depth = 0;
-function run({ loop, slowMs = 0 }) {
+function run({ loop, slowMs = 0, dies }) {
   depth += 1;
   try {
     while (loop !== undefined);
     for (const end = performance.now() + slowMs; performance.now() < end; );
+    if (dies) process.kill(process.pid, 'SIGKILL');
     return depth;
   } finally {
     depth -= 1;
   }
 }`;
 const FORMS = {
-  service: `export const system = defineReplicated({ name: 'nested', initial: {}, apply: (_, command) => run(command) });`,
+  service: `export const system = defineReplicated({ name: 'nested', initial: {}, apply: (_, command) => run(command), reads: { run: (_, input) => run(input) } });`,
   entity: `export const nested = defineEntity({ name: 'nested', initial: {}, receive: (_, message, { reply }) => reply(run(message)) });`,
 };
 
@@ -43,7 +44,7 @@ async function start(form: keyof typeof FORMS, size: number, hasTls = false) {
   if (form === 'service') {
     const client = createReplicatedClient({ ...options, version: 1 });
     onTestFinished(() => client.close());
-    return { cluster, count, send: (command: object) => client.send(command) };
+    return { cluster, count, client, send: (command: object) => client.send(command) };
   }
   const client = createClient(options);
   onTestFinished(() => client.close());
@@ -82,6 +83,35 @@ it.each([
 
   expect(count('code-stopped')).toBe(2);
   for (let node = 1; node <= size; node += 1) expect(await cluster.stop(node)).toBe(0);
+});
+
+it.each([false, true])(
+  'an endless stale read stops one node, although its client asks all (TLS: %s)',
+  async (hasTls) => {
+    const { client, send, count } = await start('service', 3, hasTls);
+    await send({});
+    await expect.poll(() => count('leader'), PATIENT).toBeGreaterThanOrEqual(3);
+    const read = () =>
+      client?.read('run', { loop: 1 }, { read: 'stale', timeoutMs: 8_000 }).catch((error: unknown) => error);
+
+    await expect.poll(read, PATIENT).toMatchObject({ code: 'handlerFailed' });
+
+    await expect.poll(() => count('restart'), PATIENT).toBeGreaterThan(0);
+    expect([await send({}), count('code-stopped')]).toEqual([1, 1]);
+  },
+);
+
+it.each([
+  ['service', false],
+  ['service', true],
+  ['entity', false],
+] as const)('%s: a call that ends its node is refused by the next (TLS: %s)', async (form, hasTls) => {
+  const { send } = await start(form, 3, hasTls);
+  await send({});
+
+  await expect(send({ slowMs: 1_000, dies: true })).rejects.toThrow('fell silent');
+
+  expect(await send({})).toBe(1);
 });
 
 it('a node that has restarted ends with its first process', async () => {

@@ -62,7 +62,8 @@ export function leavePhase(own: Entities, group: GroupId, { item, phase, wakeUp,
   cancelWakeUp(own, group, wakeUp);
   // No two calls have the same ticket.
   if (ticket !== undefined)
-    for (const queue of item.kind === 'effect' ? [item.to] : queuesOfDeliveries(group)) leaveQueue(own, queue, ticket);
+    for (const queue of item.kind === 'effect' ? [item.to] : queuesOfDeliveries(group))
+      leaveQueue(own, queue, ticket);
   if (item.kind !== 'effect' || phase !== 'running') return;
   addRunning(own, item.to, -1);
   const { attempts, aborted } = courierOf(own, group);

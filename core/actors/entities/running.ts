@@ -379,7 +379,8 @@ function firstInterrupted(turn: Turn, own: Entities, job: Job, cause: Declined |
   if (cause === undefined || cause === 'hung') return timedOut(turn, own, job, cause === 'hung');
   const { record } = headOf(own, job.place);
   const input = cause === 'fatal' && job.call.message !== 0 ? inputOf(turn, job, record) : undefined;
-  if (input !== undefined) return conclude(turn, own, job, resultOf(record, failMessage(record, input, FATAL)));
+  if (input !== undefined)
+    return conclude(turn, own, job, resultOf(record, failMessage(record, input, FATAL)));
   if (cause !== 'untrusted' || job.call.message === 0 || job.replays !== undefined)
     return pause(own, job.place, turn.now.monotonic + turn.options.entityTimeLimitMs);
   const refused = { code: KeyValueCode.mustRetry, reason: UNTRUSTED };

@@ -89,14 +89,20 @@ export async function currentReplica(
     if (performance.now() >= deadline)
       throw new BackupError(
         'PartitionCaptureFailed',
-        why ?? (committed === Infinity ? `no majority has answered within ${timeoutMs} ms` : 'this node lags behind the leader: ask another node'),
+        committed === Infinity
+          ? `no majority has answered within ${timeoutMs} ms${why === undefined ? '' : `: ${why}`}`
+          : (why ?? 'this node lags behind the leader: ask another node'),
       );
     await sleep(LOOK_EVERY_MS);
   }
 }
 
 /** Undefined if the time is up, or the node is stopping. A node waits for a silent leader for longer than a caller may want to. */
-async function askPosition(host: Pick<AnyHost, 'request'>, signal: AbortSignal, leftMs: number): Promise<Answer | undefined> {
+async function askPosition(
+  host: Pick<AnyHost, 'request'>,
+  signal: AbortSignal,
+  leftMs: number,
+): Promise<Answer | undefined> {
   const end = new AbortController();
   const abort = (): void => end.abort();
   const timer = setTimeout(abort, Math.min(leftMs, LONGEST_ASK_MS));

@@ -23,7 +23,9 @@ export interface ReplicatedNode<Command, Reply, Reads>
        * Takes a backup with every command that was acknowledged before this call. It needs the option `backups`, and a majority.
        * `timeoutMs` limits the wait for that majority, and not the writing. Default: that of the node, or else 30 s.
        */
-      backup(options?: { readonly timeoutMs?: number }): Promise<{ readonly backupId: string; readonly sizeBytes: number }>;
+      backup(options?: {
+        readonly timeoutMs?: number;
+      }): Promise<{ readonly backupId: string; readonly sizeBytes: number }>;
     }> {}
 
 /**
@@ -62,16 +64,20 @@ export async function startReplicated<State, Command, Reply, Reads, Input>(
       }),
   });
 
-  async function backup(call?: { readonly timeoutMs?: number }): ReturnType<ReplicatedNode<Command, Reply, Reads>['backup']> {
+  async function backup(call?: {
+    readonly timeoutMs?: number;
+  }): ReturnType<ReplicatedNode<Command, Reply, Reads>['backup']> {
     const operation = `the backup of ${system.name}`;
     const problem = problemWithOptions(call, { timeoutMs: NUMBER });
     if (problem !== undefined) throw invalidOption(operation, problem);
     const cutTimeoutMs = call?.timeoutMs ?? backups?.cutTimeoutMs ?? options.timeoutMs;
     const reason = "this node has no place for backups: start it with { backups: { store: 'FOLDER' } }";
     if (jobs === undefined) throw new WavetankError({ operation, code: 'invalidInput', reason });
-    const { backupId, sizeBytes } = await jobs.take({ kind: 'Full', cutTimeoutMs }).catch((cause: unknown) => {
-      throw new WavetankError({ operation, code: 'errored', reason: reasonOf(cause), cause });
-    });
+    const { backupId, sizeBytes } = await jobs
+      .take({ kind: 'Full', cutTimeoutMs })
+      .catch((cause: unknown) => {
+        throw new WavetankError({ operation, code: 'errored', reason: reasonOf(cause), cause });
+      });
     return { backupId, sizeBytes };
   }
 

@@ -6,7 +6,13 @@
 import { authorizeFailed, encodeCaller, whyRefused } from '../../../core/entities/authorize.js';
 import type { Access, Caller } from '../../../core/machine/caller.js';
 import type { Entity, HostedEntities } from '../../../core/machine/entity.js';
-import { ENTER_FREELY, FATAL, runSupervised, UNTRUSTED, type Enter } from '../../../core/machine/supervision.js';
+import {
+  ENTER_FREELY,
+  FATAL,
+  runSupervised,
+  UNTRUSTED,
+  type Enter,
+} from '../../../core/machine/supervision.js';
 import { BadRequest } from '../../support/problem.js';
 
 export interface Authorizer {

@@ -44,6 +44,16 @@ it('a message that has hung fails without a run', () => {
   expect([host.calls, app.stored('counter/a').error]).toEqual([0, expect.stringContaining('endless loop')]);
 });
 
+it('so does a message in which another node fell silent', () => {
+  const { app, host } = supervised();
+  host.declines = 'fatal';
+
+  expect([app.ask('counter/a', 'add')?.reason, host.calls]).toEqual([
+    expect.stringContaining('fell silent'),
+    0,
+  ]);
+});
+
 it('an untrusted node fails no message and no timer, and both run elsewhere', () => {
   const { app, host } = supervised();
   app.ask('counter/a', 'later');
@@ -58,9 +68,9 @@ it('an untrusted node fails no message and no timer, and both run elsewhere', ()
   expect(app.state('counter/a')).toEqual({ n: 2 });
 });
 
-it('a message waits while its type rests', () => {
+it.each(['late', 'elsewhere'] as const)('a message waits while it is declined as %s', (cause) => {
   const { app, host } = supervised();
-  host.declines = 'late';
+  host.declines = cause;
 
   expect(app.ask('counter/a', 'add')).toBeUndefined();
   host.declines = undefined;

@@ -35,6 +35,7 @@ function supervised() {
 
 it.each([
   ['hung', { code: 'handlerFailed', reason: expect.stringContaining('within 10000 ms') }],
+  ['fatal', { code: 'handlerFailed', reason: expect.stringContaining('fell silent') }],
   ['untrusted', { type: 'Retry', isOutcomeUnknown: false }],
 ] as const)(
   'a command or a read that is declined as %s is answered at once, without a run',
@@ -61,6 +62,20 @@ it.each([COMMAND, READ])('%j runs once, in a long turn, if it is known to be slo
   cluster.run(500);
 
   expect([answer(), host.calls, [...host.limits]]).toEqual([done(0), 1, [10_000]]);
+});
+
+it('while an equal call runs on another node, a read is turned away, and a command waits', () => {
+  const { cluster, host } = supervised();
+  host.declines = 'elsewhere';
+
+  const answers = [READ, { ...READ, stale: true }, COMMAND].map((each) => cluster.begin(each, 2));
+  cluster.run(1_000);
+  const retry = { type: 'Retry', reason: expect.stringContaining('another node is running') };
+  expect([answers.map((each) => each()), host.calls]).toMatchObject([[retry, retry, undefined], 0]);
+  host.declines = undefined;
+  cluster.run(500);
+
+  expect([answers[2]?.(), host.calls]).toEqual([done(0), 1]);
 });
 
 it('an untrusted leader neither runs a migration nor gives it up', () => {

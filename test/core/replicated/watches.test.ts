@@ -36,7 +36,8 @@ const READS: Record<string, (state: State, key: string) => NonNullable<unknown> 
   extra: ({ extra }) => extra,
   deletes: ({ values }, key) => values.delete(key),
   whole: (state) => state,
-  many: ({ values }) => Array.from({ length: 2 * DEFAULT_LIMITS.usedKeys }, (_, n) => values.get(`${n}`)).join(''),
+  many: ({ values }) =>
+    Array.from({ length: 2 * DEFAULT_LIMITS.usedKeys }, (_, n) => values.get(`${n}`)).join(''),
 };
 
 function service() {
@@ -173,7 +174,8 @@ it('a watch of the time needs no command', () => {
 
 it('the watches for which nobody waits are bounded, and go after a while', () => {
   const { cluster } = open();
-  for (let i = 0; i < 2 * DEFAULT_LIMITS.watches; i += 1) cluster.begin({ read: 'get', input: `${i}`, seen: '' });
+  for (let i = 0; i < 2 * DEFAULT_LIMITS.watches; i += 1)
+    cluster.begin({ read: 'get', input: `${i}`, seen: '' });
   cluster.run(100);
   expect(cluster.state(1).lead?.watches.size).toBe(DEFAULT_LIMITS.watches + 1);
 

@@ -107,6 +107,96 @@ describe('after a stop', () => {
   });
 });
 
+describe('a call that runs long on a peer', () => {
+  /** The news while the call ran, and those after it. */
+  function newsOf(call: Call, options?: Partial<BatchOptions>) {
+    const { run, told } = startNode();
+    run([call], options);
+    const [during = {}, ...after] = told;
+    return { during, after };
+  }
+
+  it('does not begin here until it has ended, but others do', () => {
+    const { during, after } = newsOf({ ...SLOW, cpuMs: 150 });
+    const { run, hear } = startNode();
+
+    hear(1, during);
+    expect([run([{ id: 'slow' }]), run([{}, { id: 'slow', kind: 'read' }])]).toEqual([
+      ['elsewhere'],
+      ['ran', 'ran'],
+    ]);
+    for (const news of after) hear(1, news);
+
+    expect(run([{ id: 'slow' }])).toEqual(['ran']);
+  });
+
+  it('does not begin between its stop and the news of that', () => {
+    const { during, after } = newsOf(LOOP);
+    const { run, hear } = startNode();
+
+    const ends = [during, ...after].flatMap((news) => (hear(1, news), run([{ id: 'loop' }])));
+
+    expect(ends).toEqual(['elsewhere', 'elsewhere', 'hung']);
+  });
+
+  it('is refused for a while if the peer falls silent, and for twice as long the next time', () => {
+    const { during } = newsOf(SLOW);
+    const { run, hear, clock } = startNode();
+    const after = (ms: number) => ((clock.ms += ms), run([{ id: 'slow' }])[0]);
+
+    hear(1, during);
+    expect([after(2_000), after(FIRST_NOTE_MS - 1), after(1)]).toEqual(['fatal', 'fatal', 'ran']);
+    hear(2, during);
+
+    expect([after(2_000), after(2 * FIRST_NOTE_MS - 1), after(1)]).toEqual(['fatal', 'fatal', 'ran']);
+  });
+
+  it('is not refused if only the connection was lost', () => {
+    const first = startNode();
+    const second = startNode();
+    first.run([SLOW]);
+    second.hear(1, first.told.splice(0)[0] ?? {});
+    second.clock.ms += 3_000;
+
+    first.connect();
+    for (const news of first.told) second.hear(1, news);
+
+    expect(second.run([{ id: 'slow' }])).toEqual(['ran']);
+  });
+
+  it('runs here too if it has returned before, until it takes far longer', () => {
+    const { during, after } = newsOf({ ...SLOW, cpuMs: 150 });
+    const { run, hear, clock } = startNode();
+    for (const news of [during, ...after, during]) hear(1, news);
+
+    expect(run([{ id: 'slow' }])).toEqual(['ran']);
+    clock.ms += 500;
+    expect(run([{ id: 'slow' }])).toEqual(['elsewhere']);
+  });
+
+  it('is held back again after a stop, when its note has expired', () => {
+    const { during, after } = newsOf(LOOP);
+    const { run, hear, clock } = startNode();
+    for (const news of [during, ...after]) hear(1, news);
+    clock.ms += FIRST_NOTE_MS;
+
+    hear(2, during);
+
+    expect(run([{ id: 'loop' }])).toEqual(['elsewhere']);
+  });
+
+  it('is not named if it is a migration, or only the last of many quick ones', () => {
+    const { run, told } = startNode();
+
+    run([{ cpuMs: 99 }, { cpuMs: 2 }]);
+
+    expect([told[0], newsOf(SLOW, { isUnnamed: true }).during]).toEqual([
+      { busyMs: 2_000 },
+      { busyMs: 2_000 },
+    ]);
+  });
+});
+
 describe('a slow call', () => {
   it.each([
     [true, 2_000],

@@ -113,6 +113,17 @@ it('a node takes a backup that `wavetank restore` restores', async () => {
   await expect(again.backup()).rejects.toThrow('start it with { backups');
 });
 
+it('without a majority, a backup ends after the timeout of its call or of its node', async () => {
+  const { options } = await optionsOfTest();
+  const peers = new Map((await freePorts(3)).map((port, i) => [i + 1, { host: '127.0.0.1', port }]));
+  const backups = { store: join(options.dataFolder, '../backups') };
+  await using node = await startReplicated(system, { ...options, node: 1, peers, backups, timeoutMs: 20 });
+
+  await expect(node.backup()).rejects.toThrow('within 20 ms');
+  await expect(node.backup({ timeoutMs: 30 })).rejects.toThrow('within 30 ms');
+  await expect(node.backup({ timeout: 30 } as never)).rejects.toThrow('"timeoutMs"');
+});
+
 it('a node logs a costly entry once, with its line', async () => {
   const { options, warnings } = await optionsOfTest();
   await using node = await startReplicated(system, options);

@@ -13,7 +13,7 @@ function through(notice: object) {
 const CALL = { kind: 'apply', digest: 'abc', leftMs: 1, forMs: 2 };
 
 it('a notice carries them', () => {
-  const news = { busyMs: 0, slow: CALL, hung: CALL };
+  const news = { busyMs: 0, running: CALL, ended: CALL, slow: CALL, hung: CALL };
 
   expect(through(news)).toEqual(news);
 });
@@ -24,7 +24,15 @@ it('a field of another shape is left out', () => {
 
   fc.assert(
     fc.property(other, field, (value, name) => {
-      expect(through({ busyMs: value, slow: value, hung: { ...CALL, [name]: [value] } })).toEqual({});
+      expect(
+        through({
+          busyMs: value,
+          running: value,
+          ended: value,
+          slow: value,
+          hung: { ...CALL, [name]: [value] },
+        }),
+      ).toEqual({});
     }),
   );
 });

@@ -13,19 +13,24 @@ import { system } from './inbox-system.js';
 it('each limit is tiny in some storms, and none in others', () => {
   const own = replicatedSystem(codeIn(system) as TestedCode, true);
 
-  const tiny = Array.from({ length: 60 }, (_, i) => LIMIT_NAMES.filter((name) => name in own.storm(i + 1).settings.tuning));
+  const tiny = Array.from({ length: 60 }, (_, i) =>
+    LIMIT_NAMES.filter((name) => name in own.storm(i + 1).settings.tuning),
+  );
 
   expect(new Set(tiny.flat())).toEqual(new Set(LIMIT_NAMES));
   expect(tiny).toContainEqual([]);
 });
 
-it.each(Array.from({ length: runs(12, 1) }, (_, i) => 19 + 20 * i))('seed %i has a crowd of watchers, and is valid', (seed) => {
-  const scenario = scenarioOfSeed(system, seed);
+it.each(Array.from({ length: runs(12, 1) }, (_, i) => 19 + 20 * i))(
+  'seed %i has a crowd of watchers, and is valid',
+  (seed) => {
+    const scenario = scenarioOfSeed(system, seed);
 
-  const { failure, verdict } = runSystem(system, scenario);
+    const { failure, verdict } = runSystem(system, scenario);
 
-  expect([scenario.settings, failure ?? verdict]).toMatchObject([{ isCrowded: true }, 'valid']);
-});
+    expect([scenario.settings, failure ?? verdict]).toMatchObject([{ isCrowded: true }, 'valid']);
+  },
+);
 
 it('a leader goes on if a new watcher removes the kept watch of another in the same turn', () => {
   const file = join(import.meta.dirname, '../../../traces/replicated/spared-watch.json');

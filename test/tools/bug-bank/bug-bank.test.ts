@@ -34,6 +34,7 @@ import { WRONG_TYPES } from './bugs/wrong-types.js';
 import { READERS } from './bugs/readers.js';
 import { RECORDINGS } from './bugs/recordings.js';
 import { RELEASED } from './bugs/released.js';
+import { STOPPING_REQUESTS } from './bugs/stopping-requests.js';
 import { SUPERVISION } from './bugs/supervision.js';
 import { applyEdits, hunt, transpile } from './mutant.js';
 import { sweep } from './sweep.js';
@@ -75,6 +76,7 @@ const ALL = [
     REPLICATED,
     REPLICATED_GROWTH,
     REPLICATED_OPERATION,
+    STOPPING_REQUESTS,
     SUPERVISION,
     SETTLING_BY_TEST,
     WRONG_TYPES,

@@ -1,6 +1,8 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 
+import { openLimits } from '../../../../runtime-node/http/client-port.js';
 import { createTransfers, MIN_MOVED_BYTES, type Transfers } from '../../../../runtime-node/http/transfers.js';
+import { SILENT_LOG } from '../../../../runtime-node/support/log.js';
 
 const TIMEOUT_MS = 1_000;
 const MAX_BYTES = 10 << 20;
@@ -14,6 +16,18 @@ function transfers(): Transfers {
   });
   return made;
 }
+
+it('a port logs that it has cut off readers, but not for each', () => {
+  const warn = vi.fn();
+  const limits = openLimits({ maxSendingBytes: 1_024 }, { ...SILENT_LOG, warn });
+  onTestFinished(() => limits.close());
+
+  for (let i = 0; i < 3; i += 1) limits.sending.begin(() => undefined, { mayPause: true }).hold(2_000);
+
+  expect(warn.mock.calls.filter(([{ event }]) => event === 'reader-cut-off')).toEqual([
+    [expect.anything(), expect.stringContaining('raise maxSendingBytes')],
+  ]);
+});
 
 it('gives up a client that moves too little, whether it stands still or sends byte by byte', () => {
   const all = transfers();
