@@ -7,10 +7,10 @@ import { WavetankError } from '../../client/common/error.js';
 import type { ReplicatedClient } from '../../client/machines/replicated-client.js';
 import type { MachineServerOptions } from '../../machines/server.js';
 import { startOwnNode, type Leadership } from '../../machines/start-replicated.js';
-import { problemWithOptions } from '../../support/known-options.js';
+import { problemWithOptions } from '../../../core/machine/known-options.js';
 import { reasonOf } from '../../support/reason.js';
 import { StartRefused } from '../../support/start-refused.js';
-import { NUMBER } from '../../support/value-checks.js';
+import { NUMBER } from '../../../core/machine/value-checks.js';
 import { BACKUPS, type BackupOptions } from '../backups/options.js';
 import type { BackupJobs } from '../backups/service.js';
 

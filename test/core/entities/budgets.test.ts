@@ -63,6 +63,7 @@ it('the result of an effect', async () => {
   const effect = defineEffect({
     name: 'fetch',
     timeoutMs: 1_000,
+  idempotencyKey: 'perCall',
     run: (_: null) => Promise.resolve(items),
     fake: { initial: {}, receive: () => [] },
   }) as unknown as Effect;

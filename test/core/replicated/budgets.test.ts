@@ -11,6 +11,7 @@ const TEXT = 'x'.repeat(100_000);
 const mail = defineEffect({
   name: 'mail',
   timeoutMs: 1_000,
+  idempotencyKey: 'perCall',
   run: (_: object) => Promise.resolve(),
   fake: { initial: {}, receive: () => undefined },
 });

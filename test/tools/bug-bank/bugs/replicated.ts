@@ -194,7 +194,7 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-changes-unbounded',
       'a command writes more than a frame holds',
-      edit('core/replicated/code.ts', 'askBytes > MAX_ASK_BYTES', 'false'),
+      edit('core/replicated/context.ts', 'bytes <= MAX_ASK_BYTES', 'true'),
     ),
     bug(
       'replicated-results-early',
@@ -281,7 +281,7 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-slow-reads-unbounded',
       'any number of slow reads wait',
-      edit('core/replicated/reads.ts', '4_096', 'Infinity'),
+      edit('core/replicated/internal-limits.ts', 'slowReads: 4_096', 'slowReads: Infinity'),
     ),
   ],
   'test/core/replicated/agenda.test.ts': [
