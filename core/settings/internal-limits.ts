@@ -170,8 +170,6 @@ const LIMITS = {
   unloadedEntities: 256,
   /** Kept replies that one turn examines for their expiry. */
   replySearchKeys: 4_096,
-  /** Pages that this search loads at a time. */
-  replySearchPages: 32,
   /** Expired replies that one command removes. */
   repliesRemovedAtOnce: 1_024,
 };

@@ -16,6 +16,7 @@ import { leadingState } from '../leader-state.js';
 import { send, type Turn } from '../turn.js';
 import type { KeyValues, ReplyPass, ReplySearch } from './state.js';
 
+const PAGES_AT_ONCE = 32;
 const NEW_PASS: ReplyPass = { from: REPLY_PREFIX, firstExpiry: Number.MAX_SAFE_INTEGER, lastExpiry: 0 };
 
 /** A new leader searches soon, because it does not know when the first reply expires. */
@@ -118,7 +119,7 @@ function scanReplies({ now, limits }: Turn, { group }: KeyValues, pass: ReplyPas
     (page) => {
       if (page.first > pass.from && !isReplyKey(page.first)) return false;
       from ??= page.first > pass.from ? page.first : pass.from;
-      return missing.push(page) < limits.replySearchPages;
+      return missing.push(page) < PAGES_AT_ONCE;
     },
   );
   return { expired, missing, seen, from };

@@ -284,7 +284,6 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'stepBytesAtOnce',
       'stepsInState',
       'replySearchKeys',
-      'replySearchPages',
       'repliesRemovedAtOnce',
       'entityReserveBytes',
     ],

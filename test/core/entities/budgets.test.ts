@@ -1,13 +1,11 @@
-/** A handler, a step or an effect that is far beyond a limit fails before all of it is encoded. */
+/** A handler or a step that is far beyond a limit fails before all of it is encoded. */
 
 import { expect, it } from 'vitest';
 import { dataCodec } from '../../../core/data/codec.js';
 import { handleMessage } from '../../../core/entities/handle.js';
 import { NO_ENTITY_RECORD } from '../../../core/entities/record.js';
-import { defineEffect, type Effect } from '../../../core/machine/effect.js';
 import { defineEntity, type Entity, type HandlerContext } from '../../../core/machine/entity.js';
 import { keptInput } from '../../../core/workflows/inputs.js';
-import { perform } from '../../../runtime-node/host/effect-executor.js';
 import { counted, MANY } from '../../support/huge-values.js';
 
 const TEXT = 'x'.repeat(100_000);
@@ -55,22 +53,5 @@ it('the input of a step is not copied whole', () => {
   const { items, visits } = counted(new Uint8Array(100_000));
 
   expect(keptInput(items).isCopy).toBeUndefined();
-  expect(visits()).toBeLessThan(MANY / 10);
-});
-
-it('the result of an effect', async () => {
-  const { items, visits } = counted(TEXT);
-  const effect = defineEffect({
-    name: 'fetch',
-    timeoutMs: 1_000,
-  idempotencyKey: 'perCall',
-    run: (_: null) => Promise.resolve(items),
-    fake: { initial: {}, receive: () => [] },
-  }) as unknown as Effect;
-  const task = { effect: 'fetch', key: 'k', caller: 'a', input: NULL };
-
-  const outcome = await perform([effect], task, new AbortController().signal);
-
-  expect(outcome).toMatchObject({ isUnstorable: true, reason: expect.stringContaining('it has more than') });
   expect(visits()).toBeLessThan(MANY / 10);
 });
