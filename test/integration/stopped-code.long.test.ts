@@ -106,12 +106,15 @@ it.each([
   ['service', true],
   ['entity', false],
 ] as const)('%s: a call that ends its node is refused by the next (TLS: %s)', async (form, hasTls) => {
-  const { send } = await start(form, 3, hasTls);
+  const { cluster, send } = await start(form, 3, hasTls);
   await send({});
 
   await expect(send({ slowMs: 1_000, dies: true })).rejects.toThrow('fell silent');
 
   expect(await send({})).toBe(1);
+  const dead = [1, 2, 3].filter((node) => cluster.pidOf(node) === undefined);
+  expect(dead).toHaveLength(1);
+  for (const node of dead) await expect(cluster.kill(node)).rejects.toThrow('SIGKILL');
 });
 
 it('a node that has restarted ends with its first process', async () => {

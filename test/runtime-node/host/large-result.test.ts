@@ -9,7 +9,7 @@ it('the result of an effect that is far too large is not encoded whole', async (
   const effect = defineEffect({
     name: 'fetch',
     timeoutMs: 1_000,
-  idempotencyKey: 'perCall',
+    idempotencyKey: 'perCall',
     run: (_: null) => Promise.resolve(items),
     fake: { initial: {}, receive: () => [] },
   }) as unknown as Effect;

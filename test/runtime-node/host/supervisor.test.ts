@@ -176,7 +176,10 @@ describe('a call that runs long on a peer', () => {
 
   it('is held back again after a stop, when its note has expired', () => {
     const { during, after } = newsOf(LOOP);
-    const { run, hear, clock } = startNode(true, { ...createTrust(), hung: createNotedCalls((): number => clock.ms) });
+    const { run, hear, clock } = startNode(true, {
+      ...createTrust(),
+      hung: createNotedCalls((): number => clock.ms),
+    });
     for (const news of [during, ...after]) hear(1, news);
     clock.ms += FIRST_NOTE_MS;
 
