@@ -32,7 +32,6 @@ import { bucketOf } from '../script/independence.js';
 import type { LockInTransaction } from './calls.js';
 import { headOf, mapIn, partitionsOf, type PartitionMap } from '../placement/partition-map.js';
 import { routeLock } from '../placement/routing.js';
-import { SESSION_LIMITS, type SessionLimits } from './session-limits.js';
 
 /** The last timestamp within a millisecond. */
 export function endOf(ms: number): Timestamp {
@@ -237,6 +236,9 @@ function entryOf({ key, value, revision: at, lastModified, expires }: PageItem):
   return expires === undefined ? entry : { ...entry, expires };
 }
 
+/** The highest number of locks in one request. */
+const MAX_LOCKS_AT_ONCE = 1_024;
+
 /**
  * The lock requests of a script: one for each participant, one after the other, in an order that is the same for all
  * scripts. So two scripts that need the same locks cannot block each other.
@@ -245,7 +247,6 @@ export function locksInOrder(
   locks: readonly ScriptLock[],
   partitions: number,
   map?: PartitionMap,
-  { locksAtOnce }: SessionLimits = SESSION_LIMITS,
 ): readonly LockInTransaction[] {
   const wanted = locks
     .map((lock) => ({ group: groupOf(lock, partitions, map), name: nameOf(lock), lock }))
@@ -255,7 +256,7 @@ export function locksInOrder(
   for (let i = 1; i <= wanted.length; i += 1) {
     const [first, next] = [wanted[from], wanted[i]];
     const isSame = first?.group === next?.group && first?.lock.ephemeral === next?.lock.ephemeral;
-    if (first === undefined || (isSame && i - from < locksAtOnce)) continue;
+    if (first === undefined || (isSame && i - from < MAX_LOCKS_AT_ONCE)) continue;
     asked.push(lockOf(first.lock, wanted.slice(from + 1, i)));
     from = i;
   }

@@ -5,8 +5,6 @@ const LIMITS = {
   oneRoundParts: 16,
   /** A session caches the values that come with lock grants only while it has used fewer keys than this. */
   shownValues: 1_024,
-  /** The locks of a script in one request. */
-  locksAtOnce: 1_024,
 };
 
 export type SessionLimits = Readonly<typeof LIMITS>;

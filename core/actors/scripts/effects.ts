@@ -177,9 +177,7 @@ export function sessionBegun(turn: Turn, own: Scripts, site: CallSite, handle: T
     return;
   }
   const locks =
-    run.blind === undefined
-      ? locksInOrder(wait.effect.locks, turn.options.partitions, mapOf(turn), turn.limits)
-      : [];
+    run.blind === undefined ? locksInOrder(wait.effect.locks, turn.options.partitions, mapOf(turn)) : [];
   const mayWait = lockWaitMs(turn, wait.effect) > 0;
   saveWait(own, begun, site, mayWait ? { locks, lockingSince: turn.now.monotonic } : { locks });
   lockNext(turn, own, site, locks);

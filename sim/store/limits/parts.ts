@@ -180,7 +180,6 @@ export const PARTS: Readonly<Record<string, Part>> = {
     limits: [
       'waitingFinishes',
       'oneRoundParts',
-      'locksAtOnce',
       'blockedScriptRuns',
       'planBytes',
       'joinedBytes',
