@@ -190,7 +190,7 @@ export function defineEntity<State, Message, Reply = undefined, Event = never>(
 ): Entity<State, Message, Reply, Event> {
   // The definition may be a spread of an existing entity or workflow, so leave out the fields that Wavetank has added.
   const { kind: _, of: __, ...given } = { ...fieldsOf(definition) } as Entity;
-  const { version = 1, codec = dataCodec(), maxBytes = DEFAULT_MAX_BYTES } = given;
+  const { version = 1, codec = dataCodec(), maxBytes = DEFAULT_MAX_BYTES } = given as Partial<Entity>;
   const of = (id: string): EntityAtId => ({ entity, id });
   const entity = { ...given, kind: 'entity', version, codec, maxBytes, of } as AnyEntity as Entity;
   const problem =

@@ -20,14 +20,8 @@ import { followRuns, queryOf, type ListedRun, type RunFilter } from '../protocol
 import { codeOf, connect, failure, pathOf, pause } from './requests.js';
 import { createSubscriptions } from './subscriptions.js';
 import { LIMITS, RUN_FILTER, runCalls } from '../protocol/run-options.js';
-import {
-  ANY,
-  checkingCalls,
-  refuseUnknown,
-  type Calls,
-  type Known,
-  type Refuse,
-} from '../../core/machine/known-options.js';
+import { ANY, refuseUnknown, type Known } from '../../core/machine/known-options.js';
+import { checkingCalls, type Calls, type Refuse } from '../support/checking-calls.js';
 import { NUMBER, TEXT } from '../../core/machine/value-checks.js';
 
 export type { WorkflowType } from '../protocol/run-handle.js';

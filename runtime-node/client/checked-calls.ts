@@ -3,7 +3,8 @@
 import { READ_MODES } from '../../core/operations/command.js';
 import { TRANSACTION_PRIORITIES } from '../../core/transactions/calls.js';
 import { runCalls, RUN_FILTER } from '../protocol/run-options.js';
-import { ANY, checkingCalls, REQUIRED, type Calls, type Known } from '../../core/machine/known-options.js';
+import { ANY, REQUIRED, type Known } from '../../core/machine/known-options.js';
+import { checkingCalls, type Calls } from '../support/checking-calls.js';
 import {
   FILLED_TEXT,
   FLAG,

@@ -1,6 +1,7 @@
 /** The options of the calls about workflow runs, which all clients share. */
 
-import { ANY, type Calls, type Known } from '../../core/machine/known-options.js';
+import { ANY, type Known } from '../../core/machine/known-options.js';
+import { type Calls } from '../support/checking-calls.js';
 import { FILLED_TEXT, FLAG, NUMBER, oneOf, optional, SIGNAL, TEXT } from '../../core/machine/value-checks.js';
 import type { Limits, RunHandle } from './run-handle.js';
 import { RUN_STATUSES, type RunFilter } from './run-views.js';

@@ -1,6 +1,7 @@
 /** The options of every call. */
 
-import type { Known, Refuse } from '../../../core/machine/known-options.js';
+import type { Known } from '../../../core/machine/known-options.js';
+import type { Refuse } from '../../support/checking-calls.js';
 import { NUMBER, SIGNAL } from '../../../core/machine/value-checks.js';
 import { WavetankError } from './error.js';
 

@@ -6,7 +6,8 @@ import { CALL, invalidOption, type CallOptions } from '../common/call-options.js
 import { CONNECTION, type ClientOptions } from '../common/client-options.js';
 import { openMachineNodes } from './machine-nodes.js';
 import { askNodes, type Heard } from './machine-request.js';
-import { ANY, checkingCalls, refuseUnknown, type Known } from '../../../core/machine/known-options.js';
+import { ANY, refuseUnknown, type Known } from '../../../core/machine/known-options.js';
+import { checkingCalls } from '../../support/checking-calls.js';
 import { FLAG } from '../../../core/machine/value-checks.js';
 
 /** A client of a cluster of your own machine. */

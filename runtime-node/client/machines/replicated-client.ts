@@ -14,7 +14,8 @@ import { messageIn } from '../common/json-body.js';
 import { openMachineNodes, type MachineNodes } from './machine-nodes.js';
 import { askNodes, type Heard } from './machine-request.js';
 import { sleepUnlessAborted } from '../common/sleep.js';
-import { ANY, checkingCalls, refuseUnknown, type Calls } from '../../../core/machine/known-options.js';
+import { ANY, refuseUnknown } from '../../../core/machine/known-options.js';
+import { checkingCalls, type Calls } from '../../support/checking-calls.js';
 import { FILLED_TEXT, oneOf, TEXT } from '../../../core/machine/value-checks.js';
 
 /** The input of a read, and the options. @opaque */
