@@ -16,8 +16,8 @@ export interface Source {
 
 /** The start or the end of a source is hidden from `atCut` characters on, if a cut is beside it. A shorter piece matches by chance. */
 const MIN_LENGTH = { atCut: 4, anywhere: 10 };
-/** What stands beside a cut: the end of a text, of a line or of a string in it. */
-const CUT = /^[…"'\\\n]?$/;
+/** What stands beside a cut: the end of a text, or a sign such as a quote or a space. */
+const CUT = /^[^A-Za-z\d]?$/;
 const WORD_OR_NUMBER = /^\W*(?:[A-Za-z][a-z]{0,10}|\d{1,9})\W*$/;
 const PIECE_MARK = /<private:([\w~#]+)(:[a-z]+\d?)?:(\d+)-(\d+)>/g;
 const TOKEN_MARK = /<private-piece:(\d+)-(\d+):([\w-]+)>/g;

@@ -33,6 +33,7 @@ it.each([
       `"x: ${secret.slice(0, cut)}"`,
       `x: ${secret.slice(0, cut)}…`,
       `"${secret.slice(cut)} y"`,
+      `to server: ${secret.slice(cut)}`,
     ]) {
       const hidden = known.hide(text);
 
