@@ -16,6 +16,7 @@ import { needProgram } from './programs.js';
 const RULES = join(DEPLOY, 'monitoring/alerts.yaml');
 const PATIENT = { timeout: 120_000, interval: 100 };
 const SCRAPE_S = 15;
+const BEGIN_S = Date.now() / 1_000;
 /** Longer than the `for` of every alert but that of upgrades. */
 const DURATION_S = 9_000;
 const SERVICE = `import { defineReplicated } from 'wavetank';
@@ -39,7 +40,7 @@ async function scrape(cluster: RealCluster, nodes: readonly number[]): Promise<S
     series.set(`up{${target}}`, Number(text !== ''));
     for (const [, name = '', labels, value = ''] of text.matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/gm)) {
       // promtool's clock begins at 0.
-      const shift = /(?:start_time|timestamp)_seconds$/.test(name) ? Date.now() / 1_000 : 0;
+      const shift = /(?:start_time|timestamp)_seconds$/.test(name) ? BEGIN_S : 0;
       series.set(
         `${name}{${[target, labels ?? []].flat().join()}}`,
         Number(value.replace('Inf', 'Infinity')) - shift,
