@@ -3,7 +3,7 @@
  *
  * The remaining space is reserved for everything that ends or frees something: deletes, retention policies, releases and
  * extensions, the end of prepared transactions, changes of members, and checkpoints, after which the log is cut. A follower
- * accepts what its leader sends.
+ * accepts what its leader sends, so the leader refuses for it (`full-nodes.ts`).
  */
 
 import { KeyValueCode, type Operation, type Outcome, type Work } from '../operations/command.js';

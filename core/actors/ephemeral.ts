@@ -22,7 +22,7 @@ import type { Execution } from '../messages/execution.js';
 import { advanceLog, leastMark, withMarkedWrite } from './ephemeral-marks.js';
 import { addedBy, refusedByShare } from './ephemeral-share.js';
 import { refusedByTokens, withTokensOf } from './ephemeral-tokens.js';
-import { refusedByHeap } from './full-heaps.js';
+import { refusedByFullNode } from './full-nodes.js';
 import { isEnabled } from '../versions/cluster-version.js';
 import { mayExtend } from './operation-kinds.js';
 import { newTimestamp } from './outbox.js';
@@ -44,7 +44,7 @@ export function executeEphemeral(turn: Turn, own: LeaderActor, execution: Execut
   if (isAcquisition) beginTokens(turn, own);
   const state = presentState(own);
   const refusal =
-    refusedByHeap(turn, operation) ??
+    refusedByFullNode(turn, operation) ??
     refusedByShare(turn, operation) ??
     (isAcquisition ? refusedByTokens(state.ephemeral.state, operation) : undefined);
   if (refusal !== undefined && findRetry(state.ephemeral.state.retries, requestId, RETRY_CODEC) === undefined)

@@ -78,7 +78,7 @@ export interface Shared {
   readonly upgrade: Upgrade | undefined;
   readonly retention?: RetentionPolicies;
   /** @internal */
-  readonly fullHeaps?: readonly FullHeap[];
+  readonly fullNodes?: readonly FullNode[];
   /** Whether the cluster has a partition map. */
   readonly hasMap: boolean;
   /** The number of data partitions, if splits or merges have changed it. @internal */
@@ -198,12 +198,14 @@ export interface MembershipView {
   /** @internal */
   readonly isDatabaseDamaged?: boolean;
   /** @internal */
-  readonly fullHeaps?: readonly FullHeap[];
+  readonly fullNodes?: readonly FullNode[];
 }
 
-/** A node that has reported a full heap, and when that report expires. */
-export interface FullHeap {
+/** A node that has reported a full heap or disk, and when that report expires. */
+export interface FullNode {
   readonly node: NodeId;
+  /** Absent for a heap. A node knows of its own disk from `isDiskLow`. */
+  readonly isDisk?: true;
   readonly until: MonotonicMs;
 }
 

@@ -266,6 +266,8 @@ export interface RosterAsk {
   readonly draining: boolean;
   /** Set while the sender's heap is full, and once afterwards. Releases up to 0.4.0 skip it. @internal */
   readonly heap?: 'full' | 'free';
+  /** Likewise for its disk, from cluster version 9 on. @internal */
+  readonly disk?: 'full' | 'free';
   readonly version: number;
 }
 

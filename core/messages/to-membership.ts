@@ -79,7 +79,7 @@ export type ToMembership =
   | { readonly to: 'membership'; readonly type: 'WriteRoster'; readonly roster: Roster }
   /** The disk has stalled, or answers again. */
   | { readonly to: 'membership'; readonly type: 'DiskStallChanged'; readonly isStalled: boolean }
-  | { readonly to: 'membership'; readonly type: 'HeapReported'; readonly isFull: boolean }
+  | { readonly to: 'membership'; readonly type: 'HeapReported' | 'DiskReported'; readonly isFull: boolean }
   | { readonly to: 'membership'; readonly type: 'OverloadReported'; readonly isOverloaded: boolean }
   | { readonly to: 'membership'; readonly type: 'DatabaseReported'; readonly isDamaged: boolean }
   /** Another node says that the upgrade of the cluster to this version is finalized. */

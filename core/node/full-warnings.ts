@@ -1,4 +1,4 @@
-/** The warnings of `status` about this node's full disk, and about the full heaps of other nodes, which stop writes here too. */
+/** The warnings of `status` about this node's full disk, and about the full heaps and disks of other nodes, which stop writes here too. */
 
 import { DISK_REMEDY } from '../actors/disk-space.js';
 import type { NodeState } from './state.js';
@@ -10,14 +10,15 @@ export function fullNodeWarnings(
   self: number,
   nowMs: number,
 ): readonly string[] {
-  const others = (membership.fullHeaps ?? [])
+  const others = (membership.fullNodes ?? [])
     .filter(({ node, until }) => nowMs < until && nodeOfMember(node) !== self)
     .map(
-      ({ node }) => `the heap of node ${nodeOfMember(node)} is full, so the partitions on it refuse new data`,
+      ({ node, isDisk }) =>
+        `the ${isDisk === true ? 'disk' : 'heap'} of node ${nodeOfMember(node)} is full, so the partitions on it refuse new data`,
     );
   if (isDiskLow !== true) return others;
   return [
-    `the disk is almost full (minFreeDiskBytes), so the partitions that this node leads refuse new data. ${DISK_REMEDY}`,
+    `the disk is almost full (minFreeDiskBytes), so the partitions on this node refuse new data. ${DISK_REMEDY}`,
     ...others,
   ];
 }

@@ -163,7 +163,7 @@ function enter(
   });
   const { lastWrite, durableWrite, held, diskWork, timerAt, clock, isDiskLow } = state;
   // This node may have a new member id now.
-  const fullHeaps = state.membership.fullHeaps?.map((heap) =>
+  const fullNodes = state.membership.fullNodes?.map((heap) =>
     nodeOfMember(heap.node) === nodeOfMember(options.node) ? { ...heap, node: options.node } : heap,
   );
   // Changing `fresh` in place is safe: this step has created it, and nothing else refers to it yet.
@@ -180,7 +180,7 @@ function enter(
     membership: {
       ...fresh.membership,
       ...(state.membership.upgrade && { upgrade: state.membership.upgrade }),
-      ...(fullHeaps && { fullHeaps }),
+      ...(fullNodes && { fullNodes }),
       maintenanceAt: monotonicMs(now.monotonic + options.electionTimeoutMs),
     },
     identity: wasMember ? identity : { ...identity, progress: 0 },

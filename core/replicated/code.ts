@@ -109,6 +109,8 @@ export interface Call extends Surroundings {
   readonly maxBytes: number;
   /** A heap has lowered `maxBytes` (`room.ts`). */
   readonly isHeapLimit?: boolean;
+  /** The disk of this node has lowered it. */
+  readonly fullDisk?: number | undefined;
   /** By the smallest heap: the size of the rows that a command may write, unless the state is larger already. */
   readonly safeBytes?: number | undefined;
   readonly isForDebugger: boolean;
@@ -174,7 +176,12 @@ function tooMuchWritten(call: Call, bytesBefore: number): NotStorable {
   );
 }
 
-function stateTooLarge({ maxBytes, isHeapLimit }: Call, bytes: string): NotStorable {
+function stateTooLarge({ maxBytes, isHeapLimit, fullDisk }: Call, bytes: string): NotStorable {
+  if (fullDisk !== undefined)
+    return new NotStorable(
+      `the disk of node ${fullDisk} is almost full (minFreeDiskBytes), so the state cannot grow: free some space there, stop that node, or send commands that remove data`,
+      true,
+    );
   const limit =
     isHeapLimit === true
       ? `the heap of a node has room for ${maxBytes}: give each node a larger heap, or`

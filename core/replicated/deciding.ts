@@ -22,7 +22,10 @@ import { valueIn } from './table.js';
 import { KEY_PREFIX } from './used-keys.js';
 
 /** What stays the same within an entry. */
-export interface Decider extends Pick<Call, 'maxBytes' | 'safeBytes' | 'isForDebugger' | 'hasOldAgenda'> {
+export interface Decider extends Pick<
+  Call,
+  'maxBytes' | 'safeBytes' | 'fullDisk' | 'isForDebugger' | 'hasOldAgenda'
+> {
   readonly isHeapLimit: boolean;
   readonly code: Code;
   readonly node: number;
@@ -219,7 +222,18 @@ export function decideOwn(decider: Decider, draft: Draft, item: OwnItem): Draft 
 }
 
 function decideCommand(
-  { code, heading, refusal, enter, maxBytes, safeBytes, isHeapLimit, isForDebugger, hasOldAgenda }: Decider,
+  {
+    code,
+    heading,
+    refusal,
+    enter,
+    maxBytes,
+    safeBytes,
+    fullDisk,
+    isHeapLimit,
+    isForDebugger,
+    hasOldAgenda,
+  }: Decider,
   before: Served,
   { now, clientVersion: version, caller, ends }: Handled,
   command: string,
@@ -232,6 +246,7 @@ function decideCommand(
     version,
     maxBytes,
     safeBytes,
+    fullDisk,
     isHeapLimit,
     isForDebugger,
     hasOldAgenda,

@@ -12,6 +12,8 @@ export interface HostFacts {
    */
   readonly clusterVersion: ClusterVersion;
   readonly heap: Heap;
+  /** The size that the state had when the disk became almost full. Absent while the disk has room. */
+  readonly diskFullAtBytes?: number;
   /** The user's code is not stopped before this time, however short the election timeout is. Release 0.6.0 had none. */
   readonly leastLimitMs?: number;
   /** The process has no idle time. */
@@ -30,8 +32,11 @@ export function withReport(facts: HostFacts, report: HostReport, replica: Replic
   const stateBytes = replica === undefined ? 0 : bytesOfState(replica);
   const { limitBytes, fullAtBytes, replyBytes = replica?.sessions.table.bytes ?? 0 } = facts.heap;
   const { clusterVersion = facts.clusterVersion, isHeapFull = fullAtBytes !== undefined } = report;
+  const { diskFullAtBytes, ...others } = facts;
+  const { isDiskLow = diskFullAtBytes !== undefined } = report;
   return {
-    ...facts,
+    ...others,
+    ...(isDiskLow && { diskFullAtBytes: diskFullAtBytes ?? stateBytes }),
     clusterVersion,
     ...(report.isOverloaded !== undefined && { isOverloaded: report.isOverloaded }),
     heap: { limitBytes, ...(isHeapFull && { fullAtBytes: fullAtBytes ?? stateBytes, replyBytes }) },

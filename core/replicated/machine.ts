@@ -26,7 +26,7 @@ import { codeAt, MissingCode, type Code } from './code.js';
 import { bytesOf, digestOf } from './contents.js';
 import { joinCluster, tryFounding } from './founding.js';
 import type { HostFacts } from './host-facts.js';
-import { replicaOf, usesResults } from './leading.js';
+import { hasFeature, replicaOf, usesResults } from './leading.js';
 import { MAX_STATE_BYTES } from './limits.js';
 import { allowForLongTurn, busyMsOf } from './long-turns.js';
 import { followRoster } from './members.js';
@@ -262,7 +262,7 @@ function writeCompleted({ state, group }: Work, write: WriteNumber): void {
 
 function messageReceived(work: Work, message: Message): void {
   const { state, group } = work;
-  const { cluster, from, to, version, wall, applied, digest, heap, busyMs, body } = message;
+  const { cluster, from, to, version, wall, applied, digest, heap, diskFullAtBytes, busyMs, body } = message;
   if (message.isToPassOn === true) return passOn(work, message);
   if (isOutdated(work, message)) return post(work, from, { type: 'Identity' });
   // A late message from before the sender joined must not hide that it has.
@@ -276,6 +276,7 @@ function messageReceived(work: Work, message: Message): void {
         version,
         wall,
         ...(heap && { heap }),
+        ...(diskFullAtBytes !== undefined && { diskFullAtBytes }),
         ...(busyMs && { busyMs }),
         at: work.now.monotonic,
       },
@@ -374,6 +375,7 @@ function sendDurable(work: Work): void {
   const frames = new Map<NodeId, Message[]>();
   const unsent: Unsent[] = [];
   const busyMs = busyMsOf(work);
+  const diskFullAtBytes = state.host?.diskFullAtBytes;
   if (busyMs !== undefined) excuseLinks(work, membersOf(group.raft.config), busyMs);
   for (const each of [...state.unsent, ...work.outgoing]) {
     const { to, body, after } = each;
@@ -391,6 +393,7 @@ function sendDurable(work: Work): void {
         applied: state.applied,
         digest: state.digest,
         ...(state.host && { heap: state.host.heap }),
+        ...(diskFullAtBytes !== undefined && hasFeature(work, 'fullDisks') && { diskFullAtBytes }),
         ...(busyMs && { busyMs }),
         ...(marks && { marks }),
         ...(via !== undefined && { isToPassOn: true }),

@@ -213,7 +213,7 @@ function ownItems(work: Work, due: Times): NextOwn {
 
 function deciderOf(work: Work, tip: Replica, clock: Clock): Decider {
   const { raft } = work.group;
-  const { maxBytes, maxSessionBytes, maxKeyBytes, safeBytes } = roomOf(
+  const { maxBytes, maxSessionBytes, maxKeyBytes, safeBytes, fullDisk } = roomOf(
     work.code,
     work.state,
     work.now.monotonic,
@@ -240,6 +240,7 @@ function deciderOf(work: Work, tip: Replica, clock: Clock): Decider {
     heading,
     maxBytes,
     safeBytes,
+    fullDisk: fullDisk === 0 ? node : fullDisk,
     isHeapLimit: maxBytes < work.code.maxBytes,
     hasOldAgenda: !hasFeature(work, 'mendedAgendas'),
     isForDebugger,

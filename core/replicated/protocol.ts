@@ -70,6 +70,7 @@ export type Mend = { readonly type: 'Retry' | 'Drop'; readonly id: string } | { 
 export interface HostReport {
   readonly clusterVersion?: ClusterVersion;
   readonly isHeapFull?: boolean;
+  readonly isDiskLow?: boolean;
   readonly isOverloaded?: boolean;
   /** That node runs a slow call of the user's code, and may be silent for this long. It may be this node. */
   readonly busy?: { readonly node: number; readonly forMs: number };

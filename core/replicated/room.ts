@@ -1,7 +1,7 @@
 /**
- * How much a replicated state may hold, by the heaps of the nodes.
+ * How much a replicated state may hold, by the heaps and the disks of the nodes.
  *
- * Every member must apply all that the leader commits. So each message says whether its sender's heap is full, and the leader writes
+ * Every member must apply all that the leader commits. So each message says whether its sender's heap or disk is full, and the leader writes
  * the resulting limits into each entry. All replicas then refuse the same commands, whatever their own heaps are.
  *
  * The size of a heap alone only causes a warning: a state may run well with less room than it would need at worst. But it bounds what
@@ -18,7 +18,7 @@ const STATE_SHARE = 1 / 4;
 export const SIDE_SHARE: number = 1 / 8;
 /** The keys whose replies were dropped get this of a full heap. Their short rows take several times what they count. */
 const KEY_SHARE = 1 / 64;
-/** In election timeouts: how long the full heap of a silent member counts. */
+/** In election timeouts: how long the full heap or disk of a silent member counts. */
 const FULL_FOR = 15;
 
 export interface Room {
@@ -27,6 +27,8 @@ export interface Room {
   readonly maxKeyBytes: number;
   /** The largest state with which the member with the smallest heap can always catch up. */
   readonly safeBytes: number;
+  /** A node whose disk has lowered `maxBytes`. 0 stands for this one. */
+  readonly fullDisk: number | undefined;
 }
 
 type Known = Pick<ReplicatedState, 'host' | 'heard' | 'replica' | 'tuning'>;
@@ -34,7 +36,18 @@ type Known = Pick<ReplicatedState, 'host' | 'heard' | 'replica' | 'tuning'>;
 /** The limits by all that this node knows. Only the leader hears every member. */
 export function roomOf({ maxBytes }: Code, state: Known, now: number): Room {
   const { maxSessionBytes } = state.tuning;
-  const room = { maxBytes, maxSessionBytes, maxKeyBytes: maxSessionBytes, safeBytes: Infinity };
+  const room = {
+    maxBytes,
+    maxSessionBytes,
+    maxKeyBytes: maxSessionBytes,
+    safeBytes: Infinity,
+    fullDisk: undefined as number | undefined,
+  };
+  const fitDisk = (node: number, fullAtBytes: number = Infinity): void => {
+    if (fullAtBytes >= room.maxBytes) return;
+    room.maxBytes = fullAtBytes;
+    room.fullDisk = node;
+  };
   const fit = ({ limitBytes, fullAtBytes, replyBytes = 0 }: Heap, isRecent: boolean): void => {
     room.safeBytes = Math.min(room.safeBytes, Math.floor(STATE_SHARE * limitBytes));
     if (fullAtBytes === undefined || !isRecent) return;
@@ -45,10 +58,13 @@ export function roomOf({ maxBytes }: Code, state: Known, now: number): Room {
     room.maxKeyBytes = Math.min(room.maxKeyBytes, Math.floor(KEY_SHARE * limitBytes));
   };
   if (state.host !== undefined) fit(state.host.heap, true);
+  fitDisk(0, state.host?.diskFullAtBytes);
   for (const { node } of state.replica?.roster ?? []) {
     const heard = state.heard[node];
-    if (heard?.heap !== undefined)
-      fit(heard.heap, now - heard.at < FULL_FOR * state.tuning.electionTimeoutMs);
+    if (heard?.heap === undefined) continue;
+    const isRecent = now - heard.at < FULL_FOR * state.tuning.electionTimeoutMs;
+    fit(heard.heap, isRecent);
+    if (isRecent) fitDisk(node, heard.diskFullAtBytes);
   }
   return room;
 }

@@ -75,6 +75,8 @@ export interface Message {
   readonly digest: number;
   /** Of the sender, on a real host. Release 0.5.0 ignores it, and sends none. */
   readonly heap?: Heap;
+  /** Of the sender's `HostFacts`, from cluster version 9 on. */
+  readonly diskFullAtBytes?: number;
   /** The leader may be silent for this long (`long-turns.ts`). */
   readonly busyMs?: number;
   /** The sender's mark comes first. */

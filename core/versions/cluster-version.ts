@@ -162,6 +162,8 @@ export const CLUSTER_VERSIONS = {
       'comparedStates',
       // A state and its blocks of old versions say whether `hotRevisions` has ever had another value than 1.
       'ownBlocks',
+      // A node tells the others that its disk is almost full, and their leaders refuse new data for it.
+      'fullDisks',
       // The record of an entity has the digest of the shape of `initial`.
       'entityShapes',
     ],

@@ -74,6 +74,8 @@ export interface Hosting extends MachineRoutes {
   /** Tells the machine that a later cluster version is durable. */
   finalized?(host: AnyHost, clusterVersion: ClusterVersion): void;
   heapGuard(host: AnyHost): HeapGuard;
+  /** Tells the machine that its disk is almost full, or has room again. */
+  diskChanged?(host: AnyHost, isDiskLow: boolean): void;
 }
 
 export interface Members {
@@ -176,6 +178,7 @@ export function replicatedHosting(
         },
       }),
     finalized: (host, clusterVersion) => tell(host, { clusterVersion }),
+    diskChanged: (host, isDiskLow) => tell(host, { isDiskLow }),
     heapGuard: (host) => ({
       advice: REPLICATED_HEAP_ADVICE,
       report: (isHeapFull) => tell(host, { isHeapFull }),

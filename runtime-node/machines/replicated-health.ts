@@ -62,7 +62,7 @@ export function replicatedMetrics(code: Code, state: ReplicatedState): readonly 
     ),
     gauge(
       'wavetank_replicated_state_limit_bytes',
-      'maxBytes of the definition, or what a full heap allows.',
+      'maxBytes of the definition, or what a full heap or disk allows.',
       roomNow(code, state).maxBytes,
     ),
     gauge(
@@ -166,14 +166,17 @@ function reportProblems(code: Code, state: ReplicatedState, report: Report): voi
   const { replica, heard, cluster } = state;
   if (replica === undefined) return;
   const { contents, differsSince, failedUpgrade } = replica;
-  const { maxBytes, safeBytes } = roomNow(code, state);
+  const { maxBytes, safeBytes, fullDisk } = roomNow(code, state);
   if (bytesOfState(replica) > safeBytes)
     report(
       'warn',
       'state-large-for-heap',
       `the state has ${bytesOfState(replica)} bytes. Beyond ${safeBytes}, the node with the smallest heap may run out of memory when it starts or catches up: remove data, or give each node a heap of eight times the state (NODE_OPTIONS=--max-old-space-size=MB)`,
     );
-  const cause = maxBytes < code.maxBytes ? 'the room in the heap of a node' : 'maxBytes';
+  const cause =
+    maxBytes < code.maxBytes
+      ? `the room ${fullDisk === undefined ? 'in the heap' : 'on the disk'} of a node`
+      : 'maxBytes';
   if (bytesOfState(replica) >= NEARLY_FULL * maxBytes)
     report(
       'warn',

@@ -201,7 +201,12 @@ export async function serveMachine<Settings, State, Message, Request, Answer, St
     );
     parts.add('observers', heap.stop);
     afterTurn = heap.afterTurn;
-    const disk = code && watchLowDisk(storage.folder, log);
+    const disk =
+      code &&
+      watchLowDisk(storage.folder, log, {
+        minFreeDiskBytes: options.tuning?.minFreeDiskBytes,
+        report: (isLow) => hosting.diskChanged?.(host, isLow),
+      });
     parts.add('observers', disk?.stop);
     const backups = await options.openBackups?.(host);
     parts.add('backups', backups?.close);

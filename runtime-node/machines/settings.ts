@@ -75,7 +75,7 @@ export function hostSettingsOf(
   const warnings: string[] = [];
   for (const [name, value] of Object.entries(settings) as [string, number | undefined][]) {
     if (value === undefined || OF_EVERY_HOST.includes(name)) continue;
-    if (isRecorded && name === 'minFreeDiskBytes') continue;
+    if ((isRecorded || isReplicated) && name === 'minFreeDiskBytes') continue;
     const [field, least = 0] = (isReplicated ? OF_REPLICATED.get(name) : undefined) ?? [];
     if (field === undefined) warnings.push(noEffectOf(`the setting ${name}`, isReplicated));
     else if (Number.isSafeInteger(value) && value >= least) tuning[field] = value;

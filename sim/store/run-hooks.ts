@@ -67,8 +67,8 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
   const nodes = (): NodeWorld['nodes'] => (world === undefined ? [] : nodesInUse(world));
   const { minFreeDiskBytes } = nodeOptionsOf(scenario, nodeId(1));
   const space = createSpaceRules(minFreeDiskBytes, threads?.taken);
-  const heaps = settings.fillsHeaps === true ? createHeapRules(threads !== undefined) : undefined;
-  const isFull = (): boolean => space.isLow() || heaps?.mayRefuse() === true;
+  const heaps = createHeapRules(threads !== undefined);
+  const isFull = (): boolean => space.isLow() || heaps.mayRefuse();
   const dates = createDateRules(scenario, context.nowUs);
   const ofNodes = createNodeRules(
     { ...ruleSettingsOf(scenario), dates, isDiskLow: isFull, threadTurn: threads?.turn },
@@ -84,7 +84,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
   const watch = settings.node.meta ? watchMembers(founders, forgetting.holders) : undefined;
   const shown = isChecked ? showMembers(rules, context, forgetting) : rules;
   const ofDisks = watchStalls(watch === undefined ? shown : watched(shown, watch), settings.node);
-  const members = ranges.around(space.watch(watchRightClocks(heaps?.watch(ofDisks) ?? ofDisks, scenario)));
+  const members = ranges.around(space.watch(watchRightClocks(heaps.watch(ofDisks), scenario)));
   const { transactions: own } = settings;
   const owners = {
     nowUs: context.nowUs,
@@ -136,7 +136,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
       () => world as NodeWorld,
       () => clients?.further,
     ),
-    reportSpace: heaps === undefined ? spaceReport : heapReport,
+    reportSpace: settings.fillsHeaps === true ? heapReport : spaceReport,
     startClients(opened) {
       world = opened;
       const { transactions } = settings;

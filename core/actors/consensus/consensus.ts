@@ -6,6 +6,8 @@
 
 import { dropEarliest } from '../../collections/deadlines.js';
 import { radixDelete, radixForEach, radixGet } from '../../collections/radix-array.js';
+import { isSpaceLow } from '../../machine/low-disk.js';
+import { isEnabled } from '../../versions/cluster-version.js';
 import { unreachable } from '../../machine/assert.js';
 import { groupId, NO_NODE, type GroupId, type NodeId, type WriteNumber } from '../../machine/units.js';
 import type { Forward, SnapshotAnswer, SnapshotChunk, SpokenMessage } from '../../messages/node-message.js';
@@ -342,20 +344,10 @@ function wakeFor(turn: Turn, own: Consensus, then: LeaderWork): void {
   if (wakeToLead(turn, openGroup(turn, own, then.group))) send(turn, then);
 }
 
-/**
- * Hysteresis: new data is accepted again only at this multiple of the limit, so that one file does not flip the decision back and
- * forth.
- */
-const SPACE_TO_CONTINUE = 1.1;
-/** If `minFreeDiskBytes` exceeds this fraction of the disk, it is ignored: it was not meant for such a small disk. */
-const LARGEST_PART = 1 / 4;
-
-function spaceReported(
-  { options }: Turn,
-  own: Consensus,
-  { freeBytes, totalBytes }: { readonly freeBytes: number; readonly totalBytes: number },
-): void {
-  const least = options.minFreeDiskBytes <= totalBytes * LARGEST_PART ? options.minFreeDiskBytes : 0;
-  const wanted = own.isDiskLow === true ? least * SPACE_TO_CONTINUE : least;
-  own.isDiskLow = freeBytes < wanted ? true : undefined;
+function spaceReported(turn: Turn, own: Consensus, space: Parameters<typeof isSpaceLow>[0]): void {
+  const wasLow = own.isDiskLow === true;
+  const isLow = isSpaceLow(space, turn.options.minFreeDiskBytes, wasLow);
+  own.isDiskLow = isLow ? true : undefined;
+  if ((isLow || wasLow) && isEnabled(turn, 'fullDisks'))
+    send(turn, { to: 'membership', type: 'DiskReported', isFull: isLow });
 }

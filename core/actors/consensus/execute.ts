@@ -23,7 +23,7 @@ import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { damageOf, damageRefusal, isDamaged, isOutvoted } from '../damage.js';
 import { whyFull } from '../mailbox.js';
 import { addsData } from '../disk-space.js';
-import { fullNode, refusedByHeap } from '../full-heaps.js';
+import { fullNode, refusedByFullNode } from '../full-nodes.js';
 import { actorFor, actorForAll, isEphemeral, isTransactionLocking, modeOf } from '../operation-kinds.js';
 import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
@@ -183,7 +183,7 @@ export function write(turn: Turn, own: Consensus, opened: OpenGroup, execution: 
   const refusal = isAdmitted
     ? undefined
     : (refusedByDisk(turn, own, execution) ??
-      (execution.replyTo.type === 'Admin' ? undefined : refusedByHeap(turn, operation, raft.config)));
+      (execution.replyTo.type === 'Admin' ? undefined : refusedByFullNode(turn, operation, raft.config)));
   if (refusal !== undefined) {
     // Refuse for good only if no earlier attempt can still take effect, in an entry of an earlier leader or in a proposed batch.
     const isCurrent = partition.applied >= raft.termStart && !isJoinedInFlight(opened, execution);

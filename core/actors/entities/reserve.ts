@@ -8,7 +8,7 @@ import { emptyOrderedMap, mapGet, mapSet, type OrderedMap } from '../../collecti
 import { waitsForRoom } from '../../entities/errors.js';
 import type { GroupId } from '../../machine/units.js';
 import { nodeOfMember } from '../../placement/member-id.js';
-import { fullNode } from '../full-heaps.js';
+import { describeFull, fullNode } from '../full-nodes.js';
 import type { Turn } from '../turn.js';
 import { groupView } from '../views.js';
 import type { Claim } from './admission.js';
@@ -33,9 +33,9 @@ const REMEDY = 'Cancel, terminate or erase runs and entities, or make room: `wav
 export function whatIsFull(turn: Turn, group: GroupId): string | undefined {
   if (turn.published.consensus.isDiskLow === true)
     return `the disk of node ${nodeOfMember(turn.options.node)}, which leads the partition, has little free space (minFreeDiskBytes)`;
-  if (turn.published.membership.state.fullHeaps === undefined) return undefined;
+  if (turn.published.membership.state.fullNodes === undefined) return undefined;
   const node = fullNode(turn, groupView(turn, group).raft.config);
-  return node === undefined ? undefined : `the heap of node ${nodeOfMember(node)} is full (maxHeapPercent)`;
+  return node && describeFull(node);
 }
 
 /** Why a message must wait; undefined if it need not. @param full the result of `whatIsFull`. */
@@ -68,6 +68,6 @@ export function useReserve(own: Owner, key: string, claim: Claim, valueBytes: nu
 
 export function renewReserve({ published, now }: Turn, own: Owner): void {
   if (own.reserve === undefined || published.consensus.isDiskLow === true) return;
-  const { fullHeaps = [] } = published.membership.state;
-  if (fullHeaps.every(({ until }) => until <= now.monotonic)) own.reserve = undefined;
+  const { fullNodes = [] } = published.membership.state;
+  if (fullNodes.every(({ until }) => until <= now.monotonic)) own.reserve = undefined;
 }

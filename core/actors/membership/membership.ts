@@ -23,7 +23,7 @@ import { knowsNewestRoster, writeRoster } from './roster-writing.js';
 import type { MembershipActor } from './state.js';
 import { surveyAnswered, surveyAsked } from './survey.js';
 import { transferStarted } from './transfer.js';
-import { heapReported, noteHeap } from './heap-reports.js';
+import { fullnessReported, noteFullness } from './full-reports.js';
 import { finalize } from './upgrade.js';
 
 /** The request number for a write of the roster that no administrative request waits for. */
@@ -69,7 +69,9 @@ export function receive(turn: Turn, own: MembershipActor, message: ToMembership)
       own.state = { ...own.state, isDatabaseDamaged: message.isDamaged };
       return;
     case 'HeapReported':
-      return heapReported(turn, own, message.isFull);
+      return fullnessReported(turn, own, 'heap', message.isFull);
+    case 'DiskReported':
+      return fullnessReported(turn, own, 'disk', message.isFull);
     case 'WakeHolds':
       return maintainAt(own, message.at);
     case 'OverloadReported':
@@ -100,7 +102,8 @@ function followPolicies(turn: Turn, own: MembershipActor): void {
 function messageReceived(turn: Turn, own: MembershipActor, from: NodeId, message: ClusterMessage): void {
   switch (message.type) {
     case 'RosterAsk':
-      if (message.heap !== undefined) noteHeap(turn, own, from, message.heap === 'full');
+      if (message.heap !== undefined) noteFullness(turn, own, from, 'heap', message.heap === 'full');
+      if (message.disk !== undefined) noteFullness(turn, own, from, 'disk', message.disk === 'full');
       return rosterAsked(turn, own, from, message);
     case 'HealthProbe':
       return probed(turn, own, from, message.probe);

@@ -4,7 +4,7 @@ import { EMPTY_LIST } from '../../collections/list.js';
 import { emptyRadixArray, type RadixArray } from '../../collections/radix-array.js';
 import type { Health } from '../../health/state.js';
 import type { GroupId, MonotonicMs, NodeId } from '../../machine/units.js';
-import type { FullHeap } from '../turn.js';
+import type { FullNode } from '../turn.js';
 import type { AdminCommand, GroupReport } from '../../messages/admin.js';
 import type { RetentionPolicies } from '../../partition/mvcc/policies.js';
 import type { Upgrade, UpgradePhase } from '../../versions/cluster-version.js';
@@ -41,7 +41,7 @@ export interface Membership {
   /** As the host has last reported. @internal */
   readonly isOverloaded?: boolean;
   /** At most one for each node. @internal */
-  readonly fullHeaps?: readonly FullHeap[];
+  readonly fullNodes?: readonly FullNode[];
   /** The nodes that have announced that they drain, and when each announcement expires. */
   readonly leaving: readonly Leaving[];
   /** This node campaigns later than others do, so that they win where they can. */

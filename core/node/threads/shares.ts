@@ -61,7 +61,7 @@ export function notifyWorkers(turn: NodeTurn, own: OpenThreads, hasMoved: boolea
   const { shared: told } = state;
   if (told === undefined && !hasMoved) return;
   const { isDiskLow } = consensus;
-  const { reluctant, upgrade, retention, fullHeaps } = membership.state;
+  const { reluctant, upgrade, retention, fullNodes } = membership.state;
   const hasMap = (hosting.state?.mapVersion ?? 0) > 0;
   const isSame =
     told !== undefined &&
@@ -69,7 +69,7 @@ export function notifyWorkers(turn: NodeTurn, own: OpenThreads, hasMoved: boolea
     told.reluctant === reluctant &&
     told.upgrade === upgrade &&
     told.retention === retention &&
-    told.fullHeaps === fullHeaps &&
+    told.fullNodes === fullNodes &&
     told.hasMap === hasMap &&
     told.time.source === time.source &&
     told.time.wrongSince === time.wrongSince;
@@ -94,7 +94,7 @@ export function notifyWorkers(turn: NodeTurn, own: OpenThreads, hasMoved: boolea
     reluctant,
     upgrade,
     ...(retention && { retention }),
-    ...(fullHeaps && { fullHeaps }),
+    ...(fullNodes && { fullNodes }),
     hasMap,
     ...(partitionCount(turn) !== turn.options.partitions && { partitions: partitionCount(turn) }),
     memory: partOf(main),

@@ -40,6 +40,7 @@ const ROSTER_ASK = message<RosterAsk>('RosterAsk', {
   version: unsigned(1),
   draining: bool(2), // The sender is handing over its leaderships, and must not get new ones.
   heap: optional(choice(3, ['full', 'free'], 1)), // The sender's heap is full, or has room again.
+  disk: optional(choice(4, ['full', 'free'], 1)), // Likewise for its disk.
 });
 
 /** A committed roster. */

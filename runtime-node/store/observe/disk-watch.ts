@@ -41,7 +41,13 @@ export function watchDisk(
       // The node's placement state may have been created after the last report, and then lacks the disk size. In that case the
       // report is repeated.
       const isMissed = host.state().placement?.diskBytes === 0;
-      if (reported === undefined || isMissed || Math.abs(seen.freeBytes - reported.freeBytes) >= STEP_BYTES) {
+      // The peers forget a full disk unless they hear of it again.
+      if (
+        reported === undefined ||
+        isMissed ||
+        wasLow ||
+        Math.abs(seen.freeBytes - reported.freeBytes) >= STEP_BYTES
+      ) {
         reported = seen;
         await host.request({ admin: { type: 'ReportSpace', ...seen } });
       }

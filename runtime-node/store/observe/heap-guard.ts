@@ -1,6 +1,6 @@
-/** What a node of the store does about a full heap: its machine refuses writes that add data (`core/actors/full-heaps.ts`). */
+/** What a node of the store does about a full heap: its machine refuses writes that add data (`core/actors/full-nodes.ts`). */
 
-import { HEAP_REMEDY } from '../../../core/actors/full-heaps.js';
+import { HEAP_REMEDY } from '../../../core/actors/full-nodes.js';
 import { hostRequest } from '../../../core/messages/admin.js';
 import type { HeapAdvice, HeapGuard } from '../../host/heap-watch.js';
 import type { NodeHost } from '../node-host.js';

@@ -1,5 +1,6 @@
 /**
  * The rules for a full heap. A node that knows of its own proposes no new data, and only a node that has heard of one refuses any.
+ * A peer's report of a full disk allows that too.
  * They use the reports that the nodes have received, and not the nodes' own record of them.
  */
 
@@ -14,7 +15,7 @@ const REPORT_LASTS_MS = 15_000;
 
 export interface HeapRules {
   watch(observer: NodeObserver): NodeObserver;
-  /** Whether the node whose turn it is has lately heard of a full heap. */
+  /** Whether the node whose turn it is has lately heard of a full heap, or of a peer's full disk. */
   mayRefuse(): boolean;
 }
 
@@ -61,5 +62,6 @@ function isReportOfPeer(node: NodeId, event: NodeEvent): boolean {
   if (event.type !== 'MessageReceived') return false;
   const sent = event.message.type === 'MemberMessage' ? event.message.message : event.message;
   const message = sent.type === 'Detour' && nodeOfMember(sent.to) === node ? sent.message : sent;
-  return message.type === 'RosterAsk' && (message as { readonly heap?: string }).heap === 'full';
+  const { heap, disk } = message as { readonly heap?: string; readonly disk?: string };
+  return message.type === 'RosterAsk' && (heap === 'full' || disk === 'full');
 }

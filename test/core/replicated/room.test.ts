@@ -4,7 +4,7 @@ import { codeIn } from '../../../core/replicated/carried.js';
 import { bytesOf } from '../../../core/replicated/contents.js';
 import { roomOf } from '../../../core/replicated/room.js';
 import { defined } from '../../support/defined.js';
-import { handCluster, map } from './cluster.js';
+import { handCluster, hostAt, map } from './cluster.js';
 
 const LARGE = 1 << 30;
 const REFUSED = {
@@ -124,4 +124,32 @@ it('the machine knows when its upgrade is finalized, and keeps its other facts',
     clusterVersion: 7,
     heap: { fullAtBytes: expect.any(Number) },
   });
+});
+
+it.each([1, 3])('while the disk of node %d is almost full, the state can only shrink', (node) => {
+  const cluster = handCluster(map, {}, 3, {}, { host: hostAt(9) });
+  const add = (key: string) => cluster.ask({ command: [key, 'x'.repeat(1_000)] });
+  const report = (isDiskLow: boolean) => (cluster.ask({ host: { isDiskLow } }, node), cluster.run(500));
+  add('a');
+
+  report(true);
+
+  expect(add('b')).toMatchObject({
+    code: 'limitReached',
+    reason: expect.stringContaining(`the disk of node ${node}`),
+  });
+  expect([cluster.ask({ command: ['a'] }), add('b')]).toMatchObject([DONE, DONE]);
+  report(false);
+  expect(add('c')).toMatchObject(DONE);
+});
+
+it('the disk of a stopped node no longer limits the state', () => {
+  const cluster = handCluster(map, {}, 3, {}, { host: hostAt(9) });
+  cluster.ask({ host: { isDiskLow: true } }, 3);
+  cluster.run(500);
+
+  cluster.stop(3);
+  cluster.run(10_000);
+
+  expect(cluster.ask({ command: ['a', 'x'.repeat(1_000)] })).toMatchObject(DONE);
 });

@@ -23,7 +23,7 @@ describe('a setting', () => {
 
   it.each([
     [{ electionTimeoutMs: 5_000 }, false, 'no effect on a machine of your own'],
-    [{ minFreeDiskBytes: 1 }, true, 'no effect on a replicated service'],
+    [{ maxScripts: 1 }, true, 'no effect on a replicated service'],
     [{ heartbeatIntervalMs: 400 }, true, 'both keep their defaults'],
     [{ keepEntries: 'many' }, true, 'give a whole number'],
   ])('%j gets a warning', (settings, isReplicated, warning) => {

@@ -60,8 +60,13 @@ it('names a low disk while it lasts, and logs it once', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const warn = vi.fn();
+  const report = vi.fn();
   const space = { freeBytes: 0, totalBytes: 400 << 20 };
-  const disk = watchLowDisk('data', { ...SILENT_LOG, warn }, () => Promise.resolve(space));
+  const disk = watchLowDisk(
+    'data',
+    { ...SILENT_LOG, warn },
+    { minFreeDiskBytes: 10 << 20, report, measure: () => Promise.resolve(space) },
+  );
   const counts = [];
 
   for (const mebibytes of [200, 50, 0, 200]) {
@@ -71,4 +76,5 @@ it('names a low disk while it lasts, and logs it once', async () => {
   }
 
   expect([counts, warn.mock.calls.length]).toEqual([[0, 1, 1, 0], 1]);
+  expect(report.mock.calls).toEqual([[true], [false]]);
 });

@@ -31,7 +31,11 @@ export const LIMITS: readonly Bug[] = [
   bug(
     'own-full-heap-ignored',
     'a leader tells its peers of its full heap, but goes on filling it',
-    edit('core/actors/membership/heap-reports.ts', '  noteHeap(turn, own, options.node, isFull);\n', ''),
+    edit(
+      'core/actors/membership/full-reports.ts',
+      "if (part === 'heap') noteFullness",
+      'if (false) noteFullness',
+    ),
   ),
   bug(
     'commits-exceed-share',

@@ -100,7 +100,7 @@ export const MEMORY: readonly Bug[] = [
   bug(
     'new-member-forgets-full-heap',
     'a node forgets that its heap is full when it becomes a member',
-    edit('core/node/node.ts', '...(fullHeaps && { fullHeaps }),', '...(fullHeaps && {}),'),
+    edit('core/node/node.ts', '...(fullNodes && { fullNodes }),', '...(fullNodes && {}),'),
   ),
   bug(
     'plans-unbounded',

@@ -5,21 +5,21 @@ import { bugsOf, edit, type Bug } from './bug.js';
 const bug = bugsOf('node');
 
 export const NODE_HEALTH: Readonly<Record<string, readonly Bug[]>> = {
-  'test/core/node/full-heaps.test.ts': [
+  'test/core/node/full-nodes.test.ts': [
     bug(
       'full-follower-ignored',
       'a leader fills the heap of its follower',
-      edit('core/actors/full-heaps.ts', 'isMember(config, node)', 'false'),
+      edit('core/actors/full-nodes.ts', 'isMember(config, node)', 'false'),
     ),
     bug(
       'full-heap-for-ever',
       'a dead node whose heap was full blocks all writes',
-      edit('core/actors/full-heaps.ts', 'now.monotonic < until', 'true'),
+      edit('core/actors/full-nodes.ts', 'now.monotonic < until', 'true'),
     ),
     bug(
       'full-heap-refuses-deletes',
       'a full heap cannot be freed',
-      edit('core/actors/full-heaps.ts', ' || !addsData(operation)', ''),
+      edit('core/actors/full-nodes.ts', ' || !addsData(operation)', ''),
     ),
     bug(
       'full-heap-refuses-retry',

@@ -45,6 +45,20 @@ export const STOPPING_REQUESTS: Readonly<Record<string, readonly Bug[]>> = {
       edit('core/entities/context.ts', 'isLimited && bytes >', 'false && bytes >'),
     ),
   ],
+  'test/core/node/full-nodes.test.ts': [
+    bug(
+      'follower-disk-untold',
+      'a follower writes until its disk is full',
+      edit('core/actors/membership/membership.ts', 'message.disk !== undefined', 'false'),
+    ),
+  ],
+  'test/core/replicated/room.test.ts': [
+    bug(
+      'replicated-follower-disk-untold',
+      'the state grows although the disk of a follower is almost full',
+      edit('core/replicated/room.ts', 'if (isRecent) fitDisk', 'if (false) fitDisk'),
+    ),
+  ],
   'test/runtime-node/host/supervisor.test.ts': [
     bug(
       'running-call-begun-elsewhere',

@@ -4,8 +4,8 @@ import { hostRequest, type NodeRequest } from '../../../core/messages/admin.js';
 import { KeyValueCode, type ClientCall } from '../../../core/operations/command.js';
 import { get, remove, set, startReadyCluster } from './support.js';
 
-function started() {
-  const cluster = startReadyCluster(3);
+function started(options: Parameters<typeof startReadyCluster>[1] = {}) {
+  const cluster = startReadyCluster(3, options);
   const leader = cluster.leader().id;
   let token = 0;
   function ask(request: NodeRequest, node = leader) {
@@ -56,8 +56,27 @@ it('reports replace each other, and that of a silent node expires', () => {
   const { cluster, ask, report, follower } = started();
 
   for (let i = 0; i < 3; i += 1) report(follower, true);
-  expect(cluster.leader().state.membership).toMatchObject({ fullHeaps: [{ node: follower }] });
+  expect(cluster.leader().state.membership).toMatchObject({ fullNodes: [{ node: follower }] });
   cluster.pass(15_000);
 
   expect(ask(set('k', 'v'))?.code).toBe(KeyValueCode.set);
+});
+
+it('while the disk of a follower is almost full, the leader refuses new data that it would store', () => {
+  const { ask, report, follower } = started({ minFreeDiskBytes: 1_000 });
+  const space = (freeBytes: number) =>
+    ask({ admin: { type: 'ReportSpace', freeBytes, totalBytes: 1e6 } }, follower);
+  ask(set('k', 'v'));
+
+  space(999);
+  report(follower, false);
+
+  expect(ask(set('other', 'v'))).toMatchObject({
+    code: KeyValueCode.errored,
+    reason: expect.stringContaining(`the disk of node ${follower} is almost full`),
+  });
+  expect(ask(ephemeral(set('e', 'v')))?.code).toBe(KeyValueCode.set);
+  expect(ask(remove('k'))?.code).toBe(KeyValueCode.deleted);
+  space(2_000);
+  expect(ask(set('other', 'v'))?.code).toBe(KeyValueCode.set);
 });

@@ -1,28 +1,34 @@
 /**
  * Which writes a leader refuses because a heap is full (`maxHeapPercent`): the same as on a full disk (`disk-space.ts`).
  *
- * A follower must apply all that its leader commits. So the leader also refuses them for each member of its group whose heap is full.
+ * A follower must apply all that its leader commits. So the leader also refuses them for each member of its group whose heap or disk is
+ * full.
  */
 
 import { NOTHING } from '../machine/refusals.js';
-import type { NodeId } from '../machine/units.js';
 import type { Operation, Outcome } from '../operations/command.js';
 import { refusalOf } from '../operations/operation.js';
 import { nodeOfMember } from '../placement/member-id.js';
 import { isMember, type Configuration } from '../raft/configuration.js';
-import { addsData } from './disk-space.js';
-import type { Turn } from './turn.js';
+import { addsData, DISK_REMEDY } from './disk-space.js';
+import type { FullNode, Turn } from './turn.js';
 
 export const HEAP_REMEDY =
   'Remove old revisions and deleted keys with `wavetank retention set PREFIX --keep-revisions 1 --remove-after 2h` and ' +
   '`wavetank compact`, or restart the node with a larger heap (NODE_OPTIONS=--max-old-space-size=MB)';
 
-/** A node whose heap is full: this one, or a member of the configuration. */
-export function fullNode({ published, options, now }: Turn, config?: Configuration): NodeId | undefined {
-  return published.membership.state.fullHeaps?.find(
+/** A full node: this one by its heap, or a member of the configuration. */
+export function fullNode({ published, options, now }: Turn, config?: Configuration): FullNode | undefined {
+  return published.membership.state.fullNodes?.find(
     ({ node, until }) =>
       now.monotonic < until && (node === options.node || (config !== undefined && isMember(config, node))),
-  )?.node;
+  );
+}
+
+export function describeFull({ node, isDisk }: FullNode): string {
+  return isDisk === true
+    ? `the disk of node ${nodeOfMember(node)} is almost full (minFreeDiskBytes)`
+    : `the heap of node ${nodeOfMember(node)} is full (maxHeapPercent)`;
 }
 
 /**
@@ -30,13 +36,14 @@ export function fullNode({ published, options, now }: Turn, config?: Configurati
  *
  * @param config the members that would store it. Absent for ephemeral data, which only the leader has.
  */
-export function refusedByHeap(
+export function refusedByFullNode(
   turn: Turn,
   operation: Operation,
   config?: Configuration,
 ): { readonly outcome: Outcome; readonly reason: string } | undefined {
   const node = fullNode(turn, config);
   if (node === undefined || !addsData(operation)) return undefined;
-  const reason = `the heap of node ${nodeOfMember(node)} is full (maxHeapPercent): ${NOTHING.written}. ${HEAP_REMEDY}`;
+  const remedy = node.isDisk === true ? `${DISK_REMEDY}. To go on without that node, stop it` : HEAP_REMEDY;
+  const reason = `${describeFull(node)}: ${NOTHING.written}. ${remedy}`;
   return { outcome: refusalOf(operation, 'errored'), reason };
 }
