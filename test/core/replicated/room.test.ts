@@ -131,6 +131,7 @@ it.each([1, 3])('while the disk of node %d is almost full, the state can only sh
   const add = (key: string) => cluster.ask({ command: [key, 'x'.repeat(1_000)] });
   const report = (isDiskLow: boolean) => (cluster.ask({ host: { isDiskLow } }, node), cluster.run(500));
   add('a');
+  cluster.run(500);
 
   report(true);
 
