@@ -38,6 +38,23 @@ describe('nodes with little free disk space', () => {
     expect(report.reached[REFUSED]).toBeGreaterThan(0);
   });
 
+  it.each([true, false])('are spared by the leader, also if it misses the end of that (meta: %s)', (meta) => {
+    const { settings, ...scenario } = low(0, 0);
+    const reports = [1, 2].map((node) =>
+      run({
+        ...scenario,
+        settings: { ...settings, partitions: 1, node: { ...settings.node, meta } },
+        faults: [
+          { type: 'LowDisk', atMs: 1_000, untilMs: 5_000, target: { node } },
+          { type: 'Isolate', atMs: 4_500, untilMs: 7_500, target: { node } },
+        ],
+      }),
+    );
+
+    expect(reports.map(({ failure, verdict }) => failure ?? verdict)).toEqual(['valid', 'valid']);
+    expect(reports.map(({ reached }) => REFUSED in reached)).toEqual([true, true]);
+  });
+
   it('are told again when they restart', () => {
     const scenario = low(1_000, 6_000);
     const restart = { type: 'Blackout', atMs: 2_000, untilMs: 2_100 } as const;
