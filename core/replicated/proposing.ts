@@ -126,6 +126,11 @@ export function proposeResults(work: Work): void {
   // 6. An operator takes the time back. It precedes the commands, or a steady load would put it off for ever.
   if (leadOf(work).resetsClock === true) return resetClock(work, tip, clock);
 
+  // Raft would refuse a further entry, and a batch would be turned away in its middle. The next commit brings a turn.
+  const { uncommittedBytes } = group.raft;
+  const { maxAppendBytes, maxUncommittedBytes } = state.tuning;
+  if (!hasSlowCommand && uncommittedBytes > Math.max(0, maxUncommittedBytes - maxAppendBytes)) return;
+
   // 7. Commands. A slow command may have left the queue meanwhile. This case must still run, because only it ends the long turn.
   const nextOwn = ownItems(work, clock.due);
   if (hasSlowCommand || fifoPeek(queue) !== undefined || nextOwn(tip) !== undefined)

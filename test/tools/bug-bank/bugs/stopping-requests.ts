@@ -16,6 +16,17 @@ export const STOPPING_REQUESTS: Readonly<Record<string, readonly Bug[]>> = {
       ),
     ),
   ],
+  'test/sim/replicated/history.test.ts': [
+    bug(
+      'replicated-batch-cut-by-full-log',
+      'a batch is turned away in its middle whenever the uncommitted log is full',
+      edit(
+        'core/replicated/proposing.ts',
+        '!hasSlowCommand && uncommittedBytes >',
+        'false && uncommittedBytes >',
+      ),
+    ),
+  ],
   'test/core/replicated/budgets.test.ts': [
     bug(
       'encoder-without-budget',
