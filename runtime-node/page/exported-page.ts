@@ -52,7 +52,7 @@ export function pageWith(json: string): string {
 
 /** A trace has no warnings, such as that a program has read a `.env` whose values are not hidden. So the scenario runs again. */
 function warningsOfExport(scenario: Scenario, system: AnySystem): readonly string[] {
-  const caution = formOf(system).cautionOfExport;
+  const caution = formOf(system).cautionOfExport?.();
   if (caution === undefined || scenario.system !== system.name) return [];
   return [...(runSystem(system, scenario).warnings ?? []), caution];
 }

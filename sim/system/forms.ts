@@ -93,7 +93,7 @@ interface SweepSteps {
   /** What a report says of the shrinking, given what has happened. */
   readonly shrinkingOf?: (done: Shrinking) => Shrinking;
   /** What to tell the user before an exported run is shared; by default nothing. */
-  readonly cautionOfExport?: string;
+  readonly cautionOfExport?: () => string;
 }
 
 export interface Shrinking {

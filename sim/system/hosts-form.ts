@@ -42,7 +42,8 @@ export const HOSTS_FORM: Form = {
   seedsPerTask: () => 1,
   // The report selects its rows, however well the run was shrunk.
   shrinkingOf: (done) => ({ ...done, unfinished: false }),
-  cautionOfExport: 'the file holds the requests, rows and log lines of the run. Read it before you share it.',
+  cautionOfExport: () =>
+    'the file holds the requests, rows and log lines of the run. Read it before you share it.',
 };
 
 /** Lists the unanswered calls newest first, because older ones may belong to a process that has ended. */
