@@ -100,7 +100,8 @@ describe('the report of programs', () => {
   it('prints a warning once in a test that passes', async () => {
     const a = await programIn(
       {
-        'main.js': `if (process.env.A + process.env.B !== '13') throw 0;`,
+        'main.js': `require('fs').readFileSync('config/.env'); if (process.env.A + process.env.B !== '13') throw 0;`,
+        'config/.env': 'C=4',
         '.env': Buffer.from('\ufeffA=1\r\nB=2', 'utf16le'),
       },
       () => ({ envFiles: ['.env'], env: { B: '3' } }),
