@@ -31,6 +31,7 @@ export interface Decider extends Pick<
   readonly node: number;
   readonly index: number;
   readonly heading: Heading;
+  readonly hasHeaderKeys?: boolean;
   /** If present, the command gets this instead of being run. */
   readonly refusal?: Refused;
   readonly enter?: Enter;
@@ -68,7 +69,8 @@ const KEYS_FULL = encodeAnswer(
 );
 
 /** Runs the next command of the first request in the queue, or answers that request. */
-export function decideRequest(decider: Decider, before: Draft, request: Queued): Draft {
+export function decideRequest(decider: Decider, before: Draft, queued: Queued): Draft {
+  const request = withKeyOfHeader(decider, before.replica, queued);
   const begun = before.open ?? beginRequest(decider, before.replica, request);
   if (typeof begun === 'string') return answered(before, request, begun);
   const place = begun.place + begun.commands.length;
@@ -90,6 +92,22 @@ export function decideRequest(decider: Decider, before: Draft, request: Queued):
   const closed = closeRequest(decider, draft);
   const last = request.isBatch ? known && lastRequestOf(closed.replica.sessions, known.id) : undefined;
   return answered(closed, request, answerOf(decider, request, last?.outcomes ?? decided.outcome));
+}
+
+/** A retry must find its first attempt, whichever release has stored that. */
+function withKeyOfHeader(
+  { hasHeaderKeys = false }: Decider,
+  { sessions, service }: Served,
+  request: Queued,
+): Queued {
+  const { known, header } = request;
+  if (known === undefined || header === undefined) return request;
+  const isUsed = (id: string): boolean =>
+    lastRequestOf(sessions, id) !== undefined || valueIn(service.keys.table, id) !== undefined;
+  const id = KEY_PREFIX + header;
+  return !isUsed(known.id) && (hasHeaderKeys || isUsed(id))
+    ? { ...request, known: { ...known, id } }
+    : request;
 }
 
 /** The encoded answer, if nothing is left to run. */

@@ -181,6 +181,8 @@ export interface Queued {
   readonly isBatch: boolean;
   readonly session: Session | undefined;
   readonly known: Omit<Session, 'since'> | undefined;
+  /** The header `Idempotency-Key`. `known` then has the key that release 0.7.0 made of it. */
+  readonly header?: string;
   readonly version: number | undefined;
   readonly bytes: number;
 }

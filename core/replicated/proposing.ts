@@ -78,6 +78,7 @@ export function enqueue(work: Work, asker: Asker, request: Commands, length: num
     isBatch,
     session,
     known: identityOf(request),
+    ...('header' in request && { header: request.header }),
     version,
     bytes: REQUEST_BYTES + length,
   };
@@ -248,6 +249,7 @@ function deciderOf(work: Work, tip: Replica, clock: Clock): Decider {
     fullDisk: fullDisk === 0 ? node : fullDisk,
     isHeapLimit: maxBytes < work.code.maxBytes,
     hasOldAgenda: !hasFeature(work, 'mendedAgendas'),
+    hasHeaderKeys: hasFeature(work, 'headerKeys'),
     isForDebugger,
   };
 }

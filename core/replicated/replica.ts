@@ -62,7 +62,7 @@ export function bytesOfState({ contents, service }: Replica): number {
 
 export type Commands =
   | Extract<Request, { commands: unknown }>
-  | (Extract<Request, { command: unknown }> & { readonly session?: Session });
+  | (Extract<Request, { command: unknown }> & { readonly session?: Session; readonly header?: string });
 
 export type Proposal = Commands | { readonly change: RosterChange } | { readonly upgrade: number };
 

@@ -166,6 +166,8 @@ export const CLUSTER_VERSIONS = {
       'fullDisks',
       // The record of an entity has the digest of the shape of `initial`.
       'entityShapes',
+      // A replicated service takes the header `Idempotency-Key` itself as the key, and not its digest with the command.
+      'headerKeys',
     ],
   },
 } as const;

@@ -196,8 +196,8 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
         if (busy !== undefined) throw new BadRequest(`${NOTHING.executed}: ${busy}`, 429);
         const user = callerOf(request)?.user();
         const caller = user && { user: user.name, ...(user.claims && { claims: user.claims }) };
-        const key = String(request.headers['idempotency-key'] ?? '');
-        const keyed = key === '' ? data : (own.withKey?.(data, key) ?? data);
+        const key = request.headers['idempotency-key'];
+        const keyed = key === undefined ? data : (own.withKey?.(data, String(key)) ?? data);
         const answer = await ask(
           (caller && own.withCaller?.(keyed, caller)) ?? keyed,
           own.workIn?.(data) ?? 1,

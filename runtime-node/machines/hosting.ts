@@ -8,7 +8,7 @@ import { withListsByEntry } from '../../core/machine/list-layout.js';
 import type { Machine } from '../../core/machine/machine.js';
 import { nodeId } from '../../core/machine/units.js';
 import { withMeter, type Code } from '../../core/replicated/code.js';
-import { MAX_NODE } from '../../core/replicated/limits.js';
+import { MAX_KEY_LENGTH, MAX_NODE } from '../../core/replicated/limits.js';
 import { createReplicatedMachine } from '../../core/replicated/machine.js';
 import {
   problemWithRequest,
@@ -29,6 +29,7 @@ import type { HeapAdvice, HeapGuard } from '../host/heap-watch.js';
 import type { Host } from '../host/host.js';
 import { formatAddress } from '../support/address.js';
 import { heapLimit } from '../support/memory-limit.js';
+import { BadRequest } from '../support/problem.js';
 import { StartRefused } from '../support/start-refused.js';
 import { createAddressBook, LOOK_EVERY_MS, rosterAddress, type PeerTransport } from './addresses.js';
 import type { MachineContext, MachineRoutes } from './api.js';
@@ -247,11 +248,17 @@ export function replicatedHosting(
   };
 }
 
-/** Release 0.5.0 ignored the header, so its clients may send one value with different commands. Each of those has its own key. */
-function withKey(request: object, header: string): object {
-  if (!('command' in request)) return request;
+/** Release 0.7.0 has stored a digest of the header and the command, so the leader gets both keys. @throws BadRequest */
+function withKey(request: { readonly idempotencyKey?: string }, header: string): object {
+  if (!('command' in request) || request.idempotencyKey === header) return request;
+  if (request.idempotencyKey !== undefined)
+    throw new BadRequest(
+      'the header Idempotency-Key and the field idempotencyKey differ: send only one of them',
+    );
+  if (header === '' || header.length > MAX_KEY_LENGTH)
+    throw new BadRequest(`the header Idempotency-Key must have 1 to ${MAX_KEY_LENGTH} characters`);
   const idempotencyKey = createHash('sha256')
     .update(`${header}\n${writeValue(request.command)}`)
     .digest('base64url');
-  return { idempotencyKey, ...request };
+  return { ...request, idempotencyKey, header };
 }

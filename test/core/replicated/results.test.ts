@@ -141,12 +141,41 @@ describe('when the time is up', () => {
   it('a batch that is turned away after its first command has an unknown outcome', () => {
     const cluster = finalizedCluster(map, { maxUncommittedBytes: 1 });
     cluster.interrupted = { interruptions: { commands: 1 } };
+    isolate(cluster, 1);
 
-    expect(cluster.ask(batch)).toEqual({ type: 'Retry', reason: 'overloaded', isOutcomeUnknown: true });
-    cluster.run(100);
-    expect(cluster.ask({ command: ['d', 1] })).toEqual(done(2));
+    const answer = cluster.begin(batch);
+    cluster.run(5_000);
+
+    expect(answer()).toMatchObject({ type: 'Retry', isOutcomeUnknown: true });
+  });
+
+  it('a batch whose entries exceed the uncommitted log waits for their commits', () => {
+    const cluster = finalizedCluster(map, { maxUncommittedBytes: 1 });
+    cluster.interrupted = { interruptions: { commands: 1 } };
+
+    expect(cluster.ask(batch)).toMatchObject({ outcomes: [1, 2, 3].map(done) });
   });
 });
+
+it.each([
+  [8, { type: 'Done', value: 3 }],
+  [9, { code: 'invalidInput' }],
+] as const)(
+  'at cluster version %i, a retry with a header finds the key that either release has stored',
+  (version, other) => {
+    const cluster = handCluster(map, {}, 3, {}, { host: hostAt(version) });
+    const withHeader = (header: string, value: number) =>
+      cluster.ask({
+        command: ['a', value],
+        idempotencyKey: `digest of ${header} and ${value}`,
+        header,
+      } as never);
+    cluster.ask({ command: ['a', 1], idempotencyKey: 'digest of old and 1' });
+
+    expect([withHeader('old', 1), withHeader('new', 1), withHeader('new', 1)]).toEqual([1, 2, 2].map(done));
+    expect(withHeader('new', 2)).toMatchObject(other);
+  },
+);
 
 it('the requests that wait at the leader have a limit', () => {
   const cluster = finalizedCluster(map, { maxUncommittedBytes: 1_000 });

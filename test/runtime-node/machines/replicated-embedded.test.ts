@@ -121,9 +121,13 @@ it('over HTTP, `apply` gets the caller of the access file, and neither a watch n
   await node.send({ type: 'Add' });
   expect(await watch(tag)).toMatchObject({ value: 1 });
 
-  for (const note of ['a', 'a', 'b'])
-    await post({ command: { type: 'Add', note } }, { 'idempotency-key': 'k' });
-  expect(await node.read('sum')).toBe(3);
+  const add = async (note: string, header: string, more = {}) =>
+    (await post({ command: { type: 'Add', note }, ...more }, { 'idempotency-key': header })).status;
+  expect([await add('a', 'k'), await add('a', 'k'), await add('b', 'k')]).toEqual([200, 200, 400]);
+  expect((await post({ command: { type: 'Add', note: 'a' }, idempotencyKey: 'k' })).status).toBe(200);
+  for (const [header, more] of [[''], ['x'.repeat(257)], ['one', { idempotencyKey: 'other' }]] as const)
+    expect(await add('c', header, more)).toBe(400);
+  expect(await node.read('sum')).toBe(2);
 });
 
 it('a node that began without an address is listed with the one that it gets later', async () => {

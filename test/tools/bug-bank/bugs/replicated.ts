@@ -362,7 +362,12 @@ export const REPLICATED: Readonly<Record<string, readonly Bug[]>> = {
     bug(
       'replicated-header-ignored',
       'a command with the same Idempotency-Key runs twice',
-      edit('runtime-node/machines/api.ts', "key === ''", 'true'),
+      edit('runtime-node/machines/api.ts', 'key === undefined', 'true'),
+    ),
+    bug(
+      'replicated-header-is-another-key',
+      'the header Idempotency-Key counts as another key if the command differs',
+      edit('core/replicated/deciding.ts', '(hasHeaderKeys || isUsed(id))', 'isUsed(id)'),
     ),
   ],
   'test/runtime-node/machines/replicated-warnings.test.ts': [
